@@ -14,12 +14,12 @@ public final class APICluster: Sendable {
 
   /// Starts the processes for a run of the benchmark `name`.
   public init(_ name: String, _ plan: ControlPlanePlan, members: Int) throws {
-    let folder = try plan.makeFolder(name)
-    tls = try Self.makeCertificates(folder, nodes: plan.nodes)
+    let directory = try plan.makeDirectory(name)
+    tls = try Self.makeCertificates(directory, nodes: plan.nodes)
     let port = try ServerGroup.freePorts(1)[0]
     address = SocketAddress(.loopbackV4, port: port)
     func files(_ names: KeyValuePairs<String, String>) -> [String] {
-      names.map { "--\($0)=\(folder)/\($1)" }
+      names.map { "--\($0)=\(directory)/\($1)" }
     }
     let apiServer = files([
       "tls-cert-file": "server.crt", "tls-private-key-file": "server.key",
@@ -32,7 +32,7 @@ public final class APICluster: Sendable {
     ])
     let client = files(["api-cacert": "ca.crt", "api-cert": "admin.crt", "api-key": "admin.key"])
     control = try ControlPlane(
-      plan, folder: folder, members: members,
+      plan, directory: directory, members: members,
       flags: [
         "apiserver": apiServer + ["--bind-address=127.0.0.1", "--secure-port=\(port)"],
         "agent": agent + ["--port=0"],
@@ -40,12 +40,12 @@ public final class APICluster: Sendable {
       ])
   }
 
-  private static func makeCertificates(_ folder: String, nodes: Int) throws -> TLSContext {
+  private static func makeCertificates(_ directory: String, nodes: Int) throws -> TLSContext {
     let now = Machine.wallTime()
     let day = Duration.seconds(86_400)
-    let authority = try CertificateAuthority.make(
+    let ca = try CertificateAuthority.create(
       commonName: "benchmark", now: now, validity: day)
-    try Files.replace(folder + "/ca.crt", with: authority.certificate.pem())
+    try Files.replace(directory + "/ca.crt", with: ca.certificate.pem())
     let profiles = [
       "server": CertificateProfile(
         commonName: "apiserver", usage: .server, addresses: ["127.0.0.1"], now: now,
@@ -60,14 +60,14 @@ public final class APICluster: Sendable {
         validity: day),
     ]
     for (name, profile) in profiles.sorted(by: { $0.key < $1.key }) {
-      let issued = try authority.issue(profile)
-      try Files.replace("\(folder)/\(name).key", with: issued.key.pem())
-      try Files.replace("\(folder)/\(name).crt", with: issued.certificate.pem())
+      let issued = try ca.issue(profile)
+      try Files.replace("\(directory)/\(name).key", with: issued.key.pem())
+      try Files.replace("\(directory)/\(name).crt", with: issued.certificate.pem())
     }
     let administrator = TLSCredentials(
-      certificateFile: folder + "/admin.crt", privateKeyFile: folder + "/admin.key")
+      certificateFile: directory + "/admin.crt", privateKeyFile: directory + "/admin.key")
     return try TLSContext(
-      .client(administrator, trustedFile: folder + "/ca.crt", protocols: ["http/1.1"]))
+      .client(administrator, trustedFile: directory + "/ca.crt", protocols: ["http/1.1"]))
   }
 
   public func connect(on loop: EventLoop) throws -> APIConnection {
@@ -76,18 +76,20 @@ public final class APICluster: Sendable {
 
   /// Waits until every node is Ready, as the API server says.
   public func awaitNodes(on loop: EventLoop) async throws {
-    let wanted = control.plan.nodes
+    let expected = control.plan.nodes
     try await control.wait {
       do {
         let client = try connect(on: loop)
-        let answer = try await client.send("GET", "/api/v1/nodes")
+        let response = try await client.send("GET", "/api/v1/nodes")
         await client.close()
-        guard answer.status == 200 else { return "the API server returned status \(answer.status)" }
-        let nodes = try JSONValue(parsing: answer.body)["items"]?.array ?? []
+        guard response.status == 200 else {
+          return "the API server returned status \(response.status)"
+        }
+        let nodes = try JSONValue(parsing: response.body)["items"]?.array ?? []
         let ready = nodes.count { $0.hasCondition("Ready") }
-        return ready == wanted ? nil : "\(ready) of \(wanted) nodes are ready"
+        return ready == expected ? nil : "\(ready) of \(expected) nodes are ready"
       } catch let error as BenchError {
-        return error.explanation
+        return error.message
       }
     }
   }

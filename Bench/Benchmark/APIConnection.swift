@@ -11,7 +11,7 @@ public actor APIConnection: LoopActor {
   public nonisolated let loop: EventLoop
   private let exchange: Exchange
 
-  public struct Answer: Sendable {
+  public struct Response: Sendable {
     public let status: Int
     public let body: Bytes
   }
@@ -27,8 +27,8 @@ public actor APIConnection: LoopActor {
   /// Sends a request and waits for the whole answer.
   public func send(
     _ method: Bytes, _ target: String, _ type: Bytes = "application/json", body: Bytes = Bytes()
-  ) async throws -> Answer {
-    begin(method, target, type, body)
+  ) async throws -> Response {
+    writeRequest(method, target, type, body)
     return try await withCheckedThrowingContinuation { continuation in
       exchange.finish = { continuation.resume(with: $0) }
     }
@@ -38,7 +38,7 @@ public actor APIConnection: LoopActor {
   /// closes.
   public func watch(_ target: String, _ line: @escaping @Sendable (Bytes) -> Void) {
     exchange.line = line
-    begin("GET", target, "application/json", Bytes())
+    writeRequest("GET", target, "application/json", Bytes())
   }
 
   public func close() {
@@ -46,7 +46,7 @@ public actor APIConnection: LoopActor {
     exchange.channel = nil
   }
 
-  private func begin(_ method: Bytes, _ target: String, _ type: Bytes, _ body: Bytes) {
+  private func writeRequest(_ method: Bytes, _ target: String, _ type: Bytes, _ body: Bytes) {
     var fields: HeaderFields = ["host": "127.0.0.1", "accept": "application/json"]
     if !body.isEmpty {
       fields.append("content-type", type)
@@ -61,18 +61,19 @@ public actor APIConnection: LoopActor {
 
 extension APIConnection {
   public func create(_ path: String, _ object: String) async throws {
-    let answer = try await send("POST", path, body: Bytes(object))
-    guard answer.status == 201 else {
-      throw BenchError.refused("POST \(path) returned status \(answer.status): \(answer.body.text)")
+    let response = try await send("POST", path, body: Bytes(object))
+    guard response.status == 201 else {
+      throw BenchError.checkFailed(
+        "POST \(path) returned status \(response.status): \(response.body.text)")
     }
   }
 
   public func list(_ path: String) async throws -> [JSONValue] {
-    let answer = try await send("GET", path)
-    guard answer.status == 200 else {
-      throw BenchError.refused("GET \(path) returned status \(answer.status)")
+    let response = try await send("GET", path)
+    guard response.status == 200 else {
+      throw BenchError.checkFailed("GET \(path) returned status \(response.status)")
     }
-    return try JSONValue(parsing: answer.body)["items"]?.array ?? []
+    return try JSONValue(parsing: response.body)["items"]?.array ?? []
   }
 }
 
@@ -87,7 +88,7 @@ extension JSONValue {
 /// What comes back on a connection. On the loop's thread only.
 private final class Exchange: ChannelDelegate {
   var channel: Channel?
-  var finish: ((Result<APIConnection.Answer, any Error>) -> Void)?
+  var finish: ((Result<APIConnection.Response, any Error>) -> Void)?
   var line: ((Bytes) -> Void)?
   private var parser = HTTP1Parser(role: .client)
   private var status = 0
@@ -104,7 +105,7 @@ private final class Exchange: ChannelDelegate {
       case .body(let bytes):
         body.write(bytes)
         if line != nil { splitLines() }
-      case .end: end(.success(APIConnection.Answer(status: status, body: body.take())))
+      case .end: end(.success(APIConnection.Response(status: status, body: body.take())))
       case .failed(let error): end(.failure(error))
       case .request: preconditionFailure("a client's parser reads responses")
       }
@@ -121,19 +122,19 @@ private final class Exchange: ChannelDelegate {
     body.write(all[start..<all.count])
   }
 
-  private func end(_ outcome: Result<APIConnection.Answer, any Error>) {
+  private func end(_ outcome: Result<APIConnection.Response, any Error>) {
     let waiting = finish
     finish = nil
     waiting?(outcome)
   }
 
   func peerClosed(_ channel: Channel) {
-    end(.failure(BenchError.refused("the API server closed a connection")))
+    end(.failure(BenchError.checkFailed("the API server closed a connection")))
   }
 
   func congestionChanged(_ channel: Channel) {}
 
   func closed(_ channel: Channel, because reason: ChannelCloseReason) {
-    end(.failure(BenchError.refused("a connection to the API server was closed: \(reason)")))
+    end(.failure(BenchError.checkFailed("a connection to the API server was closed: \(reason)")))
   }
 }

@@ -17,16 +17,16 @@ extension FlagSet {
   public func values(_ arguments: [String]) throws -> FlagValues? {
     let values = try parse(arguments)
     guard values.boolean("help") else { return values }
-    say(usage)
+    printLine(usage)
     return nil
   }
 }
 
 extension FlagValues {
-  /// The number of a flag, from `least` to 1,000,000.
-  public func count(_ name: String, least: Int64) throws -> Int {
-    guard integer(name) >= least, integer(name) <= 1_000_000 else {
-      throw BenchError.usage("--\(name) must be between \(least) and 1000000")
+  /// The number of a flag, from `minimum` to 1,000,000.
+  public func count(_ name: String, minimum: Int64) throws -> Int {
+    guard integer(name) >= minimum, integer(name) <= 1_000_000 else {
+      throw BenchError.usage("--\(name) must be between \(minimum) and 1000000")
     }
     return Int(integer(name))
   }
@@ -35,7 +35,7 @@ extension FlagValues {
   public func keelson() throws -> String {
     let given = text("keelson")
     guard given.isEmpty else { return given }
-    let beside = try Machine.executablePath().split(separator: "/").dropLast()
-    return "/" + (beside + ["keelson"]).joined(separator: "/")
+    let directory = try Machine.executablePath().split(separator: "/").dropLast()
+    return "/" + (directory + ["keelson"]).joined(separator: "/")
   }
 }

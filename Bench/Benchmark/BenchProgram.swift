@@ -7,16 +7,16 @@ public func runBenchmark(_ name: String, _ body: ([String]) throws -> Int32) -> 
   do {
     Machine.exit(try body(Array(CommandLine.arguments.dropFirst())))
   } catch let error as BenchError {
-    say("\(name): \(error.explanation)")
+    printLine("\(name): \(error.message)")
     Machine.exit(error.exitStatus)
   } catch {
-    say("\(name): \(error)")
+    printLine("\(name): \(error)")
     Machine.exit(2)
   }
 }
 
 /// Prints a line.
-public func say(_ text: String) {
+public func printLine(_ text: String) {
   do {
     try StandardStream.output.write(Bytes(text + "\n"))
   } catch {

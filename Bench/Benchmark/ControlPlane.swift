@@ -12,7 +12,7 @@ public struct ControlPlanePlan: Sendable {
   /// Of the Deployment; 0 leaves it out.
   public let replicas: Int
   /// The longest that a phase may take.
-  public let limit: Duration
+  public let timeout: Duration
   fileprivate let keelson: String
   private let parent: String
 
@@ -34,18 +34,18 @@ public struct ControlPlanePlan: Sendable {
 
   /// Throws where a number is out of its range.
   public init(_ values: FlagValues) throws {
-    nodes = try values.count("nodes", least: 1)
-    pods = try values.count("pods", least: 0)
-    replicas = try values.count("replicas", least: 0)
-    limit = values.duration("limit")
+    nodes = try values.count("nodes", minimum: 1)
+    pods = try values.count("pods", minimum: 0)
+    replicas = try values.count("replicas", minimum: 0)
+    timeout = values.duration("limit")
     parent = values.text("dir")
     keelson = try values.keelson()
   }
 
   /// Makes a folder for a run of the benchmark `name`.
-  public func makeFolder(_ name: String) throws -> String {
+  public func makeDirectory(_ name: String) throws -> String {
     try ServerGroup.checkProgram(keelson)
-    return try ServerGroup.makeFolder(name, in: parent)
+    return try ServerGroup.makeDirectory(name, in: parent)
   }
 }
 
@@ -56,10 +56,10 @@ public struct ControlPlane: Sendable {
   /// Of the store's members, `ADDRESS:PORT` each.
   public let endpoints: [String]
 
-  /// Starts them with data below `folder`. `flags` has further flags by subcommand, and an API
+  /// Starts them with data below `directory`. `flags` has further flags by subcommand, and an API
   /// server runs only if it has some.
   public init(
-    _ plan: ControlPlanePlan, folder: String, members count: Int, flags: [String: [String]] = [:]
+    _ plan: ControlPlanePlan, directory: String, members count: Int, flags: [String: [String]] = [:]
   ) throws {
     self.plan = plan
     let members = try StoreMembers(count)
@@ -71,11 +71,13 @@ public struct ControlPlane: Sendable {
     ]
     if flags["apiserver"] != nil { components.insert(("apiserver", []), at: 0) }
     let store = ["--endpoints", endpoints.joined(separator: ",")]
-    let commands = components.map { name, own in
-      ServerGroup.Command(name, plan.keelson, [name] + store + own + flags[name, default: []])
+    let commands = components.map { name, componentFlags in
+      ServerGroup.Command(
+        name, plan.keelson, [name] + store + componentFlags + flags[name, default: []])
     }
     servers = try ServerGroup(
-      members.commands(keelson: plan.keelson, folder: folder) + commands, folder: folder)
+      members.commands(keelson: plan.keelson, directory: directory) + commands, directory: directory
+    )
   }
 
   /// Runs `body` on a loop, which says whether everything was as it should, and ends the processes.
@@ -84,29 +86,29 @@ public struct ControlPlane: Sendable {
     _ body: @escaping @Sendable (EventLoop) async throws -> Bool
   ) throws -> Int32 {
     let loop = try EventLoop()
-    var isRight = false
+    var hasPassed = false
     do {
-      isRight = try loop.runBlocking { try await body(loop) }
+      hasPassed = try loop.runBlocking { try await body(loop) }
     } catch {
       try servers.stop(keepingLogs: true)
       throw error
     }
-    try servers.stop(keepingLogs: !isRight)
-    if !isRight { say("a correctness check failed; see the logs in \(servers.folder)") }
-    return isRight ? 0 : 1
+    try servers.stop(keepingLogs: !hasPassed)
+    if !hasPassed { printLine("a correctness check failed; see the logs in \(servers.directory)") }
+    return hasPassed ? 0 : 1
   }
 
   /// Asks again, each time after a pause, until nothing is missing; within the plan's limit.
   /// `missing` says what is.
   public func wait(
-    pause: Duration = .milliseconds(100), _ missing: () async throws -> String?
+    interval: Duration = .milliseconds(100), _ missing: () async throws -> String?
   ) async throws {
-    let deadline = Machine.now() + plan.limit
-    while let what = try await missing() {
+    let deadline = Machine.now() + plan.timeout
+    while let condition = try await missing() {
       guard Machine.now() < deadline else {
-        throw BenchError.overdue(what, log: servers.folder)
+        throw BenchError.timedOut(condition, log: servers.directory)
       }
-      try await Task.sleep(for: pause)
+      try await Task.sleep(for: interval)
     }
   }
 }

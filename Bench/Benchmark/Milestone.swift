@@ -12,26 +12,26 @@ public final class Milestone: Sendable {
 
   public init() {}
 
-  /// So many of `wanted` are there.
-  public func note(_ count: Int, of wanted: Int) {
+  /// So many of `target` are there.
+  public func record(_ count: Int, of target: Int) {
     state.withLock { state in
       state.count = count
-      if count == wanted { state.isReached = true }
+      if count == target { state.isReached = true }
     }
   }
 
-  /// One more of `wanted`, counted once.
-  public func note(_ name: String, of wanted: Int) {
+  /// One more of `target`, counted once.
+  public func record(_ name: String, of target: Int) {
     state.withLock { state in
       state.names.insert(name)
       state.count = state.names.count
-      if state.count == wanted { state.isReached = true }
+      if state.count == target { state.isReached = true }
     }
   }
 
-  public func wait(_ what: String, _ cluster: APICluster) async throws {
-    try await cluster.control.wait(pause: .milliseconds(2)) {
-      state.withLock { $0.isReached ? nil : "\($0.count) \(what)" }
+  public func wait(_ description: String, _ cluster: APICluster) async throws {
+    try await cluster.control.wait(interval: .milliseconds(2)) {
+      state.withLock { $0.isReached ? nil : "\($0.count) \(description)" }
     }
   }
 }

@@ -21,7 +21,7 @@ public struct ProcessUsage: Sendable {
     let path = "/proc/\(status.pid)/smaps_rollup"
     let line = try Files.read(path).text.split(separator: "\n").first { $0.hasPrefix("Pss:") }
     guard let kilobytes = line?.split(separator: " ").dropFirst().first.flatMap({ UInt64($0) })
-    else { throw BenchError.refused("\(path) has no valid Pss (proportional set size) line") }
+    else { throw BenchError.checkFailed("\(path) has no valid Pss (proportional set size) line") }
     proportionalBytes = kilobytes << 10
   }
 

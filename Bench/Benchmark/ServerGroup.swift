@@ -4,7 +4,7 @@ public import Linux
 
 /// Programs that are measured, as children of this one, with a folder for their data and logs.
 public final class ServerGroup: Sendable {
-  public let folder: String
+  public let directory: String
   public let processes: [(name: String, process: Process)]
 
   /// One program: its name in this run, its file and its arguments.
@@ -23,14 +23,14 @@ public final class ServerGroup: Sendable {
   /// The magic number of tmpfs (statfs(2)).
   private static let tmpfs: UInt64 = 0x0102_1994
 
-  /// Starts programs; `folder` stands. Their logs are `NAME.log` in it.
-  public init(_ commands: [Command], folder: String) throws {
-    self.folder = folder
+  /// Starts programs; `directory` stands. Their logs are `NAME.log` in it.
+  public init(_ commands: [Command], directory: String) throws {
+    self.directory = directory
     var processes: [(name: String, process: Process)] = []
     for command in commands {
       try Self.checkProgram(command.program)
       var specification = ProcessSpecification(command.program, command.arguments)
-      let log = try Files.open("\(folder)/\(command.name).log", [.write, .create, .truncate])
+      let log = try Files.open("\(directory)/\(command.name).log", [.write, .create, .truncate])
       specification.descriptors = [nil, log.rawValue, log.rawValue]
       // They end with the benchmark, however that ends.
       specification.deathSignal = .kill
@@ -47,11 +47,11 @@ public final class ServerGroup: Sendable {
   }
 
   /// Makes a folder of this run's own within `parent`, which is on a disk.
-  public static func makeFolder(_ name: String, in parent: String) throws -> String {
+  public static func makeDirectory(_ name: String, in parent: String) throws -> String {
     guard try Files.space(parent).fileSystem != tmpfs else { throw BenchError.notADisk(parent) }
-    let folder = "\(parent)/\(name)-\(Machine.processID)"
-    try Files.makeFolders(folder)
-    return folder
+    let directory = "\(parent)/\(name)-\(Machine.processID)"
+    try Files.makeDirectories(directory)
+    return directory
   }
 
   /// Ports that are free now, all different.
@@ -69,21 +69,21 @@ public final class ServerGroup: Sendable {
   public func usage() throws -> [ProcessUsage] {
     try processes.map { name, process in
       guard let status = try ProcessStatus.read(pid: process.pid), !status.isZombie else {
-        throw BenchError.serverEnded(name, log: log(name))
+        throw BenchError.serverExited(name, log: log(name))
       }
       return try ProcessUsage(name, status)
     }
   }
 
-  public func log(_ name: String) -> String { "\(folder)/\(name).log" }
+  public func log(_ name: String) -> String { "\(directory)/\(name).log" }
 
   /// Ends all and removes their data, which lie in folders, and the logs where they are not kept.
   public func stop(keepingLogs: Bool) throws {
     for (_, process) in processes { try process.signal(.kill) }
     for (_, process) in processes { _ = try process.wait() }
-    guard keepingLogs else { return try Files.removeTree(folder) }
-    for name in try Files.list(folder) where !name.hasSuffix(".log") {
-      try Files.removeTree("\(folder)/\(name)")
+    guard keepingLogs else { return try Files.removeTree(directory) }
+    for name in try Files.list(directory) where !name.hasSuffix(".log") {
+      try Files.removeTree("\(directory)/\(name)")
     }
   }
 }
@@ -101,13 +101,13 @@ public struct StoreMembers: Sendable {
     peerPorts = Array(ports.suffix(count))
   }
 
-  /// The arguments of one member, with its data below `folder`.
-  public func arguments(of member: Int, folder: String) -> [String] {
+  /// The arguments of one member, with its data below `directory`.
+  public func arguments(of member: Int, directory: String) -> [String] {
     let client = "http://127.0.0.1:\(clientPorts[member])"
     let peers = peerPorts.map { "http://127.0.0.1:\($0)" }
     let cluster = peers.enumerated().map { "m\($0)=\($1)" }
     return [
-      "--name", "m\(member)", "--data-dir", "\(folder)/m\(member)",
+      "--name", "m\(member)", "--data-dir", "\(directory)/m\(member)",
       "--listen-client-urls", client, "--advertise-client-urls", client,
       "--listen-peer-urls", peers[member], "--initial-advertise-peer-urls", peers[member],
       "--initial-cluster", cluster.joined(separator: ","),
@@ -115,10 +115,10 @@ public struct StoreMembers: Sendable {
   }
 
   /// All members as programs of Keelson.
-  public func commands(keelson: String, folder: String) -> [ServerGroup.Command] {
+  public func commands(keelson: String, directory: String) -> [ServerGroup.Command] {
     clientPorts.indices.map {
       ServerGroup.Command(
-        "store-\($0)", keelson, ["store", "serve"] + arguments(of: $0, folder: folder))
+        "store-\($0)", keelson, ["store", "serve"] + arguments(of: $0, directory: directory))
     }
   }
 }

@@ -4,8 +4,8 @@ import Base
 public struct Table {
   private var rows: [[String]]
 
-  public init(_ heads: [String]) {
-    rows = [heads]
+  public init(_ headers: [String]) {
+    rows = [headers]
   }
 
   public mutating func add(_ cells: [String]) {
@@ -22,7 +22,7 @@ public struct Table {
     }
     for row in rows {
       let cells = row.enumerated().map { padded($1, widths[$0]) }
-      say("  " + cells.joined(separator: "  "))
+      printLine("  " + cells.joined(separator: "  "))
     }
   }
 }
@@ -34,14 +34,15 @@ public func padded(_ text: String, _ width: Int) -> String {
 public func seconds(_ duration: Duration) -> Double { Double(duration.nanoseconds) / 1e9 }
 
 /// `value` with so many digits behind the point, rounded.
-public func decimal(_ value: Double, _ places: Int = 2) -> String {
+public func decimal(_ value: Double, _ digits: Int = 2) -> String {
   guard value.isFinite, abs(value) < 1e15 else { return "-" }
   var scale = 1.0
-  for _ in 0..<places { scale *= 10 }
+  for _ in 0..<digits { scale *= 10 }
   let scaled = Int64((abs(value) * scale).rounded())
-  let whole = String(scaled / Int64(scale))
+  let integerPart = String(scaled / Int64(scale))
   let sign = value < 0 ? "-" : ""
-  guard places > 0 else { return sign + whole }
-  let rest = String(scaled % Int64(scale))
-  return sign + whole + "." + String(repeating: "0", count: places - rest.count) + rest
+  guard digits > 0 else { return sign + integerPart }
+  let fraction = String(scaled % Int64(scale))
+  return sign + integerPart + "." + String(repeating: "0", count: digits - fraction.count)
+    + fraction
 }

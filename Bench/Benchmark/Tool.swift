@@ -15,8 +15,8 @@ public enum Tool: String, Sendable {
   case unshare = "util-linux"
 
   public func path() throws -> String {
-    let folders = (Machine.environmentValue("PATH") ?? "/usr/bin") + ":/usr/sbin"
-    guard let path = Process.find("\(self)", path: folders) else {
+    let directories = (Machine.environmentValue("PATH") ?? "/usr/bin") + ":/usr/sbin"
+    guard let path = Process.find("\(self)", path: directories) else {
       throw BenchError.missing("\(self)", hint: "apt-get install -y \(rawValue)")
     }
     return path
@@ -24,7 +24,7 @@ public enum Tool: String, Sendable {
 }
 
 /// Runs a program to its end, and throws unless it succeeds. Its output goes to the file `log`.
-public func runToEnd(_ program: String, _ arguments: [String], log: String) throws {
+public func runToCompletion(_ program: String, _ arguments: [String], log: String) throws {
   let file = try Files.open(log, [.write, .create, .truncate])
   var specification = ProcessSpecification(program, arguments)
   specification.descriptors = [nil, file.rawValue, file.rawValue]
@@ -32,6 +32,7 @@ public func runToEnd(_ program: String, _ arguments: [String], log: String) thro
   try file.close()
   guard code == 0 else {
     let command = ([program] + arguments).joined(separator: " ")
-    throw BenchError.refused("\(command) exited with status \(code): \(try Files.read(log).text)")
+    throw BenchError.checkFailed(
+      "\(command) exited with status \(code): \(try Files.read(log).text)")
   }
 }

@@ -50,10 +50,10 @@ struct BenchPlan: Sendable {
       help: "number of CustomResourceDefinitions to create; 0 skips this measurement")
     ControlPlanePlan.declare(in: &flags, nodes: 10)
     guard let values = try flags.values(arguments) else { return nil }
-    members = try values.count("members", least: 1)
-    clients = try values.count("clients", least: 1)
-    requests = try values.count("requests", least: 10)
-    definitions = try values.count("definitions", least: 0)
+    members = try values.count("members", minimum: 1)
+    clients = try values.count("clients", minimum: 1)
+    requests = try values.count("requests", minimum: 10)
+    definitions = try values.count("definitions", minimum: 0)
     control = try ControlPlanePlan(values)
   }
 }

@@ -30,17 +30,17 @@ enum BenchObjects {
   /// share two cores with what is measured.
   static func runningPod(_ line: Bytes) -> String? {
     let bytes = line.array
-    guard place(of: running, in: bytes) != nil, let start = place(of: name, in: bytes) else {
+    guard offset(of: running, in: bytes) != nil, let start = offset(of: name, in: bytes) else {
       return nil
     }
     let rest = bytes[(start + name.count)...].prefix { $0 != UInt8(ascii: "\"") }
     return String(decoding: rest, as: UTF8.self)
   }
 
-  private static func place(of word: [UInt8], in bytes: [UInt8]) -> Int? {
-    guard bytes.count >= word.count else { return nil }
-    for start in 0...(bytes.count - word.count) where bytes[start] == word[0] {
-      if bytes[start..<start + word.count].elementsEqual(word) { return start }
+  private static func offset(of pattern: [UInt8], in bytes: [UInt8]) -> Int? {
+    guard bytes.count >= pattern.count else { return nil }
+    for start in 0...(bytes.count - pattern.count) where bytes[start] == pattern[0] {
+      if bytes[start..<start + pattern.count].elementsEqual(pattern) { return start }
     }
     return nil
   }

@@ -19,9 +19,9 @@ struct CustomResources {
   private static let noise = 1.2
 
   /// Returns whether everything was read back.
-  func run(_ table: inout Figures) async throws -> Bool {
+  func run(_ table: inout ResultsTable) async throws -> Bool {
     try await client.create("/api/v1/namespaces", #"{"metadata":{"name":"custom"}}"#)
-    let isRight = try await objects(&table)
+    let hasPassed = try await measureObjects(&table)
     let memory = try proportionalBytes()
     var bytes = 0
     for number in 1...plan.definitions {
@@ -33,17 +33,17 @@ struct CustomResources {
     let grown = (try proportionalBytes() - memory) >> 20
     table.add(
       "memory for \(plan.definitions) CRDs of \(bytes / plan.definitions / 1000) kB, each in use",
-      "\(grown) MiB", kubernetes: "", isMet: grown < 100, wanted: "100 MiB")
-    try await others(&table)
+      "\(grown) MiB", kubernetes: "", isMet: grown < 100, target: "100 MiB")
+    try await measureOtherRequests(&table)
     var found = 0
     for number in 1...plan.definitions { found += try await client.list(Self.path(number)).count }
-    say("  read back: \(found) objects of \(plan.definitions) custom kinds")
-    return isRight && found == plan.definitions
+    printLine("  read back: \(found) objects of \(plan.definitions) custom kinds")
+    return hasPassed && found == plan.definitions
   }
 
   // MARK: - Objects
 
-  private func objects(_ table: inout Figures) async throws -> Bool {
+  private func measureObjects(_ table: inout ResultsTable) async throws -> Bool {
     try await client.create(Self.definitions, Self.definition(0))
     let paths = [Self.path(0), "/api/v1/namespaces/custom/configmaps"]
     let count = plan.requests / Self.rounds
@@ -53,7 +53,7 @@ struct CustomResources {
       let names = (0..<count).map { "o\(round)-\($0)" }
       for (side, path) in paths.enumerated() {
         creates[side] += try await cpu(names) { name in
-          try await client.create(path, side == 0 ? Self.object(name, of: 0) : Self.map(name))
+          try await client.create(path, side == 0 ? Self.object(name, of: 0) : Self.configMap(name))
         }
         gets[side] += try await cpu(names) { try await Self.get("\(path)/\($0)", by: client) }
       }
@@ -63,7 +63,7 @@ struct CustomResources {
       "CPU per create: custom resource, ConfigMap", creates[0] / all, creates[1] / all, 1.3, &table)
     compare("CPU per get: custom resource, ConfigMap", gets[0] / all, gets[1] / all, 1.3, &table)
     let defaulted = try await client.list(paths[0]).count { $0["spec"]?["size"] == 1 }
-    say("  read back: \(defaulted) custom resources with the schema's default value")
+    printLine("  read back: \(defaulted) custom resources with the schema's default value")
     return defaulted == all
   }
 
@@ -78,13 +78,15 @@ struct CustomResources {
 
   private static func get(_ path: String, by client: APIConnection) async throws {
     let status = try await client.send("GET", path).status
-    guard status == 200 else { throw BenchError.refused("GET \(path) returned status \(status)") }
+    guard status == 200 else {
+      throw BenchError.checkFailed("GET \(path) returned status \(status)")
+    }
   }
 
   // MARK: - Everybody else
 
   /// Compares watches and discovery, in turns, with those of a cluster without definitions.
-  private func others(_ table: inout Figures) async throws {
+  private func measureOtherRequests(_ table: inout ResultsTable) async throws {
     let plain = try APICluster("apibench-plain", plan.control, members: plan.members)
     var times = [Times(), Times()]
     do {
@@ -103,9 +105,9 @@ struct CustomResources {
       ("watch time: with CRDs, without", times.map(\.events)),
       ("API group discovery time: with CRDs, without", times.map(\.discoveries)),
     ]
-    for (what, sides) in rows {
+    for (label, sides) in rows {
       let medians = sides.map { $0.sorted()[$0.count / 2] }
-      compare(what, medians[0], medians[1], Self.noise, &table)
+      compare(label, medians[0], medians[1], Self.noise, &table)
     }
   }
 
@@ -119,21 +121,22 @@ struct CustomResources {
     async throws
   {
     let path = "/api/v1/namespaces/\(namespace)/configmaps"
-    let (client, follower) = (try cluster.connect(on: loop), try cluster.connect(on: loop))
+    let (client, watcher) = (try cluster.connect(on: loop), try cluster.connect(on: loop))
     try await client.create("/api/v1/namespaces", #"{"metadata":{"name":"\#(namespace)"}}"#)
     let count = plan.requests / Self.rounds
     let arrivals = Arrivals()
-    await follower.watch("\(path)?watch=true&labelSelector=bench") { _ in arrivals.note(of: count) }
+    await watcher.watch("\(path)?watch=true&labelSelector=bench") { _ in arrivals.record(of: count)
+    }
     var starts: [Instant] = []
     for number in 0..<count {
       starts.append(Machine.now())
       try await client.create(path, #"{"metadata":{"name":"c\#(number)","labels":{"bench":""}}}"#)
-      let began = Machine.now()
+      let start = Machine.now()
       try await Self.get("/apis/apps/v1", by: client)
-      times.discoveries.append(Machine.now() - began)
+      times.discoveries.append(Machine.now() - start)
     }
     try await arrivals.all.wait("watch events were received", cluster)
-    await follower.close()
+    await watcher.close()
     await client.close()
     times.events += zip(arrivals.times.withLock { $0 }, starts).map { $0 - $1 }
   }
@@ -142,10 +145,10 @@ struct CustomResources {
     let times = Mutex<[Instant]>([])
     let all = Milestone()
 
-    func note(of wanted: Int) {
+    func record(of target: Int) {
       times.withLock { times in
         times.append(Machine.now())
-        all.note(times.count, of: wanted)
+        all.record(times.count, of: target)
       }
     }
   }
@@ -157,12 +160,14 @@ struct CustomResources {
   }
 
   private func compare(
-    _ what: String, _ own: Duration, _ other: Duration, _ most: Double, _ table: inout Figures
+    _ label: String, _ measured: Duration, _ baseline: Duration, _ ratioMax: Double,
+    _ table: inout ResultsTable
   ) {
-    let ratio = seconds(own) / seconds(other)
+    let ratio = seconds(measured) / seconds(baseline)
     table.add(
-      what, "\(microseconds(own)), \(microseconds(other)): \(decimal(ratio))", kubernetes: "",
-      isMet: ratio <= most, wanted: decimal(most))
+      label, "\(microseconds(measured)), \(microseconds(baseline)): \(decimal(ratio))",
+      kubernetes: "",
+      isMet: ratio <= ratioMax, target: decimal(ratioMax))
   }
 
   // MARK: - Texts
@@ -174,7 +179,7 @@ struct CustomResources {
     "/apis/\(group(number))/v1/namespaces/custom/k\(number)s"
   }
 
-  private static func map(_ name: String) -> String {
+  private static func configMap(_ name: String) -> String {
     #"{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"\#(name)"},"#
       + #""data":{"key":"value of \#(name)"}}"#
   }
@@ -187,9 +192,9 @@ struct CustomResources {
   /// Returns a definition of 100 fields, each with a description of its own.
   private static func definition(_ number: Int) -> String {
     let fields = (0..<100).map { field in
-      let words = String(
+      let description = String(
         repeating: "Field \(field) of kind \(number) is described here. ", count: 4)
-      return #""field\#(field)":{"type":"string","description":"\#(words)"}"#
+      return #""field\#(field)":{"type":"string","description":"\#(description)"}"#
     }
     let spec =
       #"{"type":"object","required":["key"],"properties":{"key":{"type":"string","maxLength":63},"#

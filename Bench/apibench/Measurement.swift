@@ -25,38 +25,40 @@ struct Measurement {
         #"{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"\#(name)"}}"#
       try await client.create("/api/v1/namespaces", namespace)
     }
-    var table = Figures()
-    var isRight = try await single(client, &table)
-    if plan.control.replicas > 0 { isRight = try await deployment(client, &table) && isRight }
-    if plan.control.pods > 0 { isRight = try await barePods(client, &table) && isRight }
+    var table = ResultsTable()
+    var hasPassed = try await measureSingleClient(client, &table)
+    if plan.control.replicas > 0 { hasPassed = try await deployment(client, &table) && hasPassed }
+    if plan.control.pods > 0 { hasPassed = try await barePods(client, &table) && hasPassed }
     let usage = try cluster.control.servers.usage()
     addMemory(usage, &table)
     if plan.definitions > 0 {
       let custom = CustomResources(plan: plan, cluster: cluster, client: client, loop: loop)
-      isRight = try await custom.run(&table) && isRight
+      hasPassed = try await custom.run(&table) && hasPassed
     }
     table.show()
-    say("")
-    for process in usage { say(process.line()) }
-    return isRight
+    printLine("")
+    for process in usage { printLine(process.line()) }
+    return hasPassed
   }
 
   /// Fake nodes are no part of a control plane.
-  private func addMemory(_ usage: [ProcessUsage], _ table: inout Figures) {
+  private func addMemory(_ usage: [ProcessUsage], _ table: inout ResultsTable) {
     let control = usage.filter { $0.name != "agent" }
     let proportional = control.reduce(0) { $0 + $1.proportionalBytes } >> 20
-    let resident = control.reduce(0) { $0 + $1.residentBytes } >> 20
+    let rss = control.reduce(0) { $0 + $1.residentBytes } >> 20
     let recorded = RecordedKubernetes.memoryMebibytes
     table.add(
       "control plane memory (PSS)", "\(proportional) MiB",
       kubernetes: "\(decimal(recorded, 0)) MiB", isMet: Double(proportional) <= recorded / 3,
-      wanted: "\(decimal(recorded / 3, 0)) MiB")
-    table.note("control plane memory (RSS)", "\(resident) MiB")
+      target: "\(decimal(recorded / 3, 0)) MiB")
+    table.addWithoutTarget("control plane memory (RSS)", "\(rss) MiB")
   }
 
   // MARK: - One client
 
-  private func single(_ client: APIConnection, _ table: inout Figures) async throws -> Bool {
+  private func measureSingleClient(_ client: APIConnection, _ table: inout ResultsTable)
+    async throws -> Bool
+  {
     let path = "/api/v1/namespaces/single/configmaps"
     let creates = try await timed { number in
       let map =
@@ -65,9 +67,9 @@ struct Measurement {
       try await client.create(path, map)
     }
     let gets = try await timed { number in
-      let answer = try await client.send("GET", "\(path)/c\(number)")
-      guard answer.status == 200 else {
-        throw BenchError.refused("GET returned status \(answer.status)")
+      let response = try await client.send("GET", "\(path)/c\(number)")
+      guard response.status == 200 else {
+        throw BenchError.checkFailed("GET returned status \(response.status)")
       }
     }
     table.add(
@@ -78,17 +80,18 @@ struct Measurement {
       kubernetes: RecordedKubernetes.getMilliseconds)
     table.add(
       "API server CPU per create", microseconds(creates.cpu), kubernetes: "",
-      isMet: creates.cpu <= .microseconds(330), wanted: "330 us")
+      isMet: creates.cpu <= .microseconds(330), target: "330 us")
     table.add(
       "API server CPU per get", microseconds(gets.cpu), kubernetes: "",
-      isMet: gets.cpu <= .microseconds(66), wanted: "66 us")
-    let crowded = try await crowd(path)
+      isMet: gets.cpu <= .microseconds(66), target: "66 us")
+    let concurrentCPU = try await concurrentGetCPU(path)
     table.add(
-      "API server CPU per get, \(plan.clients) clients", microseconds(crowded), kubernetes: "",
-      isMet: crowded <= .microseconds(66), wanted: "66 us")
+      "API server CPU per get, \(plan.clients) clients", microseconds(concurrentCPU),
+      kubernetes: "",
+      isMet: concurrentCPU <= .microseconds(66), target: "66 us")
     let found = try await client.list(path)
     let values = Set(found.compactMap { $0["data"]?["key"]?.string })
-    say("  read back: \(found.count) ConfigMaps with \(values.count) values")
+    printLine("  read back: \(found.count) ConfigMaps with \(values.count) values")
     return found.count == plan.requests && values.count == plan.requests
   }
 
@@ -102,16 +105,16 @@ struct Measurement {
     var times: [Duration] = []
     let before = try cluster.serverCPU()
     for number in 0..<plan.requests {
-      let began = Machine.now()
+      let start = Machine.now()
       try await request(number)
-      times.append(Machine.now() - began)
+      times.append(Machine.now() - start)
     }
     let cpu = (try cluster.serverCPU() - before) / plan.requests
     return Timing(median: times.sorted()[times.count / 2], cpu: cpu)
   }
 
   /// The API server's CPU for each GET of many clients at once.
-  private func crowd(_ path: String) async throws -> Duration {
+  private func concurrentGetCPU(_ path: String) async throws -> Duration {
     let clients = try (0..<plan.clients).map { _ in try cluster.connect(on: loop) }
     // A handshake costs as much as many requests, and is not asked about.
     for client in clients { _ = try await client.send("GET", "\(path)/c0") }
@@ -121,9 +124,9 @@ struct Measurement {
         let numbers = stride(from: index, to: plan.requests, by: clients.count)
         group.addTask {
           for number in numbers {
-            let answer = try await client.send("GET", "\(path)/c\(number)")
-            guard answer.status == 200 else {
-              throw BenchError.refused("GET returned status \(answer.status)")
+            let response = try await client.send("GET", "\(path)/c\(number)")
+            guard response.status == 200 else {
+              throw BenchError.checkFailed("GET returned status \(response.status)")
             }
           }
         }
@@ -137,51 +140,53 @@ struct Measurement {
 
   // MARK: - A Deployment
 
-  private func deployment(_ client: APIConnection, _ table: inout Figures) async throws -> Bool {
+  private func deployment(_ client: APIConnection, _ table: inout ResultsTable) async throws -> Bool
+  {
     let path = "/apis/apps/v1/namespaces/rolled/deployments"
     try await client.create(path, BenchObjects.deployment)
-    let follower = try cluster.connect(on: loop)
+    let watcher = try cluster.connect(on: loop)
     let ready = Milestone()
-    let wanted = plan.control.replicas
-    await follower.watch("\(path)?watch=true") { line in
+    let replicas = plan.control.replicas
+    await watcher.watch("\(path)?watch=true") { line in
       let status = Measurement.parsed(line)["object"]?["status"]
-      ready.note(Int(status?["readyReplicas"]?.int64 ?? 0), of: wanted)
+      ready.record(Int(status?["readyReplicas"]?.int64 ?? 0), of: replicas)
     }
-    let began = Machine.now()
-    let patch = Bytes(#"{"spec":{"replicas":\#(wanted)}}"#)
-    let answer = try await client.send(
+    let start = Machine.now()
+    let patch = Bytes(#"{"spec":{"replicas":\#(replicas)}}"#)
+    let response = try await client.send(
       "PATCH", "\(path)/web/scale", "application/merge-patch+json", body: patch)
-    guard answer.status == 200 else {
-      throw BenchError.refused("scaling returned status \(answer.status): \(answer.body.text)")
+    guard response.status == 200 else {
+      throw BenchError.checkFailed(
+        "scaling returned status \(response.status): \(response.body.text)")
     }
     try await ready.wait("replicas are ready", cluster)
-    let took = Machine.now() - began
-    await follower.close()
+    let elapsed = Machine.now() - start
+    await watcher.close()
     table.add(
-      "Deployment, 0 to \(wanted) ready", seconds(took), "s",
+      "Deployment, 0 to \(replicas) ready", seconds(elapsed), "s",
       kubernetes: RecordedKubernetes.deploymentUpSeconds)
     let running = try await runningPods("rolled", client)
-    let gone = try await client.send("DELETE", "\(path)/web")
-    guard gone.status == 200 else {
-      throw BenchError.refused("DELETE returned status \(gone.status)")
+    let deletion = try await client.send("DELETE", "\(path)/web")
+    guard deletion.status == 200 else {
+      throw BenchError.checkFailed("DELETE returned status \(deletion.status)")
     }
     try await awaitNoPods("rolled", client)
-    return running == wanted
+    return running == replicas
   }
 
   // MARK: - Bare pods
 
-  private func barePods(_ client: APIConnection, _ table: inout Figures) async throws -> Bool {
+  private func barePods(_ client: APIConnection, _ table: inout ResultsTable) async throws -> Bool {
     let path = "/api/v1/namespaces/bare/pods"
-    let follower = try cluster.connect(on: loop)
+    let watcher = try cluster.connect(on: loop)
     let running = Milestone()
     let pods = plan.control.pods
-    await follower.watch("\(path)?watch=true") { line in
-      if let name = BenchObjects.runningPod(line) { running.note(name, of: pods) }
+    await watcher.watch("\(path)?watch=true") { line in
+      if let name = BenchObjects.runningPod(line) { running.record(name, of: pods) }
     }
     let clients = try (0..<plan.clients).map { _ in try cluster.connect(on: loop) }
     let before = try cluster.serverCPU()
-    let began = Machine.now()
+    let start = Machine.now()
     try await withThrowingTaskGroup(of: Void.self) { group in
       for (index, client) in clients.enumerated() {
         let numbers = stride(from: index, to: pods, by: clients.count)
@@ -191,22 +196,23 @@ struct Measurement {
       }
       try await group.waitForAll()
     }
-    let created = Machine.now() - began
+    let created = Machine.now() - start
     try await running.wait("pods are running", cluster)
-    let took = Machine.now() - began
+    let elapsed = Machine.now() - start
     let cpu = try cluster.serverCPU() - before
-    await follower.close()
+    await watcher.close()
     for client in clients { await client.close() }
     let rate = Double(pods) / seconds(created)
     let recorded = RecordedKubernetes.podsPerSecond
     table.add(
       "\(pods) pods created by \(plan.clients) clients", "\(decimal(rate, 0))/s",
       kubernetes: "\(decimal(recorded, 0))/s", isMet: rate >= recorded * 2,
-      wanted: "\(decimal(recorded * 2, 0))/s")
+      target: "\(decimal(recorded * 2, 0))/s")
     table.add(
-      "\(pods) pods, first create to all Running", seconds(took), "s",
+      "\(pods) pods, first create to all Running", seconds(elapsed), "s",
       kubernetes: RecordedKubernetes.thousandPodsSeconds)
-    say("  \(decimal(seconds(cpu))) s CPU of the API server for \(pods) pods, created to Running")
+    printLine(
+      "  \(decimal(seconds(cpu))) s CPU of the API server for \(pods) pods, created to Running")
     return try await runningPods("bare", client) == pods
   }
 
@@ -219,14 +225,15 @@ struct Measurement {
       pod["status"]?["phase"]?.string == "Running" && pod.hasCondition("Ready")
         && pod["spec"]?["nodeName"]?.string?.isEmpty == false
     }
-    say("  read back: \(running) of \(found.count) pods in namespace \(namespace) are running")
+    printLine(
+      "  read back: \(running) of \(found.count) pods in namespace \(namespace) are running")
     return found.count == running ? running : -1
   }
 
   private func awaitNoPods(_ namespace: String, _ client: APIConnection) async throws {
     try await cluster.control.wait {
-      let left = try await client.list("/api/v1/namespaces/\(namespace)/pods").count
-      return left == 0 ? nil : "\(left) pods of the Deployment still exist"
+      let remaining = try await client.list("/api/v1/namespaces/\(namespace)/pods").count
+      return remaining == 0 ? nil : "\(remaining) pods of the Deployment still exist"
     }
   }
 

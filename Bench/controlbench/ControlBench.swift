@@ -37,7 +37,8 @@ enum ControlBench {
   private nonisolated static func measureScale(_ plan: BenchPlan) throws -> Int32 {
     var large = plan.control
     large.nodes = plan.scaleNodes
-    let control = try ControlPlane(large, folder: try large.makeFolder("controlbench"), members: 3)
+    let control = try ControlPlane(
+      large, directory: try large.makeDirectory("controlbench"), members: 3)
     return try control.measure { loop in
       try await ScaleMeasurement(control, loop: loop).run(pods: plan.scalePods)
     }
@@ -60,7 +61,7 @@ enum ControlBench {
   private nonisolated static func measurePods(_ plan: BenchPlan) throws -> Int32 {
     guard plan.control.pods + plan.control.replicas > 0 else { return 0 }
     let control = try ControlPlane(
-      plan.control, folder: try plan.control.makeFolder("controlbench"), members: 3)
+      plan.control, directory: try plan.control.makeDirectory("controlbench"), members: 3)
     return try control.measure { loop in
       try await Measurement(plan, control, loop: loop).run()
     }
@@ -78,7 +79,7 @@ struct BenchPlan: Sendable {
   let scalePods: Int
   let control: ControlPlanePlan
   let writers: Int
-  let workloads: [(Workload, size: Int)]
+  let workloads: [(ControlBenchWorkload, size: Int)]
 
   /// Nil where `--help` was all that was asked for.
   init?(_ arguments: [String]) throws {
@@ -96,7 +97,7 @@ struct BenchPlan: Sendable {
     flags.declare(
       "writers", .integer, default: "8",
       help: "number of concurrent clients that create pods and Jobs")
-    for workload in Workload.allCases {
+    for workload in ControlBenchWorkload.allCases {
       flags.declare(
         workload.rawValue, .integer, default: String(workload.size.usual),
         help: "number of \(workload.size.meaning); 0 skips this measurement")
@@ -109,10 +110,12 @@ struct BenchPlan: Sendable {
       }
       return part
     }
-    scaleNodes = try values.count("scale-nodes", least: 1)
-    scalePods = try values.count("scale-pods", least: 10)
-    writers = try values.count("writers", least: 1)
-    workloads = try Workload.allCases.map { ($0, try values.count($0.rawValue, least: 0)) }
+    scaleNodes = try values.count("scale-nodes", minimum: 1)
+    scalePods = try values.count("scale-pods", minimum: 10)
+    writers = try values.count("writers", minimum: 1)
+    workloads = try ControlBenchWorkload.allCases.map {
+      ($0, try values.count($0.rawValue, minimum: 0))
+    }
     control = try ControlPlanePlan(values)
   }
 }

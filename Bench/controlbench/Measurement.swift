@@ -31,16 +31,16 @@ struct Measurement {
         try await writer.write(.create(.namespace, try BenchObjects.namespace(name)))
       }
     }
-    var isRight = true
+    var hasPassed = true
     if plan.control.pods > 0 {
-      try await writer.take(namespace: "bare")
-      isRight = try await barePods(writer) && isRight
+      try await writer.load(namespace: "bare")
+      hasPassed = try await barePods(writer) && hasPassed
     }
     if plan.control.replicas > 0 {
-      try await writer.take(namespace: "rolled")
-      isRight = try await deployment(writer) && isRight
+      try await writer.load(namespace: "rolled")
+      hasPassed = try await deployment(writer) && hasPassed
     }
-    return isRight
+    return hasPassed
   }
 
   // MARK: - Phases
@@ -52,10 +52,10 @@ struct Measurement {
     }
     let first = try await revision() + 1
     let before = try control.servers.usage()
-    let began = Machine.now()
+    let start = Machine.now()
     let tally = PodTally(namespace: "bare", loop: loop)
     var applied = Duration.zero
-    let running = try await following(tally, from: first) {
+    let running = try await whileWatching(tally, from: first) {
       try await withThrowingTaskGroup(of: Void.self) { group in
         for (index, writer) in writers.enumerated() {
           let numbers = stride(from: index, to: plan.control.pods, by: plan.writers)
@@ -68,15 +68,16 @@ struct Measurement {
         }
         try await group.waitForAll()
       }
-      applied = Machine.now() - began
+      applied = Machine.now() - start
       try await tally.wait(forReady: plan.control.pods)
-      return Machine.now() - began
+      return Machine.now() - start
     }
     let after = try control.servers.usage()
     let last = try await revision()
-    say("\(plan.control.pods) bare pods over \(plan.control.nodes) nodes, \(plan.writers) writers")
-    say("  applied        \(decimal(seconds(applied))) s")
-    say(
+    printLine(
+      "\(plan.control.pods) bare pods over \(plan.control.nodes) nodes, \(plan.writers) writers")
+    printLine("  applied        \(decimal(seconds(applied))) s")
+    printLine(
       "  all running    \(decimal(seconds(running))) s   "
         + "(Kubernetes 1.33, 1000 pods: \(RecordedKubernetes.thousandPodsSeconds) s)")
     let count = try await HistoryCount(client, namespace: "bare", first: first, last: last)
@@ -94,20 +95,20 @@ struct Measurement {
     let first = try await revision() + 1
     let before = try control.servers.usage()
     let tally = PodTally(namespace: "rolled", loop: loop)
-    let (up, middle, down) = try await following(tally, from: first) {
+    let (up, middle, down) = try await whileWatching(tally, from: first) {
       let up = try await scale(key, to: plan.control.replicas, writer, tally)
       let middle = try await revision()
       guard try await readBack("rolled", expected: plan.control.replicas) else {
-        throw BenchError.refused("some pods of the Deployment are not running")
+        throw BenchError.checkFailed("some pods of the Deployment are not running")
       }
       return (up, middle, try await scale(key, to: 0, writer, tally))
     }
     let after = try control.servers.usage()
-    say("a Deployment with \(plan.control.replicas) replicas on \(plan.control.nodes) nodes")
-    say(
+    printLine("a Deployment with \(plan.control.replicas) replicas on \(plan.control.nodes) nodes")
+    printLine(
       "  0 to all ready \(decimal(seconds(up))) s   "
         + "(Kubernetes 1.33, 500 replicas: \(RecordedKubernetes.deploymentUpSeconds) s)")
-    say(
+    printLine(
       "  all to 0       \(decimal(seconds(down))) s   "
         + "(Kubernetes 1.33, 500 replicas: \(RecordedKubernetes.deploymentDownSeconds) s)")
     let count = try await HistoryCount(client, namespace: "rolled", first: first, last: middle)
@@ -120,28 +121,28 @@ struct Measurement {
   private func scale(
     _ key: ObjectKey, to replicas: Int, _ writer: ObjectWriter, _ tally: PodTally
   ) async throws -> Duration {
-    let began = Machine.now()
+    let start = Machine.now()
     while true {
       guard let object = try await writer.read(key), var spec = object.json["spec"]?.object else {
-        throw BenchError.refused("the Deployment no longer exists")
+        throw BenchError.checkFailed("the Deployment no longer exists")
       }
-      var wanted = object.json
+      var desired = object.json
       spec["replicas"] = .number(JSONNumber(Int64(replicas)))
-      wanted["spec"] = .object(spec)
+      desired["spec"] = .object(spec)
       do {
-        try await writer.write(.update(from: object, to: wanted))
+        try await writer.write(.update(from: object, to: desired))
         break
-      } catch BenchError.refused {
+      } catch BenchError.checkFailed {
         // Its status was written meanwhile: read it again.
         continue
       }
     }
     try await tally.wait(forReady: replicas)
-    return Machine.now() - began
+    return Machine.now() - start
   }
 
   /// Runs `body` while the tally follows, within the limit.
-  private func following<Value: Sendable>(
+  private func whileWatching<Value: Sendable>(
     _ tally: PodTally, from revision: Int64, _ body: () async throws -> Value
   ) async throws -> Value {
     let follower = Task(executorPreference: loop) { [client] in
@@ -149,12 +150,13 @@ struct Measurement {
     }
     let watchdog = Task(executorPreference: loop) { [control] in
       do {
-        try await Task.sleep(for: control.plan.limit)
+        try await Task.sleep(for: control.plan.timeout)
       } catch {
         // The body ended in time.
         return
       }
-      await tally.giveUp(BenchError.overdue(await tally.standing, log: control.servers.folder))
+      await tally.fail(
+        BenchError.timedOut(await tally.progressDescription, log: control.servers.directory))
     }
     defer {
       follower.cancel()
@@ -177,39 +179,39 @@ struct Measurement {
         rangeEnd: Bytes("/registry/pods/\(namespace)0")))
     var running = 0
     for entry in found.kvs {
-      let facts = PodFacts(try JSONValue(parsing: entry.value).object ?? JSONObject())
-      if facts.phase == .running, !facts.node.isEmpty { running += 1 }
+      let info = PodSummary(try JSONValue(parsing: entry.value).object ?? JSONObject())
+      if info.phase == .running, !info.node.isEmpty { running += 1 }
     }
-    say("  read back      \(running) of \(found.kvs.count) pods are running")
+    printLine("  read back      \(running) of \(found.kvs.count) pods are running")
     return running == expected && found.kvs.count == expected
   }
 
   private func report(_ count: HistoryCount) {
     let ratios = count.bytesRatios
-    say("  per pod        at most \(count.revisionsMax) revisions (limit 8)")
-    say(
+    printLine("  per pod        at most \(count.revisionsMax) revisions (limit 8)")
+    printLine(
       "  per pod        bytes written: \(decimal(ratios.mean)) times the pod's size "
         + "(\(count.meanFinalBytes) bytes) on average, "
         + "at most \(decimal(ratios.worst)) times (limit 4)")
   }
 
   private func report(_ before: [ProcessUsage], _ after: [ProcessUsage]) {
-    for (earlier, later) in zip(before, after) { say(later.line(since: earlier)) }
+    for (earlier, later) in zip(before, after) { printLine(later.line(since: earlier)) }
   }
 }
 
 extension ControlPlane {
   /// Waits until every node has a Node object that is ready.
   func awaitNodes(_ client: StoreClient) async throws {
-    let wanted = plan.nodes
-    try await wait(pause: .milliseconds(100 + wanted / 2)) {
+    let expected = plan.nodes
+    try await wait(interval: .milliseconds(100 + expected / 2)) {
       do {
         let found = try await client.range(
           RangeRequest(key: Bytes("/registry/nodes/"), rangeEnd: Bytes("/registry/nodes0")))
         let ready = try found.kvs.count { entry in
-          NodeFacts(try JSONValue(parsing: entry.value).object ?? JSONObject()).isReady
+          NodeSummary(try JSONValue(parsing: entry.value).object ?? JSONObject()).isReady
         }
-        return ready == wanted ? nil : "\(ready) of \(wanted) nodes are ready"
+        return ready == expected ? nil : "\(ready) of \(expected) nodes are ready"
       } catch let error as StoreError {
         return "\(error)"
       }

@@ -28,9 +28,9 @@ struct ObjectWriter: Sendable {
   }
 
   /// The view that admission needs: the namespace as it stands.
-  mutating func take(namespace name: String) async throws {
+  mutating func load(namespace name: String) async throws {
     guard let namespace = try await read(ObjectKey(.namespace, name: name)) else {
-      throw BenchError.refused("namespace \(name) does not exist")
+      throw BenchError.checkFailed("namespace \(name) does not exist")
     }
     _ = view.put(namespace)
   }
@@ -38,7 +38,7 @@ struct ObjectWriter: Sendable {
   func read(_ key: ObjectKey) async throws -> StoredObject? {
     guard let entry = try await client.get(StoreKey.object(key).bytes) else { return nil }
     guard let object = try JSONValue(parsing: entry.value).object else {
-      throw BenchError.refused("\(key.name) is not a JSON object")
+      throw BenchError.checkFailed("\(key.name) is not a JSON object")
     }
     return StoredObject(
       key: .object(key), json: object, createRevision: entry.createRevision,
@@ -69,11 +69,11 @@ struct ObjectWriter: Sendable {
         RequestOp(request: .deleteRange(DeleteRangeRequest(key: key.bytes)))
       }
     }
-    let answer = try await client.txn(request)
-    guard answer.succeeded else {
-      throw BenchError.refused("the store rejected the write \(intent)")
+    let response = try await client.txn(request)
+    guard response.succeeded else {
+      throw BenchError.checkFailed("the store rejected the write \(intent)")
     }
-    return answer.header?.revision ?? 0
+    return response.header?.revision ?? 0
   }
 }
 
@@ -111,7 +111,7 @@ enum BenchObjects {
 
   private static func object(_ text: String) throws -> JSONObject {
     guard let object = try JSONValue(parsing: Bytes(text)).object else {
-      throw BenchError.refused("a manifest is not a JSON object")
+      throw BenchError.checkFailed("a manifest is not a JSON object")
     }
     return object
   }

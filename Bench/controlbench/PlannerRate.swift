@@ -12,33 +12,33 @@ struct PlannerRate {
   enum Template: String, CaseIterable {
     case plain = "no constraints"
     case spread = "zone topology spread"
-    case apart = "pod anti-affinity"
+    case antiAffinity = "pod anti-affinity"
   }
 
   private let scheduler = Scheduler()
   private var view = ClusterView()
   private var context = PlanContext(now: Machine.wallTime(), random: PRNG(seed: 1))
   private var revision: Int64 = 0
-  private var spent = Duration.zero
+  private var elapsed = Duration.zero
 
   private static let podsPerPlan = 500
 
   /// Prints the time for a pod on a tenth of the nodes and on all. Returns whether all were placed.
   static func report(nodes: Int, pods: Int) throws -> Bool {
-    say("scheduling algorithm only, with all pods from one template")
-    var isRight = true
+    printLine("scheduling algorithm only, with all pods from one template")
+    var hasPassed = true
     for template in Template.allCases {
       for share in [10, 1] {
         let (nodes, pods) = (max(1, nodes / share), max(1, pods / share))
         var rate = try PlannerRate(nodes: nodes)
-        isRight = try rate.place(pods, of: template) && isRight
-        let each = seconds(rate.spent) / Double(pods)
-        say(
+        hasPassed = try rate.schedule(pods, of: template) && hasPassed
+        let perPod = seconds(rate.elapsed) / Double(pods)
+        printLine(
           "  \(padded(template.rawValue, 20)) \(pods) pods on \(nodes) nodes: "
-            + "\(decimal(each * 1e6, 1)) us per pod, \(Int(1 / each)) pods/s")
+            + "\(decimal(perPod * 1e6, 1)) us per pod, \(Int(1 / perPod)) pods/s")
       }
     }
-    return isRight
+    return hasPassed
   }
 
   private init(nodes: Int) throws {
@@ -54,10 +54,10 @@ struct PlannerRate {
       ]
       put(ObjectKey(.node, name: "n\(number)"), node.object ?? JSONObject())
     }
-    context.index = scheduler.index(of: view)
+    context.index = scheduler.makeIndex(of: view)
   }
 
-  private mutating func place(_ count: Int, of template: Template) throws -> Bool {
+  private mutating func schedule(_ count: Int, of template: Template) throws -> Bool {
     for first in stride(from: 0, to: count, by: Self.podsPerPlan) {
       for number in first..<min(count, first + Self.podsPerPlan) {
         var pod = try BenchObjects.pod(number, in: "default")
@@ -65,9 +65,9 @@ struct PlannerRate {
         pod.edit("spec") { Self.add(template, to: &$0) }
         put(ObjectKey(.pod, namespace: "default", name: "pod-\(number)"), pod)
       }
-      let began = Machine.now()
+      let start = Machine.now()
       let plan = scheduler.reconcile(.everything, in: view, context: &context)
-      spent += Machine.now() - began
+      elapsed += Machine.now() - start
       for case .bind(let pod, let node) in plan.steps.flatMap(\.intents) {
         var bound = pod.json
         bound.edit("spec") { $0["nodeName"] = .string(node) }
@@ -88,11 +88,11 @@ struct PlannerRate {
           "whenUnsatisfiable": "DoNotSchedule", "labelSelector": selector,
         ]
       ]
-    case .apart:
+    case .antiAffinity:
       let term: JSONValue = ["labelSelector": selector, "topologyKey": "kubernetes.io/hostname"]
-      let wishes: JSONValue = [["weight": 100, "podAffinityTerm": term]]
+      let preferences: JSONValue = [["weight": 100, "podAffinityTerm": term]]
       spec["affinity"] = [
-        "podAntiAffinity": ["preferredDuringSchedulingIgnoredDuringExecution": wishes]
+        "podAntiAffinity": ["preferredDuringSchedulingIgnoredDuringExecution": preferences]
       ]
     }
   }
@@ -104,8 +104,8 @@ struct PlannerRate {
       key: .object(key), json: json, createRevision: view[key]?.createRevision ?? revision,
       modRevision: revision)
     let old = view.put(object)
-    let began = Machine.now()
-    context.index?.follow(old: old, new: object, in: view)
-    spent += Machine.now() - began
+    let start = Machine.now()
+    context.index?.update(old: old, new: object, in: view)
+    elapsed += Machine.now() - start
   }
 }

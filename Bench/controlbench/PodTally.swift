@@ -26,8 +26,8 @@ actor PodTally: LoopActor {
     let request = WatchCreateRequest(key: prefix, rangeEnd: Bytes(end), startRevision: revision)
     do {
       for try await batch in client.watch(request) {
-        for event in batch.events { try take(event) }
-        settle()
+        for event in batch.events { try apply(event) }
+        resumeIfMet()
       }
     } catch {
       failure = error
@@ -36,7 +36,7 @@ actor PodTally: LoopActor {
     }
   }
 
-  private func take(_ event: EtcdAPI.Event) throws {
+  private func apply(_ event: EtcdAPI.Event) throws {
     guard let entry = event.kv else { return }
     switch event.type {
     case .put:
@@ -56,7 +56,7 @@ actor PodTally: LoopActor {
     }
   }
 
-  private func settle() {
+  private func resumeIfMet() {
     guard let waiter, waiter.isMet(ready.count, present.count) else { return }
     self.waiter = nil
     waiter.1.resume()
@@ -67,15 +67,15 @@ actor PodTally: LoopActor {
     if let failure { throw failure }
     try await withCheckedThrowingContinuation { continuation in
       waiter = ({ ready, present in ready == count && present == count }, continuation)
-      settle()
+      resumeIfMet()
     }
   }
 
   /// Gives up what is waited for.
-  func giveUp(_ error: any Error) {
+  func fail(_ error: any Error) {
     waiter?.1.resume(throwing: error)
     waiter = nil
   }
 
-  var standing: String { "\(ready.count) of \(present.count) pods are ready" }
+  var progressDescription: String { "\(ready.count) of \(present.count) pods are ready" }
 }

@@ -26,49 +26,49 @@ struct ScaleMeasurement: Sendable {
   /// run at the end.
   func run(pods: Int) async throws -> Bool {
     try await control.awaitNodes(client)
-    say("\(pods) pods on \(control.plan.nodes) hollow nodes")
+    printLine("\(pods) pods on \(control.plan.nodes) hollow nodes")
     let before = try control.servers.usage()
     let steady = pods / 10
-    let burst = try await place(pods - steady, in: "burst", pause: .zero)
-    say(
+    let burst = try await schedule(pods - steady, in: "burst", interval: .zero)
+    printLine(
       "  burst          \(Int(Double(pods - steady) / seconds(burst.all))) pods/s "
         + "created and bound"
     )
     try await awaitRunning(pods - steady)
-    let paced = try await place(steady, in: "steady", pause: .seconds(1) / Self.podsPerSecond)
+    let paced = try await schedule(steady, in: "steady", interval: .seconds(1) / Self.podsPerSecond)
     let waits = [50, 99].map { decimal(1000 * seconds(paced.waits[steady * $0 / 100]), 0) }
-    say(
+    printLine(
       "  \(Self.podsPerSecond) pods/s     created to bound: p50 \(waits[0]) ms, p99 \(waits[1]) ms")
     try await awaitRunning(pods)
-    say("  read back      \(pods) pods are running")
+    printLine("  read back      \(pods) pods are running")
     for (earlier, later) in zip(before, try control.servers.usage()) {
-      say(later.line(since: earlier))
+      printLine(later.line(since: earlier))
     }
     return true
   }
 
   /// Returns the time until the last pod was bound, and each pod's wait, in rising order. A wait
   /// begins when its pod was due, so that a slow creation counts too.
-  private func place(
-    _ count: Int, in namespace: String, pause: Duration
+  private func schedule(
+    _ count: Int, in namespace: String, interval: Duration
   ) async throws -> (all: Duration, waits: [Duration]) {
     var writer = try ObjectWriter(control, loop: loop)
     let revision = try await writer.write(
       .create(.namespace, try BenchObjects.namespace(namespace)))
-    try await writer.take(namespace: namespace)
-    let (watch, began) = (BindWatch(namespace: namespace, loop: loop), Machine.now())
+    try await writer.load(namespace: namespace)
+    let (watch, start) = (BindWatch(namespace: namespace, loop: loop), Machine.now())
     try await withThrowingTaskGroup(of: Void.self) { [writer] group in
       group.addTask { try await watch.follow(client, from: revision, until: count) }
       group.addTask {
-        try await Task.sleep(for: control.plan.limit)
-        throw BenchError.overdue(
-          "\(await watch.times.count) pods are bound", log: control.servers.folder)
+        try await Task.sleep(for: control.plan.timeout)
+        throw BenchError.timedOut(
+          "\(await watch.times.count) pods are bound", log: control.servers.directory)
       }
       for first in 0..<Self.writers {
         group.addTask {
           for number in stride(from: first, to: count, by: Self.writers) {
-            let early = (began + pause * number) - Machine.now()
-            if early > .zero { try await Task.sleep(for: early) }
+            let delay = (start + interval * number) - Machine.now()
+            if delay > .zero { try await Task.sleep(for: delay) }
             try await writer.write(.create(.pod, try BenchObjects.pod(number, in: namespace)))
           }
         }
@@ -78,14 +78,14 @@ struct ScaleMeasurement: Sendable {
     }
     let times = await watch.times
     let waits = (0..<count).compactMap { number in
-      times["pod-\(number)"].map { $0 - (began + pause * number) }
+      times["pod-\(number)"].map { $0 - (start + interval * number) }
     }
-    return ((times.values.max() ?? began) - began, waits.sorted())
+    return ((times.values.max() ?? start) - start, waits.sorted())
   }
 
   /// Reads all pods anew, and seldom, since that is work for the store too.
   private func awaitRunning(_ count: Int) async throws {
-    try await control.wait(pause: .seconds(5)) {
+    try await control.wait(interval: .seconds(5)) {
       let phase = Bytes(#""phase":"Running""#)
       let all = RangeRequest(key: "/registry/pods/", rangeEnd: "/registry/pods0")
       let running = try await client.range(all).kvs.count {

@@ -26,7 +26,7 @@ struct WorkloadMeasurement {
     client = try cluster.connect(on: loop)
     try await wait(for: Self.core + "/serviceaccounts") { _ in true }
     var revision: JSONValue?
-    try await cluster.control.wait(pause: .milliseconds(500)) { [client] in
+    try await cluster.control.wait(interval: .milliseconds(500)) { [client] in
       let list = try await client.send("GET", Self.core + "/pods")
       let earlier = revision
       revision = try JSONValue(parsing: list.body)["metadata"]?["resourceVersion"]
@@ -35,8 +35,8 @@ struct WorkloadMeasurement {
   }
 
   /// Returns whether everything ended as it should.
-  func run(_ workload: Workload) async throws -> Bool {
-    say("\(size) \(workload.size.meaning); \(cluster.control.plan.nodes) nodes in total")
+  func run(_ workload: ControlBenchWorkload) async throws -> Bool {
+    printLine("\(size) \(workload.size.meaning); \(cluster.control.plan.nodes) nodes in total")
     switch workload {
     case .statefulSet: return try await statefulSet()
     case .daemonSet: return try await daemonSet()
@@ -92,23 +92,23 @@ struct WorkloadMeasurement {
     let pods = try await client.list(Self.core + "/pods")
     try await timed("replicas doubled") {
       for name in pods.compactMap({ $0["metadata"]?["name"]?.string }) {
-        let answer = try await client.send(
+        let response = try await client.send(
           "PATCH", "\(Self.core)/pods/\(name)", "application/merge-patch+json",
           body: Bytes(WorkloadManifests.doubledUsage))
-        guard answer.status == 200 else { throw BenchError.refused(answer.body.text) }
+        guard response.status == 200 else { throw BenchError.checkFailed(response.body.text) }
       }
       try await wait(for: path, status: "readyReplicas", toBe: 2 * size)
     }
     return try await readBack(2 * size, "Running") { $0["metadata"]?["name"] }
   }
 
-  private func timed(_ end: String, _ body: () async throws -> Void) async throws {
+  private func timed(_ label: String, _ body: () async throws -> Void) async throws {
     let before = try cluster.control.servers.usage()
-    let began = Machine.now()
+    let start = Machine.now()
     try await body()
-    say("  \(padded(end, 20)) \(decimal(seconds(Machine.now() - began))) s")
+    printLine("  \(padded(label, 20)) \(decimal(seconds(Machine.now() - start))) s")
     for (earlier, later) in zip(before, try cluster.control.servers.usage()) {
-      say(later.line(since: earlier))
+      printLine(later.line(since: earlier))
     }
   }
 
@@ -127,9 +127,9 @@ struct WorkloadMeasurement {
         guard let object = try JSONValue(parsing: line)["object"], isDone(object),
           let name = object["metadata"]?["name"]?.string
         else { return }
-        done.note(name, of: count)
+        done.record(name, of: count)
       } catch {
-        say("the watch of \(path) returned invalid JSON: \(error)")
+        printLine("the watch of \(path) returned invalid JSON: \(error)")
       }
     }
     try await done.wait("of \(count) objects in \(path) reached the expected state", cluster)
@@ -139,12 +139,12 @@ struct WorkloadMeasurement {
   /// Returns whether a fresh list has just so many pods, all in the phase, and each in a place of
   /// its own.
   private func readBack(
-    _ count: Int, _ phase: String, place: (JSONValue) -> JSONValue?
+    _ count: Int, _ phase: String, identity: (JSONValue) -> JSONValue?
   ) async throws -> Bool {
     let pods = try await client.list(Self.core + "/pods")
     let inPhase = pods.filter { $0["status"]?["phase"]?.string == phase }
-    let places = Set(inPhase.compactMap { place($0)?.string })
-    say("  \(padded("read back", 20)) \(places.count) of \(pods.count) pods: \(phase)")
-    return pods.count == count && places.count == count
+    let identities = Set(inPhase.compactMap { identity($0)?.string })
+    printLine("  \(padded("read back", 20)) \(identities.count) of \(pods.count) pods: \(phase)")
+    return pods.count == count && identities.count == count
   }
 }

@@ -14,7 +14,7 @@ enum HTTPBench {
     for style in RequestStyle.allCases {
       var best = Double.infinity
       for _ in 0..<7 { best = min(best, measure(style)) }
-      say("\(style.rawValue): \(Int(best)) ns per call")
+      printLine("\(style.rawValue): \(Int(best)) ns per call")
     }
   }
 
@@ -46,7 +46,7 @@ enum HTTPBench {
       path: "/etcdserverpb.KV/Put", authority: "127.0.0.1:2379", scheme: "http")
     /// Fields stored since the whole section was; it is stored again before its indices need two
     /// bytes.
-    private var newer: Int?
+    private var newerFields: Int?
 
     init(style: RequestStyle) {
       self.style = style
@@ -55,16 +55,16 @@ enum HTTPBench {
     mutating func next() -> Bytes {
       if style == .literal { return HPACKEncoder.encode(fields) }
       var block = ByteBuffer()
-      guard let newer, newer < 30 else {
+      guard let newerFields, newerFields < 30 else {
         for field in fields { store(field, in: &block) }
-        self.newer = 0
+        self.newerFields = 0
         return block.take()
       }
       // The last field stored has index 62, the first one that and five.
-      for place in 0..<6 { block.write(UInt8(0x80 + 62 + newer + 5 - place)) }
+      for position in 0..<6 { block.write(UInt8(0x80 + 62 + newerFields + 5 - position)) }
       if style == .deadline {
-        store(HeaderField("grpc-timeout", Bytes("\(4_000_000 + newer)u")), in: &block)
-        self.newer = newer + 1
+        store(HeaderField("grpc-timeout", Bytes("\(4_000_000 + newerFields)u")), in: &block)
+        self.newerFields = newerFields + 1
       }
       return block.take()
     }
@@ -99,10 +99,10 @@ enum HTTPBench {
     frame(4, 0, 0, Bytes(), into: &start)
     frame(8, 0, 0, Bytes([0x7F, 0, 0, 0]), into: &start)
     connection.receive(start.take(), into: &events)
-    let answer = Bytes([UInt8](repeating: 7, count: 30))
+    let response = Bytes([UInt8](repeating: 7, count: 30))
     var messages: [Bytes] = []
     var served = 0
-    let begin = Machine.threadCPUTime()
+    let startTime = Machine.threadCPUTime()
     for read in input {
       connection.receive(read, into: &events)
       for event in events {
@@ -118,7 +118,7 @@ enum HTTPBench {
             try reader.receive(bytes, into: &messages)
           } catch { preconditionFailure(error.message) }
           messages.removeAll(keepingCapacity: true)
-          connection.sendAnswer(stream: stream, answer)
+          connection.sendUnaryResponse(stream: stream, response)
         case .failed(let error): preconditionFailure("\(error)")
         case .oversizedHeaders, .trailers, .reset, .writable, .pong, .goAway: break
         }
@@ -126,7 +126,7 @@ enum HTTPBench {
       events.removeAll(keepingCapacity: true)
       while connection.takeOutput(into: &events) != nil {}
     }
-    let spent = Machine.threadCPUTime() - begin
+    let spent = Machine.threadCPUTime() - startTime
     precondition(served == 2000 * 16)
     return Double(spent.nanoseconds) / Double(2000 * 16)
   }

@@ -10,22 +10,23 @@ import StoreClient
 /// Makes this process's fresh namespaces a node with a store, and runs programs in them.
 struct BenchNode {
   let plan: BenchPlan
-  let folder: String
+  let directory: String
   let loop: EventLoop
   private let endpoint: String
   private let client: StoreClient
 
   static let address = "192.0.2.1"
   /// An emulated machine needs minutes for the largest loads.
-  static let patience = Duration.seconds(600)
+  static let timeout = Duration.seconds(600)
 
-  init(_ plan: BenchPlan, folder: String) throws {
+  init(_ plan: BenchPlan, directory: String) throws {
     self.plan = plan
-    self.folder = folder
+    self.directory = directory
     loop = try EventLoop()
-    try runToEnd(Tool.ip.path(), ["link", "set", "lo", "up"], log: "\(folder)/ip.log")
+    try runToCompletion(Tool.ip.path(), ["link", "set", "lo", "up"], log: "\(directory)/ip.log")
     let store = try StoreMembers(1)
-    _ = try ServerGroup(store.commands(keelson: plan.keelson, folder: folder), folder: folder)
+    _ = try ServerGroup(
+      store.commands(keelson: plan.keelson, directory: directory), directory: directory)
     endpoint = store.endpoints[0]
     client = try StoreClient(endpoints: store.endpoints, loop: loop)
     // `ip netns` keeps its names there.
@@ -43,7 +44,7 @@ struct BenchNode {
   // MARK: - The store
 
   /// Writes the records of so many Services, as the reconciler `network` would.
-  func fill(_ count: Int) throws -> [BenchService] {
+  func createServices(_ count: Int) throws -> [BenchService] {
     let services = (0..<count).map(BenchService.init)
     for start in stride(from: 0, to: count, by: 64) {
       try write(services[start...].prefix(64).flatMap { [$0.record, $0.slice] })
@@ -83,28 +84,29 @@ struct BenchNode {
 
   /// Starts a server, and returns once its log has `text`.
   func start(_ command: ServerGroup.Command, until text: String) throws -> Process {
-    let group = try ServerGroup([command], folder: folder)
+    let group = try ServerGroup([command], directory: directory)
     let (process, log) = (group.processes[0].process, group.log(command.name))
     try wait(for: "\(command.name) to log \"\(text)\"") {
-      guard try process.poll() == nil else { throw BenchError.serverEnded(command.name, log: log) }
+      guard try process.poll() == nil else { throw BenchError.serverExited(command.name, log: log) }
       return try Files.read(log).text.contains(text)
     }
     return process
   }
 
-  /// Runs a tool to its end and returns its output. `words` are split at spaces; `more` are not.
+  /// Runs a tool to its end and returns its output. `arguments` are split at spaces; `more` are not.
   @discardableResult
-  func run(_ tool: Tool, _ words: String, _ more: String...) throws -> Bytes {
-    let log = "\(folder)/\(tool).log"
-    try runToEnd(tool.path(), words.split(separator: " ").map(String.init) + more, log: log)
+  func run(_ tool: Tool, _ arguments: String, _ more: String...) throws -> Bytes {
+    let log = "\(directory)/\(tool).log"
+    try runToCompletion(
+      tool.path(), arguments.split(separator: " ").map(String.init) + more, log: log)
     return try Files.read(log)
   }
 
-  func wait(for what: String, _ isDone: () throws -> Bool) throws {
-    let deadline = Machine.now() + Self.patience
+  func wait(for condition: String, _ isDone: () throws -> Bool) throws {
+    let deadline = Machine.now() + Self.timeout
     while try !isDone() {
       guard Machine.now() < deadline else {
-        throw BenchError.overdue("still waiting for \(what)", log: folder)
+        throw BenchError.timedOut("still waiting for \(condition)", log: directory)
       }
       _ = loop.run(atMost: .milliseconds(20)) { false }
     }
@@ -114,9 +116,9 @@ struct BenchNode {
   func check(_ found: [String], readBy tool: Tool, against services: [BenchService]) throws {
     let expected = services.flatMap(\.paths)
     guard found.count == expected.count, Set(found) == Set(expected) else {
-      throw BenchError.refused(
+      throw BenchError.checkFailed(
         "the \(found.count) endpoints that \(tool) lists differ from the \(expected.count) "
-          + "in the store; see the logs in \(folder)")
+          + "in the store; see the logs in \(directory)")
     }
   }
 }

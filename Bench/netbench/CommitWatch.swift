@@ -23,13 +23,13 @@ final class CommitWatch: EventSource {
 
   /// Returns the time of the commit that follows the last call, or nil if none comes.
   func next() throws -> Instant? {
-    _ = loop.run(atMost: BenchNode.patience) { outcome != nil }
+    _ = loop.run(atMost: BenchNode.timeout) { outcome != nil }
     return try outcome.take()?.get()
   }
 
   func ready(_ readiness: Epoll.Readiness) {
     do {
-      let messages = try socket.takePending().messages
+      let messages = try socket.receivePending().messages
       if messages.contains(where: { $0.type == Self.newGeneration }) {
         outcome = .success(Machine.now())
       }

@@ -7,18 +7,18 @@ struct IPVSCosts {
   let node: BenchNode
 
   func measure() throws {
-    let services = try node.fill(node.plan.services)
+    let services = try node.createServices(node.plan.services)
     let proxy = try node.startProxy(mode: "ipvs")
-    let own = try ProcessUsage.exactCPU(of: proxy.pid)
+    let proxyCPU = try ProcessUsage.exactCPU(of: proxy.pid)
     try proxy.signal(.terminate)
     try node.check(paths(in: node.run(.ipvsadm, "-S -n")), readBy: .ipvsadm, against: services)
     // All namespaces share one hash table of services, and ipvsadm is to find it empty too.
     try node.run(.ipvsadm, "--clear")
     let reference = try restore(services)
 
-    say("IPVS: \(services.count) services, \(services.flatMap(\.pods).count) endpoints")
+    printLine("IPVS: \(services.count) services, \(services.flatMap(\.pods).count) endpoints")
     var table = Table(["loaded by", "s CPU", "ratio"])
-    for (name, cpu) in [("keelson proxy, including startup", own), ("ipvsadm -R", reference)] {
+    for (name, cpu) in [("keelson proxy, including startup", proxyCPU), ("ipvsadm -R", reference)] {
       table.add([name, decimal(seconds(cpu)), decimal(cpu / reference, 3)])
     }
     table.show()
@@ -30,7 +30,7 @@ struct IPVSCosts {
       ["-A -t \(service.frontend) -s rr\n"]
         + service.backends.map { "-a -t \(service.frontend) -r \($0) -m -w 1\n" }
     }
-    let path = "\(node.folder)/table"
+    let path = "\(node.directory)/table"
     try Files.replace(path, with: Bytes(lines.joined()))
     try node.run(.ip, "netns add reference")
     try node.run(.ip, "-n reference link set lo up")
@@ -53,9 +53,9 @@ struct IPVSCosts {
   /// Reads the lines `-a -t FRONTEND -r BACKEND ...`.
   private func paths(in saved: Bytes) -> [String] {
     saved.text.split(separator: "\n").compactMap { line in
-      let words = line.split(separator: " ")
-      guard words.count > 4, words[0] == "-a" else { return nil }
-      return "\(words[2]) \(words[4])"
+      let fields = line.split(separator: " ")
+      guard fields.count > 4, fields[0] == "-a" else { return nil }
+      return "\(fields[2]) \(fields[4])"
     }
   }
 }

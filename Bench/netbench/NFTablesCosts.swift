@@ -9,18 +9,19 @@ struct NFTablesCosts {
   let node: BenchNode
 
   func measure() throws {
-    say("nftables: the proxy starts and loads all Services; then each change replaces one endpoint")
+    printLine(
+      "nftables: the proxy starts and loads all Services; then each change replaces one endpoint")
     var table = Table([
       "services", "endpoints", "initial load, s CPU", "store write to kernel, ms p50", "p99",
       "store write only, ms p50",
       "per change, ms CPU",
     ])
     for count in [node.plan.services / 10, node.plan.services] {
-      var services = try node.fill(count)
+      var services = try node.createServices(count)
       let proxy = try node.startProxy(mode: "nftables")
       let load = try ProcessUsage.exactCPU(of: proxy.pid)
-      let (toKernel, toAnswer) = try change(&services)
-      let each = (try ProcessUsage.exactCPU(of: proxy.pid) - load) / toKernel.count
+      let (toKernel, toResponse) = try change(&services)
+      let perChange = (try ProcessUsage.exactCPU(of: proxy.pid) - load) / toKernel.count
       // Ended first, the proxy cannot repair anything while nft reads.
       try proxy.signal(.terminate)
       _ = try proxy.wait()
@@ -29,7 +30,7 @@ struct NFTablesCosts {
       try node.run(.nft, "flush ruleset")
       let times = [
         toKernel[toKernel.count / 2], toKernel[toKernel.count * 99 / 100],
-        toAnswer[toAnswer.count / 2], each,
+        toResponse[toResponse.count / 2], perChange,
       ]
       table.add(
         ["\(count)", "\(paths.count)", decimal(seconds(load), 3)]
@@ -46,26 +47,26 @@ struct NFTablesCosts {
     defer { commits.close() }
     var random = PRNG(seed: 1)
     var toKernel: [Duration] = []
-    var toAnswer: [Duration] = []
+    var toResponse: [Duration] = []
     for _ in 0..<node.plan.changes {
       let index = random.below(services.count)
       services[index].replaceOnePod()
-      let (sent, answered) = try node.write([services[index].slice])
+      let (sent, responded) = try node.write([services[index].slice])
       guard let committed = try commits.next() else {
-        throw BenchError.overdue("the nftables rules were not updated", log: node.folder)
+        throw BenchError.timedOut("the nftables rules were not updated", log: node.directory)
       }
       toKernel.append(committed - sent)
-      toAnswer.append(answered - sent)
+      toResponse.append(responded - sent)
     }
-    return (toKernel.sorted(), toAnswer.sorted())
+    return (toKernel.sorted(), toResponse.sorted())
   }
 
   /// Reads the map from address, protocol, port and slot to an endpoint's address and port.
   private func pathsInKernel() throws -> [String] {
     let listing = try node.run(.nft, "--json list map ip keelson-services endpoints")
     let json = try JSONValue(parsing: listing, options: JSONOptions(bytesMax: listing.count))
-    func text(_ side: JSONValue?, portAt place: Int) -> String {
-      "\(side?["concat"]?[0]?.string ?? ""):\(side?["concat"]?[place]?.int64 ?? 0)"
+    func text(_ side: JSONValue?, portAt index: Int) -> String {
+      "\(side?["concat"]?[0]?.string ?? ""):\(side?["concat"]?[index]?.int64 ?? 0)"
     }
     return (json["nftables"]?[1]?["map"]?["elem"]?.array ?? []).map {
       text($0[0], portAt: 2) + " " + text($0[1], portAt: 1)

@@ -15,7 +15,7 @@ import Linux
 enum NetBench {
   /// Names the part for the copy of this program that runs within the namespaces.
   private static let partVariable = "NETBENCH_PART"
-  private static let folderVariable = "NETBENCH_FOLDER"
+  private static let directoryVariable = "NETBENCH_FOLDER"
 
   static func main() {
     runBenchmark("netbench", run)
@@ -24,10 +24,10 @@ enum NetBench {
   /// Not on the main actor: what runs on the loop must not inherit it.
   private nonisolated static func run(_ arguments: [String]) throws -> Int32 {
     guard let plan = try BenchPlan(arguments) else { return 0 }
-    guard Machine.processID == 1, let folder = Machine.environmentValue(folderVariable),
+    guard Machine.processID == 1, let directory = Machine.environmentValue(directoryVariable),
       let part = Machine.environmentValue(partVariable).flatMap(BenchPlan.Part.init)
     else { return try runIsolated(plan, arguments) }
-    let node = try BenchNode(plan, folder: folder)
+    let node = try BenchNode(plan, directory: directory)
     switch part {
     case .nftables: try NFTablesCosts(node: node).measure()
     case .ipvs: try IPVSCosts(node: node).measure()
@@ -51,14 +51,14 @@ enum NetBench {
         try Tool.unshare.path(),
         ["--net", "--pid", "--mount-proc", "--kill-child", try Machine.executablePath()] + arguments
       )
-      let folder = try ServerGroup.makeFolder("netbench", in: plan.parent)
+      let directory = try ServerGroup.makeDirectory("netbench", in: plan.parent)
       copy.environment =
-        Machine.environment + ["\(partVariable)=\(part)", "\(folderVariable)=\(folder)"]
+        Machine.environment + ["\(partVariable)=\(part)", "\(directoryVariable)=\(directory)"]
       copy.descriptors = [nil, 1, 2]
       copy.deathSignal = .kill
       let status = try Process.spawn(copy).wait().shellCode
       guard status == 0 else { return status }
-      try Files.removeTree(folder)
+      try Files.removeTree(directory)
     }
     return 0
   }
@@ -100,9 +100,9 @@ struct BenchPlan {
       }
       return part
     }
-    services = try values.count("services", least: 10)
-    changes = try values.count("changes", least: 1)
-    seconds = try values.count("seconds", least: 1)
+    services = try values.count("services", minimum: 10)
+    changes = try values.count("changes", minimum: 1)
+    seconds = try values.count("seconds", minimum: 1)
     keelson = try values.keelson()
     parent = values.text("dir")
   }

@@ -8,7 +8,7 @@ import Linux
 /// A cluster of `keelson up` with one node, whose pods are containers.
 struct PolicyCluster {
   private let node: BenchNode
-  private let folder: String
+  private let directory: String
   private let api: APIConnection
 
   private static let image = "netbench:1"
@@ -17,29 +17,31 @@ struct PolicyCluster {
 
   /// Runs `body` with a new cluster, and removes that, since its control groups would outlive us.
   static func with(_ node: BenchNode, _ body: (PolicyCluster) throws -> Void) throws {
-    let folder = node.folder + "/cluster"
-    func keelson(_ words: String...) throws {
-      try runToEnd(node.plan.keelson, words + ["--dir", folder], log: node.folder + "/up.log")
+    let directory = node.directory + "/cluster"
+    func keelson(_ arguments: String...) throws {
+      try runToCompletion(
+        node.plan.keelson, arguments + ["--dir", directory], log: node.directory + "/up.log")
     }
     // The node must not write to the host's /var/log and /var/lib/kubelet.
-    for hidden in ["/var/log", "/var/lib"] where !folder.hasPrefix(hidden + "/") {
-      try runToEnd("/bin/mount", ["-t", "tmpfs", "private", hidden], log: node.folder + "/up.log")
+    for hidden in ["/var/log", "/var/lib"] where !directory.hasPrefix(hidden + "/") {
+      try runToCompletion(
+        "/bin/mount", ["-t", "tmpfs", "private", hidden], log: node.directory + "/up.log")
     }
     let outcome = Result {
       try keelson("up", "--runtime", "containers", "--members", "1", "--nodes", "1")
       try keelson("image", "build", image, "--from-host", "busybox")
-      try body(PolicyCluster(node, folder: folder))
+      try body(PolicyCluster(node, directory: directory))
     }
     try keelson("down", "--purge")
     try outcome.get()
   }
 
-  private init(_ node: BenchNode, folder: String) throws {
-    (self.node, self.folder) = (node, folder)
-    let user = folder + "/pki/api/kubernetes-admin"
+  private init(_ node: BenchNode, directory: String) throws {
+    (self.node, self.directory) = (node, directory)
+    let user = directory + "/pki/api/kubernetes-admin"
     let credentials = TLSCredentials(certificateFile: user + ".crt", privateKeyFile: user + ".key")
     let tls = try TLSContext(
-      .client(credentials, trustedFile: folder + "/pki/api-ca.crt", protocols: ["http/1.1"]))
+      .client(credentials, trustedFile: directory + "/pki/api-ca.crt", protocols: ["http/1.1"]))
     // Nobody else is in this network to take the usual port.
     api = try APIConnection(to: SocketAddress(.loopbackV4, port: 6443), tls: tls, loop: node.loop)
     try node.wait(for: "the default service account") {
@@ -55,13 +57,13 @@ struct PolicyCluster {
       return pod.hasCondition("Ready")
     }
     let uid = pod["metadata"]?["uid"]?.string ?? ""
-    try Files.makeFolders("/run/netns")
-    try Files.makeLink("/run/netns/\(name)", to: "\(folder)/nodes/n1/pods/\(uid)/sandbox/net")
+    try Files.makeDirectories("/run/netns")
+    try Files.makeLink("/run/netns/\(name)", to: "\(directory)/nodes/n1/pods/\(uid)/sandbox/net")
     return pod["status"]?["podIP"]?.string ?? ""
   }
 
   /// Makes a pod that has an address and runs nowhere. To this node it is one of another node.
-  func addDistantPod(_ name: String, at address: String) throws {
+  func addRemotePod(_ name: String, at address: String) throws {
     _ = try createPod(name, scheduler: "nobody")
     try call("PATCH", "\(Self.pods)/\(name)/status", ["status": ["podIP": .string(address)]])
   }
@@ -77,10 +79,10 @@ struct PolicyCluster {
   /// Returns the CPU time of the agent, and that of all the cluster's processes together.
   func cpu() throws -> (agent: Duration, all: Duration) {
     func time(_ file: String) throws -> Duration {
-      let digits = try Files.read("\(folder)/run/\(file)").text.prefix(while: \.isNumber)
+      let digits = try Files.read("\(directory)/run/\(file)").text.prefix(while: \.isNumber)
       return try ProcessUsage.exactCPU(of: Int32(digits) ?? 0)
     }
-    let files = try Files.list(folder + "/run").filter { $0.hasSuffix(".pid") }
+    let files = try Files.list(directory + "/run").filter { $0.hasSuffix(".pid") }
     return try (time("n1.pid"), files.map(time).reduce(.zero, +))
   }
 
@@ -98,10 +100,12 @@ struct PolicyCluster {
   private func call(_ method: Bytes, _ path: String, _ body: JSONValue? = .none) throws -> JSONValue
   {
     let type: Bytes = method == "PATCH" ? "application/merge-patch+json" : "application/json"
-    let answer = try node.loop.runBlocking { [api] in
+    let response = try node.loop.runBlocking { [api] in
       try await api.send(method, path, type, body: Bytes(body?.text() ?? ""))
     }
-    guard answer.status < 300 else { throw BenchError.refused("\(path): \(answer.body.text)") }
-    return try JSONValue(parsing: answer.body)
+    guard response.status < 300 else {
+      throw BenchError.checkFailed("\(path): \(response.body.text)")
+    }
+    return try JSONValue(parsing: response.body)
   }
 }

@@ -18,16 +18,18 @@ struct PolicyCosts {
     try PolicyCluster.with(node) { cluster in
       _ = try cluster.startPod("client")
       guard let server = IPAddress(try cluster.startPod("server")) else {
-        throw BenchError.refused("pod \"server\" has no IP address")
+        throw BenchError.checkFailed("pod \"server\" has no IP address")
       }
       try addPods(to: cluster)
-      let bare = try (
-        peer: bareCost(of: "pod-0", in: cluster), subject: bareCost(of: "client", in: cluster)
+      let baseline = try (
+        peer: baselineCost(of: "pod-0", in: cluster),
+        subject: baselineCost(of: "client", in: cluster)
       )
       try addPolicies(to: cluster)
-      say("policies: \(Self.policies) NetworkPolicies enforced on one node, with \(Self.pods) pods")
+      printLine(
+        "policies: \(Self.policies) NetworkPolicies enforced on one node, with \(Self.pods) pods")
       try compareStreams(in: cluster, to: IPEndpoint(server, port: BenchService.targetPort))
-      try changeLabels(in: cluster, bare: bare)
+      try changeLabels(in: cluster, baseline: baseline)
     }
   }
 
@@ -37,15 +39,15 @@ struct PolicyCosts {
   private func addPods(to cluster: PolicyCluster) throws {
     for number in 0..<Self.pods {
       let address = "10.244.\(100 + number / 250).\(1 + number % 250)"
-      try cluster.addDistantPod("pod-\(number)", at: address)
+      try cluster.addRemotePod("pod-\(number)", at: address)
       try cluster.label("pod-\(number)", "team", Self.team(number))
     }
   }
 
   /// Returns the CPU time of all processes for a changed label, in a cluster without policies.
-  private func bareCost(of pod: String, in cluster: PolicyCluster) throws -> Duration {
+  private func baselineCost(of pod: String, in cluster: PolicyCluster) throws -> Duration {
     let before = try cluster.cpu().all
-    for turn in 0..<node.plan.changes { try cluster.label(pod, "turn", "\(turn)") }
+    for iteration in 0..<node.plan.changes { try cluster.label(pod, "turn", "\(iteration)") }
     return try (cluster.cpu().all - before) / node.plan.changes
   }
 
@@ -87,23 +89,26 @@ struct PolicyCosts {
       ("ratio within a round", rates.map { $0.guarded / $0.open }),
     ]
     var table = Table(["iperf3 between pods", "first quartile", "median", "third quartile"])
-    for (name, figures) in rows {
-      table.add([name] + (1...3).map { decimal(figures.sorted()[Self.rounds * $0 / 4], 3) })
+    for (name, values) in rows {
+      table.add([name] + (1...3).map { decimal(values.sorted()[Self.rounds * $0 / 4], 3) })
     }
     table.show()
   }
 
-  private func changeLabels(in cluster: PolicyCluster, bare: (peer: Duration, subject: Duration))
+  private func changeLabels(
+    in cluster: PolicyCluster, baseline: (peer: Duration, subject: Duration)
+  )
     throws
   {
     var table = Table([
       "label change", "agent, ms CPU", "all processes, ms CPU", "added by policies, ms CPU",
       "API to kernel, ms p50", "p99",
     ])
-    let peer = try costs(in: cluster, bare: bare.peer) { turn in
-      try cluster.label("pod-\(turn % Self.pods)", "team", Self.team(turn + 1 + turn / Self.pods))
+    let peer = try costs(in: cluster, baseline: baseline.peer) { iteration in
+      try cluster.label(
+        "pod-\(iteration % Self.pods)", "team", Self.team(iteration + 1 + iteration / Self.pods))
     }
-    let subject = try costs(in: cluster, bare: bare.subject) {
+    let subject = try costs(in: cluster, baseline: baseline.subject) {
       try cluster.label("client", "guarded", "\($0 % 2 == 1)")
     }
     table.add(["moves a peer to another policy"] + peer)
@@ -112,23 +117,25 @@ struct PolicyCosts {
   }
 
   /// Makes one change after the other, each as soon as the kernel has the last.
-  private func costs(in cluster: PolicyCluster, bare: Duration, of change: (Int) throws -> Void)
+  private func costs(in cluster: PolicyCluster, baseline: Duration, of change: (Int) throws -> Void)
     throws -> [String]
   {
     let commits = try CommitWatch(loop: node.loop)
     defer { commits.close() }
     let before = try cluster.cpu()
-    let delays = try (0..<node.plan.changes).map { turn -> Duration in
+    let delays = try (0..<node.plan.changes).map { iteration -> Duration in
       let sent = Machine.now()
-      try change(turn)
+      try change(iteration)
       guard let committed = try commits.next() else {
-        throw BenchError.overdue("the nftables rules were not updated", log: node.folder)
+        throw BenchError.timedOut("the nftables rules were not updated", log: node.directory)
       }
       return committed - sent
     }.sorted()
     let (after, count) = (try cluster.cpu(), delays.count)
     let (agent, all) = ((after.agent - before.agent) / count, (after.all - before.all) / count)
-    let times: [Duration] = [agent, all, all - bare, delays[count / 2], delays[count * 99 / 100]]
+    let times: [Duration] = [
+      agent, all, all - baseline, delays[count / 2], delays[count * 99 / 100],
+    ]
     return times.map { decimal(seconds($0) * 1e3) }
   }
 }

@@ -12,7 +12,7 @@ struct Throughput {
   private static let rounds = 3
 
   func measure() throws {
-    var service = try node.fill(node.plan.services)[0]
+    var service = try node.createServices(node.plan.services)[0]
     try addPod("server", at: service.pods[0])
     try addPod("client", at: service.pods[1])
     service.pods = [service.pods[0]]
@@ -25,7 +25,7 @@ struct Throughput {
     }
     let direct = rates.map(\.direct).sorted()[Self.rounds / 2]
     let served = rates.map(\.served).sorted()[Self.rounds / 2]
-    say("throughput: iperf3 from pod to pod, the median of \(Self.rounds) runs")
+    printLine("throughput: iperf3 from pod to pod, the median of \(Self.rounds) runs")
     var table = Table(["destination", "Gbit/s", "ratio"])
     for (name, rate) in [("pod IP", direct), ("one of \(node.plan.services) Services", served)] {
       table.add([name, decimal(rate / 1e9), decimal(rate / direct)])
@@ -60,7 +60,7 @@ struct Throughput {
       "--time=\(node.plan.seconds)", "--json")
     let received = try JSONValue(parsing: report)["end"]?["sum_received"]
     guard case .number(let number) = received?["bits_per_second"], let rate = number.double else {
-      throw BenchError.refused("the iperf3 report contains no throughput: \(report)")
+      throw BenchError.checkFailed("the iperf3 report contains no throughput: \(report)")
     }
     _ = try server.wait()
     return rate

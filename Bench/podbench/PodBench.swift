@@ -13,7 +13,7 @@ import Linux
 @main
 enum PodBench {
   /// Names the run's folder for the copy of this program that runs within the namespaces.
-  private static let folderVariable = "PODBENCH_FOLDER"
+  private static let directoryVariable = "PODBENCH_FOLDER"
 
   static func main() {
     runBenchmark("podbench", run)
@@ -22,17 +22,19 @@ enum PodBench {
   /// Not on the main actor: what runs on the loop must not inherit it.
   private nonisolated static func run(_ arguments: [String]) throws -> Int32 {
     guard let plan = try BenchPlan(arguments) else { return 0 }
-    guard let folder = Machine.environmentValue(folderVariable) else {
+    guard let directory = Machine.environmentValue(directoryVariable) else {
       return try runIsolated(plan, arguments)
     }
     let loop = try EventLoop()
     try loop.runBlocking {
-      let cluster = try await PodCluster(plan, folder: folder, loop: loop)
+      let cluster = try await PodCluster(plan, directory: directory, loop: loop)
       let model = try await cluster.start(1)[0]
-      let runc = try RuncAlone(like: model, in: folder + "/alone")
+      let runc = try RuncBaseline(like: model, in: directory + "/alone")
       let starts = StartTimes(cluster: cluster, runc: runc)
-      if plan.inARow > 0 { try await starts.measure(inARow: plan.inARow) }
-      if plan.atOnce > 0 { try await starts.measure(atOnce: plan.atOnce, trials: plan.rounds) }
+      if plan.sequential > 0 { try await starts.measure(sequential: plan.sequential) }
+      if plan.concurrent > 0 {
+        try await starts.measure(concurrent: plan.concurrent, trials: plan.rounds)
+      }
       let costs = RunningCosts(cluster: cluster, runc: runc, window: plan.window)
       if plan.probed > 0 { try await costs.measureProbes(pods: plan.probed) }
       if plan.idle > 0 { try await costs.measureIdle(pods: plan.idle) }
@@ -52,18 +54,18 @@ enum PodBench {
     let script = """
       trap : INT TERM
       for hidden in /var/log /var/lib; do
-        case "$\(folderVariable)" in $hidden/*) ;; *) mount -t tmpfs private $hidden || exit ;; esac
+        case "$\(directoryVariable)" in $hidden/*) ;; *) mount -t tmpfs private $hidden || exit ;; esac
       done
       \(try Tool.ip.path()) link set lo up && "$@"
       status=$?
-      "$0" down --purge --dir "$\(folderVariable)" > /dev/null && exit $status
+      "$0" down --purge --dir "$\(directoryVariable)" > /dev/null && exit $status
       """
     var shell = ProcessSpecification(
       try Tool.unshare.path(),
       ["--net", "--pid", "--mount-proc", "--kill-child", "sh", "-c", script, plan.keelson]
         + [try Machine.executablePath()] + arguments)
-    let folder = try ServerGroup.makeFolder("podbench", in: plan.parent)
-    shell.environment = Machine.environment + ["\(folderVariable)=\(folder)"]
+    let directory = try ServerGroup.makeDirectory("podbench", in: plan.parent)
+    shell.environment = Machine.environment + ["\(directoryVariable)=\(directory)"]
     shell.descriptors = [nil, 1, 2]
     return try Process.spawn(shell).wait().shellCode
   }
@@ -72,8 +74,8 @@ enum PodBench {
 /// The sizes of a run, from the command line.
 struct BenchPlan: Sendable {
   let members: Int
-  let inARow: Int
-  let atOnce: Int
+  let sequential: Int
+  let concurrent: Int
   let rounds: Int
   let idle: Int
   let probed: Int
@@ -105,12 +107,12 @@ struct BenchPlan: Sendable {
       help: "how long to measure the CPU usage of idle pods and of probes")
     flags.declareServers()
     guard let values = try flags.values(arguments) else { return nil }
-    members = try values.count("members", least: 1)
-    inARow = try values.count("in-a-row", least: 0)
-    atOnce = try values.count("at-once", least: 0)
-    rounds = try values.count("rounds", least: 1)
-    idle = try values.count("idle", least: 0)
-    probed = try values.count("probed", least: 0)
+    members = try values.count("members", minimum: 1)
+    sequential = try values.count("in-a-row", minimum: 0)
+    concurrent = try values.count("at-once", minimum: 0)
+    rounds = try values.count("rounds", minimum: 1)
+    idle = try values.count("idle", minimum: 0)
+    probed = try values.count("probed", minimum: 0)
     window = values.duration("window")
     // The API server closes a connection that has been idle for two minutes.
     guard window >= .seconds(2), window <= .seconds(60) else {

@@ -5,7 +5,7 @@ import Linux
 /// Measures what pods cost their node while they run.
 struct RunningCosts {
   let cluster: PodCluster
-  let runc: RuncAlone
+  let runc: RuncBaseline
   let window: Duration
 
   /// Each run adds one byte to the file, so the runs are counted and not assumed.
@@ -17,7 +17,7 @@ struct RunningCosts {
   /// The node's whole CPU time counts, with that of the probes' commands.
   func measureProbes(pods count: Int) async throws {
     let pods = try await cluster.start(count, probedBy: Self.probe)
-    try await cluster.settle()
+    try await cluster.waitForEvents()
     func sample() throws -> (runs: UInt64, cpu: Duration) {
       let runs = try pods.map { try Files.status($0.bundle + "/upper/probed").size }
       return (runs.reduce(0, +), try nodeProcesses().map(Self.cpuWithChildren).reduce(.zero, +))
@@ -27,25 +27,26 @@ struct RunningCosts {
     let after = try sample()
     try await cluster.remove(pods)
     let runs = Int(after.runs - before.runs)
-    guard runs > 0 else { throw BenchError.refused("no probe ran") }
-    let alone = try await runc.withBundles(1) { names in
+    guard runs > 0 else { throw BenchError.checkFailed("no probe ran") }
+    let baseline = try await runc.withBundles(1) { names in
       _ = try await runc.start(names)
       let before = try Self.cpuWithChildren(Machine.processID)
       for _ in 0..<runs { try runc.execute(Self.probe, in: names[0]) }
       return try Self.cpuWithChildren(Machine.processID) - before
     }
-    let ours = after.cpu - before.cpu
-    say("\n\(runs) exec probes of `\(Self.probe.joined(separator: " "))`, the command included")
-    say(
-      "  \(milliseconds(ours / runs)) ms of CPU per probe, "
-        + "compared with \(milliseconds(alone / runs)) ms for runc exec: "
-        + "\(decimal(100 * seconds(ours) / seconds(alone), 0)) %")
+    let keelson = after.cpu - before.cpu
+    printLine(
+      "\n\(runs) exec probes of `\(Self.probe.joined(separator: " "))`, the command included")
+    printLine(
+      "  \(milliseconds(keelson / runs)) ms of CPU per probe, "
+        + "compared with \(milliseconds(baseline / runs)) ms for runc exec: "
+        + "\(decimal(100 * seconds(keelson) / seconds(baseline), 0)) %")
   }
 
   /// The pod that runc's bundles are modelled on is one of `count`. All stay until the end.
   func measureIdle(pods count: Int) async throws {
     _ = try await cluster.start(count - 1)
-    try await cluster.settle()
+    try await cluster.waitForEvents()
     let node = try nodeProcesses()
     let all = try ProcessStatus.all().filter { !$0.isZombie }.map(\.pid)
     func cpu(_ pids: [Int32]) throws -> Duration {
@@ -54,20 +55,20 @@ struct RunningCosts {
     let before = (node: try cpu(node), all: try cpu(all))
     try await Task.sleep(for: window)
     let percent = try 100 * ((cpu(node) - before.node) / window)
-    let wholePercent = try 100 * ((cpu(all) - before.all) / window)
-    say("\n\(count) idle pods")
+    let totalPercent = try 100 * ((cpu(all) - before.all) / window)
+    printLine("\n\(count) idle pods")
     var table = Table(["", "", "target", ""])
     table.add([
       "CPU of agent, supervisors and pods", "\(decimal(percent)) % of a core",
       "under \(decimal(Self.idlePercentMax, 0)) %", verdict(percent < Self.idlePercentMax),
     ])
-    table.add(["CPU including the control plane", "\(decimal(wholePercent)) % of a core"])
+    table.add(["CPU including the control plane", "\(decimal(totalPercent)) % of a core"])
     let watches = try all.flatMap(Self.inotifyWatches)
-    for (what, used, limit) in [
+    for (label, used, limit) in [
       ("inotify instances", watches.count, Self.inotifyLimits.instances),
       ("inotify watches", watches.reduce(0, +), Self.inotifyLimits.watches),
     ] {
-      table.add([what, "\(used)", "under \(limit)", verdict(used < limit)])
+      table.add([label, "\(used)", "under \(limit)", verdict(used < limit)])
     }
     for row in try await memoryRows(pods: count) { table.add(row) }
     table.show()
@@ -75,32 +76,32 @@ struct RunningCosts {
 
   /// There are as many of conmon as of supervisors, so that both share their pages alike.
   private func memoryRows(pods count: Int) async throws -> [[String]] {
-    func row(_ what: String, _ pids: [Int32]) throws -> [String] {
+    func row(_ label: String, _ pids: [Int32]) throws -> [String] {
       let sizes = try pids.compactMap(ProcessStatus.read).map {
-        try ProcessUsage(what, $0).proportionalBytes
+        try ProcessUsage(label, $0).proportionalBytes
       }
-      return ["PSS per pod: \(what)", "\(sizes.reduce(0, +) / UInt64(count) / 1024) KiB"]
+      return ["PSS per pod: \(label)", "\(sizes.reduce(0, +) / UInt64(count) / 1024) KiB"]
     }
-    let pods = cluster.folder + "/nodes/n1/pods"
+    let pods = cluster.directory + "/nodes/n1/pods"
     let supervisors = try Files.list(pods).map { try pid(in: "\(pods)/\($0)/lock") }
-    let ours = [try row("supervisor", supervisors), try row("share of the agent", [agent()])]
+    let keelson = [try row("supervisor", supervisors), try row("share of the agent", [agent()])]
     return try await runc.withBundles(count) { names in
       var pairs: [(conmon: Int32, container: Int32)] = []
       for name in names { pairs.append(try await runc.startUnderConmon(name)) }
       let both = pairs.flatMap { [$0.conmon, $0.container] }
-      return ours + [try row("conmon and a pause process (busybox sleep)", both)]
+      return keelson + [try row("conmon and a pause process (busybox sleep)", both)]
     }
   }
 
-  private func agent() throws -> Int32 { try pid(in: cluster.folder + "/run/n1.pid") }
+  private func agent() throws -> Int32 { try pid(in: cluster.directory + "/run/n1.pid") }
 
   /// Returns the agent and all its descendants.
   private func nodeProcesses() throws -> [Int32] {
     let children = Dictionary(grouping: try ProcessStatus.all(), by: \.parent)
-    func family(of pid: Int32) -> [Int32] {
-      [pid] + (children[pid] ?? []).flatMap { family(of: $0.pid) }
+    func descendants(of pid: Int32) -> [Int32] {
+      [pid] + (children[pid] ?? []).flatMap { descendants(of: $0.pid) }
     }
-    return family(of: try agent())
+    return descendants(of: try agent())
   }
 
   /// Sums utime, stime, cutime and cstime of proc_pid_stat(5), which count hundredths of seconds.

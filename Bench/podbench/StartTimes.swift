@@ -5,7 +5,7 @@ import Linux
 /// Measures the time from a pod's creation to Ready, as a watch sees it.
 struct StartTimes {
   let cluster: PodCluster
-  let runc: RuncAlone
+  let runc: RuncBaseline
 
   /// The stages on the node end when it writes these files. Their timestamps cost the node nothing,
   /// but are exact only to the kernel's tick, of 1 to 4 ms.
@@ -17,48 +17,48 @@ struct StartTimes {
   private static let allowance = Duration.milliseconds(30)
 
   /// Starts pods one by one, each when the one before it is Ready.
-  func measure(inARow count: Int) async throws {
-    say("\n\(count) pods started sequentially")
+  func measure(sequential count: Int) async throws {
+    printLine("\n\(count) pods started sequentially")
     try await measure(trials: 1, rounds: count, of: 1)
   }
 
   /// Starts pods together, and repeats that on the emptied node.
-  func measure(atOnce count: Int, trials: Int) async throws {
-    say("\n\(count) pods started concurrently, \(trials) times")
+  func measure(concurrent count: Int, trials: Int) async throws {
+    printLine("\n\(count) pods started concurrently, \(trials) times")
     try await measure(trials: trials, rounds: 1, of: count)
   }
 
   /// The speed of a shared machine drifts, so runc is measured before and after each trial. It
   /// never runs beside a trial's pods, whose mounts would slow it down.
   private func measure(trials: Int, rounds: Int, of count: Int) async throws {
-    var alone = try await startAlone(rounds: rounds, of: count)
+    var baseline = try await measureBaseline(rounds: rounds, of: count)
     var pods: [StartedPod] = []
     var ends: [String: [Duration]] = [:]
     for _ in 0..<trials {
-      try await cluster.settle()
-      for _ in 0..<rounds { pods += try await start(count, noting: &ends) }
+      try await cluster.waitForEvents()
+      for _ in 0..<rounds { pods += try await start(count, recording: &ends) }
       try await cluster.remove(pods.suffix(rounds * count))
-      alone += try await startAlone(rounds: rounds, of: count)
+      baseline += try await measureBaseline(rounds: rounds, of: count)
     }
-    show(pods, ends, beside: alone)
+    show(pods, ends, comparedTo: baseline)
   }
 
   private func start(
-    _ count: Int, noting ends: inout [String: [Duration]]
+    _ count: Int, recording ends: inout [String: [Duration]]
   ) async throws -> [StartedPod] {
-    let began = try fileClock()
+    let startTime = try fileClock()
     let pods = try await cluster.start(count)
     for pod in pods {
       for (stage, file) in Self.stages {
-        let written = try Files.status("\(pod.folder)/\(file)", followLinks: false)
-        ends[stage, default: []].append(.nanoseconds(written.modifiedNanoseconds - began))
+        let written = try Files.status("\(pod.directory)/\(file)", followLinks: false)
+        ends[stage, default: []].append(.nanoseconds(written.modifiedNanoseconds - startTime))
       }
     }
     return pods
   }
 
-  private func startAlone(rounds: Int, of count: Int) async throws -> [Duration] {
-    try await cluster.settle()
+  private func measureBaseline(rounds: Int, of count: Int) async throws -> [Duration] {
+    try await cluster.waitForEvents()
     return try await runc.withBundles(rounds * count) { names in
       var times: [Duration] = []
       for round in 0..<rounds {
@@ -70,25 +70,27 @@ struct StartTimes {
 
   /// Reads the clock that stamps files, in nanoseconds.
   private func fileClock() throws -> Int64 {
-    let path = cluster.folder + "/clock"
+    let path = cluster.directory + "/clock"
     let now = try Files.open(path, [.write, .create]).status().modifiedNanoseconds
     try Files.remove(path)
     return now
   }
 
-  private func show(_ pods: [StartedPod], _ ends: [String: [Duration]], beside alone: [Duration]) {
+  private func show(
+    _ pods: [StartedPod], _ ends: [String: [Duration]], comparedTo baseline: [Duration]
+  ) {
     var table = Table(["ms after the create request", "median", "min", "max"])
-    func add(_ what: String, _ times: [Duration]) {
+    func add(_ label: String, _ times: [Duration]) {
       table.add(
-        [what] + [median(times), times.min(), times.max()].map { milliseconds($0 ?? .zero) })
+        [label] + [median(times), times.min(), times.max()].map { milliseconds($0 ?? .zero) })
     }
     add("bound (watch event)", pods.map(\.bound))
     for (stage, _) in Self.stages { add(stage, ends[stage] ?? []) }
     add("Ready (watch event)", pods.map(\.ready))
-    add("baseline: runc create and start", alone)
+    add("baseline: runc create and start", baseline)
     table.show()
-    let excess = median(pods.map(\.ready)) - median(alone)
-    say(
+    let excess = median(pods.map(\.ready)) - median(baseline)
+    printLine(
       "  \(milliseconds(excess)) ms slower than runc; "
         + "target of at most \(Self.allowance.milliseconds) ms: "
         + verdict(excess <= Self.allowance))

@@ -29,12 +29,12 @@ enum RegistryBench {
     for (name, intent) in cases {
       var best = Double.infinity
       for _ in 0..<7 { best = min(best, measure(intent)) }
-      say("\(name): \(Int(best)) us")
+      printLine("\(name): \(Int(best)) us")
     }
     let best = (0..<5).map { _ in measureView() }.min() ?? 0
-    say("apply a pod update to a cache of 1,000 pods: \(Int(best)) us")
+    printLine("apply a pod update to a cache of 1,000 pods: \(Int(best)) us")
     let reading = (0..<7).map { _ in measureReading() }.min() ?? 0
-    say("decode one of 1,000 running pods from its stored value: \(Int(reading)) us")
+    printLine("decode one of 1,000 running pods from its stored value: \(Int(reading)) us")
   }
 
   /// Microseconds of CPU that a component spends on reading one Pod of a list from its JSON text.
@@ -49,7 +49,7 @@ enum RegistryBench {
         key: Bytes("/registry/pods/default/web-6d4cf56db6-\(number)"),
         modRevision: Int64(number + 5), value: json.bytes)
     }
-    var subtrees = SharedSubtrees.ofObjects
+    var subtrees = SharedSubtrees.forAPIObjects
     var read = 0
     let start = Machine.threadCPUTime()
     for text in texts {

@@ -40,8 +40,8 @@ final class BenchKeys {
   func text(_ key: Int) -> Bytes {
     var digits = [UInt8](repeating: UInt8(ascii: "0"), count: 8)
     var rest = key
-    for place in digits.indices.reversed() {
-      digits[place] += UInt8(rest % 10)
+    for position in digits.indices.reversed() {
+      digits[position] += UInt8(rest % 10)
       rest /= 10
     }
     return Bytes(digits)
@@ -56,8 +56,8 @@ final class BenchKeys {
   func value(_ stamp: UInt64) -> Bytes {
     let digits = Array("0123456789abcdef".utf8)
     var value = ByteBuffer(capacity: valueBytes)
-    for place in 0..<Self.stampBytes {
-      value.write(digits[Int(stamp >> UInt64(60 - 4 * place) & 15)])
+    for position in 0..<Self.stampBytes {
+      value.write(digits[Int(stamp >> UInt64(60 - 4 * position) & 15)])
     }
     let start = Int(stamp &* 0x9E37_79B9 % 65_536)
     value.write(pool[start..<start + valueBytes - Self.stampBytes])

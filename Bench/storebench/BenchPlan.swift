@@ -12,9 +12,9 @@ struct BenchPlan {
     case large
   }
 
-  let servers: [Contender]
+  let servers: [ServerProgram]
   let parts: [Part]
-  let workloads: [Workload]
+  let workloads: [StoreBenchWorkload]
   let members: [Int]
   let clients: [Int]
   /// Timed phases after the puts, which come always, and their verification.
@@ -23,7 +23,7 @@ struct BenchPlan {
   let valueBytes: Int
   let warmUp: Duration
   let window: Duration
-  let folder: String
+  let directory: String
   /// The part `large` puts so many keys.
   let keyCount: Int
   /// Not empty: measures what runs there already, and starts nothing.
@@ -71,7 +71,7 @@ struct BenchPlan {
     flags.declareServers()
     guard let values = try flags.values(arguments) else { return nil }
     servers = try values.text("servers").split(separator: ",").flatMap {
-      try Self.contenders(named: $0, values)
+      try Self.serverPrograms(named: $0, values)
     }
     parts = try values.text("parts").split(separator: ",").map {
       guard let part = Part(rawValue: String($0)) else {
@@ -94,50 +94,52 @@ struct BenchPlan {
       String(values.integer("value-size")), 16...65_536, "--value-size")[0]
     warmUp = values.duration("warm-up")
     window = values.duration("window")
-    folder = values.text("dir")
+    directory = values.text("dir")
     endpoints = try values.text("endpoints").split(separator: ",").map(Self.endpoint)
   }
 
   /// Starts one cluster in a fresh folder, runs all phases against it, and ends it.
-  func measure(_ contender: Contender, members: Int, _ workload: Workload) throws -> [Figure] {
-    try StoreCluster.with(contender, members: members, folder: folder) { cluster in
-      let subject = Subject(
-        name: contender.name, endpoints: cluster.endpoints, workload: workload,
+  func measure(_ server: ServerProgram, members: Int, _ workload: StoreBenchWorkload) throws
+    -> [PhaseResult]
+  {
+    try StoreCluster.with(server, members: members, directory: directory) { cluster in
+      let target = BenchTarget(
+        name: server.name, endpoints: cluster.endpoints, workload: workload,
         token: try workload.prepare(cluster.endpoints))
-      return try phases(subject, pids: cluster.pids)
+      return try phases(target, pids: cluster.pids)
     }
   }
 
-  func measureEndpoints() throws -> [Figure] {
+  func measureEndpoints() throws -> [PhaseResult] {
     try workloads.flatMap {
       try phases(
-        Subject(name: "endpoints", endpoints: endpoints, workload: $0, token: nil), pids: [])
+        BenchTarget(name: "endpoints", endpoints: endpoints, workload: $0, token: nil), pids: [])
     }
   }
 
-  private func phases(_ subject: Subject, pids: [Int32]) throws -> [Figure] {
-    var figures: [Figure] = []
+  private func phases(_ target: BenchTarget, pids: [Int32]) throws -> [PhaseResult] {
+    var results: [PhaseResult] = []
     for count in clients {
       let keys = BenchKeys(clients: count, valueBytes: valueBytes)
       let load = LoadGenerator(
-        loop: try EventLoop(), subject: subject, clients: count, keys: keys, pids: pids)
+        loop: try EventLoop(), target: target, clients: count, keys: keys, pids: pids)
       try load.connect()
       for operation in [.put, .verify] + reads {
         let isTimed = operation != .verify
         let measurement = try load.run(
           operation, warmUp: isTimed ? warmUp : .zero, window: isTimed ? window : .seconds(60))
-        let figure = Figure(subject, clients: count, operation: operation, measurement)
-        say(figure.line)
-        figures.append(figure)
+        let result = PhaseResult(target, clients: count, operation: operation, measurement)
+        printLine(result.line)
+        results.append(result)
       }
       load.close()
     }
-    return figures
+    return results
   }
 
-  private static func workloads(_ values: FlagValues) throws -> [Workload] {
+  private static func workloads(_ values: FlagValues) throws -> [StoreBenchWorkload] {
     try values.text("workloads").split(separator: ",").map {
-      guard let workload = Workload(rawValue: String($0)) else {
+      guard let workload = StoreBenchWorkload(rawValue: String($0)) else {
         throw BenchError.usage("--workloads: expected plain, gateway or auth, not \"\($0)\"")
       }
       guard workload != .auth || !values.isGiven("endpoints") else {
@@ -148,14 +150,15 @@ struct BenchPlan {
     }
   }
 
-  private static func contenders(named name: Substring, _ values: FlagValues) throws -> [Contender]
+  private static func serverPrograms(named name: Substring, _ values: FlagValues) throws
+    -> [ServerProgram]
   {
     switch name {
-    case "keelson": [Contender(keelson: try values.keelson())]
+    case "keelson": [ServerProgram(keelson: try values.keelson())]
     case "etcd" where values.isGiven("endpoints"): []
     case "etcd":
       try values.text("etcd").split(separator: ",").map {
-        try Contender(etcd: String($0), folder: values.text("dir"))
+        try ServerProgram(etcd: String($0), directory: values.text("dir"))
       }
     default: throw BenchError.usage("--servers: expected etcd or keelson, not \"\(name)\"")
     }
@@ -181,10 +184,10 @@ struct BenchPlan {
 }
 
 /// What is measured.
-struct Subject {
+struct BenchTarget {
   let name: String
   let endpoints: [SocketAddress]
-  let workload: Workload
+  let workload: StoreBenchWorkload
   /// The auth token that gRPC calls send.
   let token: Bytes?
 }

@@ -12,10 +12,10 @@ final class CallConnection: TCPConnectionDelegate {
   final class Call {
     /// The length of the answer, with gRPC's prefix.
     fileprivate(set) var byteCount = 0
-    fileprivate var pieces: [Bytes]?
+    fileprivate var chunks: [Bytes]?
     fileprivate var status: GRPCStatus?
 
-    var isOver: Bool { status != nil }
+    var isFinished: Bool { status != nil }
   }
 
   private let loop: EventLoop
@@ -33,14 +33,15 @@ final class CallConnection: TCPConnectionDelegate {
     tcp = try TCPConnection(to: endpoint, timeout: .seconds(5), loop: loop, delegate: self)
   }
 
-  func begin(_ method: MethodPath, _ request: some ProtobufMessage, isKept: Bool = true) throws
+  func start(_ method: MethodPath, _ request: some ProtobufMessage, keepsResponse: Bool = true)
+    throws
     -> Call
   {
     guard tcp != nil, let stream = http2.openStream() else {
-      throw BenchError.refused("the connection does not accept more requests")
+      throw BenchError.checkFailed("the connection does not accept more requests")
     }
     let call = Call()
-    if isKept { call.pieces = [] }
+    if keepsResponse { call.chunks = [] }
     calls[stream] = call
     let head = GRPCRequest.headers(
       path: Bytes(method.rawValue), authority: authority, scheme: "http")
@@ -53,17 +54,17 @@ final class CallConnection: TCPConnectionDelegate {
   /// Waits for a call to succeed, and returns what was kept of its answer.
   @discardableResult
   func finish(_ call: Call, within limit: Duration = .seconds(300)) throws -> Bytes {
-    _ = loop.run(atMost: limit) { call.isOver }
+    _ = loop.run(atMost: limit) { call.isFinished }
     guard call.status?.code == 0 else {
-      throw BenchError.refused("a request failed: \(call.status?.message ?? "no response")")
+      throw BenchError.checkFailed("a request failed: \(call.status?.message ?? "no response")")
     }
-    return Bytes(joining: call.pieces ?? []).dropFirst(Self.prefixBytes)
+    return Bytes(joining: call.chunks ?? []).dropFirst(Self.prefixBytes)
   }
 
-  func ask(
+  func send(
     _ method: MethodPath, _ request: some ProtobufMessage, within limit: Duration = .seconds(300)
   ) throws -> Bytes {
-    try finish(begin(method, request), within: limit)
+    try finish(start(method, request), within: limit)
   }
 
   func close() { tcp.take()?.abort() }
@@ -84,7 +85,7 @@ final class CallConnection: TCPConnectionDelegate {
       switch event {
       case .data(let stream, let bytes, _):
         calls[stream]?.byteCount += bytes.count
-        calls[stream]?.pieces?.append(bytes)
+        calls[stream]?.chunks?.append(bytes)
       case .headers(let stream, let fields, true), .trailers(let stream, let fields):
         calls.removeValue(forKey: stream)?.status = GRPCStatus(trailers: fields, httpStatus: nil)
       case .reset, .goAway, .failed: failAll("\(event)")

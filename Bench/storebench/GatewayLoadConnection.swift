@@ -54,7 +54,7 @@ final class GatewayLoadConnection: LoadConnection, TCPConnectionDelegate {
     try (JSONValue(parsing: response)["kvs"]?.array ?? []).map { pair in
       guard let key = pair["key"]?.string.flatMap(Base64.decode),
         let value = pair["value"]?.string.flatMap(Base64.decode)
-      else { throw BenchError.refused("a key or value is not valid base64") }
+      else { throw BenchError.checkFailed("a key or value is not valid base64") }
       return KeyValue(key: key, value: value)
     }
   }

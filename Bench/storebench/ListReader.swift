@@ -25,7 +25,7 @@ final class ListReader: Sendable {
     let loop = try EventLoop()
     let connections = try (0..<count).map { _ in try CallConnection(to: endpoint, loop: loop) }
     defer { for connection in connections { connection.close() } }
-    let calls = try connections.map { try $0.begin(.range, list, isKept: false) }
+    let calls = try connections.map { try $0.start(.range, list, keepsResponse: false) }
     for (connection, call) in zip(connections, calls) { try connection.finish(call) }
   }
 }

@@ -31,7 +31,7 @@ struct Measurement {
 /// Clients in a closed loop: each asks, waits for the answer, asks again. On one loop and thread.
 final class LoadGenerator {
   let loop: EventLoop
-  private let subject: Subject
+  private let target: BenchTarget
   private let keys: BenchKeys
   private let pids: [Int32]
   private let clientCount: Int
@@ -41,7 +41,7 @@ final class LoadGenerator {
   private var measurement = Measurement()
   private var isIssuing = false
   private var inFlight = 0
-  private var windowBegin: Instant?
+  private var windowStart: Instant?
   private var windowEnd: Instant?
   private var lossReason: String?
 
@@ -53,7 +53,7 @@ final class LoadGenerator {
     var verified = 0
   }
 
-  private enum Bounds {
+  private enum LoadLimits {
     static let connect = Duration.seconds(10)
     static let drain = Duration.seconds(20)
     static let mismatches = 10
@@ -61,9 +61,9 @@ final class LoadGenerator {
     static let verified = 20_000
   }
 
-  init(loop: EventLoop, subject: Subject, clients: Int, keys: BenchKeys, pids: [Int32]) {
+  init(loop: EventLoop, target: BenchTarget, clients: Int, keys: BenchKeys, pids: [Int32]) {
     self.loop = loop
-    self.subject = subject
+    self.target = target
     self.keys = keys
     self.pids = pids
     clientCount = clients
@@ -73,25 +73,27 @@ final class LoadGenerator {
   /// As etcd's own benchmark is run (`--conns`): 1,000 clients on 100 connections, 128 on 16.
   /// HTTP/1.1 needs one connection per client.
   private var connectionCount: Int {
-    if subject.workload == .gateway { return clientCount }
+    if target.workload == .gateway { return clientCount }
     return clientCount >= 1000 ? 100 : min(clientCount, 16)
   }
 
   func connect() throws {
     for number in 0..<connectionCount {
-      let endpoint = subject.endpoints[number % subject.endpoints.count]
-      if subject.workload == .gateway {
+      let endpoint = target.endpoints[number % target.endpoints.count]
+      if target.workload == .gateway {
         connections.append(try GatewayLoadConnection(to: endpoint, generator: self))
       } else {
         connections.append(
-          try GRPCLoadConnection(to: endpoint, token: subject.token, generator: self))
+          try GRPCLoadConnection(to: endpoint, token: target.token, generator: self))
       }
     }
-    let stands = loop.run(atMost: Bounds.connect) {
+    let isConnected = loop.run(atMost: LoadLimits.connect) {
       lossReason != nil || connections.allSatisfy(\.isConnected)
     }
-    if let lossReason { throw BenchError.refused("a connection was lost: \(lossReason)") }
-    guard stands else { throw BenchError.refused("failed to connect within \(Bounds.connect)") }
+    if let lossReason { throw BenchError.checkFailed("a connection was lost: \(lossReason)") }
+    guard isConnected else {
+      throw BenchError.checkFailed("failed to connect within \(LoadLimits.connect)")
+    }
   }
 
   func close() {
@@ -106,7 +108,7 @@ final class LoadGenerator {
     self.operation = operation
     measurement = Measurement()
     isIssuing = true
-    windowBegin = nil
+    windowStart = nil
     windowEnd = nil
     var cpuBefore: (server: Duration?, own: Duration) = (nil, .zero)
     for number in clients.indices {
@@ -116,8 +118,8 @@ final class LoadGenerator {
     for connection in connections { connection.flush() }
     _ = loop.run(atMost: warmUp) { lossReason != nil }
     cpuBefore = (try serverCPU(), Machine.processCPUTime())
-    let begin = Machine.now()
-    windowBegin = begin
+    let start = Machine.now()
+    windowStart = start
     _ = loop.run(atMost: window) { lossReason != nil || inFlight == 0 }
     let end = Machine.now()
     windowEnd = end
@@ -127,9 +129,9 @@ final class LoadGenerator {
     }
     let own = Machine.processCPUTime() - cpuBefore.own
     measurement.generatorCPUSeconds = Double(own.nanoseconds) / 1e9
-    measurement.seconds = Double((end - begin).nanoseconds) / 1e9
-    _ = loop.run(atMost: Bounds.drain) { lossReason != nil || inFlight == 0 }
-    if let lossReason { throw BenchError.refused("a connection was lost: \(lossReason)") }
+    measurement.seconds = Double((end - start).nanoseconds) / 1e9
+    _ = loop.run(atMost: LoadLimits.drain) { lossReason != nil || inFlight == 0 }
+    if let lossReason { throw BenchError.checkFailed("a connection was lost: \(lossReason)") }
     if inFlight > 0 { measurement.errors["no response", default: 0] += inFlight }
     return measurement
   }
@@ -153,10 +155,12 @@ final class LoadGenerator {
       let value = keys.value(clients[client].stamp)
       connection.put(PutRequest(key: keys.text(clients[client].key), value: value), of: client)
     case .verify:
-      let place = clients[client].verified
-      guard place < min(keys.written[client].count, Bounds.verified / clientCount) else { return }
+      let index = clients[client].verified
+      guard index < min(keys.written[client].count, LoadLimits.verified / clientCount) else {
+        return
+      }
       clients[client].verified += 1
-      clients[client].key = keys.written[client][place]
+      clients[client].key = keys.written[client][index]
       connection.range(RangeRequest(key: keys.text(clients[client].key)), of: client)
     case .linearizableRead, .serializableRead:
       clients[client].key = keys.anyWritten(of: client) ?? keys.anyKey(of: client)
@@ -174,9 +178,9 @@ final class LoadGenerator {
     case .put: keys.acknowledged(clients[client].key, clients[client].stamp)
     case .verify, .linearizableRead, .serializableRead: check(client, message)
     }
-    if let windowBegin, windowEnd == nil {
+    if let windowStart, windowEnd == nil {
       measurement.operations += 1
-      if clients[client].startedAt >= windowBegin {
+      if clients[client].startedAt >= windowStart {
         let micros = (now - clients[client].startedAt).nanoseconds / 1000
         measurement.latenciesMicroseconds.append(UInt32(clamping: micros))
       }
@@ -201,17 +205,17 @@ final class LoadGenerator {
     do {
       found = try connections[client % connections.count].keyValues(in: message)
     } catch {
-      return complain("\(keys.text(key)): \(error)")
+      return recordMismatch("\(keys.text(key)): \(error)")
     }
     guard keys.anyWritten(of: client) != nil, let expected = keys.expected(key) else { return }
     guard found.count == 1, found[0].key == keys.text(key), found[0].value == expected
     else {
       let value = found.first.map { $0.value.prefix(16).text } ?? "nothing"
-      return complain("\(keys.text(key)): \(value) instead of \(expected.prefix(16).text)")
+      return recordMismatch("\(keys.text(key)): \(value) instead of \(expected.prefix(16).text)")
     }
   }
 
-  private func complain(_ text: String) {
-    if measurement.mismatches.count < Bounds.mismatches { measurement.mismatches.append(text) }
+  private func recordMismatch(_ text: String) {
+    if measurement.mismatches.count < LoadLimits.mismatches { measurement.mismatches.append(text) }
   }
 }

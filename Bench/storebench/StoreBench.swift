@@ -22,14 +22,14 @@ enum StoreBench {
   private nonisolated static func measureLarge(_ plan: BenchPlan) throws {
     let columns = try plan.servers.map { try LargeStore.measure($0, plan: plan) }
     var table = Table(["one member, \(plan.keyCount) keys"] + plan.servers.map(\.name))
-    for (place, row) in (columns.first ?? []).enumerated() {
-      table.add([row.what] + columns.map { $0[place].figure })
+    for (index, row) in (columns.first ?? []).enumerated() {
+      table.add([row.what] + columns.map { $0[index].figure })
     }
     table.show()
   }
 
   private nonisolated static func measure(_ plan: BenchPlan) throws -> Int32 {
-    var report = Report()
+    var report = StoreBenchReport()
     if !plan.endpoints.isEmpty {
       report.add(try plan.measureEndpoints(), round: 0)
     } else {
@@ -45,8 +45,8 @@ enum StoreBench {
         }
       }
     }
-    say(report.table)
-    say(report.ratios)
+    printLine(report.table)
+    printLine(report.ratios)
     return report.isClean ? 0 : 1
   }
 }

@@ -17,25 +17,26 @@ final class StoreCluster {
 
   var pids: [Int32] { servers.processes.map(\.process.pid) }
 
-  init(_ contender: Contender, members count: Int, folder: String) throws {
-    let folder = try ServerGroup.makeFolder("storebench-\(contender.name)", in: folder)
+  init(_ program: ServerProgram, members count: Int, directory: String) throws {
+    let directory = try ServerGroup.makeDirectory("storebench-\(program.name)", in: directory)
     let members = try StoreMembers(count)
     endpoints = members.clientPorts.map { SocketAddress(.loopbackV4, port: $0) }
     commands = (0..<count).map { member in
       ServerGroup.Command(
-        "\(contender.name)-\(member)", contender.program,
-        contender.verb + members.arguments(of: member, folder: folder))
+        "\(program.name)-\(member)", program.program,
+        program.subcommand + members.arguments(of: member, directory: directory))
     }
-    let began = Machine.now()
-    servers = try ServerGroup(commands, folder: folder)
-    try awaitReady(since: began)
+    let start = Machine.now()
+    servers = try ServerGroup(commands, directory: directory)
+    try awaitReady(since: start)
   }
 
   /// Runs `body` against a new cluster. Its logs are kept where that fails.
   static func with<Value>(
-    _ contender: Contender, members: Int, folder: String, _ body: (StoreCluster) throws -> Value
+    _ program: ServerProgram, members: Int, directory: String,
+    _ body: (StoreCluster) throws -> Value
   ) throws -> Value {
-    let cluster = try StoreCluster(contender, members: members, folder: folder)
+    let cluster = try StoreCluster(program, members: members, directory: directory)
     do {
       let value = try body(cluster)
       try cluster.servers.stop(keepingLogs: false)
@@ -50,33 +51,33 @@ final class StoreCluster {
   func restart() throws {
     for (_, process) in servers.processes { try process.signal(.kill) }
     for (_, process) in servers.processes { _ = try process.wait() }
-    let began = Machine.now()
-    servers = try ServerGroup(commands, folder: servers.folder)
-    try awaitReady(since: began)
+    let start = Machine.now()
+    servers = try ServerGroup(commands, directory: servers.directory)
+    try awaitReady(since: start)
   }
 
-  private func awaitReady(since began: Instant) throws {
+  private func awaitReady(since start: Instant) throws {
     let loop = try EventLoop()
     for (server, endpoint) in zip(servers.processes, endpoints) {
-      while !Self.answers(at: endpoint, loop) {
+      while !Self.isResponding(at: endpoint, loop) {
         if try server.process.poll() != nil {
-          throw BenchError.serverEnded(server.name, log: servers.log(server.name))
+          throw BenchError.serverExited(server.name, log: servers.log(server.name))
         }
-        guard Machine.now() - began < Self.readyLimit else {
-          throw BenchError.overdue(
+        guard Machine.now() - start < Self.readyLimit else {
+          throw BenchError.timedOut(
             "\(server.name) is not responding", log: servers.log(server.name))
         }
         _ = loop.run(atMost: .milliseconds(10)) { false }
       }
     }
-    startTime = Machine.now() - began
+    startTime = Machine.now() - start
   }
 
-  private static func answers(at endpoint: SocketAddress, _ loop: EventLoop) -> Bool {
+  private static func isResponding(at endpoint: SocketAddress, _ loop: EventLoop) -> Bool {
     do {
       let connection = try CallConnection(to: endpoint, loop: loop)
       defer { connection.close() }
-      _ = try connection.ask(.range, RangeRequest(key: "ready"), within: .milliseconds(500))
+      _ = try connection.send(.range, RangeRequest(key: "ready"), within: .milliseconds(500))
       return true
     } catch {
       return false

@@ -21,7 +21,7 @@ import Testing
     if let type { request.fields.append("content-type", Bytes(type)) }
     request.certificate = .administrator
     let id = harness.server.begin(request)
-    return harness.server.answers[id] ?? APIResponse(StatusCode(rawValue: 599))
+    return harness.server.responses[id] ?? APIResponse(StatusCode(rawValue: 599))
   }
 
   @Test(arguments: [
@@ -29,16 +29,16 @@ import Testing
     "application/yaml",
   ])
   func `a body is read by its type, and as JSON where it has none`(type: String?) {
-    let answer = post(#"{"metadata":{"name":"cf"},"data":{"a":"1"}}"#, type: type)
-    #expect(answer.code == 201 && answer.json["data"] == ["a": "1"])
-    #expect(answer.json["kind"] == "ConfigMap" && answer.json["apiVersion"] == "v1")
+    let response = post(#"{"metadata":{"name":"cf"},"data":{"a":"1"}}"#, type: type)
+    #expect(response.code == 201 && response.json["data"] == ["a": "1"])
+    #expect(response.json["kind"] == "ConfigMap" && response.json["apiVersion"] == "v1")
   }
 
   @Test func `a type that nobody reads is refused`() {
-    let answer = post("a=b", type: "application/x-www-form-urlencoded")
-    #expect(answer.code == 415 && answer.json["reason"] == "UnsupportedMediaType")
+    let response = post("a=b", type: "application/x-www-form-urlencoded")
+    #expect(response.code == 415 && response.json["reason"] == "UnsupportedMediaType")
     #expect(
-      answer.json["message"] == """
+      response.json["message"] == """
         the body of the request was in an unknown format - accepted media types include: \
         application/json, application/yaml, application/vnd.kubernetes.protobuf
         """)
@@ -46,9 +46,9 @@ import Testing
 
   @Test func `a body has a bound`() {
     let long = String(repeating: "x", count: 3 << 20)
-    let answer = post(#"{"metadata":{"name":"cf"},"data":{"a":"\#(long)"}}"#)
-    #expect(answer.code == 413 && answer.json["reason"] == "RequestEntityTooLarge")
-    #expect(answer.json["message"] == "Request entity too large: limit is 3145728")
+    let response = post(#"{"metadata":{"name":"cf"},"data":{"a":"\#(long)"}}"#)
+    #expect(response.code == 413 && response.json["reason"] == "RequestEntityTooLarge")
+    #expect(response.json["message"] == "Request entity too large: limit is 3145728")
   }
 
   private static let unrecognized =
@@ -65,9 +65,9 @@ import Testing
     ),
   ])
   func `what is no object is told with Go's words`(text: String, reason: String) {
-    let answer = post(text)
-    #expect(answer.code == 400 && answer.json["reason"] == "BadRequest")
-    #expect(answer.json["message"]?.string == Self.unrecognized + reason)
+    let response = post(text)
+    #expect(response.code == 400 && response.json["reason"] == "BadRequest")
+    #expect(response.json["message"]?.string == Self.unrecognized + reason)
   }
 
   /// Go's encoding/json, scanner.go.
@@ -138,9 +138,9 @@ import Testing
   func `what is no object of the kind is told with its field`(
     path: String, text: String, message: String
   ) {
-    let answer = post(text, to: path)
-    #expect(answer.code == 400 && answer.json["reason"] == "BadRequest")
-    #expect(answer.json["message"]?.string == message)
+    let response = post(text, to: path)
+    #expect(response.code == 400 && response.json["reason"] == "BadRequest")
+    #expect(response.json["message"]?.string == message)
   }
 
   // MARK: - Unknown fields
@@ -149,15 +149,15 @@ import Testing
 
   @Test(arguments: ["", "?fieldValidation=Warn", "?fieldValidation="])
   func `an unknown field is told in a warning, and dropped`(query: String) {
-    let answer = post(Self.unknown, query: query)
-    #expect(answer.code == 201 && answer.json["zz"] == nil)
-    #expect(answer.fields.values(of: "warning") == ["299 - \"unknown field \\\"zz\\\"\""])
+    let response = post(Self.unknown, query: query)
+    #expect(response.code == 201 && response.json["zz"] == nil)
+    #expect(response.fields.values(of: "warning") == ["299 - \"unknown field \\\"zz\\\"\""])
   }
 
   @Test func `an unknown field may be ignored`() {
-    let answer = post(Self.unknown, query: "?fieldValidation=Ignore")
-    #expect(answer.code == 201 && answer.json["zz"] == nil)
-    #expect(answer.fields["warning"] == nil)
+    let response = post(Self.unknown, query: "?fieldValidation=Ignore")
+    #expect(response.code == 201 && response.json["zz"] == nil)
+    #expect(response.fields["warning"] == nil)
   }
 
   @Test(arguments: [
@@ -174,15 +174,15 @@ import Testing
     (maps, #"{"metadata":{"name":"cf"},"Data":{}}"#, #"unknown field "Data""#, "ConfigMap"),
   ])
   func `strict decoding refuses what is unknown or twice`(
-    path: String, text: String, complaints: String, kind: String
+    path: String, text: String, errors: String, kind: String
   ) {
-    let answer = post(text, to: path, query: "?fieldValidation=Strict")
-    #expect(answer.code == 400 && answer.json["reason"] == "BadRequest")
-    #expect(answer.json["details"] == nil)
+    let response = post(text, to: path, query: "?fieldValidation=Strict")
+    #expect(response.code == 400 && response.json["reason"] == "BadRequest")
+    #expect(response.json["details"] == nil)
     #expect(
-      answer.json["message"]?.string
+      response.json["message"]?.string
         == "\(kind) in version \"v1\" cannot be handled as a \(kind): strict decoding error: "
-        + complaints)
+        + errors)
   }
 
   private static func pod(_ container: String) -> String {
@@ -207,9 +207,9 @@ import Testing
     ),
   ])
   func `a pod that is hardly meant so is warned of`(container: String, warning: String) {
-    let answer = post(Self.pod(container), to: Self.pods)
-    #expect(answer.code == 201)
-    #expect(answer.fields.values(of: "warning") == [Bytes(warning)])
+    let response = post(Self.pod(container), to: Self.pods)
+    #expect(response.code == 201)
+    #expect(response.fields.values(of: "warning") == [Bytes(warning)])
     #expect(
       post(Self.pod(#""env":[{"name":"A"},{"name":"A","value":"$(A)x"}]"#), to: Self.pods)
         .fields["warning"] == nil)
@@ -219,10 +219,10 @@ import Testing
     let path = "/api/v1/namespaces/v/endpoints"
     let text =
       #"299 - "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice""#
-    let made = post(#"{"metadata":{"name":"e"}}"#, to: path)
-    #expect(made.code == 201 && made.fields.values(of: "warning") == [Bytes(text)])
-    let refused = post(#"{"metadata":{"name":"E_"}}"#, to: path)
-    #expect(refused.code == 422 && refused.fields.values(of: "warning") == [Bytes(text)])
+    let created = post(#"{"metadata":{"name":"e"}}"#, to: path)
+    #expect(created.code == 201 && created.fields.values(of: "warning") == [Bytes(text)])
+    let rejected = post(#"{"metadata":{"name":"E_"}}"#, to: path)
+    #expect(rejected.code == 422 && rejected.fields.values(of: "warning") == [Bytes(text)])
   }
 
   private static func pod(_ name: String, _ spec: String) -> String {
@@ -231,28 +231,28 @@ import Testing
 
   /// Texts of kube-apiserver's api/pod/warnings.go and of its kinds' strategies.
   @Test func `what is hardly meant so is told in warnings, where it is taken`() {
-    func warnings(_ answer: APIResponse) -> [String] {
-      answer.fields.values(of: "warning").map {
+    func warnings(_ response: APIResponse) -> [String] {
+      response.fields.values(of: "warning").map {
         String($0.text.dropFirst(7).dropLast()).replacing("\\\"", with: "\"")
       }
     }
     let container = #""containers":[{"name":"c","image":"a"}]"#
     let old = #""nodeSelector":{"beta.kubernetes.io/os":"linux"},"imagePullSecrets":[{"name":""}],"#
-    let told = post(Self.pod("a.b", old + container), to: Self.pods)
-    #expect(told.code == 201)
+    let reported = post(Self.pod("a.b", old + container), to: Self.pods)
+    #expect(reported.code == 201)
     #expect(
-      warnings(told).first
+      warnings(reported).first
         == "metadata.name: this is used in the Pod's hostname, which can result in surprising "
         + "behavior; a DNS label is recommended: [must not contain dots]")
     #expect(
-      warnings(told).dropFirst() == [
+      warnings(reported).dropFirst() == [
         "spec.nodeSelector[beta.kubernetes.io/os]: deprecated since v1.14; "
           + "use \"kubernetes.io/os\" instead",
         "spec.imagePullSecrets[0].name: invalid empty name \"\"",
       ])
     // What is refused is not warned of.
-    let refused = post(Self.pod("a.b", old + #""containers":[]"#), to: Self.pods)
-    #expect(refused.code == 422 && warnings(refused) == [])
+    let rejected = post(Self.pod("a.b", old + #""containers":[]"#), to: Self.pods)
+    #expect(rejected.code == 422 && warnings(rejected) == [])
     let ingress = post(
       #"{"metadata":{"name":"i","annotations":{"kubernetes.io/ingress.class":"n"}},"#
         + #""spec":{"defaultBackend":{"service":{"name":"s","port":{"number":80}}}}}"#,
@@ -269,7 +269,7 @@ import Testing
     let harness = APIHarness()
     harness.send("POST", "/api/v1/namespaces", body: ["metadata": ["name": "v"]])
     let path = "/apis/apps/v1/namespaces/v/deployments"
-    let made = harness.send(
+    let created = harness.send(
       "POST", path,
       body: [
         "metadata": ["name": "d"],
@@ -281,13 +281,13 @@ import Testing
           ],
         ],
       ])
-    #expect(made.code == 201 && made.fields["warning"] == nil)
+    #expect(created.code == 201 && created.fields["warning"] == nil)
     func warning(_ patch: JSONValue, _ query: String = "") -> String? {
-      let answer = harness.send(
+      let response = harness.send(
         "PATCH", "\(path)/d\(query)",
         fields: ["content-type": "application/merge-patch+json"], body: patch)
-      #expect(answer.code == 200)
-      return answer.fields["warning"]?.text
+      #expect(response.code == 200)
+      return response.fields["warning"]?.text
     }
     let old: JSONValue = [
       "spec": ["template": ["spec": ["nodeSelector": ["beta.kubernetes.io/arch": "arm64"]]]]
@@ -301,17 +301,17 @@ import Testing
   }
 
   @Test func `a field that comes twice is told in a warning, and the last one counts`() {
-    let answer = post(#"{"metadata":{"name":"cf"},"data":{"a":"1"},"data":{"b":"2"}}"#)
-    #expect(answer.code == 201 && answer.json["data"] == ["b": "2"])
-    #expect(answer.fields.values(of: "warning") == ["299 - \"duplicate field \\\"data\\\"\""])
+    let response = post(#"{"metadata":{"name":"cf"},"data":{"a":"1"},"data":{"b":"2"}}"#)
+    #expect(response.code == 201 && response.json["data"] == ["b": "2"])
+    #expect(response.fields.values(of: "warning") == ["299 - \"duplicate field \\\"data\\\"\""])
   }
 
   @Test func `yaml means what it means to kubectl`() {
     let yaml = "metadata:\n  name: y\n"
-    let answer = post(yaml, type: "application/yaml")
-    #expect(answer.code == 400)
+    let response = post(yaml, type: "application/yaml")
+    #expect(response.code == 400)
     #expect(
-      answer.json["message"] == """
+      response.json["message"] == """
         ConfigMap in version "v1" cannot be handled as a ConfigMap: json: cannot unmarshal bool \
         into Go struct field ObjectMeta.metadata.name of type string
         """)
@@ -326,15 +326,15 @@ import Testing
   }
 
   @Test func `nulls and empty statuses are as if nobody had written them`() {
-    let answer = post(
+    let response = post(
       #"{"metadata":{"name":"p","creationTimestamp":null,"annotations":null},"status":{},"#
         + #""spec":{"nodeName":null,"containers":[{"name":"c","image":"a","resources":{}}]}}"#,
       to: Self.pods, query: "?fieldValidation=Strict")
-    #expect(answer.code == 201)
-    #expect(answer.json["metadata"]?["creationTimestamp"]?.string != nil)
-    #expect(answer.json["metadata"]?["annotations"] == nil)
-    #expect(answer.json["spec"]?["nodeName"] == nil)
-    #expect(answer.json["status"]?["phase"] == "Pending")
+    #expect(response.code == 201)
+    #expect(response.json["metadata"]?["creationTimestamp"]?.string != nil)
+    #expect(response.json["metadata"]?["annotations"] == nil)
+    #expect(response.json["spec"]?["nodeName"] == nil)
+    #expect(response.json["status"]?["phase"] == "Pending")
   }
 
   // MARK: - Options
@@ -358,14 +358,14 @@ import Testing
     ),
   ])
   func `options are checked`(query: String, field: String, reason: String, message: String) {
-    let answer = post(#"{"metadata":{"name":"cf"}}"#, query: "?\(query)")
-    #expect(answer.code == 422 && answer.json["reason"] == "Invalid")
+    let response = post(#"{"metadata":{"name":"cf"}}"#, query: "?\(query)")
+    #expect(response.code == 422 && response.json["reason"] == "Invalid")
     #expect(
-      answer.json["details"]?["causes"] == [
+      response.json["details"]?["causes"] == [
         ["reason": .string(reason), "message": .string(message), "field": .string(field)]
       ])
-    #expect(answer.json["details"]?["kind"] == "CreateOptions")
-    #expect(answer.json["details"]?["group"] == "meta.k8s.io")
+    #expect(response.json["details"]?["kind"] == "CreateOptions")
+    #expect(response.json["details"]?["group"] == "meta.k8s.io")
   }
 
   @Test func `parameters that nobody knows are ignored`() {

@@ -30,8 +30,10 @@ import Testing
   }
 
   /// What is told of a kind to a watch that was told everything up to a revision.
-  private func told(_ window: ChangeWindow, _ kind: Kind, after revision: Int64) -> [String]? {
-    window.resumption(after: revision, of: kind).map { resumed in
+  private func resumedChanges(_ window: ChangeWindow, _ kind: Kind, after revision: Int64)
+    -> [String]?
+  {
+    window.resumePoint(after: revision, of: kind).map { resumed in
       (resumed.number..<window.end).map { window[$0] }
         .filter { $0.key.kind == kind && $0.revision > resumed.after }
         .map { "\($0.key.name) \($0.revision)" }
@@ -40,68 +42,68 @@ import Testing
 
   @Test func `tells a revision of several quotas again`() {
     let all = window(holding: 6)
-    #expect(told(all, .resourceQuota, after: 9) == ["a 11", "b 11", "a 12"])
-    #expect(told(all, .resourceQuota, after: 10) == ["a 11", "b 11", "a 12"])
-    #expect(told(all, .resourceQuota, after: 11) == ["a 11", "b 11", "a 12"])
-    #expect(told(all, .resourceQuota, after: 12) == [])
-    #expect(told(all, .pod, after: 11) == ["z 12"])
-    #expect(told(all, .pod, after: 8) == nil)
+    #expect(resumedChanges(all, .resourceQuota, after: 9) == ["a 11", "b 11", "a 12"])
+    #expect(resumedChanges(all, .resourceQuota, after: 10) == ["a 11", "b 11", "a 12"])
+    #expect(resumedChanges(all, .resourceQuota, after: 11) == ["a 11", "b 11", "a 12"])
+    #expect(resumedChanges(all, .resourceQuota, after: 12) == [])
+    #expect(resumedChanges(all, .pod, after: 11) == ["z 12"])
+    #expect(resumedChanges(all, .pod, after: 8) == nil)
   }
 
   /// Whether the client knows both cannot be known, and one cannot be told.
   @Test(arguments: [2, 3])
   func `of which it lacks a quota's change begins behind that revision`(count: Int) {
     let rest = window(holding: count)
-    #expect(told(rest, .resourceQuota, after: 11) == nil)
-    #expect(told(rest, .resourceQuota, after: 12) == [])
-    #expect(told(rest, .pod, after: 11) == ["z 12"])
-    #expect(told(rest, .pod, after: 10) == nil)
+    #expect(resumedChanges(rest, .resourceQuota, after: 11) == nil)
+    #expect(resumedChanges(rest, .resourceQuota, after: 12) == [])
+    #expect(resumedChanges(rest, .pod, after: 11) == ["z 12"])
+    #expect(resumedChanges(rest, .pod, after: 10) == nil)
   }
 
   @Test func `of which it lacks other changes tells the quotas' again`() {
     let rest = window(holding: 4)
-    #expect(told(rest, .resourceQuota, after: 11) == ["a 11", "b 11", "a 12"])
-    #expect(told(rest, .resourceQuota, after: 10) == nil)
+    #expect(resumedChanges(rest, .resourceQuota, after: 11) == ["a 11", "b 11", "a 12"])
+    #expect(resumedChanges(rest, .resourceQuota, after: 10) == nil)
   }
 
   @Test func `of which it lacks the only quota's change goes on`() {
     let rest = window(holding: 0)
-    #expect(told(rest, .resourceQuota, after: 12) == [])
-    #expect(told(rest, .resourceQuota, after: 11) == nil)
+    #expect(resumedChanges(rest, .resourceQuota, after: 12) == [])
+    #expect(resumedChanges(rest, .resourceQuota, after: 11) == nil)
   }
 
   @Test func `that begins at a revision tells its quotas again if it has several`() {
     var window = ChangeWindow(countMax: 6, bytesMax: 1 << 20)
     let (a, b) = (object(.resourceQuota, "a", 11), object(.resourceQuota, "b", 11))
     window.restart(at: 11, quotas: [a, b])
-    #expect(told(window, .resourceQuota, after: 11) == ["a 11", "b 11"])
-    #expect(told(window, .resourceQuota, after: 10) == nil)
+    #expect(resumedChanges(window, .resourceQuota, after: 11) == ["a 11", "b 11"])
+    #expect(resumedChanges(window, .resourceQuota, after: 10) == nil)
     window.restart(at: 11, quotas: [a])
-    #expect(told(window, .resourceQuota, after: 11) == [])
+    #expect(resumedChanges(window, .resourceQuota, after: 11) == [])
     window.restart(at: 12, quotas: [])
-    #expect(told(window, .resourceQuota, after: 12) == [])
+    #expect(resumedChanges(window, .resourceQuota, after: 12) == [])
     // Where that is not known, there may have been several.
     window.restart(at: 12)
-    #expect(told(window, .resourceQuota, after: 12) == nil)
-    #expect(told(window, .pod, after: 12) == [])
+    #expect(resumedChanges(window, .resourceQuota, after: 12) == nil)
+    #expect(resumedChanges(window, .pod, after: 12) == [])
   }
 
   /// As by an API server that has begun at 12, went on, and then read what had been before.
   @Test(arguments: [(7, 9), (4, 11), (3, 11), (2, 12), (1, 12)])
-  func `takes the past in front of its own, the newest first`(room: Int, start: Int64) {
-    var window = ChangeWindow(countMax: room, bytesMax: 1 << 20)
+  func `takes the past in front of its own, the newest first`(capacity: Int, start: Int64) {
+    var window = ChangeWindow(countMax: capacity, bytesMax: 1 << 20)
     window.restart(at: 12)
     let first = window.end
     let new = object(.pod, "new", 13)
     if let change = PastChange(ObjectChange(revision: 13, old: nil, new: new)) {
       window.append(change)
     }
-    window.precede(with: self.window(holding: 6), upTo: 12)
+    window.prepend(with: self.window(holding: 6), upTo: 12)
     #expect(window.startRevision == start && window[first].key.name == "new")
-    #expect(told(window, .pod, after: start)?.last == "new 13")
-    #expect(told(window, .pod, after: start - 1) == nil)
-    let quotas = told(window, .resourceQuota, after: 11)
-    #expect(quotas == (room == 7 ? ["a 11", "b 11", "a 12"] : nil))
+    #expect(resumedChanges(window, .pod, after: start)?.last == "new 13")
+    #expect(resumedChanges(window, .pod, after: start - 1) == nil)
+    let quotas = resumedChanges(window, .resourceQuota, after: 11)
+    #expect(quotas == (capacity == 7 ? ["a 11", "b 11", "a 12"] : nil))
   }
 
   @Test func `that has moved on takes no past, for there is a gap`() {
@@ -113,7 +115,7 @@ import Testing
         window.append(change)
       }
     }
-    window.precede(with: self.window(holding: 6), upTo: 12)
-    #expect(window.startRevision == 13 && told(window, .pod, after: 13) == ["new 14"])
+    window.prepend(with: self.window(holding: 6), upTo: 12)
+    #expect(window.startRevision == 13 && resumedChanges(window, .pod, after: 13) == ["new 14"])
   }
 }

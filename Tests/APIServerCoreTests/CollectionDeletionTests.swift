@@ -26,16 +26,16 @@ import Testing
     return harness
   }
 
-  private func names(_ answer: APIResponse) -> [String?]? {
-    answer.json["items"]?.array?.map { $0["metadata"]?["name"]?.string }
+  private func names(_ response: APIResponse) -> [String?]? {
+    response.json["items"]?.array?.map { $0["metadata"]?["name"]?.string }
   }
 
   @Test func `all of a namespace go, one revision each, and are told`() {
     let harness = harness()
     let revision = harness.store.revision
-    let answer = harness.send("DELETE", maps)
-    #expect(answer.code == 200 && answer.json["kind"] == "ConfigMapList")
-    #expect(names(answer) == ["a", "b", "c"])
+    let response = harness.send("DELETE", maps)
+    #expect(response.code == 200 && response.json["kind"] == "ConfigMapList")
+    #expect(names(response) == ["a", "b", "c"])
     #expect(harness.store.revision == revision + 3)
     #expect(harness.send("GET", "\(maps)/b").code == 404)
     #expect(harness.send("GET", "/api/v1/namespaces/w/configmaps/a").code == 200)
@@ -45,8 +45,8 @@ import Testing
   @Test func `a selector chooses, and a trial deletes nothing`() {
     let harness = harness()
     let revision = harness.store.revision
-    let tried = harness.send("DELETE", "\(maps)?labelSelector=l%3Dx&dryRun=All")
-    #expect(names(tried) == ["a", "c"] && harness.store.revision == revision)
+    let dryRun = harness.send("DELETE", "\(maps)?labelSelector=l%3Dx&dryRun=All")
+    #expect(names(dryRun) == ["a", "c"] && harness.store.revision == revision)
     let chosen = harness.send("DELETE", "\(maps)?labelSelector=l%3Dx")
     #expect(names(chosen) == ["a", "c"])
     #expect(harness.send("GET", "\(maps)/b").code == 200)
@@ -87,7 +87,7 @@ import Testing
   }
 
   @Test func `namespaces are deleted one by one, by their names`() {
-    let answer = harness().send("DELETE", "/api/v1/namespaces")
-    #expect(answer.code == 405 && answer.json["reason"] == "MethodNotAllowed")
+    let response = harness().send("DELETE", "/api/v1/namespaces")
+    #expect(response.code == 405 && response.json["reason"] == "MethodNotAllowed")
   }
 }

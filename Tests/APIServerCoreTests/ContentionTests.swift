@@ -31,7 +31,7 @@ import Testing
     for server in servers { server.holds = { _ in false } }
     for server in servers { server.release() }
     return (
-      requests.compactMap { $0.server.answers[$0.id]?.code },
+      requests.compactMap { $0.server.responses[$0.id]?.code },
       servers.flatMap(\.calls).count(where: isTxn) - before
     )
   }

@@ -20,18 +20,18 @@ import Testing
     let harness = harness()
     let other = harness.startServer()
     other.holdsDeliveries = true
-    let made = harness.send("POST", "/api/v1/namespaces/w/configmaps", body: map)
-    #expect(made.code == 201)
-    #expect(made.json["metadata"]?["resourceVersion"]?.string == "\(harness.store.revision)")
+    let created = harness.send("POST", "/api/v1/namespaces/w/configmaps", body: map)
+    #expect(created.code == 201)
+    #expect(created.json["metadata"]?["resourceVersion"]?.string == "\(harness.store.revision)")
     let read = other.begin("GET", "/api/v1/namespaces/w/configmaps/cf")
     other.holdsDeliveries = false
-    harness.settle()
-    #expect(other.answers[read]?.json["data"]?["a"] == "1")
+    harness.runUntilIdle()
+    #expect(other.responses[read]?.json["data"]?["a"] == "1")
   }
 
   @Test func `what is not there is not found`() {
-    let answer = harness().send("GET", "/api/v1/namespaces/w/configmaps/none")
-    #expect(answer.code == 404)
-    #expect(answer.json["message"] == "configmaps \"none\" not found")
+    let response = harness().send("GET", "/api/v1/namespaces/w/configmaps/none")
+    #expect(response.code == 404)
+    #expect(response.json["message"] == "configmaps \"none\" not found")
   }
 }

@@ -8,11 +8,11 @@ import Testing
 
 /// The texts of k8s.io/apiserver/pkg/server/healthz.
 @Suite struct `Health of an API server` {
-  private func answer(_ path: String, isFilled: Bool = true) -> (code: Int, text: String) {
+  private func response(_ path: String, isFilled: Bool = true) -> (code: Int, text: String) {
     let harness = APIHarness()
     let server = isFilled ? harness.server : harness.startServer(isHeld: true)
-    let answer = server.send("GET", path)
-    return (answer.code, answer.body.text)
+    let response = server.send("GET", path)
+    return (response.code, response.body.text)
   }
 
   @Test(arguments: [
@@ -20,15 +20,16 @@ import Testing
     "/livez/etcd", "/readyz/etcd", "/readyz/etcd-readiness",
   ])
   func `good is ok`(_ path: String) {
-    #expect(answer(path) == (200, "ok"))
+    #expect(response(path) == (200, "ok"))
   }
 
   @Test func `verbose tells each check`() {
     #expect(
-      answer("/readyz?verbose") == (200, "[+]ping ok\n[+]informer-sync ok\nreadyz check passed\n"))
-    #expect(answer("/livez?verbose") == (200, "[+]ping ok\nlivez check passed\n"))
+      response("/readyz?verbose") == (200, "[+]ping ok\n[+]informer-sync ok\nreadyz check passed\n")
+    )
+    #expect(response("/livez?verbose") == (200, "[+]ping ok\nlivez check passed\n"))
     #expect(
-      answer("/readyz?verbose&exclude=ping&exclude=etcd")
+      response("/readyz?verbose&exclude=ping&exclude=etcd")
         == (
           200,
           "[+]ping excluded: ok\n[+]informer-sync ok\n"
@@ -38,11 +39,11 @@ import Testing
   }
 
   @Test func `a server without its view lives and is not ready`() {
-    #expect(answer("/livez", isFilled: false) == (200, "ok"))
+    #expect(response("/livez", isFilled: false) == (200, "ok"))
     #expect(
-      answer("/readyz", isFilled: false)
+      response("/readyz", isFilled: false)
         == (500, "[+]ping ok\n[-]informer-sync failed: reason withheld\nreadyz check failed\n"))
-    #expect(answer("/readyz?exclude=informer-sync", isFilled: false) == (200, "ok"))
+    #expect(response("/readyz?exclude=informer-sync", isFilled: false) == (200, "ok"))
   }
 
   @Test func `a store that does not answer is told of, and the server lives`() {
@@ -50,10 +51,10 @@ import Testing
     harness.server.holds = { _ in true }
     let probe = harness.begin("GET", "/readyz/etcd")
     harness.server.loseHeldCalls()
-    let answer = harness.server.answers[probe]
-    #expect(answer?.code == 500)
+    let response = harness.server.responses[probe]
+    #expect(response?.code == 500)
     #expect(
-      answer?.body.text == "internal server error: etcd: the store did not respond\n")
+      response?.body.text == "internal server error: etcd: the store did not respond\n")
     #expect(harness.send("GET", "/livez").code == 200)
   }
 
@@ -64,20 +65,20 @@ import Testing
     for (name, value) in [
       ("system-node-critical", 2_000_001_000), ("system-cluster-critical", 2_000_000_000),
     ] as [(String, Int64)] {
-      let made = harness.send(
+      let created = harness.send(
         "POST", "/apis/scheduling.k8s.io/v1/priorityclasses",
         body: [
           "kind": "PriorityClass", "metadata": ["name": .string(name)], "value": .number(value),
         ])
-      #expect(made.code == 201, "\(made.body)")
+      #expect(created.code == 201, "\(created.body)")
     }
     #expect(harness.send("GET", path).body == "ok")
   }
 
   @Test func `a check that is none is not found`() {
-    #expect(answer("/livez/etcd-readiness").code == 404)
-    #expect(answer("/readyz/nope").code == 404)
-    #expect(answer("/readyz/ping/more").code == 404)
+    #expect(response("/livez/etcd-readiness").code == 404)
+    #expect(response("/readyz/nope").code == 404)
+    #expect(response("/readyz/ping/more").code == 404)
   }
 
   @Test func `the root lists what there is to read`() {

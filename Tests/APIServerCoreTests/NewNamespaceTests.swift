@@ -29,21 +29,21 @@ import Testing
   @Test func `waits for the namespace's account`() {
     let harness = harness()
     let id = harness.begin("POST", path, body: pod())
-    #expect(harness.server.answers[id] == nil)
+    #expect(harness.server.responses[id] == nil)
     harness.send(
       "POST", "/api/v1/namespaces/w/serviceaccounts",
       body: ["apiVersion": "v1", "kind": "ServiceAccount", "metadata": ["name": "default"]])
-    #expect(harness.server.answers[id]?.code == 201)
+    #expect(harness.server.responses[id]?.code == 201)
   }
 
   @Test func `is refused when the account does not come`() {
     let harness = harness()
     let id = harness.begin("POST", path, body: pod())
-    harness.pass(.seconds(2))
-    let answer = harness.server.answers[id]
-    #expect(answer?.code == 403)
+    harness.advance(.seconds(2))
+    let response = harness.server.responses[id]
+    #expect(response?.code == 403)
     #expect(
-      answer?.json["message"]?.string
+      response?.json["message"]?.string
         == "pods \"p\" is forbidden: error looking up service account w/default: serviceaccount "
         + "\"default\" not found")
   }

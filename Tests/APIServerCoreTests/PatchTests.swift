@@ -9,7 +9,7 @@ import Testing
 /// Expected codes, reasons and texts: answers of kube-apiserver 1.33.13.
 @Suite struct `Patches` {
   private let maps = "/api/v1/namespaces/v/configmaps"
-  private static let whole = "the whole object as JSON"
+  private static let objectPlaceholder = "the whole object as JSON"
 
   private func harness() -> APIHarness {
     let harness = APIHarness()
@@ -27,7 +27,7 @@ import Testing
       fields: ["content-type": Bytes(type)], body: Bytes(text))
     request.certificate = .administrator
     let id = harness.server.begin(request)
-    return harness.server.answers[id] ?? APIResponse(StatusCode(rawValue: 599))
+    return harness.server.responses[id] ?? APIResponse(StatusCode(rawValue: 599))
   }
 
   private static let merge = "application/merge-patch+json"
@@ -105,9 +105,9 @@ import Testing
     ),
   ])
   func `a body that is no patch is told`(type: String, text: String, message: String) {
-    let answer = patch(harness(), type, text)
-    #expect(answer.code == 400 && answer.json["reason"] == "BadRequest")
-    #expect(answer.json["message"]?.string == message)
+    let response = patch(harness(), type, text)
+    #expect(response.code == 400 && response.json["reason"] == "BadRequest")
+    #expect(response.json["message"]?.string == message)
   }
 
   @Test(arguments: [
@@ -115,19 +115,19 @@ import Testing
     #"[{"op":"replace","path":"/zz/a","value":"2"}]"#,
   ])
   func `a JSON patch that does not fit is refused without a reason`(text: String) {
-    let answer = patch(harness(), Self.json, text)
-    #expect(answer.code == 422 && answer.json["reason"] == "Invalid")
+    let response = patch(harness(), Self.json, text)
+    #expect(response.code == 422 && response.json["reason"] == "Invalid")
     #expect(
-      answer.json["message"] == "the server rejected our request due to an error in our request")
+      response.json["message"] == "the server rejected our request due to an error in our request")
   }
 
   @Test func `a JSON patch has a bound`() {
     let operations = Array(
       repeating: #"{"op":"test","path":"/data/a","value":"1"}"#, count: 10_001)
-    let answer = patch(harness(), Self.json, "[\(operations.joined(separator: ","))]")
-    #expect(answer.code == 413 && answer.json["reason"] == "RequestEntityTooLarge")
+    let response = patch(harness(), Self.json, "[\(operations.joined(separator: ","))]")
+    #expect(response.code == 413 && response.json["reason"] == "RequestEntityTooLarge")
     #expect(
-      answer.json["message"] == """
+      response.json["message"] == """
         Request entity too large: The allowed maximum operations in a JSON patch is 10000, got 10001
         """)
   }
@@ -213,7 +213,7 @@ import Testing
   @Test func `only the status is patched below status, and all else above it`() throws {
     let harness = harness()
     let deployments = "/apis/apps/v1/namespaces/v/deployments"
-    let made = harness.send(
+    let created = harness.send(
       "POST", deployments,
       body: [
         "metadata": ["name": "web"],
@@ -226,7 +226,7 @@ import Testing
         ],
         "status": ["replicas": 7],
       ])
-    #expect(made.code == 201 && made.json["status"]?["replicas"] == nil)
+    #expect(created.code == 201 && created.json["status"]?["replicas"] == nil)
     let both = #"{"spec":{"replicas":3},"status":{"replicas":1}}"#
     let above = patch(harness, Self.merge, both, "\(deployments)/web")
     #expect(above.json["spec"]?["replicas"] == 3 && above.json["status"]?["replicas"] == nil)
@@ -266,10 +266,10 @@ import Testing
       body: Bytes(scaled.json.with("spec", ["replicas": 1]).text()))
     request.certificate = .administrator
     let put = harness.server.begin(request)
-    #expect(harness.server.answers[put]?.code == 200)
+    #expect(harness.server.responses[put]?.code == 200)
     #expect(harness.send("GET", "\(sets)/rs").json["spec"]?["replicas"] == 1)
     let stale = harness.server.begin(request)
-    #expect(harness.server.answers[stale]?.code == 409)
+    #expect(harness.server.responses[stale]?.code == 409)
     let negative = patch(harness, Self.merge, #"{"spec":{"replicas":-1}}"#, "\(sets)/rs/scale")
     #expect(negative.code == 422)
     #expect(
@@ -285,13 +285,13 @@ import Testing
     let harness = harness()
     let path = "\(maps)/ap"
     let yaml = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: ap\ndata:\n  a: '1'\n"
-    let made = patch(harness, Self.apply, yaml, path, query: "?fieldManager=m1")
-    #expect(made.code == 201 && made.json["data"] == ["a": "1"])
-    let entry = made.json["metadata"]?["managedFields"]?[0]
+    let created = patch(harness, Self.apply, yaml, path, query: "?fieldManager=m1")
+    #expect(created.code == 201 && created.json["data"] == ["a": "1"])
+    let entry = created.json["metadata"]?["managedFields"]?[0]
     #expect(entry?["manager"] == "m1" && entry?["operation"] == "Apply")
     let revision = harness.store.revision
     let same = patch(harness, Self.apply, yaml, path, query: "?fieldManager=m1")
-    #expect(same.code == 200 && same.json == made.json && harness.store.revision == revision)
+    #expect(same.code == 200 && same.json == created.json && harness.store.revision == revision)
     let other = yaml.replacing("'1'", with: "'2'")
     let conflict = patch(harness, Self.apply, other, path, query: "?fieldManager=m2&force=false")
     #expect(conflict.code == 409 && conflict.json["reason"] == "Conflict")
@@ -341,9 +341,9 @@ import Testing
     ("?fieldManager=m", "a: [", 400, ""),
   ])
   func `what apply refuses`(query: String, text: String, code: Int, message: String) {
-    let answer = patch(harness(), Self.apply, text, query: query)
-    #expect(answer.code == code, "\(answer.body)")
-    if !message.isEmpty { #expect(answer.json["message"]?.string == message) }
+    let response = patch(harness(), Self.apply, text, query: query)
+    #expect(response.code == code, "\(response.body)")
+    if !message.isEmpty { #expect(response.json["message"]?.string == message) }
   }
 
   @Test func `a scale is applied by its own manager`() {

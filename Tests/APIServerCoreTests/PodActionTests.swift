@@ -72,10 +72,10 @@ import Testing
   }
 
   @Test func `a pod is bound to nodes alone`() {
-    let answer = harness().send("POST", "\(pods)/up/binding", body: binding("up", kind: "X"))
-    #expect(answer.code == 500 && answer.json["reason"] == nil)
+    let response = harness().send("POST", "\(pods)/up/binding", body: binding("up", kind: "X"))
+    #expect(response.code == 500 && response.json["reason"] == nil)
     #expect(
-      answer.json["message"]
+      response.json["message"]
         == #"target.kind: Unsupported value: "X": supported values: "Node", "<empty>""#)
   }
 
@@ -83,8 +83,8 @@ import Testing
 
   @Test func `a pod without a budget is evicted as it is deleted`() {
     let harness = harness(bound: true)
-    let tried = evict(harness, query: "?dryRun=All")
-    #expect(tried.code == 201)
+    let dryRun = evict(harness, query: "?dryRun=All")
+    #expect(dryRun.code == 201)
     #expect(harness.send("GET", "\(pods)/up").json["metadata"]?["deletionTimestamp"] == nil)
     let evicted = evict(harness)
     #expect(evicted.code == 201 && evicted.json["status"] == "Success")
@@ -108,7 +108,7 @@ import Testing
   }
 
   /// With the pod running, healthy or not, and the budget's status as given.
-  private func guarded(
+  private func harnessWithBudget(
     _ status: JSONValue, spec: JSONValue = [:], ready: Bool = true
   ) -> APIHarness {
     let harness = harness(bound: true)
@@ -139,14 +139,14 @@ import Testing
   }
 
   @Test func `a budget that allows nothing keeps the pod`() {
-    let harness = guarded(status(0))
-    let refused = evict(harness)
-    #expect(refused.code == 429 && refused.json["reason"] == "TooManyRequests")
+    let harness = harnessWithBudget(status(0))
+    let rejected = evict(harness)
+    #expect(rejected.code == 429 && rejected.json["reason"] == "TooManyRequests")
     #expect(
-      refused.json["message"]
+      rejected.json["message"]
         == "Cannot evict pod as it would violate the pod's disruption budget.")
     #expect(
-      refused.json["details"]?["causes"] == [
+      rejected.json["details"]?["causes"] == [
         [
           "reason": "DisruptionBudget",
           "message": "The disruption budget pdb needs 1 healthy pods and has 1 currently",
@@ -156,7 +156,7 @@ import Testing
   }
 
   @Test func `a disruption is spent with the pod`() {
-    let harness = guarded(status(1).with("desiredHealthy", 0))
+    let harness = harnessWithBudget(status(1).with("desiredHealthy", 0))
     let revision = harness.store.revision
     #expect(evict(harness).code == 201)
     #expect(harness.store.revision == revision + 1)
@@ -169,7 +169,7 @@ import Testing
   }
 
   @Test func `evictions that come at once take turns at their budget`() {
-    let harness = guarded(status(15))
+    let harness = harnessWithBudget(status(15))
     let names = (0..<20).map { "p\($0)" }
     for name in names {
       harness.send("POST", pods, body: pod(name).with("spec.nodeName", "n1")).expect(201)
@@ -183,24 +183,24 @@ import Testing
       harness.begin("POST", "\(pods)/\($0)/eviction", body: ["metadata": ["name": .string($0)]])
     }
     // Two clients leave: one that waits, and the one whose Txn is under way and will be taken.
-    for place in [5, 0] { server.tell(.closed(requests.remove(at: place))) }
+    for position in [5, 0] { server.inject(.closed(requests.remove(at: position))) }
     server.holds = { _ in false }
     server.release()
     let expected = Array(repeating: 201, count: 14) + Array(repeating: 429, count: 4)
-    #expect(requests.compactMap { server.answers[$0]?.code } == expected)
+    #expect(requests.compactMap { server.responses[$0]?.code } == expected)
     #expect(server.calls.count(where: isTxn) - before <= 2 * names.count)
   }
 
   @Test func `a status that is out of date lets no needed pod go`() {
-    #expect(evict(guarded(status(1).with("currentHealthy", 2))).code == 429)
+    #expect(evict(harnessWithBudget(status(1).with("currentHealthy", 2))).code == 429)
   }
 
   @Test func `an unhealthy pod goes where its budget is met, or lets it`() {
-    #expect(evict(guarded(status(0), ready: false)).code == 201)
+    #expect(evict(harnessWithBudget(status(0), ready: false)).code == 201)
     let unmet = status(0).with("desiredHealthy", 2)
-    #expect(evict(guarded(unmet, ready: false)).code == 429)
+    #expect(evict(harnessWithBudget(unmet, ready: false)).code == 429)
     let always: JSONValue = ["unhealthyPodEvictionPolicy": "AlwaysAllow"]
-    #expect(evict(guarded(unmet, spec: always, ready: false)).code == 201)
+    #expect(evict(harnessWithBudget(unmet, spec: always, ready: false)).code == 201)
   }
 
   // MARK: - Parts of pods
@@ -236,8 +236,8 @@ import Testing
     #expect(added.json["spec"]?["ephemeralContainers"]?[0]?["imagePullPolicy"] == "IfNotPresent")
     #expect(put([]).code == 422)
     // The main path leaves them alone.
-    let whole = harness.send("GET", "\(pods)/up").json.with("metadata.labels", ["app": "b"])
-    #expect(harness.send("PUT", "\(pods)/up", body: whole).code == 200)
+    let complete = harness.send("GET", "\(pods)/up").json.with("metadata.labels", ["app": "b"])
+    #expect(harness.send("PUT", "\(pods)/up", body: complete).code == 200)
   }
 
   @Test func `resources change within the pod's class of service`() {
@@ -292,8 +292,8 @@ import Testing
 
   @Test func `an unbound pod goes at once, a bound one with its grace`() {
     let harness = harness()
-    let gone = harness.send("DELETE", "\(pods)/up")
-    #expect(gone.code == 200 && gone.json["kind"] == "Pod")
+    let deleted = harness.send("DELETE", "\(pods)/up")
+    #expect(deleted.code == 200 && deleted.json["kind"] == "Pod")
     #expect(harness.send("GET", "\(pods)/up").code == 404)
     let bound = self.harness(bound: true)
     let marked = bound.send("DELETE", "\(pods)/up")
@@ -313,9 +313,9 @@ import Testing
   @Test func `a deletion holds its preconditions`() {
     let harness = harness()
     let maps = "/api/v1/namespaces/v/configmaps"
-    let made = harness.send("POST", maps, body: ["metadata": ["name": "cf"]]).json["metadata"]
-    let uid = made?["uid"]?.string ?? ""
-    let version = made?["resourceVersion"]?.string ?? ""
+    let created = harness.send("POST", maps, body: ["metadata": ["name": "cf"]]).json["metadata"]
+    let uid = created?["uid"]?.string ?? ""
+    let version = created?["resourceVersion"]?.string ?? ""
     let wrongUID = harness.send(
       "DELETE", "\(maps)/cf", body: ["preconditions": ["uid": "zz"]])
     #expect(wrongUID.code == 409)
@@ -333,12 +333,12 @@ import Testing
         (1) does not match the ResourceVersion in record (\(version)). The object might have been \
         modified
         """)
-    let gone = harness.send(
+    let deleted = harness.send(
       "DELETE", "\(maps)/cf",
       body: ["preconditions": ["uid": .string(uid), "resourceVersion": .string(version)]])
-    #expect(gone.code == 200)
+    #expect(deleted.code == 200)
     #expect(
-      gone.json == [
+      deleted.json == [
         "kind": "Status", "apiVersion": "v1", "metadata": [:], "status": "Success",
         "details": ["name": "cf", "kind": "configmaps", "uid": .string(uid)],
       ])
@@ -348,9 +348,9 @@ import Testing
   @Test func `a deletion's options are checked`() {
     let harness = harness()
     func causes(_ body: JSONValue) -> JSONValue? {
-      let answer = harness.send("DELETE", "\(pods)/up", body: body)
-      #expect(answer.code == 422)
-      return answer.json["details"]?["causes"]
+      let response = harness.send("DELETE", "\(pods)/up", body: body)
+      #expect(response.code == 422)
+      return response.json["details"]?["causes"]
     }
     #expect(
       causes(["propagationPolicy": "Orphan", "orphanDependents": true]) == [

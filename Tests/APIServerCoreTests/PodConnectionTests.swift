@@ -6,7 +6,7 @@ import Testing
 @testable import APIServerCore
 
 @Suite struct `Connections to pods` {
-  private let story = AccessStory()
+  private let scenario = RBACScenario()
   private let pods = "/api/v1/namespaces/w/pods"
   private let handshake: HeaderFields = ["upgrade": "websocket", "connection": "Upgrade"]
 
@@ -15,10 +15,11 @@ import Testing
       "addresses": [["type": "InternalIP", "address": "10.0.0.7"]],
       "daemonEndpoints": ["kubeletEndpoint": ["Port": 10_250]],
     ]
-    story.make("/api/v1/nodes", ["kind": "Node", "metadata": ["name": "n1"], "status": status])
+    scenario.create(
+      "/api/v1/nodes", ["kind": "Node", "metadata": ["name": "n1"], "status": status])
     for (name, node): (JSONValue, JSONValue) in [("bound", "n1"), ("unbound", "")] {
       let spec: JSONValue = ["nodeName": node, "containers": [["name": "main", "image": "none"]]]
-      story.make(pods, ["kind": "Pod", "metadata": ["name": name], "spec": spec])
+      scenario.create(pods, ["kind": "Pod", "metadata": ["name": name], "spec": spec])
     }
   }
 
@@ -27,8 +28,8 @@ import Testing
   {
     var fields = handshake
     fields.append("cookie", "secret")
-    let id = story.harness.begin("GET", "\(pods)/bound/\(path)", user: user, fields: fields)
-    return story.harness.server.forwarded[id]
+    let id = scenario.harness.begin("GET", "\(pods)/bound/\(path)", user: user, fields: fields)
+    return scenario.harness.server.forwarded[id]
   }
 
   @Test func `go to the agent with their options and nothing but the handshake`() {
@@ -51,17 +52,19 @@ import Testing
       "bound/attach?container=x": "container x is not valid for pod bound",
     ]
     for (path, message) in messages {
-      #expect(story.harness.send("POST", "\(pods)/\(path)").json["message"]?.string == message)
+      #expect(scenario.harness.send("POST", "\(pods)/\(path)").json["message"]?.string == message)
     }
-    #expect(story.harness.send("DELETE", "\(pods)/bound/exec").code == 405)
+    #expect(scenario.harness.send("DELETE", "\(pods)/bound/exec").code == 405)
   }
 
   @Test func `need the verb create, also by GET`() {
-    story.role("read", [["apiGroups": [""], "resources": ["*"], "verbs": ["get"]]])
-    story.role("attach", [["apiGroups": [""], "resources": ["pods/attach"], "verbs": ["create"]]])
-    for role in ["read", "attach"] { story.bind(role, to: AccessStory.user("alice")) }
+    scenario.role("read", [["apiGroups": [""], "resources": ["*"], "verbs": ["get"]]])
+    scenario.role(
+      "attach", [["apiGroups": [""], "resources": ["pods/attach"], "verbs": ["create"]]])
+    for role in ["read", "attach"] { scenario.bind(role, to: RBACScenario.user("alice")) }
     for name in ["exec", "portforward"] {
-      let message = story.refusal(.alice, "GET", "\(pods)/bound/\(name)")["message"]?.string
+      let message = scenario.forbiddenStatus(.alice, "GET", "\(pods)/bound/\(name)")["message"]?
+        .string
       #expect(message?.contains("cannot create resource \"pods/\(name)\"") == true)
     }
     #expect(forwarded("attach", as: .alice) != nil)

@@ -41,8 +41,10 @@ import Testing
   }
 
   private func node(_ name: String, port: Int64?) {
-    let made: JSONValue = ["apiVersion": "v1", "kind": "Node", "metadata": ["name": .string(name)]]
-    #expect(harness.send("POST", "/api/v1/nodes", body: made).code == 201)
+    let created: JSONValue = [
+      "apiVersion": "v1", "kind": "Node", "metadata": ["name": .string(name)],
+    ]
+    #expect(harness.send("POST", "/api/v1/nodes", body: created).code == 201)
     var status = JSONObject()
     status["addresses"] = [
       ["type": "Hostname", "address": "vm"], ["type": "InternalIP", "address": "10.0.0.7"],
@@ -50,35 +52,35 @@ import Testing
     if let port {
       status["daemonEndpoints"] = ["kubeletEndpoint": ["Port": .number(JSONNumber(port))]]
     }
-    let whole: JSONValue = [
+    let complete: JSONValue = [
       "apiVersion": "v1", "kind": "Node", "metadata": ["name": .string(name)],
       "status": .object(status),
     ]
-    #expect(harness.send("PUT", "/api/v1/nodes/\(name)/status", body: whole).code == 200)
+    #expect(harness.send("PUT", "/api/v1/nodes/\(name)/status", body: complete).code == 200)
   }
 
   private func pod(_ name: String, on node: String?, containers: [String]) {
     var spec = JSONObject()
     spec["containers"] = .array(containers.map { ["name": .string($0), "image": "none"] })
     if let node { spec["nodeName"] = .string(node) }
-    let made = harness.send(
+    let created = harness.send(
       "POST", "/api/v1/namespaces/w/pods",
       body: [
         "apiVersion": "v1", "kind": "Pod", "metadata": ["name": .string(name)],
         "spec": .object(spec),
       ])
-    #expect(made.code == 201, "\(made.json.text())")
+    #expect(created.code == 201, "\(created.json.text())")
   }
 
   private func forwarded(_ pod: String, _ query: String = "") -> AgentRequest? {
     let id = harness.begin("GET", "/api/v1/namespaces/w/pods/\(pod)/log\(query)")
-    harness.settle()
+    harness.runUntilIdle()
     return harness.server.forwarded[id]
   }
 
-  private func refused(_ pod: String, _ query: String = "") -> (code: Int, message: String) {
-    let answer = harness.send("GET", "/api/v1/namespaces/w/pods/\(pod)/log\(query)")
-    return (answer.code, answer.json["message"]?.string ?? "")
+  private func rejection(_ pod: String, _ query: String = "") -> (code: Int, message: String) {
+    let response = harness.send("GET", "/api/v1/namespaces/w/pods/\(pod)/log\(query)")
+    return (response.code, response.json["message"]?.string ?? "")
   }
 
   @Test func `go to the agent of the pod's node, by its name and address`() {
@@ -104,9 +106,9 @@ import Testing
 
   @Test func `need to know which container`() {
     #expect(
-      refused("two")
+      rejection("two")
         == (400, "a container name must be specified for pod two, choose one of: [a b]"))
-    #expect(refused("two", "?container=c") == (400, "container c is not valid for pod two"))
+    #expect(rejection("two", "?container=c") == (400, "container c is not valid for pod two"))
   }
 
   /// Texts and code of the kubelet's validateContainerLogStatus.
@@ -122,19 +124,19 @@ import Testing
     pod("w", on: "n1", containers: ["c"])
     status(of: "w", [Self.status("c", ["waiting": ["reason": .string(reason)]])])
     #expect(
-      refused("w") == (400, "container \"c\" in pod \"w\" is waiting to start: \(text)"))
+      rejection("w") == (400, "container \"c\" in pod \"w\" is waiting to start: \(text)"))
     #expect(
-      refused("w", "?previous=True")
+      rejection("w", "?previous=True")
         == (400, "previous terminated container \"c\" in pod \"w\" not found"))
   }
 
   @Test func `of a pod that its node has not begun are waited for`() {
     pod("w", on: "n1", containers: ["c"])
     #expect(
-      refused("w")
+      rejection("w")
         == (400, "container \"c\" in pod \"w\" is waiting to start: ContainerCreating"))
     #expect(
-      refused("w", "?previous=true")
+      rejection("w", "?previous=true")
         == (400, "previous terminated container \"c\" in pod \"w\" not found"))
   }
 
@@ -152,22 +154,22 @@ import Testing
       forwarded("crashed", "?container=c&previous=1")?.target
         == "/containerLogs/w/crashed/c?previous=true")
     #expect(
-      refused("crashed", "?container=never")
+      rejection("crashed", "?container=never")
         == (400, "container \"never\" in pod \"crashed\" is terminated"))
   }
 
   @Test func `of a pod that no node has are none yet`() {
-    let answer = harness.send("GET", "/api/v1/namespaces/w/pods/unbound/log")
-    #expect(answer.code == 204 && answer.body.isEmpty)
-    #expect(answer.fields["content-type"] == nil)
+    let response = harness.send("GET", "/api/v1/namespaces/w/pods/unbound/log")
+    #expect(response.code == 204 && response.body.isEmpty)
+    #expect(response.fields["content-type"] == nil)
   }
 
   @Test func `of a node that serves none are refused`() {
-    #expect(refused("light") == (501, "the agent of node \"hollow\" does not serve logs"))
+    #expect(rejection("light") == (501, "the agent of node \"hollow\" does not serve logs"))
   }
 
   @Test func `of a pod that is not there are not found`() {
-    #expect(refused("none") == (404, "pods \"none\" not found"))
+    #expect(rejection("none") == (404, "pods \"none\" not found"))
   }
 
   @Test(arguments: [
@@ -180,22 +182,22 @@ import Testing
     ),
   ])
   func `take no options that make no sense`(query: String, message: String) {
-    #expect(refused("one", "?" + query) == (422, "PodLogOptions \"one\" is invalid: \(message)"))
+    #expect(rejection("one", "?" + query) == (422, "PodLogOptions \"one\" is invalid: \(message)"))
   }
 
   @Test func `take no options that are no numbers or times`() {
     #expect(
-      refused("one", "?tailLines=x")
+      rejection("one", "?tailLines=x")
         == (400, "strconv.ParseInt: parsing \"x\": invalid syntax"))
-    #expect(refused("one", "?sinceTime=yesterday").code == 400)
+    #expect(rejection("one", "?sinceTime=yesterday").code == 400)
   }
 
   @Test func `are for those who may get pods/log`() {
     let bob = ClientCertificate(commonName: "bob", organizations: [])
-    let answer = harness.send("GET", "/api/v1/namespaces/w/pods/one/log", user: bob)
-    #expect(answer.code == 403)
+    let response = harness.send("GET", "/api/v1/namespaces/w/pods/one/log", user: bob)
+    #expect(response.code == 403)
     #expect(
-      answer.json["message"]?.string?.contains(
+      response.json["message"]?.string?.contains(
         "cannot get resource \"pods/log\" in API group \"\" in the namespace \"w\"") == true)
   }
 }

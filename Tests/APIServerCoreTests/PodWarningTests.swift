@@ -60,10 +60,10 @@ import Testing
       {"scheduler.alpha.kubernetes.io/critical-pod":"","seccomp.security.alpha.kubernetes.io/pod":"",
        "container.seccomp.security.alpha.kubernetes.io/c":""}
       """
-    let places = try warnings(#""hostNetwork":false"#, annotations: annotations)
+    let fieldPaths = try warnings(#""hostNetwork":false"#, annotations: annotations)
       .map { $0.prefix { $0 != ":" } }
     #expect(
-      places == [
+      fieldPaths == [
         "metadata.annotations[scheduler.alpha.kubernetes.io/critical-pod]",
         "metadata.annotations[seccomp.security.alpha.kubernetes.io/pod]",
         "metadata.annotations[container.seccomp.security.alpha.kubernetes.io/c]",

@@ -14,9 +14,9 @@ private let onlyProtobuf: HeaderFields = ["accept": "application/vnd.kubernetes.
 @Suite struct `Replies in protobuf` {
   @Test func `hold the object that JSON holds`() throws {
     let harness = APIHarness(namespace: "w", maps: 1)
-    let answer = harness.send("GET", "\(maps)/m0", fields: onlyProtobuf)
-    #expect(answer.fields["content-type"] == "application/vnd.kubernetes.protobuf")
-    let object = try ProtobufObject.decode(answer.body)
+    let response = harness.send("GET", "\(maps)/m0", fields: onlyProtobuf)
+    #expect(response.fields["content-type"] == "application/vnd.kubernetes.protobuf")
+    let object = try ProtobufObject.decode(response.body)
     let json = harness.send("GET", "\(maps)/m0").json
     #expect(object["data"] == json["data"] && object["kind"] == "ConfigMap")
     #expect(object["metadata"]?["resourceVersion"] == json["metadata"]?["resourceVersion"])
@@ -25,9 +25,9 @@ private let onlyProtobuf: HeaderFields = ["accept": "application/vnd.kubernetes.
   @Test(arguments: [0, 3, 300])
   func `of lists hold every item`(count: Int) throws {
     let harness = APIHarness(namespace: "w", maps: count)
-    let answer = harness.send("GET", maps, fields: onlyProtobuf)
-    #expect(answer.fields["content-type"] == "application/vnd.kubernetes.protobuf")
-    let list = JSONValue.object(try ProtobufObject.decode(answer.body))
+    let response = harness.send("GET", maps, fields: onlyProtobuf)
+    #expect(response.fields["content-type"] == "application/vnd.kubernetes.protobuf")
+    let list = JSONValue.object(try ProtobufObject.decode(response.body))
     #expect(list["kind"] == "ConfigMapList")
     #expect(list.resourceVersion == "\(harness.store.revision)")
     #expect(list.names == harness.send("GET", maps).json.names && list.names.count == count)
@@ -35,9 +35,9 @@ private let onlyProtobuf: HeaderFields = ["accept": "application/vnd.kubernetes.
 
   @Test func `are asked for first by clients that read JSON too`() {
     let harness = APIHarness(namespace: "w", maps: 1)
-    let answer = harness.send(
+    let response = harness.send(
       "GET", maps, fields: ["accept": "application/vnd.kubernetes.protobuf,application/json"])
-    #expect(answer.fields["content-type"] == "application/vnd.kubernetes.protobuf")
+    #expect(response.fields["content-type"] == "application/vnd.kubernetes.protobuf")
     // No protobuf form of a table.
     let table = harness.send(
       "GET", maps,
@@ -56,10 +56,10 @@ private let onlyProtobuf: HeaderFields = ["accept": "application/vnd.kubernetes.
       Bytes(
         "{\"apiVersion\":\"v1\",\"kind\":\"ConfigMap\",\"metadata\":{\"name\":\"odd\","
           + "\"namespace\":\"w\",\"creationTimestamp\":\"yesterday\"}}"))
-    harness.settle()
-    let answer = harness.send("GET", maps, fields: onlyProtobuf)
-    #expect(answer.fields["content-type"] == "application/json")
-    #expect(answer.json.names == ["m0", "odd"])
+    harness.runUntilIdle()
+    let response = harness.send("GET", maps, fields: onlyProtobuf)
+    #expect(response.fields["content-type"] == "application/json")
+    #expect(response.json.names == ["m0", "odd"])
   }
 
   @Test func `of watches are frames behind their length`() throws {
@@ -72,9 +72,9 @@ private let onlyProtobuf: HeaderFields = ["accept": "application/vnd.kubernetes.
       harness.server.heads[watch]?.fields["content-type"]
         == "application/vnd.kubernetes.protobuf;stream=watch")
     _ = harness.delete(map: 0)
-    harness.settle()
+    harness.runUntilIdle()
     var rest = harness.server.joined(watch)
-    var told: [String] = []
+    var reported: [String] = []
     while rest.count > 4 {
       let length = (0..<4).reduce(0) { $0 << 8 | Int(rest[$1]) }
       var reader = ProtobufReader(rest[4..<4 + length])
@@ -82,18 +82,18 @@ private let onlyProtobuf: HeaderFields = ["accept": "application/vnd.kubernetes.
       while let field = try reader.nextField() {
         let bytes = try reader.readBytes(field)
         guard field.number == 2 else {
-          told.append(bytes.text)
+          reported.append(bytes.text)
           continue
         }
         var raw = ProtobufReader(bytes)
         let first = try #require(try raw.nextField())
         let object = JSONValue.object(try ProtobufObject.decode(try raw.readBytes(first)))
-        told.append(object.resourceVersion ?? "")
+        reported.append(object.resourceVersion ?? "")
       }
     }
     let revision = harness.store.revision
     #expect(
-      told == [
+      reported == [
         "ADDED", "\(revision - 1)", "BOOKMARK", "\(revision - 1)", "DELETED", "\(revision)",
       ])
     #expect(rest.isEmpty)

@@ -6,7 +6,7 @@ import Testing
 @testable import APIServerCore
 
 @Suite struct `The proxy to pods and Services` {
-  private let story = AccessStory()
+  private let scenario = RBACScenario()
   private let root = "/api/v1/namespaces/w"
 
   init() {
@@ -19,19 +19,20 @@ import Testing
       pod["kind"] = "Pod"
       pod["metadata"] = ["name": .string(name)]
       pod["spec"] = ["containers": [container]]
-      story.make("\(root)/pods", .object(pod))
+      scenario.create("\(root)/pods", .object(pod))
       pod["status"] = ["podIP": .string(address)]
       #expect(
-        story.harness.send("PUT", "\(root)/pods/\(name)/status", body: .object(pod)).code == 200)
+        scenario.harness.send("PUT", "\(root)/pods/\(name)/status", body: .object(pod)).code == 200)
     }
     for (name, address): (JSONValue, JSONValue) in [("web", "10.244.0.7"), ("forged", "10.0.0.1")] {
       let spec: JSONValue = ["clusterIP": "None", "ports": [["name": "http", "port": 80]]]
-      story.make("\(root)/services", ["kind": "Service", "metadata": ["name": name], "spec": spec])
+      scenario.create(
+        "\(root)/services", ["kind": "Service", "metadata": ["name": name], "spec": spec])
       let subset: JSONValue = [
         "addresses": [["ip": address, "targetRef": ["kind": "Pod", "name": "web"]]],
         "ports": [["name": "http", "port": 9090]],
       ]
-      story.make(
+      scenario.create(
         "\(root)/endpoints", ["kind": "Endpoints", "metadata": ["name": name], "subsets": [subset]])
     }
   }
@@ -39,8 +40,8 @@ import Testing
   private func proxied(
     _ path: String, method: String = "GET", fields: HeaderFields = HeaderFields()
   ) throws -> ProxyRequest {
-    let id = story.harness.begin(method, "\(root)/\(path)", fields: fields)
-    return try #require(story.harness.server.proxied[id])
+    let id = scenario.harness.begin(method, "\(root)/\(path)", fields: fields)
+    return try #require(scenario.harness.server.proxied[id])
   }
 
   @Test(arguments: [
@@ -70,11 +71,11 @@ import Testing
   }
 
   @Test func `sandboxes what a browser could load on the page's origin`() {
-    story.role("open", [["apiGroups": [""], "resources": ["pods/proxy"], "verbs": ["get"]]])
-    story.bind("open", to: AccessStory.user("system:anonymous"))
+    scenario.role("open", [["apiGroups": [""], "resources": ["pods/proxy"], "verbs": ["get"]]])
+    scenario.bind("open", to: RBACScenario.user("system:anonymous"))
     func isSandboxed(_ user: ClientCertificate?, _ fields: HeaderFields = [:]) -> Bool {
-      let id = story.harness.begin("GET", "\(root)/pods/web/proxy/", user: user, fields: fields)
-      return story.harness.server.addedFields[id]?["content-security-policy"] != nil
+      let id = scenario.harness.begin("GET", "\(root)/pods/web/proxy/", user: user, fields: fields)
+      return scenario.harness.server.addedFields[id]?["content-security-policy"] != nil
     }
     #expect(isSandboxed(nil) && isSandboxed(.administrator, ["keelson-page-key": "k"]))
     #expect(!isSandboxed(.administrator))
@@ -85,23 +86,24 @@ import Testing
     ("kube-system", "169.254.1.1:80", false), ("kube-system", "localhost:80", false),
   ])
   func `leads to a host's process only on an administrator's word`(
-    namespace: String, address: String, leads: Bool
+    namespace: String, address: String, isAllowed: Bool
   ) {
-    story.make("/api/v1/namespaces", ["kind": "Namespace", "metadata": ["name": "kube-system"]])
+    scenario.create(
+      "/api/v1/namespaces", ["kind": "Namespace", "metadata": ["name": "kube-system"]])
     let exception: JSONValue = [
       "kind": "ConfigMap", "metadata": ["name": "host-service.w.forged"],
       "data": ["http": .string(address)],
     ]
-    story.make("/api/v1/namespaces/\(namespace)/configmaps", exception)
-    let id = story.harness.begin("GET", "\(root)/services/forged:80/proxy/")
-    let origin = story.harness.server.proxied[id]?.links.origins[0]
-    #expect(origin == (leads ? "http://\(address)" : nil))
+    scenario.create("/api/v1/namespaces/\(namespace)/configmaps", exception)
+    let id = scenario.harness.begin("GET", "\(root)/services/forged:80/proxy/")
+    let origin = scenario.harness.server.proxied[id]?.links.origins[0]
+    #expect(origin == (isAllowed ? "http://\(address)" : nil))
   }
 
   @Test func `sends a browser to the root with its slash`() {
-    let answer = story.harness.send("GET", "\(root)/pods/web/proxy?a=b")
-    #expect(answer.code == 301)
-    #expect(answer.fields["location"]?.text == "\(root)/pods/web/proxy/?a=b")
+    let response = scenario.harness.send("GET", "\(root)/pods/web/proxy?a=b")
+    #expect(response.code == 301)
+    #expect(response.fields["location"]?.text == "\(root)/pods/web/proxy/?a=b")
   }
 
   @Test(arguments: [
@@ -115,13 +117,14 @@ import Testing
     ("services/forged:http", #"no endpoints available for service "forged:http""#),
   ])
   func `refuses what is no port of a pod`(name: String, message: String) {
-    #expect(story.harness.send("GET", "\(root)/\(name)/proxy/").json["message"]?.string == message)
+    #expect(
+      scenario.harness.send("GET", "\(root)/\(name)/proxy/").json["message"]?.string == message)
   }
 
   @Test func `is a right of its own`() {
-    story.role("read", [["apiGroups": [""], "resources": ["pods"], "verbs": ["get"]]])
-    story.bind("read", to: AccessStory.user("alice"))
-    #expect(story.code(.alice, "GET", "\(root)/pods/web/proxy/") == 403)
+    scenario.role("read", [["apiGroups": [""], "resources": ["pods"], "verbs": ["get"]]])
+    scenario.bind("read", to: RBACScenario.user("alice"))
+    #expect(scenario.code(.alice, "GET", "\(root)/pods/web/proxy/") == 403)
   }
 
   @Test func `keeps credentials and the connection's fields from the pod`() throws {
@@ -162,12 +165,12 @@ import Testing
   @Test func `holds a page back for its links, unless it is too long`() throws {
     let request = try proxied("pods/web/proxy/")
     let html: HeaderFields = ["content-type": "text/html; charset=utf-8"]
-    var answer = ProxiedResponse(to: request)
-    #expect(answer.head(.notFound, html).isEmpty && answer.body("<a hr").isEmpty)
-    var long = answer
-    #expect(answer.body("ef=/a>").isEmpty)
+    var response = ProxiedResponse(to: request)
+    #expect(response.head(.notFound, html).isEmpty && response.body("<a hr").isEmpty)
+    var long = response
+    #expect(response.body("ef=/a>").isEmpty)
     let page = Bytes("<a href=\(root)/pods/web/proxy/a>")
-    #expect(answer.end() == [.whole(APIResponse(.notFound, html, body: page))])
+    #expect(response.end() == [.complete(APIResponse(.notFound, html, body: page))])
     let rest = Bytes([UInt8](repeating: 32, count: ProxiedResponse.pageBytesMax))
     let all = Bytes(joining: ["<a hr", rest])
     let isPassedOn = long.body(rest) == [.head(.notFound, html), .body(all, isLast: false)]
@@ -176,10 +179,10 @@ import Testing
 
   @Test(arguments: ["/login", "http://10.244.0.7:80/login", "http://10.244.0.7/login"])
   func `leads a redirect through itself`(location: String) throws {
-    var answer = ProxiedResponse(to: try proxied("pods/web:80/proxy/"))
+    var response = ProxiedResponse(to: try proxied("pods/web:80/proxy/"))
     let found = StatusCode(rawValue: 302)
     #expect(
-      answer.head(
+      response.head(
         found, ["location": Bytes(location), "content-length": "0", "connection": "close"])
         == [.head(found, ["location": Bytes("\(root)/pods/web:80/proxy/login")])])
   }

@@ -15,7 +15,7 @@ extension APIHarness {
       "POST", "/api/v1/namespaces",
       body: ["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": .string(namespace)]])
     for number in 0..<maps { put(map: number, in: namespace) }
-    settle()
+    runUntilIdle()
   }
 
   /// Past the API, so that tests of reading depend on no write.
@@ -54,15 +54,15 @@ private let maps = "/api/v1/namespaces/w/configmaps"
 @Suite struct `Reads of one object` {
   @Test func `carry the revision and keep the stored members`() {
     let harness = APIHarness(namespace: "w", maps: 2)
-    let answer = harness.send("GET", "\(maps)/m1")
-    #expect(answer.code == 200 && answer.fields["content-type"] == "application/json")
-    #expect(answer.json["kind"] == "ConfigMap" && answer.json["apiVersion"] == "v1")
+    let response = harness.send("GET", "\(maps)/m1")
+    #expect(response.code == 200 && response.fields["content-type"] == "application/json")
+    #expect(response.json["kind"] == "ConfigMap" && response.json["apiVersion"] == "v1")
     #expect(
-      answer.json.resourceVersion
+      response.json.resourceVersion
         == "\(harness.store["/registry/configmaps/w/m1"]?.modRevision ?? 0)")
-    #expect(answer.json["data"]?["a"] == "1")
+    #expect(response.json["data"]?["a"] == "1")
     #expect(
-      answer.body.text.hasPrefix("{\"kind\":\"ConfigMap\",\"apiVersion\":\"v1\",\"metadata\":"))
+      response.body.text.hasPrefix("{\"kind\":\"ConfigMap\",\"apiVersion\":\"v1\",\"metadata\":"))
   }
 
   @Test func `without a resourceVersion reflect every write, however late the view`() {
@@ -86,7 +86,7 @@ private let maps = "/api/v1/namespaces/w/configmaps"
     server.release()
     #expect(server.calls.count == before + 2)
     for (number, id) in gets.enumerated() {
-      #expect(server.answers[id]?.json["metadata"]?["name"]?.string == "m\(number)")
+      #expect(server.responses[id]?.json["metadata"]?["name"]?.string == "m\(number)")
     }
   }
 
@@ -101,8 +101,8 @@ private let maps = "/api/v1/namespaces/w/configmaps"
     let before = server.calls.count
     let id = server.begin("GET", "\(maps)/m0")
     server.holds = { _ in false }
-    server.answerHeldCalls(andDeliver: isChangeFirst ? .before : .behind)
-    #expect(server.answers[id]?.json["data"]?["a"] == "2")
+    server.completeHeldCalls(andDeliver: isChangeFirst ? .before : .after)
+    #expect(server.responses[id]?.json["data"]?["a"] == "2")
     // The object itself was not read.
     #expect(server.calls.count == before + 1)
   }
@@ -121,10 +121,10 @@ private let maps = "/api/v1/namespaces/w/configmaps"
     harness.server.holdsDeliveries = true
     let revision = harness.put(map: 0, data: "2")
     let read = harness.begin("GET", "\(maps)/m0?resourceVersion=\(revision)")
-    #expect(harness.server.answers[read] == nil)
+    #expect(harness.server.responses[read] == nil)
     harness.server.holdsDeliveries = false
-    harness.settle()
-    #expect(harness.server.answers[read]?.json["data"]?["a"] == "2")
+    harness.runUntilIdle()
+    #expect(harness.server.responses[read]?.json["data"]?["a"] == "2")
   }
 
   @Test(arguments: [
@@ -144,9 +144,9 @@ private let maps = "/api/v1/namespaces/w/configmaps"
   ])
   func `are written as they are accepted`(accept: String, type: String, start: String) {
     let harness = APIHarness(namespace: "w", maps: 1)
-    let answer = harness.send("GET", "\(maps)/m0", fields: ["accept": Bytes(accept)])
-    #expect(answer.fields["content-type"] == Bytes(type))
-    #expect(answer.body.text.hasPrefix(start), "\(answer.body)")
+    let response = harness.send("GET", "\(maps)/m0", fields: ["accept": Bytes(accept)])
+    #expect(response.fields["content-type"] == Bytes(type))
+    #expect(response.body.text.hasPrefix(start), "\(response.body)")
   }
 
   /// Facts, validation.md, "Media types, patches, query options".
@@ -175,18 +175,18 @@ private let maps = "/api/v1/namespaces/w/configmaps"
   ])
   func `are refused in forms that there are not`(accept: String, target: String, message: String) {
     let harness = APIHarness(namespace: "w", maps: 1)
-    let answer = harness.send("GET", target, fields: ["accept": Bytes(accept)])
-    #expect(answer.code == 406 && answer.json["reason"] == "NotAcceptable")
-    #expect(answer.json["message"]?.string == message)
+    let response = harness.send("GET", target, fields: ["accept": Bytes(accept)])
+    #expect(response.code == 406 && response.json["reason"] == "NotAcceptable")
+    #expect(response.json["message"]?.string == message)
   }
 
   @Test func `have line breaks for people`() {
     let harness = APIHarness(namespace: "w", maps: 1)
-    for answer in [
+    for response in [
       harness.send("GET", "\(maps)/m0?pretty=true"),
       harness.send("GET", "\(maps)/m0", fields: ["user-agent": "curl/8.5.0"]),
     ] {
-      #expect(answer.body.text.hasPrefix("{\n  \"kind\": \"ConfigMap\",\n"))
+      #expect(response.body.text.hasPrefix("{\n  \"kind\": \"ConfigMap\",\n"))
     }
   }
 
@@ -240,10 +240,10 @@ extension Bytes {
     harness.server.holdsDeliveries = true
     harness.put(map: 7)
     let list = harness.begin("GET", maps)
-    #expect(harness.server.answers[list] == nil)
+    #expect(harness.server.responses[list] == nil)
     harness.server.holdsDeliveries = false
-    harness.settle()
-    #expect(harness.server.answers[list]?.json.names == ["m0", "m7"])
+    harness.runUntilIdle()
+    #expect(harness.server.responses[list]?.json.names == ["m0", "m7"])
   }
 
   @Test(arguments: [
@@ -341,19 +341,19 @@ extension Bytes {
     let revision = harness.store.revision
     let never = harness.begin("GET", "\(maps)?resourceVersion=99999999")
     let soon = harness.begin("GET", "\(maps)?resourceVersion=\(revision + 1)")
-    #expect(harness.server.answers[never] == nil && harness.server.answers[soon] == nil)
+    #expect(harness.server.responses[never] == nil && harness.server.responses[soon] == nil)
     harness.put(map: 1)
-    harness.settle()
-    #expect(harness.server.answers[soon]?.json.names == ["m0", "m1"])
-    harness.pass(.seconds(4))
-    let answer = harness.server.answers[never]
-    #expect(answer?.code == 504 && answer?.json["reason"] == "Timeout")
+    harness.runUntilIdle()
+    #expect(harness.server.responses[soon]?.json.names == ["m0", "m1"])
+    harness.advance(.seconds(4))
+    let response = harness.server.responses[never]
+    #expect(response?.code == 504 && response?.json["reason"] == "Timeout")
     #expect(
-      answer?.json["message"]?.string
+      response?.json["message"]?.string
         == "Timeout: Too large resource version: 99999999, current: \(revision + 1)")
-    #expect(answer?.json["details"]?["retryAfterSeconds"] == 1)
+    #expect(response?.json["details"]?["retryAfterSeconds"] == 1)
     #expect(
-      answer?.json["details"]?["causes"] == [
+      response?.json["details"]?["causes"] == [
         ["reason": "ResourceVersionTooLarge", "message": "Too large resource version"]
       ])
     // The store is not asked again and again for what it does not have.
@@ -407,9 +407,9 @@ extension Bytes {
     query: String, code: Int, reason: String, message: String
   ) {
     let harness = APIHarness(namespace: "w", maps: 1)
-    let answer = harness.send("GET", "/api/v1/pods?\(query)")
-    #expect(answer.code == code && (answer.json["reason"]?.string ?? "") == reason)
-    #expect(answer.json["message"]?.string == message)
+    let response = harness.send("GET", "/api/v1/pods?\(query)")
+    #expect(response.code == code && (response.json["reason"]?.string ?? "") == reason)
+    #expect(response.json["message"]?.string == message)
   }
 
   @Test func `take bookmarks for granted where there is no watch`() {
@@ -461,8 +461,8 @@ extension Bytes {
     let harness = APIHarness(namespace: "w", maps: 300)
     let list = harness.begin("GET", maps)
     #expect(harness.server.heads[list]?.code == 200)
-    let whole = harness.server.whole(list)
-    #expect(whole?.json.names.count == 300)
+    let complete = harness.server.completeResponse(list)
+    #expect(complete?.json.names.count == 300)
     #expect((harness.server.bodies[list]?.count ?? 0) >= 3)
   }
 
@@ -470,11 +470,11 @@ extension Bytes {
     let harness = APIHarness(namespace: "w", maps: 300)
     let list = harness.server.beginUnread(.get("\(maps)?resourceVersion=0"))
     let slow = harness.server.beginUnread(.get("\(maps)?resourceVersion=0"))
-    harness.pass(.seconds(29))
+    harness.advance(.seconds(29))
     #expect(harness.server.bodies[list]?.count == 1 && harness.server.core.requestCount == 2)
-    harness.server.tell(.writable(slow))
-    #expect(harness.server.whole(slow)?.json.names.count == 300)
-    harness.pass(.seconds(2))
+    harness.server.inject(.writable(slow))
+    #expect(harness.server.completeResponse(slow)?.json.names.count == 300)
+    harness.advance(.seconds(2))
     #expect(harness.server.aborted == [list] && harness.server.core.requestCount == 0)
     #expect(harness.server.bodies[list]?.count == 1)
   }

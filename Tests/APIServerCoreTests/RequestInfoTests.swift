@@ -33,7 +33,7 @@ import Testing
     ("y=1", nil), ("", nil),
   ])
   func `a boolean parameter is false only as false or 0`(query: String, value: Bool?) throws {
-    let target = try #require(RequestTarget("/api/v1/pods?\(query)"))
+    let target = try #require(APIRequestTarget("/api/v1/pods?\(query)"))
     #expect(target.flag("x") == value)
   }
 

@@ -35,13 +35,13 @@ import Testing
     ]
     harness.send("POST", "/api/v1/nodes", body: object)
     #expect(harness.send("PUT", "/api/v1/nodes/n\(number)/status", body: object).code == 200)
-    let made = harness.send(
+    let created = harness.send(
       "POST", "/api/v1/namespaces/w/pods",
       body: [
         "apiVersion": "v1", "kind": "Pod", "metadata": ["name": pod, "labels": ["app": pod]],
         "spec": ["nodeName": node, "containers": [["name": "main", "image": "none"]]],
       ])
-    return made.json["metadata"]?["uid"]?.string ?? ""
+    return created.json["metadata"]?["uid"]?.string ?? ""
   }
 
   private func names(_ path: String) -> [String]? {
@@ -53,9 +53,9 @@ import Testing
   @Test func `come from the ready nodes concerned, each for its own pods`() {
     #expect(names("/nodes") == ["n1"])
     #expect(names("/pods") == ["p1"])
-    #expect(harness.askedAgents == ["n1", "n2"])
+    #expect(harness.queriedAgents == ["n1", "n2"])
     #expect(names("/namespaces/w/pods?labelSelector=app%3Dp2") == [])
-    #expect(harness.askedAgents == ["n2"])
+    #expect(harness.queriedAgents == ["n2"])
   }
 
   @Test func `are told in JSON and in protobuf`() {
@@ -63,7 +63,7 @@ import Testing
     #expect(pod["kind"] == "PodMetrics" && pod["window"] == "10s")
     #expect(pod["containers"] == [["name": "main", "usage": ["cpu": "250m", "memory": "64Mi"]]])
     let protobuf: Bytes = "application/vnd.kubernetes.protobuf"
-    let answer = harness.send("GET", root + "/pods", fields: ["accept": protobuf])
-    #expect(answer.fields["content-type"] == protobuf)
+    let response = harness.send("GET", root + "/pods", fields: ["accept": protobuf])
+    #expect(response.fields["content-type"] == protobuf)
   }
 }

@@ -42,10 +42,10 @@ import Testing
   @Test func `a watch of one by its path takes no selector of another`() {
     let harness = APIHarness()
     let path = "/api/v1/watch/namespaces/default"
-    let answer = harness.send("GET", path + "?fieldSelector=metadata.name%3Dother")
-    #expect(answer.code == 400)
+    let response = harness.send("GET", path + "?fieldSelector=metadata.name%3Dother")
+    #expect(response.code == 400)
     #expect(
-      answer.json["message"] == "fieldSelector metadata.name doesn't match requested name")
+      response.json["message"] == "fieldSelector metadata.name doesn't match requested name")
     #expect(harness.send("POST", path).code == 405)
     #expect(harness.send("GET", "/api/v1/watch/pods/nowhere").code == 404)
     #expect(harness.send("GET", "/api/v1/watch/nothings").code == 404)
@@ -107,18 +107,18 @@ import Testing
   }
 
   @Test func `a component that there is not is named by its singular`() {
-    let answer = components().send("GET", "/api/v1/componentstatuses/nope")
-    #expect(answer.code == 404)
-    #expect(answer.json["message"] == "componentstatus \"nope\" not found")
-    #expect(answer.json["details"] == ["name": "nope", "kind": "componentstatus"])
+    let response = components().send("GET", "/api/v1/componentstatuses/nope")
+    #expect(response.code == 404)
+    #expect(response.json["message"] == "componentstatus \"nope\" not found")
+    #expect(response.json["details"] == ["name": "nope", "kind": "componentstatus"])
   }
 
   @Test func `a store that does not answer is not well`() {
     let harness = APIHarness()
     harness.server.holds = { _ in true }
-    let asked = harness.begin("GET", "/api/v1/componentstatuses")
+    let requestID = harness.begin("GET", "/api/v1/componentstatuses")
     harness.server.loseHeldCalls()
-    let items = harness.server.answers[asked]?.json["items"]?.array ?? []
+    let items = harness.server.responses[requestID]?.json["items"]?.array ?? []
     #expect(items.count == 3)
     #expect(items.allSatisfy { $0["conditions"]?[0]?["status"] == "False" })
   }
@@ -133,21 +133,21 @@ import Testing
     request.certificate = .administrator
     request.authority = "10.0.0.1:6443"
     let id = harness.server.begin(request)
-    let answer = harness.server.answers[id]
+    let response = harness.server.responses[id]
     #expect(
-      answer?.json == [
+      response?.json == [
         "issuer": "https://kubernetes.default.svc.cluster.local",
         "jwks_uri": "https://10.0.0.1:6443/openid/v1/jwks",
         "response_types_supported": ["id_token"], "subject_types_supported": ["public"],
         "id_token_signing_alg_values_supported": ["ES256"],
       ])
-    #expect(answer?.fields["cache-control"] == "public, max-age=3600")
+    #expect(response?.fields["cache-control"] == "public, max-age=3600")
     let keys = harness.send("GET", "/openid/v1/jwks")
     #expect(keys.code == 200 && keys.body == #"{"keys":[]}"#)
     #expect(keys.fields["content-type"] == "application/jwk-set+json")
-    let refused = harness.send(
+    let rejected = harness.send(
       "GET", "/openid/v1/jwks", fields: ["accept": "application/json"])
-    #expect(refused.code == 406)
+    #expect(rejected.code == 406)
     // Nobody signs: nobody is told of.
     #expect(APIHarness().send("GET", "/openid/v1/jwks").code == 404)
   }
@@ -163,8 +163,8 @@ import Testing
     let harness = APIHarness()
     let path = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews"
     let table = "application/json;as=Table;v=v1;g=meta.k8s.io"
-    let refused = harness.send("POST", path, fields: ["accept": Bytes(table)], body: Self.review)
-    #expect(refused.code == 406 && refused.json["reason"] == "NotAcceptable")
+    let rejected = harness.send("POST", path, fields: ["accept": Bytes(table)], body: Self.review)
+    #expect(rejected.code == 406 && rejected.json["reason"] == "NotAcceptable")
     let plain = harness.send(
       "POST", path, fields: ["accept": Bytes("\(table),application/json")], body: Self.review)
     #expect(plain.code == 201 && plain.json["kind"] == "SelfSubjectAccessReview")
@@ -178,10 +178,10 @@ import Testing
   @Test(arguments: ["bindings", "pods/p/binding", "pods/p/eviction"])
   func `nor has what is never kept, and then nothing is done`(path: String) {
     let harness = APIHarness(namespace: "w", maps: 0)
-    let refused = harness.send(
+    let rejected = harness.send(
       "POST", "/api/v1/namespaces/w/\(path)",
       fields: ["accept": "application/json;as=Table;v=v1;g=meta.k8s.io"], body: [:])
-    #expect(refused.code == 406)
+    #expect(rejected.code == 406)
   }
 
   @Test(arguments: [
@@ -191,7 +191,7 @@ import Testing
   func `a deprecated kind is warned of on reads`(path: String) {
     let harness = APIHarness()
     let id = harness.begin("GET", path)
-    let fields = (harness.server.answers[id] ?? harness.server.heads[id])?.fields
+    let fields = (harness.server.responses[id] ?? harness.server.heads[id])?.fields
     #expect(
       fields?["warning"]
         == "299 - \"v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice\"")

@@ -13,7 +13,7 @@ import Testing
   private static let owner: JSONValue = [
     "apiVersion": "v1", "kind": "ConfigMap", "name": "o", "uid": "u",
   ]
-  private static let said: JSONValue = [
+  private static let sentMetadata: JSONValue = [
     "labels": ["l": "1"], "annotations": ["a": "1"], "finalizers": ["e.example/f"],
     "ownerReferences": [owner],
   ]
@@ -38,46 +38,46 @@ import Testing
       "PATCH", path, fields: ["content-type": Bytes("application/\(type)")], body: body)
   }
 
-  private static let roads = [
+  private static let writeMethods = [
     "merge-patch+json", "strategic-merge-patch+json", "json-patch+json", "apply-patch+yaml", "PUT",
   ]
 
-  @Test(arguments: roads)
-  func `a status brings its metadata on every road`(road: String) throws {
+  @Test(arguments: writeMethods)
+  func `a status brings its metadata on every road`(writeMethod: String) throws {
     let harness = harness()
     let path = "/apis/apps/v1/namespaces/v/daemonsets"
-    let made = harness.send(
+    let created = harness.send(
       "POST", path, body: ["metadata": ["name": "d"], "spec": Self.workload])
-    #expect(made.code == 201)
+    #expect(created.code == 201)
     let status = "\(path)/d/status"
-    let answer: APIResponse
-    switch road {
+    let response: APIResponse
+    switch writeMethod {
     case "PUT":
-      var object = try #require(made.json.object)
-      object["metadata"] = Self.merged(object["metadata"], Self.said)
-      answer = harness.send("PUT", status, body: .object(object))
+      var object = try #require(created.json.object)
+      object["metadata"] = Self.merged(object["metadata"], Self.sentMetadata)
+      response = harness.send("PUT", status, body: .object(object))
     case "json-patch+json":
-      let operations = (Self.said.object?.members ?? []).map { member -> JSONValue in
+      let operations = (Self.sentMetadata.object?.members ?? []).map { member -> JSONValue in
         ["op": "add", "path": .string("/metadata/\(member.name)"), "value": member.value]
       }
-      answer = patch(harness, road, status, .array(operations))
+      response = patch(harness, writeMethod, status, .array(operations))
     case "apply-patch+yaml":
-      answer = patch(
-        harness, road, status + "?fieldManager=m",
+      response = patch(
+        harness, writeMethod, status + "?fieldManager=m",
         [
           "apiVersion": "apps/v1", "kind": "DaemonSet",
-          "metadata": Self.merged(["name": "d"], Self.said),
+          "metadata": Self.merged(["name": "d"], Self.sentMetadata),
         ])
-    default: answer = patch(harness, road, status, ["metadata": Self.said])
+    default: response = patch(harness, writeMethod, status, ["metadata": Self.sentMetadata])
     }
-    #expect(answer.code == 200)
-    let kept = harness.send("GET", "\(path)/d").json
-    for member in Self.said.object?.members ?? [] {
-      #expect(Self.holds(kept["metadata"]?[member.name], member.value), "\(member.name)")
+    #expect(response.code == 200)
+    let stored = harness.send("GET", "\(path)/d").json
+    for member in Self.sentMetadata.object?.members ?? [] {
+      #expect(Self.contains(stored["metadata"]?[member.name], member.value), "\(member.name)")
     }
-    #expect(kept["metadata"]?["generation"] == 1)
+    #expect(stored["metadata"]?["generation"] == 1)
     // Whose they are is told under the subresource.
-    let fields = kept["metadata"]?["managedFields"]?.array?.last { $0["subresource"] == "status" }
+    let fields = stored["metadata"]?["managedFields"]?.array?.last { $0["subresource"] == "status" }
     #expect(fields?["fieldsV1"]?["f:metadata"]?["f:annotations"]?["f:a"] != nil)
   }
 
@@ -88,8 +88,8 @@ import Testing
   }
 
   /// Defaults may have come to what was said.
-  private static func holds(_ value: JSONValue?, _ wanted: JSONValue) -> Bool {
-    guard case .object(let members) = wanted else { return value == wanted }
+  private static func contains(_ value: JSONValue?, _ expected: JSONValue) -> Bool {
+    guard case .object(let members) = expected else { return value == expected }
     return members.members.allSatisfy { value?[$0.name] == $0.value }
   }
 
@@ -98,7 +98,8 @@ import Testing
     let path = "/apis/apps/v1/namespaces/v/deployments"
     harness.send("POST", path, body: ["metadata": ["name": "d"], "spec": Self.workload])
     #expect(
-      patch(harness, "merge-patch+json", "\(path)/d/status", ["metadata": Self.said]).code == 200)
+      patch(harness, "merge-patch+json", "\(path)/d/status", ["metadata": Self.sentMetadata]).code
+        == 200)
     let meta = harness.send("GET", "\(path)/d").json["metadata"]
     #expect(meta?["labels"] == nil && meta?["annotations"] == ["a": "1"])
     #expect(meta?["finalizers"] == ["e.example/f"] && meta?["ownerReferences"] == [Self.owner])
@@ -111,7 +112,8 @@ import Testing
       "POST", path,
       body: ["metadata": ["name": "p"], "spec": ["containers": [["name": "c", "image": "a"]]]])
     #expect(
-      patch(harness, "merge-patch+json", "\(path)/p/status", ["metadata": Self.said]).code == 200)
+      patch(harness, "merge-patch+json", "\(path)/p/status", ["metadata": Self.sentMetadata]).code
+        == 200)
     let meta = harness.send("GET", "\(path)/p").json["metadata"]
     #expect(meta?["ownerReferences"] == nil && meta?["labels"] == ["l": "1"])
     #expect(meta?["finalizers"] == ["e.example/f"] && meta?["annotations"] == ["a": "1"])
@@ -122,8 +124,9 @@ import Testing
     let path = "/apis/networking.k8s.io/v1/servicecidrs"
     harness.send(
       "POST", path, body: ["metadata": ["name": "s"], "spec": ["cidrs": ["10.97.0.0/16"]]])
-    let answer = patch(harness, "merge-patch+json", "\(path)/s/status", ["metadata": Self.said])
-    #expect(answer.code == 200)
+    let response = patch(
+      harness, "merge-patch+json", "\(path)/s/status", ["metadata": Self.sentMetadata])
+    #expect(response.code == 200)
     let meta = harness.send("GET", "\(path)/s").json["metadata"]
     for field in ["labels", "annotations", "finalizers", "ownerReferences"] {
       #expect(meta?[field] == nil, "\(field)")
@@ -134,7 +137,7 @@ import Testing
     let harness = harness()
     let path = "/apis/certificates.k8s.io/v1/certificatesigningrequests"
     let request = "-----BEGIN CERTIFICATE REQUEST-----\nMAA=\n-----END CERTIFICATE REQUEST-----\n"
-    let made = harness.send(
+    let created = harness.send(
       "POST", path,
       body: [
         "metadata": ["name": "c"],
@@ -143,11 +146,11 @@ import Testing
           "usages": ["client auth"],
         ],
       ])
-    #expect(made.code == 201, "\(made.json)")
-    let answer = patch(
+    #expect(created.code == 201, "\(created.json)")
+    let response = patch(
       harness, "merge-patch+json", "\(path)/c/approval",
       ["metadata": ["annotations": ["by": "me"]]])
-    #expect(answer.code == 200)
+    #expect(response.code == 200)
     #expect(harness.send("GET", "\(path)/c").json["metadata"]?["annotations"] == ["by": "me"])
   }
 
@@ -159,9 +162,9 @@ import Testing
       body: ["metadata": ["name": "d", "finalizers": ["e.example/f"]], "spec": Self.workload])
     harness.send("DELETE", "\(path)/d")
     #expect(harness.send("GET", "\(path)/d").code == 200)
-    let answer = patch(
+    let response = patch(
       harness, "merge-patch+json", "\(path)/d/status", ["metadata": ["finalizers": nil]])
-    #expect(answer.code == 200)
+    #expect(response.code == 200)
     #expect(harness.send("GET", "\(path)/d").code == 404)
   }
 }

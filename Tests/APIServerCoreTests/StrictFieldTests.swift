@@ -56,7 +56,7 @@ import Testing
     """
 
   private static let nested = "spec.template.spec.containers[0]"
-  private static let jsonComplaints = [
+  private static let jsonErrors = [
     #"unknown field "spec.unknown1""#, #"unknown field "spec.unknownDupe""#,
     #"duplicate field "spec.paused""#, "unknown field \"\(nested).unknownNested\"",
     "duplicate field \"\(nested).imagePullPolicy\"",
@@ -79,22 +79,22 @@ import Testing
       method: method, target: target, fields: ["content-type": Bytes(type)], body: Bytes(body))
     request.certificate = .administrator
     let id = harness.server.begin(request)
-    return harness.server.answers[id] ?? APIResponse(StatusCode(rawValue: 599))
+    return harness.server.responses[id] ?? APIResponse(StatusCode(rawValue: 599))
   }
 
   private func harness(hasDeployment: Bool = false) -> APIHarness {
     let harness = APIHarness()
     harness.send("POST", "/api/v1/namespaces", body: ["metadata": ["name": "v"]])
     if hasDeployment {
-      let made = send(
+      let created = send(
         harness, "POST", "\(Self.path)?fieldValidation=Ignore", "application/json", Self.json)
-      #expect(made.code == 201)
+      #expect(created.code == 201)
     }
     return harness
   }
 
-  private static func warnings(_ answer: APIResponse) -> [String] {
-    answer.fields.values(of: "warning").map {
+  private static func warnings(_ response: APIResponse) -> [String] {
+    response.fields.values(of: "warning").map {
       String($0.text.dropFirst("299 - \"".count).dropLast()).replacing(#"\""#, with: "\"")
     }
   }
@@ -106,10 +106,10 @@ import Testing
     #expect(strict.code == 400)
     #expect(
       strict.json["message"]?.string?.hasSuffix(
-        "strict decoding error: " + Self.jsonComplaints.joined(separator: ", ")) == true)
+        "strict decoding error: " + Self.jsonErrors.joined(separator: ", ")) == true)
     let warned = send(harness, "POST", Self.path, "application/json", Self.json)
     #expect(warned.code == 201 && warned.json["spec"]?["paused"] == nil)
-    #expect(Self.warnings(warned) == Self.jsonComplaints)
+    #expect(Self.warnings(warned) == Self.jsonErrors)
   }
 
   @Test func `a body in YAML is told of by lines, then by names`() {
@@ -151,7 +151,7 @@ import Testing
   func `a patch is told of before what it makes`(type: String) {
     let harness = harness(hasDeployment: true)
     let isList = type == "json-patch+json"
-    let complaints =
+    let errors =
       isList
       ? [
         #"json patch unknown field "[0].foo""#, #"json patch duplicate field "[1].path""#,
@@ -164,13 +164,13 @@ import Testing
     let body = isList ? Self.operations : Self.patch
     let warned = send(harness, "PATCH", "\(Self.path)/d", "application/\(type)", body)
     #expect(warned.code == 200)
-    #expect(Self.warnings(warned) == complaints)
+    #expect(Self.warnings(warned) == errors)
     let strict = send(
       harness, "PATCH", "\(Self.path)/d?fieldValidation=Strict", "application/\(type)", body)
     #expect(strict.code == 422)
     #expect(
       strict.json["message"]?.string?.hasSuffix(
-        "strict decoding error: " + complaints.joined(separator: ", ")) == true)
+        "strict decoding error: " + errors.joined(separator: ", ")) == true)
   }
 
   private static let applied = """
@@ -214,8 +214,8 @@ import Testing
       body: Bytes(start + [0xE2, 0x82, 0xFF] + middle))
     request.certificate = .administrator
     let id = harness.server.begin(request)
-    let answer = harness.server.answers[id]
-    #expect(answer?.code == 201)
+    let response = harness.server.responses[id]
+    #expect(response?.code == 201)
     #expect(
       harness.send("GET", "\(path)/m").json["data"]
         == ["a": "x\u{FFFD}\u{FFFD}\u{FFFD}y", "b": "\u{FFFD}A\u{FFFD}", "c": "\u{1F600}"])

@@ -28,8 +28,8 @@ import Testing
   @Test(arguments: inputs)
   func `find in every new object what its type requires`(input: RecordedInput) throws {
     var cluster = RecordedCluster()
-    let answer = try cluster.answer(to: input)
-    #expect(missing(answer.json.object ?? JSONObject()) == [])
+    let response = try cluster.response(to: input)
+    #expect(missing(response.json.object ?? JSONObject()) == [])
   }
 
   /// Who writes a status may say little: each condition has its fields all the same.
@@ -65,8 +65,8 @@ import Testing
       ),
     ]
     for (path, body, status) in cases {
-      let made = cluster.harness.send("POST", path, body: body)
-      #expect(made.code == 201, "\(made.body)")
+      let created = cluster.harness.send("POST", path, body: body)
+      #expect(created.code == 201, "\(created.body)")
       let changed = cluster.harness.send(
         "PATCH", "\(path)/a/status", fields: ["content-type": "application/merge-patch+json"],
         body: ["status": status])

@@ -17,7 +17,7 @@ import Testing
   @Test func `an autoscaler of version 1 is one of version 2`() {
     let harness = harness()
     let path = "/namespaces/v/horizontalpodautoscalers"
-    let made = harness.send(
+    let created = harness.send(
       "POST", "/apis/autoscaling/v1\(path)",
       body: [
         "apiVersion": "autoscaling/v1", "kind": "HorizontalPodAutoscaler",
@@ -27,16 +27,16 @@ import Testing
           "maxReplicas": 5, "targetCPUUtilizationPercentage": 50,
         ],
       ])
-    made.expect(201)
-    #expect(made.json["apiVersion"] == "autoscaling/v1")
-    #expect(made.json["spec"]?["targetCPUUtilizationPercentage"] == 50)
+    created.expect(201)
+    #expect(created.json["apiVersion"] == "autoscaling/v1")
+    #expect(created.json["spec"]?["targetCPUUtilizationPercentage"] == 50)
     let new = harness.send("GET", "/apis/autoscaling/v2\(path)/h").json
     #expect(new["apiVersion"] == "autoscaling/v2")
     #expect(
       new["spec"]?["metrics"]?[0]?["resource"]?["target"]
         == ["type": "Utilization", "averageUtilization": 50])
     let wrong = harness.send(
-      "POST", "/apis/autoscaling/v2\(path)", body: made.json.with("metadata", ["name": "i"]))
+      "POST", "/apis/autoscaling/v2\(path)", body: created.json.with("metadata", ["name": "i"]))
     #expect(wrong.code == 400)
     #expect(
       wrong.json["message"] == """
@@ -44,21 +44,21 @@ import Testing
         (autoscaling/v2)
         """)
     let changed = harness.send(
-      "PUT", "/apis/autoscaling/v1\(path)/h", body: made.json.with("spec.maxReplicas", 7))
+      "PUT", "/apis/autoscaling/v1\(path)/h", body: created.json.with("spec.maxReplicas", 7))
     #expect(changed.code == 200 && changed.json["spec"]?["maxReplicas"] == 7)
   }
 
   @Test func `an event is told for an hour after it was told last`() throws {
     let harness = harness()
-    let made = harness.send(
+    let created = harness.send(
       "POST", "/api/v1/namespaces/v/events",
       body: [
         "metadata": ["name": "e"], "involvedObject": ["namespace": "v", "name": "p"],
         "reason": "R", "message": "m", "type": "Normal", "count": 1,
       ])
-    made.expect(201)
+    created.expect(201)
     let changed = harness.send(
-      "PUT", "/api/v1/namespaces/v/events/e", body: made.json.with("count", 2))
+      "PUT", "/api/v1/namespaces/v/events/e", body: created.json.with("count", 2))
     changed.expect(200)
     let leased = harness.server.calls.filter { call in
       guard case .txn(let request) = call else { return false }

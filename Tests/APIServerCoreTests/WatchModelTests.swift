@@ -23,7 +23,7 @@ private struct History {
   private(set) var changes: [Change] = []
   private(set) var maps: [String: Map] = [:]
 
-  mutating func take(_ revision: Int64, _ namespace: String, _ name: String, _ new: Map?) {
+  mutating func record(_ revision: Int64, _ namespace: String, _ name: String, _ new: Map?) {
     let key = "\(namespace)/\(name)"
     changes.append(
       Change(revision: revision, namespace: namespace, name: name, old: maps[key], new: new))
@@ -39,7 +39,7 @@ private final class Client {
   let start: Int64
   private(set) var revision: Int64
   private(set) var seen: [String] = []
-  private(set) var gone = 0
+  private(set) var errorCount = 0
   private var server: APIHarnessServer
   private var watch: RequestID
   private var read = 0
@@ -71,7 +71,7 @@ private final class Client {
     for frame in frames {
       let object = frame["object"]
       if frame["type"] == "ERROR" {
-        gone += 1
+        errorCount += 1
         continue
       }
       revision = object?.resourceVersion.flatMap { Int64($0) } ?? revision
@@ -87,10 +87,10 @@ private final class Client {
     open()
   }
 
-  func isOf(_ other: APIHarnessServer) -> Bool { server === other }
+  func isConnected(_ other: APIHarnessServer) -> Bool { server === other }
 
   func set(congested: Bool) {
-    server.tell(congested ? .congested(watch) : .writable(watch))
+    server.inject(congested ? .congested(watch) : .writable(watch))
   }
 
   func expected(_ history: History) -> [String] {
@@ -123,14 +123,14 @@ private struct Writer {
     let namespace = "n\(random.below(namespaces))"
     let number = Int(random.below(names))
     if random.below(4) == 0, history.maps["\(namespace)/m\(number)"] != nil {
-      history.take(harness.delete(map: number, in: namespace), namespace, "m\(number)", nil)
+      history.record(harness.delete(map: number, in: namespace), namespace, "m\(number)", nil)
       return
     }
     written += 1
     let map = History.Map(
       color: random.below(2) == 0 ? "red" : "blue", data: "\(written)")
     let revision = harness.put(map: number, in: namespace, color: map.color, data: map.data)
-    history.take(revision, namespace, "m\(number)", map)
+    history.record(revision, namespace, "m\(number)", map)
   }
 }
 
@@ -142,13 +142,13 @@ private struct Writer {
     harness.startServer()
     var writer = Writer(harness)
     for _ in 0..<20 { writer.write(&random) }
-    harness.settle()
+    harness.runUntilIdle()
     var clients: [Client] = []
     for _ in 0..<160 {
       let alive = harness.servers.filter(\.isAlive)
       switch random.below(12) {
       case 0..<6: writer.write(&random)
-      case 6: harness.settle()
+      case 6: harness.runUntilIdle()
       case 7:
         let server = alive[Int(random.below(UInt64(alive.count)))]
         clients.append(Client(server, at: harness.store.revision, &random))
@@ -164,16 +164,16 @@ private struct Writer {
         let ended = alive[Int(random.below(UInt64(alive.count)))]
         ended.kill()
         let heir = random.below(2) == 0 ? harness.startServer() : harness.server
-        for client in clients where client.isOf(ended) { client.move(to: heir) }
+        for client in clients where client.isConnected(ended) { client.move(to: heir) }
         harness.startServer()
       }
     }
-    harness.settle()
+    harness.runUntilIdle()
     for client in clients {
       client.set(congested: false)
       client.read()
       #expect(client.seen == client.expected(writer.history), "seed \(seed)")
-      #expect(client.gone == 0)
+      #expect(client.errorCount == 0)
     }
   }
 
@@ -190,11 +190,11 @@ private struct Writer {
     for namespace in 0..<namespaces {
       for number in 0..<names {
         let revision = harness.put(map: Int(number), in: "n\(namespace)", color: "red", data: "0")
-        writer.history.take(
+        writer.history.record(
           revision, "n\(namespace)", "m\(number)", History.Map(color: "red", data: "0"))
       }
     }
-    harness.settle()
+    harness.runUntilIdle()
     let first = harness.server
     let second = harness.startServer()
     let start = harness.store.revision
@@ -206,16 +206,16 @@ private struct Writer {
     #expect(first.core.watchCount == 500 && second.core.watchCount == 500)
     for number in 0..<writes {
       writer.write(&random)
-      if number % 3 == 0 { harness.settle() }
+      if number % 3 == 0 { harness.runUntilIdle() }
       if number == writes / 2 {
-        harness.settle()
+        harness.runUntilIdle()
         for client in clients { client.read() }
         first.kill()
         let heir = harness.startServer()
         for client in clients where client.server === first { client.move(to: heir) }
       }
     }
-    harness.settle()
+    harness.runUntilIdle()
     for client in clients {
       client.read()
       let expected = writer.history.changes.filter {

@@ -8,7 +8,7 @@ import Testing
 private let maps = "/api/v1/namespaces/w/configmaps"
 
 /// `ADDED m1 12`
-private func told(_ frames: [JSONValue]) -> [String] {
+private func summaries(_ frames: [JSONValue]) -> [String] {
   frames.map { frame in
     let name = frame["object"]?["metadata"]?["name"]?.string ?? "-"
     return "\(frame["type"]?.string ?? "") \(name) \(frame["object"]?.resourceVersion ?? "-")"
@@ -24,13 +24,14 @@ private func told(_ frames: [JSONValue]) -> [String] {
     #expect(harness.server.heads[watch]?.code == 200)
     #expect(harness.server.heads[watch]?.fields["content-type"] == "application/json")
     #expect(harness.server.heads[watch]?.fields["cache-control"] == "no-cache, private")
-    let made = harness.put(map: 2)
+    let created = harness.put(map: 2)
     let changed = harness.put(map: 0, data: "2")
     let gone = harness.delete(map: 1)
     harness.put(map: 5, in: "elsewhere")
-    harness.settle()
+    harness.runUntilIdle()
     let frames = harness.frames(of: watch)
-    #expect(told(frames) == ["ADDED m2 \(made)", "MODIFIED m0 \(changed)", "DELETED m1 \(gone)"])
+    #expect(
+      summaries(frames) == ["ADDED m2 \(created)", "MODIFIED m0 \(changed)", "DELETED m1 \(gone)"])
     #expect(frames[2]["object"]?["data"]?["a"] == "1")
     #expect(frames[0]["object"]?["kind"] == "ConfigMap")
   }
@@ -41,8 +42,8 @@ private func told(_ frames: [JSONValue]) -> [String] {
       let watch = harness.begin("GET", "\(maps)?\(query)")
       #expect(harness.frames(of: watch).map { $0["type"]?.string } == ["ADDED", "ADDED"])
       let revision = harness.put(map: 1, data: query)
-      harness.settle()
-      #expect(told(harness.frames(of: watch)).last == "MODIFIED m1 \(revision)")
+      harness.runUntilIdle()
+      #expect(summaries(harness.frames(of: watch)).last == "MODIFIED m1 \(revision)")
     }
   }
 
@@ -77,9 +78,9 @@ private func told(_ frames: [JSONValue]) -> [String] {
     harness.put(map: 1, color: "blue")
     _ = harness.delete(map: 1)
     let gone = harness.delete(map: 0)
-    harness.settle()
+    harness.runUntilIdle()
     let frames = harness.frames(of: watch)
-    #expect(told(frames) == ["DELETED m0 \(left)", "ADDED m0 \(back)", "DELETED m0 \(gone)"])
+    #expect(summaries(frames) == ["DELETED m0 \(left)", "ADDED m0 \(back)", "DELETED m0 \(gone)"])
     // As it was when it was last selected.
     #expect(frames[0]["object"]?["data"]?["a"] == "1")
     #expect(frames[0]["object"]?["metadata"]?["labels"]?["color"] == "red")
@@ -91,8 +92,8 @@ private func told(_ frames: [JSONValue]) -> [String] {
       "GET", "\(maps)?fieldSelector=metadata.name%3Dm1&resourceVersion=0&watch=true")
     harness.put(map: 0, data: "2")
     let revision = harness.put(map: 1, data: "2")
-    harness.settle()
-    #expect(told(harness.frames(of: watch)).last == "MODIFIED m1 \(revision)")
+    harness.runUntilIdle()
+    #expect(summaries(harness.frames(of: watch)).last == "MODIFIED m1 \(revision)")
     #expect(harness.frames(of: watch).count == 2)
   }
 
@@ -103,7 +104,7 @@ private func told(_ frames: [JSONValue]) -> [String] {
       "GET", "\(maps)?watch=true&resourceVersion=\(start)", fields: ["accept": .table])
     harness.put(map: 0, data: "2")
     harness.put(map: 1)
-    harness.settle()
+    harness.runUntilIdle()
     let tables = harness.frames(of: watch).compactMap { $0["object"] }
     #expect(tables.map { $0["columnDefinitions"]?.array?.count } == [3, nil])
     #expect(tables[1]["columnDefinitions"]?.isNull == true)
@@ -159,15 +160,15 @@ private func told(_ frames: [JSONValue]) -> [String] {
     // Nothing of what it cannot know is told; the client asks from where it is, and lists.
     #expect(harness.server.ended.contains(watch) && harness.frames(of: watch).isEmpty)
     let again = harness.begin("GET", "\(maps)?watch=true&resourceVersion=\(start)")
-    #expect(told(harness.frames(of: again)) == ["ERROR - -"])
+    #expect(summaries(harness.frames(of: again)) == ["ERROR - -"])
     let list = harness.send("GET", maps)
     #expect(list.json["items"]?.array?.count == 3)
     #expect(list.json["items"]?[0]?["data"]?["a"] == "missed")
     let next = harness.begin(
       "GET", "\(maps)?watch=true&resourceVersion=\(list.json.resourceVersion ?? "")")
     harness.put(map: 1, data: "seen")
-    harness.settle()
-    #expect(told(harness.frames(of: next)) == ["MODIFIED m1 \(harness.store.revision)"])
+    harness.runUntilIdle()
+    #expect(summaries(harness.frames(of: next)) == ["MODIFIED m1 \(harness.store.revision)"])
   }
 
   /// Stores compact all the time: a server that starts takes what is left, half of it at least.
@@ -181,15 +182,15 @@ private func told(_ frames: [JSONValue]) -> [String] {
     #expect(late.core.isReady)
     func resumed(from revision: Int64) -> [String] {
       let watch = late.begin(.get("\(maps)?watch=true&resourceVersion=\(revision)"))
-      return told(late.frames(of: watch))
+      return summaries(late.frames(of: watch))
     }
     #expect(resumed(from: newest - 50) == (newest - 49...newest).map { "MODIFIED m0 \($0)" })
     #expect(resumed(from: compacted - 1) == ["ERROR - -"])
     // A write behind it reaches all.
     let watch = late.begin(.get("\(maps)?watch=true&resourceVersion=\(newest - 50)"))
     harness.put(map: 0, data: "last")
-    harness.settle()
-    #expect(told(late.frames(of: watch)).last == "MODIFIED m0 \(newest + 1)")
+    harness.runUntilIdle()
+    #expect(summaries(late.frames(of: watch)).last == "MODIFIED m0 \(newest + 1)")
   }
 
   @Test func `end in time, after a bookmark`() {
@@ -201,14 +202,14 @@ private func told(_ frames: [JSONValue]) -> [String] {
     let plain = harness.begin(
       "GET", "\(maps)?watch=true&timeoutSeconds=90&resourceVersion=\(start)")
     harness.put(map: 0, in: "x")
-    harness.pass(.seconds(61))
-    #expect(told(harness.frames(of: watch)) == ["BOOKMARK - \(start + 1)"])
+    harness.advance(.seconds(61))
+    #expect(summaries(harness.frames(of: watch)) == ["BOOKMARK - \(start + 1)"])
     harness.put(map: 1, in: "x")
-    harness.pass(.seconds(28))
+    harness.advance(.seconds(28))
     #expect(!harness.server.ended.contains(watch))
-    harness.pass(.seconds(2))
+    harness.advance(.seconds(2))
     #expect(harness.server.ended.contains(watch) && harness.server.ended.contains(plain))
-    #expect(told(harness.frames(of: watch)).last == "BOOKMARK - \(start + 2)")
+    #expect(summaries(harness.frames(of: watch)).last == "BOOKMARK - \(start + 2)")
     #expect(harness.frames(of: plain).isEmpty)
     #expect(harness.server.core.watchCount == 0)
   }
@@ -216,16 +217,16 @@ private func told(_ frames: [JSONValue]) -> [String] {
   @Test func `without a time end within the hour`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     let watch = harness.begin("GET", "\(maps)?watch=true")
-    harness.pass(.seconds(1799))
+    harness.advance(.seconds(1799))
     #expect(!harness.server.ended.contains(watch))
-    harness.pass(.seconds(1802))
+    harness.advance(.seconds(1802))
     #expect(harness.server.ended.contains(watch))
   }
 
   @Test func `end when the API server stops`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     let watch = harness.begin("GET", "\(maps)?watch=true")
-    harness.server.tell(.stop)
+    harness.server.inject(.stop)
     #expect(harness.server.ended.contains(watch) && harness.server.hasStopped)
   }
 
@@ -235,47 +236,47 @@ private func told(_ frames: [JSONValue]) -> [String] {
     let target = "\(maps)?watch=true&resourceVersion=\(start)"
     let slow = harness.begin("GET", target)
     let quick = harness.begin("GET", target)
-    harness.server.tell(.congested(slow))
+    harness.server.inject(.congested(slow))
     for number in 0..<50 { harness.put(map: number % 7, data: "\(number)") }
-    harness.settle()
+    harness.runUntilIdle()
     #expect(harness.frames(of: slow).isEmpty && harness.frames(of: quick).count == 50)
-    harness.server.tell(.writable(slow))
-    #expect(told(harness.frames(of: slow)) == told(harness.frames(of: quick)))
+    harness.server.inject(.writable(slow))
+    #expect(summaries(harness.frames(of: slow)) == summaries(harness.frames(of: quick)))
     harness.put(map: 0, data: "last")
-    harness.settle()
-    #expect(told(harness.frames(of: slow)) == told(harness.frames(of: quick)))
+    harness.runUntilIdle()
+    #expect(summaries(harness.frames(of: slow)) == summaries(harness.frames(of: quick)))
   }
 
   @Test func `that take nothing for half a minute are cut off`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     let start = harness.store.revision
     let target = "\(maps)?watch=true&resourceVersion=\(start)"
-    let mute = harness.begin("GET", target)
+    let stalled = harness.begin("GET", target)
     let slow = harness.begin("GET", target)
-    harness.server.tell(.congested(mute))
-    harness.server.tell(.congested(slow))
+    harness.server.inject(.congested(stalled))
+    harness.server.inject(.congested(slow))
     let revision = harness.put(map: 0, data: "2")
-    harness.pass(.seconds(29))
+    harness.advance(.seconds(29))
     #expect(harness.server.aborted.isEmpty && harness.server.core.watchCount == 2)
-    harness.server.tell(.writable(slow))
-    harness.server.tell(.congested(slow))
-    harness.pass(.seconds(2))
-    #expect(harness.server.aborted == [mute] && harness.server.core.watchCount == 1)
-    #expect(harness.frames(of: mute).isEmpty)
-    #expect(told(harness.frames(of: slow)) == ["MODIFIED m0 \(revision)"])
+    harness.server.inject(.writable(slow))
+    harness.server.inject(.congested(slow))
+    harness.advance(.seconds(2))
+    #expect(harness.server.aborted == [stalled] && harness.server.core.watchCount == 1)
+    #expect(harness.frames(of: stalled).isEmpty)
+    #expect(summaries(harness.frames(of: slow)) == ["MODIFIED m0 \(revision)"])
     // What comes too late for it is nobody's.
-    harness.server.tell(.writable(mute))
-    harness.server.tell(.closed(mute))
-    harness.server.tell(.writable(slow))
-    harness.pass(.seconds(60))
-    #expect(harness.server.aborted == [mute])
+    harness.server.inject(.writable(stalled))
+    harness.server.inject(.closed(stalled))
+    harness.server.inject(.writable(slow))
+    harness.advance(.seconds(60))
+    #expect(harness.server.aborted == [stalled])
   }
 
   @Test func `that end while they are congested are not cut off after it`() {
     let harness = APIHarness(namespace: "w", maps: 1)
     let short = harness.begin("GET", "\(maps)?watch=true&timeoutSeconds=10")
-    harness.server.tell(.congested(short))
-    harness.pass(.seconds(60))
+    harness.server.inject(.congested(short))
+    harness.advance(.seconds(60))
     #expect(harness.server.ended.contains(short) && harness.server.aborted.isEmpty)
   }
 
@@ -285,11 +286,11 @@ private func told(_ frames: [JSONValue]) -> [String] {
     harness.put(map: 0)
     let start = harness.store.revision
     let slow = server.begin(APIRequest.get("\(maps)?watch=true&resourceVersion=\(start)"))
-    server.tell(.congested(slow))
+    server.inject(.congested(slow))
     for number in 0..<30 { harness.put(map: number) }
-    harness.settle()
+    harness.runUntilIdle()
     #expect(server.bodies[slow] == nil)
-    server.tell(.writable(slow))
+    server.inject(.writable(slow))
     #expect(server.frames(of: slow).map { $0["object"]?["code"] } == [410])
     #expect(server.ended.contains(slow))
   }
@@ -299,27 +300,27 @@ private func told(_ frames: [JSONValue]) -> [String] {
     let start = harness.store.revision
     let watch = harness.begin("GET", "\(maps)?watch=true&resourceVersion=\(start)")
     let first = harness.put(map: 3)
-    harness.settle()
-    #expect(told(harness.frames(of: watch)) == ["ADDED m3 \(first)"])
+    harness.runUntilIdle()
+    #expect(summaries(harness.frames(of: watch)) == ["ADDED m3 \(first)"])
     harness.server.kill()
     let second = harness.put(map: 4)
     let third = harness.delete(map: 0)
-    let heir = harness.startServer()
-    let next = heir.begin(APIRequest.get("\(maps)?watch=true&resourceVersion=\(first)"))
-    #expect(told(heir.frames(of: next)) == ["ADDED m4 \(second)", "DELETED m0 \(third)"])
+    let successor = harness.startServer()
+    let next = successor.begin(APIRequest.get("\(maps)?watch=true&resourceVersion=\(first)"))
+    #expect(summaries(successor.frames(of: next)) == ["ADDED m4 \(second)", "DELETED m0 \(third)"])
   }
 
   @Test func `that came before a server had its list go on from the past, too`() {
     let harness = APIHarness(namespace: "w", maps: 3)
     let start = harness.store.revision
     let changed = harness.put(map: 0, data: "2")
-    let heir = harness.startServer(isHeld: true)
-    let watch = heir.begin(.get("\(maps)?watch=true&resourceVersion=\(start)"))
-    #expect(!heir.core.isReady && heir.heads[watch] == nil)
-    heir.holds = { _ in false }
-    heir.release()
-    harness.settle()
-    #expect(told(heir.frames(of: watch)) == ["MODIFIED m0 \(changed)"])
+    let successor = harness.startServer(isHeld: true)
+    let watch = successor.begin(.get("\(maps)?watch=true&resourceVersion=\(start)"))
+    #expect(!successor.core.isReady && successor.heads[watch] == nil)
+    successor.holds = { _ in false }
+    successor.release()
+    harness.runUntilIdle()
+    #expect(summaries(successor.frames(of: watch)) == ["MODIFIED m0 \(changed)"])
   }
 
   /// A server under many objects is back at once; only who goes on from before has to wait.
@@ -327,19 +328,22 @@ private func told(_ frames: [JSONValue]) -> [String] {
     let harness = APIHarness(namespace: "w", maps: 3)
     let start = harness.store.revision
     let changed = harness.put(map: 0, data: "2")
-    let heir = harness.startServer(holdsDeliveries: true)
-    #expect(heir.core.isReady && heir.send("GET", maps).json["items"]?.array?.count == 3)
-    let fresh = heir.begin(.get("\(maps)?watch=true&resourceVersion=\(changed)"))
-    let resumed = heir.begin(.get("\(maps)?watch=true&resourceVersion=\(start)"))
-    let gone = heir.begin(.get("\(maps)?watch=true&resourceVersion=\(start)"))
-    #expect(heir.heads[fresh]?.code == 200 && heir.heads[resumed] == nil)
-    heir.tell(.closed(gone))
+    let successor = harness.startServer(holdsDeliveries: true)
+    #expect(successor.core.isReady && successor.send("GET", maps).json["items"]?.array?.count == 3)
+    let fresh = successor.begin(.get("\(maps)?watch=true&resourceVersion=\(changed)"))
+    let resumed = successor.begin(.get("\(maps)?watch=true&resourceVersion=\(start)"))
+    let gone = successor.begin(.get("\(maps)?watch=true&resourceVersion=\(start)"))
+    #expect(successor.heads[fresh]?.code == 200 && successor.heads[resumed] == nil)
+    successor.inject(.closed(gone))
     let later = harness.put(map: 1, data: "2")
-    heir.holdsDeliveries = false
-    harness.settle()
-    #expect(told(heir.frames(of: resumed)) == ["MODIFIED m0 \(changed)", "MODIFIED m1 \(later)"])
-    #expect(told(heir.frames(of: fresh)) == ["MODIFIED m1 \(later)"])
-    #expect(heir.heads[gone] == nil)
+    successor.holdsDeliveries = false
+    harness.runUntilIdle()
+    #expect(
+      summaries(successor.frames(of: resumed)) == [
+        "MODIFIED m0 \(changed)", "MODIFIED m1 \(later)",
+      ])
+    #expect(summaries(successor.frames(of: fresh)) == ["MODIFIED m1 \(later)"])
+    #expect(successor.heads[gone] == nil)
   }
 
   @Test func `of events in either version tell the same event`() {
@@ -349,7 +353,7 @@ private func told(_ frames: [JSONValue]) -> [String] {
       "involvedObject": ["kind": "Pod", "name": "p"], "message": "hello", "reason": "Said",
     ]
     harness.store.put("/registry/events/w/e", Bytes(value.text()))
-    harness.settle()
+    harness.runUntilIdle()
     let path = "/apis/events.k8s.io/v1/namespaces/w/events"
     let event = harness.send("GET", "\(path)/e").json
     #expect(event["apiVersion"] == "events.k8s.io/v1" && event["note"] == "hello")

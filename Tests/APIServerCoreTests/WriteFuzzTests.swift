@@ -15,7 +15,7 @@ import Testing
     "/apis/policy/v1/namespaces/v/poddisruptionbudgets", "/api/v1/namespaces/v/events",
   ]
   /// Which manifest is right for which collection.
-  private static let fitting = [0, 1, 2, 3, 1, 1, 4, 5, 6]
+  private static let manifestIndex = [0, 1, 2, 3, 1, 1, 4, 5, 6]
   private static let manifests: [JSONValue] = [
     [
       "metadata": ["name": "x", "labels": ["a": "b"]],
@@ -77,7 +77,7 @@ import Testing
     "application/strategic-merge-patch+json", "application/json-patch+json",
     "application/apply-patch+yaml",
   ]
-  private static let ends = [
+  private static let pathSuffixes = [
     "", "", "", "/x", "/x", "/x", "/x/status", "/x/scale", "/x/eviction", "/x/binding",
     "/x/ephemeralcontainers", "/x/resize", "/x/finalize", "/x/nothing", "/x/status/more",
   ]
@@ -94,24 +94,25 @@ import Testing
     var random = PRNG(seed: UInt64(seed))
     let harness = APIHarness()
     harness.send("POST", "/api/v1/namespaces", body: ["metadata": ["name": "v"]]).expect(201)
-    var taken = 0
+    var acceptedCount = 0
     var written = WrittenObjects()
     for number in 0..<250 {
       // Half of them are such as a client means them.
       if number % 2 == 0 {
         let request = plausible(&random)
         let id = harness.server.begin(request)
-        let code = harness.server.answers[id]?.code
+        let code = harness.server.responses[id]?.code
         #expect(code != nil && code != 500, "\(request.target): \(request.body.text)")
-        for object in written.take(from: harness) { ObjectCheck.check(object, "seed \(seed)") }
+        for object in written.drain(from: harness) { ObjectCheck.check(object, "seed \(seed)") }
         guard let code, (200..<300).contains(code) else { continue }
-        taken += 1
+        acceptedCount += 1
         continue
       }
       let collection = Self.collections[random.below(Self.collections.count)]
       let method = Self.methods[random.below(Self.methods.count)]
       let end =
-        method == "POST" && random.below(3) > 0 ? "" : Self.ends[random.below(Self.ends.count)]
+        method == "POST" && random.below(3) > 0
+        ? "" : Self.pathSuffixes[random.below(Self.pathSuffixes.count)]
       let target = collection + end + Self.queries[random.below(Self.queries.count)]
       let type =
         method == "PATCH"
@@ -121,27 +122,27 @@ import Testing
         body: body(collection, &random))
       request.certificate = .administrator
       let id = harness.server.begin(request)
-      guard let answer = harness.server.answers[id] else {
+      guard let response = harness.server.responses[id] else {
         Issue.record("\(method) \(target) \(type) has no answer: \(request.body.text)")
         return
       }
-      guard (200..<300).contains(answer.code) else { continue }
-      taken += 1
-      for object in written.take(from: harness) { ObjectCheck.check(object, "seed \(seed)") }
+      guard (200..<300).contains(response.code) else { continue }
+      acceptedCount += 1
+      for object in written.drain(from: harness) { ObjectCheck.check(object, "seed \(seed)") }
       check(harness, collection + "/x")
     }
     // A tenth at least: else little would be checked of what is written.
-    #expect(taken >= 25, "\(taken) were taken")
+    #expect(acceptedCount >= 25, "\(acceptedCount) were taken")
   }
 
   /// What a client might send that changes an object a little, in a fitting way.
   private func plausible(_ random: inout PRNG) -> APIRequest {
-    let place = random.below(Self.collections.count)
-    let collection = Self.collections[place]
-    var value = Self.manifests[Self.fitting[place]]
+    let position = random.below(Self.collections.count)
+    let collection = Self.collections[position]
+    var value = Self.manifests[Self.manifestIndex[position]]
     // Namespaces and nodes have no data, which server-side apply answers with 500 as Kubernetes
     // does.
-    if place == 4 || place == 5 { value = ["metadata": value["metadata"] ?? [:]] }
+    if position == 4 || position == 5 { value = ["metadata": value["metadata"] ?? [:]] }
     for _ in 0..<random.below(3) { value = changed(value, &random) }
     let isNew = random.below(3) == 0
     var target = collection + (isNew ? "" : "/x")
@@ -157,9 +158,9 @@ import Testing
       let parts = collection.split(separator: "/")
       value = value.putting(
         "apiVersion", .string(parts[0] == "api" ? "v1" : "\(parts[1])/\(parts[2])"))
-      value = value.putting("kind", .string(Self.kinds[Self.fitting[place]] ?? ""))
-      if place == 4 || place == 5 {
-        value = value.putting("kind", .string(place == 4 ? "Namespace" : "Node"))
+      value = value.putting("kind", .string(Self.kinds[Self.manifestIndex[position]] ?? ""))
+      if position == 4 || position == 5 {
+        value = value.putting("kind", .string(position == 4 ? "Namespace" : "Node"))
       }
     }
     let text = type.hasSuffix("yaml") && random.below(2) == 0 ? value.yaml : value.text()
@@ -189,8 +190,8 @@ import Testing
       }
       return value.putting(member.name, changed(member.value, &random))
     case .array(var elements) where !elements.isEmpty:
-      let place = random.below(elements.count)
-      elements[place] = changed(elements[place], &random)
+      let position = random.below(elements.count)
+      elements[position] = changed(elements[position], &random)
       return .array(elements)
     case .string(let text): return .string(pickOne(["b", "a:2", "80%", text], &random))
     case .number: return .number(Int64(1 + random.below(90)))
@@ -212,8 +213,9 @@ import Testing
   }
 
   private func body(_ collection: String, _ random: inout PRNG) -> Bytes {
-    let fitting = Self.collections.firstIndex(of: collection).map { Self.fitting[$0] } ?? 0
-    let choice = random.below(3) > 0 ? fitting : random.below(Self.manifests.count)
+    let manifestIndex =
+      Self.collections.firstIndex(of: collection).map { Self.manifestIndex[$0] } ?? 0
+    let choice = random.below(3) > 0 ? manifestIndex : random.below(Self.manifests.count)
     var value = Self.manifests[choice]
     for _ in 0..<max(0, random.below(5) - 1) { value = mutated(value, &random) }
     var bytes = Array(value.text().utf8)
@@ -230,31 +232,31 @@ import Testing
       let member = object.members[random.below(object.count)]
       switch random.below(6) {
       case 0: object[member.name] = nil
-      case 1: object[member.name] = strange(&random)
+      case 1: object[member.name] = unusualValue(&random)
       case 2: object["zz"] = member.value
       default: object[member.name] = mutated(member.value, &random)
       }
       return .object(object)
     case .array(var elements) where !elements.isEmpty:
-      let place = random.below(elements.count)
+      let position = random.below(elements.count)
       switch random.below(5) {
-      case 0: elements.remove(at: place)
-      case 1: elements.append(elements[place])
-      case 2: elements[place] = strange(&random)
-      default: elements[place] = mutated(elements[place], &random)
+      case 0: elements.remove(at: position)
+      case 1: elements.append(elements[position])
+      case 2: elements[position] = unusualValue(&random)
+      default: elements[position] = mutated(elements[position], &random)
       }
       return .array(elements)
-    case .null, .bool, .number, .string, .array, .object: return strange(&random)
+    case .null, .bool, .number, .string, .array, .object: return unusualValue(&random)
     }
   }
 
-  private static let strangers: [JSONValue] = [
+  private static let unusualValues: [JSONValue] = [
     nil, true, 0, -1, 9_223_372_036_854_775_807, "", "x", "a/b", "A_B", "10%", "1e309", [], [:],
     [nil], [[:]], ["": ""], ["$patch": "replace"], "2020-01-01T00:00:00Z", "\u{0}\u{FFFF}",
   ]
 
-  private func strange(_ random: inout PRNG) -> JSONValue {
-    Self.strangers[random.below(Self.strangers.count)]
+  private func unusualValue(_ random: inout PRNG) -> JSONValue {
+    Self.unusualValues[random.below(Self.unusualValues.count)]
   }
 }
 

@@ -16,20 +16,20 @@ import Testing
 
   private func harness() -> APIHarness {
     let harness = APIHarness()
-    let made = harness.send("POST", "/api/v1/namespaces", body: ["metadata": ["name": "v"]])
-    #expect(made.code == 201)
+    let created = harness.send("POST", "/api/v1/namespaces", body: ["metadata": ["name": "v"]])
+    #expect(created.code == 201)
     return harness
   }
 
   @Test func `a created object has what the system gives`() {
     let harness = harness()
-    let made = harness.send("POST", maps, body: map)
-    #expect(made.code == 201)
-    #expect(made.json["metadata"]?["namespace"] == "v")
-    #expect(made.json["metadata"]?["uid"]?.string?.utf8.count == 36)
-    #expect(made.json["metadata"]?["resourceVersion"]?.string == "\(harness.store.revision)")
-    #expect(made.json["metadata"]?["creationTimestamp"] == "2024-01-02T03:04:05Z")
-    #expect(harness.send("GET", "\(maps)/cf").json == made.json)
+    let created = harness.send("POST", maps, body: map)
+    #expect(created.code == 201)
+    #expect(created.json["metadata"]?["namespace"] == "v")
+    #expect(created.json["metadata"]?["uid"]?.string?.utf8.count == 36)
+    #expect(created.json["metadata"]?["resourceVersion"]?.string == "\(harness.store.revision)")
+    #expect(created.json["metadata"]?["creationTimestamp"] == "2024-01-02T03:04:05Z")
+    #expect(harness.send("GET", "\(maps)/cf").json == created.json)
   }
 
   @Test func `a name is taken once`() {
@@ -47,8 +47,8 @@ import Testing
 
   @Test func `a name is drawn where one is asked for`() throws {
     let harness = harness()
-    let made = harness.send("POST", maps, body: map.with("metadata", ["generateName": "c-"]))
-    let name = try #require(made.json["metadata"]?["name"]?.string)
+    let created = harness.send("POST", maps, body: map.with("metadata", ["generateName": "c-"]))
+    let name = try #require(created.json["metadata"]?["name"]?.string)
     #expect(name.hasPrefix("c-") && name.utf8.count == 7)
     let nameless = harness.send("POST", maps, body: map.with("metadata", [:]))
     #expect(nameless.code == 422)
@@ -58,21 +58,21 @@ import Testing
   @Test func `a new object has no resourceVersion, but on trial`() {
     let harness = harness()
     let body = map.with("metadata.resourceVersion", "7")
-    let refused = harness.send("POST", maps, body: body)
-    #expect(refused.code == 500)
-    #expect(refused.json["reason"] == nil)
+    let rejected = harness.send("POST", maps, body: body)
+    #expect(rejected.code == 500)
+    #expect(rejected.json["reason"] == nil)
     #expect(
-      refused.json["message"] == "resourceVersion should not be set on objects to be created")
+      rejected.json["message"] == "resourceVersion should not be set on objects to be created")
     #expect(harness.send("POST", "\(maps)?dryRun=All", body: body).code == 201)
   }
 
   @Test func `a trial writes nothing and answers as if`() {
     let harness = harness()
     let before = harness.store.revision
-    let tried = harness.send("POST", "\(maps)?dryRun=All", body: map)
-    #expect(tried.code == 201)
-    #expect(tried.json["metadata"]?["uid"] != nil)
-    #expect(tried.json["metadata"]?["resourceVersion"] == nil)
+    let dryRun = harness.send("POST", "\(maps)?dryRun=All", body: map)
+    #expect(dryRun.code == 201)
+    #expect(dryRun.json["metadata"]?["uid"] != nil)
+    #expect(dryRun.json["metadata"]?["resourceVersion"] == nil)
     #expect(harness.store.revision == before)
     harness.send("POST", maps, body: map)
     let now = harness.store.revision
@@ -87,11 +87,11 @@ import Testing
 
   @Test func `an update replaces the state it has read`() {
     let harness = harness()
-    let made = harness.send("POST", maps, body: map).json
-    let changed = harness.send("PUT", "\(maps)/cf", body: made.with("data", ["a": "2"]))
+    let created = harness.send("POST", maps, body: map).json
+    let changed = harness.send("PUT", "\(maps)/cf", body: created.with("data", ["a": "2"]))
     #expect(changed.code == 200)
-    #expect(changed.json["metadata"]?["uid"] == made["metadata"]?["uid"])
-    let stale = harness.send("PUT", "\(maps)/cf", body: made.with("data", ["a": "3"]))
+    #expect(changed.json["metadata"]?["uid"] == created["metadata"]?["uid"])
+    let stale = harness.send("PUT", "\(maps)/cf", body: created.with("data", ["a": "3"]))
     #expect(stale.code == 409)
     #expect(stale.json["reason"] == "Conflict")
     #expect(
@@ -104,10 +104,10 @@ import Testing
 
   @Test func `an update that changes nothing writes nothing`() {
     let harness = harness()
-    let made = harness.send("POST", maps, body: map).json
+    let created = harness.send("POST", maps, body: map).json
     let revision = harness.store.revision
-    let same = harness.send("PUT", "\(maps)/cf", body: made)
-    #expect(same.code == 200 && same.json == made)
+    let same = harness.send("PUT", "\(maps)/cf", body: created)
+    #expect(same.code == 200 && same.json == created)
     #expect(harness.store.revision == revision)
   }
 
@@ -129,8 +129,8 @@ import Testing
 
   @Test func `a uid is a precondition`() {
     let harness = harness()
-    let made = harness.send("POST", maps, body: map).json
-    let uid = made["metadata"]?["uid"]?.string ?? ""
+    let created = harness.send("POST", maps, body: map).json
+    let uid = created["metadata"]?["uid"]?.string ?? ""
     let other = harness.send("PUT", "\(maps)/cf", body: map.with("metadata.uid", "zz"))
     #expect(other.code == 409)
     #expect(
@@ -173,11 +173,11 @@ import Testing
     ("PUT", "/api/v1/namespaces/v/configmaps/cf/nothing", 404),
   ])
   func `a method that a path does not take is told`(method: String, path: String, code: Int) {
-    let answer = harness().send(method, path, body: map)
-    #expect(answer.code == code)
-    #expect(answer.json["reason"] == (code == 405 ? "MethodNotAllowed" : "NotFound"))
+    let response = harness().send(method, path, body: map)
+    #expect(response.code == code)
+    #expect(response.json["reason"] == (code == 405 ? "MethodNotAllowed" : "NotFound"))
     #expect(
-      answer.json["message"]?.string
+      response.json["message"]?.string
         == (code == 405
           ? "the server does not allow this method on the requested resource"
           : "the server could not find the requested resource"))
@@ -188,10 +188,10 @@ import Testing
     let absent = harness.send("POST", "/api/v1/namespaces/none/configmaps", body: map)
     #expect(absent.code == 404)
     #expect(absent.json["message"] == "namespaces \"none\" not found")
-    let leaving = harness.send("DELETE", "/api/v1/namespaces/v")
-    #expect(leaving.code == 200)
-    #expect(leaving.json["kind"] == "Namespace")
-    #expect(leaving.json["status"]?["phase"] == "Terminating")
+    let terminating = harness.send("DELETE", "/api/v1/namespaces/v")
+    #expect(terminating.code == 200)
+    #expect(terminating.json["kind"] == "Namespace")
+    #expect(terminating.json["status"]?["phase"] == "Terminating")
     let late = harness.send("POST", maps, body: map)
     #expect(late.code == 403)
     #expect(
@@ -218,17 +218,17 @@ import Testing
       "username": "root", "uid": "0", "groups": ["system:masters"], "extra": ["a": ["b"]],
     ]
     let user = ClientCertificate(commonName: "eve", organizations: ["system:masters"])
-    func asks(_ answer: APIResponse) {
-      #expect(answer.code == 201, "\(answer.body)")
-      #expect(answer.json["spec"]?["username"] == "eve")
-      #expect(answer.json["spec"]?["uid"] == nil)
-      #expect(answer.json["spec"]?["groups"] == ["system:masters", "system:authenticated"])
-      #expect(answer.json["spec"]?["extra"]?["a"] == nil)
+    func expectRequester(_ response: APIResponse) {
+      #expect(response.code == 201, "\(response.body)")
+      #expect(response.json["spec"]?["username"] == "eve")
+      #expect(response.json["spec"]?["uid"] == nil)
+      #expect(response.json["spec"]?["groups"] == ["system:masters", "system:authenticated"])
+      #expect(response.json["spec"]?["extra"]?["a"] == nil)
     }
-    asks(
+    expectRequester(
       harness.send(
         "POST", path, user: user, body: ["metadata": ["name": "one"], "spec": spec]))
-    asks(
+    expectRequester(
       harness.send(
         "PATCH", "\(path)/two?fieldManager=m", user: user,
         fields: ["content-type": "application/apply-patch+yaml"],

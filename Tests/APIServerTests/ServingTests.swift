@@ -19,7 +19,7 @@ import Transport
     loop = try EventLoop()
     certificates = try ServingCertificates()
     let tls = try TLSContext(
-      APIServerConfiguration.settings(certificates.server, clients: certificates.authorityFile))
+      APIServerConfiguration.settings(certificates.server, clients: certificates.caFile))
     let configuration = APIServerConfiguration(
       core: APICore.Configuration(entropy: 1), address: SocketAddress(.loopbackV4, port: 0),
       tls: tls)
@@ -37,7 +37,7 @@ import Transport
     _ path: String, as client: TLSCredentials?, method: Bytes = "GET", body: Bytes = Bytes()
   ) throws -> Result<HTTPResponse, HTTPClientError> {
     let tls = try TLSContext(
-      .client(client, trustedFile: certificates.authorityFile, protocols: ["http/1.1"]))
+      .client(client, trustedFile: certificates.caFile, protocols: ["http/1.1"]))
     let http = HTTPClient(loop: loop, settings: ChannelSettings(tls: tls))
     var outcome: Result<HTTPResponse, HTTPClientError>?
     let url = try URL("https://localhost:\(server.address.port)\(path)")
@@ -81,26 +81,26 @@ import Transport
   @Test(arguments: [(3 << 20) + 1, 14_000_000])
   func `a body of more than 3 MiB is answered with 413`(_ count: Int) throws {
     let body = Bytes([UInt8](repeating: UInt8(ascii: "x"), count: count))
-    let answer = try get(
+    let response = try get(
       "/api/v1/namespaces/default/pods", as: certificates.administrator, method: "POST", body: body
     ).get()
-    #expect(answer.status == .contentTooLarge)
-    #expect(answer.body.text.contains("\"reason\":\"RequestEntityTooLarge\""))
-    #expect(answer.body.text.contains("Request entity too large: limit is 3145728"))
+    #expect(response.status == .contentTooLarge)
+    #expect(response.body.text.contains("\"reason\":\"RequestEntityTooLarge\""))
+    #expect(response.body.text.contains("Request entity too large: limit is 3145728"))
   }
 
   @Test func `it stops although requests wait for the store`() throws {
-    var answered: Result<HTTPResponse, HTTPClientError>?
+    var result: Result<HTTPResponse, HTTPClientError>?
     let tls = try TLSContext(
       .client(
-        certificates.administrator, trustedFile: certificates.authorityFile,
+        certificates.administrator, trustedFile: certificates.caFile,
         protocols: ["http/1.1"]))
     let http = HTTPClient(loop: loop, settings: ChannelSettings(tls: tls))
     let url = try URL("https://localhost:\(server.address.port)/api/v1/nodes/none")
-    http.send("GET", url, timeout: .seconds(30)) { answered = $0 }
+    http.send("GET", url, timeout: .seconds(30)) { result = $0 }
     var hasStopped = false
     loop.schedule(after: .milliseconds(200)) { [server] in server.stop { hasStopped = true } }
-    #expect(loop.run(atMost: .seconds(20)) { hasStopped && answered != nil })
+    #expect(loop.run(atMost: .seconds(20)) { hasStopped && result != nil })
   }
 }
 
@@ -108,18 +108,18 @@ import Transport
 final class ServingCertificates {
   let server: TLSCredentials
   let administrator: TLSCredentials
-  let authorityFile: String
-  private let folder: String
+  let caFile: String
+  private let directory: String
 
   init() throws {
-    folder = "/tmp/keelson-test-\(Machine.processID)-\(Machine.randomWord())"
-    try Files.makeFolder(folder)
-    authorityFile = folder + "/ca.crt"
+    directory = "/tmp/keelson-test-\(Machine.processID)-\(Machine.randomWord())"
+    try Files.makeDirectory(directory)
+    caFile = directory + "/ca.crt"
     let now = Machine.wallTime()
     let validity = Duration.seconds(3600)
-    let authority = try CertificateAuthority.make(
+    let authority = try CertificateAuthority.create(
       commonName: "test API CA", now: now, validity: validity)
-    try Files.replace(authorityFile, with: authority.certificate.pem())
+    try Files.replace(caFile, with: authority.certificate.pem())
     var files: [TLSCredentials] = []
     let profiles = [
       CertificateProfile(
@@ -132,7 +132,7 @@ final class ServingCertificates {
     for (number, profile) in profiles.enumerated() {
       let issued = try authority.issue(profile)
       let credentials = TLSCredentials(
-        certificateFile: "\(folder)/\(number).crt", privateKeyFile: "\(folder)/\(number).key")
+        certificateFile: "\(directory)/\(number).crt", privateKeyFile: "\(directory)/\(number).key")
       try Files.replace(credentials.privateKeyFile, with: issued.key.pem())
       try Files.replace(credentials.certificateFile, with: issued.certificate.pem())
       files.append(credentials)
@@ -143,7 +143,7 @@ final class ServingCertificates {
 
   deinit {
     do {
-      try Files.removeTree(folder)
+      try Files.removeTree(directory)
     } catch {
       // A left-over folder under /tmp harms no test.
       return

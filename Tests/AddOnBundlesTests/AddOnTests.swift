@@ -24,7 +24,7 @@ import Testing
   }
 
   @Test func `takes no object of another add-on`() {
-    #expect(throws: AddOnError.namesTaken([service])) {
+    #expect(throws: AddOnError.nameConflict([service])) {
       try plan(live: [service: service.object().labelled(for: "other")])
     }
   }
@@ -45,7 +45,7 @@ import Testing
 
   @Test mutating func `does not go back from a newer version`() {
     record.version = 99
-    #expect(throws: AddOnError.newerVersionEnabled(99, offered: addOn.version)) { try plan() }
+    #expect(throws: AddOnError.newerVersionEnabled(99, available: addOn.version)) { try plan() }
   }
 
   @Test func `keeps earlier choices until they are reset`() throws {

@@ -9,9 +9,9 @@ import Testing
   }
 
   @Test func `a slice compares and hashes by content, not by place`() {
-    let whole = Bytes("xxabcxx")
-    #expect(whole[2..<5] == Bytes("abc"))
-    #expect(Set([whole[2..<5], Bytes("abc")]).count == 1)
+    let bytes = Bytes("xxabcxx")
+    #expect(bytes[2..<5] == Bytes("abc"))
+    #expect(Set([bytes[2..<5], Bytes("abc")]).count == 1)
   }
 
   @Test func `a slice beyond the end is a programmer error`() async {
@@ -27,9 +27,9 @@ import Testing
       "A\u{323}\u{307}", "A\u{307}\u{323}", "terminationGracePeriodSeconds",
       "terminationGracePeriodSecondz",
     ]
-    for (place, text) in texts.enumerated() {
+    for (offset, text) in texts.enumerated() {
       let same = texts.indices.filter { texts[$0].hasBytes(of: text) }
-      #expect(same == [place], "\(text)")
+      #expect(same == [offset], "\(text)")
       #expect(text.hasBytes(of: String(decoding: Array(text.utf8), as: UTF8.self)))
     }
   }
@@ -41,14 +41,14 @@ import Testing
     for length in 0..<20 {
       let plain = [UInt8](repeating: UInt8(ascii: "a"), count: length)
       #expect(plain.plainTextEnd(from: 0) == length)
-      for place in 0..<length {
+      for offset in 0..<length {
         for byte in UInt8.min...UInt8.max {
           let ends = byte < 0x20 || byte >= 0x80 || byte == 0x22 || byte == 0x5C
           var text = plain
-          text[place] = byte
-          let expected = ends ? place : length
-          if text.plainTextEnd(from: 0) != expected { Issue.record("\(byte) at \(place)") }
-          if text.plainTextEnd(from: place + 1) != length { Issue.record("behind \(place)") }
+          text[offset] = byte
+          let expected = ends ? offset : length
+          if text.plainTextEnd(from: 0) != expected { Issue.record("\(byte) at \(offset)") }
+          if text.plainTextEnd(from: offset + 1) != length { Issue.record("behind \(offset)") }
         }
       }
     }
@@ -97,12 +97,12 @@ import Testing
   }
 
   @Test func `a chain over parts is the checksum of the whole`() {
-    let whole = Bytes("the quick brown fox jumps over the lazy dog")
-    for cut in 0...whole.count {
-      let first = CRC32C.checksum(whole.prefix(cut))
+    let bytes = Bytes("the quick brown fox jumps over the lazy dog")
+    for cut in 0...bytes.count {
+      let first = CRC32C.checksum(bytes.prefix(cut))
       var rest = CRC32C(continuing: first)
-      rest.update(whole.dropFirst(cut))
-      #expect(rest.value == CRC32C.checksum(whole))
+      rest.update(bytes.dropFirst(cut))
+      #expect(rest.value == CRC32C.checksum(bytes))
     }
   }
 }

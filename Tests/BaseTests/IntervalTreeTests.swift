@@ -5,13 +5,13 @@ import Testing
   /// A key of one to three letters, and its place among all such keys: the list compares these.
   private struct Key {
     let bytes: Bytes
-    let place: Int
+    let rank: Int
 
     init(_ random: inout PRNG) {
       let letters = (0..<1 + random.below(3)).map { _ in random.below(4) }
       bytes = Bytes(letters.map { UInt8(97 + $0) })
       // Digits to the base of five, 0 where no letter is: a key comes before those it begins.
-      place = (0..<3).reduce(0) { $0 * 5 + ($1 < letters.count ? letters[$1] + 1 : 0) }
+      rank = (0..<3).reduce(0) { $0 * 5 + ($1 < letters.count ? letters[$1] + 1 : 0) }
     }
   }
 
@@ -37,8 +37,8 @@ import Testing
       var found: [Int] = []
       tree.collect(containing: probe.bytes, into: &found)
       var expected: [Int] = []
-      for entry in list where entry.start.place <= probe.place {
-        if probe.place < entry.end?.place ?? .max { expected.append(entry.payload) }
+      for entry in list where entry.start.rank <= probe.rank {
+        if probe.rank < entry.end?.rank ?? .max { expected.append(entry.payload) }
       }
       #expect(found.sorted() == expected)
       #expect(tree.count == list.count)

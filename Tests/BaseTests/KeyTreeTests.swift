@@ -47,24 +47,24 @@ import Testing
     var tree = KeyTree()
     var model: [Bytes: UInt64] = [:]
     var prefetch = Prefetch()
-    var (known, foretold) = (0, 0)
+    var (known, predicted) = (0, 0)
     for round in 0..<400 {
       let keys = (0..<32).map { _ in Self.key(&random) }
       let likely = Set(tree.prefetch(keys, by: &prefetch))
       known += keys.count { model[$0] != nil }
-      foretold += keys.count { model[$0].map(likely.contains) == true }
-      for (place, key) in keys.enumerated() {
+      predicted += keys.count { model[$0].map(likely.contains) == true }
+      for (position, key) in keys.enumerated() {
         #expect(tree.find(key) == model[key])
-        if round / 100 == 2, place > 8 {
+        if round / 100 == 2, position > 8 {
           #expect(tree.remove(key) == model.removeValue(forKey: key))
         } else {
-          let value = UInt64(round << 8 | place) | (random.below(3) == 0 ? KeyTree.uncounted : 0)
+          let value = UInt64(round << 8 | position) | (random.below(3) == 0 ? KeyTree.uncounted : 0)
           #expect(tree.set(key, to: value) == model.updateValue(value, forKey: key))
         }
       }
       if round % 10 == 0 { Self.compare(tree, model, &random) }
     }
-    #expect(known > 1_000 && foretold > known * 3 / 4)
+    #expect(known > 1_000 && predicted > known * 3 / 4)
   }
 
   private static func compare(

@@ -9,7 +9,8 @@ func fixture(_ name: String) -> URL {
     path: "../../Fixtures/expressions/" + name)
 }
 
-func evaluate(_ expression: CEL.Expression, _ values: [String: Value] = [:]) throws(EvaluationError)
+func evaluate(_ expression: CEL.CELExpression, _ values: [String: Value] = [:])
+  throws(CELRuntimeError)
   -> Value
 {
   var budget: UInt64 = 1_000_000
@@ -39,7 +40,7 @@ func evaluate(_ expression: CEL.Expression, _ values: [String: Value] = [:]) thr
     for line in try Data(contentsOf: file).split(separator: UInt8(ascii: "\n")) {
       let record = try JSONValue(parsing: Bytes(Array(line)))
       let text = try #require(record[0]?.string)
-      let expression = try? CEL.Expression(text)
+      let expression = try? CEL.CELExpression(text)
       let outcome = expression.map { (try? evaluate($0)).map(plain) ?? "failed" } ?? "refused"
       #expect(outcome.text() == record[1]?.text(), "\(text)")
       outcomes[outcome[0] ?? outcome, default: 0] += 1

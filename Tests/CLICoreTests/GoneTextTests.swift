@@ -6,14 +6,14 @@ import Testing
 @Suite struct `The text about a pod that is gone` {
   @Test func `marks every line of a log`() {
     let now = WallTime(milliseconds: 0)
-    var attempt = GonePod.Attempt(
+    var attempt = DeletedPod.Attempt(
       number: 1, exitCode: 1, reason: "Error", startedAt: now, finishedAt: now)
     attempt.log = "red\r\n\nEvents:\n"
-    var list = GoneList()
-    list.pods = [GonePod(namespace: "shop", name: "web", uid: "u", goneAt: now)]
-    list.pods[0].containers = [GonePod.Container(name: "main", image: "web")]
+    var list = DeletedPodList()
+    list.pods = [DeletedPod(namespace: "shop", name: "web", uid: "u", deletedAt: now)]
+    list.pods[0].containers = [DeletedPod.Container(name: "main", image: "web")]
     list.pods[0].containers[0].attempts = [attempt]
-    let lines = Report.describing(list, now: now).text.split(separator: "\n").suffix(3)
+    let lines = CommandReport.describing(list, now: now).text.split(separator: "\n").suffix(3)
     #expect(lines == ["    | red", "    | ", "    | Events:"])
   }
 }

@@ -21,16 +21,17 @@ import Testing
       pod(on: "a", cpu: "1"), pod(on: "a", cpu: "250m", phase: "Pending"),
       pod(on: "a", cpu: "8", phase: "Succeeded"), pod(on: "", cpu: "8", phase: "Pending"),
     ]
-    let balance = NodeBalance.all(of: [node("a", cpu: "4")], pods: pods)[0]
-    #expect(balance[.cpu] == Balance(total: 4000, requested: 1250, used: nil, free: 2750))
-    #expect(balance[.pods] == Balance(total: 10, requested: 2, used: 1, free: 8))
+    let balance = NodeResourceSummary.all(of: [node("a", cpu: "4")], pods: pods)[0]
+    #expect(balance[.cpu] == ResourceTotals(total: 4000, requested: 1250, used: nil, free: 2750))
+    #expect(balance[.pods] == ResourceTotals(total: 10, requested: 2, used: 1, free: 8))
   }
 
   @Test func `let no overfull node take from the room of another`() {
     let pods = [pod(on: "a", cpu: "9E"), pod(on: "a", cpu: "9E")]
-    let nodes = NodeBalance.all(of: [node("a", cpu: "1"), node("b", cpu: "2")], pods: pods)
+    let nodes = NodeResourceSummary.all(of: [node("a", cpu: "1"), node("b", cpu: "2")], pods: pods)
     #expect(
-      Pool(nodes: nodes)[.cpu] == Balance(total: 3000, requested: .max, used: nil, free: 2000))
+      NodeResourcePool(nodes: nodes)[.cpu]
+        == ResourceTotals(total: 3000, requested: .max, used: nil, free: 2000))
   }
 
   @Test func `count the use of a shared host once`() {
@@ -41,20 +42,21 @@ import Testing
     let nodes = [
       node("a", cpu: "4", boot: "x"), node("b", cpu: "4", boot: "x"), node("c", cpu: "2"),
     ]
-    let pool = Pool(nodes: NodeBalance.all(of: nodes, pods: [], measured: measured))
-    #expect(pool[.cpu] == Balance(total: 10_000, requested: 0, used: 2000, free: 10_000))
+    let pool = NodeResourcePool(
+      nodes: NodeResourceSummary.all(of: nodes, pods: [], measured: measured))
+    #expect(pool[.cpu] == ResourceTotals(total: 10_000, requested: 0, used: 2000, free: 10_000))
     #expect(pool.physical(.cpu) == 6000 && pool.physical(.pods) == 30)
     #expect(pool.sharedHosts == [["a", "b"]])
   }
 
   @Test(arguments: ["", ".", "cpu.", "cpu.free", "pods", "disk", "cpu.used.more"])
   func `are not sorted by a column that pods lack`(text: String) {
-    #expect(TopOrder(text, ofPods: true) == nil)
+    #expect(TopSortOrder(text, ofPods: true) == nil)
   }
 
   @Test func `are worded in Kubernetes' units`() {
     let sizes: [Int64?] = [nil, 0, 1023, 1536, 640 << 20, .max]
-    #expect(sizes.map(Measure.memory.text) == ["-", "0", "1023", "1.5Ki", "640Mi", "8Ei"])
-    #expect([250, 2000, 2500].map(Measure.cpu.text) == ["250m", "2", "2500m"])
+    #expect(sizes.map(TopResource.memory.text) == ["-", "0", "1023", "1.5Ki", "640Mi", "8Ei"])
+    #expect([250, 2000, 2500].map(TopResource.cpu.text) == ["250m", "2", "2500m"])
   }
 }

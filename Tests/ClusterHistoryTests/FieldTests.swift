@@ -47,7 +47,7 @@ import Testing
     text: String, plural: String, counts: Bool
   ) {
     let digests = ["1", "2"].map {
-      ContentDigest.text(of: Bytes(text.replacing("@", with: $0)), in: Bytes(plural))
+      HistoryDigest.text(of: Bytes(text.replacing("@", with: $0)), in: Bytes(plural))
     }
     #expect((digests[0] != digests[1]) == counts)
   }

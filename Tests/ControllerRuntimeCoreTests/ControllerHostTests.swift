@@ -12,11 +12,13 @@ private struct Reaper: Controller {
   let collections = [pods]
   var reconciled: [String] = []
 
-  func keys(old: StoredObject?, new: StoredObject?, in cache: ObjectCache) -> [WorkKey] {
+  func keys(old: StoredObject?, new: StoredObject?, in cache: ControllerCache) -> [WorkKey] {
     new.map { [.key($0.key)] } ?? []
   }
 
-  mutating func reconcile(_ key: WorkKey, in cache: ObjectCache, now: WallTime) -> ControllerStep {
+  mutating func reconcile(_ key: WorkKey, in cache: ControllerCache, now: WallTime)
+    -> ControllerStep
+  {
     var step = ControllerStep()
     guard case .key(.object(let pod)) = key, cache.view[pod] != nil else { return step }
     reconciled.append(pod.name)
@@ -38,48 +40,48 @@ private struct Reaper: Controller {
     }
   }
 
-  private mutating func end(_ name: String, failure: APIFailure? = nil) {
+  private mutating func finishPlan(_ name: String, failure: APIFailure? = nil) {
     host.planEnded(
       for: name, of: .object(Reaper.pods.key(of: name, in: "a")), failure: failure, now: now)
   }
 
   @Test mutating func `reconciles only the keys of a change`() {
-    host.take(.listed([pod("x"), pod("y")]), of: Reaper.pods)
+    host.handle(.listed([pod("x"), pod("y")]), of: Reaper.pods)
     _ = run()
-    host.take(.changed(pod("z")), of: Reaper.pods)
+    host.handle(.changed(pod("z")), of: Reaper.pods)
     _ = run()
     #expect(host.decisions.reconciled == ["x", "y", "z"])
     #expect(host.nextDue(now: now) == nil)
   }
 
   @Test mutating func `reconciles a key again whose plan was dropped`() {
-    host.take(.listed([pod("x")]), of: Reaper.pods)
+    host.handle(.listed([pod("x")]), of: Reaper.pods)
     #expect(run() == ["x"])
-    host.take(.changed(pod("x")), of: Reaper.pods)
+    host.handle(.changed(pod("x")), of: Reaper.pods)
     #expect(run() == [])
-    end("x")
+    finishPlan("x")
     #expect(run() == ["x"])
-    end("x")
+    finishPlan("x")
     #expect(run() == [])
   }
 
   @Test mutating func `backs off only the subject that failed`() throws {
-    host.take(.listed([pod("x")]), of: Reaper.pods)
+    host.handle(.listed([pod("x")]), of: Reaper.pods)
     _ = run()
-    end("x", failure: APIFailure("quota", status: 403))
-    host.take(.changed(pod("y")), of: Reaper.pods)
+    finishPlan("x", failure: APIFailure("quota", status: 403))
+    host.handle(.changed(pod("y")), of: Reaper.pods)
     #expect(run() == ["y"])
     now = try #require(host.nextDue(now: now))
     #expect(run() == ["x"])
   }
 
   @Test mutating func `runs 16 plans at a time, and all in the end`() {
-    host.take(.listed((0..<40).map { pod("p\($0)") }), of: Reaper.pods)
+    host.handle(.listed((0..<40).map { pod("p\($0)") }), of: Reaper.pods)
     var running = run()
     var done: Set<String> = []
     #expect(running.count == 16)
     while let name = running.popLast() {
-      end(name)
+      finishPlan(name)
       done.insert(name)
       running += run()
       #expect(running.count <= 16)

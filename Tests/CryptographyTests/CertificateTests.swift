@@ -9,7 +9,7 @@ import Testing
 
   init() throws {
     tool = try OpenSSLTool()
-    authority = try CertificateAuthority.make(
+    authority = try CertificateAuthority.create(
       commonName: "store CA", now: Machine.wallTime(), validity: .seconds(86_400 * 3650))
     _ = try tool.write("ca.crt", authority.certificate.pem())
   }
@@ -99,28 +99,28 @@ import Testing
   }
 
   @Test func `what openssl made is read`() throws {
-    let made = try tool.run([
+    let result = try tool.run([
       "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", "k.pem", "-out", "c.pem",
       "-subj", "/O=first/O=second/CN=someone", "-days", "1",
     ])
-    #expect(made.code == 0, "\(made.output)")
+    #expect(result.code == 0, "\(result.output)")
     let certificate = try Certificate(pem: Files.read(tool.path("c.pem")))
     #expect(
       certificate.identity
         == CertificateIdentity(commonName: "someone", organizations: ["first", "second"]))
     let key = try PrivateKey(pem: Files.read(tool.path("k.pem")))
-    let again = try tool.write("again.pem", key.pem())
+    let decoded = try tool.write("again.pem", key.pem())
     #expect(
-      try tool.run(["pkey", "-in", again, "-pubout"]).output
+      try tool.run(["pkey", "-in", decoded, "-pubout"]).output
         == tool.run(["pkey", "-in", "k.pem", "-pubout"]).output)
   }
 
   @Test func `an encrypted key is refused without a prompt`() throws {
     _ = try tool.run(["ecparam", "-name", "prime256v1", "-genkey", "-noout", "-out", "k.pem"])
-    let made = try tool.run([
+    let result = try tool.run([
       "pkcs8", "-topk8", "-in", "k.pem", "-out", "locked.pem", "-passout", "pass:secret",
     ])
-    #expect(made.code == 0, "\(made.output)")
+    #expect(result.code == 0, "\(result.output)")
     #expect(throws: CryptoError.self) {
       _ = try PrivateKey(pem: Files.read(self.tool.path("locked.pem")))
     }
@@ -128,10 +128,10 @@ import Testing
 
   @Test func `a certificate reads back as it was made`() throws {
     let issued = try authority.issue(profile(.both))
-    let again = try Certificate(pem: issued.certificate.pem())
+    let decoded = try Certificate(pem: issued.certificate.pem())
     #expect(
-      again.identity == CertificateIdentity(commonName: "m1", organizations: ["root", "team é"]))
-    #expect(try again.pem() == issued.certificate.pem())
+      decoded.identity == CertificateIdentity(commonName: "m1", organizations: ["root", "team é"]))
+    #expect(try decoded.pem() == issued.certificate.pem())
   }
 
   @Test(arguments: ["a,DNS:evil", "", "a b", "a\u{0}b", "-\n", "a/b"])
@@ -161,7 +161,7 @@ import Testing
   @Test func `seeded mutations of PEM never trap`() throws {
     let pem = try authority.certificate.pem().array
     var generator = PRNG(seed: 1)
-    var refused = 0
+    var rejectedCount = 0
     for _ in 0..<500 {
       var bytes = pem
       for _ in 0...generator.below(5) {
@@ -170,10 +170,10 @@ import Testing
       do {
         _ = try Certificate(pem: Bytes(bytes)).identity
       } catch {
-        refused += 1
+        rejectedCount += 1
       }
     }
-    #expect(refused > 250)
+    #expect(rejectedCount > 250)
     #expect(throws: CryptoError.self) { _ = try Certificate(pem: Bytes()) }
   }
 }

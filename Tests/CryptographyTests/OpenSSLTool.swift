@@ -5,7 +5,7 @@ import Testing
 
 /// The openssl program, for a second opinion, with files in a folder of its own.
 final class OpenSSLTool {
-  let folder: String
+  let directory: String
   private let program: String
 
   struct Missing: Error, CustomStringConvertible {
@@ -16,20 +16,20 @@ final class OpenSSLTool {
     let path = Machine.environmentValue("PATH") ?? "/usr/bin:/bin"
     guard let program = Process.find("openssl", path: path) else { throw Missing() }
     self.program = program
-    folder = "/tmp/keelson-crypto-\(Machine.processID)-\(Machine.randomWord())"
-    try Files.makeFolder(folder)
+    directory = "/tmp/keelson-crypto-\(Machine.processID)-\(Machine.randomWord())"
+    try Files.makeDirectory(directory)
   }
 
   deinit {
     do {
-      try Files.removeTree(folder)
+      try Files.removeTree(directory)
     } catch {
       // A left-over folder under /tmp harms no test.
       return
     }
   }
 
-  func path(_ name: String) -> String { folder + "/" + name }
+  func path(_ name: String) -> String { directory + "/" + name }
 
   func write(_ name: String, _ bytes: Bytes) throws -> String {
     try Files.replace(path(name), with: bytes)
@@ -40,7 +40,7 @@ final class OpenSSLTool {
     let pipe = try Pipe()
     var specification = ProcessSpecification(program, arguments)
     specification.descriptors = [nil, pipe.writer.rawValue, pipe.writer.rawValue]
-    specification.folder = folder
+    specification.directory = directory
     let process = try Process.spawn(specification)
     let output = try pipe.takeReader().readToEnd()
     return (output.text, try process.wait().shellCode)

@@ -9,7 +9,7 @@ import Testing
 
   init() throws {
     tool = try OpenSSLTool()
-    authority = try CertificateAuthority.make(
+    authority = try CertificateAuthority.create(
       commonName: "CA", now: Machine.wallTime(), validity: .seconds(3600))
     _ = try tool.write("ca.crt", authority.certificate.pem())
   }
@@ -37,20 +37,20 @@ import Testing
   }
 
   /// Moves ciphertext, in parts of `part` bytes, until both are open.
-  private func shakeHands(
+  private func completeHandshake(
     _ client: TLSSession, _ server: TLSSession, part: Int = .max
   ) throws {
     for _ in 0..<10 {
       let clientIsOpen = try client.handshake()
-      try carry(client, server, part: part)
+      try transfer(client, server, part: part)
       let serverIsOpen = try server.handshake()
-      try carry(server, client, part: part)
+      try transfer(server, client, part: part)
       if clientIsOpen && serverIsOpen { return }
     }
     Issue.record("no end of the handshake")
   }
 
-  private func carry(_ source: TLSSession, _ target: TLSSession, part: Int) throws {
+  private func transfer(_ source: TLSSession, _ target: TLSSession, part: Int) throws {
     var buffer = ByteBuffer()
     source.takeOutput(into: &buffer)
     var rest = buffer.take()
@@ -71,7 +71,7 @@ import Testing
   func `both learn who the other is, however the bytes are cut`(_ part: Int) throws {
     let (client, server) = try pair()
     #expect(client.peer == nil && server.peer == nil)
-    try shakeHands(client, server, part: part)
+    try completeHandshake(client, server, part: part)
     #expect(client.peer?.commonName == "server")
     #expect(server.peer?.commonName == "client")
     #expect(client.negotiatedProtocol == "h2" && server.negotiatedProtocol == "h2")
@@ -80,7 +80,7 @@ import Testing
 
   @Test func `plaintext passes in records as large as may be`() throws {
     let (client, server) = try pair()
-    try shakeHands(client, server)
+    try completeHandshake(client, server)
     let message = Bytes((0..<100_000).map { UInt8(truncatingIfNeeded: $0 &* 31) })
     try client.write(message)
     var ciphertext = ByteBuffer()
@@ -96,7 +96,7 @@ import Testing
   /// 100 connections that had read 3 MB once held 130 MiB until they ended.
   @Test func `an idle session gives back what a burst took`() throws {
     let (client, server) = try pair()
-    try shakeHands(client, server)
+    try completeHandshake(client, server)
     let burst = Bytes([UInt8](repeating: 0x62, count: 3_000_000))
     var ciphertext = ByteBuffer()
     try server.write(burst, into: &ciphertext)
@@ -112,18 +112,18 @@ import Testing
 
   @Test func `goodbye is told from a cut`() throws {
     let (client, server) = try pair()
-    try shakeHands(client, server)
-    #expect(throws: TLSError.truncated) { try server.transportEnded() }
+    try completeHandshake(client, server)
+    #expect(throws: TLSError.truncated) { try server.checkCleanShutdown() }
     client.close()
-    try carry(client, server, part: .max)
+    try transfer(client, server, part: .max)
     #expect(try plaintext(server).isEmpty)
     #expect(server.state == .closed)
-    try server.transportEnded()
+    try server.checkCleanShutdown()
   }
 
   @Test func `a changed byte ends the session`() throws {
     let (client, server) = try pair()
-    try shakeHands(client, server)
+    try completeHandshake(client, server)
     try client.write("secret")
     var buffer = ByteBuffer()
     client.takeOutput(into: &buffer)
@@ -136,7 +136,7 @@ import Testing
   @Test func `nobody shows a certificate where none is asked for`() throws {
     let server = TLSSettings.server(try credentials("server"))
     let (clientSession, serverSession) = try pair(server: server)
-    try shakeHands(clientSession, serverSession)
+    try completeHandshake(clientSession, serverSession)
     #expect(serverSession.peer == nil)
     #expect(clientSession.peer?.commonName == "server")
   }
@@ -146,12 +146,12 @@ import Testing
     var server = TLSSettings.server(try credentials("server"), trustedFile: trusted)
     server.verification = .ifGiven
     let (anonymous, first) = try pair(client: .client(trustedFile: trusted), server: server)
-    try shakeHands(anonymous, first)
+    try completeHandshake(anonymous, first)
     #expect(first.peer == nil)
     let (known, second) = try pair(server: server)
-    try shakeHands(known, second)
+    try completeHandshake(known, second)
     #expect(second.peer?.commonName == "client")
-    let stranger = try CertificateAuthority.make(
+    let stranger = try CertificateAuthority.create(
       commonName: "stranger", now: Machine.wallTime(), validity: .seconds(60))
     let issued = try stranger.issue(
       CertificateProfile(
@@ -161,7 +161,7 @@ import Testing
       privateKeyFile: try tool.write("f.key", issued.key.pem()))
     let (unknown, third) = try pair(
       client: .client(foreign, trustedFile: trusted), server: server)
-    #expect(throws: TLSError.self) { try self.shakeHands(unknown, third) }
+    #expect(throws: TLSError.self) { try self.completeHandshake(unknown, third) }
     #expect(third.peer == nil)
   }
 
@@ -170,7 +170,7 @@ import Testing
     let serverContext = try TLSContext(.server(credentials("server"), trustedFile: trusted))
     let clientContext = try TLSContext(.client(credentials("client"), trustedFile: trusted))
     var generator = PRNG(seed: 9)
-    var refusals = 0
+    var rejections = 0
     for _ in 0..<150 {
       let server = try serverContext.makeSession()
       let client = try clientContext.makeSession(serverName: "localhost")
@@ -188,7 +188,7 @@ import Testing
           turnToBreak -= 1
           sessions.target.receive(Bytes(bytes))
         } catch {
-          refusals += 1
+          rejections += 1
           break
         }
         sessions = (sessions.target, sessions.source)
@@ -197,7 +197,7 @@ import Testing
       #expect(server.peer.map { $0.commonName == "client" } ?? true)
       #expect(client.peer.map { $0.commonName == "server" } ?? true)
     }
-    #expect(refusals > 120)
+    #expect(rejections > 120)
   }
 
   @Test func `credentials load between the two renames of a renewal`() throws {
@@ -205,7 +205,7 @@ import Testing
     let mixed = TLSCredentials(
       certificateFile: old.certificateFile, privateKeyFile: new.privateKeyFile)
     let (client, server) = try pair(client: .client(mixed, trustedFile: tool.path("ca.crt")))
-    try shakeHands(client, server)
+    try completeHandshake(client, server)
     #expect(server.peer?.commonName == "client.next")
   }
 

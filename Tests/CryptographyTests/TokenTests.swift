@@ -148,9 +148,9 @@ import Testing
     let verifier = try TokenVerifier([PublicKey(pem: Self.foreignKey)])
     let bytes = Array(Self.foreignToken.utf8)
     var random = PRNG(seed: 7)
-    for place in bytes.indices {
+    for index in bytes.indices {
       var changed = bytes
-      repeat { changed[place] = UInt8(33 + random.below(94)) } while changed == bytes
+      repeat { changed[index] = UInt8(33 + random.below(94)) } while changed == bytes
       let token = String(decoding: changed, as: UTF8.self)
       #expect(throws: TokenError.self) { try verifier.claims(of: token) }
     }

@@ -67,16 +67,16 @@ import Testing
     let taker = try TLSContext(.server(server, trustedFile: trusted)).makeSession()
     for _ in 0..<6 {
       let isOpen = try caller.handshake()
-      Self.carry(caller, taker)
+      Self.transfer(caller, taker)
       let isTaken = try taker.handshake()
-      Self.carry(taker, caller)
+      Self.transfer(taker, caller)
       if isOpen && isTaken { return taker.peer?.commonName }
     }
     Issue.record("no end of the handshake")
     return nil
   }
 
-  private static func carry(_ source: TLSSession, _ target: TLSSession) {
+  private static func transfer(_ source: TLSSession, _ target: TLSSession) {
     var buffer = ByteBuffer()
     source.takeOutput(into: &buffer)
     target.receive(buffer.take())
@@ -97,7 +97,7 @@ import Testing
   /// `openssl x509 -text` writes such files, and editors on Windows such lines.
   @Test func `a file of authorities may hold words, an expired one and CRLF`() throws {
     let now = Machine.wallTime().milliseconds
-    let past = try CertificateAuthority.make(
+    let past = try CertificateAuthority.create(
       commonName: "middle", now: WallTime(milliseconds: now - 864_000_000), validity: .seconds(60))
     let parts = [
       "# authorities of the test\nCertificate:\n    Data: an expired one of the same name",
@@ -125,7 +125,7 @@ import Testing
     ("extendedKeyUsage=serverAuth", false),
     ("keyUsage=critical,digitalSignature\nextendedKeyUsage=codeSigning", false),
   ])
-  func `what a client's certificate is good for`(_ extensions: String, _ isGood: Bool) throws {
+  func `what a client's certificate is good for`(_ extensions: String, _ isAccepted: Bool) throws {
     _ = try tool.write("client.ext", Bytes(extensions + "\n"))
     try Self.check(
       tool.run([
@@ -141,7 +141,7 @@ import Testing
       certificateFile: tool.path("c.crt"), privateKeyFile: tool.path("c.key"))
     let server = try issue("server", by: root)
     let trusted = tool.path("root.crt")
-    if isGood {
+    if isAccepted {
       #expect(try user(client: client, server: server, trusted: trusted) == "someone")
     } else {
       #expect(throws: TLSError.self) {
@@ -155,8 +155,8 @@ import Testing
     ["pkcs8", "-topk8", "-in", "middle.key", "-out", "locked.key", "-passout", "pass:secret"],
     ["ec", "-aes128", "-in", "middle.key", "-out", "locked.key", "-passout", "pass:secret"],
   ])
-  func `an encrypted key is refused by name wherever keys are read`(_ making: [String]) throws {
-    try Self.check(tool.run(making))
+  func `an encrypted key is refused by name wherever keys are read`(_ arguments: [String]) throws {
+    try Self.check(tool.run(arguments))
     let path = tool.path("locked.key")
     let locked = CryptoError.encryptedKey(path: path)
     let pem = try Files.read(path)

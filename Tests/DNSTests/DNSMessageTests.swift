@@ -113,9 +113,10 @@ import Testing
   }
 
   @Test func `names are compared by whole labels, and have limits`() throws {
-    #expect(try name("Web.Cluster.LOCAL.").stem(in: name("cluster.local"))?.labels == ["web"])
-    #expect(try name("x\u{7}cluster.local").stem(in: name("cluster.local")) == nil)
-    #expect(try name("local").stem(in: name("cluster.local")) == nil)
+    #expect(
+      try name("Web.Cluster.LOCAL.").relativeName(in: name("cluster.local"))?.labels == ["web"])
+    #expect(try name("x\u{7}cluster.local").relativeName(in: name("cluster.local")) == nil)
+    #expect(try name("local").relativeName(in: name("cluster.local")) == nil)
     let longest = String(repeating: "a.", count: 127)
     #expect(try name(longest).appending(name("a")) == nil)
     for text in ["", ".", "a..b", "a" + longest, String(repeating: "a", count: 64)] {

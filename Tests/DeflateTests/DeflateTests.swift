@@ -43,8 +43,8 @@ import Testing
       let packed = try Zlib.evaluate(expression, data: Self.mixture)
       var inflater = Inflater(framing)
       let read = try parts(of: packed, bitsMax: 8).map { try inflater.inflate($0, bytesMax: .max) }
-      let whole = try Inflater.inflate(packed, framing, bytesMax: Self.mixture.count)
-      let isEqual = Bytes(joining: read) == Self.mixture && whole == Self.mixture
+      let complete = try Inflater.inflate(packed, framing, bytesMax: Self.mixture.count)
+      let isEqual = Bytes(joining: read) == Self.mixture && complete == Self.mixture
       #expect(isEqual && inflater.isAtEnd, "\(expression)")
       #expect(throws: InflateError.outputTooLarge) {
         try Inflater.inflate(packed, framing, bytesMax: Self.mixture.count - 1).count
@@ -65,8 +65,8 @@ import Testing
       var (deflater, inflater) = (Deflater(framing), Inflater(framing))
       let packed = parts.map { deflater.deflate($0, isLast: false) }
       let isPrompt = try packed.map { try inflater.inflate($0, bytesMax: .max) } == parts
-      let whole = Bytes(joining: packed + [deflater.deflate(Bytes(), isLast: true)])
-      let isEqual = try Zlib.evaluate(expression, data: whole) == Bytes(joining: parts)
+      let complete = Bytes(joining: packed + [deflater.deflate(Bytes(), isLast: true)])
+      let isEqual = try Zlib.evaluate(expression, data: complete) == Bytes(joining: parts)
       #expect(isPrompt && isEqual, "\(expression)")
     }
   }
@@ -74,9 +74,9 @@ import Testing
   @Test func `of ours are about as short as zlib's fastest`() throws {
     for sample in [Self.objects, Self.mixture] {
       var deflater = Deflater(.zlib())
-      let own = deflater.deflate(sample, isLast: true).count
-      let theirs = try Zlib.evaluate("pack(level=1)", data: sample).count
-      #expect(own < theirs * 11 / 10)
+      let size = deflater.deflate(sample, isLast: true).count
+      let zlibSize = try Zlib.evaluate("pack(level=1)", data: sample).count
+      #expect(size < zlibSize * 11 / 10)
     }
   }
 
@@ -89,7 +89,7 @@ import Testing
   @Test func `that are broken say how`() throws {
     let cases: [(String, DeflateFraming, InflateError)] = [
       ("789d", .zlib(), .badHeader), ("1f8c08", .gzip, .badHeader), ("07", .raw, .badBlock),
-      ("78bb00000002", Self.withDictionary, .otherDictionary), ("0101000000", .raw, .badBlock),
+      ("78bb00000002", Self.withDictionary, .dictionaryMismatch), ("0101000000", .raw, .badBlock),
       ("030200", .raw, .distanceTooFar), ("05009204", .raw, .badCode), ("03", .raw, .truncated),
       ("789c030000000002", .zlib(), .checksumMismatch), ("030000", .raw, .trailingBytes),
     ]

@@ -41,7 +41,7 @@ import Testing
       let type = try #require(messageTypes[vector.name])
       for _ in 0..<40 {
         let mutated = mutate(vector.bytes.array, &random)
-        if try readsBack(type, mutated) { read += 1 }
+        if try roundTrips(type, mutated) { read += 1 }
       }
     }
     #expect(read > 1_000)
@@ -50,19 +50,19 @@ import Testing
   private func mutate(_ bytes: [UInt8], _ random: inout PRNG) -> Bytes {
     var bytes = bytes
     for _ in 0..<Int.random(in: 1...3, using: &random) where !bytes.isEmpty {
-      let place = Int.random(in: 0..<bytes.count, using: &random)
+      let index = Int.random(in: 0..<bytes.count, using: &random)
       switch Int.random(in: 0..<4, using: &random) {
-      case 0: bytes[place] = UInt8.random(in: 0...255, using: &random)
-      case 1: bytes[place] ^= 1 << UInt8.random(in: 0..<8, using: &random)
-      case 2: bytes.remove(at: place)
-      default: bytes.removeLast(bytes.count - place)
+      case 0: bytes[index] = UInt8.random(in: 0...255, using: &random)
+      case 1: bytes[index] ^= 1 << UInt8.random(in: 0..<8, using: &random)
+      case 2: bytes.remove(at: index)
+      default: bytes.removeLast(bytes.count - index)
       }
     }
     return Bytes(bytes)
   }
 
   /// Whether `bytes` are a message; then its encoding must give it again.
-  private func readsBack<Message: ProtobufMessage>(
+  private func roundTrips<Message: ProtobufMessage>(
     _ type: Message.Type, _ bytes: Bytes
   ) throws -> Bool {
     let message: Message
@@ -80,11 +80,11 @@ import Testing
 @Suite struct `Messages off the wire` {
   @Test func `etcd's answer to a get has its fields where they belong`() throws {
     // `etcdctl get a -w protobuf` against etcd 3.4.23.
-    let answer = try #require(
+    let encodedResponse = try #require(
       Hex.decode(
         "0a1908f48ef88ac2c380a5531095a6a181bda2e78bb501180520021"
           + "20c0a016110021802" + "20012a0131" + "2001"))
-    let response = try RangeResponse(decoding: answer)
+    let response = try RangeResponse(decoding: encodedResponse)
     #expect(
       response.header
         == ResponseHeader(
@@ -94,6 +94,6 @@ import Testing
       response.kvs
         == [KeyValue(key: "a", createRevision: 2, modRevision: 2, version: 1, value: "1")])
     #expect(response.count == 1 && !response.more)
-    #expect(response.encoded == answer)
+    #expect(response.encoded == encodedResponse)
   }
 }

@@ -7,14 +7,14 @@ import Testing
 /// Says each word back, and calls "time" once the wait that it was asked for is over.
 private struct Echo: Core {
   enum Event: CoreEvent { case word(String), wait(Duration), tick }
-  enum Effect { case say(String), wake(at: Instant) }
+  enum Effect { case emit(String), wake(at: Instant) }
 
   private var due: Instant?
 
   mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
     for event in events {
       switch event {
-      case .word(let word): effects.append(.say(word))
+      case .word(let word): effects.append(.emit(word))
       case .wait(let duration):
         let end = moment.instant + duration
         due = min(due ?? end, end)
@@ -23,7 +23,7 @@ private struct Echo: Core {
     }
     if let due, due <= moment.instant {
       self.due = nil
-      effects.append(.say("time"))
+      effects.append(.emit("time"))
     }
     if let due { effects.append(.wake(at: due)) }
   }
@@ -33,22 +33,22 @@ private struct Echo: Core {
   @Test func `is stepped once for a turn and woken in time`() throws {
     let loop = try EventLoop()
     let host = CoreHost(Echo(), on: loop)
-    var said: [String] = []
+    var emitted: [String] = []
     var steps = 0
     host.onStep = { _ in steps += 1 }
-    host.carryOut { [unowned host] effect in
+    host.setEffectHandler { [unowned host] effect in
       switch effect {
-      case .say(let word): said.append(word)
+      case .emit(let word): emitted.append(word)
       case .wake(let due): host.wake(at: due)
       }
     }
     let began = Machine.now()
     for event in [Echo.Event.word("one"), .wait(.milliseconds(40)), .word("two")] {
-      host.take(event)
+      host.enqueue(event)
     }
-    #expect(said.isEmpty, "nothing happens within `take`")
-    #expect(loop.run(atMost: .seconds(10)) { said.count == 3 })
-    #expect(said == ["one", "two", "time"])
+    #expect(emitted.isEmpty, "nothing happens within `take`")
+    #expect(loop.run(atMost: .seconds(10)) { emitted.count == 3 })
+    #expect(emitted == ["one", "two", "time"])
     #expect(steps == 2)
     #expect(Machine.now() - began >= .milliseconds(40))
   }
@@ -56,28 +56,28 @@ private struct Echo: Core {
   @Test func `is woken at the earliest time that it asked for, and not once closed`() throws {
     let loop = try EventLoop()
     let host = CoreHost(Echo(), on: loop)
-    var said: [String] = []
-    host.carryOut { [unowned host] effect in
+    var emitted: [String] = []
+    host.setEffectHandler { [unowned host] effect in
       switch effect {
-      case .say(let word):
-        said.append(word)
+      case .emit(let word):
+        emitted.append(word)
         // Caused by an effect: stepped behind it, in the same turn.
-        if word == "again" { host.take(.word("answer")) }
+        if word == "again" { host.enqueue(.word("answer")) }
       case .wake(let due): host.wake(at: due)
       }
     }
-    host.take(.wait(.seconds(60)))
-    host.take(.word("again"))
-    host.take(.word("last"))
-    #expect(loop.run(atMost: .seconds(10)) { said.count == 3 })
-    #expect(said == ["again", "last", "answer"])
-    host.take(.wait(.milliseconds(5)))
-    #expect(loop.run(atMost: .seconds(10)) { said.count == 4 })
-    host.take(.wait(.milliseconds(1)))
+    host.enqueue(.wait(.seconds(60)))
+    host.enqueue(.word("again"))
+    host.enqueue(.word("last"))
+    #expect(loop.run(atMost: .seconds(10)) { emitted.count == 3 })
+    #expect(emitted == ["again", "last", "answer"])
+    host.enqueue(.wait(.milliseconds(5)))
+    #expect(loop.run(atMost: .seconds(10)) { emitted.count == 4 })
+    host.enqueue(.wait(.milliseconds(1)))
     #expect(loop.run(atMost: .milliseconds(1)) { false } == false)
     host.close()
-    host.take(.word("late"))
+    host.enqueue(.word("late"))
     _ = loop.run(atMost: .milliseconds(30)) { false }
-    #expect(!said.contains("late") && loop.timerCount == 0)
+    #expect(!emitted.contains("late") && loop.timerCount == 0)
   }
 }

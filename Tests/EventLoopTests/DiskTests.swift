@@ -15,7 +15,7 @@ import Testing
 
   init() throws {
     root = "/tmp/keelson-disk-\(Machine.processID)-\(Machine.randomWord())"
-    try Files.makeFolder(root)
+    try Files.makeDirectory(root)
     loop = try EventLoop()
     let outcomes = Outcomes()
     self.outcomes = outcomes
@@ -38,14 +38,15 @@ import Testing
   private func run(_ operations: [DiskOperation]) -> DiskError? {
     let token = UInt64(outcomes.list.count)
     disk.submit(operations, token: DiskToken(token))
-    let hasCome = loop.run(atMost: .seconds(10)) { self.outcomes.list.count > token }
-    #expect(hasCome)
+    let hasCompleted = loop.run(atMost: .seconds(10)) { self.outcomes.list.count > token }
+    #expect(hasCompleted)
     #expect(outcomes.list.last?.token == token)
     return outcomes.list.last?.error
   }
 
   @Test func `a created file is zeros that take up their space`() throws {
-    #expect(run([.makeFolder("wal"), .create("wal/a", size: 3 << 20), .syncFolder("wal")]) == nil)
+    #expect(
+      run([.makeDirectory("wal"), .create("wal/a", size: 3 << 20), .syncDirectory("wal")]) == nil)
     #expect(try disk.size("wal/a") == 3 << 20)
     let status = try Files.status(root + "/wal/a")
     #expect(status.allocatedBytes >= 3 << 20)
@@ -58,7 +59,7 @@ import Testing
       run([
         .create("a", size: 100), .write("a", offset: 10, "ten"), .write("a", offset: 98, "end+"),
         .sync("a"), .rename("a", to: "b"), .write("b", offset: 0, "new"), .sync("b"),
-        .syncFolder(nil),
+        .syncDirectory(nil),
       ]) == nil)
     #expect(try disk.list(nil) == ["b"])
     #expect(try disk.size("b") == 102)

@@ -30,14 +30,14 @@ import Testing
   @Test func `a timer does not fire early, nor after it was cancelled`() throws {
     let loop = try EventLoop()
     var firedAt: Instant?
-    var hasWrongFired = false
+    var hasCancelledTimerFired = false
     let start = Machine.now()
-    let cancelled = loop.schedule(after: .milliseconds(5)) { hasWrongFired = true }
+    let cancelled = loop.schedule(after: .milliseconds(5)) { hasCancelledTimerFired = true }
     loop.schedule(after: .milliseconds(20)) { firedAt = Machine.now() }
     #expect(loop.cancel(cancelled))
     #expect(!loop.cancel(cancelled))
     #expect(finishes(loop) { firedAt != nil })
-    #expect(!hasWrongFired)
+    #expect(!hasCancelledTimerFired)
     if let firedAt { #expect(firedAt - start >= .milliseconds(20)) }
     #expect(loop.timerCount == 0)
   }
@@ -75,21 +75,21 @@ import Testing
   @Test func `a turn's phases run in order`() throws {
     let loop = try EventLoop()
     var events: [String] = []
-    loop.onTurnEnd { if loop.turnCount == 1 { events.append("hook 1") } }
-    loop.onTurnEnd {
-      if loop.turnCount == 1 {
+    loop.onEveryIterationEnd { if loop.iterationCount == 1 { events.append("hook 1") } }
+    loop.onEveryIterationEnd {
+      if loop.iterationCount == 1 {
         events.append("hook 2")
-        loop.atTurnEnd { events.append("work of a hook") }
+        loop.atIterationEnd { events.append("work of a hook") }
       }
     }
     loop.submitLocally {
       events.append("submitted")
-      loop.atTurnEnd {
+      loop.atIterationEnd {
         events.append("turn end")
-        loop.atTurnEnd { events.append("turn end's own") }
+        loop.atIterationEnd { events.append("turn end's own") }
       }
     }
-    #expect(finishes(loop) { loop.turnCount == 1 })
+    #expect(finishes(loop) { loop.iterationCount == 1 })
     #expect(
       events == [
         "submitted", "hook 1", "hook 2", "turn end", "work of a hook", "turn end's own",
@@ -127,11 +127,11 @@ import Testing
     let loop = try EventLoop()
     var isRunning = true
     var rounds = 0
-    func again() {
+    func resubmit() {
       rounds += 1
-      if isRunning { loop.submitLocally { again() } }
+      if isRunning { loop.submitLocally { resubmit() } }
     }
-    again()
+    resubmit()
     var hasFired = false
     loop.schedule(after: .milliseconds(10)) { hasFired = true }
     #expect(finishes(loop) { hasFired })
@@ -187,11 +187,11 @@ import Testing
   @Test func `the end of a process is an event`() throws {
     let loop = try EventLoop()
     let process = try Process.spawn(ProcessSpecification("/bin/sleep", ["100"]))
-    var hasEnded = false
-    let watcher = try ProcessWatcher(pid: process.pid, loop: loop) { hasEnded = true }
-    #expect(!loop.run(atMost: .milliseconds(20)) { hasEnded })
+    var hasExited = false
+    let watcher = try ProcessWatcher(pid: process.pid, loop: loop) { hasExited = true }
+    #expect(!loop.run(atMost: .milliseconds(20)) { hasExited })
     try watcher.signal(.kill)
-    #expect(finishes(loop) { hasEnded })
+    #expect(finishes(loop) { hasExited })
     #expect(try process.wait() == .killed(.kill))
   }
 
@@ -202,13 +202,13 @@ import Testing
     specification.descriptors = [nil, pipe.writer.rawValue, nil]
     let process = try Process.spawn(specification)
     var output = ByteBuffer()
-    var hasEnded = false
+    var hasExited = false
     _ = try ReadSource(pipe.takeReader(), loop: loop) { part in
       guard case .success(let bytes) = part else { return }
       output.write(bytes)
-      hasEnded = bytes.isEmpty
+      hasExited = bytes.isEmpty
     }
-    #expect(finishes(loop) { hasEnded })
+    #expect(finishes(loop) { hasExited })
     #expect(output.bytes == "one\ntwo\n")
     #expect(try process.wait() == .exited(code: 0))
   }
@@ -216,18 +216,18 @@ import Testing
   @Test func `offloaded work runs elsewhere and answers here`() throws {
     let loop = try EventLoop()
     let pool = try WorkerPool(threads: 3)
-    var answers: [Int] = []
+    var results: [Int] = []
     var wrongThreads = 0
     for number in 0..<200 {
       loop.offload(to: pool) {
         (number * 2, loop.isOnLoop)
       } completion: { value, wasOnLoop in
         if wasOnLoop || !loop.isOnLoop { wrongThreads += 1 }
-        answers.append(value)
+        results.append(value)
       }
     }
-    #expect(finishes(loop) { answers.count == 200 })
-    #expect(answers.sorted() == (0..<200).map { $0 * 2 })
+    #expect(finishes(loop) { results.count == 200 })
+    #expect(results.sorted() == (0..<200).map { $0 * 2 })
     #expect(wrongThreads == 0)
   }
 

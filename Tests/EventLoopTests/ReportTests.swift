@@ -32,20 +32,20 @@ import Testing
       evaluated += 1
       return "x"
     }
-    let made = lines(minimum: .warn) {
+    let logged = lines(minimum: .warn) {
       $0.debug(count())
       $0.info(count())
       $0.warn(count())
       $0.error(count())
     }
-    #expect(made.count == 2 && evaluated == 2)
+    #expect(logged.count == 2 && evaluated == 2)
   }
 
   @Test func `what came from outside cannot forge a line`() throws {
-    let made = lines { $0.warn("bad\nname", ["peer": "x\n2026 INFO \"fake\" \u{1B}[31m"]) }
-    #expect(made.count == 1)
+    let logged = lines { $0.warn("bad\nname", ["peer": "x\n2026 INFO \"fake\" \u{1B}[31m"]) }
+    #expect(logged.count == 1)
     #expect(
-      made[0].hasSuffix(
+      logged[0].hasSuffix(
         "WARN raft bad\\nname peer=\"x\\n2026 INFO \\\"fake\\\" \\u{1b}[31m\""))
   }
 }

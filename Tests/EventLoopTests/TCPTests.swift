@@ -10,13 +10,13 @@ import Testing
     loop = try EventLoop()
   }
 
-  private func finishes(_ isDone: () -> Bool) -> Bool {
+  private func runUntil(_ isDone: () -> Bool) -> Bool {
     loop.run(atMost: .seconds(10), until: isDone)
   }
 
   /// A connected pair: who connected, and who was accepted.
   private func pair(
-    _ host: SocketHost = .loopbackV4, marks: TCPConnection.Marks = .standard
+    _ host: SocketHost = .loopbackV4, marks: TCPConnection.Watermarks = .standard
   ) throws -> (client: Peer, server: Peer) {
     let client = Peer()
     let server = Peer()
@@ -24,14 +24,14 @@ import Testing
       [loop] socket, address in
       do {
         server.connection = try TCPConnection(
-          socket, peer: address, loop: loop, delegate: server, marks: marks)
+          socket, peer: address, loop: loop, delegate: server, watermarks: marks)
       } catch {
         Issue.record("\(error)")
       }
     }
     client.connection = try TCPConnection(
-      to: listener.address, timeout: .seconds(5), loop: loop, delegate: client, marks: marks)
-    #expect(finishes { client.hasConnected && server.connection != nil })
+      to: listener.address, timeout: .seconds(5), loop: loop, delegate: client, watermarks: marks)
+    #expect(runUntil { client.hasConnected && server.connection != nil })
     listener.close()
     return (client, server)
   }
@@ -41,28 +41,28 @@ import Testing
     let (client, server) = try pair(host)
     client.connection?.write("hello ")
     client.connection?.write("world")
-    #expect(finishes { server.received == "hello world" })
+    #expect(runUntil { server.received == "hello world" })
     #expect(server.connection?.peerAddress == (try client.connection?.localAddress()))
     server.connection?.write("bye")
     server.connection?.close()
-    #expect(finishes { client.hasPeerClosed })
+    #expect(runUntil { client.hasPeerClosed })
     #expect(client.received == "bye")
     client.connection?.close()
-    #expect(finishes { client.reason != nil && server.reason != nil })
+    #expect(runUntil { client.reason != nil && server.reason != nil })
     #expect(client.reason == .peer)
     #expect(server.reason == .local)
   }
 
   @Test func `a side that has ended its output gets the last words, even while paused`() throws {
     let (client, server) = try pair()
-    client.connection?.deliversRest = true
+    client.connection?.drainsInputOnClose = true
     client.connection?.pauseReading()
     client.connection?.write("question")
-    client.connection?.endOutput()
-    #expect(finishes { server.hasPeerClosed })
+    client.connection?.shutdownOutput()
+    #expect(runUntil { server.hasPeerClosed })
     server.connection?.write("answer")
     server.connection?.close()
-    #expect(finishes { client.reason != nil })
+    #expect(runUntil { client.reason != nil })
     #expect(server.received == "question" && client.received == "answer" && client.reason == .peer)
   }
 
@@ -79,7 +79,7 @@ import Testing
       client.connection = try TCPConnection(
         to: SocketAddress(own, port: listener.address.port), timeout: .seconds(5), loop: loop,
         delegate: client)
-      #expect(finishes { client.hasPeerClosed || client.reason != nil })
+      #expect(runUntil { client.hasPeerClosed || client.reason != nil })
       client.connection?.abort()
     }
     #expect(peers.map(\.host) == [.loopbackV4, .loopbackV6])
@@ -92,7 +92,7 @@ import Testing
       SocketAddress($0, port: port)
     }
     #expect(all[0].families(beside: [all[0]]) == .both)
-    #expect(all[1].families(beside: all) == .own)
+    #expect(all[1].families(beside: all) == .addressFamilyOnly)
     #expect(all[1].families(beside: [SocketAddress(.anyV4, port: port &+ 1)]) == .both)
     let first = try Socket.listen(on: all[0], families: all[0].families(beside: all))
     let second = try Socket.listen(on: all[1], families: all[1].families(beside: all))
@@ -102,7 +102,7 @@ import Testing
   @Test func `writes of one turn are one segment`() throws {
     let (client, server) = try pair()
     for number in 0..<100 { client.connection?.write(Bytes("\(number),")) }
-    #expect(finishes { !server.received.isEmpty })
+    #expect(runUntil { !server.received.isEmpty })
     #expect(server.readCount == 1)
     #expect(server.received.text == (0..<100).map { "\($0)," }.joined())
   }
@@ -122,14 +122,14 @@ import Testing
     client.connection = try TCPConnection(
       to: listener.address, timeout: .seconds(5), loop: loop, delegate: client)
     client.connection?.write("early")
-    #expect(finishes { server.received == "early" })
+    #expect(runUntil { server.received == "early" })
     client.connection?.abort()
     server.connection?.abort()
     listener.close()
   }
 
   @Test func `a slow reader congests, and all arrives in order when it reads`() throws {
-    let (client, server) = try pair(marks: TCPConnection.Marks(low: 1000, high: 100_000))
+    let (client, server) = try pair(marks: TCPConnection.Watermarks(low: 1000, high: 100_000))
     server.connection?.pauseReading()
     var generator = PRNG(seed: 5)
     var sent = ByteBuffer()
@@ -145,11 +145,11 @@ import Testing
     let before = server.received.count
     #expect(!loop.run(atMost: .milliseconds(50)) { server.received.count > before + 65_536 })
     server.connection?.resumeReading()
-    #expect(finishes { server.received.count == sent.count })
+    #expect(runUntil { server.received.count == sent.count })
     #expect(server.received == sent.bytes)
     #expect(client.congestions == [true, false])
     client.connection?.abort()
-    #expect(finishes { server.hasPeerClosed || server.reason != nil })
+    #expect(runUntil { server.hasPeerClosed || server.reason != nil })
   }
 
   @Test func `close sends everything first`() throws {
@@ -158,10 +158,10 @@ import Testing
     client.connection?.write(large)
     client.connection?.close()
     client.connection?.write("too late")
-    #expect(finishes { server.hasPeerClosed })
+    #expect(runUntil { server.hasPeerClosed })
     #expect(server.received.count == large.count)
     server.connection?.close()
-    #expect(finishes { client.reason != nil && server.reason != nil })
+    #expect(runUntil { client.reason != nil && server.reason != nil })
   }
 
   @Test func `unread input does not turn a close into a reset`() throws {
@@ -172,10 +172,10 @@ import Testing
     #expect(!loop.run(atMost: .milliseconds(50)) { false })
     server.connection?.write("refused")
     server.connection?.close()
-    #expect(finishes { client.hasPeerClosed || client.reason != nil })
+    #expect(runUntil { client.hasPeerClosed || client.reason != nil })
     #expect(client.received == "refused")
     client.connection?.close()
-    #expect(finishes { client.reason != nil && server.reason != nil })
+    #expect(runUntil { client.reason != nil && server.reason != nil })
     #expect(client.reason == .peer)
   }
 
@@ -193,7 +193,7 @@ import Testing
     let client = Peer()
     client.connection = try TCPConnection(
       to: address, timeout: .seconds(5), loop: loop, delegate: client)
-    #expect(finishes { client.reason != nil })
+    #expect(runUntil { client.reason != nil })
     #expect(client.reason == .failed(.connectionRefused))
     #expect(!client.hasConnected)
   }
@@ -209,7 +209,7 @@ import Testing
         to: address, timeout: .milliseconds(300), loop: loop, delegate: client)
       clients.append(client)
     }
-    #expect(finishes { clients.contains { $0.reason != nil } })
+    #expect(runUntil { clients.contains { $0.reason != nil } })
     #expect(clients.compactMap(\.reason).allSatisfy { $0 == .connectTimedOut })
     for client in clients { client.connection?.abort() }
     withExtendedLifetime(socket.rawValue) {}
@@ -222,10 +222,10 @@ import Testing
       #expect(server.reason == nil)
     }
     client.connection?.write("x")
-    #expect(finishes { server.reason != nil && client.hasPeerClosed })
+    #expect(runUntil { server.reason != nil && client.hasPeerClosed })
     #expect(server.reason == .local)
     client.connection?.abort()
-    #expect(finishes { client.reason != nil })
+    #expect(runUntil { client.reason != nil })
   }
 
   @Test func `a hundred connections share the loop`() throws {
@@ -233,7 +233,7 @@ import Testing
     let listener = try TCPListener(on: SocketAddress(.loopbackV4, port: 0), loop: loop) {
       [loop] socket, address in
       let peer = Peer()
-      peer.onReceive = { peer.connection?.write(peer.take()) }
+      peer.onReceive = { peer.connection?.write(peer.takeReceived()) }
       do {
         peer.connection = try TCPConnection(socket, peer: address, loop: loop, delegate: peer)
       } catch {
@@ -250,12 +250,12 @@ import Testing
       clients.append(client)
     }
     #expect(
-      finishes {
+      runUntil {
         clients.enumerated().allSatisfy { $0.element.received == Bytes("I am \($0.offset)") }
       }
     )
     for client in clients { client.connection?.abort() }
-    #expect(finishes { accepted.allSatisfy { $0.hasPeerClosed || $0.reason != nil } })
+    #expect(runUntil { accepted.allSatisfy { $0.hasPeerClosed || $0.reason != nil } })
     for peer in accepted { peer.connection?.abort() }
     listener.close()
   }
@@ -279,7 +279,7 @@ private final class Peer: TCPConnectionDelegate {
   private var buffer = ByteBuffer()
 
   var received: Bytes { buffer.bytes }
-  func take() -> Bytes { buffer.take() }
+  func takeReceived() -> Bytes { buffer.take() }
 
   func connected(_ connection: TCPConnection) { hasConnected = true }
 

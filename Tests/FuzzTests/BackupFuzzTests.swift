@@ -47,7 +47,7 @@ private struct Cipher: BackupCipher {
         makeCipher: cipher.map { cipher in { _ in cipher } }, makeHasher: Hasher.init)
       var events: [BackupDecoder.Event] = []
       do throws(BackupArchiveError) {
-        for piece in mutation.cut(damaged) { try decoder.receive(piece, into: &events) }
+        for piece in mutation.split(damaged) { try decoder.receive(piece, into: &events) }
         let decoded = try decoder.finish(into: &events)
         #expect(decoded == manifest)
       } catch {

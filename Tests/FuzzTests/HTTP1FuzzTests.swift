@@ -22,11 +22,11 @@ import Testing
       let request = mutation.damage(Self.requests)
       #expect(
         run([Bytes(request)], .server)
-          == run(mutation.cut(request), .server))
+          == run(mutation.split(request), .server))
       let response = mutation.damage(Self.responses)
       #expect(
         run([Bytes(response)], .client)
-          == run(mutation.cut(response), .client))
+          == run(mutation.split(response), .client))
     }
   }
 
@@ -55,25 +55,25 @@ import Testing
   func `messages come out alike however they are cut, or a status does`(seed: UInt64) {
     var mutation = Mutation(seed: seed)
     for _ in 0..<20 {
-      var sound: [UInt8] = []
+      var valid: [UInt8] = []
       for _ in 0..<mutation.random.below(5) {
         let body = mutation.noise(mutation.random.below(200))
-        sound += [0, 0, 0, 0, UInt8(body.count)] + body
+        valid += [0, 0, 0, 0, UInt8(body.count)] + body
       }
-      let bytes = mutation.damage(sound)
-      #expect(read([Bytes(bytes)]) == read(mutation.cut(bytes)))
+      let bytes = mutation.damage(valid)
+      #expect(read([Bytes(bytes)]) == read(mutation.split(bytes)))
     }
   }
 
-  private struct Reading: Equatable {
+  private struct ReadResult: Equatable {
     var messages: [Bytes] = []
     var status: GRPCStatus?
     var isAtBoundary = false
   }
 
-  private func read(_ pieces: [Bytes]) -> Reading {
+  private func read(_ pieces: [Bytes]) -> ReadResult {
     var reader = GRPCMessageReader(messageBytesMax: 1000)
-    var reading = Reading()
+    var reading = ReadResult()
     for piece in pieces {
       do throws(GRPCStatus) {
         try reader.receive(piece, into: &reading.messages)

@@ -45,7 +45,7 @@ enum Conversation {
       case 1: server.reset(stream: stream, .refusedStream)
       default:
         let count = random.below(random.chance(Ratio(1, in: 5)) ? 40_000 : 300)
-        server.sendAnswer(stream: stream, Bytes([UInt8](repeating: 7, count: count)))
+        server.sendUnaryResponse(stream: stream, Bytes([UInt8](repeating: 7, count: count)))
       }
     }
     if random.chance(Ratio(1, in: 4)) { server.goAway(.noError) }
@@ -128,14 +128,14 @@ enum Conversation {
   private func check(
     _ conversation: [UInt8], _ role: HTTP2Connection.Role, _ mutation: inout Mutation
   ) {
-    let whole = run([Bytes(conversation)], role)
-    let cut = run(mutation.cut(conversation), role)
-    #expect(whole.events == cut.events)
-    #expect(whole.output == cut.output)
-    let failures = whole.events.filter { if case .failed = $0 { true } else { false } }
+    let complete = run([Bytes(conversation)], role)
+    let cut = run(mutation.split(conversation), role)
+    #expect(complete.events == cut.events)
+    #expect(complete.output == cut.output)
+    let failures = complete.events.filter { if case .failed = $0 { true } else { false } }
     #expect(failures.count <= 1)
-    if let failure = failures.first { #expect(whole.events.last == failure) }
-    #expect(isFramed(whole.output, role))
+    if let failure = failures.first { #expect(complete.events.last == failure) }
+    #expect(isFramed(complete.output, role))
   }
 
   /// Answers come after all input, so that both ways of cutting say the same.
@@ -146,7 +146,7 @@ enum Conversation {
     var events: [HTTP2Event] = []
     for piece in pieces { connection.receive(piece, into: &events) }
     for event in events { outcome.add(event) }
-    for event in outcome.events { answer(event, role, &connection) }
+    for event in outcome.events { respond(event, role, &connection) }
     var turns = 0
     while let output = connection.takeOutput(into: &outcome.events), turns < 1000 {
       outcome.output += output.array
@@ -156,13 +156,13 @@ enum Conversation {
     return outcome
   }
 
-  private func answer(
+  private func respond(
     _ event: HTTP2Event, _ role: HTTP2Connection.Role, _ connection: inout HTTP2Connection
   ) {
     guard role == .server else { return }
     switch event {
     case .headers(let stream, _, let endStream):
-      if endStream { connection.sendAnswer(stream: stream, "all") }
+      if endStream { connection.sendUnaryResponse(stream: stream, "all") }
     case .oversizedHeaders(let stream, _):
       connection.sendHeaders(stream: stream, [":status": "431"], endStream: true)
     case .data(let stream, let bytes, let endStream):
@@ -175,7 +175,7 @@ enum Conversation {
     case .trailers(let stream, _):
       connection.sendStatus(stream: stream, .ok)
     case .reset(let stream, _):
-      connection.sendAnswer(stream: stream, "late")
+      connection.sendUnaryResponse(stream: stream, "late")
     case .writable, .pong, .goAway, .failed:
       break
     }

@@ -28,17 +28,17 @@ struct Mutation {
       bytes = noise(random.below(64))
       return
     }
-    let place = random.below(bytes.count)
-    let end = min(bytes.count, place + 1 + random.below(40))
+    let position = random.below(bytes.count)
+    let end = min(bytes.count, position + 1 + random.below(40))
     switch random.below(8) {
-    case 0: bytes[place] ^= 1 << UInt8(random.below(8))
-    case 1: bytes[place] = [0, 1, 0x7F, 0x80, 0xFE, 0xFF][random.below(6)]
-    case 2: bytes.removeSubrange(place...)
-    case 3: bytes.removeSubrange(place..<end)
-    case 4: bytes.insert(contentsOf: noise(1 + random.below(20)), at: place)
-    case 5: bytes.insert(contentsOf: Array(bytes[place..<end]), at: random.below(bytes.count))
-    case 6: for offset in place..<end { bytes[offset] = 0xFF }
-    default: for offset in place..<end { bytes[offset] = UInt8(random.below(256)) }
+    case 0: bytes[position] ^= 1 << UInt8(random.below(8))
+    case 1: bytes[position] = [0, 1, 0x7F, 0x80, 0xFE, 0xFF][random.below(6)]
+    case 2: bytes.removeSubrange(position...)
+    case 3: bytes.removeSubrange(position..<end)
+    case 4: bytes.insert(contentsOf: noise(1 + random.below(20)), at: position)
+    case 5: bytes.insert(contentsOf: Array(bytes[position..<end]), at: random.below(bytes.count))
+    case 6: for offset in position..<end { bytes[offset] = 0xFF }
+    default: for offset in position..<end { bytes[offset] = UInt8(random.below(256)) }
     }
   }
 
@@ -47,7 +47,7 @@ struct Mutation {
   }
 
   /// `bytes` in pieces of random length.
-  mutating func cut(_ bytes: [UInt8]) -> [Bytes] {
+  mutating func split(_ bytes: [UInt8]) -> [Bytes] {
     var pieces: [Bytes] = []
     var rest = bytes[...]
     while !rest.isEmpty {
@@ -67,20 +67,20 @@ struct Mutation {
   }
 
   @Test func `finds a planted overrun`() {
-    let sound: [UInt8] = [0, 0, 3, 0, 0, 0, 0, 0, 1, 7, 7, 7]
-    #expect(!overruns(sound))
+    let valid: [UInt8] = [0, 0, 3, 0, 0, 0, 0, 0, 1, 7, 7, 7]
+    #expect(!overruns(valid))
     let found = (0..<50).filter { seed in
       var mutation = Mutation(seed: UInt64(seed))
-      return overruns(mutation.damage(sound))
+      return overruns(mutation.damage(valid))
     }
     #expect(found.count > 5)
   }
 
   @Test func `leaves some inputs whole`() {
-    let whole = (0..<100).filter { seed in
+    let unchanged = (0..<100).filter { seed in
       var mutation = Mutation(seed: UInt64(seed))
       return mutation.damage([1, 2, 3, 4, 5, 6, 7, 8]) == [1, 2, 3, 4, 5, 6, 7, 8]
     }
-    #expect(whole.count > 3)
+    #expect(unchanged.count > 3)
   }
 }

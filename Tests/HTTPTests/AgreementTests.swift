@@ -4,7 +4,7 @@ import HTTP
 import Testing
 
 /// PyPI's `h2` and `hpack` in a process of their own (Fixtures/http/agreement.py).
-struct ForeignPeer {
+struct PythonHTTP2Peer {
   private let process = Process()
   private let input = Pipe()
   private let output = Pipe()
@@ -47,7 +47,7 @@ struct ForeignPeer {
   }
 
   /// What went wrong on the other side; empty where it agreed.
-  func complaint() -> String {
+  func failureMessage() -> String {
     let text = String(
       decoding: errors.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
     process.waitUntilExit()
@@ -63,9 +63,9 @@ func printed(_ fields: some Sequence<HeaderField>) -> String {
 @Suite struct `Agreement with hpack` {
   @Test(arguments: 1...4)
   func `blocks of its encoder decode to its fields`(seed: Int) throws {
-    let peer = try ForeignPeer("encode", seed: seed)
+    let peer = try PythonHTTP2Peer("encode", seed: seed)
     let lines = try peer.readLines()
-    #expect(peer.complaint() == "")
+    #expect(peer.failureMessage() == "")
     #expect(lines.count == 300)
     var decoder = HPACKDecoder(listBytesMax: 1 << 20)
     for line in lines {
@@ -80,7 +80,7 @@ func printed(_ fields: some Sequence<HeaderField>) -> String {
   func `our blocks decode to our fields`(seed: Int) throws {
     var random = PRNG(seed: UInt64(seed))
     let lists = (0..<200).map { _ in Exchange.fields(&random) }
-    let peer = try ForeignPeer("decode", seed: seed)
+    let peer = try PythonHTTP2Peer("decode", seed: seed)
     var blocks = ByteBuffer()
     for fields in lists { blocks.write(Hex.encode(HPACKEncoder.encode(fields)) + "\n") }
     // The peer prints less than a pipe holds before it has read a line.
@@ -94,7 +94,7 @@ func printed(_ fields: some Sequence<HeaderField>) -> String {
     }
     writer.start()
     let lines = try peer.readLines()
-    #expect(peer.complaint() == "")
+    #expect(peer.failureMessage() == "")
     #expect(lines == lists.map { printed($0) })
   }
 }
@@ -124,7 +124,7 @@ struct Exchange {
 @Suite struct `Agreement with h2` {
   @Test(arguments: 1...6)
   func `its client gets from our server what it sent`(seed: Int) throws {
-    let peer = try ForeignPeer("client", seed: seed)
+    let peer = try PythonHTTP2Peer("client", seed: seed)
     var connection = HTTP2Connection(role: .server)
     var events: [HTTP2Event] = []
     var counts: [UInt32: Int] = [:]
@@ -136,7 +136,7 @@ struct Exchange {
       events = []
       while let output = connection.takeOutput(into: &events) { try? peer.write(output) }
     }
-    #expect(peer.complaint() == "")
+    #expect(peer.failureMessage() == "")
   }
 
   private static func echo(
@@ -144,9 +144,9 @@ struct Exchange {
   ) {
     switch event {
     case .headers(let stream, let fields, let endStream):
-      var answer: HeaderFields = [":status": "200"]
-      for field in fields where field.name.hasPrefix("x-") { answer.append(field) }
-      connection.sendHeaders(stream: stream, answer, endStream: false)
+      var response: HeaderFields = [":status": "200"]
+      for field in fields where field.name.hasPrefix("x-") { response.append(field) }
+      connection.sendHeaders(stream: stream, response, endStream: false)
       counts[stream] = 0
       if endStream { finish(stream, &connection, counts) }
     case .data(let stream, let bytes, let endStream):
@@ -171,7 +171,7 @@ struct Exchange {
 
   @Test(arguments: 1...6)
   func `its server gives our client back what we sent`(seed: Int) throws {
-    let peer = try ForeignPeer("server", seed: seed)
+    let peer = try PythonHTTP2Peer("server", seed: seed)
     var random = PRNG(seed: UInt64(seed))
     var connection = HTTP2Connection(role: .client)
     var events: [HTTP2Event] = []
@@ -187,10 +187,10 @@ struct Exchange {
       }
       while let output = connection.takeOutput(into: &events) { try peer.write(output) }
       let input = peer.read()
-      try #require(!input.isEmpty, "\(peer.complaint())")
+      try #require(!input.isEmpty, "\(peer.failureMessage())")
       connection.receive(input, into: &events)
       for event in events {
-        if let stream = Self.take(event, &exchanges) {
+        if let stream = Self.record(event, &exchanges) {
           completed += 1
           let known = exchanges.removeValue(forKey: stream)
           let exchange = try #require(known)
@@ -201,7 +201,7 @@ struct Exchange {
     }
     connection.goAway(.noError)
     while let output = connection.takeOutput(into: &events) { try peer.write(output) }
-    #expect(peer.complaint() == "")
+    #expect(peer.failureMessage() == "")
   }
 
   private static func start(
@@ -220,7 +220,8 @@ struct Exchange {
   }
 
   /// The stream that `event` completes.
-  private static func take(_ event: HTTP2Event, _ exchanges: inout [UInt32: Exchange]) -> UInt32? {
+  private static func record(_ event: HTTP2Event, _ exchanges: inout [UInt32: Exchange]) -> UInt32?
+  {
     switch event {
     case .headers(let stream, let fields, _):
       exchanges[stream]?.receivedHead = fields

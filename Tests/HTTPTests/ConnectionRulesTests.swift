@@ -129,11 +129,11 @@ import Testing
       Self.open + frame(0, stream: 1, Array("hello".utf8))
       + frame(0, flags: 0x9, stream: 1, [2] + Array("!".utf8) + [0, 0])
       + frame(6, Array("pingpong".utf8)) + frame(1, flags: 0x5, stream: 3, postBlock)
-    var whole = ServerUnderTest()
-    whole.receive(conversation)
-    #expect(whole.events.count == 4)
-    let answers = try whole.sent()
-    #expect(answers.count == 1)
+    var complete = ServerUnderTest()
+    complete.receive(conversation)
+    #expect(complete.events.count == 4)
+    let responses = try complete.sent()
+    #expect(responses.count == 1)
     for size in 1...30 {
       var cut = ServerUnderTest()
       var rest = conversation[...]
@@ -141,8 +141,8 @@ import Testing
         cut.receive(Array(rest.prefix(size)))
         rest = rest.dropFirst(size)
       }
-      #expect(cut.events == whole.events)
-      #expect(try cut.sent() == answers)
+      #expect(cut.events == complete.events)
+      #expect(try cut.sent() == responses)
     }
   }
 
@@ -238,7 +238,7 @@ import Testing
   /// Go's client sends two WINDOW_UPDATEs for each read of 4 KiB, and may read later than it
   /// receives.
   @Test(arguments: [1, 64])
-  func `who reads 4 KiB at a time may read as much as he likes`(behind: Int) throws {
+  func `who reads 4 KiB at a time may read as much as he likes`(lag: Int) throws {
     var server = ServerUnderTest(settings: frame(4, [0, 4, 0x40, 0, 0, 0]))
     server.receive(frame(8, bigEndian(1 << 30)))
     server.receive(frame(1, flags: 0x5, stream: 1, postBlock))
@@ -247,12 +247,12 @@ import Testing
     let updates =
       frame(8, bigEndian(4096)) + frame(8, stream: 1, bigEndian(4096))
     // 128 MiB within what is one second for the server.
-    for _ in 0..<2048 / behind where server.failure == nil {
-      for _ in 0..<behind {
+    for _ in 0..<2048 / lag where server.failure == nil {
+      for _ in 0..<lag {
         server.connection.sendData(stream: 1, part, endStream: false)
         while server.connection.takeOutput(into: &server.events) != nil {}
       }
-      for _ in 0..<16 * behind { server.receive(updates) }
+      for _ in 0..<16 * lag { server.receive(updates) }
     }
     #expect(server.failure == nil)
   }

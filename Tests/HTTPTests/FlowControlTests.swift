@@ -101,8 +101,8 @@ import Testing
     #expect(Self.dataBytes(try server.sent()) <= 256 << 10)
     server.connection.sendMessage(stream: 5, Bytes("small"))
     let next = try server.sent().map(\.stream)
-    let place = try #require(next.firstIndex(of: 5))
-    #expect(place <= 2)
+    let position = try #require(next.firstIndex(of: 5))
+    #expect(position <= 2)
   }
 
   @Test func `a congested stream becomes writable again once most is sent`() throws {
@@ -173,16 +173,16 @@ import Testing
     server.receive(
       frame(1, flags: 0x4, stream: 1, postBlock) + frame(1, flags: 0x4, stream: 3, postBlock))
     server.connection.withholdCredit(stream: 1)
-    let whole = [UInt8](repeating: 1, count: 16_384)
-    for _ in 0..<64 { server.receive(frame(0, stream: 1, whole)) }
-    for _ in 0..<200 { server.receive(frame(0, stream: 3, whole)) }
+    let complete = [UInt8](repeating: 1, count: 16_384)
+    for _ in 0..<64 { server.receive(frame(0, stream: 1, complete)) }
+    for _ in 0..<200 { server.receive(frame(0, stream: 3, complete)) }
     #expect(server.failure == nil)
     #expect(try server.sent().allSatisfy { $0.stream != 1 })
     server.connection.releaseCredit(stream: 1)
     #expect(
       try server.sent() == [SeenFrame(type: 8, flags: 0, stream: 1, payload: bigEndian(1 << 20))])
     server.connection.withholdCredit(stream: 1)
-    for _ in 0..<64 { server.receive(frame(0, stream: 1, whole)) }
+    for _ in 0..<64 { server.receive(frame(0, stream: 1, complete)) }
     server.receive(frame(0, stream: 1, [1]))
     #expect(server.events.last == .reset(stream: 1, .flowControlError))
   }

@@ -119,7 +119,7 @@ import Testing
   @Test func `are answered by headers, message and trailers in one output`() throws {
     var server = ServerUnderTest()
     server.receive(frame(1, flags: 0x5, stream: 1, postBlock))
-    server.connection.sendAnswer(stream: 1, Bytes([0xAB]))
+    server.connection.sendUnaryResponse(stream: 1, Bytes([0xAB]))
     var decoder = HPACKDecoder(listBytesMax: 1000)
     let sent = try server.sent()
     #expect(sent.map(\.type) == [1, 0, 1])

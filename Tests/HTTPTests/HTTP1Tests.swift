@@ -58,12 +58,12 @@ import Testing
     ("HTTP/1.0\r\n", false), ("HTTP/1.0\r\nConnection: x, Keep-Alive\r\n", true),
     ("HTTP/1.1\r\nHost: a\r\nConnection: keep-alive, close\r\n", false),
   ])
-  func `a connection is kept as version and options say`(rest: String, kept: Bool) {
+  func `a connection is kept as version and options say`(rest: String, isKeepAlive: Bool) {
     guard case .request(let head) = Self.read("GET / \(rest)\r\n").first else {
       Issue.record("no request")
       return
     }
-    #expect(head.keepAlive == kept)
+    #expect(head.keepAlive == isKeepAlive)
   }
 
   @Test(arguments: [

@@ -11,7 +11,7 @@ import Testing
   }
 
   /// The same bytes in pieces of up to `size`.
-  private static func cut(_ bytes: [UInt8], _ size: Int) -> [Bytes] {
+  private static func split(_ bytes: [UInt8], _ size: Int) -> [Bytes] {
     stride(from: 0, to: bytes.count, by: size).map {
       Bytes(Array(bytes[$0..<min($0 + size, bytes.count)]))
     }
@@ -21,19 +21,19 @@ import Testing
   func `is handed on as its bytes come, without a copy`(size: Int) {
     var server = ServerUnderTest()
     server.receive(frame(1, flags: 0x4, stream: 1, postBlock))
-    var whole: [UInt8] = []
+    var received: [UInt8] = []
     var ends = 0
-    for part in Self.cut(frame(0, flags: 0x1, stream: 1, Self.payload), size) {
+    for part in Self.split(frame(0, flags: 0x1, stream: 1, Self.payload), size) {
       server.events = []
       server.connection.receive(part, into: &server.events)
-      let place = Self.address(part)
+      let position = Self.address(part)
       for case .data(_, let bytes, let endStream) in server.events {
-        #expect((place..<place + UInt(part.count)).contains(Self.address(bytes)))
-        whole += bytes.array
+        #expect((position..<position + UInt(part.count)).contains(Self.address(bytes)))
+        received += bytes.array
         if endStream { ends += 1 }
       }
     }
-    #expect(whole == Self.payload)
+    #expect(received == Self.payload)
     #expect(ends == 1)
     #expect(server.failure == nil)
   }

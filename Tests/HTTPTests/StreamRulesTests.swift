@@ -111,7 +111,7 @@ import Testing
     var server = ServerUnderTest(limits: limits)
     for stream in [1, 3] as [UInt32] {
       server.receive(frame(1, flags: 0x4, stream: stream, postBlock))
-      server.connection.dropRest(stream: stream)
+      server.connection.discardRemainingRequest(stream: stream)
       server.connection.sendHeaders(stream: stream, [":status": "413"], endStream: true)
       #expect(try server.sent().map(\.type) == [1])
     }
@@ -129,7 +129,7 @@ import Testing
     var server = ServerUnderTest()
     server.receive(Self.request(1, end: true) + frame(3, stream: 1, [0, 0, 0, 8]))
     #expect(server.events.last == .reset(stream: 1, .cancel))
-    server.connection.sendAnswer(stream: 1, Bytes("late"))
+    server.connection.sendUnaryResponse(stream: 1, Bytes("late"))
     server.connection.sendStatus(stream: 1, .ok)
     server.connection.reset(stream: 1, .cancel)
     #expect(try server.sent().isEmpty)
@@ -150,11 +150,11 @@ import Testing
     let opened = client.openStream()
     let stream = try #require(opened)
     client.sendHeaders(stream: stream, encoded: Bytes(postBlock), endStream: true)
-    let answer =
+    let response =
       frame(1, flags: 0x4, stream: 1, [0x08, 0x03] + Array("103".utf8))
       + frame(1, flags: 0x4, stream: 1, [0x88]) + frame(0, stream: 1, [7])
       + frame(1, flags: 0x5, stream: 1, Self.literal("grpc-status", "0"))
-    client.receive(Bytes(answer), into: &events)
+    client.receive(Bytes(response), into: &events)
     #expect(
       events == [
         .headers(stream: 1, [":status": "200"], endStream: false),

@@ -19,7 +19,7 @@ import Testing
     let written = catalog(image(1, "built"), image(2, "x", secret: "s"))
     #expect(try ImageCatalog(written.encoded, file: "f") == written)
     #expect(
-      complaint { try ImageCatalog(#"{"format":2,"images":[]}"#, file: "f") }.contains("newer"))
+      errorMessage { try ImageCatalog(#"{"format":2,"images":[]}"#, file: "f") }.contains("newer"))
   }
 
   @Test func `a tag moves on, and an image goes with its last tag unless it is held`() throws {
@@ -27,7 +27,8 @@ import Testing
     #expect(catalog.images.map(\.tags) == [[], ["r.io/a:x", "r.io/a:y"]])
     let holders = [digest(2): "/pod"]
     try catalog.remove("r.io/a:x", holders: holders)
-    #expect(complaint { try catalog.remove("r.io/a:y", holders: holders) }.contains("use by /pod"))
+    #expect(
+      errorMessage { try catalog.remove("r.io/a:y", holders: holders) }.contains("use by /pod"))
     try catalog.remove(digest(1).short, holders: holders)
     try catalog.remove("r.io/a:y", holders: [:])
     #expect(catalog.images.isEmpty)
@@ -36,10 +37,10 @@ import Testing
   @Test func `an image is for those who pulled it, until somebody needs no secret`() {
     var catalog = catalog(image(1, "x", secret: "a"), image(1, "x", secret: "b"))
     let pods = [["a"], ["c", "b"], ["c"], []]
-    #expect(pods.map(catalog.images[0].admits) == [true, true, false, false])
+    #expect(pods.map(catalog.images[0].allowsAccess) == [true, true, false, false])
     catalog.add(image(1, "x"))
     catalog.add(image(1, "x", secret: "a"))
-    #expect(pods.map(catalog.images[0].admits) == [true, true, true, true])
+    #expect(pods.map(catalog.images[0].allowsAccess) == [true, true, true, true])
   }
 
   @Test func `the longest idle goes first, and none that is held, fresh or imported`() {

@@ -59,7 +59,7 @@ let providerConfig = """
     for (old, new, start) in cases {
       let text = Bytes(providerConfig.replacing(bytes: old, with: new))
       #expect(
-        complaint { try CredentialProvider.all(in: text, file: "f") }.hasPrefix("f: " + start))
+        errorMessage { try CredentialProvider.all(in: text, file: "f") }.hasPrefix("f: " + start))
     }
   }
 }

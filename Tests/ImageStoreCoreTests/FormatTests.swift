@@ -9,7 +9,7 @@ func digest(_ byte: UInt8) -> ContentDigest {
 }
 
 /// The text of the error that `body` throws; empty where it throws none.
-func complaint<Value>(_ body: () throws -> Value) -> String {
+func errorMessage<Value>(_ body: () throws -> Value) -> String {
   if case .failure(let error) = Result(catching: body) { "\(error)" } else { "" }
 }
 
@@ -32,7 +32,7 @@ func complaint<Value>(_ body: () throws -> Value) -> String {
       "a.b:99999/c", "a.b?x/c", "../a", "a:" + String(repeating: "t", count: 129),
     ]
     for text in cases {
-      #expect(complaint { try ImageReference(text) }.hasPrefix("invalid reference"), "\(text)")
+      #expect(errorMessage { try ImageReference(text) }.hasPrefix("invalid reference"), "\(text)")
     }
   }
 
@@ -47,14 +47,14 @@ func complaint<Value>(_ body: () throws -> Value) -> String {
   @Test func `an index gives the variant that every processor runs, or says what it has`() throws {
     let reading = try ImageManifest.read(Bytes(Self.index), for: Platform(architecture: "amd64"))
     #expect(reading == .index(chosen: Descriptor(digest: digest(3), sizeBytes: 3)))
-    let text = complaint {
+    let text = errorMessage {
       try ImageManifest.read(Bytes(Self.index), for: Platform(architecture: "arm64"))
     }
     #expect(text.hasSuffix("is for windows/amd64, linux/amd64/v3, linux/amd64"))
   }
 
   @Test func `an index falls back to the 32-bit architecture`() throws {
-    func choice(for host: String, among platforms: String...) throws -> ImageManifest.Reading {
+    func choice(for host: String, among platforms: String...) throws -> ImageManifest.Parsed {
       let entries = platforms.enumerated().map { index, platform in
         let (name, variant) = platform.cut(at: "/")
         return """
@@ -65,7 +65,7 @@ func complaint<Value>(_ body: () throws -> Value) -> String {
       let index = #"{"schemaVersion":2,"manifests":[\#(entries.joined(separator: ","))]}"#
       return try ImageManifest.read(Bytes(index), for: Platform(architecture: host))
     }
-    let second = ImageManifest.Reading.index(chosen: Descriptor(digest: digest(1), sizeBytes: 1))
+    let second = ImageManifest.Parsed.index(chosen: Descriptor(digest: digest(1), sizeBytes: 1))
     #expect(try choice(for: "amd64", among: "arm64", "386") == second)
     #expect(try choice(for: "amd64", among: "386", "amd64/v2") == second)
     #expect(try choice(for: "arm64", among: "arm/v6", "arm/v7", "386") == second)
@@ -108,7 +108,8 @@ func complaint<Value>(_ body: () throws -> Value) -> String {
   }
 
   @Test func `one field may hold several challenges`() {  // RFC 9110 §11.6.1
-    let all = Challenge.all(in: #"Negotiate, Basic realm="a, b", Bearer realm="c",service = d"#)
+    let all = Challenge.parseAll(
+      in: #"Negotiate, Basic realm="a, b", Bearer realm="c",service = d"#)
     #expect(all.map(\.scheme) == ["negotiate", "basic", "bearer"])
     #expect(all.map(\.parameters) == [[:], ["realm": "a, b"], ["realm": "c", "service": "d"]])
   }
@@ -125,7 +126,7 @@ func complaint<Value>(_ body: () throws -> Value) -> String {
       #"{"schemaVersion":2,"manifests":[{"digest":"\#(digest(1))","size":-1}]}"#: "size",
     ]
     for (text, reason) in cases {
-      #expect(complaint { try ImageManifest.read(Bytes(text), for: .host) }.contains(reason))
+      #expect(errorMessage { try ImageManifest.read(Bytes(text), for: .host) }.contains(reason))
     }
   }
 
@@ -136,14 +137,15 @@ func complaint<Value>(_ body: () throws -> Value) -> String {
         .diffIDs(of: ImageManifest(configuration: blob, layers: [blob]), on: .host)
     }
     #expect(try diffIDs(type: "layers") == [digest(2)])
-    #expect(complaint { try diffIDs(type: "layers+base") }.contains("rootfs.type is layers+base"))
+    #expect(
+      errorMessage { try diffIDs(type: "layers+base") }.contains("rootfs.type is layers+base"))
   }
 
   @Test func `no reader traps on damaged input`() throws {
     let readers: [(String, (Bytes) throws -> Void)] = [
       (Self.index, { _ = try ImageManifest.read($0, for: .host) }),
       (Self.index, { _ = try ArchiveIndex.entries(oci: $0) }),
-      (#"Bearer realm="https://a/b",scope="c\"d", e=f"#, { _ = Challenge.all(in: $0.name) }),
+      (#"Bearer realm="https://a/b",scope="c\"d", e=f"#, { _ = Challenge.parseAll(in: $0.name) }),
       (
         secretFile(["https://a*b*.io:1/v2/c"]),
         { _ = PullSecrets([$0]).credentials(for: ["ab.io:1/c"]) }
@@ -170,15 +172,15 @@ func complaint<Value>(_ body: () throws -> Value) -> String {
     ]
     var random = PRNG(seed: 1)
     for (sample, read) in readers {
-      let whole = Array(sample.utf8)
-      try read(Bytes(whole))
+      let complete = Array(sample.utf8)
+      try read(Bytes(complete))
       for _ in 0..<1000 {
-        var bytes = whole
+        var bytes = complete
         for _ in 0...random.below(3) {
-          let byte = random.chance(Ratio(1, in: 2)) ? whole[random.below(whole.count)] : nil
+          let byte = random.chance(Ratio(1, in: 2)) ? complete[random.below(complete.count)] : nil
           bytes[random.below(bytes.count)] = byte ?? UInt8(truncatingIfNeeded: random.next())
         }
-        #expect(!complaint { try read(Bytes(bytes)) }.utf8.contains { $0 < 0x20 })
+        #expect(!errorMessage { try read(Bytes(bytes)) }.utf8.contains { $0 < 0x20 })
       }
     }
   }

@@ -41,7 +41,7 @@ func proxy(for url: String, _ environment: [String: String]) throws -> HTTPProxy
     #expect(found?.authorization == "Basic " + Base64.encode(Bytes("u:p@@s")))
     #expect(found?.description == "proxy http://h:1 (HTTPS_PROXY)")
     for value in ["socks5://u:secret@h", "http://u:secret@h:x", "u:secret%@h"] {
-      let error = complaint { try proxy(for: "https://r.io", ["HTTPS_PROXY": value]) }
+      let error = errorMessage { try proxy(for: "https://r.io", ["HTTPS_PROXY": value]) }
       #expect(error.hasPrefix("HTTPS_PROXY: ") && !error.contains("secret"))
     }
   }

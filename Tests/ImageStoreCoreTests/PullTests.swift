@@ -23,7 +23,7 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
     repeat {
       let pair = (plan.route.credential?.basic).flatMap { Base64.decode(String($0.dropFirst(6))) }
       tried.append("\(plan.route.endpoint)" + (pair.map { " as \($0.name.dropLast(2))" } ?? ""))
-    } while complaint({ try plan.failed(error) }).isEmpty
+    } while errorMessage({ try plan.handleFailure(error) }).isEmpty
     return tried
   }
 
@@ -33,13 +33,13 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
       configs: {m.test: {auth: {username: node, password: p}}}
       """
     let (mirror, hub) = ("mirror https://m.test", "https://registry-1.docker.io")
-    let denied = ImageError.refused(subject: "", status: 401, detail: "")
+    let denied = ImageError.rejected(subject: "", status: 401, detail: "")
     let both = try plan("nginx", settings, keys: ["m.test", "m.test/library", "quay.io"])
     let first = "\(mirror) as m.test/library"
     let cases: [(PullPlan, ImageError, [String])] = try [
       (both, denied, [first, "\(mirror) as m.test", "\(mirror) as node", hub]),
       (both, .stalled(subject: "", for: .zero), [first, hub]),
-      (both, .diskFull(folder: ""), [first]),
+      (both, .diskFull(directory: ""), [first]),
       (
         plan("a", settings + "\ndisable-default-registry-endpoint: true"), denied,
         ["\(mirror) as node"]
@@ -71,7 +71,7 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
     let rules = "{'^x/(.*)': 'no/$1', '^rancher/(.*)': 'mirror/rancher-images/$1', 'r': 'no'}"
     var pull = try plan("rancher/a", "mirrors: {docker.io: {endpoint: [m.io], rewrite: \(rules)}}")
     #expect(pull.route.path == "mirror/rancher-images/a")
-    try pull.failed(.stalled(subject: "", for: .zero))
+    try pull.handleFailure(.stalled(subject: "", for: .zero))
     #expect(pull.route.path == "rancher/a")
   }
 
@@ -107,47 +107,49 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
       "stall-timeout: 0s": "stall-timeout must",
     ]
     for (text, start) in cases {
-      #expect(complaint { try plan("a", text) }.hasPrefix("file: " + start))
+      #expect(errorMessage { try plan("a", text) }.hasPrefix("file: " + start))
     }
   }
 }
 
 @Suite struct `One fetch` {
-  typealias Answer = (status: UInt16, fields: HeaderFields, body: Bytes)
+  typealias RegistryResponse = (status: UInt16, fields: HeaderFields, body: Bytes)
 
-  let challenge: Answer = (
+  let challenge: RegistryResponse = (
     401, ["www-authenticate": #"Bearer realm="https://t.io/t",service=s"#], ""
   )
-  let token: Answer = (200, [:], #"{"access_token":"T"}"#)
-  let basic: Answer = (401, ["www-authenticate": "Basic realm=r"], "")
+  let token: RegistryResponse = (200, [:], #"{"access_token":"T"}"#)
+  let basic: RegistryResponse = (401, ["www-authenticate": "Basic realm=r"], "")
 
-  private func redirect(_ place: Bytes) -> Answer { (307, ["location": place], "") }
+  private func redirect(_ location: Bytes) -> RegistryResponse { (307, ["location": location], "") }
 
   private let now = WallTime(milliseconds: 0)
 
   private func fetch(
     _ resource: RegistryFetch.Resource = .blob(digest(1)), auth: String? = nil,
-    after answers: [Answer]
+    after responses: [RegistryResponse]
   ) throws -> RegistryFetch {
     let settings = auth.map { "configs: {r.io: {auth: \($0)}}" } ?? ""
     let route = try plan("r.io/a", settings, keys: auth == nil ? ["r.io"] : []).route
     var fetch = try RegistryFetch(resource, on: route, authorization: nil)
-    for answer in answers { _ = try delay(after: answer, &fetch) }
+    for response in responses { _ = try delay(after: response, &fetch) }
     return fetch
   }
 
-  private func delay(after answer: Answer, _ fetch: inout RegistryFetch) throws -> Duration {
+  private func delay(after response: RegistryResponse, _ fetch: inout RegistryFetch) throws
+    -> Duration
+  {
     try fetch.received(
-      StatusCode(rawValue: answer.status), answer.fields, body: answer.body, now: now)
+      StatusCode(rawValue: response.status), response.fields, body: response.body, now: now)
   }
 
   @Test func `credentials go only to the server that they are for`() throws {
-    let home = "https://r.io/v2/a/blobs/\(digest(1))"
-    let cases: [([Answer], String, Bytes?)] = [
-      ([], home, nil), ([basic], home, "Basic ci5pbzpw"),
+    let registryURL = "https://r.io/v2/a/blobs/\(digest(1))"
+    let cases: [([RegistryResponse], String, Bytes?)] = [
+      ([], registryURL, nil), ([basic], registryURL, "Basic ci5pbzpw"),
       ([challenge], "https://t.io/t?scope=repository%3Aa%3Apull&service=s", "Basic ci5pbzpw"),
       ([challenge, redirect("//u.io/t")], "https://u.io/t", nil),
-      ([challenge, token], home, "Bearer T"),
+      ([challenge, token], registryURL, "Bearer T"),
       ([challenge, token, redirect("/b?c=d://e")], "https://r.io/b?c=d://e", "Bearer T"),
       ([basic, redirect("https://r.io:444/b")], "https://r.io:444/b", nil),
       ([basic, redirect("http://r.io/b")], "http://r.io/b", nil),
@@ -160,24 +162,24 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
         "https://b.io/x", nil
       ),
     ]
-    for (answers, url, authorization) in cases {
-      var fetch = try fetch(after: answers)
+    for (responses, url, authorization) in cases {
+      var fetch = try fetch(after: responses)
       let request = fetch.request(storedBytes: 0)
       #expect(request.url.description == url && request.fields["authorization"] == authorization)
     }
   }
 
   @Test func `behind a redirect a token is asked for without the password`() throws {
-    var asking = try fetch(after: [redirect("//b.io/x"), challenge])
+    var requesting = try fetch(after: [redirect("//b.io/x"), challenge])
     var granted = try fetch(after: [redirect("//b.io/x"), challenge, token])
-    let sent = [asking.request(storedBytes: 0), granted.request(storedBytes: 0)]
+    let sent = [requesting.request(storedBytes: 0), granted.request(storedBytes: 0)]
     #expect(sent.map { $0.fields["authorization"] } == [nil, "Bearer T"])
     #expect(sent[1].url.description == "https://b.io/x")
     #expect(granted.authorization == nil)
   }
 
   @Test func `no server leads a fetch in circles or into the open`() {
-    let cases: [([Answer], String)] = [
+    let cases: [([RegistryResponse], String)] = [
       ([basic, basic], "denied"), ([challenge, token, challenge], "denied"),
       ([challenge, challenge], "token from t.io: pull access denied"),
       ([redirect("//cdn.io/b?signature"), basic], "at cdn.io: pull access denied"),
@@ -187,11 +189,11 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
       ([(401, ["www-authenticate": "Bearer realm=http://t.io"], "")], "not encrypted"),
       ([challenge, (200, [:], #"{"token":"a\r\nb: c"}"#)], "does not contain a token"),
     ]
-    for (answers, reason) in cases {
-      #expect(complaint { try fetch(after: answers) }.contains(reason), "\(reason)")
+    for (responses, reason) in cases {
+      #expect(errorMessage { try fetch(after: responses) }.contains(reason), "\(reason)")
     }
     let tag = RegistryFetch.Resource.manifest(.tag("1"))
-    #expect(complaint { try fetch(tag, after: [redirect("http://r.io")]) }.contains("encrypted"))
+    #expect(errorMessage { try fetch(tag, after: [redirect("http://r.io")]) }.contains("encrypted"))
   }
 
   @Test func `an identity token is posted only to the token service`() throws {
@@ -199,8 +201,8 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
     let request = direct.request(storedBytes: 0)
     #expect(request.method == "POST" && request.url.description == "https://t.io/t")
     #expect(request.body.hasPrefix("grant_type=refresh_token&refresh_token=a%2Fb&"))
-    for answers in [[challenge, redirect("//u.io/t")], [redirect("//u.io/b"), challenge]] {
-      var redirected = try fetch(auth: "{identity_token: a/b}", after: answers)
+    for responses in [[challenge, redirect("//u.io/t")], [redirect("//u.io/b"), challenge]] {
+      var redirected = try fetch(auth: "{identity_token: a/b}", after: responses)
       let body = redirected.request(storedBytes: 0).body
       #expect(body.isEmpty)
     }
@@ -221,7 +223,9 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
     #expect(request.url.host == "r.io" && request.fields["range"] == "bytes=10-")
     #expect(fetch.contentOffset(partial, ["content-range": "bytes 10-19/20"]) == 10)
     #expect(fetch.contentOffset(partial, ["content-range": "bytes 1-19/20"]) == nil)
-    let error = complaint { try fetch.connectionFailed(cut, isTemporary: false, storedBytes: 10) }
+    let error = errorMessage {
+      try fetch.connectionFailed(cut, isTemporary: false, storedBytes: 10)
+    }
     #expect(error == "a: b")
   }
 
@@ -231,7 +235,7 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
     _ = fetch.request(storedBytes: 10)
     _ = try delay(after: (status, [:], ""), &fetch)
     let range = fetch.request(storedBytes: 10).fields["range"]
-    let error = complaint { try delay(after: (status, [:], ""), &fetch) }
+    let error = errorMessage { try delay(after: (status, [:], ""), &fetch) }
     #expect(range == nil && error.contains("(\(status)"))
   }
 
@@ -239,7 +243,7 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
     var fetch = try fetch(after: [])
     let delays = try [408, 429, 500, 503].map { try delay(after: ($0, [:], ""), &fetch) }
     #expect(delays == [250, 500, 1000, 2000].map { Duration.milliseconds($0) })
-    let error = complaint { try delay(after: (502, [:], ""), &fetch) }
+    let error = errorMessage { try delay(after: (502, [:], ""), &fetch) }
     #expect(error.contains("(502"))
   }
 
@@ -255,7 +259,7 @@ func plan(_ name: String, _ settings: String = "", keys: [String] = []) throws -
       let actual = try delay(after: (429, ["retry-after": value, "date": date], ""), &fetch)
       #expect(actual == expected)
     }
-    let error = complaint { try fetch(after: [(429, ["retry-after": "120"], "")]) }
+    let error = errorMessage { try fetch(after: [(429, ["retry-after": "120"], "")]) }
     #expect(error.contains("too many requests") && error.contains("retry after 2m0s"))
   }
 }

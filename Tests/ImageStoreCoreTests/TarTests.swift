@@ -8,8 +8,8 @@ import Testing
   static let long = TarPath("d/" + String(repeating: "n", count: 988))
   static let frame = TarWriter.file(long, sizeBytes: 5, mode: 0o4755)
   static let sample = Bytes(joining: [
-    TarWriter.folder(TarPath("d"), mode: 0o700), frame.header, "hello", frame.padding,
-    TarWriter.link(TarPath("l"), to: long.description), TarWriter.ending,
+    TarWriter.directory(TarPath("d"), mode: 0o700), frame.header, "hello", frame.padding,
+    TarWriter.link(TarPath("l"), to: long.description), TarWriter.endOfArchive,
   ])
 
   private func read(_ bytes: Bytes, by step: Int) throws -> (entries: [TarEntry], contents: Bytes) {
@@ -26,7 +26,7 @@ import Testing
 
   @Test func `it does not matter how the bytes are cut, but where they end`() throws {
     let expected = [
-      TarEntry(path: TarPath("d"), kind: .folder, mode: 0o700),
+      TarEntry(path: TarPath("d"), kind: .directory, mode: 0o700),
       TarEntry(path: Self.long, kind: .file(sizeBytes: 5), mode: 0o4755),
       TarEntry(path: TarPath("l"), kind: .symbolicLink(to: Self.long.bytes), mode: 0o777),
     ]
@@ -35,7 +35,7 @@ import Testing
       #expect(found.entries == expected && found.contents == "hello")
     }
     for end in [100, 1024, 2048, 2562] {
-      #expect(complaint { try read(Self.sample.prefix(end), by: 512) }.hasSuffix("truncated"))
+      #expect(errorMessage { try read(Self.sample.prefix(end), by: 512) }.hasSuffix("truncated"))
     }
   }
 
@@ -98,7 +98,9 @@ import Testing
       maps.map { Self.sparse(["size=9", "map=" + $0], "ab") }
       + blocks.map { Self.sparse(["major=1", "realsize=9"], $0) }
     for archive in archives {
-      let text = complaint { try read(Bytes(joining: [archive, TarWriter.ending]), by: 100) }
+      let text = errorMessage {
+        try read(Bytes(joining: [archive, TarWriter.endOfArchive]), by: 100)
+      }
       #expect(text.hasSuffix("the map of a sparse file is invalid"))
     }
   }
@@ -106,19 +108,20 @@ import Testing
   @Test func `damaged headers with a right checksum do not trap`() {
     var random = PRNG(seed: 1)
     let fills = [0, 0x80, 0xFF] + Array("0137-xLK =/.".utf8)
-    let places = [0, 100, 108, 124, 125, 128, 136, 137, 156, 329, 512, 516]
+    let offsets = [0, 100, 108, 124, 125, 128, 136, 137, 156, 329, 512, 516]
     var outcomes: Set<String> = []
     for _ in 0..<1000 {
       var bytes = Self.sample.array
       let start = [0, 512, 2048][random.below(3)]
       for _ in 0...random.below(3) {
-        let place = start + places[random.below(places.count)]
+        let position = start + offsets[random.below(offsets.count)]
         let fill = fills[random.below(fills.count)]
-        for offset in 0...random.below(11) { bytes[place + offset] = fill }
+        for offset in 0...random.below(11) { bytes[position + offset] = fill }
       }
       let sum = String(TarHeader.checksum(of: Array(bytes[start..<start + 512])), radix: 8)
       bytes.replaceSubrange(start + 148..<start + 156, with: (sum + "        ").utf8.prefix(8))
-      outcomes.insert(complaint { try read(Bytes(bytes), by: 700).entries.map(LayerChange.init) })
+      outcomes.insert(
+        errorMessage { try read(Bytes(bytes), by: 700).entries.map(LayerChange.init) })
     }
     for reason in [
       "out of range", "larger than 1 MiB", "(PAX) file header is malformed", "unknown file type",

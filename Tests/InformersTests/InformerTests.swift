@@ -18,28 +18,28 @@ private func page(
   private var random = PRNG(seed: 3)
   private var now = Instant(nanoseconds: 5_000_000_000)
 
-  private mutating func take(_ answer: StoreResult) -> Informer.Next {
-    informer.take(answer, now: now, random: &random)
+  private mutating func handle(_ result: StoreResult) -> Informer.Action {
+    informer.handle(result, now: now, random: &random)
   }
 
-  private mutating func take(_ delivery: StoreDelivery) -> Informer.Next {
-    informer.take(delivery, now: now, random: &random)
+  private mutating func handle(_ delivery: StoreDelivery) -> Informer.Action {
+    informer.handle(delivery, now: now, random: &random)
   }
 
   /// Lists nothing at `revision` and begins to follow.
-  private mutating func follow(from revision: Int64) {
-    _ = informer.beginListing()
-    #expect(take(page(at: revision)) == .listed([]))
-    _ = informer.follow(StoreWatchID(1))
+  private mutating func startWatching(from revision: Int64) {
+    _ = informer.startListing()
+    #expect(handle(page(at: revision)) == .listed([]))
+    _ = informer.startWatch(StoreWatchID(1))
   }
 
   /// How long it waits now; time passes until then.
-  private mutating func waitOut() throws -> Duration {
+  private mutating func advancePastBackoff() throws -> Duration {
     let due = try #require(informer.nextDue)
     let wait = due - now
-    #expect(informer.due(now: now) == nil)
+    #expect(informer.dueAction(now: now) == nil)
     now = due
-    guard case .list(let request) = informer.due(now: now) else {
+    guard case .list(let request) = informer.dueAction(now: now) else {
       Issue.record("a pause ends with a list")
       return wait
     }
@@ -48,51 +48,51 @@ private func page(
   }
 
   @Test mutating func `lists in pages of one revision and watches from the next`() {
-    guard case .list(let first) = informer.beginListing() else {
+    guard case .list(let first) = informer.startListing() else {
       return #expect(Bool(false), "a list")
     }
     #expect(first.key == "/nodes/" && first.rangeEnd == "/nodes0")
     #expect(first.limit == 500 && first.revision == 0 && !first.serializable)
     guard
-      case .list(let second) = take(
+      case .list(let second) = handle(
         page([value(1, mod: 3), value(2, mod: 9)], at: 40, more: true))
     else { return #expect(Bool(false), "there is more") }
     #expect(second.key == Bytes(value(2, mod: 9).key.array + [0]))
     #expect(second.rangeEnd == "/nodes0" && second.revision == 40)
     // The store has moved on; the list has not.
     let found = [value(1, mod: 3), value(2, mod: 9), value(3, mod: 4)]
-    #expect(take(page([found[2]], at: 44)) == .listed(found))
+    #expect(handle(page([found[2]], at: 44)) == .listed(found))
     #expect(informer.revision == 40)
-    let watch = informer.follow(StoreWatchID(7))
+    let watch = informer.startWatch(StoreWatchID(7))
     #expect(watch.startRevision == 41 && watch.progressNotify)
     #expect(watch.key == "/nodes/" && watch.rangeEnd == "/nodes0")
     #expect(informer.watch == StoreWatchID(7))
   }
 
   @Test mutating func `holds only the last page for who takes them as they come`() {
-    informer.keepsPages = false
-    _ = informer.beginListing()
-    _ = take(page([value(1, mod: 3)], at: 40, more: true))
-    #expect(take(page([value(2, mod: 4)], at: 41)) == .listed([value(2, mod: 4)]))
+    informer.accumulatesPages = false
+    _ = informer.startListing()
+    _ = handle(page([value(1, mod: 3)], at: 40, more: true))
+    #expect(handle(page([value(2, mod: 4)], at: 41)) == .listed([value(2, mod: 4)]))
     #expect(informer.revision == 40)
   }
 
   @Test mutating func `may watch less than it lists`() {
     informer = Informer("/nodes/n1/", watching: "/nodes/n1/desired/")
-    guard case .list(let request) = informer.beginListing() else {
+    guard case .list(let request) = informer.startListing() else {
       return #expect(Bool(false), "a list")
     }
     #expect(request.key == "/nodes/n1/")
-    _ = take(page(at: 40))
-    let watch = informer.follow(StoreWatchID(1))
+    _ = handle(page(at: 40))
+    let watch = informer.startWatch(StoreWatchID(1))
     #expect(watch.key == "/nodes/n1/desired/" && watch.rangeEnd == "/nodes/n1/desired0")
   }
 
   @Test mutating func `events at or below its revision are no news`() {
-    follow(from: 40)
-    let gone = Event(type: .delete, kv: KeyValue(key: value(2, mod: 0).key, modRevision: 42))
-    let next = take(
-      .events(revision: 42, [Event(kv: value(1, mod: 40)), Event(kv: value(1, mod: 41)), gone]))
+    startWatching(from: 40)
+    let deletion = Event(type: .delete, kv: KeyValue(key: value(2, mod: 0).key, modRevision: 42))
+    let next = handle(
+      .events(revision: 42, [Event(kv: value(1, mod: 40)), Event(kv: value(1, mod: 41)), deletion]))
     #expect(
       next
         == .changed([
@@ -103,15 +103,15 @@ private func page(
   }
 
   @Test mutating func `what is compacted is listed anew at once`() {
-    _ = informer.beginListing()
-    _ = take(page([value(1, mod: 3)], at: 40, more: true))
-    guard case .list(let first) = take(.refused(.compacted)) else {
+    _ = informer.startListing()
+    _ = handle(page([value(1, mod: 3)], at: 40, more: true))
+    guard case .list(let first) = handle(.rejected(.compacted)) else {
       return #expect(Bool(false), "the list begins anew")
     }
     #expect(first.revision == 0 && first.key == "/nodes/")
-    #expect(take(page([value(2, mod: 50)], at: 60)) == .listed([value(2, mod: 50)]))
-    _ = informer.follow(StoreWatchID(1))
-    guard case .list(let second) = take(.compacted(oldest: 90)) else {
+    #expect(handle(page([value(2, mod: 50)], at: 60)) == .listed([value(2, mod: 50)]))
+    _ = informer.startWatch(StoreWatchID(1))
+    guard case .list(let second) = handle(.compacted(oldest: 90)) else {
       return #expect(Bool(false), "the watch gives way to a list")
     }
     #expect(second.revision == 0 && informer.watch == nil)
@@ -120,53 +120,54 @@ private func page(
 
   @Test mutating func `a watch that is refused after each list waits longer each time`() throws {
     var waits: [Duration] = []
-    _ = informer.beginListing()
+    _ = informer.startListing()
     for _ in 0..<10 {
-      _ = take(page(at: 40))
-      _ = informer.follow(StoreWatchID(1))
-      #expect(take(.ended(.permissionDenied)) == .pause(.permissionDenied))
-      waits.append(try waitOut())
+      _ = handle(page(at: 40))
+      _ = informer.startWatch(StoreWatchID(1))
+      #expect(handle(.ended(.permissionDenied)) == .pause(.permissionDenied))
+      waits.append(try advancePastBackoff())
     }
     #expect(waits[0] <= .milliseconds(150) && waits.last == .seconds(5))
     // One that delivers is well again.
-    _ = take(page(at: 40))
-    _ = informer.follow(StoreWatchID(1))
-    #expect(take(.events(revision: 41, [])) == .changed([]))
-    _ = take(.ended(.permissionDenied))
-    #expect(try waitOut() <= .milliseconds(150))
+    _ = handle(page(at: 40))
+    _ = informer.startWatch(StoreWatchID(1))
+    #expect(handle(.events(revision: 41, [])) == .changed([]))
+    _ = handle(.ended(.permissionDenied))
+    #expect(try advancePastBackoff() <= .milliseconds(150))
   }
 
   @Test mutating func `a list without an answer waits longer each time, up to five seconds`()
     throws
   {
     var waits: [Duration] = []
-    _ = informer.beginListing()
+    _ = informer.startListing()
     for _ in 0..<10 {
-      #expect(take(.unknown) == .pause(nil))
-      waits.append(try waitOut())
+      #expect(handle(.unknown) == .pause(nil))
+      waits.append(try advancePastBackoff())
     }
     #expect(waits[0] >= .milliseconds(100) && waits[0] <= .milliseconds(150))
     #expect(waits.allSatisfy { $0 <= .seconds(5) } && waits.last == .seconds(5))
   }
 
   @Test mutating func `asks how far its watch is, once and while somebody waits`() {
-    follow(from: 40)
-    #expect(informer.due(now: now) == nil)
-    informer.want(42)
-    #expect(informer.due(now: now) == .requestProgress(StoreWatchID(1)))
-    #expect(informer.due(now: now) == nil && informer.nextDue == nil)
+    startWatching(from: 40)
+    #expect(informer.dueAction(now: now) == nil)
+    informer.requireRevision(42)
+    #expect(informer.dueAction(now: now) == .requestProgress(StoreWatchID(1)))
+    #expect(informer.dueAction(now: now) == nil && informer.nextDue == nil)
     // Its member lags behind: it is asked again in a while.
-    _ = take(.events(revision: 41, []))
-    #expect(informer.due(now: now) == nil)
-    #expect(informer.nextDue == now + Informer.progressPause)
+    _ = handle(.events(revision: 41, []))
+    #expect(informer.dueAction(now: now) == nil)
+    #expect(informer.nextDue == now + Informer.progressRequestInterval)
     #expect(
-      informer.due(now: now + Informer.progressPause) == .requestProgress(StoreWatchID(1)))
-    _ = take(.events(revision: 42, []))
+      informer.dueAction(now: now + Informer.progressRequestInterval)
+        == .requestProgress(StoreWatchID(1)))
+    _ = handle(.events(revision: 42, []))
     #expect(informer.nextDue == nil)
   }
 
   @Test mutating func `a store that names the last revision of all is followed, not trapped on`() {
-    follow(from: .max)
-    #expect(informer.follow(StoreWatchID(2)).startRevision == .max)
+    startWatching(from: .max)
+    #expect(informer.startWatch(StoreWatchID(2)).startRevision == .max)
   }
 }

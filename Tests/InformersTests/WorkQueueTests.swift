@@ -15,57 +15,59 @@ private func at(_ milliseconds: Int64) -> Instant {
     var queue = Queue(informers: 1)
     for name in ["b", "a", "b", "c", "a"] { queue.add(name) }
     #expect(queue.depth == 3)
-    #expect([queue.take(), queue.take(), queue.take()] == ["b", "a", "c"])
-    #expect(queue.take() == nil)
+    #expect([queue.dequeue(), queue.dequeue(), queue.dequeue()] == ["b", "a", "c"])
+    #expect(queue.dequeue() == nil)
   }
 
   @Test func `a group with many keys delays each key of another group by one`() {
     var queue = Queue(informers: 1) { String($0.prefix(1)) }
     for name in ["a1", "a2", "a3", "a4", "b1", "b2"] { queue.add(name) }
-    #expect((0..<6).compactMap { _ in queue.take() } == ["a1", "b1", "a2", "b2", "a3", "a4"])
+    #expect((0..<6).compactMap { _ in queue.dequeue() } == ["a1", "b1", "a2", "b2", "a3", "a4"])
   }
 
   @Test mutating func `a key is not planned twice at once, and once more however often added`() {
     var queue = Queue(informers: 1)
     queue.add("a")
-    #expect(queue.take() == "a")
+    #expect(queue.dequeue() == "a")
     for _ in 0..<3 { queue.add("a") }
-    #expect(queue.take() == nil)
-    queue.finish("a", .done(lookAgain: nil), needs: [], now: at(0), random: &random)
-    #expect(queue.take() == "a")
-    queue.finish("a", .done(lookAgain: nil), needs: [], now: at(0), random: &random)
-    #expect(queue.take() == nil)
+    #expect(queue.dequeue() == nil)
+    queue.finish("a", .done(requeueAfter: nil), requirements: [], now: at(0), random: &random)
+    #expect(queue.dequeue() == "a")
+    queue.finish("a", .done(requeueAfter: nil), requirements: [], now: at(0), random: &random)
+    #expect(queue.dequeue() == nil)
     #expect(queue.count == 0)
   }
 
   @Test mutating func `a pause delays only the next plan of its own key`() {
     var queue = Queue(informers: 1)
     queue.add("a")
-    _ = queue.take()
+    _ = queue.dequeue()
     queue.finish(
-      "a", .done(lookAgain: nil), needs: [], pause: .milliseconds(50), now: at(0), random: &random)
+      "a", .done(requeueAfter: nil), requirements: [], pause: .milliseconds(50), now: at(0),
+      random: &random)
     for name in ["a", "b"] { queue.add(name) }
     queue.runTimers(at(49))
-    #expect([queue.take(), queue.take()] == ["b", nil])
+    #expect([queue.dequeue(), queue.dequeue()] == ["b", nil])
     #expect(queue.nextDue == at(50))
     queue.runTimers(at(50))
-    #expect(queue.take() == "a")
+    #expect(queue.dequeue() == "a")
   }
 
   @Test mutating func `a key waits until every informer has seen what it wrote`() {
     var queue = Queue(informers: 2)
     queue.add("a")
-    _ = queue.take()
+    _ = queue.dequeue()
     queue.add("a")
     let needs = [
-      Queue.Need(informer: 0, revision: 7), Queue.Need(informer: 1, revision: 9),
+      Queue.RequiredRevision(informer: 0, revision: 7),
+      Queue.RequiredRevision(informer: 1, revision: 9),
     ]
-    queue.finish("a", .done(lookAgain: nil), needs: needs, now: at(0), random: &random)
+    queue.finish("a", .done(requeueAfter: nil), requirements: needs, now: at(0), random: &random)
     queue.advance(informer: 1, to: 8)
     queue.advance(informer: 0, to: 7)
-    #expect(queue.take() == nil)
+    #expect(queue.dequeue() == nil)
     queue.advance(informer: 1, to: 9)
-    #expect(queue.take() == "a")
+    #expect(queue.dequeue() == "a")
   }
 
   @Test mutating func `a failed key comes back by itself, each time later, and at last every 30 s`()
@@ -75,8 +77,8 @@ private func at(_ milliseconds: Int64) -> Instant {
     var delays: [Duration] = []
     queue.add("a")
     for _ in 0..<20 {
-      #expect(queue.take() == "a")
-      queue.finish("a", .failed, needs: [], now: now, random: &random)
+      #expect(queue.dequeue() == "a")
+      queue.finish("a", .failed, requirements: [], now: now, random: &random)
       guard let due = queue.nextDue else { return #expect(Bool(false), "no timer") }
       delays.append(due - now)
       queue.runTimers(Instant(nanoseconds: due.nanoseconds - 1))
@@ -96,42 +98,42 @@ private func at(_ milliseconds: Int64) -> Instant {
   @Test mutating func `success forgets the failures before it`() {
     var queue = Queue(informers: 1)
     queue.add("a")
-    for outcome in [Queue.Outcome.failed, .failed, .done(lookAgain: nil), .failed] {
+    for outcome in [Queue.Outcome.failed, .failed, .done(requeueAfter: nil), .failed] {
       queue.add("a")
-      _ = queue.take()
-      queue.finish("a", outcome, needs: [], now: at(0), random: &random)
+      _ = queue.dequeue()
+      queue.finish("a", outcome, requirements: [], now: at(0), random: &random)
     }
     queue.runTimers(at(8))
-    #expect(queue.take() == "a")
+    #expect(queue.dequeue() == "a")
   }
 
   @Test mutating func `a change does not wait for the back-off`() {
     var queue = Queue(informers: 1)
     queue.add("a")
-    _ = queue.take()
-    queue.finish("a", .failed, needs: [], now: at(0), random: &random)
+    _ = queue.dequeue()
+    queue.finish("a", .failed, requirements: [], now: at(0), random: &random)
     queue.add("a")
-    #expect(queue.take() == "a")
+    #expect(queue.dequeue() == "a")
     // Its timer is void: the key was planned.
-    queue.finish("a", .done(lookAgain: nil), needs: [], now: at(1), random: &random)
+    queue.finish("a", .done(requeueAfter: nil), requirements: [], now: at(1), random: &random)
     queue.runTimers(at(60_000))
-    #expect(queue.take() == nil)
+    #expect(queue.dequeue() == nil)
   }
 
   @Test mutating func `look again comes at its time, and a later plan replaces it`() {
     var queue = Queue(informers: 1)
     queue.add("a")
-    _ = queue.take()
+    _ = queue.dequeue()
     queue.finish(
-      "a", .done(lookAgain: .seconds(5)), needs: [], now: at(0), random: &random)
+      "a", .done(requeueAfter: .seconds(5)), requirements: [], now: at(0), random: &random)
     #expect(queue.nextDue == at(5000))
     queue.add("a")
-    _ = queue.take()
+    _ = queue.dequeue()
     queue.finish(
-      "a", .done(lookAgain: .seconds(9)), needs: [], now: at(1000), random: &random)
+      "a", .done(requeueAfter: .seconds(9)), requirements: [], now: at(1000), random: &random)
     queue.runTimers(at(5000))
-    #expect(queue.take() == nil)
+    #expect(queue.dequeue() == nil)
     queue.runTimers(at(10_000))
-    #expect(queue.take() == "a")
+    #expect(queue.dequeue() == "a")
   }
 }

@@ -38,19 +38,19 @@ import Testing
       var text = Array(
         #"{"m":{"uid":"a-\"b\\","n":[1,-20,{"c":null}]},"s":{"x":true,"uid":{}},"k":"v"}"#.utf8)
       for _ in 0..<random.below(3) {
-        let place = Int(random.below(UInt64(text.count)))
+        let position = Int(random.below(UInt64(text.count)))
         switch random.below(3) {
-        case 0: text.remove(at: place)
-        case 1: text[place] = text[Int(random.below(UInt64(text.count)))]
-        default: text.insert(Array(#"{}[]",:\ 01.-eu"#.utf8)[Int(random.below(15))], at: place)
+        case 0: text.remove(at: position)
+        case 1: text[position] = text[Int(random.below(UInt64(text.count)))]
+        default: text.insert(Array(#"{}[]",:\ 01.-eu"#.utf8)[Int(random.below(15))], at: position)
         }
       }
       guard let outline = JSONOutline(Bytes(text)) else { continue }
       outlined += 1
-      let whole = try JSONValue(parsing: Bytes(text))
+      let complete = try JSONValue(parsing: Bytes(text))
       for (outer, inner) in [("m", "uid"), ("m", "n"), ("s", "x"), ("s", "uid"), ("k", "v")] {
         let part = try outline[Bytes(outer), Bytes(inner)].map { try JSONValue(parsing: $0) }
-        #expect(part == whole[outer]?[inner], "\(Bytes(text))")
+        #expect(part == complete[outer]?[inner], "\(Bytes(text))")
       }
     }
     #expect(outlined > 100)

@@ -161,12 +161,12 @@ private func parse(_ text: String) throws -> JSONValue { try JSONValue(parsing: 
     for _ in 0..<20_000 {
       var mutated = Array(seed.utf8)
       for _ in 0..<Int.random(in: 1...3, using: &random) {
-        let place = Int.random(in: 0..<mutated.count, using: &random)
+        let position = Int.random(in: 0..<mutated.count, using: &random)
         switch Int.random(in: 0..<3, using: &random) {
-        case 0: mutated[place] = UInt8.random(in: 0...255, using: &random)
-        case 1: mutated.remove(at: place)
+        case 0: mutated[position] = UInt8.random(in: 0...255, using: &random)
+        case 1: mutated.remove(at: position)
         default:
-          mutated.insert(mutated[Int.random(in: 0..<mutated.count, using: &random)], at: place)
+          mutated.insert(mutated[Int.random(in: 0..<mutated.count, using: &random)], at: position)
         }
       }
       guard let value = try? JSONValue(parsing: Bytes(mutated)) else { continue }

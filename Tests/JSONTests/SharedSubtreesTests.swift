@@ -9,7 +9,7 @@ private func share(_ text: String, _ subtrees: inout SharedSubtrees) throws -> J
 private let container = #"{"name":"main","image":"registry.k8s.io/pause:3.10","args":["a{","b]"]}"#
 
 /// Where the members of an object lie in memory.
-private func place(_ value: JSONValue?) -> UInt? {
+private func address(_ value: JSONValue?) -> UInt? {
   value?.object?.members.withUnsafeBufferPointer { UInt(bitPattern: $0.baseAddress) }
 }
 
@@ -23,10 +23,10 @@ private func place(_ value: JSONValue?) -> UInt? {
     let first = try share(texts[0], &subtrees)
     let second = try share(texts[1], &subtrees)
     #expect(second == (try JSONValue(parsing: Bytes(texts[1]))))
-    #expect(place(first["labels"]) == place(second["labels"]))
-    #expect(place(first["containers"]?[0]) == place(second["containers"]?[0]))
+    #expect(address(first["labels"]) == address(second["labels"]))
+    #expect(address(first["containers"]?[0]) == address(second["containers"]?[0]))
     // Nobody asked for these.
-    #expect(place(first["other"]?[0]) != place(second["other"]?[0]))
+    #expect(address(first["other"]?[0]) != address(second["other"]?[0]))
   }
 
   @Test func `a change of one value leaves the other as it was`() throws {
@@ -88,7 +88,7 @@ private func place(_ value: JSONValue?) -> UInt? {
     func labels(_ number: Int) -> String { #"{"labels":{"application":"number \#(number)"}}"# }
     let first = try share(labels(0), &subtrees)
     for number in 1...50_000 { _ = try share(labels(number), &subtrees) }
-    #expect(place(try share(labels(0), &subtrees)["labels"]) == place(first["labels"]))
+    #expect(address(try share(labels(0), &subtrees)["labels"]) == address(first["labels"]))
     #expect(subtrees.count < 6000)
   }
 
@@ -146,9 +146,9 @@ private func place(_ value: JSONValue?) -> UInt? {
     for _ in 0..<500 {
       var text = original
       for _ in 0..<random.below(3) {
-        let place = start.utf8.count + random.below(text.count - start.utf8.count)
+        let address = start.utf8.count + random.below(text.count - start.utf8.count)
         let inserted = (0..<random.below(2)).map { _ in damage[random.below(damage.count)] }
-        text.replaceSubrange(place..<place + random.below(2), with: inserted)
+        text.replaceSubrange(address..<address + random.below(2), with: inserted)
       }
       let shared = try? JSONValue(parsing: Bytes(text), sharing: &subtrees)
       let alone = try? JSONValue(parsing: Bytes(text))
@@ -188,18 +188,18 @@ private func place(_ value: JSONValue?) -> UInt? {
 
   @Test func `objects of many members find a name that comes twice`() throws {
     let members = (0..<40).map { #""member \#($0)":\#($0)"# }
-    let whole = try JSONValue(parsing: Bytes("{\(members.joined(separator: ","))}"))
-    #expect(whole.object?.count == 40)
-    #expect(whole["member 39"] == 39)
-    for twin in [0, 16, 17, 39] {
-      let text = Bytes("{\((members + [members[twin]]).joined(separator: ","))}")
+    let parsed = try JSONValue(parsing: Bytes("{\(members.joined(separator: ","))}"))
+    #expect(parsed.object?.count == 40)
+    #expect(parsed["member 39"] == 39)
+    for duplicate in [0, 16, 17, 39] {
+      let text = Bytes("{\((members + [members[duplicate]]).joined(separator: ","))}")
       #expect(throws: JSONError.self) { try JSONValue(parsing: text) }
-      var places: [String] = []
+      var paths: [String] = []
       let last = try JSONValue(
-        parsing: Bytes("{\(members.joined(separator: ",")),\"member \(twin)\":-1}"),
-        duplicates: &places)
-      #expect(places == ["member \(twin)"])
-      #expect(last["member \(twin)"] == -1)
+        parsing: Bytes("{\(members.joined(separator: ",")),\"member \(duplicate)\":-1}"),
+        duplicates: &paths)
+      #expect(paths == ["member \(duplicate)"])
+      #expect(last["member \(duplicate)"] == -1)
       #expect(last.object?.count == 40)
     }
   }

@@ -7,7 +7,7 @@ private func share(_ text: String, _ subtrees: inout SharedSubtrees) throws -> J
 }
 
 /// Where a text's bytes lie in memory.
-private func place(_ value: JSONValue?) -> UInt? {
+private func address(_ value: JSONValue?) -> UInt? {
   value?.string?.utf8.withContiguousStorageIfAvailable { UInt(bitPattern: $0.baseAddress) }
 }
 
@@ -19,9 +19,9 @@ private func place(_ value: JSONValue?) -> UInt? {
     let first = try share(#"{"metadata":{"uid":"\#(uid)"}}"#, &subtrees)
     let second = try share(#"{"involvedObject":{"uid":"\#(uid)"}}"#, &subtrees)
     #expect(second["involvedObject"]?["uid"]?.string == uid)
-    #expect(place(second["involvedObject"]?["uid"]) == place(first["metadata"]?["uid"]))
+    #expect(address(second["involvedObject"]?["uid"]) == address(first["metadata"]?["uid"]))
     let alone = try JSONValue(parsing: Bytes(#"{"uid":"\#(uid)"}"#))
-    #expect(place(alone["uid"]) != place(first["metadata"]?["uid"]))
+    #expect(address(alone["uid"]) != address(first["metadata"]?["uid"]))
   }
 
   @Test func `an escaped text is the same one`() throws {
@@ -29,7 +29,7 @@ private func place(_ value: JSONValue?) -> UInt? {
     let values = try share(
       #"["a text with \"quotes\"","a text with \u0022quotes\u0022"]"#, &subtrees)
     #expect(values[1]?.string == #"a text with "quotes""#)
-    #expect(place(values[0]) == place(values[1]))
+    #expect(address(values[0]) == address(values[1]))
   }
 
   /// They meet in the table, which looks at the first and the last eight bytes.

@@ -9,7 +9,7 @@ private func parse(_ text: String) throws -> JSONValue {
   return documents[0].value
 }
 
-private func refusal(_ text: String, _ options: YAMLOptions = YAMLOptions()) -> YAMLError? {
+private func parseError(_ text: String, _ options: YAMLOptions = YAMLOptions()) -> YAMLError? {
   do throws(YAMLError) {
     _ = try YAMLDocument.documents(in: Bytes(text), options: options)
     return nil
@@ -19,15 +19,15 @@ private func refusal(_ text: String, _ options: YAMLOptions = YAMLOptions()) -> 
 }
 
 /// Equal but for how a float is written.
-private func alike(_ left: JSONValue, _ right: JSONValue) -> Bool {
+private func isEquivalent(_ left: JSONValue, _ right: JSONValue) -> Bool {
   switch (left, right) {
   case (.number(let left), .number(let right)): left == right || left.double == right.double
   case (.array(let left), .array(let right)):
-    left.count == right.count && zip(left, right).allSatisfy(alike)
+    left.count == right.count && zip(left, right).allSatisfy(isEquivalent)
   case (.object(let left), .object(let right)):
     left.count == right.count
       && left.members.allSatisfy { member in
-        right[member.name].map { alike(member.value, $0) } ?? false
+        right[member.name].map { isEquivalent(member.value, $0) } ?? false
       }
   default: left == right
   }
@@ -43,23 +43,23 @@ private func recorded(_ name: String) throws -> JSONValue {
   return try JSONValue(parsing: Bytes([UInt8](data)))
 }
 
-private func made(_ random: inout PRNG, depth: Int) -> JSONValue {
+private func randomValue(_ random: inout PRNG, depth: Int) -> JSONValue {
   switch random.below(depth < 4 ? 7 : 5) {
   case 0: return .null
   case 1: return .bool(random.below(2) == 0)
   case 2: return .number(JSONNumber(Int64(bitPattern: random.next() >> random.below(60))))
-  case 3, 4: return .string(word(&random))
-  case 5: return .array((0..<random.below(4)).map { _ in made(&random, depth: depth + 1) })
+  case 3, 4: return .string(randomString(&random))
+  case 5: return .array((0..<random.below(4)).map { _ in randomValue(&random, depth: depth + 1) })
   default:
     var object = JSONObject()
     for _ in 0..<random.below(4) {
-      object[word(&random)] = made(&random, depth: depth + 1)
+      object[randomString(&random)] = randomValue(&random, depth: depth + 1)
     }
     return .object(object)
   }
 }
 
-private func word(_ random: inout PRNG) -> String {
+private func randomString(_ random: inout PRNG) -> String {
   let letters = Array("a: -#\"\\\n\t{}[],&*!|>'%@`\u{1}é😀y<=")
   return String((0..<random.below(8)).map { _ in letters[random.below(letters.count)] })
 }
@@ -74,7 +74,7 @@ private func word(_ random: inout PRNG) -> String {
       do throws(YAMLError) {
         let values = try YAMLDocument.documents(in: Bytes(text)).map(\.value)
         #expect(
-          alike(.array(values), .array(expected)),
+          isEquivalent(.array(values), .array(expected)),
           "\(text)\n\(JSONValue.array(values).text())\n\(JSONValue.array(expected).text())")
       } catch {
         Issue.record("\(error)\n\(text)")
@@ -104,7 +104,7 @@ private func word(_ random: inout PRNG) -> String {
     #expect(cases.count > 25)
     for example in cases {
       let text = try #require(example["yaml"]?.string)
-      let error = refusal(text)
+      let error = parseError(text)
       #expect(error != nil, "\(text)")
       let lines = (example["lines"]?.array ?? []).compactMap(\.int64)
       #expect(
@@ -115,12 +115,14 @@ private func word(_ random: inout PRNG) -> String {
 
   /// sigs.k8s.io/yaml, which kubectl reads manifests with, takes YAML 1.1's words.
   @Test func `plain words mean what they mean to kubectl`() throws {
-    for word in ["y", "Y", "yes", "Yes", "YES", "on", "On", "ON", "true", "True", "TRUE"] {
-      #expect(try parse("a: \(word)") == ["a": true])
-      #expect(try parse("a: '\(word)'") == ["a": .string(word)])
+    for randomString in ["y", "Y", "yes", "Yes", "YES", "on", "On", "ON", "true", "True", "TRUE"] {
+      #expect(try parse("a: \(randomString)") == ["a": true])
+      #expect(try parse("a: '\(randomString)'") == ["a": .string(randomString)])
     }
-    for word in ["n", "N", "no", "No", "NO", "off", "Off", "OFF", "false", "False", "FALSE"] {
-      #expect(try parse("a: \(word)") == ["a": false])
+    for randomString in [
+      "n", "N", "no", "No", "NO", "off", "Off", "OFF", "false", "False", "FALSE",
+    ] {
+      #expect(try parse("a: \(randomString)") == ["a": false])
     }
     #expect(
       try parse("[0o17, 017, 0x1f, 0b11, 1_000, +5, -0x10]") == [15, 15, 31, 3, 1000, 5, -16])
@@ -132,7 +134,7 @@ private func word(_ random: inout PRNG) -> String {
       try parse("[2001-12-14, 12:30, 1.2.3.4, 10Gi, 500m]")
         == ["2001-12-14", "12:30", "1.2.3.4", "10Gi", "500m"])
     for text in [".inf", "-.INF", ".nan"] {
-      #expect(refusal("a: \(text)")?.reason == .notFinite(text))
+      #expect(parseError("a: \(text)")?.reason == .notFinite(text))
     }
     #expect(try parse("a: 1e999") == ["a": "1e999"])
   }
@@ -149,15 +151,15 @@ private func word(_ random: inout PRNG) -> String {
     let document = try #require(
       try YAMLDocument.documents(in: "b: &b {a: 0}\na: 1\nc: {<<: *b, a: 5}\na: 3").first)
     #expect(document.value == ["b": ["a": 0], "a": 3, "c": ["a": 5]])
-    let places = document.duplicateKeys.map { [$0.first.line, $0.position.line] }
-    #expect(places == [[2, 4]] && document.duplicateKeys[0].name == "a")
+    let locations = document.duplicateKeys.map { [$0.first.line, $0.position.line] }
+    #expect(locations == [[2, 4]] && document.duplicateKeys[0].name == "a")
     #expect(document.positions.position(of: "a") == TextPosition(line: 4, column: 1))
   }
 
   @Test func `keys are texts`() {
-    #expect(refusal("? [a]\n: b")?.reason == .keyIsNoScalar)
-    #expect(refusal("null: b")?.reason == .keyIsNoScalar)
-    #expect(refusal("a: 1\n<<: 5")?.reason == .badMerge)
+    #expect(parseError("? [a]\n: b")?.reason == .nonScalarKey)
+    #expect(parseError("null: b")?.reason == .nonScalarKey)
+    #expect(parseError("a: 1\n<<: 5")?.reason == .badMerge)
   }
 
   @Test func `errors say what was expected, and where`() {
@@ -176,7 +178,7 @@ private func word(_ random: inout PRNG) -> String {
       ),
     ]
     for (text, expected) in cases {
-      let found = refusal(text)?.description ?? "read"
+      let found = parseError(text)?.description ?? "read"
       #expect(found.hasPrefix(expected), "\(text): \(found)")
     }
   }
@@ -186,15 +188,15 @@ private func word(_ random: inout PRNG) -> String {
       let alias = Array(repeating: "*a\(level - 1)", count: 10).joined(separator: ", ")
       return text + "a\(level): &a\(level) [\(alias)]\n"
     }
-    #expect(refusal(bomb)?.reason == .aliasesTooLarge(limit: 3 << 20))
-    #expect(refusal(bomb, YAMLOptions(valuesMax: 1000))?.reason == .tooManyValues(limit: 1000))
-    #expect(refusal("&a [*a]")?.reason == .unknownAnchor("a"))
+    #expect(parseError(bomb)?.reason == .aliasesTooLarge(limit: 3 << 20))
+    #expect(parseError(bomb, YAMLOptions(valuesMax: 1000))?.reason == .tooManyValues(limit: 1000))
+    #expect(parseError("&a [*a]")?.reason == .unknownAnchor("a"))
     let deep = String(repeating: "[", count: 100_000)
-    #expect(refusal(deep)?.reason == .tooDeep(limit: 128))
+    #expect(parseError(deep)?.reason == .tooDeep(limit: 128))
     let nested = String(repeating: "[", count: 200) + String(repeating: "]", count: 200)
-    #expect(refusal(nested)?.reason == .tooDeep(limit: 128))
-    #expect(refusal(String(repeating: "- ", count: 50_000))?.reason == .tooDeep(limit: 128))
-    #expect(refusal("a: bc", YAMLOptions(bytesMax: 4))?.reason == .tooLong(limit: 4))
+    #expect(parseError(nested)?.reason == .tooDeep(limit: 128))
+    #expect(parseError(String(repeating: "- ", count: 50_000))?.reason == .tooDeep(limit: 128))
+    #expect(parseError("a: bc", YAMLOptions(bytesMax: 4))?.reason == .tooLong(limit: 4))
   }
 }
 
@@ -281,7 +283,7 @@ private func word(_ random: inout PRNG) -> String {
   }
 
   @Test func `a path names its key's line, a missing field its parent's`() throws {
-    let places = try positions(
+    let locations = try positions(
       """
       # manifest
       metadata:
@@ -306,7 +308,7 @@ private func word(_ random: inout PRNG) -> String {
       ("spec.template.spec.containers[7].name", 8, 7), ("spec..[", 4, 1),
     ]
     for (path, line, column) in expected {
-      #expect(places.position(of: path) == TextPosition(line: line, column: column), "\(path)")
+      #expect(locations.position(of: path) == TextPosition(line: line, column: column), "\(path)")
     }
   }
 
@@ -329,12 +331,13 @@ private func word(_ random: inout PRNG) -> String {
     for _ in 0..<6_000 {
       var bytes = Array(texts[random.below(texts.count)].utf8)
       for _ in 0...random.below(6) {
-        let place = random.below(bytes.count + 1)
+        let position = random.below(bytes.count + 1)
         switch random.below(4) {
-        case 0: bytes.insert(alphabet[random.below(alphabet.count)], at: place)
-        case 1 where place < bytes.count: bytes[place] = alphabet[random.below(alphabet.count)]
-        case 2 where place < bytes.count: bytes.remove(at: place)
-        default: bytes = Array(bytes.prefix(place))
+        case 0: bytes.insert(alphabet[random.below(alphabet.count)], at: position)
+        case 1 where position < bytes.count:
+          bytes[position] = alphabet[random.below(alphabet.count)]
+        case 2 where position < bytes.count: bytes.remove(at: position)
+        default: bytes = Array(bytes.prefix(position))
         }
       }
       let lines = bytes.count { $0 == 0x0A || $0 == 0x0D } + 1
@@ -353,7 +356,7 @@ private func word(_ random: inout PRNG) -> String {
   @Test func `any JSON text means the same as YAML`() throws {
     var random = PRNG(seed: 11)
     for _ in 0..<500 {
-      let value = made(&random, depth: 0)
+      let value = randomValue(&random, depth: 0)
       for style in [JSONStyle.compact, .indented] {
         let text = value.text(style)
         #expect(try parse(text) == value, "\(text)")
@@ -412,12 +415,12 @@ private func word(_ random: inout PRNG) -> String {
   @Test func `what is written is read as it was`() throws {
     var random = PRNG(seed: 5)
     for _ in 0..<1_500 {
-      let value = made(&random, depth: 0)
+      let value = randomValue(&random, depth: 0)
       #expect(try parse(value.yaml) == value, "\(value.text())\n\(value.yaml)")
     }
     for example in try #require(try recorded()["read"]?.array) {
       let value = try #require(example["json"])
-      #expect(alike(try parse(value.yaml), value), "\(value.yaml)")
+      #expect(isEquivalent(try parse(value.yaml), value), "\(value.yaml)")
     }
   }
 }

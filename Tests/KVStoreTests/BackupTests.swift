@@ -4,7 +4,7 @@ import KVStore
 import Testing
 
 @Suite struct `A backup` {
-  private func filled() throws -> Store {
+  private func makePopulatedStore() throws -> Store {
     let store = Store()
     try store.grant(5, ttl: 60)
     var random = PRNG(seed: 3)
@@ -20,11 +20,12 @@ import Testing
     return store
   }
 
-  private func restore(_ writing: inout BackupWriting, meanwhile: () throws -> Void) throws -> Store
+  private func restore(_ backup: inout IncrementalBackup, meanwhile: () throws -> Void) throws
+    -> Store
   {
     var buffer = ByteBuffer()
-    while !writing.isFinished {
-      buffer.write(writing.next(bytesMax: 1_000))
+    while !backup.isFinished {
+      buffer.write(backup.next(bytesMax: 1_000))
       try meanwhile()
     }
     let file = buffer.take()
@@ -35,28 +36,28 @@ import Testing
   }
 
   @Test func `holds every revision and lease of its start, whatever happens meanwhile`() throws {
-    let (store, twin) = (try filled(), try filled())
-    var writing = try store.space.beginBackup(identity: nil)
-    let restored = try restore(&writing) {
+    let (store, reference) = (try makePopulatedStore(), try makePopulatedStore())
+    var backup = try store.space.startBackup(identity: nil)
+    let restored = try restore(&backup) {
       try store.put("k1", "later")
       try store.compact(store.space.revision)
       store.finishCompaction()
     }
-    #expect(restored.space.revision == twin.space.revision)
-    for revision in 200...twin.space.revision {
+    #expect(restored.space.revision == reference.space.revision)
+    for revision in 200...reference.space.revision {
       let found = try restored.range("k", "l", revision: revision).kvs
-      #expect(found == (try twin.range("k", "l", revision: revision).kvs), "at \(revision)")
+      #expect(found == (try reference.range("k", "l", revision: revision).kvs), "at \(revision)")
     }
     #expect(throws: KVError.compacted) { try restored.range("k", "l", revision: 199) }
-    let held = try twin.timeToLive(5, keys: true).keys
+    let held = try reference.timeToLive(5, keys: true).keys
     #expect(try !held.isEmpty && restored.timeToLive(5, keys: true).keys == held)
   }
 
   @Test func `that begins anew hands out no revision twice, and ends older watches`() throws {
-    let store = try filled()
-    var writing = try store.space.beginBackup(identity: nil)
-    let restored = try restore(&writing) {}
-    restored.space.beginAnew(with: MemberList(version: 1), skippingRevisions: 1_000)
+    let store = try makePopulatedStore()
+    var backup = try store.space.startBackup(identity: nil)
+    let restored = try restore(&backup) {}
+    restored.space.startNewCluster(with: MemberList(version: 1), skippingRevisions: 1_000)
     #expect(try restored.range("k", "l").kvs == store.range("k", "l").kvs)
     #expect(try restored.put("k1").header?.revision == store.space.revision + 1_001)
     restored.watch(WatchCreateRequest(key: "k1", startRevision: store.space.revision + 5))

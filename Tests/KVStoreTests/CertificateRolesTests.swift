@@ -25,7 +25,7 @@ private func node(_ name: Bytes) -> ClientIdentity {
 }
 
 /// A store with the roles in force and something of everybody's in it.
-private func guarded() throws -> Store {
+private func makeStoreWithRoles() throws -> Store {
   let store = Store()
   store.identity = root
   for name in ["n1", "n2", "n10"] {
@@ -40,7 +40,7 @@ private func guarded() throws -> Store {
 
 @Suite struct `Certificate roles` {
   @Test func `only an API server can name the user of a write`() throws {
-    let store = try guarded()
+    let store = try makeStoreWithRoles()
     store.watch(WatchCreateRequest(key: "/logs/a", withOrigin: true))
     store.watch(WatchCreateRequest(key: "/logs/a"), stream: 2)
     let put = RequestOp(request: .put(PutRequest(key: "/logs/a")))
@@ -64,7 +64,7 @@ private func guarded() throws -> Store {
 
   @Test(arguments: ["n2", "n10"])
   func `a node reaches no other node's keys`(other: String) throws {
-    let store = try guarded()
+    let store = try makeStoreWithRoles()
     store.identity = node("n1")
     let key = Bytes("/nodes/\(other)/actual/node")
     let end = Bytes("/nodes/\(other)/actual0")
@@ -102,7 +102,7 @@ private func guarded() throws -> Store {
   }
 
   @Test func `a node reads and writes its own`() throws {
-    let store = try guarded()
+    let store = try makeStoreWithRoles()
     store.identity = node("n1")
     try store.put("/nodes/n1/actual/pods/p", "up", prevKv: true)
     try store.put("/nodes/n1/heartbeat")
@@ -115,7 +115,7 @@ private func guarded() throws -> Store {
   }
 
   @Test func `the previous value needs reading and writing needs no reading`() throws {
-    let store = try guarded()
+    let store = try makeStoreWithRoles()
     store.identity = ClientIdentity(commonName: "w", organizations: ["writer"])
     try store.put("/logs/1", "x")
     #expect(throws: KVError.permissionDenied) { try store.put("/logs/1", "y", prevKv: true) }
@@ -128,7 +128,7 @@ private func guarded() throws -> Store {
   }
 
   @Test func `without a certificate nothing is allowed, without a document everything`() throws {
-    let store = try guarded()
+    let store = try makeStoreWithRoles()
     store.identity = nil
     #expect(throws: KVError.permissionDenied) { try store.range("/network/x") }
     #expect(throws: KVError.permissionDenied) { try store.grant(5, ttl: 5) }
@@ -145,7 +145,7 @@ private func guarded() throws -> Store {
 
   @Test(arguments: ["", "n1/actual", "/", "n1/../n2", "{cn}"])
   func `a name cannot leave its place`(name: String) throws {
-    let store = try guarded()
+    let store = try makeStoreWithRoles()
     store.identity = node(Bytes(name))
     for key in ["/nodes/n1/actual/node", "/nodes/n2/actual/node", "/nodes//actual/x"] as [Bytes] {
       #expect(throws: KVError.permissionDenied) { try store.put(key) }
@@ -154,7 +154,7 @@ private func guarded() throws -> Store {
   }
 
   @Test func `a lease is revoked and renewed only by who may write all its keys`() throws {
-    let store = try guarded()
+    let store = try makeStoreWithRoles()
     store.identity = root
     try store.grant(5, ttl: 60)
     try store.put("/nodes/n1/heartbeat", lease: 5)
@@ -172,7 +172,7 @@ private func guarded() throws -> Store {
   }
 
   @Test func `a forbidden key between two permitted ones still protects its lease`() throws {
-    let store = try guarded()
+    let store = try makeStoreWithRoles()
     store.identity = root
     try store.grant(5, ttl: 60)
     for key: Bytes in ["/nodes/n1/actual/node", "/nodes/n1/desired/x", "/nodes/n1/heartbeat"] {
@@ -187,7 +187,7 @@ private func guarded() throws -> Store {
   }
 
   @Test func `a grant opens exactly its key while it exists`() throws {
-    let store = try guarded()
+    let store = try makeStoreWithRoles()
     let secret: Bytes = "/registry/secrets/ns/db"
     store.identity = node("n1")
     #expect(throws: KVError.permissionDenied) { try store.range(secret) }
@@ -213,7 +213,7 @@ private func guarded() throws -> Store {
 
   @Test(arguments: [false, true])
   func `a watch that rests on a grant ends with it`(isCongested: Bool) throws {
-    let store = try guarded()
+    let store = try makeStoreWithRoles()
     store.identity = root
     try store.put("/nodes/n1/grants/registry/secrets/ns/db")
     store.identity = node("n1")
@@ -235,7 +235,7 @@ private func guarded() throws -> Store {
   }
 
   @Test func `replaced roles end the watches that they no longer permit`() throws {
-    let store = try guarded()
+    let store = try makeStoreWithRoles()
     store.identity = node("n1")
     store.watch(WatchCreateRequest(key: "/nodes/n1/", rangeEnd: "/nodes/n10"), stream: 1)
     store.watch(WatchCreateRequest(key: "/network/", rangeEnd: "/network0"), stream: 2)

@@ -6,7 +6,7 @@ import Protobuf
 import Testing
 
 /// A store with everything that a checkpoint holds.
-private func rich() throws -> Store {
+private func makeFullStore() throws -> Store {
   let store = Store(segmentBytes: 1024)
   store.identity = ClientIdentity(commonName: "admin", organizations: ["root"])
   try store.grant(5, ttl: 60)
@@ -28,20 +28,20 @@ private func rich() throws -> Store {
 private let batch = CommandBatch(
   clusterMilliseconds: 1_234_567, wallTime: WallTime(milliseconds: 1_700_000_000_123),
   commands: [
-    Command(
+    KVCommand(
       kind: .put, origin: NodeID(0x8E9E_05C5_2164_694D), request: 300,
       identity: ClientIdentity(commonName: "n1", organizations: ["node", "x"]), body: "body"),
-    Command(kind: .memberAlarm, origin: NodeID(1), request: 0, identity: nil, body: ""),
+    KVCommand(kind: .memberAlarm, origin: NodeID(1), request: 0, identity: nil, body: ""),
   ])
 
 @Suite struct `Formats` {
-  private static let folder = URL(filePath: #filePath)
+  private static let directory = URL(filePath: #filePath)
     .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
     .appending(path: "Fixtures/kvstore")
 
   /// Compares with what an earlier build wrote, so that no format changes unnoticed.
   private func golden(_ name: String, _ bytes: Bytes) throws -> Bytes {
-    let file = Self.folder.appending(path: name)
+    let file = Self.directory.appending(path: name)
     if ProcessInfo.processInfo.environment["UPDATE_FIXTURES"] == "1" {
       try Data(bytes.array).write(to: file)
     }
@@ -79,7 +79,7 @@ private let batch = CommandBatch(
     var withUsers = batch
     withUsers.commands = zip(users, changes).map { user, change in
       let identity = ClientIdentity(commonName: "cn", organizations: [], user: user)
-      return Command(kind: .auth, origin: NodeID(1), request: 2, identity: identity, body: change)
+      return KVCommand(kind: .auth, origin: NodeID(1), request: 2, identity: identity, body: change)
     }
     var buffer = ByteBuffer()
     withUsers.encode(into: &buffer)
@@ -87,13 +87,13 @@ private let batch = CommandBatch(
   }
 
   @Test func `a manifest and a segment are written as ever`() throws {
-    let store = try rich()
+    let store = try makeFullStore()
     let checkpoint = store.space.checkpoint()
     let manifest = try golden("manifest-1.bin", checkpoint.manifest)
     let id = try #require(checkpoint.segments.first)
     let copy = store.space.segment(id)
     _ = try golden("segment-1.bin", try #require(copy))
-    #expect(try KeySpaceRestoration.segments(of: manifest) == checkpoint.segments)
+    #expect(try KeySpaceRestorer.segments(of: manifest) == checkpoint.segments)
     #expect(id.fileName.hasSuffix(".segment"))
   }
 
@@ -102,28 +102,28 @@ private let batch = CommandBatch(
     var random = PRNG(seed: seed)
     var buffer = ByteBuffer()
     batch.encode(into: &buffer)
-    let whole = buffer.take().array
+    let original = buffer.take().array
     for _ in 0..<5000 {
-      let bytes = Self.damaged(whole, &random)
+      let bytes = Self.damaged(original, &random)
       do throws(KVFormatError) {
         let decoded = try CommandBatch(decoding: Bytes(bytes))
         var space = KeySpace()
         var outcomes = AppliedOutcomes()
         space.apply(
-          decoded, answering: NodeID(1), header: ResponseHeader(), into: &outcomes)
+          decoded, respondingTo: NodeID(1), header: ResponseHeader(), into: &outcomes)
       } catch {
         continue
       }
     }
     #expect(throws: KVFormatError.unknownVersion(2)) {
-      try CommandBatch(decoding: Bytes([2] + whole.dropFirst()))
+      try CommandBatch(decoding: Bytes([2] + original.dropFirst()))
     }
   }
 
   /// Checksums are made good again, so that damage reaches what lies behind them.
   @Test(arguments: UInt64(1)...4)
   func `damaged checkpoints are refused or read, and never trap`(seed: UInt64) throws {
-    let store = try rich()
+    let store = try makeFullStore()
     let checkpoint = store.space.checkpoint()
     let segments = try checkpoint.segments.map { id in
       let copy = store.space.segment(id)
@@ -153,14 +153,14 @@ private let batch = CommandBatch(
   }
 
   @Test func `a wrong checksum is named`() throws {
-    let store = try rich()
+    let store = try makeFullStore()
     var manifest = store.space.checkpoint().manifest.array
     manifest[20] ^= 1
     #expect(throws: KVFormatError.self) {
-      _ = try KeySpaceRestoration.segments(of: Bytes(manifest))
+      _ = try KeySpaceRestorer.segments(of: Bytes(manifest))
     }
     let checkpoint = store.space.checkpoint()
-    var restoration = try KeySpaceRestoration(manifest: checkpoint.manifest)
+    var restoration = try KeySpaceRestorer(manifest: checkpoint.manifest)
     let id = try #require(checkpoint.segments.first)
     var refused: KVFormatError?
     do throws(KVFormatError) {
@@ -191,16 +191,16 @@ private let batch = CommandBatch(
   ) -> [UInt8] {
     var bytes = bytes
     for _ in 0..<1 + random.below(3) {
-      let place = random.below(bytes.count)
+      let position = random.below(bytes.count)
       switch random.below(keepingLength ? 3 : 5) {
-      case 0: bytes[place] ^= 1 << UInt8(random.below(8))
-      case 1: bytes[place] = [0, 0x7F, 0x80, 0xFF][random.below(4)]
+      case 0: bytes[position] ^= 1 << UInt8(random.below(8))
+      case 1: bytes[position] = [0, 0x7F, 0x80, 0xFF][random.below(4)]
       case 2:
-        for offset in place..<min(bytes.count, place + 1 + random.below(9)) {
+        for offset in position..<min(bytes.count, position + 1 + random.below(9)) {
           bytes[offset] = UInt8(random.below(256))
         }
-      case 3: bytes.removeSubrange(place..<min(bytes.count, place + 1 + random.below(9)))
-      default: bytes.insert(UInt8(random.below(256)), at: place)
+      case 3: bytes.removeSubrange(position..<min(bytes.count, position + 1 + random.below(9)))
+      default: bytes.insert(UInt8(random.below(256)), at: position)
       }
       if bytes.isEmpty { bytes = [0] }
     }
@@ -210,7 +210,7 @@ private let batch = CommandBatch(
   /// Restores and then does everything with what came out.
   private static func use(_ manifest: Bytes, _ segments: [Bytes]) -> Bool {
     do throws(KVFormatError) {
-      var restoration = try KeySpaceRestoration(
+      var restoration = try KeySpaceRestorer(
         manifest: manifest, configuration: KeySpaceConfiguration(segmentBytes: 1024))
       for segment in segments where restoration.next != nil { try restoration.add(segment) }
       if restoration.next != nil { return false }
@@ -244,7 +244,7 @@ private let batch = CommandBatch(
     }
     _ = store.pump()
     store.finishCompaction()
-    store.pass(seconds: 100_000)
+    store.advanceTime(seconds: 100_000)
     _ = store.space.checkpoint()
   }
 }

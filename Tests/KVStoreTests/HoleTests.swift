@@ -25,7 +25,7 @@ import Testing
   private var rewritten: Int { Set(first).subtracting(store.space.segments).count }
 
   private func restarted() throws -> Store {
-    var restoration = try KeySpaceRestoration(manifest: store.space.checkpoint().manifest)
+    var restoration = try KeySpaceRestorer(manifest: store.space.checkpoint().manifest)
     while let id = restoration.next {
       let bytes = store.space.segment(id)
       try restoration.add(#require(bytes))
@@ -63,7 +63,7 @@ import Testing
     try store.put("k1005", "second")
     try compact()
     let expected = try store.range("k", "l")
-    try store.space.beginDefragmentation(identity: nil)
+    try store.space.startDefragmentation(identity: nil)
     finish()
     #expect(rewritten == 1)
     #expect(try store.range("k", "l") == expected)

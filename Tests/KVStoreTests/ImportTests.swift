@@ -57,14 +57,14 @@ import Testing
   @Test func `holds leases until its end gives them their time`() throws {
     try apply(
       ImportRequest(events: [Self.put("a", at: 5, lease: 1), Self.put("b", at: 6, lease: 2)]))
-    store.pass(seconds: 1_000_000)
+    store.advanceTime(seconds: 1_000_000)
     #expect(try store.range("a", "z").count == 2)
     let alive = LeaseTimeToLiveResponse(id: 1, ttl: 10, grantedTTL: 60)
     try apply(ImportRequest(leases: [alive], isLast: true))
-    store.pass(seconds: 9)
+    store.advanceTime(seconds: 9)
     #expect(try store.range("a", "z").kvs.map(\.key) == ["a"])
     #expect(try store.timeToLive(1).grantedTTL == 60)
-    store.pass(seconds: 2)
+    store.advanceTime(seconds: 2)
     #expect(try store.range("a", "z").count == 0)
   }
 }

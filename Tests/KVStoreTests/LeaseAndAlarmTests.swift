@@ -37,16 +37,16 @@ import Testing
     try store.grant(5, ttl: 10)
     try store.put("a", lease: 5)
     for _ in 0..<5 {
-      store.pass(seconds: 9)
+      store.advanceTime(seconds: 9)
       #expect(try store.renew(5).ttl == 10)
     }
     #expect(try store.timeToLive(5, keys: true).keys == ["a"])
     let next = store.space.nextLeaseExpiryMilliseconds
     let due = try #require(next)
     #expect(due <= store.time + 10_001)
-    store.pass(seconds: 10)
+    store.advanceTime(seconds: 10)
     #expect(try store.range("a").count == 1)
-    store.pass(seconds: 1)
+    store.advanceTime(seconds: 1)
     #expect(try store.range("a").count == 0 && store.space.leaseCount == 0)
     #expect(store.space.nextLeaseExpiryMilliseconds == nil)
   }
@@ -73,10 +73,10 @@ import Testing
     try store.grant(6, ttl: 15)
     try store.put("five", lease: 5)
     try store.put("six", lease: 6)
-    store.pass(seconds: 8)
+    store.advanceTime(seconds: 8)
     _ = try store.renew(5)
     store.watch(WatchCreateRequest(key: Bytes([0]), rangeEnd: Bytes([0])))
-    store.pass(seconds: 60)
+    store.advanceTime(seconds: 60)
     let ended = (store.pump()[1] ?? []).flatMap(\.events).compactMap(\.kv)
     #expect(ended.map(\.key) == ["six", "five"])
     #expect(ended.map(\.modRevision) == [4, 5])

@@ -15,12 +15,12 @@ import Testing
     let _: PutResponse = try store.apply(
       .put, PutRequest(key: "k", value: Bytes(value), lease: id))
     for (compared, holds) in [(id, true), (0, false), (id + 1, false)] {
-      let answer: TxnResponse = try store.apply(
+      let response: TxnResponse = try store.apply(
         .transaction,
         TxnRequest(
           compare: [Compare(target: .lease, key: "k", targetUnion: .lease(compared))],
           success: [RequestOp(request: .put(PutRequest(key: "other", value: "1")))]))
-      #expect(answer.succeeded == holds)
+      #expect(response.succeeded == holds)
     }
   }
 }

@@ -150,7 +150,7 @@ private final class MappedCopy: MappedFile {
       return store.pump()
     case .hash: return try store.space.hash(at: 0).hash
     case .backup:
-      var (backup, parts) = (try store.space.beginBackup(identity: nil), [Bytes]())
+      var (backup, parts) = (try store.space.startBackup(identity: nil), [Bytes]())
       while !backup.isFinished, store.space.damagedSegment == nil {
         parts.append(backup.next(bytesMax: 1 << 20))
       }
@@ -188,9 +188,9 @@ private final class MappedCopy: MappedFile {
       let (store, file) = try makeStore()
       var (request, before, after) = (Self.every, ByteBuffer(), ByteBuffer())
       request.keysOnly = keysOnly
-      var reading = try store.space.beginRange(request, identity: nil, header: Store.header)
+      var reading = try store.space.startRange(request, identity: nil, header: Store.header)
       store.space.continueRange(&reading, keysMax: 100)
-      var (first, second) = (reading.answer, reading.answer)
+      var (first, second) = (reading.response, reading.response)
       first.write(into: &before)
       file.flip(bit: bit)
       second.write(into: &after)

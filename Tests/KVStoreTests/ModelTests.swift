@@ -12,7 +12,7 @@ import Testing
   func `every step agrees`(seed: UInt64) throws {
     var run = ModelRun(seed: seed)
     for step in 0..<900 { try run.step(step) }
-    try run.compareWhole()
+    try run.compareAllRevisions()
     #expect(run.eventsSeen > 50 && run.expiries > 0)
   }
 }
@@ -33,7 +33,7 @@ import Testing
           ? 0 : max(store.space.compactRevision, store.space.revision - 2),
         keysOnly: random.below(4) == 0)
       let expected = try store.range(request)
-      var reading = try store.space.beginRange(request, identity: nil, header: Store.header)
+      var reading = try store.space.startRange(request, identity: nil, header: Store.header)
       while !reading.isFinished {
         store.space.continueRange(&reading, keysMax: 1 + random.below(9))
         try store.put(Bytes("k\(random.below(70))"), "new")
@@ -41,13 +41,13 @@ import Testing
         if random.below(4) == 0 { try store.compact(store.space.revision) }
         store.finishCompaction()
       }
-      var (answer, buffer) = (reading.answer, ByteBuffer())
-      while !answer.isWritten { answer.write(bytesMax: 1 + random.below(200), into: &buffer) }
-      #expect(buffer.count == answer.byteCount)
+      var (response, buffer) = (reading.response, ByteBuffer())
+      while !response.isWritten { response.write(bytesMax: 1 + random.below(200), into: &buffer) }
+      #expect(buffer.count == response.byteCount)
       #expect(try RangeResponse(decoding: buffer.take()) == expected)
     }
     let request = RangeRequest(key: "k", rangeEnd: "l")
-    let reading = try store.space.beginRange(request, identity: nil, header: Store.header)
+    let reading = try store.space.startRange(request, identity: nil, header: Store.header)
     try store.put("k1")
     try store.compact(store.space.revision)
     let isHeld = !store.space.isCompacting
@@ -65,7 +65,7 @@ private struct ModelWatch {
   let wantsPrevious: Bool
   let skipsDeletes: Bool
   var next: Int64
-  var isLate: Bool
+  var isUnsynced: Bool
 }
 
 private struct ModelRun {
@@ -211,7 +211,7 @@ private struct ModelRun {
   }
 
   mutating func expire() throws {
-    store.pass(seconds: UInt64(random.below(6)))
+    store.advanceTime(seconds: UInt64(random.below(6)))
     let ended = leases.filter { $0.value < store.time }.sorted {
       ($0.value, $0.key) < ($1.value, $1.key)
     }
@@ -235,7 +235,7 @@ private struct ModelRun {
       filters: random.below(4) == 0 ? [.nodelete] : [], prevKv: random.below(2) == 0)
     try pump()
     store.watch(create, stream: stream)
-    let responses = store.pumpNothing()[stream] ?? []
+    let responses = store.takeResponses()[stream] ?? []
     guard model.contains(create.key, create.rangeEnd, create.key) else {
       #expect(responses.map(\.cancelReason) == ["mvcc: watcher range is empty"])
       return
@@ -254,14 +254,14 @@ private struct ModelRun {
         stream: stream, id: id, start: create.key, end: create.rangeEnd,
         wantsPrevious: create.prevKv, skipsDeletes: !create.filters.isEmpty,
         next: start == 0 ? model.revision + 1 : start,
-        isLate: start > 0 && start <= model.revision))
+        isUnsynced: start > 0 && start <= model.revision))
   }
 
   mutating func cancelWatch() {
     guard random.below(3) == 0, !watches.isEmpty else { return }
     let watch = watches.remove(at: random.below(watches.count))
     store.send(.cancel(WatchCancelRequest(watchID: watch.id)), stream: watch.stream)
-    let responses = store.pumpNothing()[watch.stream] ?? []
+    let responses = store.takeResponses()[watch.stream] ?? []
     #expect(responses.count == 1 && responses.first?.canceled == true)
   }
 
@@ -282,16 +282,16 @@ private struct ModelRun {
       if watch.skipsDeletes { expected.removeAll { $0.type == .delete } }
       if congested.contains(watch.stream) {
         #expect(own.isEmpty)
-        if !watch.isLate, let first = expected.first?.kv?.modRevision {
-          watch.isLate = true
+        if !watch.isUnsynced, let first = expected.first?.kv?.modRevision {
+          watch.isUnsynced = true
           watch.next = first
-        } else if !watch.isLate {
+        } else if !watch.isUnsynced {
           watch.next = max(watch.next, model.revision + 1)
         }
         kept.append(watch)
         continue
       }
-      if watch.isLate && watch.next < model.compacted {
+      if watch.isUnsynced && watch.next < model.compacted {
         #expect(own.count == 1 && own.first?.compactRevision == model.compacted)
         cancellations += 1
         continue
@@ -301,16 +301,16 @@ private struct ModelRun {
       }
       #expect(own.flatMap(\.events) == expected)
       eventsSeen += expected.count
-      checkWhole(own)
+      checkRevisionsNotSplit(own)
       watch.next = max(watch.next, model.revision + 1)
-      watch.isLate = false
+      watch.isUnsynced = false
       kept.append(watch)
     }
     watches = kept
   }
 
   /// No revision is split over two responses, and the header is not behind its events.
-  private func checkWhole(_ responses: [WatchResponse]) {
+  private func checkRevisionsNotSplit(_ responses: [WatchResponse]) {
     var last: Int64 = 0
     for response in responses {
       let revisions = response.events.compactMap { $0.kv?.modRevision }
@@ -325,7 +325,7 @@ private struct ModelRun {
   /// A checkpoint, written and read, is the same state; the watches go over to it.
   mutating func restart() throws {
     let checkpoint = store.space.checkpoint()
-    var restoration = try KeySpaceRestoration(
+    var restoration = try KeySpaceRestorer(
       manifest: checkpoint.manifest, configuration: KeySpaceConfiguration(segmentBytes: 1024))
     while let id = restoration.next {
       let segment = store.space.segment(id)
@@ -340,12 +340,12 @@ private struct ModelRun {
     store.space = restored
     let watcherCount = store.space.watcherCount
     #expect(watches.count == watcherCount)
-    for position in watches.indices where !watches[position].isLate {
-      watches[position].isLate = watches[position].next <= model.revision
+    for position in watches.indices where !watches[position].isUnsynced {
+      watches[position].isUnsynced = watches[position].next <= model.revision
     }
   }
 
-  func compareWhole() throws {
+  func compareAllRevisions() throws {
     store.finishCompaction()
     for revision in max(1, model.compacted)...model.revision {
       let response = try store.range("\0", "\0", revision: revision)

@@ -7,14 +7,14 @@ import Testing
 
 /// Replays what a real etcd was asked (Fixtures/kvstore/record.py) and compares byte for byte.
 @Suite struct `Answers are those of a recorded etcd` {
-  private static let folder = URL(filePath: #filePath)
+  private static let directory = URL(filePath: #filePath)
     .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
     .appending(path: "Fixtures/kvstore")
 
   @Test(arguments: ["etcd-3.4.23-1", "etcd-3.4.23-2", "etcd-3.4.23-3"])
   func `byte for byte`(name: String) throws {
     let text = try String(
-      contentsOf: Self.folder.appending(path: name + ".txt"), encoding: .utf8)
+      contentsOf: Self.directory.appending(path: name + ".txt"), encoding: .utf8)
     let lines = text.split(separator: "\n").filter { !$0.hasPrefix("#") }
     try #require(lines.count > 500)
     var replay = Replay()
@@ -64,9 +64,9 @@ private struct Replay: ~Copyable {
   mutating func outcome(_ method: String, _ request: Bytes) -> String {
     do throws(KVError) {
       if method == "Watch/Watch" { return "= " + (try watch(request)) }
-      let answer = try answer(method, request)
+      let response = try execute(method, request)
       if step % 3 == 0 { space.compactSlice(bytesMax: 1) }
-      return "= " + answer.array.map { Self.hex($0) }.joined()
+      return "= " + response.array.map { Self.hex($0) }.joined()
     } catch {
       return "! \(error.status.code) \(error.status.text)"
     }
@@ -101,7 +101,7 @@ private struct Replay: ~Copyable {
     (byte < 16 ? "0" : "") + String(byte, radix: 16)
   }
 
-  private mutating func answer(_ method: String, _ request: Bytes) throws(KVError) -> Bytes {
+  private mutating func execute(_ method: String, _ request: Bytes) throws(KVError) -> Bytes {
     var buffer = ByteBuffer()
     switch method {
     case "KV/Range":
@@ -128,17 +128,17 @@ private struct Replay: ~Copyable {
     }
   }
 
-  private mutating func apply(_ kind: Command.Kind, _ body: Bytes) throws(KVError) -> Bytes {
+  private mutating func apply(_ kind: KVCommand.Kind, _ body: Bytes) throws(KVError) -> Bytes {
     step += 1
-    let command = Command(
+    let command = KVCommand(
       kind: kind, origin: NodeID(1), request: step, identity: nil, body: body)
     let batch = CommandBatch(
       clusterMilliseconds: 1000, wallTime: WallTime(milliseconds: 0), commands: [command])
     var outcomes = AppliedOutcomes()
-    space.apply(batch, answering: NodeID(1), header: header, into: &outcomes)
+    space.apply(batch, respondingTo: NodeID(1), header: header, into: &outcomes)
     switch outcomes.items[0].result {
-    case .answer(let range): return outcomes.buffer.bytes[range]
-    case .refused(let error): throw error
+    case .response(let range): return outcomes.buffer.bytes[range]
+    case .rejected(let error): throw error
     }
   }
 }

@@ -19,9 +19,9 @@ final class Store {
   }
 
   /// Applies one command as a batch of its own and gives the encoded response.
-  func apply(_ kind: Command.Kind, _ body: Bytes) throws(KVError) -> Bytes {
+  func apply(_ kind: KVCommand.Kind, _ body: Bytes) throws(KVError) -> Bytes {
     requests += 1
-    let command = Command(
+    let command = KVCommand(
       kind: kind, origin: Store.member, request: requests, identity: identity, body: body)
     var batch = CommandBatch(
       clusterMilliseconds: time, wallTime: WallTime(milliseconds: 5), commands: [command])
@@ -33,27 +33,27 @@ final class Store {
       preconditionFailure("a batch is not read as it was written: \(error)")
     }
     var outcomes = AppliedOutcomes()
-    space.apply(batch, answering: Store.member, header: Store.header, into: &outcomes)
+    space.apply(batch, respondingTo: Store.member, header: Store.header, into: &outcomes)
     precondition(outcomes.items.count == 1 && outcomes.items[0].request == requests)
     switch outcomes.items[0].result {
-    case .answer(let range): return outcomes.buffer.bytes[range]
-    case .refused(let error): throw error
+    case .response(let range): return outcomes.buffer.bytes[range]
+    case .rejected(let error): throw error
     }
   }
 
   func apply<Response: ProtobufMessage>(
-    _ kind: Command.Kind, _ body: some ProtobufMessage, as type: Response.Type = Response.self
+    _ kind: KVCommand.Kind, _ body: some ProtobufMessage, as type: Response.Type = Response.self
   ) throws(KVError) -> Response {
     try RequestCheck.decode(try apply(kind, body.encoded))
   }
 
   /// Lets time pass: ends leases that are due.
-  func pass(seconds: UInt64) {
+  func advanceTime(seconds: UInt64) {
     time += seconds * 1000
     var outcomes = AppliedOutcomes()
     let batch = CommandBatch(
       clusterMilliseconds: time, wallTime: WallTime(milliseconds: 5), commands: [])
-    space.apply(batch, answering: Store.member, header: Store.header, into: &outcomes)
+    space.apply(batch, respondingTo: Store.member, header: Store.header, into: &outcomes)
   }
 
   @discardableResult
@@ -147,7 +147,7 @@ final class Store {
   /// Pumps until nothing is left and gives what each stream got since, in order.
   func pump(bytesMax: Int = 1 << 20) -> [UInt64: [WatchResponse]] {
     while pumpOnce(bytesMax: bytesMax) {}
-    return pumpNothing()
+    return takeResponses()
   }
 
   /// Returns whether there is more to do.
@@ -158,7 +158,7 @@ final class Store {
   }
 
   /// What was said since without a pump, per stream.
-  func pumpNothing() -> [UInt64: [WatchResponse]] {
+  func takeResponses() -> [UInt64: [WatchResponse]] {
     var responses: [UInt64: [WatchResponse]] = [:]
     for item in watches.items {
       do throws(KVError) {

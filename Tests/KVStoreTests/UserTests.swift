@@ -122,14 +122,14 @@ import Testing
 
   @Test func `survive a checkpoint`() throws {
     let (app, checkpoint) = (client(token: "app"), store.space.checkpoint())
-    store.space = try KeySpaceRestoration(manifest: checkpoint.manifest).finish()
+    store.space = try KeySpaceRestorer(manifest: checkpoint.manifest).finish()
     #expect(store.space.tokenSecret == "the-secret")
     #expect([put("/app/k", as: app), put("k", as: app)] == [.ok, .permissionDenied])
     #expect(try store.space.passwordHash(of: "app") == "$2a$app")
   }
 
   @Test func `survive a backup, which lacks the token secret`() throws {
-    var writing = try store.space.beginBackup(identity: .store)
+    var writing = try store.space.startBackup(identity: .store)
     var buffer = ByteBuffer()
     while !writing.isFinished { buffer.write(writing.next(bytesMax: 1_000)) }
     let file = buffer.take()
@@ -152,7 +152,7 @@ import Testing
       bytes[random.below(bytes.count)] = UInt8(random.below(256))
       body.write(Bytes(bytes))
       body.write(littleEndian: CRC32C.checksum(Bytes(bytes)))
-      if (try? KeySpaceRestoration.segments(of: body.take())) != nil { restored += 1 }
+      if (try? KeySpaceRestorer.segments(of: body.take())) != nil { restored += 1 }
       let kind = AuthChange.Kind(rawValue: UInt64(random.below(12))) ?? .enable
       let request = Bytes((0..<random.below(8)).map { _ in [10, 18, 1, 0, 97][random.below(5)] })
       store.identity = .store

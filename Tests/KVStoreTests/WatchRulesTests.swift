@@ -132,9 +132,9 @@ import Testing
     for key in ["z", "a", "m"] as [Bytes] { try store.put(key, key, lease: 9) }
     store.watch(WatchCreateRequest(key: "\0", rangeEnd: "\0", prevKv: true))
     _ = store.pump()
-    store.pass(seconds: 5)
+    store.advanceTime(seconds: 5)
     #expect(store.pump().isEmpty, "at its end it is still held")
-    store.pass(seconds: 1)
+    store.advanceTime(seconds: 1)
     let responses = store.pump()[1] ?? []
     #expect(responses.count == 1)
     #expect(responses[0].events.compactMap(\.kv?.key) == ["a", "m", "z"])
@@ -216,7 +216,7 @@ import Testing
     store.send(.progress(WatchProgressRequest()))
     store.space.closeWatchStream(1)
     try store.put("a")
-    #expect(store.pumpNothing()[1]?.count == 1)
+    #expect(store.takeResponses()[1]?.count == 1)
     #expect(store.pump().isEmpty)
     #expect(store.space.watcherCount == 0 && store.space.watchStreamCount == 0)
   }

@@ -44,17 +44,17 @@ struct ModelStore {
     switch call {
     case .range(let request):
       if let deniedPrefix, request.key.hasPrefix(deniedPrefix) {
-        return .refused(.permissionDenied)
+        return .rejected(.permissionDenied)
       }
-      if request.revision > 0, request.revision < compacted { return .refused(.compacted) }
+      if request.revision > 0, request.revision < compacted { return .rejected(.compacted) }
       return .range(read(request))
     case .txn(let request):
       var bytes = 0
       for case .put(let put) in request.success.compactMap(\.request) {
-        if put.lease != 0, leases[put.lease] == nil { return .refused(.leaseNotFound) }
+        if put.lease != 0, leases[put.lease] == nil { return .rejected(.leaseNotFound) }
         bytes += put.value.count
       }
-      return bytes > requestLimit.bytes ? .refused(requestLimit.error) : .txn(commit(request))
+      return bytes > requestLimit.bytes ? .rejected(requestLimit.error) : .txn(commit(request))
     case .leaseGrant(let seconds):
       lastLease += 1
       leases[lastLease] = (seconds, now + .seconds(seconds))
@@ -99,7 +99,7 @@ struct ModelStore {
   }
 
   private mutating func execute(_ request: TxnRequest) -> TxnResponse {
-    let succeeded = request.compare.allSatisfy(holds)
+    let succeeded = request.compare.allSatisfy(isSatisfied)
     let operations = (succeeded ? request.success : request.failure).compactMap(\.request)
     let responses = operations.map { ResponseOp(response: execute($0)) }
     return TxnResponse(succeeded: succeeded, responses: responses)
@@ -125,7 +125,7 @@ struct ModelStore {
     }
   }
 
-  private func holds(_ compare: Compare) -> Bool {
+  private func isSatisfied(_ compare: Compare) -> Bool {
     let found = range(compare.key, compare.rangeEnd, in: pairs)
     return (found.isEmpty ? [KeyValue()] : found).allSatisfy { pair in
       switch (compare.result, compare.targetUnion) {

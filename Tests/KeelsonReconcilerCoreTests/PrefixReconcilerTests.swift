@@ -5,14 +5,14 @@ import Testing
 
 @Suite struct `A prefix reconciler` {
   private let simulation: Simulation
-  private let leader: Simulation.Copy
+  private let leader: Simulation.Replica
 
   /// Starts with the keys `a` and `b` reconciled by one copy.
   init() throws {
     simulation = try Simulation()
     simulation.configuration.concurrency = 2
-    simulation.desire("a", "x")
-    simulation.desire("b", "y")
+    simulation.setDesired("a", "x")
+    simulation.setDesired("b", "y")
     leader = simulation.start()
     simulation.run()
     #expect(simulation.log == ["a=x", "b=y"])
@@ -21,8 +21,8 @@ import Testing
   }
 
   @Test func `runs a change and a deletion once each`() {
-    simulation.desire("a", "z")
-    simulation.desire("b", nil)
+    simulation.setDesired("a", "z")
+    simulation.setDesired("b", nil)
     simulation.run(seconds: 60)
     #expect(simulation.log == ["a=z", "-b"])
     #expect(simulation.actual == ["a": "Z"])
@@ -32,7 +32,7 @@ import Testing
   @Test func `coalesces changes during a run, and stores each result with its revision`() {
     simulation.hangingKeys = ["a"]
     for value in ["1", "2", "3", "4"] {
-      simulation.desire("a", value)
+      simulation.setDesired("a", value)
       simulation.run()
     }
     simulation.hangingKeys = []
@@ -44,14 +44,14 @@ import Testing
 
   @Test func `makes progress on a key that changes during every run`() {
     for number in 1...100 {
-      simulation.desire("a", "\(number)")
+      simulation.setDesired("a", "\(number)")
       simulation.step()
     }
     #expect(simulation.actual["a"].flatMap { Int($0) } ?? 0 > 90)
   }
 
   @Test func `records the revision of a value that is written again, without a run`() {
-    simulation.desire("a", "x")
+    simulation.setDesired("a", "x")
     let revision = simulation.store.revision
     simulation.run()
     #expect(simulation.log == [] && simulation.record("a").revision == revision)
@@ -63,8 +63,8 @@ import Testing
   ])
   func `stores an output that fits only without the desired value`(error: EtcdStatus) {
     simulation.store.requestLimit = (1000, error)
-    simulation.desire("a", String(repeating: "x", count: 600))
-    simulation.desire("b", String(repeating: "y", count: 1200))
+    simulation.setDesired("a", String(repeating: "x", count: 600))
+    simulation.setDesired("b", String(repeating: "y", count: 1200))
     simulation.run()
     #expect(simulation.actual == ["a": String(repeating: "X", count: 600), "b": "Y"])
     #expect(simulation.log.count { $0.hasPrefix("a=") } == 1)
@@ -73,7 +73,7 @@ import Testing
   @Test func `records the last error of a key until a run succeeds`() {
     let before = simulation.record("a").revision
     simulation.failingKeys = ["a"]
-    simulation.desire("a", "z")
+    simulation.setDesired("a", "z")
     let revision = simulation.store.revision
     simulation.run(seconds: 10)
     let record = simulation.record("a")
@@ -87,11 +87,11 @@ import Testing
 
   @Test func `runs a changed key at once while many failing keys hang`() {
     simulation.failingKeys = Set((0..<32).map { "h\($0)" })
-    for key in simulation.failingKeys.sorted() { simulation.desire(key, "v") }
+    for key in simulation.failingKeys.sorted() { simulation.setDesired(key, "v") }
     simulation.run(seconds: 10)
     simulation.hangingKeys = simulation.failingKeys
     simulation.run(seconds: 40)
-    simulation.desire("a", "z")
+    simulation.setDesired("a", "z")
     simulation.run(seconds: 0.3)
     #expect(simulation.actual["a"] == "Z")
   }
@@ -101,8 +101,8 @@ import Testing
   {
     let first = try #require(simulation.lastRun)
     simulation.kill(leader)
-    simulation.desire("a", nil)
-    simulation.desire("b", nil)
+    simulation.setDesired("a", nil)
+    simulation.setDesired("b", nil)
     simulation.start()
     simulation.run(seconds: 5)
     let run = try #require(simulation.lastRun)
@@ -112,10 +112,10 @@ import Testing
 
   @Test func `runs a key again when its program asks for that`() {
     simulation.requeueAfter = .seconds(10)
-    simulation.desire("a", "z")
+    simulation.setDesired("a", "z")
     simulation.run(seconds: 5)
     // Writing the same value must not postpone the next run.
-    simulation.desire("a", "z")
+    simulation.setDesired("a", "z")
     simulation.run(seconds: 17)
     #expect(simulation.log == ["a=z", "a=z", "a=z"])
   }
@@ -125,7 +125,7 @@ import Testing
     simulation.kill(leader)
     simulation.store.set("/a/undesired", "other")
     simulation.store.set("/a/desired", "other")
-    simulation.desire("desired", "z")
+    simulation.setDesired("desired", "z")
     simulation.configuration.adoptsKeys = adopts
     let successor = simulation.start()
     simulation.run(seconds: 5)
@@ -166,8 +166,8 @@ import Testing
   @Test(arguments: ["z", nil])
   func `retries a failing key with backoff while others proceed`(value: String?) {
     simulation.failingKeys = ["a"]
-    simulation.desire("a", value)
-    simulation.desire("c", "w")
+    simulation.setDesired("a", value)
+    simulation.setDesired("c", "w")
     simulation.run(seconds: 20)
     #expect(simulation.actual == ["a": "X", "b": "Y", "c": "W"])
     // The delays double from 100 ms, with up to 50 % of jitter.
@@ -181,7 +181,7 @@ import Testing
 
   @Test func `cancels a run at the timeout and retries it`() {
     simulation.hangingKeys = ["a"]
-    simulation.desire("a", "z")
+    simulation.setDesired("a", "z")
     simulation.run(seconds: 59)
     #expect(simulation.log == ["a=z"])
     simulation.run(seconds: 2)
@@ -190,7 +190,7 @@ import Testing
   }
 
   @Test func `fails a run whose output is too large`() {
-    simulation.desire("a", String(repeating: "x", count: PrefixReconciler.outputBytesMax + 1))
+    simulation.setDesired("a", String(repeating: "x", count: PrefixReconciler.outputBytesMax + 1))
     simulation.run(seconds: 0.15)
     #expect(simulation.actual["a"] == "X")
     #expect(leader.core.status.counters.failedRuns == 1)
@@ -206,7 +206,7 @@ import Testing
 
   @Test func `after a restart runs changed keys first, and rewrites no unchanged value`() {
     simulation.kill(leader)
-    simulation.desire("b", "z")
+    simulation.setDesired("b", "z")
     simulation.configuration.concurrency = 1
     let successor = simulation.start()
     simulation.run(seconds: 5)
@@ -216,19 +216,19 @@ import Testing
 
   @Test func `deletes a key whose run never reported before a crash`() {
     simulation.hangingKeys = ["c"]
-    simulation.desire("c", "z")
+    simulation.setDesired("c", "z")
     simulation.run()
     simulation.kill(leader)
     simulation.hangingKeys = []
-    simulation.desire("c", nil)
+    simulation.setDesired("c", nil)
     simulation.start()
     simulation.run(seconds: 5)
     #expect(simulation.log.filter { $0.contains("c") } == ["c=z", "-c"])
   }
 
   @Test func `after a compaction runs only the keys that changed`() {
-    simulation.desire("b", nil)
-    simulation.desire("c", "z")
+    simulation.setDesired("b", nil)
+    simulation.setDesired("c", "z")
     simulation.store.compacted = simulation.store.revision
     simulation.run()
     #expect(simulation.log == ["-b", "c=z"])
@@ -237,7 +237,7 @@ import Testing
   @Test func `hands over at once when it is stopped`() {
     let standby = simulation.start()
     simulation.hangingKeys = ["a"]
-    simulation.desire("a", "z")
+    simulation.setDesired("a", "z")
     simulation.run()
     #expect(!standby.core.status.isLeader)
     leader.events.append(.stop)
@@ -248,7 +248,7 @@ import Testing
 
   @Test func `cancels its runs before its lease expires when it is cut off`() {
     simulation.hangingKeys = ["a"]
-    simulation.desire("a", "z")
+    simulation.setDesired("a", "z")
     simulation.run()
     leader.isIsolated = true
     for _ in 0..<100 where !leader.runs.isEmpty { simulation.step() }
@@ -262,7 +262,7 @@ import Testing
   @Test func `is fenced when its lease is revoked without its knowledge`() {
     // The next renewal must come after the write.
     simulation.run(seconds: 0.25)
-    simulation.desire("a", "z")
+    simulation.setDesired("a", "z")
     simulation.step()
     simulation.deliversWatchEvents = false
     simulation.store.revoke(1)
@@ -322,9 +322,9 @@ import Testing
   }
 
   @Test func `runs once for a burst of changes`() {
-    simulation.desire("b", "\"2\"")
+    simulation.setDesired("b", "\"2\"")
     simulation.step()
-    simulation.desire("a", "1")
+    simulation.setDesired("a", "1")
     simulation.run()
     #expect(simulation.log == [#"all={"a":"1","b":"\"2\""}"# + "\n"])
     #expect(simulation.record("all").batchKeys == 2)
@@ -339,7 +339,7 @@ import Testing
 
   @Test func `is not starved by constant changes`() {
     for number in 1...200 {
-      simulation.desire("a", "\(number)")
+      simulation.setDesired("a", "\(number)")
       simulation.step()
     }
     #expect((3...4).contains(simulation.log.count))
@@ -366,7 +366,7 @@ import Testing
 @Suite struct `Reconcilers under random faults` {
   /// `Simulation` checks safety at each step, and this test checks convergence.
   @Test(arguments: UInt64(1)...60)
-  func converge(seed: UInt64) throws {
+  func convergeOnDesiredState(seed: UInt64) throws {
     let simulation = try Simulation(seed: seed)
     simulation.configuration.concurrency = 1 + Int(seed % 4)
     // Other clients create actual keys, too.
@@ -375,12 +375,12 @@ import Testing
     simulation.start()
     simulation.start()
     for _ in 0..<1200 {
-      disturb(simulation)
+      injectFault(simulation)
       simulation.step()
     }
     #expect(simulation.log.count > 20)
     simulation.faults = .never
-    for copy in simulation.copies { (copy.isPaused, copy.isIsolated) = (false, false) }
+    for replica in simulation.replicas { (replica.isPaused, replica.isIsolated) = (false, false) }
     // Both copies may have been told to stop.
     simulation.start()
     simulation.run(seconds: 45)
@@ -393,26 +393,26 @@ import Testing
     #expect(simulation.log == [], "nothing runs after convergence")
   }
 
-  private func disturb(_ simulation: Simulation) {
+  private func injectFault(_ simulation: Simulation) {
     let key = "k\(simulation.random.below(8))"
     let value = simulation.random.chance(Ratio(2, in: 5)) ? nil : "v\(simulation.random.below(3))"
-    let copy = simulation.copies[simulation.random.below(simulation.copies.count)]
-    if copy.hasStopped {
-      simulation.kill(copy)
+    let replica = simulation.replicas[simulation.random.below(simulation.replicas.count)]
+    if replica.hasStopped {
+      simulation.kill(replica)
       simulation.start()
     }
     switch simulation.random.below(400) {
-    case 0..<80: simulation.desire(key, value)
+    case 0..<80: simulation.setDesired(key, value)
     case 80..<88 where simulation.configuration.adoptsKeys || simulation.markers.contains(key):
       simulation.store.set(Bytes("/a/" + key), value)
     case 88..<92: simulation.store.compacted = simulation.store.revision
-    case 92: copy.hasStopped = true
-    case 93: copy.events.append(.stop)
-    case 94: simulation.pause(copy)
-    case 95: copy.isIsolated = true
-    case 96..<108: (copy.isPaused, copy.isIsolated) = (false, false)
+    case 92: replica.hasStopped = true
+    case 93: replica.events.append(.stop)
+    case 94: simulation.pause(replica)
+    case 95: replica.isIsolated = true
+    case 96..<108: (replica.isPaused, replica.isIsolated) = (false, false)
     default: break
     }
-    if copy.hasStopped { copy.runs = [:] }
+    if replica.hasStopped { replica.runs = [:] }
   }
 }

@@ -6,7 +6,7 @@ import Testing
 /// Copies of a reconciler on a model store. Its program prints the desired value in upper case.
 /// Every step checks the safety properties.
 final class Simulation {
-  final class Copy {
+  final class Replica {
     var core: PrefixReconciler
     var events: [PrefixReconciler.Event] = [.tick]
     var wakeAt: Instant?
@@ -29,7 +29,7 @@ final class Simulation {
   var store = ModelStore()
   var configuration: PrefixReconciler.Configuration
   var random: PRNG
-  private(set) var copies: [Copy] = []
+  private(set) var replicas: [Replica] = []
   private(set) var now = Instant(nanoseconds: 0)
   /// The started runs, as `key=value` or `-key`.
   var log: [String] = []
@@ -46,7 +46,7 @@ final class Simulation {
   var delays = Ratio.never
   /// The probability that a run fails, or that a request times out and may be applied later.
   var faults = Ratio.never
-  private var requests: [(copy: Copy, id: StoreCallID?, call: StoreCall)] = []
+  private var requests: [(copy: Replica, id: StoreCallID?, call: StoreCall)] = []
 
   static let stepDuration = Duration.milliseconds(50)
 
@@ -64,16 +64,16 @@ final class Simulation {
     ReconcileRecord(store.pairs[Bytes("/reconcilers/%2Fa%2F/keys/" + key)]?.value ?? Bytes())
   }
 
-  func desire(_ key: String, _ value: String?) { store.set(Bytes("/d/" + key), value) }
+  func setDesired(_ key: String, _ value: String?) { store.set(Bytes("/d/" + key), value) }
 
   @discardableResult
-  func start() -> Copy {
-    copies.append(Copy(PrefixReconciler(configuration)))
-    return copies[copies.count - 1]
+  func start() -> Replica {
+    replicas.append(Replica(PrefixReconciler(configuration)))
+    return replicas[replicas.count - 1]
   }
 
   /// The copy's requests in flight may still be applied.
-  func kill(_ copy: Copy) { copies.removeAll { $0 === copy } }
+  func kill(_ replica: Replica) { replicas.removeAll { $0 === replica } }
 
   func run(seconds: Double = 1) {
     for _ in 0..<Int(seconds * 20) { step() }
@@ -83,64 +83,64 @@ final class Simulation {
     now = now + Self.stepDuration
     store.expireLeases(now: now)
     serveRequests()
-    for copy in copies where !copy.isPaused && !copy.hasStopped {
-      if deliversWatchEvents, !copy.isIsolated { deliverWatchEvents(to: copy) }
-      finishRuns(of: copy)
-      copy.wasPaused = false
-      if let due = copy.wakeAt, due <= now {
-        (copy.wakeAt, copy.events) = (nil, copy.events + [.tick])
+    for replica in replicas where !replica.isPaused && !replica.hasStopped {
+      if deliversWatchEvents, !replica.isIsolated { deliverWatchEvents(to: replica) }
+      finishRuns(of: replica)
+      replica.wasPaused = false
+      if let due = replica.wakeAt, due <= now {
+        (replica.wakeAt, replica.events) = (nil, replica.events + [.tick])
       }
-      guard !copy.events.isEmpty else { continue }
+      guard !replica.events.isEmpty else { continue }
       var effects: [PrefixReconciler.Effect] = []
       let moment = Moment(instant: now, wall: WallTime(milliseconds: 0))
-      copy.core.step(copy.events, at: moment, into: &effects)
-      copy.events = []
-      for effect in effects { perform(effect, of: copy) }
+      replica.core.step(replica.events, at: moment, into: &effects)
+      replica.events = []
+      for effect in effects { perform(effect, of: replica) }
     }
   }
 
-  private func perform(_ effect: PrefixReconciler.Effect, of copy: Copy) {
+  private func perform(_ effect: PrefixReconciler.Effect, of replica: Replica) {
     switch effect {
-    case .store(.call(let id, let call)): requests.append((copy, id, call))
-    case .store(.watch(let id, let request)): copy.watches[id] = (request, request.startRevision)
-    case .store(.cancelWatch(let id)): copy.watches[id] = nil
+    case .store(.call(let id, let call)): requests.append((replica, id, call))
+    case .store(.watch(let id, let request)): replica.watches[id] = (request, request.startRevision)
+    case .store(.cancelWatch(let id)): replica.watches[id] = nil
     case .store(.requestProgress): Issue.record("etcd 3.4 may report progress too early")
     case .start(let run):
       let key = run.key.text
-      #expect(copy.runs[run.key] == nil, "a key runs once at a time")
-      #expect(copy.runs.count < configuration.concurrency)
+      #expect(replica.runs[run.key] == nil, "a key runs once at a time")
+      #expect(replica.runs.count < configuration.concurrency)
       #expect(markers.contains(key), "a run is recorded before it starts")
       #expect(
-        copies.allSatisfy { $0 === copy || $0.wasPaused || $0.runs.isEmpty },
+        replicas.allSatisfy { $0 === replica || $0.wasPaused || $0.runs.isEmpty },
         "one copy runs programs at a time")
-      copy.runs[run.key] = (run.value, false)
+      replica.runs[run.key] = (run.value, false)
       lastRun = run
       log.append(run.value.map { "\(key)=\($0.text)" } ?? "-\(key)")
       if run.value != nil { resources.insert(key) }
-    case .cancel(let key): copy.runs[key]?.isCancelled = true
-    case .wake(let due): copy.wakeAt = min(due, copy.wakeAt ?? due)
+    case .cancel(let key): replica.runs[key]?.isCancelled = true
+    case .wake(let due): replica.wakeAt = min(due, replica.wakeAt ?? due)
     case .note: break
-    case .stopped(let failure): (copy.hasStopped, copy.failure) = (true, failure)
+    case .stopped(let failure): (replica.hasStopped, replica.failure) = (true, failure)
     }
   }
 
   private func serveRequests() {
     let pending = requests
     requests = []
-    for (copy, id, call) in pending {
+    for (replica, id, call) in pending {
       // A request that has timed out stays in flight for much longer.
-      if copy.isIsolated || random.chance(id == nil ? Ratio(19, in: 20) : delays) {
-        requests.append((copy, id, call))
+      if replica.isIsolated || random.chance(id == nil ? Ratio(19, in: 20) : delays) {
+        requests.append((replica, id, call))
       } else if let id, random.chance(faults) {
-        copy.events.append(.store(.answered(id, .unknown)))
+        replica.events.append(.store(.completed(id, .unknown)))
         if random.chance(Ratio(1, in: 2)) {
           _ = apply(call)
         } else {
-          requests.append((copy, nil, call))
+          requests.append((replica, nil, call))
         }
       } else {
         let result = apply(call)
-        if let id { copy.events.append(.store(.answered(id, result))) }
+        if let id { replica.events.append(.store(.completed(id, result))) }
       }
     }
   }
@@ -171,42 +171,42 @@ final class Simulation {
     return result
   }
 
-  private func deliverWatchEvents(to copy: Copy) {
-    for (id, watch) in copy.watches.sorted(by: { $0.key < $1.key }) {
+  private func deliverWatchEvents(to replica: Replica) {
+    for (id, watch) in replica.watches.sorted(by: { $0.key < $1.key }) {
       guard watch.next <= store.revision, !random.chance(delays) else { continue }
       guard watch.next > store.compacted else {
-        copy.watches[id] = nil
-        copy.events.append(.store(.delivered(id, .compacted(oldest: store.compacted + 1))))
+        replica.watches[id] = nil
+        replica.events.append(.store(.delivered(id, .compacted(oldest: store.compacted + 1))))
         continue
       }
       let events = store.history.reversed().prefix { $0.kv?.modRevision ?? 0 >= watch.next }
         .filter { $0.kv?.key.hasPrefix(watch.request.key) == true }
-      copy.watches[id]?.next = store.revision + 1
+      replica.watches[id]?.next = store.revision + 1
       guard let revision = events.first?.kv?.modRevision else { continue }
-      copy.events.append(.store(.delivered(id, .events(revision: revision, events.reversed()))))
+      replica.events.append(.store(.delivered(id, .events(revision: revision, events.reversed()))))
     }
   }
 
-  private func finishRuns(of copy: Copy) {
-    for (key, run) in copy.runs.sorted(by: { $0.key < $1.key }) {
+  private func finishRuns(of replica: Replica) {
+    for (key, run) in replica.runs.sorted(by: { $0.key < $1.key }) {
       guard run.isCancelled || !(hangingKeys.contains(key.text) || random.chance(delays)) else {
         continue
       }
-      copy.runs[key] = nil
+      replica.runs[key] = nil
       if run.isCancelled || failingKeys.contains(key.text) || random.chance(faults) {
-        copy.events.append(.finished(key: key, .failed(reason: "exit status 1")))
+        replica.events.append(.finished(key: key, .failed(reason: "exit status 1")))
         continue
       }
       if run.value == nil { resources.remove(key.text) }
       let output = Bytes(run.value?.text.uppercased() ?? "")
-      copy.events.append(
+      replica.events.append(
         .finished(key: key, .succeeded(output: output, requeueAfter: requeueAfter)))
     }
   }
 
   /// Pauses a copy together with its programs, which fail when it resumes.
-  func pause(_ copy: Copy) {
-    (copy.isPaused, copy.wasPaused) = (true, true)
-    for key in copy.runs.keys { copy.runs[key]?.isCancelled = true }
+  func pause(_ replica: Replica) {
+    (replica.isPaused, replica.wasPaused) = (true, true)
+    for key in replica.runs.keys { replica.runs[key]?.isCancelled = true }
   }
 }

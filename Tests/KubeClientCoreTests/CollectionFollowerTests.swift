@@ -15,7 +15,8 @@ import Testing
   }
 
   /// Hands in one answer as the shell does, in parts of `size` bytes.
-  private mutating func answer(_ status: Int, _ body: String, size: Int = 7) -> [CollectionChange] {
+  private mutating func respond(_ status: Int, _ body: String, size: Int = 7) -> [CollectionChange]
+  {
     var changes: [CollectionChange] = []
     let bytes = Bytes(body)
     follower.begin(status: status)
@@ -32,7 +33,7 @@ import Testing
 
   private mutating func list() {
     #expect(follower.target == "/api/v1/pods?labelSelector=a")
-    let changes = answer(200, #"{"metadata": {"resourceVersion": "5"},"# + "\n" + #""items": []}"#)
+    let changes = respond(200, #"{"metadata": {"resourceVersion": "5"},"# + "\n" + #""items": []}"#)
     #expect(changes == [.listed([])])
   }
 
@@ -41,31 +42,31 @@ import Testing
     list()
     let (added, removed) = (pod("a", at: "6"), pod("a", at: "7"))
     let body = line("ADDED", added) + line("DELETED", removed) + line("BOOKMARK", pod("", at: "9"))
-    let changes = answer(200, body + #"{"type": "ADD"#, size: size)
+    let changes = respond(200, body + #"{"type": "ADD"#, size: size)
     #expect(changes == [.changed(added), .removed(removed)])
     #expect(follower.target.hasPrefix("/api/v1/pods?labelSelector=a&watch=true"))
     #expect(follower.target.hasSuffix("&resourceVersion=9"))
-    let next = answer(200, line("ADDED", added), size: size)
+    let next = respond(200, line("ADDED", added), size: size)
     #expect(next == [.changed(added)])
   }
 
   @Test mutating func `a compacted version leads to a new list, and is no failure`() {
     list()
-    let changes = answer(200, line("ERROR", ["code": 410, "message": "too old"]))
+    let changes = respond(200, line("ERROR", ["code": 410, "message": "too old"]))
     #expect(changes == [])
     list()
   }
 
   @Test mutating func `a refusal is told, and keeps the version`() {
     list()
-    let changes = answer(503, #"{"message": "stopping"}"# + "\n")
+    let changes = respond(503, #"{"message": "stopping"}"# + "\n")
     #expect(changes == [.interrupted(APIFailure("stopping", status: 503))])
     #expect(follower.failures == 1)
     #expect(follower.target.hasSuffix("&resourceVersion=5"))
   }
 
   @Test func `a new list replaces all of a copy`() {
-    var copy = CollectionCopy()
+    var copy = CollectionCache()
     copy.apply(.changed(pod("gone", at: "1")))
     copy.apply(.listed([pod("c", at: "2"), pod("b", at: "3")]))
     copy.apply(.changed(pod("a", at: "4")))

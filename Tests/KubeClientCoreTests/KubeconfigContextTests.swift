@@ -14,7 +14,7 @@ import Testing
       users:
       - {name: u, user: {\(user)}}
       """
-    return try KubeconfigContext(context, in: Bytes(text), folder: "/home/ada")
+    return try KubeconfigContext(context, in: Bytes(text), directory: "/home/ada")
   }
 
   @Test func `files lie beside the kubeconfig, and data takes a file's place`() throws {

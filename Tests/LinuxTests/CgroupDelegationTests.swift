@@ -13,7 +13,7 @@ import Testing
       hierarchy = CgroupHierarchy(
         mountInfo: "30 23 0:26 / \(root) rw,nosuid shared:9 - cgroup2 cgroup2 rw\n",
         groups: "0::/\n", unifiedControllers: "cpu memory pids")
-      try Files.makeFolders(root + "/keelson")
+      try Files.makeDirectories(root + "/keelson")
       try Files.replace(root + "/cgroup.subtree_control", with: Bytes(top))
       try Files.replace(root + "/keelson/cgroup.subtree_control", with: Bytes(below))
     }

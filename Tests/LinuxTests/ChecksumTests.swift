@@ -7,7 +7,7 @@ import Testing
     var random = PRNG(seed: 1)
     let noise = Bytes((0..<5000).map { _ in UInt8(random.below(256)) })
     // Without the instruction the tables are used, which RFC 3720's vectors hold.
-    let step = Machine.checksumStep
+    let step = Machine.hardwareChecksumStep
     #if arch(x86_64)
       #expect(step != nil)
     #endif

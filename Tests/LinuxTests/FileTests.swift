@@ -3,23 +3,23 @@ import Linux
 import Testing
 
 @Suite final class `Files on disk` {
-  private let folder: String
+  private let directory: String
 
   init() throws {
-    folder = "/tmp/keelson-linux-\(Machine.processID)-\(Machine.randomWord())"
-    try Files.makeFolder(folder)
+    directory = "/tmp/keelson-linux-\(Machine.processID)-\(Machine.randomWord())"
+    try Files.makeDirectory(directory)
   }
 
   deinit {
     do {
-      try Files.removeTree(folder)
+      try Files.removeTree(directory)
     } catch {
       // A left-over folder under /tmp harms no test.
       return
     }
   }
 
-  private func path(_ name: String) -> String { folder + "/" + name }
+  private func path(_ name: String) -> String { directory + "/" + name }
 
   @Test func `what is written is read back, at any offset`() throws {
     let file = try Files.open(path("a"), [.read, .write, .create])
@@ -43,7 +43,7 @@ import Testing
 
   @Test func `errors have the kernel's number and text`() throws {
     #expect(throws: Errno.notFound) { _ = try Files.read(self.path("missing")) }
-    #expect(throws: Errno.notFolder) { _ = try Files.list("/etc/passwd") }
+    #expect(throws: Errno.notDirectory) { _ = try Files.list("/etc/passwd") }
     #expect(Errno.notFound.description == "No such file or directory")
     #expect(Errno.noSpace.description == "No space left on device")
   }
@@ -52,19 +52,19 @@ import Testing
     try Files.replace(path("a"), with: "one", mode: 0o640)
     try Files.replace(path("a"), with: "two", mode: 0o640)
     #expect(try Files.read(path("a")) == "two")
-    #expect(try Files.list(folder) == ["a"])
+    #expect(try Files.list(directory) == ["a"])
     #expect(try Files.status(path("a")).mode == 0o640)
   }
 
   @Test func `folders are made with those above, and removed with all below`() throws {
-    try Files.makeFolders(path("x/y/z") + "/")
-    try Files.makeFolders(path("x/y/z"))
+    try Files.makeDirectories(path("x/y/z") + "/")
+    try Files.makeDirectories(path("x/y/z"))
     try Files.replace(path("x/y/file"), with: "1")
     try Files.makeLink(path("x/link"), to: "/etc")
     #expect(try Files.list(path("x")) == ["link", "y"])
     #expect(try Files.linkTarget(path("x/link")) == "/etc")
     #expect(try Files.status(path("x/link"), followLinks: false).kind == .link)
-    #expect(throws: Errno.folderNotEmpty) { try Files.removeFolder(self.path("x")) }
+    #expect(throws: Errno.directoryNotEmpty) { try Files.removeDirectory(self.path("x")) }
     try Files.removeTree(path("x"))
     try Files.removeTree(path("x"))
     #expect(!Files.exists(path("x")))
@@ -84,7 +84,7 @@ import Testing
     let file = try Files.open(path("a"), [.write, .create])
     try file.allocate(from: 0, count: 1 << 20)
     #expect(try file.status().allocatedBytes >= 1 << 20)
-    #expect(try Files.space(folder).availableBytes > 0)
+    #expect(try Files.space(directory).availableBytes > 0)
   }
 
   @Test func `a full device says so`() throws {

@@ -3,12 +3,12 @@ import Linux
 import Testing
 
 /// A folder of its own, removed with the test.
-private final class Scratch {
+private final class ScratchDirectory {
   let path: String
 
   init() throws {
     path = "/tmp/keelson-linux-\(String(Machine.randomWord(), radix: 16))"
-    try Files.makeFolder(path)
+    try Files.makeDirectory(path)
   }
 
   deinit {
@@ -24,19 +24,19 @@ private final class Scratch {
   }
 
   @Test func `exists before it runs, and runs once it is let go`() throws {
-    let scratch = try Scratch()
+    let scratch = try ScratchDirectory()
     let gated = try GatedProcess(touching(scratch.path + "/file"))
     let pid = gated.pid
     #expect(try ProcessStatus.read(pid: pid)?.isZombie == false)
     #expect(!Files.exists(scratch.path + "/file"))
-    let process = try gated.open()
+    let process = try gated.resume()
     #expect(process.pid == pid)
     #expect(try process.wait() == .exited(code: 0))
     #expect(try Files.read(scratch.path + "/file").text == "ran\n")
   }
 
   @Test func `that is not let go ends without having run`() throws {
-    let scratch = try Scratch()
+    let scratch = try ScratchDirectory()
     var gated: GatedProcess? = try GatedProcess(touching(scratch.path + "/file"))
     let process = Process(pid: gated?.pid ?? 0)
     gated = nil
@@ -48,7 +48,7 @@ private final class Scratch {
     let gated = try GatedProcess(ProcessSpecification("/no/such"))
     let pid = gated.pid
     do {
-      _ = try gated.open()
+      _ = try gated.resume()
       Issue.record("a program that does not exist ran")
     } catch {
       #expect(error == .notFound)
@@ -59,30 +59,30 @@ private final class Scratch {
 
 @Suite struct `A watch over a folder` {
   @Test func `tells what was written, moved in and removed, by name`() throws {
-    let scratch = try Scratch()
+    let scratch = try ScratchDirectory()
     let watch = try DirectoryWatch()
     let token = try watch.add(scratch.path)
-    #expect(try watch.take().isEmpty)
+    #expect(try watch.readChanges().isEmpty)
     try Files.replace(scratch.path + "/a", with: "1")
     try Files.remove(scratch.path + "/a")
-    let changes = try watch.take()
-    #expect(changes.allSatisfy { $0.folder == token })
+    let changes = try watch.readChanges()
+    #expect(changes.allSatisfy { $0.directory == token })
     // `replace` writes a draft and renames it.
     #expect(changes.map(\.name) == ["a.new", "a", "a"])
     try watch.remove(token)
     try Files.replace(scratch.path + "/b", with: "1")
-    #expect(try watch.take().isEmpty)
+    #expect(try watch.readChanges().isEmpty)
   }
 
   @Test func `tells when a file open for writing closes, and not when a reader does`() throws {
-    let scratch = try Scratch()
+    let scratch = try ScratchDirectory()
     let path = scratch.path + "/lock"
     let writer = try Files.open(path, [.write, .create])
     let watch = try DirectoryWatch()
     _ = try watch.add(scratch.path)
     _ = try Files.read(path)
-    #expect(try watch.take().isEmpty)
+    #expect(try watch.readChanges().isEmpty)
     try writer.close()
-    #expect(try watch.take().map(\.name) == ["lock"])
+    #expect(try watch.readChanges().map(\.name) == ["lock"])
   }
 }

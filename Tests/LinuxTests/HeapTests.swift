@@ -34,13 +34,13 @@ import Testing
 
   @Test func `gives large blocks back that are freed between small ones`() async {
     await #expect(processExitsWith: .success) {
-      Machine.boundHeap()
+      Machine.limitHeapRetention()
       let released = try Self.releasedKiB()
       #expect(released > 28 << 10)
     }
   }
 
-  /// If this fails, `boundHeap` is no longer needed.
+  /// If this fails, `limitHeapRetention` is no longer needed.
   @Test func `keeps them where nothing bounds it`() async {
     await #expect(processExitsWith: .success) {
       let released = try Self.releasedKiB()

@@ -11,7 +11,7 @@ import Testing
       type: 18, header: Bytes([UInt8](repeating: 0, count: 16)),
       [NetlinkAttribute(4, number: UInt8(1))])
     do {
-      _ = try kernel.answer(to: request)
+      _ = try kernel.reply(to: request)
       Issue.record("the kernel took the request")
     } catch {
       #expect("\(error)" == "Numerical result out of range (Attribute failed policy validation)")

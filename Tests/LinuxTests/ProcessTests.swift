@@ -27,7 +27,7 @@ import Testing
     #expect(throws: Errno.notFound) { try Process.spawn(ProcessSpecification("/no/such")) }
     #expect(throws: Errno.accessDenied) { try Process.spawn(ProcessSpecification("/etc")) }
     var specification = ProcessSpecification("/bin/true")
-    specification.folder = "/no/such"
+    specification.directory = "/no/such"
     #expect(throws: Errno.notFound) { try Process.spawn(specification) }
     #expect(throws: Errno.invalid) {
       try Process.spawn(ProcessSpecification("/bin/true", ["a\0b"]))
@@ -37,7 +37,7 @@ import Testing
   @Test func `environment, folder and arguments arrive`() throws {
     let ran = try run("echo $A; pwd; echo \"$0|$1\"") {
       $0.environment = ["A=b c"]
-      $0.folder = "/usr"
+      $0.directory = "/usr"
       $0.arguments += ["zero", "one two"]
     }
     #expect(ran.output == "b c\n/usr\nzero|one two\n")
@@ -164,9 +164,9 @@ import Testing
         """,
       groups: "4:memory:/user/a\n3:cpu,cpuacct:/\n1:name=systemd:/init\n", unifiedControllers: "")
     #expect(hierarchy.mode == .v1)
-    #expect(hierarchy.ownFolder(controller: "memory") == "/sys/fs/cgroup/memory/user/a")
-    #expect(hierarchy.ownFolder(controller: "cpuacct") == "/sys/fs/cgroup/cpu,cpuacct")
-    #expect(hierarchy.ownFolder(controller: "pids") == nil)
+    #expect(hierarchy.ownDirectory(controller: "memory") == "/sys/fs/cgroup/memory/user/a")
+    #expect(hierarchy.ownDirectory(controller: "cpuacct") == "/sys/fs/cgroup/cpu,cpuacct")
+    #expect(hierarchy.ownDirectory(controller: "pids") == nil)
   }
 
   @Test func `cgroup v2 has one folder for all`() {
@@ -175,8 +175,8 @@ import Testing
       groups: "0::/system.slice/a.service\n", unifiedControllers: "cpuset cpu io memory pids\n")
     #expect(hierarchy.mode == .v2)
     #expect(
-      hierarchy.ownFolder(controller: "memory") == "/sys/fs/cgroup/system.slice/a.service")
-    #expect(hierarchy.ownFolder(controller: "hugetlb") == nil)
+      hierarchy.ownDirectory(controller: "memory") == "/sys/fs/cgroup/system.slice/a.service")
+    #expect(hierarchy.ownDirectory(controller: "hugetlb") == nil)
   }
 
   @Test func `a hybrid host has both`() {
@@ -186,13 +186,13 @@ import Testing
         40 23 0:30 / /sys/fs/cgroup/unified rw - cgroup2 cgroup2 rw
         """, groups: "4:memory:/\n0::/\n", unifiedControllers: "hugetlb")
     #expect(hierarchy.mode == .hybrid)
-    #expect(hierarchy.ownFolder(controller: "memory") == "/sys/fs/cgroup/memory")
-    #expect(hierarchy.ownFolder(controller: "hugetlb") == "/sys/fs/cgroup/unified")
+    #expect(hierarchy.ownDirectory(controller: "memory") == "/sys/fs/cgroup/memory")
+    #expect(hierarchy.ownDirectory(controller: "hugetlb") == "/sys/fs/cgroup/unified")
   }
 
   @Test func `this host's own hierarchy exists where it says`() throws {
     let hierarchy = try CgroupHierarchy.discover()
-    for (_, folder) in hierarchy.controllerMounts { #expect(Files.exists(folder)) }
+    for (_, directory) in hierarchy.controllerMounts { #expect(Files.exists(directory)) }
     if let unified = hierarchy.unifiedMount {
       #expect(try Files.space(unified).fileSystem == 0x6367_7270)
     }

@@ -10,16 +10,16 @@ import Testing
   private static let hashing = IPVSService(
     key, scheduler: "mh", flags: [.fallback, .hashesPort, .spare], persistenceSeconds: 300)
 
-  private static let familyAnswer = "010200000900020049505653000000000600010020000000"
+  private static let familyResponse = "010200000900020049505653000000000600010020000000"
   private static let keyFields =
     "06000100020000000600020006000000140003000a6000070000000000000000000000000600040000500000"
   private static let podFields = "140001000af40002000000000000000000000000060002001f900000"
-  private static let serviceAnswer =
+  private static let serviceResponse =
     "0101000054000100" + keyFields
     + "070006006d6800000c0007003b000000ffffffff080008002c01000008000900ffffffff"
   private static let limits =
     "05000d000000000006000e000000000006000f000000000008000500000000000800060000000000"
-  private static let destinationAnswer =
+  private static let destinationResponse =
     "0501000078000200" + podFields + "08000300000000000800040000000000" + limits
     + "08000700000000000800080000000000080009000000000006000b0002000000"
   private static let listing: Bytes = """
@@ -45,14 +45,14 @@ import Testing
     func destination(_ methodAndWeight: String) -> String {
       bare + "6000028006000b0002000000" + Self.podFields + methodAndWeight + Self.limits
     }
-    let (key, whole): ([UInt16], [UInt16]) = ([1, 2, 3, 4], [1, 2, 3, 4, 6, 7, 8, 9])
+    let (key, allFields): ([UInt16], [UInt16]) = ([1, 2, 3, 4], [1, 2, 3, 4, 6, 7, 8, 9])
     let table: [(command: IPVSCommand, needed: [[UInt16]], sent: String)] = [
       (
-        .addService(IPVSService(Self.key, scheduler: "rr", flags: .spare)), [whole],
+        .addService(IPVSService(Self.key, scheduler: "rr", flags: .spare)), [allFields],
         "01\(service)07000600727200000c00070020000000ffffffff080008000000000008000900ffffffff"
       ),
       (
-        .setService(Self.hashing), [whole],
+        .setService(Self.hashing), [allFields],
         "02\(service)070006006d6800000c00070039000000ffffffff080008002c01000008000900ffffffff"
       ),
       (.deleteService(Self.key), [key], "03" + bare),
@@ -69,27 +69,27 @@ import Testing
         "07" + destination("08000300030000000800040001000000")
       ),
     ]
-    let batch = try IPVSFamily(message(Self.familyAnswer)).batch(table.map(\.command)[...])
+    let batch = try IPVSFamily(message(Self.familyResponse)).batch(table.map(\.command)[...])
     let written = try NetlinkMessage.all(in: batch.bytes)
     #expect(written.map(\.type) == table.map { _ in 0x20 })
     for (row, ours) in zip(table, written) {
-      let theirs = try message(row.sent)
+      let captured = try message(row.sent)
       // It pads addresses to the length of IPv6's.
-      let nests = try zip(theirs.attributes(after: 4), row.needed).map { nest, needed in
+      let nests = try zip(captured.attributes(after: 4), row.needed).map { nest, needed in
         let fields = try nest.nested().filter { needed.contains($0.type) }.map {
           $0.value.count == 16 ? NetlinkAttribute($0.type, bytes: $0.value.prefix(4)) : $0
         }
         return NetlinkAttribute(nest.type, nesting: fields)
       }
-      let expected = NetlinkMessage(type: 0, header: theirs.payload.prefix(4), nests)
+      let expected = NetlinkMessage(type: 0, header: captured.payload.prefix(4), nests)
       #expect(ours.payload == expected.payload, "\(row.command)")
     }
   }
 
   @Test func `answers and the listing are read as ipvsadm shows them`() throws {
     let draining = IPVSDestination(Self.pod, weight: 0)
-    #expect(try IPVSService(message(Self.serviceAnswer)) == Self.hashing)
-    #expect(try IPVSDestination(message(Self.destinationAnswer)) == draining)
+    #expect(try IPVSService(message(Self.serviceResponse)) == Self.hashing)
+    #expect(try IPVSDestination(message(Self.destinationResponse)) == draining)
     let unique = try #require(IPAddress("fd00::"))
     let expected: [IPVSService.Key: [IPVSDestination]] = [
       Self.key: [draining],
@@ -106,21 +106,21 @@ import Testing
 
   @Test func `damaged answers are refused without a trap`() throws {
     let readers: [(Bytes, (NetlinkMessage) throws -> Any?)] = [
-      (try message(Self.familyAnswer).payload, { try IPVSFamily($0) }),
-      (try message(Self.serviceAnswer).payload, { try IPVSService($0) }),
-      (try message(Self.destinationAnswer).payload, { try IPVSDestination($0) }),
+      (try message(Self.familyResponse).payload, { try IPVSFamily($0) }),
+      (try message(Self.serviceResponse).payload, { try IPVSService($0) }),
+      (try message(Self.destinationResponse).payload, { try IPVSDestination($0) }),
       (Self.listing, { try IPVSListing.destinations(in: $0.payload) }),
     ]
     var random = PRNG(seed: 1)
-    for (whole, read) in readers {
-      var refusals = 0
+    for (allFields, read) in readers {
+      var rejections = 0
       for round in 0..<1000 {
-        var bytes = whole.array
+        var bytes = allFields.array
         if round.isMultiple(of: 4) { bytes.removeLast(random.below(bytes.count)) }
         for _ in 0..<3 { bytes[random.below(bytes.count)] = UInt8(random.below(1 << (round % 9))) }
-        do { _ = try read(NetlinkMessage(type: 0, header: Bytes(bytes))) } catch { refusals += 1 }
+        do { _ = try read(NetlinkMessage(type: 0, header: Bytes(bytes))) } catch { rejections += 1 }
       }
-      #expect((1..<1000).contains(refusals))
+      #expect((1..<1000).contains(rejections))
     }
   }
 

@@ -8,7 +8,7 @@ import Testing
   private static let sequence: UInt32 = 0x6B2D_BDB7
   private static let pod = IPAddress(.v4, bits: 0x0AF4_0002)
   /// `ip route get 198.51.100.1` after `ip route add default via 10.244.0.2 mtu 1300`.
-  private static let routeAnswer =
+  private static let routeResponse =
     "7400000018000000b7bd2d6b9b4c000002200000fe0000010002000008000f00fe00000008000100c6336401"
     + "0800040007000000080005000af400020c0008000800020014050000080019000000000024000c00"
     + "0200000000000000000000000000000000000000000000000000000000000000"
@@ -50,12 +50,12 @@ import Testing
 
   @Test func `a route, an acknowledgement and a refusal are told apart`() throws {
     let accepted = "2400000002000001b7bd2d6b764c0000000000002000000010000500b7bd2d6b00000000"
-    let refused =
+    let rejected =
       "4000000002000000b7bd2d6ba24c0000efffffff2c00000018000506b7bd2d6b00000000"
       + "02200000fe03fd0100000000080001000af400020800040007000000"
-    let datagram = try #require(Hex.decode(Self.routeAnswer + accepted + refused))
+    let datagram = try #require(Hex.decode(Self.routeResponse + accepted + rejected))
     let messages = try NetlinkMessage.all(in: datagram)
-    let verdicts = try messages.map { try $0.verdict() }
+    let verdicts = try messages.map { try $0.statusCode() }
     #expect(verdicts == [nil, 0, 17])
     let route = try #require(try NetworkRoute(messages[0]))
     #expect("\(route.destination)/\(route.prefixLength)" == "198.51.100.1/32")
@@ -64,17 +64,17 @@ import Testing
   }
 
   @Test func `damaged answers are refused without a trap`() throws {
-    let whole = try #require(Hex.decode(Self.routeAnswer)).array
+    let intact = try #require(Hex.decode(Self.routeResponse)).array
     var random = PRNG(seed: 1)
     var errors: Set<NetlinkError> = []
     for round in 0..<4000 {
-      var bytes = Array(whole.prefix(8 + random.below(whole.count)))
+      var bytes = Array(intact.prefix(8 + random.below(intact.count)))
       bytes[0] = UInt8(bytes.count)
       for _ in 0..<3 { bytes[random.below(bytes.count)] = UInt8(random.below(1 << (round % 9))) }
       do throws(NetlinkError) {
         for message in try NetlinkMessage.all(in: Bytes(bytes)) {
           switch round % 4 {
-          case 0: _ = try (message.verdict(), message.explanation())
+          case 0: _ = try (message.statusCode(), message.explanation())
           case 1: _ = try NetworkRoute(message)
           case 2: _ = try NetworkLink(message)
           default: _ = try TrackedFlow(message)

@@ -7,7 +7,7 @@ import Testing
 @Suite struct `Reading nftables back` {
   private let map = NFTSet("map", key: [.sourceAddress, .transport], value: [.destinationAddress])
   private let elements = (0..<UInt32(3)).map { IPAddress(.v4, bits: UInt128($0)) }.map {
-    NFTElement(NFTTuple().and($0).and(.udp), NFTTuple().and($0))
+    NFTElement(NFTTuple().appending($0).appending(.udp), NFTTuple().appending($0))
   }
 
   private func layout(port: UInt16 = 53, priority: Int32 = -1) -> NFTLayout {
@@ -30,22 +30,22 @@ import Testing
       ("ours", layout(priority: 0), nil),
       ("theirs", layout(), layout().creation),
     ]
-    for (table, wanted, changes) in cases {
+    for (table, expected, changes) in cases {
       #expect(
-        try NFTListing(of: table, family: .v4, from: messages).changes(toward: wanted) == changes)
+        try NFTListing(of: table, family: .v4, from: messages).changes(toward: expected) == changes)
     }
     #expect(try NFTElement.all(in: messages[messages.count - 2]) == elements)
   }
 
   @Test func `an element that a dump repeats is deleted once`() {
     let (stale, kept, new) = (elements[0], elements[1], elements[2])
-    let changes = NFTChange.turning([stale, kept, stale, kept], into: [kept, new], in: "map")
+    let changes = NFTChange.diff([stale, kept, stale, kept], to: [kept, new], in: "map")
     #expect(changes == [.deleteElements([stale], from: "map"), .addElements([new], to: "map")])
   }
 
   @Test func `damaged answers are read or refused, and never trap`() {
     var random = PRNG(seed: 1)
-    var refusals = 0
+    var rejections = 0
     let intact = dump.array
     for _ in 0..<3000 {
       var bytes = intact
@@ -55,9 +55,9 @@ import Testing
         _ = try NFTListing(of: "ours", family: .v4, from: messages).changes(toward: layout())
         _ = try messages.suffix(2).map(NFTElement.all)
       } catch {
-        refusals += 1
+        rejections += 1
       }
     }
-    #expect((1..<3000).contains(refusals))
+    #expect((1..<3000).contains(rejections))
   }
 }

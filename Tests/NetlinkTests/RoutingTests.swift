@@ -5,26 +5,27 @@ import Testing
 /// The bytes are the payloads that went between iproute2 6.1 and Linux 6.18; `vx` had the index 3.
 /// Tests/EndToEnd/network/cluster/test_routes.py checks other requests with `ip` and `bridge`.
 @Suite struct `Routes, rules and neighbours` {
-  private static let near = IPAddress(.v4, bits: 0xC000_0201)
-  private static let far = IPAddress(.v4, bits: 0xC000_0203)
+  private static let localAddress = IPAddress(.v4, bits: 0xC000_0201)
+  private static let remoteAddress = IPAddress(.v4, bits: 0xC000_0203)
   private static let rule = RoutingRule(
     .from(IPRange(IPAddress(.v4, bits: 0x0AF4_0000), prefixLength: 16)), table: 107, priority: 107)
 
   private static var local: NetworkRoute {
     var route = NetworkRoute(to: IPAddress(.v4, bits: 0x0A60_0000), prefixLength: 12, linkIndex: 1)
-    (route.kind, route.table, route.source) = (.local, NetworkRoute.localTable, near)
+    (route.kind, route.table, route.source) = (.local, NetworkRoute.localTable, localAddress)
     (route.origin, route.metric) = (107, 107)
     return route
   }
 
   private static var tunnelled: NetworkRoute {
-    var route = NetworkRoute(to: far, prefixLength: 32, via: far, linkIndex: 3)
+    var route = NetworkRoute(to: remoteAddress, prefixLength: 32, via: remoteAddress, linkIndex: 3)
     (route.isOnLink, route.table, route.origin, route.metric) = (true, 107, 107, 107)
     return route
   }
 
   private static func neighbour(_ table: Neighbour.Table) -> Neighbour {
-    Neighbour(table, address: far, hardwareAddress: [2, 0x6B, 0xC0, 0, 2, 3], linkIndex: 3)
+    Neighbour(
+      table, address: remoteAddress, hardwareAddress: [2, 0x6B, 0xC0, 0, 2, 3], linkIndex: 3)
   }
 
   @Test func `requests are the bytes that ip sends`() {
@@ -88,12 +89,12 @@ import Testing
   private func check<Value: Equatable>(
     _ payload: String, is expected: Value, _ read: (NetlinkMessage) throws -> Value?
   ) throws {
-    let whole = try #require(Hex.decode(payload))
-    let value = try read(NetlinkMessage(type: 0, header: whole))
+    let intact = try #require(Hex.decode(payload))
+    let value = try read(NetlinkMessage(type: 0, header: intact))
     #expect(value == expected)
     var random = PRNG(seed: 1)
     for _ in 0..<2000 {
-      var bytes = Array(whole.array.prefix(1 + random.below(2 * whole.count)))
+      var bytes = Array(intact.array.prefix(1 + random.below(2 * intact.count)))
       bytes[random.below(bytes.count)] = UInt8(random.below(256))
       _ = try? read(NetlinkMessage(type: 0, header: Bytes(bytes)))
     }

@@ -7,7 +7,7 @@ import Testing
 /// An agent that begins finds pods that run: it must not be their end, nor take anything away.
 @Suite struct `What an agent finds running` {
   /// What version 0.1.0 skipped, and what of it cannot even be read now.
-  private static let skipped = [
+  private static let ignoredPodFields = [
     #""hostAliases":[{"ip":"10.0.0.1"}],"initContainers":[{"name":"first","command":["true"]}]"#,
     #""initContainers":[{"name":"first","image":"busybox"}]"#,
     #""initContainers":[{"name":"First","command":["true"]}]"#,
@@ -19,7 +19,7 @@ import Testing
     #""activeDeadlineSeconds":-1"#,
   ]
 
-  private static let skippedOfContainer = [
+  private static let ignoredContainerFields = [
     """
     "envFrom":[{"configMapRef":{"name":"settings"}}],"securityContext":{"runAsUser":7},
     "volumeMounts":[{"name":"data","mountPath":"/data"}]
@@ -29,12 +29,12 @@ import Testing
   ]
 
   /// Files as version 0.1.0 wrote them, of a pod that asks for what that version skipped.
-  private func inherited(_ spec: String, _ container: String) throws -> KeptPod {
+  private func legacyPod(_ spec: String, _ container: String) throws -> StoredPod {
     let value = """
       {"metadata":{"name":"u1","namespace":"default","uid":"u1"},"spec":{"nodeName":"n1",\(spec),
       "containers":[{"name":"main","command":["serve"],"image":"web:1",\(container)}]}}
       """
-    let orders = """
+    let desiredState = """
       {"format":"keelson.pod-orders/1","generation":1,"released":false,"containers":[{"name":"main",
       "attempt":1,"streak":0,"arguments":["serve"],"environment":[]}]}
       """
@@ -42,30 +42,30 @@ import Testing
       {"format":"keelson.pod-record/1","generation":1,"firstStart":5,"containers":[{"name":"main",
       "running":{"attempt":1,"pid":7,"startTicks":99,"boot":"b","startedAt":5}}]}
       """
-    return KeptPod(
-      uid: "u1", desired: DesiredPodFile(revision: 3, value: Bytes(value)),
-      orders: try DesiredPodState(decoding: Bytes(orders)),
-      record: try ObservedPodState(decoding: Bytes(record)), isSupervised: true)
+    return StoredPod(
+      uid: "u1", spec: StoredPodSpec(revision: 3, value: Bytes(value)),
+      desiredState: try DesiredPodState(decoding: Bytes(desiredState)),
+      observedState: try ObservedPodState(decoding: Bytes(record)), isSupervised: true)
   }
 
   @Test(
-    arguments: skipped.map { ($0, #""tty":true"#) }
-      + skippedOfContainer.map { (#""volumes":[{"name":"data","emptyDir":{}}]"#, $0) })
+    arguments: ignoredPodFields.map { ($0, #""tty":true"#) }
+      + ignoredContainerFields.map { (#""volumes":[{"name":"data","emptyDir":{}}]"#, $0) })
   func `what an earlier version started goes on as it is`(spec: String, container: String) throws {
     var core = AgentCore(AgentCore.Configuration(node: "n1"))
     var effects: [AgentCore.Effect] = []
     let moment = Moment(
       instant: Instant(nanoseconds: 1), wall: WallTime(milliseconds: 1_000_000))
-    let pod = try inherited(spec, container)
-    core.step([.start(AgentCore.Inheritance(pods: [pod]))], at: moment, into: &effects)
-    let commands = effects.compactMap { effect -> PodCommand? in
+    let pod = try legacyPod(spec, container)
+    core.step([.start(AgentCore.RecoveredState(pods: [pod]))], at: moment, into: &effects)
+    let commands = effects.compactMap { effect -> PodRuntimeCommand? in
       if case .runtime(let command) = effect { command } else { nil }
     }
     guard case .call(let call)? = commands.first, commands.count == 1 else {
       Issue.record("it only looks whether the process runs: \(commands)")
       return
     }
-    #expect(call.purpose == .look)
+    #expect(call.purpose == .inspect)
   }
 
   // MARK: - The next life of this version
@@ -86,7 +86,7 @@ import Testing
       "containers":[{"name":"main","command":["serve"],\(container)}]}}
       """
     harness.store.put("/nodes/n1/desired/pods/u1", Bytes(value))
-    harness.settle()
+    harness.runUntilIdle()
   }
 
   private func isReady(_ harness: NodeHarness) throws -> Bool? {
@@ -95,28 +95,28 @@ import Testing
 
   /// Two successes, ten seconds apart, were what it took.
   @Test(arguments: ["", #""startupProbe":{"exec":{"command":["x"]},"periodSeconds":100},"#])
-  func `a restart of the agent takes no readiness away`(more: String) throws {
+  func `a restart of the agent takes no readiness away`(extraFields: String) throws {
     var harness = harness()
     let probe = #"{"exec":{"command":["x"]},"successThreshold":2,"periodSeconds":10}"#
-    put(&harness, more + #""readinessProbe":\#(probe)"#)
-    harness.pass(.seconds(5))
+    put(&harness, extraFields + #""readinessProbe":\#(probe)"#)
+    harness.advance(.seconds(5))
     #expect(try isReady(harness) == false)
-    harness.pass(.seconds(10))
+    harness.advance(.seconds(10))
     #expect(try isReady(harness) == true)
-    let reports = harness.reports("u1")
+    let reports = harness.reportCount("u1")
     harness.killAgent()
     harness.start()
-    harness.pass(.seconds(60))
+    harness.advance(.seconds(60))
     #expect(try isReady(harness) == true)
-    #expect(harness.reports("u1") == reports, "nothing else was told meanwhile")
+    #expect(harness.reportCount("u1") == reports, "nothing else was told meanwhile")
   }
 
   @Test func `a resize is followed where variables come from elsewhere, and they stay`() throws {
     var harness = harness()
     harness.store.put("/registry/configmaps/default/settings", #"{"data":{"COLOUR":"blue"}}"#)
-    let more = #""args":["$(COLOUR)"],"envFrom":[{"configMapRef":{"name":"settings"}}]"#
-    put(&harness, more)
-    harness.pass(.seconds(5))
+    let extraFields = #""args":["$(COLOUR)"],"envFrom":[{"configMapRef":{"name":"settings"}}]"#
+    put(&harness, extraFields)
+    harness.advance(.seconds(5))
     harness.store.put("/registry/configmaps/default/settings", #"{"data":{"COLOUR":"red"}}"#)
     for isRestarted in [false, true] {
       if isRestarted {
@@ -124,9 +124,9 @@ import Testing
         harness.start()
       }
       let limit: Int64 = isRestarted ? 96 : 64
-      put(&harness, more + #","resources":{"limits":{"memory":"\#(limit)Mi"}}"#)
-      harness.pass(.seconds(5))
-      let order = try #require(harness.node.orders("u1")?["main"])
+      put(&harness, extraFields + #","resources":{"limits":{"memory":"\#(limit)Mi"}}"#)
+      harness.advance(.seconds(5))
+      let order = try #require(harness.node.desiredState("u1")?["main"])
       #expect(order.spec.limits.memoryBytes == limit << 20)
       #expect(order.spec.arguments == ["serve", "blue"])
       #expect(order.spec.environment == [EnvironmentVariable("COLOUR", "blue")])
@@ -145,17 +145,17 @@ import Testing
       "command":["x"]},"initialDelaySeconds":60}}
       """
     put(&harness, secret, spec: #""initContainers":[\#(sidecar),\#(slow)],"#)
-    harness.pass(.seconds(5))
+    harness.advance(.seconds(5))
     #expect(harness.node.runtime.running.map(\.container) == ["side", "slow"])
     harness.store.delete("/registry/secrets/default/db")
     harness.killAgent()
     harness.start()
-    harness.pass(.seconds(30))
+    harness.advance(.seconds(30))
     #expect(harness.node.runtime.running.map(\.attempt) == [1, 1])
     let shown = try harness.report("u1")?["status"]?["containerStatuses"]
     #expect(shown?[0]?["state"]?["waiting"]?["message"]?.string == #"secret "db" not found"#)
     harness.store.put("/registry/secrets/default/db", #"{"data":{"password":"aHVudGVy"}}"#)
-    harness.pass(.seconds(60))
+    harness.advance(.seconds(60))
     #expect(harness.node.runtime.running.map(\.container) == ["side", "slow", "main"])
     #expect(harness.node.runtime.running.map(\.attempt) == [1, 1, 1])
   }

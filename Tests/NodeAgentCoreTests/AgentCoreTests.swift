@@ -9,32 +9,32 @@ import Testing
   @Test func `a pod is run and reported once, when it runs`() throws {
     var harness = NodeHarness()
     harness.start()
-    harness.want("u1")
-    harness.pass(.seconds(1))
+    harness.putPod("u1")
+    harness.advance(.seconds(1))
     #expect(harness.running("u1") == 1)
     #expect(try harness.phase("u1") == "Running")
-    #expect(harness.reports("u1") == 1)
+    #expect(harness.reportCount("u1") == 1)
     let desired = try #require(harness.store.keys["/nodes/n1/desired/pods/u1"])
     #expect(try harness.report("u1")?["desiredRevision"]?.int64 == desired.modRevision)
-    harness.pass(.seconds(600))
-    #expect(harness.reports("u1") == 1)
+    harness.advance(.seconds(600))
+    #expect(harness.reportCount("u1") == 1)
   }
 
   @Test func `a pod that begins slowly is reported as pending first`() throws {
     var harness = NodeHarness(seed: 5) { $0.runtime.startMillisecondsMax = 600_000 }
     harness.start()
-    harness.want("u1")
-    harness.pass(.seconds(2))
+    harness.putPod("u1")
+    harness.advance(.seconds(2))
     #expect(try harness.phase("u1") == "Pending")
-    harness.pass(.seconds(600))
+    harness.advance(.seconds(600))
     #expect(try harness.phase("u1") == "Running")
-    #expect(harness.reports("u1") == 2)
+    #expect(harness.reportCount("u1") == 2)
   }
 
   @Test func `what the node reports of itself stands in the store`() throws {
     var harness = NodeHarness()
     harness.start()
-    harness.pass(.seconds(1))
+    harness.advance(.seconds(1))
     let entry = try #require(harness.store.keys["/nodes/n1/actual/node"])
     let report = try JSONValue(parsing: entry.value)
     #expect(report["status"]?["capacity"]?["pods"]?.string == "110")
@@ -52,8 +52,8 @@ import Testing
       "containers":[{"name":"main","image":"x"}]}}
       """
     harness.store.put("/nodes/n1/desired/pods/u1", Bytes(value))
-    harness.settle()
-    harness.pass(.seconds(2))
+    harness.runUntilIdle()
+    harness.advance(.seconds(2))
     #expect(try harness.phase("u1") == "Running")
     #expect(harness.node.runtime.running.map(\.container) == ["side", "main"])
     let initial = try harness.report("u1")?["status"]?["initContainerStatuses"]
@@ -63,10 +63,10 @@ import Testing
   @Test func `a pod whose key goes is stopped, and its report goes`() throws {
     var harness = NodeHarness()
     harness.start()
-    harness.want("u1")
-    harness.pass(.seconds(1))
-    harness.unwant("u1")
-    harness.pass(.seconds(1))
+    harness.putPod("u1")
+    harness.advance(.seconds(1))
+    harness.deletePod("u1")
+    harness.advance(.seconds(1))
     #expect(harness.running("u1") == 0 && harness.node.podUIDs.isEmpty)
     #expect(try harness.report("u1") == nil)
   }
@@ -76,28 +76,28 @@ import Testing
   @Test func `deletionGracePeriodSeconds is honoured, and shortened by a forced deletion`() {
     var harness = NodeHarness(seed: 3) { $0.runtime.stopMillisecondsMax = 1_000_000_000 }
     harness.start()
-    harness.want("u1", grace: 3600)
-    harness.pass(.seconds(1))
+    harness.putPod("u1", grace: 3600)
+    harness.advance(.seconds(1))
     let time: JSONValue = "2026-11-22T17:30:00Z"
-    harness.want(
+    harness.putPod(
       "u1", grace: 3600,
       metadata: [("deletionTimestamp", time), ("deletionGracePeriodSeconds", 20)])
-    harness.pass(.seconds(19))
+    harness.advance(.seconds(19))
     #expect(harness.running("u1") == 1)
-    harness.want(
+    harness.putPod(
       "u1", grace: 3600,
       metadata: [("deletionTimestamp", time), ("deletionGracePeriodSeconds", 0)])
-    harness.pass(.milliseconds(100))
+    harness.advance(.milliseconds(100))
     #expect(harness.running("u1") == 0)
   }
 
   @Test func `a pod that is being deleted reports its end`() throws {
     var harness = NodeHarness()
     harness.start()
-    harness.want("u1")
-    harness.pass(.seconds(1))
-    harness.want("u1", metadata: [("deletionTimestamp", "2026-11-22T17:30:00Z")])
-    harness.pass(.seconds(1))
+    harness.putPod("u1")
+    harness.advance(.seconds(1))
+    harness.putPod("u1", metadata: [("deletionTimestamp", "2026-11-22T17:30:00Z")])
+    harness.advance(.seconds(1))
     let report = try #require(try harness.report("u1"))
     let state = report["status"]?["containerStatuses"]?[0]?["state"]
     #expect(state?["terminated"]?["exitCode"]?.int64 == 143)
@@ -111,8 +111,8 @@ import Testing
   @Test func `a pod deleted before it began reports its end`() throws {
     var harness = NodeHarness()
     harness.start()
-    harness.want("u1", metadata: [("deletionTimestamp", "2026-11-22T17:30:00Z")])
-    harness.pass(.seconds(1))
+    harness.putPod("u1", metadata: [("deletionTimestamp", "2026-11-22T17:30:00Z")])
+    harness.advance(.seconds(1))
     let report = try #require(try harness.report("u1"))
     let state = report["status"]?["containerStatuses"]?[0]?["state"]
     #expect(state?["terminated"]?["reason"]?.string == "ContainerStatusUnknown")
@@ -124,11 +124,11 @@ import Testing
   @Test func `a pod deleted while its container is being started reports its end`() throws {
     var harness = NodeHarness(seed: 5) { $0.runtime.startMillisecondsMax = 600_000 }
     harness.start()
-    harness.want("u1")
-    harness.pass(.seconds(2))
+    harness.putPod("u1")
+    harness.advance(.seconds(2))
     #expect(try harness.phase("u1") == "Pending")
-    harness.want("u1", metadata: [("deletionTimestamp", "2026-11-22T17:30:00Z")])
-    harness.pass(.seconds(1200))
+    harness.putPod("u1", metadata: [("deletionTimestamp", "2026-11-22T17:30:00Z")])
+    harness.advance(.seconds(1200))
     #expect(try harness.phase("u1") == "Failed")
     #expect(harness.running("u1") == 0)
   }
@@ -136,11 +136,11 @@ import Testing
   @Test func `a value that is no pod is reported, and what ran is stopped`() throws {
     var harness = NodeHarness()
     harness.start()
-    harness.want("u1")
-    harness.pass(.seconds(1))
+    harness.putPod("u1")
+    harness.advance(.seconds(1))
     harness.store.put("/nodes/n1/desired/pods/u1", #"{"metadata":{"name":7}}"#)
-    harness.settle()
-    harness.pass(.seconds(1))
+    harness.runUntilIdle()
+    harness.advance(.seconds(1))
     #expect(harness.running("u1") == 0)
     let status = try harness.report("u1")?["status"]
     #expect(status?["reason"]?.string == "CreateContainerConfigError")
@@ -148,8 +148,8 @@ import Testing
     harness.store.put(
       "/nodes/n1/desired/pods/u1",
       #"{"metadata":{"name":7,"deletionTimestamp":"2026-11-22T17:30:00Z"}}"#)
-    harness.settle()
-    harness.pass(.seconds(1))
+    harness.runUntilIdle()
+    harness.advance(.seconds(1))
     #expect(try harness.phase("u1") == "Failed")
   }
 }
@@ -160,48 +160,48 @@ import Testing
   @Test func `a report that comes late, behind its pod's end, is refused`() throws {
     var harness = NodeHarness()
     harness.start()
-    harness.pass(.seconds(1))
-    harness.want("u1")
-    harness.settle()
-    harness.isCut = true
-    harness.pass(.seconds(1))
+    harness.advance(.seconds(1))
+    harness.putPod("u1")
+    harness.runUntilIdle()
+    harness.isPartitioned = true
+    harness.advance(.seconds(1))
     #expect(harness.running("u1") == 1)
     #expect(try harness.report("u1") == nil)
-    harness.isCut = false
-    harness.loseAnswers()
-    harness.pass(.seconds(2))
+    harness.isPartitioned = false
+    harness.failPendingCalls()
+    harness.advance(.seconds(2))
     #expect(try harness.phase("u1") == "Running")
-    harness.unwant("u1")
-    harness.pass(.seconds(60))
+    harness.deletePod("u1")
+    harness.advance(.seconds(60))
     #expect(try harness.report("u1") == nil)
-    harness.arriveLate()
+    harness.deliverDelayedCalls()
     #expect(try harness.report("u1") == nil)
   }
 
   @Test func `a successor takes the heartbeat up under its lease`() throws {
     var harness = NodeHarness()
     harness.start()
-    harness.want("u1")
-    harness.pass(.seconds(1))
+    harness.putPod("u1")
+    harness.advance(.seconds(1))
     let before = try #require(harness.store.keys["/nodes/n1/heartbeat"])
     harness.killAgent()
     harness.start()
-    harness.pass(.seconds(1))
+    harness.advance(.seconds(1))
     let after = try #require(harness.store.keys["/nodes/n1/heartbeat"])
     #expect(after.createRevision == before.createRevision && after.lease == before.lease)
-    #expect(harness.running("u1") == 1 && harness.reports("u1") == 1)
+    #expect(harness.running("u1") == 1 && harness.reportCount("u1") == 1)
     #expect(harness.node.hasSession)
   }
 
   @Test func `after its lease has lapsed it takes a new heartbeat before it writes`() throws {
     var harness = NodeHarness()
     harness.start()
-    harness.want("u1", policy: "Never")
-    harness.pass(.seconds(1))
+    harness.putPod("u1", policy: "Never")
+    harness.advance(.seconds(1))
     let before = try #require(harness.store.keys["/nodes/n1/heartbeat"])
     harness.store.expire(before.lease)
-    harness.want("u2")
-    harness.pass(.seconds(5))
+    harness.putPod("u2")
+    harness.advance(.seconds(5))
     let after = try #require(harness.store.keys["/nodes/n1/heartbeat"])
     #expect(after.createRevision > before.createRevision && after.lease != before.lease)
     let report = try #require(harness.store.keys["/nodes/n1/actual/pods/u2"])
@@ -211,18 +211,18 @@ import Testing
 
   @Test func `while another agent has the heartbeat nothing is read or written`() throws {
     var harness = NodeHarness()
-    guard case .leaseGrant(let other) = harness.store.answer(.leaseGrant(ttlSeconds: 10)) else {
+    guard case .leaseGrant(let other) = harness.store.handle(.leaseGrant(ttlSeconds: 10)) else {
       Issue.record("no lease")
       return
     }
     harness.store.put("/nodes/n1/heartbeat", "", lease: other.id)
-    harness.want("u1")
+    harness.putPod("u1")
     harness.start()
-    harness.pass(.seconds(9))
+    harness.advance(.seconds(9))
     #expect(harness.running("u1") == 0 && !harness.node.hasSession)
     #expect(harness.store.keys["/nodes/n1/actual/node"] == nil)
     harness.store.expire(other.id)
-    harness.pass(.seconds(3))
+    harness.advance(.seconds(3))
     #expect(harness.running("u1") == 1 && harness.node.hasSession)
   }
 
@@ -230,7 +230,7 @@ import Testing
     var harness = NodeHarness()
     harness.store.put("/nodes/n1/heartbeat", "")
     harness.start()
-    harness.pass(.seconds(1))
+    harness.advance(.seconds(1))
     #expect(harness.store.keys["/nodes/n1/heartbeat"]?.lease != 0)
     #expect(harness.node.hasSession)
   }
@@ -238,22 +238,22 @@ import Testing
   @Test func `without the store the pods go on, also in the next life`() throws {
     var harness = NodeHarness()
     harness.start()
-    harness.want("u1")
-    harness.pass(.seconds(1))
-    harness.isCut = true
-    harness.pass(.seconds(4))
-    harness.loseAnswers()
+    harness.putPod("u1")
+    harness.advance(.seconds(1))
+    harness.isPartitioned = true
+    harness.advance(.seconds(4))
+    harness.failPendingCalls()
     #expect(!harness.node.hasSession)
     harness.killSupervisor(of: "u1")
-    harness.pass(.seconds(2))
+    harness.advance(.seconds(2))
     #expect(harness.running("u1") == 1 && harness.node.runtime.isSupervised("u1"))
     harness.killAgent()
     harness.start()
-    harness.pass(.seconds(2))
+    harness.advance(.seconds(2))
     #expect(harness.running("u1") == 1)
-    harness.loseAnswers()
-    harness.isCut = false
-    harness.pass(.seconds(10))
+    harness.failPendingCalls()
+    harness.isPartitioned = false
+    harness.advance(.seconds(10))
     #expect(harness.node.hasSession)
     #expect(
       try harness.report("u1")?["status"]?["containerStatuses"]?[0]?["restartCount"]?.int64 == 0)
@@ -262,32 +262,32 @@ import Testing
   @Test func `a compacted watch is answered by reading all`() {
     var harness = NodeHarness()
     harness.start()
-    harness.want("stays")
-    harness.want("goes")
-    harness.pass(.seconds(1))
-    harness.isCut = true
-    harness.want("comes")
-    harness.unwant("goes")
+    harness.putPod("stays")
+    harness.putPod("goes")
+    harness.advance(.seconds(1))
+    harness.isPartitioned = true
+    harness.putPod("comes")
+    harness.deletePod("goes")
     for number in 0..<10 { harness.store.put(Bytes("/other/\(number)"), "") }
     harness.store.compact()
-    harness.isCut = false
-    harness.settle()
-    harness.pass(.seconds(2))
+    harness.isPartitioned = false
+    harness.runUntilIdle()
+    harness.advance(.seconds(2))
     #expect(harness.node.podUIDs == ["comes", "stays"])
     #expect(harness.running("stays") == 1 && harness.running("comes") == 1)
-    #expect(harness.reports("stays") == 1)
+    #expect(harness.reportCount("stays") == 1)
   }
 
   @Test func `a rebooted node runs its pods again`() throws {
     var harness = NodeHarness()
     harness.start()
-    harness.want("u1")
-    harness.want("done", policy: "Never")
-    harness.pass(.seconds(1))
+    harness.putPod("u1")
+    harness.putPod("done", policy: "Never")
+    harness.advance(.seconds(1))
     harness.reboot()
     #expect(harness.node.runtime.running.isEmpty)
     harness.start()
-    harness.pass(.seconds(2))
+    harness.advance(.seconds(2))
     #expect(harness.running("u1") == 1 && harness.running("done") == 0)
     #expect(try harness.phase("done") == "Failed")
   }
@@ -295,8 +295,8 @@ import Testing
   @Test func `told to stop it says so and leaves the pods`() {
     var harness = NodeHarness()
     harness.start()
-    harness.want("u1")
-    harness.pass(.seconds(1))
+    harness.putPod("u1")
+    harness.advance(.seconds(1))
     harness.stop()
     #expect(!harness.node.isAgentRunning && !harness.node.hasSession)
     #expect(harness.running("u1") == 1)
@@ -316,16 +316,16 @@ import Testing
       $0.agent.backoff = RestartBackoff(base: .milliseconds(100), longest: .seconds(1))
     }
     harness.start()
-    var wanted: Set<String> = []
+    var desiredUIDs: Set<String> = []
     for step in 0..<120 {
       let uid = "u\(random.below(6))"
       switch random.below(12) {
       case 0, 1, 2:
-        harness.want(uid, grace: Int64(random.below(5)))
-        wanted.insert(uid)
+        harness.putPod(uid, grace: Int64(random.below(5)))
+        desiredUIDs.insert(uid)
       case 3:
-        harness.unwant(uid)
-        wanted.remove(uid)
+        harness.deletePod(uid)
+        desiredUIDs.remove(uid)
       case 4:
         harness.killAgent()
         harness.start()
@@ -334,27 +334,27 @@ import Testing
         harness.reboot()
         harness.start()
       case 7:
-        harness.isCut = random.chance(Ratio(1, in: 2))
-        if !harness.isCut { harness.loseAnswers() }
+        harness.isPartitioned = random.chance(Ratio(1, in: 2))
+        if !harness.isPartitioned { harness.failPendingCalls() }
       case 8: harness.store.expire(harness.store.keys["/nodes/n1/heartbeat"]?.lease ?? 0)
       case 9: harness.store.compact()
-      case 10: harness.loseAnswers()
-      default: harness.pass(.milliseconds(random.below(2000)))
+      case 10: harness.failPendingCalls()
+      default: harness.advance(.milliseconds(random.below(2000)))
       }
       let names = harness.node.runtime.running.map(\.uid)
       try #require(Set(names).count == names.count, "twice at once, step \(step)")
     }
-    harness.isCut = false
-    harness.loseAnswers()
-    harness.pass(.seconds(60))
-    harness.loseAnswers()
-    harness.pass(.seconds(60))
-    #expect(Set(harness.node.podUIDs) == wanted)
+    harness.isPartitioned = false
+    harness.failPendingCalls()
+    harness.advance(.seconds(60))
+    harness.failPendingCalls()
+    harness.advance(.seconds(60))
+    #expect(Set(harness.node.podUIDs) == desiredUIDs)
     // Those that end by themselves are between two lives now and then.
-    for uid in wanted { #expect(harness.reports(uid) > 0) }
+    for uid in desiredUIDs { #expect(harness.reportCount(uid) > 0) }
     let reported = harness.store.keys.keys.filter { $0.hasPrefix("/nodes/n1/actual/pods/") }
-    #expect(Set(reported) == Set(wanted.map { Bytes("/nodes/n1/actual/pods/\($0)") }))
-    for uid in wanted {
+    #expect(Set(reported) == Set(desiredUIDs.map { Bytes("/nodes/n1/actual/pods/\($0)") }))
+    for uid in desiredUIDs {
       let status = try harness.report(uid)?["status"]?["containerStatuses"]?[0]
       #expect((status?["state"]?["running"] != nil) == (harness.running(uid) == 1))
     }
@@ -364,14 +364,14 @@ import Testing
 /// What a node decides with all its pods in view.
 @Suite struct `A node and its pods` {
   private func put(
-    _ harness: inout NodeHarness, _ uid: String, _ container: String, more: String = ""
+    _ harness: inout NodeHarness, _ uid: String, _ container: String, extraFields: String = ""
   ) {
     let value = """
-      {"metadata":{"name":"\(uid)","namespace":"default","uid":"\(uid)"},\(more)"spec":{
+      {"metadata":{"name":"\(uid)","namespace":"default","uid":"\(uid)"},\(extraFields)"spec":{
       "containers":[{"name":"main","command":["serve"],\(container)}]}}
       """
     harness.store.put(Bytes("/nodes/n1/desired/pods/\(uid)"), Bytes(value))
-    harness.settle()
+    harness.runUntilIdle()
   }
 
   private let port = #""ports":[{"containerPort":80,"hostPort":80}]"#
@@ -381,7 +381,7 @@ import Testing
     harness.start()
     put(&harness, "u1", port)
     put(&harness, "u2", port)
-    harness.pass(.seconds(1))
+    harness.advance(.seconds(1))
     #expect(harness.running("u1") == 1 && harness.running("u2") == 0)
     let status = try #require(try harness.report("u2")?["status"])
     #expect(status["phase"]?.string == "Failed" && status["reason"]?.string == "NodePorts")
@@ -389,15 +389,15 @@ import Testing
       status["message"]?.string == "Pod was rejected: Predicate NodePorts failed: "
         + "node(s) didn't have free ports for the requested pod ports")
     // The port is free now, but what has failed has failed.
-    harness.unwant("u1")
-    harness.pass(.seconds(60))
+    harness.deletePod("u1")
+    harness.advance(.seconds(60))
     harness.killAgent()
     harness.start()
-    harness.pass(.seconds(60))
+    harness.advance(.seconds(60))
     #expect(harness.running("u2") == 0)
     #expect(try harness.phase("u2") == "Failed")
     put(&harness, "u3", port)
-    harness.pass(.seconds(1))
+    harness.advance(.seconds(1))
     #expect(harness.running("u3") == 1)
   }
 
@@ -406,14 +406,14 @@ import Testing
     harness.start()
     put(&harness, "u1", #""resources":{"requests":{"cpu":"2"}}"#)
     put(&harness, "u2", #""resources":{"requests":{"cpu":"500"}}"#)
-    harness.pass(.seconds(1))
+    harness.advance(.seconds(1))
     #expect(try harness.report("u2")?["status"]?["reason"]?.string == "OutOfcpu")
     #expect(
       try harness.report("u2")?["status"]?["message"]?.string == "Pod was rejected: "
         + "Node didn't have enough resource: cpu, requested: 500000, used: 2000, capacity: 2000")
     harness.killAgent()
     harness.start()
-    harness.pass(.seconds(1))
+    harness.advance(.seconds(1))
     #expect(harness.running("u1") == 1)
     #expect(try harness.phase("u1") == "Running")
   }
@@ -426,8 +426,8 @@ import Testing
       "nodeSelector":{"disk":"ssd"},"containers":[{"name":"main","command":["serve"]}]}}
       """
     harness.store.put("/nodes/n1/desired/pods/u1", Bytes(value))
-    harness.settle()
-    harness.pass(.seconds(1))
+    harness.runUntilIdle()
+    harness.advance(.seconds(1))
     #expect(try harness.report("u1")?["status"]?["reason"]?.string == "NodeAffinity")
   }
 
@@ -441,9 +441,9 @@ import Testing
       $0.agent.backoff = RestartBackoff(base: .milliseconds(200), longest: .seconds(1))
     }
     harness.start()
-    harness.want("u1")
+    harness.putPod("u1")
     for _ in 0..<600 {
-      harness.pass(.milliseconds(10))
+      harness.advance(.milliseconds(10))
       let status = try harness.report("u1")?["status"]
       #expect(status?["containerStatuses"]?[0]?["ready"]?.bool != true)
       for condition in status?["conditions"]?.array ?? []
@@ -458,15 +458,16 @@ import Testing
     var pod = AgentPod(uid: "u1")
     let value = #"{"metadata":{"name":"u1"},"spec":{"containers":[{"name":"a","command":["x"]}]}}"#
     let moment = Moment(instant: Instant(nanoseconds: 1), wall: WallTime(milliseconds: 1))
-    let desired = DesiredPodFile(revision: 3, value: Bytes(value))
-    pod.take(KeptPod(uid: "u1", desired: desired), for: PodReading(), at: moment)
+    let desired = StoredPodSpec(revision: 3, value: Bytes(value))
+    pod.specSaved(StoredPod(uid: "u1", spec: desired), for: PodDecodingContext(), at: moment)
     func state() -> PodStatus.State {
       pod.report(backoff: RestartBackoff(), host: []).status.containers[0].state
     }
-    pod.supervisorEnded(.failed("no space"), now: moment.instant)
+    pod.supervisorExited(.failed("no space"), now: moment.instant)
     #expect(state() == .waiting(reason: "CreateContainerError", message: "no space"))
     pod.observe(
-      ObservedPodState(generation: 1), isLocked: true, backoff: RestartBackoff(), at: moment)
+      ObservedPodState(generation: 1), isSupervisorLockHeld: true, backoff: RestartBackoff(),
+      at: moment)
     #expect(state() == .waiting(reason: "ContainerCreating", message: ""))
   }
 
@@ -474,7 +475,7 @@ import Testing
     var harness = NodeHarness { $0.agent.isHollow = false }
     harness.start()
     put(&harness, "u1", #""image":"nginx:1","tty":true"#)
-    harness.pass(.seconds(1))
+    harness.advance(.seconds(1))
     let container = try harness.report("u1")?["status"]?["containerStatuses"]?[0]
     #expect(container?["image"]?.string == "nginx:1")
     let waiting = container?["state"]?["waiting"]
@@ -493,17 +494,17 @@ import Testing
         + #""env":[{"name":"PASSWORD","valueFrom":{"secretKeyRef":\#(reference)}},"#
         + #"{"name":"URL","value":"db://$(S_colour):$(PASSWORD)"}]"#)
     func message() throws -> String? { try harness.report("u1")?["status"]?["message"]?.string }
-    harness.pass(.seconds(1))
+    harness.advance(.seconds(1))
     #expect(try message() == #"configmap "settings" not found"#)
     harness.store.put(
       "/registry/configmaps/default/settings", #"{"data":{"colour":"blue","a=b":"no name"}}"#)
     harness.store.put("/registry/secrets/default/db", #"{"data":{"user":"eA=="}}"#)
-    harness.pass(.seconds(6))
+    harness.advance(.seconds(6))
     #expect(try message() == "couldn't find key password in Secret default/db")
     harness.store.put("/registry/secrets/default/db", #"{"data":{"password":"aHVudGVy"}}"#)
-    harness.pass(.seconds(6))
+    harness.advance(.seconds(6))
     #expect(try harness.phase("u1") == "Running")
-    let environment = harness.node.orders("u1")?["main"]?.spec.environment
+    let environment = harness.node.desiredState("u1")?["main"]?.spec.environment
     #expect(
       environment
         == [
@@ -514,7 +515,7 @@ import Testing
     harness.store.delete("/registry/secrets/default/db")
     harness.killAgent()
     harness.start()
-    harness.pass(.seconds(6))
+    harness.advance(.seconds(6))
     #expect(harness.running("u1") == 1)
     #expect(try harness.phase("u1") == "Running")
   }

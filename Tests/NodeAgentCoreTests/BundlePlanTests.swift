@@ -18,18 +18,20 @@ import Testing
      {"names":["without"],"excludes":{"caps":["CAP_BPF"]}}]}
     """
 
-  private func security(_ own: JSONValue, pod: JSONValue = nil) throws -> ContainerSecurity {
+  private func security(_ containerContext: JSONValue, pod: JSONValue = nil) throws
+    -> ContainerSecurity
+  {
     try ContainerSecurity(
-      PodReader(["securityContext": own], path: "c"),
+      PodReader(["securityContext": containerContext], path: "c"),
       pod: PodReader(["securityContext": pod], path: "spec"))
   }
 
   private func plan(
-    _ own: JSONValue, on other: ContainerHost? = nil, imageVolumes: [String] = []
+    _ containerContext: JSONValue, on other: ContainerHost? = nil, imageVolumes: [String] = []
   ) throws -> BundlePlan {
     var spec = ContainerSpec(name: "c", arguments: ["sh"])
     spec.oci = OCIContainer(imageName: "i", image: LocalImage(id: "i"))
-    spec.oci?.security = try security(own)
+    spec.oci?.security = try security(containerContext)
     spec.oci?.image.volumes = imageVolumes
     var sandbox = Sandbox(id: "s")
     sandbox.mounts = ["/etc/hosts", "/dev/shm"].map { BindMount(source: "sandbox", target: $0) }
@@ -54,8 +56,8 @@ import Testing
         "localhostProfile"
       ),
     ]
-    for (own, pod, field) in table {
-      let error = #expect(throws: PodError.self) { try security(own, pod: pod) }
+    for (containerContext, pod, field) in table {
+      let error = #expect(throws: PodError.self) { try security(containerContext, pod: pod) }
       #expect(error?.message.contains(field) == true, "\(field)")
     }
   }
@@ -75,7 +77,7 @@ import Testing
   // OCI image specification, config.md, "User".
   @Test func `an image names its user in six forms, and cannot pass root off as another`() throws {
     let accounts = ImageAccounts(passwd: passwd, group: group)
-    let careful = try security(nil, pod: ["runAsNonRoot": true])
+    let nonRoot = try security(nil, pod: ["runAsNonRoot": true])
     let table: [(String, ids: [UInt32]?, isRefused: Bool)] = [
       ("", [0, 0, 0, 10], true), ("00:5", [0, 5, 5, 10], true), (":5", [0, 5, 5, 10], true),
       ("ann", [1000, 1001, 50, 1001], true), ("1000", [1000, 1001, 50, 1001], false),
@@ -84,19 +86,20 @@ import Testing
       ("bob", nil, true), ("big", nil, true), ("4294967295", nil, true),
     ]
     for (name, expected, isRefused) in table {
-      let user = try? accounts.user(for: careful, imageUser: name)
+      let user = try? accounts.user(for: nonRoot, imageUser: name)
       let ids: [UInt32]? = user.map { [$0.id, $0.group] + $0.groups }
       #expect(ids == expected, "\(name)")
-      #expect((careful.refusal(imageUser: name) != nil) == isRefused, "\(name)")
+      #expect((nonRoot.nonRootViolation(imageUser: name) != nil) == isRefused, "\(name)")
     }
     let root = try security(["runAsUser": 0], pod: ["runAsNonRoot": true, "runAsUser": 1])
-    #expect(root.refusal(imageUser: "1") == "container's runAsUser breaks non-root policy")
+    #expect(root.nonRootViolation(imageUser: "1") == "container's runAsUser breaks non-root policy")
   }
 
   @Test func `a seccomp rule counts by architecture and capabilities`() throws {
     let parsed = try SeccompProfile(Bytes(profile), path: "p")
     let table: [(String, Capabilities, [String])] = [
-      ("amd64", .usual, ["read", "other", "without"]), ("arm64", .all, ["read", "arm", "both"]),
+      ("amd64", .containerDefault, ["read", "other", "without"]),
+      ("arm64", .all, ["read", "arm", "both"]),
     ]
     for (architecture, held, expected) in table {
       let rules = parsed.json(architecture: architecture, capabilities: held)["syscalls"]?.array
@@ -107,15 +110,17 @@ import Testing
   }
 
   @Test func `labels are enforced or refused where the host has them`() throws {
-    var labelling = host
-    labelling.modules = SecurityModules(hasAppArmor: true, enforcesSELinux: true)
-    let armored: JSONValue = ["appArmorProfile": ["type": "Localhost", "localhostProfile": "p"]]
-    let process = try plan(armored, on: labelling).process()
+    var hostWithModules = host
+    hostWithModules.modules = SecurityModules(hasAppArmor: true, enforcesSELinux: true)
+    let appArmorContext: JSONValue = [
+      "appArmorProfile": ["type": "Localhost", "localhostProfile": "p"]
+    ]
+    let process = try plan(appArmorContext, on: hostWithModules).process()
     #expect(process.json(["sh"], isTerminal: false)["apparmorProfile"] == "p")
     #expect(try ContainerProcess(decoding: process.encoded) == process)
-    #expect(throws: HostFailure.self) { try plan(armored).process() }
+    #expect(throws: HostFailure.self) { try plan(appArmorContext).process() }
     let levelled: JSONValue = ["seLinuxOptions": ["level": "s0"]]
-    #expect(throws: HostFailure.self) { try plan(levelled, on: labelling).process() }
+    #expect(throws: HostFailure.self) { try plan(levelled, on: hostWithModules).process() }
     #expect(try plan(levelled).process().allowsDirectEntry)
   }
 
@@ -148,24 +153,28 @@ import Testing
        "seccompProfile":{"type":"Localhost","localhostProfile":"a/b"},"seLinuxOptions":{"level":"s0"}}
       """
     var random = PRNG(seed: 5)
-    func damaged(_ text: String) -> Bytes {
-      let signs = Array(":,\n-09/ \0".utf8) + [0xff]
-      return Bytes(text.utf8.map { random.below(150) == 0 ? signs[random.below(signs.count)] : $0 })
+    func corrupted(_ text: String) -> Bytes {
+      let characters = Array(":,\n-09/ \0".utf8) + [0xff]
+      return Bytes(
+        text.utf8.map { random.below(150) == 0 ? characters[random.below(characters.count)] : $0 })
     }
-    var understood = 0
+    var parsedCount = 0
     for _ in 0..<1000 {
-      let accounts = ImageAccounts(passwd: damaged(passwd).text, group: damaged(group).text)
-      guard let own = try? JSONValue(parsing: damaged(context)), var plan = try? plan(own) else {
+      let accounts = ImageAccounts(passwd: corrupted(passwd).text, group: corrupted(group).text)
+      guard let containerContext = try? JSONValue(parsing: corrupted(context)),
+        var plan = try? plan(containerContext)
+      else {
         continue
       }
       plan.accounts = accounts
-      plan.seccomp = try? SeccompProfile(damaged(profile), path: "p")
+      plan.seccomp = try? SeccompProfile(corrupted(profile), path: "p")
       _ = try configuration(plan)
-      _ = try? ContainerProcess(decoding: damaged(plan.process().encoded.text))
-      let read = try security(own, pod: ["fsGroup": 3, "supplementalGroupsPolicy": "Strict"])
-      #expect(try ContainerSecurity(FileReader(holding: read.json)) == read)
-      understood += 1
+      _ = try? ContainerProcess(decoding: corrupted(plan.process().encoded.text))
+      let read = try security(
+        containerContext, pod: ["fsGroup": 3, "supplementalGroupsPolicy": "Strict"])
+      #expect(try ContainerSecurity(StateFileReader(holding: read.json)) == read)
+      parsedCount += 1
     }
-    #expect(understood > 100)
+    #expect(parsedCount > 100)
   }
 }

@@ -15,7 +15,7 @@ import Testing
       "metadata": ["annotations": ["keelson.dev/signal-on-change": .string(annotation)]],
       "spec": ["containers": containers, "initContainers": sidecars],
     ]
-    return ChangeSignal.all(of: pod, followed: ["map", "key"])
+    return ChangeSignal.all(of: pod, configurationVolumes: ["map", "key"])
   }
 
   @Test(

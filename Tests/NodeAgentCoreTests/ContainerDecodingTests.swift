@@ -8,7 +8,7 @@ import Testing
 
 /// The expectations follow the kubelet and containerd.
 @Suite struct `A container as people write it` {
-  private var reading = PodReading()
+  private var reading = PodDecodingContext()
 
   init() {
     reading.runtime = .containers
@@ -49,7 +49,7 @@ import Testing
     let setup = try setup(#""env":[]"#)
     var image = LocalImage(id: "sha256:1")
     image.environment = ["HOSTNAME=0.0.0.0"]
-    let spec = try setup.recipes[0].spec(image: image, in: setup, reading: reading)
+    let spec = try setup.templates[0].spec(image: image, in: setup, decodingContext: reading)
     #expect(spec.environment.filter { $0.name == "HOSTNAME" }.map(\.value) == ["0.0.0.0"])
   }
 
@@ -58,7 +58,8 @@ import Testing
     let setup = try setup(
       #""env":[{"name":"A","valueFrom":{"secretKeyRef":{"name":"s","key":"\#(key)"}}}]"#)
     let error = #expect(throws: PodError.self) {
-      try setup.recipes[0].spec(image: LocalImage(id: "sha256:1"), in: setup, reading: reading)
+      try setup.templates[0].spec(
+        image: LocalImage(id: "sha256:1"), in: setup, decodingContext: reading)
     }
     #expect(error?.message.hasPrefix("key \(key) in Secret default/s is binary data") == true)
   }

@@ -18,16 +18,16 @@ import Testing
   ) -> ContainerHealth {
     let running = RunningProcess(
       attempt: 1, process: process, startedAt: WallTime(milliseconds: 5))
-    return ContainerHealth(running, traits: traits, previous: previous, ran: ran, now: time(0))
+    return ContainerHealth(running, traits: traits, previous: previous, runTime: ran, now: time(0))
   }
 
-  /// Lets time pass; every look is answered by what `sight` tells of the time, in milliseconds.
-  private func look(
-    _ health: inout ContainerHealth, until end: Int64, _ sight: (Int64) -> ProcessSight
+  /// Lets time pass; every look is answered by what `activity` tells of the time, in milliseconds.
+  private func inspect(
+    _ health: inout ContainerHealth, until end: Int64, _ activity: (Int64) -> ProcessActivity
   ) {
     for millisecond in 0...end {
-      for question in health.ask(now: time(millisecond)) where question == .look {
-        health.answered(.look, .seen(sight(millisecond)), now: time(millisecond))
+      for check in health.startDueChecks(now: time(millisecond)) where check == .inspect {
+        health.handleResult(.inspect, .inspected(activity(millisecond)), now: time(millisecond))
       }
     }
   }
@@ -35,12 +35,12 @@ import Testing
   /// `false` runs for a few milliseconds once it has the processor: on a busy host, long after the
   /// record names it.
   @Test(arguments: [1, 30, 400])
-  func `a program that ends at once is never ready`(begins: Int64) {
+  func `a program that ends at once is never ready`(startDelay: Int64) {
     var health = health()
     var wasReady = false
     for end in stride(from: Int64(0), through: 3000, by: 10) {
-      look(&health, until: end) { now in
-        now < begins ? .held : now < begins + 60 ? .busy : .gone
+      inspect(&health, until: end) { now in
+        now < startDelay ? .paused : now < startDelay + 60 ? .busy : .exited
       }
       wasReady = wasReady || health.isReady
     }
@@ -50,15 +50,15 @@ import Testing
   /// It has the processor for itself too rarely to come to its end.
   @Test func `a program that only computes is not ready within a second`() {
     var health = health()
-    look(&health, until: 900) { _ in .busy }
+    inspect(&health, until: 900) { _ in .busy }
     #expect(!health.isReady)
-    look(&health, until: 1500) { _ in .busy }
+    inspect(&health, until: 1500) { _ in .busy }
     #expect(health.isReady)
   }
 
   @Test func `a program that waits for something is ready well under a second`() {
     var health = health()
-    look(&health, until: 200) { $0 < 10 ? .held : $0 < 40 ? .busy : .waiting }
+    inspect(&health, until: 200) { $0 < 10 ? .paused : $0 < 40 ? .busy : .waiting }
     #expect(health.isReady && health.isStarted && !health.isSettling)
   }
 
@@ -67,16 +67,16 @@ import Testing
       attempt: 1, code: 1, reason: .error, startedAt: WallTime(milliseconds: 0),
       finishedAt: WallTime(milliseconds: 1200), ranMilliseconds: 1200)
     var health = health(previous: exit)
-    look(&health, until: 1300) { _ in .waiting }
+    inspect(&health, until: 1300) { _ in .waiting }
     #expect(!health.isReady)
-    look(&health, until: 1400) { _ in .waiting }
+    inspect(&health, until: 1400) { _ in .waiting }
     #expect(health.isReady)
   }
 
   /// An agent that comes back must not take its pods' readiness away.
   @Test func `what ran before the agent came is ready at the first look`() {
     var health = health(ran: .seconds(600))
-    look(&health, until: 0) { _ in .waiting }
+    inspect(&health, until: 0) { _ in .waiting }
     #expect(health.isReady)
   }
 
@@ -93,20 +93,22 @@ import Testing
 
   /// Runs for so many seconds; the times at which the question was asked, in seconds.
   private func run(
-    _ health: inout ContainerHealth, seconds: Range<Int64>, _ question: ContainerCall.Purpose,
-    _ isWell: (Int64) -> Bool
+    _ health: inout ContainerHealth, seconds: Range<Int64>, _ check: ContainerCall.Purpose,
+    _ isHealthy: (Int64) -> Bool
   ) -> [Int64] {
-    var asked: [Int64] = []
+    var probeTimes: [Int64] = []
     for tenth in seconds.lowerBound * 10..<seconds.upperBound * 10 {
       let now = time(tenth * 100)
-      for due in health.ask(now: now) {
-        if due == question { asked.append(tenth / 10) }
-        health.answered(
-          due, due == .look ? .seen(.waiting) : isWell(tenth / 10) ? .succeeded : .failed("no"),
+      for due in health.startDueChecks(now: now) {
+        if due == check { probeTimes.append(tenth / 10) }
+        health.handleResult(
+          due,
+          due == .inspect
+            ? .inspected(.waiting) : isHealthy(tenth / 10) ? .succeeded : .failed("no"),
           now: now)
       }
     }
-    return asked
+    return probeTimes
   }
 
   /// core/v1 Probe: `successThreshold` and `failureThreshold` count answers in a row.
@@ -127,9 +129,9 @@ import Testing
   }
 
   private func run(
-    _ health: inout ContainerHealth, seconds: Range<Int64>, _ isWell: (Int64) -> Bool
+    _ health: inout ContainerHealth, seconds: Range<Int64>, _ isHealthy: (Int64) -> Bool
   ) -> [Int64] {
-    run(&health, seconds: seconds, .readiness, isWell)
+    run(&health, seconds: seconds, .readiness, isHealthy)
   }
 
   /// What the agent's earlier life has counted is forgotten.
@@ -152,9 +154,9 @@ import Testing
     traits.startup = probe(10, failure: 1, delay: 700)
     var health = health(traits, ran: .seconds(600))
     health.adopt(now: time(0))
-    look(&health, until: 0) { _ in .waiting }
+    inspect(&health, until: 0) { _ in .waiting }
     #expect(!health.isReady)
-    health.inherit(isStarted: true, isReady: true)
+    health.restore(isStarted: true, isReady: true)
     #expect(health.isReady)
     #expect(run(&health, seconds: 0..<9) { _ in false } == [0, 5])
     #expect(health.isReady)
@@ -168,8 +170,8 @@ import Testing
     traits.readiness = probe(5)
     var health = health(traits, ran: .milliseconds(500))
     health.adopt(now: time(0))
-    health.inherit(isStarted: true, isReady: true)
-    look(&health, until: 1000) { _ in .waiting }
+    health.restore(isStarted: true, isReady: true)
+    inspect(&health, until: 1000) { _ in .waiting }
     #expect(!health.isReady)
   }
 
@@ -218,19 +220,19 @@ import Testing
     var traits = ContainerTraits()
     traits.postStart = .exec(["true"])
     var health = health(traits)
-    var asked = 0
+    var probeTimes = 0
     for tenth in 0..<20 {
       let now = time(Int64(tenth) * 100)
-      for question in health.ask(now: now) {
-        if question == .look { health.answered(.look, .seen(.waiting), now: now) }
-        if question == .postStart { asked += 1 }
+      for check in health.startDueChecks(now: now) {
+        if check == .inspect { health.handleResult(.inspect, .inspected(.waiting), now: now) }
+        if check == .postStart { probeTimes += 1 }
       }
     }
-    #expect(asked == 1 && !health.isReady && !health.isStarted && !health.isFailing)
+    #expect(probeTimes == 1 && !health.isReady && !health.isStarted && !health.isFailing)
     var failed = health
-    failed.answered(.postStart, .failed("code 1"), now: time(2000))
+    failed.handleResult(.postStart, .failed("code 1"), now: time(2000))
     #expect(failed.isFailing)
-    health.answered(.postStart, .succeeded, now: time(2000))
+    health.handleResult(.postStart, .succeeded, now: time(2000))
     #expect(health.isReady)
   }
 }

@@ -25,8 +25,8 @@ import Testing
       "containers":[{"name":"main",\(container)}]}}
       """
     harness.store.put(Bytes("/nodes/n1/desired/pods/\(uid)"), Bytes(value))
-    harness.settle()
-    harness.pass(.milliseconds(1500))
+    harness.runUntilIdle()
+    harness.advance(.milliseconds(1500))
   }
 
   private func status(_ harness: NodeHarness) throws -> JSONValue {
@@ -38,7 +38,9 @@ import Testing
   }
 
   private func file(_ harness: NodeHarness, _ name: String) -> String? {
-    guard case .files(let files)? = harness.node.host.parts["u1"]?.volumes?.volumes.first?.backing
+    guard
+      case .files(let files)? = harness.node.host.podResources["u1"]?.volumes?.volumes.first?
+        .backing
     else { return nil }
     return files[ExactString(name)]?.bytes.text
   }
@@ -50,22 +52,22 @@ import Testing
     var harness = harness()
     let variable = #"{"name":"IP","valueFrom":{"fieldRef":{"fieldPath":"status.podIP"}}}"#
     put(&harness, #""image":"web:1","env":[\#(variable)]"#)
-    let address = try #require(harness.node.host.parts["u1"]?.address)
+    let address = try #require(harness.node.host.podResources["u1"]?.address)
     #expect(try status(harness)["podIP"]?.string == address)
     #expect(try status(harness)["hostIP"] == "127.0.0.1")
-    #expect(harness.node.orders("u1")?["main"]?.spec.environment.last?.value == address)
-    #expect(harness.reports("u1") == 1)
-    harness.unwant("u1")
-    harness.pass(.seconds(1))
-    #expect(harness.notices.map(\.reason) == ["Pulled", "Created", "Started", "Killing"])
-    #expect(harness.node.host.parts.isEmpty && harness.node.podUIDs.isEmpty)
+    #expect(harness.node.desiredState("u1")?["main"]?.spec.environment.last?.value == address)
+    #expect(harness.reportCount("u1") == 1)
+    harness.deletePod("u1")
+    harness.advance(.seconds(1))
+    #expect(harness.podEvents.map(\.reason) == ["Pulled", "Created", "Started", "Killing"])
+    #expect(harness.node.host.podResources.isEmpty && harness.node.podUIDs.isEmpty)
   }
 
   @Test(arguments: [("none", ""), ("web:1", #""runtimeClassName":"process","#)])
   func `the image none and the class process choose the host`(image: String, spec: String) throws {
     var harness = harness()
     put(&harness, #""image":"\#(image)","command":["x"]"#, spec: spec)
-    #expect(harness.running("u1") == 1 && harness.node.host.parts.isEmpty)
+    #expect(harness.running("u1") == 1 && harness.node.host.podResources.isEmpty)
     #expect(try status(harness)["podIP"] == "127.0.0.1")
   }
 
@@ -73,9 +75,11 @@ import Testing
     (#""schedulingGroup":{"podGroupName":"a"},"#, "", "spec.schedulingGroup"),
     ("", #","ofLaterVersions":1"#, "spec.containers[0].ofLaterVersions"),
   ])
-  func `a field that is not honoured is named`(spec: String, more: String, field: String) throws {
+  func `a field that is not honoured is named`(spec: String, extraFields: String, field: String)
+    throws
+  {
     var harness = harness()
-    put(&harness, #""image":"web:1""# + more, spec: spec)
+    put(&harness, #""image":"web:1""# + extraFields, spec: spec)
     #expect(try waiting(harness, "message") == "this node does not support " + field)
     #expect(harness.running("u1") == 0)
   }
@@ -84,7 +88,7 @@ import Testing
     var harness = harness()
     put(&harness, spec: #""runtimeClassName":"gvisor","#)
     #expect(try waiting(harness, "message")?.hasPrefix(#"no runtime for "gvisor""#) == true)
-    #expect(harness.node.orders("u1")?["main"] == nil)
+    #expect(harness.node.desiredState("u1")?["main"] == nil)
   }
 
   @Test func `a profile that the host cannot enforce is refused before any start`() throws {
@@ -92,7 +96,7 @@ import Testing
     put(&harness, spec: #""securityContext":{"appArmorProfile":{"type":"RuntimeDefault"}},"#)
     #expect(try waiting(harness, "reason") == "CreateContainerConfigError")
     #expect(try waiting(harness, "message")?.hasPrefix("Cannot enforce AppArmor") == true)
-    #expect(harness.node.orders("u1")?["main"] == nil)
+    #expect(harness.node.desiredState("u1")?["main"] == nil)
   }
 
   /// Kubernetes' "Define a Command and Arguments for a Container".
@@ -101,19 +105,20 @@ import Testing
     (#","args":["$(A)"]"#, ["entry", "pod"]),
     (#","command":["c"],"args":["$(B)"]"#, ["c", "$(B)"]),
   ])
-  func `the pod overrides its image`(more: String, arguments: [String]) throws {
-    var reading = PodReading()
-    reading.runtime = .containers
+  func `the pod overrides its image`(extraFields: String, arguments: [String]) throws {
+    var decodingContext = PodDecodingContext()
+    decodingContext.runtime = .containers
     let text = """
       {"metadata":{"name":"web"},"spec":{"containers":[{"name":"main","image":"web:1",
-      "env":[{"name":"A","value":"pod"}]\(more)}]}}
+      "env":[{"name":"A","value":"pod"}]\(extraFields)}]}}
       """
-    let setup = try #require(try Pod(decoding: Bytes(text), uid: "u1", for: reading).setup)
+    let setup = try #require(try Pod(decoding: Bytes(text), uid: "u1", for: decodingContext).setup)
     var image = LocalImage(id: "sha256:1")
-    (image.entrypoint, image.command, image.workingFolder) = (["entry"], ["$(A)"], "/app")
+    (image.entrypoint, image.command, image.workingDirectory) = (["entry"], ["$(A)"], "/app")
     image.environment = ["PATH=/bin", "A=image", "B=a=b"]
-    let spec = try setup.recipes[0].spec(image: image, in: setup, reading: reading)
-    #expect(spec.arguments == arguments && spec.workingFolder == "/app")
+    let spec = try setup.templates[0].spec(
+      image: image, in: setup, decodingContext: decodingContext)
+    #expect(spec.arguments == arguments && spec.workingDirectory == "/app")
     #expect(
       spec.environment.map { "\($0.name)=\($0.value)" }
         == ["PATH=/bin", "HOSTNAME=web", "A=pod", "B=a=b"])
@@ -125,12 +130,12 @@ import Testing
     put(&harness)
     #expect(try waiting(harness, "reason") == "ErrImagePull")
     harness.node.host.settings.failures = .never
-    harness.pass(.seconds(8))
+    harness.advance(.seconds(8))
     #expect(try waiting(harness, "reason") == "ImagePullBackOff")
     #expect(
       try waiting(harness, "message")
         == #"Back-off pulling image "web:1": ErrImagePull: simulated failure"#)
-    harness.pass(.seconds(1))
+    harness.advance(.seconds(1))
     #expect(try harness.phase("u1") == "Running")
   }
 
@@ -138,20 +143,20 @@ import Testing
     var harness = harness()
     harness.node.host.settings.failures = .always
     put(&harness, spec: #""activeDeadlineSeconds":5,"#)
-    harness.pass(.seconds(6))
+    harness.advance(.seconds(6))
     #expect(try status(harness)["reason"] == "DeadlineExceeded")
   }
 
   @Test func `its deadline does not begin anew with its container or its agent`() throws {
     var harness = harness()
     put(&harness, Self.mounting, spec: Self.settings + #""activeDeadlineSeconds":20,"#)
-    harness.pass(.seconds(10))
+    harness.advance(.seconds(10))
     harness.store.put("/registry/configmaps/default/settings", "{}")
-    harness.pass(.seconds(5))
+    harness.advance(.seconds(5))
     #expect(harness.running("u1") == 1)
     harness.killAgent()
     harness.start()
-    harness.pass(.seconds(5))
+    harness.advance(.seconds(5))
     #expect(try status(harness)["reason"] == "DeadlineExceeded")
   }
 
@@ -163,12 +168,12 @@ import Testing
     {
       harness.store.put("/registry/configmaps/default/settings", Bytes("{\(data)}"))
       harness.store.put("/registry/configmaps/default/settings2", #"{"data":{"a":"other"}}"#)
-      harness.settle()
+      harness.runUntilIdle()
       #expect(file(harness, "a") == text)
     }
     #expect(harness.store.watchCount == 2)
-    harness.unwant("u1")
-    harness.pass(.seconds(1))
+    harness.deletePod("u1")
+    harness.advance(.seconds(1))
     #expect(harness.store.watchCount == 1)
   }
 
@@ -179,9 +184,9 @@ import Testing
       harness.store.put(
         "/registry/configmaps/default/settings", Bytes(#"{"data":{"A":"\#(colour)"}}"#))
       put(&harness, container, uid: uid)
-      #expect(harness.node.orders(uid)?["main"]?.spec.environment.last?.value == colour)
+      #expect(harness.node.desiredState(uid)?["main"]?.spec.environment.last?.value == colour)
     }
-    #expect(harness.node.orders("u1")?["main"]?.attempt == 1)
+    #expect(harness.node.desiredState("u1")?["main"]?.attempt == 1)
   }
 
   @Test func `a token is renewed after four fifths of its life`() throws {
@@ -191,9 +196,9 @@ import Testing
       &harness, Self.mounting,
       spec: #""volumes":[{"name":"v","projected":{"sources":[\#(source)]}}],"#)
     let first = try #require(file(harness, "token"))
-    harness.pass(.seconds(475))
+    harness.advance(.seconds(475))
     #expect(file(harness, "token") == first)
-    harness.pass(.seconds(10))
+    harness.advance(.seconds(10))
     #expect(try #require(file(harness, "token")) != first)
   }
 
@@ -206,12 +211,12 @@ import Testing
     harness.start()
     harness.store.put("/registry/configmaps/default/settings", #"{"data":{"a":"blue"}}"#)
     put(&harness, Self.mounting, spec: Self.settings)
-    let attempt = harness.node.orders("u1")?["main"]?.attempt ?? .max
+    let attempt = harness.node.desiredState("u1")?["main"]?.attempt ?? .max
     harness.killAgent()
-    harness.isCut = true
+    harness.isPartitioned = true
     harness.start()
-    harness.pass(.seconds(120))
-    #expect(harness.node.orders("u1")?["main"]?.attempt ?? 0 > attempt)
+    harness.advance(.seconds(120))
+    #expect(harness.node.desiredState("u1")?["main"]?.attempt ?? 0 > attempt)
   }
 
   @Test func `a resize happens in place, waits for room, or restarts as its policy says`() throws {
@@ -223,21 +228,21 @@ import Testing
         "image":"web:1","resources":{"requests":{"cpu":"\(cpu)","memory":"\(memory)"}},
         "resizePolicy":[{"resourceName":"memory","restartPolicy":"RestartContainer"}]
         """)
-      let shown = try status(harness)["containerStatuses"]?[0]
+      let containerStatus = try status(harness)["containerStatuses"]?[0]
       let pending = try status(harness)["conditions"]?.array?.first {
         $0["type"] == "PodResizePending"
       }
-      return "\(shown?["resources"]?["requests"]?["cpu"]?.string ?? "") cores, "
-        + "\(shown?["restartCount"]?.int64 ?? -1) restarts \(pending?["reason"]?.string ?? "")"
+      return "\(containerStatus?["resources"]?["requests"]?["cpu"]?.string ?? "") cores, "
+        + "\(containerStatus?["restartCount"]?.int64 ?? -1) restarts \(pending?["reason"]?.string ?? "")"
     }
     #expect(try resize(cpu: 1) == "1 cores, 0 restarts ")
     #expect(try resize(cpu: 2) == "2 cores, 0 restarts ")
     #expect(try resize(cpu: 9) == "2 cores, 0 restarts Infeasible")
     put(&harness, #""image":"web:1","resources":{"requests":{"cpu":"5"}}"#, uid: "u2")
     #expect(try resize(cpu: 4) == "2 cores, 0 restarts Deferred")
-    harness.unwant("u2")
-    harness.pass(.seconds(6))
-    #expect(harness.node.orders("u1")?.resources.total.requests.cpuMillicores == 4000)
+    harness.deletePod("u2")
+    harness.advance(.seconds(6))
+    #expect(harness.node.desiredState("u1")?.resources.total.requests.cpuMillicores == 4000)
     #expect(try resize(cpu: 4, memory: "96Mi") == "4 cores, 1 restarts ")
   }
 
@@ -247,8 +252,8 @@ import Testing
     let debuggers = #"{"name":"bad","image":"sh","ofLaterVersions":1},{"name":"good","image":"sh"}"#
     put(&harness, spec: #""ephemeralContainers":[\#(debuggers)],"#)
     #expect(harness.node.runtime.running.map(\.container) == ["main", "good"])
-    let shown = try status(harness)["ephemeralContainerStatuses"]
-    #expect(shown?[0]?["state"]?["waiting"]?["reason"] == "CreateContainerConfigError")
+    let containerStatus = try status(harness)["ephemeralContainerStatuses"]
+    #expect(containerStatus?[0]?["state"]?["waiting"]?["reason"] == "CreateContainerConfigError")
   }
 
   @Test(arguments: [("kube-root-ca.crt", 1), ("settings", 0)])
@@ -263,15 +268,15 @@ import Testing
       &harness, Self.mounting,
       spec: #""volumes":[{"name":"v","projected":{"sources":[\#(parts)]}}],"#)
     harness.reboot()
-    harness.isCut = true
+    harness.isPartitioned = true
     harness.start()
-    harness.pass(.seconds(9))
+    harness.advance(.seconds(9))
     #expect(harness.running("u1") == 0)
-    harness.pass(.seconds(2))
+    harness.advance(.seconds(2))
     #expect(harness.running("u1") == running)
-    harness.isCut = false
-    harness.loseAnswers()
-    harness.pass(.seconds(10))
+    harness.isPartitioned = false
+    harness.failPendingCalls()
+    harness.advance(.seconds(10))
     #expect(harness.running("u1") == 1 && file(harness, "a") == "text")
   }
 
@@ -282,8 +287,8 @@ import Testing
     for (isRebooted, attempt) in [(false, 1), (true, 2)] {
       if isRebooted { harness.reboot() } else { harness.killAgent() }
       harness.start()
-      harness.pass(.seconds(2))
-      #expect(harness.node.orders("u1")?.containers.map(\.attempt) == [attempt, attempt])
+      harness.advance(.seconds(2))
+      #expect(harness.node.desiredState("u1")?.containers.map(\.attempt) == [attempt, attempt])
       #expect(harness.running("u1") == 1)
     }
   }

@@ -23,7 +23,7 @@ import Testing
     let (fixed, huge) = (container(nil, amounts), container(["memory": "7Ei"]))
     let sidecar: JSONValue = ["restartPolicy": "Always", "resources": ["limits": amounts]]
     let setUp = container(nil, ["cpu": "1", "memory": "500"])
-    let table: [(JSONValue, PodResources.Quality, [Int64?])] = [
+    let table: [(JSONValue, PodResources.QoSClass, [Int64?])] = [
       (
         ["containers": [container(["cpu": "0"])], "overhead": amounts], .bestEffort,
         [nil, nil, nil, nil]
@@ -51,15 +51,15 @@ import Testing
       let sums = [pod.total.requests, pod.total.limits].flatMap {
         [$0.cpuMillicores, $0.memoryBytes]
       }
-      #expect(pod.quality == quality && sums == expected, "\(spec.text()): \(pod)")
-      #expect(try PodResources(FileReader(holding: pod.json)) == pod)
+      #expect(pod.qosClass == quality && sums == expected, "\(spec.text()): \(pod)")
+      #expect(try PodResources(StateFileReader(holding: pod.json)) == pod)
     }
   }
 
   @Test func `an unknown field is refused by name`() {
-    let asked: JSONValue = ["resources": ["claims": [["name": "a"]], "later": 1]]
-    #expect(throws: PodError.notHonoured(fields: ["c.resources.later"])) {
-      try ContainerResources(PodReader(asked, path: "c"))
+    let requested: JSONValue = ["resources": ["claims": [["name": "a"]], "later": 1]]
+    #expect(throws: PodError.unsupported(fields: ["c.resources.later"])) {
+      try ContainerResources(PodReader(requested, path: "c"))
     }
   }
 
@@ -78,18 +78,18 @@ import Testing
       ),
     ]
     for (values, v1, v2) in table {
-      #expect(values.settings(.v1, countsSwap: false).map(\.text) == v1)
-      #expect(values.settings(.v2, countsSwap: false).map(\.text) == v2)
+      #expect(values.settings(.v1, hasSwapAccounting: false).map(\.text) == v1)
+      #expect(values.settings(.v2, hasSwapAccounting: false).map(\.text) == v2)
     }
-    let all = text(table[2].0.settings(.v2, countsSwap: true))
+    let all = text(table[2].0.settings(.v2, hasSwapAccounting: true))
     #expect(all == "memory.max=4096 memory.swap.max=0 cpu.weight=39 cpu.max=200000")
     #expect(text(table[1].0.limitSettings(.v1)) == "cpu.cfs_quota_us=1000")
   }
 
   @Test func `a resize never puts an outer limit below an inner one`() throws {
-    let wanted = try values(nil, ["cpu": "1", "memory": "8192"])
+    let desired = try values(nil, ["cpu": "1", "memory": "8192"])
     let firsts = [4096, 16384, nil].map {
-      wanted.settings(.v1, countsSwap: true, oldMemoryBytes: $0)[0].file
+      desired.settings(.v1, hasSwapAccounting: true, oldMemoryBytes: $0)[0].file
     }
     #expect(
       firsts == ["memory.memsw.limit_in_bytes", "memory.limit_in_bytes", "memory.limit_in_bytes"])
@@ -97,7 +97,7 @@ import Testing
       ("200000 100000\n", "4096\n", "memory.max=8192 cpu.max=200000"),
       ("-1\n", "16384\n", "memory.max=16384"), ("1000\n", "max\n", "cpu.max=100000"),
     ] {
-      let wide = wanted.widened(to: CgroupValues(quota: quota, memory: memory))
+      let wide = desired.widened(to: CgroupValues(quota: quota, memory: memory))
       #expect(text(wide.limitSettings(.v2)) == expected)
     }
   }
@@ -107,12 +107,12 @@ import Testing
     #expect(
       [0, 2000, .max].map { host.oomScore(.burstable, requestedBytes: $0) } == [999, 750, 3])
     #expect(host.oomScore(.guaranteed, requestedBytes: 1) == -997)
-    host.capabilities = .usual
+    host.capabilities = .containerDefault
     #expect(host.oomScore(.guaranteed, requestedBytes: 1) == 0)
   }
 }
 
-extension FileReader {
+extension StateFileReader {
   /// Reads a value back from the text of a file.
   init(holding value: JSONValue) throws {
     var object = try #require(value.object)

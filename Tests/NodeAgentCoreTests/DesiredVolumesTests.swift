@@ -8,40 +8,40 @@ import Testing
   private let now = Instant(nanoseconds: 1000)
 
   @Test func `a new order waits for the one under way, whose answer is dropped`() {
-    var orders = DesiredVolumes()
-    orders.take(.make(bytes: 1), for: "v", revision: 1, now: now)
-    #expect(orders.begin(now: now).map(\.order) == [.make(bytes: 1)])
-    orders.take(.delete, for: "v", revision: 2, now: now)
-    #expect(orders.begin(now: now).count == 0)
-    #expect(orders.finish("v", with: .ready(path: "/v"), now: now) == nil)
-    #expect(orders.begin(now: now).map(\.order) == [.delete])
-    #expect(orders.finish("v", with: .deleted, now: now) == 2)
-    orders.take(.delete, for: "v", revision: 2, now: now)
-    #expect(orders.nextDue == nil)
+    var volumes = DesiredVolumes()
+    volumes.set(.create(bytes: 1), for: "v", revision: 1, now: now)
+    #expect(volumes.startDue(now: now).map(\.order) == [.create(bytes: 1)])
+    volumes.set(.delete, for: "v", revision: 2, now: now)
+    #expect(volumes.startDue(now: now).count == 0)
+    #expect(volumes.finish("v", with: .ready(path: "/v"), now: now) == nil)
+    #expect(volumes.startDue(now: now).map(\.order) == [.delete])
+    #expect(volumes.finish("v", with: .deleted, now: now) == 2)
+    volumes.set(.delete, for: "v", revision: 2, now: now)
+    #expect(volumes.nextDue == nil)
   }
 
   @Test func `a staged volume without an order is released, and nothing is reported`() {
-    var orders = DesiredVolumes()
-    orders.staged = ["left"]
-    orders.take(
+    var volumes = DesiredVolumes()
+    volumes.staged = ["left"]
+    volumes.set(
       .use(.init(accessMode: "", publishContext: [:])), for: "used", revision: 1, now: now)
-    for name in orders.names { orders.withdraw(name, now: now) }
-    #expect(orders.usable.isEmpty)
-    #expect(orders.begin(now: now).map(\.order) == [.release, .release])
-    #expect(orders.finish("left", with: .deleted, now: now) == nil)
-    #expect(orders.finish("used", with: .awaitsRestart, now: now) == nil)
-    #expect(orders.names == ["used"])
+    for name in volumes.names { volumes.remove(name, now: now) }
+    #expect(volumes.usable.isEmpty)
+    #expect(volumes.startDue(now: now).map(\.order) == [.release, .release])
+    #expect(volumes.finish("left", with: .deleted, now: now) == nil)
+    #expect(volumes.finish("used", with: .awaitsRestart, now: now) == nil)
+    #expect(volumes.names == ["used"])
   }
 
   @Test func `a ready volume is checked again, and a new failure is retried soon`() throws {
-    var orders = DesiredVolumes()
-    orders.checkInterval = .seconds(5)
-    orders.take(.keep(bytes: 1), for: "v", revision: 1, now: now)
+    var volumes = DesiredVolumes()
+    volumes.checkInterval = .seconds(5)
+    volumes.set(.retain(bytes: 1), for: "v", revision: 1, now: now)
     func delay(after outcome: VolumeOutcome) throws -> Duration {
-      let start = try #require(orders.nextDue)
-      _ = orders.begin(now: start)
-      _ = orders.finish("v", with: outcome, now: start)
-      return try #require(orders.nextDue) - start
+      let start = try #require(volumes.nextDue)
+      _ = volumes.startDue(now: start)
+      _ = volumes.finish("v", with: outcome, now: start)
+      return try #require(volumes.nextDue) - start
     }
     let outcomes: [VolumeOutcome] =
       [.ready(path: "/v")] + Array(repeating: .failed("no space"), count: 9) + [.failed("other")]
@@ -52,16 +52,16 @@ import Testing
   }
 
   @Test func `a failure is tried again later, growth when pods change, nothing withdrawn`() {
-    for (outcome, isAtOnce) in [(VolumeOutcome.failed("no"), false), (.awaitsRestart, true)] {
-      var orders = DesiredVolumes()
-      orders.take(.keep(bytes: 1), for: "v", revision: 1, now: now)
-      _ = orders.begin(now: now)
-      _ = orders.finish("v", with: outcome, now: now)
-      #expect(orders.nextDue ?? now > now)
-      orders.podsChanged(now: now)
-      #expect((orders.nextDue == now) == isAtOnce)
-      orders.withdraw("v", now: now)
-      #expect(orders.nextDue == nil)
+    for (outcome, isImmediate) in [(VolumeOutcome.failed("no"), false), (.awaitsRestart, true)] {
+      var volumes = DesiredVolumes()
+      volumes.set(.retain(bytes: 1), for: "v", revision: 1, now: now)
+      _ = volumes.startDue(now: now)
+      _ = volumes.finish("v", with: outcome, now: now)
+      #expect(volumes.nextDue ?? now > now)
+      volumes.podsChanged(now: now)
+      #expect((volumes.nextDue == now) == isImmediate)
+      volumes.remove("v", now: now)
+      #expect(volumes.nextDue == nil)
     }
   }
 }

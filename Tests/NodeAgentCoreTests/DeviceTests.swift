@@ -90,7 +90,7 @@ import Testing
       _ = (try? plugin.update(message), try? VolumeStats(message), try? PluginInfo(message))
       _ = try? CSIDriver(name: "d", socket: "", info: message, capabilities: message)
       guard let edits = try? ContainerEdits(message, onHost: { $0 }) else { continue }
-      #expect((try? ContainerEdits(FileReader(edits.json))) == edits)
+      #expect((try? ContainerEdits(StateFileReader(edits.json))) == edits)
     }
     #expect(accepted > 100)
   }

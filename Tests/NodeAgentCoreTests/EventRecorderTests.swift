@@ -4,21 +4,21 @@ import NodeAgentCore
 import Testing
 
 /// A recorder with a clock, and an API server that answers as it is told.
-private struct Recording {
+private struct RecorderFixture {
   private var recorder = EventRecorder(node: "n1")
   private(set) var effects: [EventRecorder.Effect] = []
   var now = Instant(nanoseconds: 0)
 
-  mutating func notice(_ reason: String, _ message: String = "m", pod: String = "web") {
+  mutating func record(_ reason: String, _ message: String = "m", pod: String = "web") {
     let name = PodName(namespace: "shop", name: pod, uid: "uid-\(pod)")
-    let notice = PodNotice(
+    let record = PodEventRecord(
       pod: name, fieldPath: "spec.containers{main}", isWarning: true, reason: reason,
       message: message)
-    step(.noticed(notice))
+    step(.record(record))
   }
 
   /// Runs until the recorder wants nothing more. Calls beyond `statuses` succeed.
-  mutating func calls(answering statuses: [Int?] = []) -> [APICall] {
+  mutating func calls(respondingWith statuses: [Int?] = []) -> [APICall] {
     var calls: [APICall] = []
     while let effect = effects.popLast() {
       switch effect {
@@ -26,7 +26,7 @@ private struct Recording {
         now = max(now, due)
         step(.tick)
       case .send(let call):
-        step(.answered(status: calls.count < statuses.count ? statuses[calls.count] : 200))
+        step(.responseReceived(status: calls.count < statuses.count ? statuses[calls.count] : 200))
         calls.append(call)
       }
     }
@@ -45,34 +45,34 @@ extension APICall {
 
 @Suite struct `A node's calls to API servers` {
   @Test func `write notices later and in order, and count repeated ones`() throws {
-    var recording = Recording()
-    for reason in ["Pulled", "Unhealthy", "Unhealthy"] { recording.notice(reason) }
-    let made = recording.calls()
-    #expect(recording.now >= Instant(nanoseconds: 500_000_000))
-    #expect(made.map { $0["reason"]?.string } == ["Pulled", "Unhealthy"])
-    #expect(made.map { $0["count"]?.int64 } == [1, 2])
-    let names = made.compactMap { $0["metadata"]?["name"]?.string }
+    var fixture = RecorderFixture()
+    for reason in ["Pulled", "Unhealthy", "Unhealthy"] { fixture.record(reason) }
+    let calls = fixture.calls()
+    #expect(fixture.now >= Instant(nanoseconds: 500_000_000))
+    #expect(calls.map { $0["reason"]?.string } == ["Pulled", "Unhealthy"])
+    #expect(calls.map { $0["count"]?.int64 } == [1, 2])
+    let names = calls.compactMap { $0["metadata"]?["name"]?.string }
     try #require(names.count == 2 && names[0] < names[1])
-    recording.now = Instant(nanoseconds: 7_000_000_000)
-    recording.notice("Unhealthy")
-    let patch = try #require(recording.calls().first)
+    fixture.now = Instant(nanoseconds: 7_000_000_000)
+    fixture.record("Unhealthy")
+    let patch = try #require(fixture.calls().first)
     #expect(patch.path == "/api/v1/namespaces/shop/events/\(names[1])")
     #expect(patch.body == #"{"count":3,"lastTimestamp":"1970-01-01T00:00:07Z"}"#)
   }
 
   @Test func `let starts go first, but for no more than three seconds`() {
     for (starts, firstWrite) in [(2, 900), (8, 3000)] {
-      var recording = Recording()
+      var fixture = RecorderFixture()
       for number in 0..<starts {
-        recording.now = Instant(nanoseconds: Int64(number) * 400_000_000)
-        recording.notice("Started", pod: "web-\(number)")
+        fixture.now = Instant(nanoseconds: Int64(number) * 400_000_000)
+        fixture.record("Started", pod: "web-\(number)")
       }
-      #expect(recording.effects.last == .wake(Instant(nanoseconds: Int64(firstWrite) * 1_000_000)))
+      #expect(fixture.effects.last == .wake(Instant(nanoseconds: Int64(firstWrite) * 1_000_000)))
     }
   }
 
   @Test func `repeat what may yet succeed, and nothing else`() {
-    var recording = Recording()
+    var fixture = RecorderFixture()
     let rounds: [(answers: [Int?], methods: [Bytes])] = [
       ([403], ["POST"]), ([404], ["POST"]),
       ([nil, 429, 500, 409], ["POST", "POST", "POST", "POST", "PATCH"]),
@@ -80,42 +80,42 @@ extension APICall {
       (Array(repeating: nil, count: 100), Array(repeating: "PATCH", count: 30)),
     ]
     for round in rounds {
-      recording.notice("BackOff")
-      #expect(recording.calls(answering: round.answers).map(\.method) == round.methods)
+      fixture.record("BackOff")
+      #expect(fixture.calls(respondingWith: round.answers).map(\.method) == round.methods)
     }
   }
 
   @Test func `hold a noisy reason back without losing its count or other reasons`() {
-    var recording = Recording()
+    var fixture = RecorderFixture()
     var writes = 0
     for _ in 0..<100 {
-      recording.notice("Unhealthy")
-      writes += recording.calls().count
+      fixture.record("Unhealthy")
+      writes += fixture.calls().count
     }
     #expect(writes == 25)
-    recording.notice("Killing")
-    #expect(recording.calls().count == 1)
-    recording.now = recording.now + .seconds(60)
-    recording.notice("Unhealthy")
-    #expect(recording.calls().map { $0["count"]?.int64 } == [101])
+    fixture.record("Killing")
+    #expect(fixture.calls().count == 1)
+    fixture.now = fixture.now + .seconds(60)
+    fixture.record("Unhealthy")
+    #expect(fixture.calls().map { $0["count"]?.int64 } == [101])
   }
 
   @Test func `bound the queue, the rate, names and messages`() throws {
-    var recording = Recording()
+    var fixture = RecorderFixture()
     let long = String(repeating: "a-", count: 126) + "a"
-    recording.notice("Unhealthy", String(repeating: "é", count: 5000), pod: long)
-    for number in 0..<1500 { recording.notice("Started", pod: "web-\(number)") }
-    let calls = recording.calls()
+    fixture.record("Unhealthy", String(repeating: "é", count: 5000), pod: long)
+    for number in 0..<1500 { fixture.record("Started", pod: "web-\(number)") }
+    let calls = fixture.calls()
     try #require(calls.count == 1000)
-    #expect(recording.now >= Instant(nanoseconds: 20_000_000_000))
+    #expect(fixture.now >= Instant(nanoseconds: 20_000_000_000))
     #expect(calls[0]["message"]?.string == String(repeating: "é", count: 510) + "...")
     #expect(calls[0]["metadata"]?["name"]?.string == long.prefix(235) + ".0000000000000001")
   }
 
   @Test func `keep an account's name one segment, and say why there is no token`() {
-    let request = TokenRequest(
+    let request = PodTokenRequest(
       pod: PodName(namespace: "shop", name: "web", uid: "u"), account: "a/b c", audience: "",
-      lifeSeconds: 600)
+      expirationSeconds: 600)
     #expect(request.call.path == "/api/v1/namespaces/shop/serviceaccounts/a%2Fb%20c/token")
     let reasons: [(Int, Bytes, String)] = [
       (403, #"{"status":"Failure","message":"forbidden"}"#, "forbidden"),

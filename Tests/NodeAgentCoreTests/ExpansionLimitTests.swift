@@ -23,16 +23,16 @@ import Testing
       #"{"metadata":{"name":"p"},"spec":{"containers":\#(containers),"volumes":[{"name":"v",\#(volume)}]}}"#
     let key = try #require(PodSources.key(.configMap, "map", in: "default"))
     let sources = [key: ["key": Bytes(Self.large)]]
-    var reading = PodReading()
+    var reading = PodDecodingContext()
     reading.runtime = .containers
     reading.sources = sources
     let setup = try #require(try Pod(decoding: Bytes(text), uid: "u", for: reading).setup)
     var image = LocalImage(id: "")
     image.command = ["true"]
     do throws(PodError) {
-      _ = try setup.recipes[0].spec(image: image, in: setup, reading: reading)
+      _ = try setup.templates[0].spec(image: image, in: setup, decodingContext: reading)
       _ = try setup.volumes.contents(
-        sources: sources, tokens: [:], fields: setup.fields(for: reading))
+        sources: sources, tokens: [:], fields: setup.fieldResolver(for: reading))
       return ""
     } catch {
       return error.message
@@ -43,7 +43,7 @@ import Testing
     let tenfold = list(10) {
       #"{"name":"A\#($0)","value":"\#(String(repeating: $0 == 0 ? "x" : "$(A\($0 - 1))", count: 10))"}"#
     }
-    let words = list(1000) { _ in #""$(A)""# }
+    let arguments = list(1000) { _ in #""$(A)""# }
     let maps = list(1000) { #"{"prefix":"P\#($0)","configMapRef":{"name":"map"}}"# }
     let keys = list(1000) {
       #"{"name":"K\#($0)","valueFrom":{"configMapKeyRef":{"name":"map","key":"key"}}}"#
@@ -52,9 +52,9 @@ import Testing
       "env[5]": #""env":\#(tenfold)"#, "env[20]": #""env":\#(keys)"#,
       "envFrom[20]": #""envFrom":\#(maps)"#,
       "command": #"\#(Self.variable),"command":["$(A)$(A)"]"#,
-      "args": #"\#(Self.variable),"args":\#(words)"#,
+      "args": #"\#(Self.variable),"args":\#(arguments)"#,
       "readinessProbe.exec.command":
-        #"\#(Self.variable),"readinessProbe":{"exec":{"command":\#(words)}}"#,
+        #"\#(Self.variable),"readinessProbe":{"exec":{"command":\#(arguments)}}"#,
       "volumeMounts[0].subPathExpr":
         #"\#(Self.variable),"volumeMounts":[{"name":"v","mountPath":"/v","subPathExpr":"$(A)"}]"#,
     ]

@@ -12,7 +12,7 @@ struct ModelStore {
   private var history: [(revision: Int64, event: Event)] = []
   private(set) var oldest: Int64 = 1
   /// Events that watches have not been told of, by the number of the next one.
-  private var told: [StoreWatchID: Int] = [:]
+  private var nextRevisions: [StoreWatchID: Int] = [:]
   /// How often each key was written.
   private(set) var writes: [Bytes: Int] = [:]
 
@@ -30,20 +30,20 @@ struct ModelStore {
   /// The lease ends, and with it its keys.
   mutating func expire(_ lease: Int64) {
     guard leases.removeValue(forKey: lease) != nil else { return }
-    let ended = keys.values.filter { $0.lease == lease }.map(\.key).sorted()
-    if ended.isEmpty { return }
+    let expired = keys.values.filter { $0.lease == lease }.map(\.key).sorted()
+    if expired.isEmpty { return }
     revision += 1
-    for key in ended { remove(key) }
+    for key in expired { remove(key) }
   }
 
   /// Everything before the present revision is forgotten.
   mutating func compact() {
     oldest = revision
     history.removeAll { $0.revision < revision }
-    told = [:]
+    nextRevisions = [:]
   }
 
-  mutating func answer(_ call: StoreCall) -> StoreResult {
+  mutating func handle(_ call: StoreCall) -> StoreResult {
     switch call {
     case .range(let request): return .range(range(request))
     case .txn(let request): return txn(request)
@@ -64,21 +64,21 @@ struct ModelStore {
 
   mutating func cancel(_ id: StoreWatchID) {
     watches[id] = nil
-    told[id] = nil
+    nextRevisions[id] = nil
   }
 
   var watchCount: Int { watches.count }
 
   mutating func dropWatches() {
     watches = [:]
-    told = [:]
+    nextRevisions = [:]
   }
 
   /// What the watches are still to be told, one delivery each.
   mutating func deliveries() -> [StoreEvent] {
     var deliveries: [StoreEvent] = []
     for (id, request) in watches.sorted(by: { $0.key < $1.key }) {
-      let start = told[id] ?? Int(request.startRevision)
+      let start = nextRevisions[id] ?? Int(request.startRevision)
       if start < Int(oldest) {
         deliveries.append(.delivered(id, .compacted(oldest: oldest)))
         cancel(id)
@@ -87,7 +87,7 @@ struct ModelStore {
       let events = history.filter {
         $0.revision >= Int64(start) && covers(request, $0.event.kv?.key ?? Bytes())
       }
-      told[id] = Int(revision) + 1
+      nextRevisions[id] = Int(revision) + 1
       if events.isEmpty { continue }
       deliveries.append(
         .delivered(id, .events(revision: revision, events.map(\.event))))
@@ -111,21 +111,21 @@ struct ModelStore {
   }
 
   private mutating func txn(_ request: TxnRequest) -> StoreResult {
-    let holds = request.compare.allSatisfy { compare in
+    let succeeds = request.compare.allSatisfy { compare in
       let entry = keys[compare.key]
       switch compare.targetUnion {
-      case .createRevision(let wanted): return (entry?.createRevision ?? 0) == wanted
-      case .modRevision(let wanted): return (entry?.modRevision ?? 0) == wanted
+      case .createRevision(let expected): return (entry?.createRevision ?? 0) == expected
+      case .modRevision(let expected): return (entry?.modRevision ?? 0) == expected
       case .version, .value, .lease, nil: return false
       }
     }
-    let operations = holds ? request.success : request.failure
+    let operations = succeeds ? request.success : request.failure
     for operation in operations {
       if case .put(let put)? = operation.request, put.lease != 0, leases[put.lease] == nil {
-        return .refused(.leaseNotFound)
+        return .rejected(.leaseNotFound)
       }
     }
-    if holds, !operations.isEmpty { revision += 1 }
+    if succeeds, !operations.isEmpty { revision += 1 }
     let responses = operations.map { operation -> ResponseOp in
       switch operation.request {
       case .put(let put):
@@ -138,14 +138,14 @@ struct ModelStore {
       case .txn, nil: return ResponseOp()
       }
     }
-    return .txn(TxnResponse(header: header, succeeded: holds, responses: responses))
+    return .txn(TxnResponse(header: header, succeeded: succeeds, responses: responses))
   }
 
   private mutating func write(_ key: Bytes, _ value: Bytes, lease: Int64) {
-    let earlier = keys[key]
+    let previous = keys[key]
     let entry = KeyValue(
-      key: key, createRevision: earlier?.createRevision ?? revision, modRevision: revision,
-      version: (earlier?.version ?? 0) + 1, value: value, lease: lease)
+      key: key, createRevision: previous?.createRevision ?? revision, modRevision: revision,
+      version: (previous?.version ?? 0) + 1, value: value, lease: lease)
     keys[key] = entry
     writes[key, default: 0] += 1
     history.append((revision, Event(type: .put, kv: entry)))

@@ -14,10 +14,10 @@ import Testing
     let start = Instant(nanoseconds: 1)
     for (seconds, warnings, wake) in [(0, 0, 60), (59, 0, 60), (60, 1, 120), (61, 0, 120)] {
       let moment = Moment(instant: start + .seconds(seconds), wall: WallTime(milliseconds: 0))
-      var step = PrerequisiteStep(at: moment, backoff: RestartBackoff())
+      var step = PrerequisiteContext(at: moment, backoff: RestartBackoff())
       state.awaitAttachment(of: request, &step)
-      #expect(step.remarks.count { $0.message.contains(bytes: "disks.example") } == warnings)
-      #expect(step.wake == start + .seconds(wake))
+      #expect(step.events.count { $0.message.contains(bytes: "disks.example") } == warnings)
+      #expect(step.wakeTime == start + .seconds(wake))
       #expect(step.commands.isEmpty)
     }
   }

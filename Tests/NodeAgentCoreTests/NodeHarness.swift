@@ -9,16 +9,16 @@ struct NodeHarness {
   var store = ModelStore()
   var node: HollowNode
   private(set) var now = Instant(nanoseconds: 1_000_000_000)
-  private(set) var notes: [String] = []
-  private(set) var notices: [PodNotice] = []
+  private(set) var logMessages: [String] = []
+  private(set) var podEvents: [PodEventRecord] = []
   private var wake: Instant?
   /// Calls get no answer while the store is out of reach.
-  var isCut = false
+  var isPartitioned = false
   /// Answers on their way.
   private var inbox: [StoreEvent] = []
-  private var unanswered: [StoreCallID] = []
+  private var pendingCalls: [StoreCallID] = []
   /// Calls on their way while the connection was cut, which may still arrive.
-  private var late: [StoreCall] = []
+  private var delayedCalls: [StoreCall] = []
 
   init(seed: UInt64 = 1, _ adjust: (inout HollowNode.Configuration) -> Void = { _ in }) {
     var configuration = HollowNode.Configuration(node: "n1", seed: seed)
@@ -31,11 +31,11 @@ struct NodeHarness {
     Moment(instant: now, wall: WallTime(milliseconds: now.nanoseconds / 1_000_000))
   }
 
-  mutating func start() { give(.start) }
+  mutating func start() { send(.start) }
 
-  mutating func give(_ event: HollowNode.Event) {
+  mutating func send(_ event: HollowNode.Event) {
     perform { node, moment, effects in node.step([event], at: moment, into: &effects) }
-    settle()
+    runUntilIdle()
   }
 
   mutating func stop() {
@@ -62,48 +62,48 @@ struct NodeHarness {
   private mutating func dropConnections() {
     inbox = []
     store.dropWatches()
-    unanswered = []
+    pendingCalls = []
   }
 
   /// Delivers what the store has to say, until nothing is left.
-  mutating func settle() {
+  mutating func runUntilIdle() {
     while true {
-      let events = inbox + (isCut ? [] : store.deliveries())
+      let events = inbox + (isPartitioned ? [] : store.deliveries())
       if events.isEmpty { return }
       inbox = []
-      for event in events { hand(event) }
+      for event in events { deliver(event) }
     }
   }
 
   /// Lets time pass; everything that is due meanwhile happens.
-  mutating func pass(_ duration: Duration) {
+  mutating func advance(_ duration: Duration) {
     let end = now + duration
     while let due = wake, due <= end {
       now = max(now, due)
       wake = nil
       perform { node, moment, effects in node.step([.tick], at: moment, into: &effects) }
-      settle()
+      runUntilIdle()
     }
     now = end
-    settle()
+    runUntilIdle()
   }
 
   /// The answers that never came are told as unknown.
-  mutating func loseAnswers() {
-    let lost = unanswered
-    unanswered = []
-    inbox += lost.map { .answered($0, .unknown) }
-    settle()
+  mutating func failPendingCalls() {
+    let lost = pendingCalls
+    pendingCalls = []
+    inbox += lost.map { .completed($0, .unknown) }
+    runUntilIdle()
   }
 
   /// What was sent into the cut connection reaches the store after all; nobody hears the answers.
-  mutating func arriveLate() {
-    for call in late { _ = store.answer(call) }
-    late = []
-    settle()
+  mutating func deliverDelayedCalls() {
+    for call in delayedCalls { _ = store.handle(call) }
+    delayedCalls = []
+    runUntilIdle()
   }
 
-  private mutating func hand(_ event: StoreEvent) {
+  private mutating func deliver(_ event: StoreEvent) {
     perform { node, moment, effects in node.step([.store(event)], at: moment, into: &effects) }
   }
 
@@ -114,28 +114,28 @@ struct NodeHarness {
     body(&node, moment, &effects)
     for effect in effects {
       switch effect {
-      case .store(let effect): carryOut(effect)
+      case .store(let effect): execute(effect)
       case .wake(let due): wake = min(wake ?? due, due)
-      case .note(let note): notes.append(note.text)
-      case .notice(let notice): notices.append(notice)
+      case .log(let note): logMessages.append(note.text)
+      case .recordEvent(let notice): podEvents.append(notice)
       case .stopped: store.dropWatches()
       }
     }
   }
 
-  private mutating func carryOut(_ effect: StoreEffect) {
+  private mutating func execute(_ effect: StoreEffect) {
     switch effect {
     case .call(let id, let call):
-      if isCut {
-        unanswered.append(id)
-        late.append(call)
+      if isPartitioned {
+        pendingCalls.append(id)
+        delayedCalls.append(call)
       } else {
-        inbox.append(.answered(id, store.answer(call)))
+        inbox.append(.completed(id, store.handle(call)))
       }
     case .watch(let id, let request): store.watch(id, request)
     case .cancelWatch(let id): store.cancel(id)
     case .requestProgress(let id):
-      guard !isCut else { break }
+      guard !isPartitioned else { break }
       inbox += store.deliveries() + [.delivered(id, .events(revision: store.revision, []))]
     }
   }
@@ -143,7 +143,7 @@ struct NodeHarness {
   // MARK: - Pods
 
   /// A desired pod of one container, as the dispatcher writes it.
-  mutating func want(
+  mutating func putPod(
     _ uid: String, policy: String = "Always", grace: Int64 = 30,
     metadata: [(String, JSONValue)] = [], drain: Int64 = 0, isDrained: Bool = false,
     priority: Int64 = 0
@@ -164,12 +164,12 @@ struct NodeHarness {
       ],
     ]
     store.put(Bytes("/nodes/n1/desired/pods/\(uid)"), Bytes(pod.text()))
-    settle()
+    runUntilIdle()
   }
 
-  mutating func unwant(_ uid: String) {
+  mutating func deletePod(_ uid: String) {
     store.delete(Bytes("/nodes/n1/desired/pods/\(uid)"))
-    settle()
+    runUntilIdle()
   }
 
   func report(_ uid: String) throws -> JSONValue? {
@@ -180,17 +180,19 @@ struct NodeHarness {
   func phase(_ uid: String) throws -> String? { try report(uid)?["status"]?["phase"]?.string }
 
   /// Returns a condition of `node`, or of a pod such as `pods/u1`, as it is reported.
-  func condition(_ type: JSONValue, of place: String) throws -> JSONValue? {
-    guard let entry = store.keys[Bytes("/nodes/n1/actual/\(place)")] else { return nil }
+  func condition(_ type: JSONValue, of keySuffix: String) throws -> JSONValue? {
+    guard let entry = store.keys[Bytes("/nodes/n1/actual/\(keySuffix)")] else { return nil }
     let conditions = try JSONValue(parsing: entry.value)["status"]?["conditions"]
     return conditions?.array?.first { $0["type"] == type }
   }
 
   /// The milliseconds that the pod's container was given to end; nil until it was told to.
-  func orderedGrace(_ uid: String) -> Int64? { node.orders(uid)?["main"]?.stop?.graceMilliseconds }
+  func stopGraceMilliseconds(_ uid: String) -> Int64? {
+    node.desiredState(uid)?["main"]?.stop?.graceMilliseconds
+  }
 
   /// How often the pod was reported.
-  func reports(_ uid: String) -> Int {
+  func reportCount(_ uid: String) -> Int {
     store.writes[Bytes("/nodes/n1/actual/pods/\(uid)")] ?? 0
   }
 

@@ -5,7 +5,7 @@ import Testing
 @testable import NodeAgentCore
 
 @Suite struct `Protection of the host` {
-  private let host = HostFacts(hostName: "h", processors: 16, memoryKibibytes: 32 << 20)
+  private let host = HostInfo(hostName: "h", processors: 16, memoryKibibytes: 32 << 20)
 
   // The example in Kubernetes' "Reserve Compute Resources for System Daemons".
   @Test func `reservations add up, and the eviction threshold lowers only allocatable`() {
@@ -50,7 +50,7 @@ import Testing
   ) throws -> ContainerSecurity.Profile {
     let container = PodReader(["name": "c", "securityContext": context], path: "c")
     let spec: JSONValue = ["securityContext": pod]
-    let annotations = JSONValue.present([
+    let annotations = JSONValue.compactObject([
       "container.apparmor.security.beta.kubernetes.io/c": annotation
     ])
     var security = try ContainerSecurity(container, pod: PodReader(spec, path: "spec"))

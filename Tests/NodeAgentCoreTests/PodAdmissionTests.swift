@@ -6,30 +6,30 @@ import Testing
 @testable import NodeAgentCore
 
 @Suite struct `Pods that a node refuses` {
-  private func demands(_ spec: String) throws -> PodDemands {
-    PodDemands(.init(value: try JSONValue(parsing: Bytes(spec))))
+  private func requirements(_ spec: String) throws -> PodRequirements {
+    PodRequirements(.init(value: try JSONValue(parsing: Bytes(spec))))
   }
 
   private func admission(_ others: [String] = []) throws -> PodAdmission {
     let node = #"{"status":{"allocatable":{"cpu":"2","memory":"1Gi","pods":"3"}}}"#
-    let room = try JSONValue(parsing: Bytes(node)).object.map(NodeFacts.init)
-    var admission = PodAdmission(node: "n1", room: room)
-    for other in others { admission.add(try demands(other)) }
+    let nodeInfo = try JSONValue(parsing: Bytes(node)).object.map(NodeSummary.init)
+    var admission = PodAdmission(node: "n1", nodeInfo: nodeInfo)
+    for other in others { admission.add(try requirements(other)) }
     return admission
   }
 
-  private static func asks(_ name: String, _ amount: String) -> String {
+  private static func requesting(_ name: String, _ amount: String) -> String {
     #"{"containers":[{"name":"a","resources":{"requests":{"\#(name)":"\#(amount)"}}}]}"#
   }
 
   /// The kubelet's reasons and messages (lifecycle/predicate.go).
   @Test(arguments: [
     (
-      asks("cpu", "500"), "OutOfcpu",
+      requesting("cpu", "500"), "OutOfcpu",
       "Node didn't have enough resource: cpu, requested: 500000, used: 1500, capacity: 2000"
     ),
     (
-      asks("memory", "2Gi"), "OutOfmemory",
+      requesting("memory", "2Gi"), "OutOfmemory",
       "Node didn't have enough resource: memory, requested: 2147483648, used: 0, "
         + "capacity: 1073741824"
     ),
@@ -44,9 +44,9 @@ import Testing
   ])
   func `for want of room, ports or labels`(spec: String, reason: String, message: String) throws {
     let admission = try admission([
-      Self.asks("cpu", "1500m"), #"{"containers":[{"name":"a","ports":[{"hostPort":80}]}]}"#,
+      Self.requesting("cpu", "1500m"), #"{"containers":[{"name":"a","ports":[{"hostPort":80}]}]}"#,
     ])
-    let failure = admission.failure(of: try demands(spec), nodeLabels: ["disk": "hdd"])
+    let failure = admission.failure(of: try requirements(spec), nodeLabels: ["disk": "hdd"])
     #expect(failure == PodFailure(reason: reason, message: message))
   }
 
@@ -63,8 +63,9 @@ import Testing
   @Test func `not for what nobody told the node`() throws {
     let admission = try admission()
     #expect(
-      admission.failure(of: try demands(Self.asks("nvidia.com/gpu", "1")), nodeLabels: nil) == nil)
-    let selecting = try demands(#"{"nodeSelector":{"disk":"ssd"}}"#)
+      admission.failure(
+        of: try requirements(Self.requesting("nvidia.com/gpu", "1")), nodeLabels: nil) == nil)
+    let selecting = try requirements(#"{"nodeSelector":{"disk":"ssd"}}"#)
     #expect(admission.failure(of: selecting, nodeLabels: nil) == nil)
     #expect(admission.failure(of: selecting, nodeLabels: ["disk": "ssd"]) == nil)
   }

@@ -38,7 +38,7 @@ import Testing
       {"metadata":{"name":"a"},"spec":{"containers":[{"name":"web","image":"nginx",
        "env":[{"name":"IP","valueFrom":{"fieldRef":{"fieldPath":"status.podIP"}}}]}]}}
       """
-    var hollow = PodReading()
+    var hollow = PodDecodingContext()
     hollow.isHollow = true
     let pod = try Pod(decoding: Bytes(text), uid: "u1", for: hollow)
     #expect(pod.containers[0].arguments == ["web"])
@@ -51,7 +51,7 @@ import Testing
       environment: [
         EnvironmentVariable("WHO", "you"), EnvironmentVariable("GREETING", "hello you"),
       ],
-      workingFolder: "/tmp", limits: ResourceLimits(cpuMillicores: 250, memoryBytes: 64 << 20))
+      workingDirectory: "/tmp", limits: ResourceLimits(cpuMillicores: 250, memoryBytes: 64 << 20))
     var pod = Pod(
       name: "web", namespace: "shop", uid: "u1", containers: [main], restartPolicy: .onFailure,
       gracePeriodSeconds: 5)
@@ -147,18 +147,18 @@ import Testing
 
 /// The files' formats are a promise to later versions: these texts must stay readable.
 @Suite struct `A pod's files` {
-  private let orders = DesiredPodState(
+  private let desiredState = DesiredPodState(
     generation: 4,
     containers: [
-      ContainerOrder(
+      DesiredContainerState(
         spec: ContainerSpec(
           name: "main", arguments: ["sh", "-c", "x"],
-          environment: [EnvironmentVariable("A", "1")], workingFolder: "/tmp",
+          environment: [EnvironmentVariable("A", "1")], workingDirectory: "/tmp",
           limits: ResourceLimits(cpuMillicores: 250, memoryBytes: 1024)),
-        attempt: 2, streak: 1, stop: .init(graceMilliseconds: 5000, generation: 4))
+        attempt: 2, consecutiveRestarts: 1, stop: .init(graceMilliseconds: 5000, generation: 4))
     ], isReleased: true)
 
-  private let ordersText = """
+  private let desiredStateText = """
     {"format":"keelson.pod-orders/1","generation":4,"released":true,"containers":[{"name":"main",\
     "attempt":2,"streak":1,"stop":{"graceMilliseconds":5000,"generation":4},\
     "arguments":["sh","-c","x"],"environment":[{"name":"A","value":"1"}],"workingFolder":"/tmp",\
@@ -166,7 +166,7 @@ import Testing
 
     """
 
-  private var record: ObservedPodState {
+  private var observedState: ObservedPodState {
     let exit = ContainerExit(
       attempt: 1, code: 137, signal: 9, reason: .outOfMemory, message: "m",
       startedAt: WallTime(milliseconds: 5), finishedAt: WallTime(milliseconds: 6),
@@ -177,12 +177,12 @@ import Testing
     return ObservedPodState(
       generation: 4, firstStart: WallTime(milliseconds: 5),
       containers: [
-        ContainerRecord(name: "main", state: .running(running), previous: exit),
-        ContainerRecord(name: "side", state: .exited(exit)),
+        ObservedContainerState(name: "main", state: .running(running), previous: exit),
+        ObservedContainerState(name: "side", state: .exited(exit)),
       ])
   }
 
-  private let recordText = """
+  private let observedStateText = """
     {"format":"keelson.pod-record/1","generation":4,"firstStart":5,"containers":[{"name":"main",\
     "running":{"attempt":2,"pid":7,"startTicks":99,"boot":"b","startedAt":8},\
     "previous":{"attempt":1,"code":137,"signal":9,"reason":"OOMKilled","message":"m",\
@@ -192,69 +192,72 @@ import Testing
 
     """
 
-  private let desiredText = """
+  private let specText = """
     {"format":"keelson.desired-pod/1","revision":17,"gone":true,"value":"AP97fQ=="}
 
     """
 
   @Test func `are written and read as they always were`() throws {
-    #expect(orders.encoded.text == ordersText)
-    #expect(try DesiredPodState(decoding: Bytes(ordersText)) == orders)
-    #expect(record.encoded.text == recordText)
-    #expect(try ObservedPodState(decoding: Bytes(recordText)) == record)
-    let desired = DesiredPodFile(revision: 17, isGone: true, value: Bytes([0, 255, 123, 125]))
-    #expect(desired.encoded.text == desiredText)
-    #expect(try DesiredPodFile(decoding: Bytes(desiredText)) == desired)
+    #expect(desiredState.encoded.text == desiredStateText)
+    #expect(try DesiredPodState(decoding: Bytes(desiredStateText)) == desiredState)
+    #expect(observedState.encoded.text == observedStateText)
+    #expect(try ObservedPodState(decoding: Bytes(observedStateText)) == observedState)
+    let desired = StoredPodSpec(revision: 17, isKeyDeleted: true, value: Bytes([0, 255, 123, 125]))
+    #expect(desired.encoded.text == specText)
+    #expect(try StoredPodSpec(decoding: Bytes(specText)) == desired)
   }
 
   @Test func `of another format are refused by name`() {
     #expect(throws: PodFileError.otherFormat(expected: "keelson.pod-orders/1")) {
-      try DesiredPodState(decoding: Bytes(recordText))
+      try DesiredPodState(decoding: Bytes(observedStateText))
     }
   }
 
   @Test func `that are damaged are refused`() {
     var random = PRNG(seed: 3)
-    var refused = 0
-    for text in [ordersText, recordText, desiredText] {
+    var rejected = 0
+    for text in [desiredStateText, observedStateText, specText] {
       let bytes = Array(text.utf8)
       for _ in 0..<700 {
         var mutated = bytes
         mutated[random.below(mutated.count)] = UInt8(random.below(256))
         if random.chance(Ratio(1, in: 3)) { mutated.removeLast(random.below(mutated.count)) }
-        for decode in [Self.orders, Self.record, Self.desired] where !decode(Bytes(mutated)) {
-          refused += 1
+        for decode in [Self.decodesDesiredState, Self.decodesObservedState, Self.decodesSpec]
+        where !decode(Bytes(mutated)) {
+          rejected += 1
         }
       }
     }
-    #expect(refused > 4000)
+    #expect(rejected > 4000)
   }
 
   /// Numbers that are counted on from must leave room to count.
   @Test func `numbers out of all bounds are refused`() throws {
-    let most = DesiredPodState(
+    let extreme = DesiredPodState(
       generation: .max,
-      containers: [ContainerOrder(spec: ContainerSpec(name: "a", arguments: ["x"]), attempt: 1)])
-    #expect(!Self.orders(most.encoded))
-    var grace = most
+      containers: [
+        DesiredContainerState(spec: ContainerSpec(name: "a", arguments: ["x"]), attempt: 1)
+      ])
+    #expect(!Self.decodesDesiredState(extreme.encoded))
+    var grace = extreme
     grace.generation = 1
-    #expect(Self.orders(grace.encoded))
+    #expect(Self.decodesDesiredState(grace.encoded))
     grace.containers[0].stop = .init(graceMilliseconds: .max, generation: 1)
-    #expect(!Self.orders(grace.encoded))
+    #expect(!Self.decodesDesiredState(grace.encoded))
     grace.containers[0].stop = .init(
       graceMilliseconds: Int64(Int32.max) * 1000, generation: 1)
-    #expect(Self.orders(grace.encoded))
+    #expect(Self.decodesDesiredState(grace.encoded))
   }
 
-  private static func orders(_ bytes: Bytes) -> Bool {
+  private static func decodesDesiredState(_ bytes: Bytes) -> Bool {
     (try? DesiredPodState(decoding: bytes)) != nil
   }
 
-  private static func record(_ bytes: Bytes) -> Bool {
+  private static func decodesObservedState(_ bytes: Bytes) -> Bool {
     (try? ObservedPodState(decoding: bytes)) != nil
   }
 
-  private static func desired(_ bytes: Bytes) -> Bool {
-    (try? DesiredPodFile(decoding: bytes)) != nil
+  private static func decodesSpec(_ bytes: Bytes) -> Bool {
+    (try? StoredPodSpec(decoding: bytes)) != nil
   }
 }

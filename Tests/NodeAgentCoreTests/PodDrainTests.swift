@@ -11,30 +11,30 @@ import Testing
   private func draining(grace: Int64 = 30) -> NodeHarness {
     var harness = NodeHarness()
     harness.start()
-    harness.want("u1", grace: grace)
-    harness.pass(.seconds(2))
-    harness.want("u1", grace: grace, metadata: deleted, drain: 5)
+    harness.putPod("u1", grace: grace)
+    harness.advance(.seconds(2))
+    harness.putPod("u1", grace: grace, metadata: deleted, drain: 5)
     return harness
   }
 
   @Test(arguments: [(30, 5), (1, 1)])
   func `keeps its whole grace period after a bounded wait`(grace: Int64, wait: Int64) {
     var harness = draining(grace: grace)
-    harness.pass(.milliseconds(wait * 1000 - 10))
+    harness.advance(.milliseconds(wait * 1000 - 10))
     // Another write of the same pod must not start the wait anew.
-    harness.want("u1", grace: grace, metadata: deleted, drain: 5)
-    #expect(harness.orderedGrace("u1") == nil)
-    harness.isCut = true
-    harness.pass(.milliseconds(20))
-    #expect(harness.orderedGrace("u1") == grace * 1000)
+    harness.putPod("u1", grace: grace, metadata: deleted, drain: 5)
+    #expect(harness.stopGraceMilliseconds("u1") == nil)
+    harness.isPartitioned = true
+    harness.advance(.milliseconds(20))
+    #expect(harness.stopGraceMilliseconds("u1") == grace * 1000)
   }
 
   @Test func `stops at once when it is released or deleted by force`() {
     var (released, forced) = (draining(), draining())
-    released.want("u1", metadata: deleted)
-    #expect(released.orderedGrace("u1") == 30_000)
-    forced.unwant("u1")
-    forced.pass(.milliseconds(100))
+    released.putPod("u1", metadata: deleted)
+    #expect(released.stopGraceMilliseconds("u1") == 30_000)
+    forced.deletePod("u1")
+    forced.advance(.milliseconds(100))
     #expect(forced.running("u1") == 0)
   }
 
@@ -42,9 +42,9 @@ import Testing
     var harness = draining()
     harness.killAgent()
     harness.start()
-    harness.pass(.seconds(4))
-    #expect(harness.orderedGrace("u1") == nil)
-    harness.pass(.seconds(2))
+    harness.advance(.seconds(4))
+    #expect(harness.stopGraceMilliseconds("u1") == nil)
+    harness.advance(.seconds(2))
     #expect(harness.running("u1") == 0)
   }
 }

@@ -30,7 +30,7 @@ import Testing
   @Test func `ranges are read strictly and cut into parts`() {
     let wrong = ["10.0.0.0", "10.0.0/8", "10.0.0.256/8", "10.0.0.0/33", "+10.0.0.0/8", "::/0"]
     #expect(wrong.compactMap { IPv4Range($0) }.isEmpty)
-    let parts = [0, 255, 256, -1].map { IPv4Range("10.244.7.7/16")?.part($0, prefixLength: 24) }
+    let parts = [0, 255, 256, -1].map { IPv4Range("10.244.7.7/16")?.subnet($0, prefixLength: 24) }
     #expect(parts.map { $0?.description } == ["10.244.0.0/24", "10.244.255.0/24", nil, nil])
   }
 
@@ -125,7 +125,7 @@ import Testing
 
   @Test func `no damaged text traps its reader`() throws {
     let attachment = PodAttachment(try spec(), sandboxID: "1", chain: try chain(Self.list))
-    let routing = NodeRouting(range: IPRange(NetworkSettings().podRange), nodeFolder: "/n")
+    let routing = NodeRouting(range: IPRange(NetworkSettings().podRange), nodeDirectory: "/n")
     let readers: [(Bytes, (Bytes) throws -> Void)] = [
       (Bytes(Self.list), { _ = try chain($0.text) }),
       (Bytes(Self.result), { _ = try NetworkResult(decoding: $0).addresses }),
@@ -140,14 +140,14 @@ import Testing
     ]
     let alphabet = Array("0139-./:\" #\n".utf8) + [0xFF]
     var random = PRNG(seed: 1)
-    for (whole, read) in readers {
+    for (complete, read) in readers {
       let readable = (0..<500).count { _ in
-        var bytes = whole.array
-        let place = random.below(bytes.count)
-        bytes[place..<place + random.below(2)] = [alphabet[random.below(alphabet.count)]]
+        var bytes = complete.array
+        let position = random.below(bytes.count)
+        bytes[position..<position + random.below(2)] = [alphabet[random.below(alphabet.count)]]
         return (try? read(Bytes(bytes))) != nil
       }
-      #expect(readable > 0, "all damage to \(whole) was refused at the door")
+      #expect(readable > 0, "all damage to \(complete) was refused at the door")
     }
   }
 }

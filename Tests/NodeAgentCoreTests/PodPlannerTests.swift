@@ -21,7 +21,8 @@ import Testing
     let state = RunningProcess(
       attempt: attempt, process: process, startedAt: WallTime(milliseconds: 5))
     return ObservedPodState(
-      generation: generation, containers: [ContainerRecord(name: "main", state: .running(state))])
+      generation: generation,
+      containers: [ObservedContainerState(name: "main", state: .running(state))])
   }
 
   private func exited(
@@ -32,66 +33,79 @@ import Testing
       startedAt: WallTime(milliseconds: 5), finishedAt: WallTime(milliseconds: 9),
       ranMilliseconds: ran)
     return ObservedPodState(
-      generation: generation, containers: [ContainerRecord(name: "main", state: .exited(exit))])
+      generation: generation,
+      containers: [ObservedContainerState(name: "main", state: .exited(exit))])
   }
 
-  private func orders(
-    attempt: Int = 1, streak: Int = 0, stop: ContainerOrder.Stop? = nil, generation: Int64 = 1,
+  private func desiredState(
+    attempt: Int = 1, streak: Int = 0, stop: DesiredContainerState.Stop? = nil,
+    generation: Int64 = 1,
     isReleased: Bool = false
   ) -> DesiredPodState {
     DesiredPodState(
       generation: generation,
-      containers: [ContainerOrder(spec: shell, attempt: attempt, streak: streak, stop: stop)],
+      containers: [
+        DesiredContainerState(
+          spec: shell, attempt: attempt, consecutiveRestarts: streak, stop: stop)
+      ],
       isReleased: isReleased)
   }
 
-  private func stop(_ milliseconds: Int64, _ generation: Int64) -> ContainerOrder.Stop {
-    ContainerOrder.Stop(graceMilliseconds: milliseconds, generation: generation)
+  private func stop(_ milliseconds: Int64, _ generation: Int64) -> DesiredContainerState.Stop {
+    DesiredContainerState.Stop(graceMilliseconds: milliseconds, generation: generation)
   }
 
   @Test func `a new pod gets its first orders, then a supervisor`() {
-    let view = PodPlanner.View(desire: .run(pod()))
-    #expect(planner.plan(view, now: now) == [.order(orders()), .startSupervisor])
+    let view = PodPlanner.View(intent: .run(pod()))
+    #expect(planner.plan(view, now: now) == [.saveDesiredState(desiredState()), .startSupervisor])
   }
 
   @Test func `orders on disk without a supervisor only need the supervisor`() {
-    let view = PodPlanner.View(desire: .run(pod()), orders: orders())
+    let view = PodPlanner.View(intent: .run(pod()), desiredState: desiredState())
     #expect(planner.plan(view, now: now) == [.startSupervisor])
   }
 
   @Test func `what runs as ordered is left alone`() {
     let view = PodPlanner.View(
-      desire: .run(pod()), orders: orders(), record: running(), isSupervised: true)
+      intent: .run(pod()), desiredState: desiredState(), observedState: running(),
+      isSupervised: true)
     #expect(planner.plan(view, now: now).isEmpty)
   }
 
   @Test func `a running process whose supervisor is lost gets a new one and no new start`() {
-    let view = PodPlanner.View(desire: .run(pod()), orders: orders(), record: running())
+    let view = PodPlanner.View(
+      intent: .run(pod()), desiredState: desiredState(), observedState: running())
     #expect(planner.plan(view, now: now) == [.startSupervisor])
   }
 
   @Test func `a start under way is not ordered twice`() {
-    let view = PodPlanner.View(desire: .run(pod()), orders: orders(), isSupervised: true)
+    let view = PodPlanner.View(
+      intent: .run(pod()), desiredState: desiredState(), isSupervised: true)
     #expect(planner.plan(view, now: now).isEmpty)
   }
 
   @Test func `the first restart comes at once`() {
     let view = PodPlanner.View(
-      desire: .run(pod()), orders: orders(), record: exited(), isSupervised: true,
-      exitsSeen: ["main": now])
-    #expect(planner.plan(view, now: now) == [.order(orders(attempt: 2, streak: 1, generation: 2))])
+      intent: .run(pod()), desiredState: desiredState(), observedState: exited(),
+      isSupervised: true,
+      exitObservedTimes: ["main": now])
+    #expect(
+      planner.plan(view, now: now) == [
+        .saveDesiredState(desiredState(attempt: 2, streak: 1, generation: 2))
+      ])
   }
 
   @Test(arguments: [(1, 10), (2, 20), (3, 40), (5, 160), (6, 300), (40, 300)])
   func `later restarts wait ten seconds, doubling to five minutes`(streak: Int, seconds: Int) {
     var view = PodPlanner.View(
-      desire: .run(pod()), orders: orders(attempt: streak + 1, streak: streak),
-      record: exited(attempt: streak + 1, code: 1), exitsSeen: ["main": now])
+      intent: .run(pod()), desiredState: desiredState(attempt: streak + 1, streak: streak),
+      observedState: exited(attempt: streak + 1, code: 1), exitObservedTimes: ["main": now])
     let due = now + .seconds(seconds)
     #expect(planner.plan(view, now: now) == [.wake(at: due)])
     #expect(
       planner.plan(view, now: due) == [
-        .order(orders(attempt: streak + 2, streak: streak + 1, generation: 2)), .startSupervisor,
+        .saveDesiredState(desiredState(attempt: streak + 2, streak: streak + 1, generation: 2)),
+        .startSupervisor,
       ])
     view.isSupervised = true
     #expect(planner.plan(view, now: due).count == 1)
@@ -99,10 +113,13 @@ import Testing
 
   @Test func `a run of ten minutes clears the row of restarts`() {
     let view = PodPlanner.View(
-      desire: .run(pod()), orders: orders(attempt: 7, streak: 6),
-      record: exited(attempt: 7, code: 1, ran: 600_000), isSupervised: true,
-      exitsSeen: ["main": now])
-    #expect(planner.plan(view, now: now) == [.order(orders(attempt: 8, streak: 1, generation: 2))])
+      intent: .run(pod()), desiredState: desiredState(attempt: 7, streak: 6),
+      observedState: exited(attempt: 7, code: 1, ran: 600_000), isSupervised: true,
+      exitObservedTimes: ["main": now])
+    #expect(
+      planner.plan(view, now: now) == [
+        .saveDesiredState(desiredState(attempt: 8, streak: 1, generation: 2))
+      ])
   }
 
   @Test func `what a node took down with it starts again at once, even with code 0`() {
@@ -110,11 +127,15 @@ import Testing
       attempt: 7, code: 0, reason: .nodeShutdown, startedAt: WallTime(milliseconds: 5),
       finishedAt: WallTime(milliseconds: 9), ranMilliseconds: 4)
     let record = ObservedPodState(
-      generation: 1, containers: [ContainerRecord(name: "main", state: .exited(exit))])
+      generation: 1, containers: [ObservedContainerState(name: "main", state: .exited(exit))])
     let view = PodPlanner.View(
-      desire: .run(pod(.onFailure)), orders: orders(attempt: 7, streak: 6), record: record,
-      isSupervised: true, exitsSeen: ["main": now])
-    #expect(planner.plan(view, now: now) == [.order(orders(attempt: 8, streak: 1, generation: 2))])
+      intent: .run(pod(.onFailure)), desiredState: desiredState(attempt: 7, streak: 6),
+      observedState: record,
+      isSupervised: true, exitObservedTimes: ["main": now])
+    #expect(
+      planner.plan(view, now: now) == [
+        .saveDesiredState(desiredState(attempt: 8, streak: 1, generation: 2))
+      ])
   }
 
   @Test(arguments: [
@@ -124,82 +145,94 @@ import Testing
     policy: Pod.RestartPolicy, code: Int32
   ) {
     let view = PodPlanner.View(
-      desire: .run(pod(policy)), orders: orders(), record: exited(code: code), isSupervised: true)
-    #expect(planner.plan(view, now: now) == [.order(orders(generation: 2, isReleased: true))])
+      intent: .run(pod(policy)), desiredState: desiredState(), observedState: exited(code: code),
+      isSupervised: true)
+    #expect(
+      planner.plan(view, now: now) == [
+        .saveDesiredState(desiredState(generation: 2, isReleased: true))
+      ])
     let released = PodPlanner.View(
-      desire: .run(pod(policy)), orders: orders(generation: 2, isReleased: true),
-      record: exited(code: code))
+      intent: .run(pod(policy)), desiredState: desiredState(generation: 2, isReleased: true),
+      observedState: exited(code: code))
     #expect(planner.plan(released, now: now).isEmpty)
   }
 
   @Test func `on failure restarts a failure`() {
     let view = PodPlanner.View(
-      desire: .run(pod(.onFailure)), orders: orders(), record: exited(code: 3), isSupervised: true,
-      exitsSeen: ["main": now])
-    #expect(planner.plan(view, now: now) == [.order(orders(attempt: 2, streak: 1, generation: 2))])
+      intent: .run(pod(.onFailure)), desiredState: desiredState(), observedState: exited(code: 3),
+      isSupervised: true,
+      exitObservedTimes: ["main": now])
+    #expect(
+      planner.plan(view, now: now) == [
+        .saveDesiredState(desiredState(attempt: 2, streak: 1, generation: 2))
+      ])
   }
 
   @Test func `a pod that is being deleted is stopped with its grace`() {
     let view = PodPlanner.View(
-      desire: .stop(pod(grace: 7)), orders: orders(), record: running(), isSupervised: true)
-    let stopping = orders(stop: stop(7000, 2), generation: 2)
-    #expect(planner.plan(view, now: now) == [.order(stopping)])
+      intent: .stop(pod(grace: 7)), desiredState: desiredState(), observedState: running(),
+      isSupervised: true)
+    let stopping = desiredState(stop: stop(7000, 2), generation: 2)
+    #expect(planner.plan(view, now: now) == [.saveDesiredState(stopping)])
     let again = PodPlanner.View(
-      desire: .stop(pod(grace: 7)), orders: stopping, record: running(generation: 2),
+      intent: .stop(pod(grace: 7)), desiredState: stopping, observedState: running(generation: 2),
       isSupervised: true)
     #expect(planner.plan(again, now: now).isEmpty)
   }
 
   @Test func `a shorter grace overrides and a longer one does not prolong`() {
-    let stopping = orders(stop: stop(7000, 2), generation: 2)
+    let stopping = desiredState(stop: stop(7000, 2), generation: 2)
     func plan(grace: Int) -> [PodPlanner.Effect] {
       let view = PodPlanner.View(
-        desire: .gone(graceSeconds: grace), orders: stopping, record: running(generation: 2),
+        intent: .remove(graceSeconds: grace), desiredState: stopping,
+        observedState: running(generation: 2),
         isSupervised: true)
       return planner.plan(view, now: now)
     }
-    #expect(plan(grace: 0) == [.order(orders(stop: stop(0, 2), generation: 3))])
+    #expect(plan(grace: 0) == [.saveDesiredState(desiredState(stop: stop(0, 2), generation: 3))])
     #expect(plan(grace: 60).isEmpty)
   }
 
   @Test func `a pod that is gone is forgotten only after its supervisor ended`() {
-    let stopped = orders(stop: stop(30_000, 2), generation: 2)
+    let stopped = desiredState(stop: stop(30_000, 2), generation: 2)
     let ended = exited(code: 143, generation: 2)
     var view = PodPlanner.View(
-      desire: .gone(graceSeconds: 30), orders: stopped, record: ended, isSupervised: true)
-    let released = orders(stop: stop(30_000, 2), generation: 3, isReleased: true)
-    #expect(planner.plan(view, now: now) == [.order(released)])
-    view.orders = released
+      intent: .remove(graceSeconds: 30), desiredState: stopped, observedState: ended,
+      isSupervised: true)
+    let released = desiredState(stop: stop(30_000, 2), generation: 3, isReleased: true)
+    #expect(planner.plan(view, now: now) == [.saveDesiredState(released)])
+    view.desiredState = released
     #expect(planner.plan(view, now: now).isEmpty)
     view.isSupervised = false
-    #expect(planner.plan(view, now: now) == [.forget])
+    #expect(planner.plan(view, now: now) == [.removePod])
   }
 
   @Test func `a pod that goes while its supervisor starts it waits for the answer`() {
-    let stopping = orders(stop: stop(30_000, 2), generation: 2)
+    let stopping = desiredState(stop: stop(30_000, 2), generation: 2)
     var view = PodPlanner.View(
-      desire: .gone(graceSeconds: 30), orders: orders(), isSupervised: true)
-    #expect(planner.plan(view, now: now) == [.order(stopping)])
-    view.orders = stopping
-    view.record = ObservedPodState(generation: 1)
+      intent: .remove(graceSeconds: 30), desiredState: desiredState(), isSupervised: true)
+    #expect(planner.plan(view, now: now) == [.saveDesiredState(stopping)])
+    view.desiredState = stopping
+    view.observedState = ObservedPodState(generation: 1)
     #expect(planner.plan(view, now: now).isEmpty)
-    view.record = ObservedPodState(generation: 2)
-    let released = orders(stop: stop(30_000, 2), generation: 3, isReleased: true)
-    #expect(planner.plan(view, now: now) == [.order(released)])
+    view.observedState = ObservedPodState(generation: 2)
+    let released = desiredState(stop: stop(30_000, 2), generation: 3, isReleased: true)
+    #expect(planner.plan(view, now: now) == [.saveDesiredState(released)])
     // The record still names the generation of the stop: that is enough.
-    view.orders = released
+    view.desiredState = released
     view.isSupervised = false
-    #expect(planner.plan(view, now: now) == [.forget])
+    #expect(planner.plan(view, now: now) == [.removePod])
   }
 
   @Test func `a pod that was never ordered and is gone is just forgotten`() {
-    #expect(planner.plan(.init(desire: .gone(graceSeconds: 30)), now: now) == [.forget])
+    #expect(planner.plan(.init(intent: .remove(graceSeconds: 30)), now: now) == [.removePod])
   }
 
   @Test func `a pod that is being deleted keeps its entry until the key goes`() {
     let view = PodPlanner.View(
-      desire: .stop(pod()), orders: orders(stop: stop(30_000, 2), generation: 3, isReleased: true),
-      record: exited(code: 143, generation: 3))
+      intent: .stop(pod()),
+      desiredState: desiredState(stop: stop(30_000, 2), generation: 3, isReleased: true),
+      observedState: exited(code: 143, generation: 3))
     #expect(planner.plan(view, now: now).isEmpty)
   }
 
@@ -207,47 +240,55 @@ import Testing
     var changed = shell
     changed.arguments = ["/bin/sleep", "61"]
     let desired = pod(containers: [changed])
-    let stopping = orders(attempt: 4, streak: 3, stop: stop(30_000, 2), generation: 2)
+    let stopping = desiredState(attempt: 4, streak: 3, stop: stop(30_000, 2), generation: 2)
     let view = PodPlanner.View(
-      desire: .run(desired), orders: orders(attempt: 4, streak: 3), record: running(attempt: 4),
+      intent: .run(desired), desiredState: desiredState(attempt: 4, streak: 3),
+      observedState: running(attempt: 4),
       isSupervised: true)
-    #expect(planner.plan(view, now: now) == [.order(stopping)])
+    #expect(planner.plan(view, now: now) == [.saveDesiredState(stopping)])
     let ended = PodPlanner.View(
-      desire: .run(desired), orders: stopping, record: exited(attempt: 4, code: 143),
-      isSupervised: true, exitsSeen: ["main": now])
+      intent: .run(desired), desiredState: stopping, observedState: exited(attempt: 4, code: 143),
+      isSupervised: true, exitObservedTimes: ["main": now])
     let next = DesiredPodState(
-      generation: 3, containers: [ContainerOrder(spec: changed, attempt: 5)])
-    #expect(planner.plan(ended, now: now) == [.order(next)])
+      generation: 3, containers: [DesiredContainerState(spec: changed, attempt: 5)])
+    #expect(planner.plan(ended, now: now) == [.saveDesiredState(next)])
   }
 
   @Test func `a container that the pod no longer names is stopped, then dropped`() {
     let other = ContainerSpec(name: "other", arguments: ["/bin/true"])
     let desired = pod(containers: [other])
     let view = PodPlanner.View(
-      desire: .run(desired), orders: orders(), record: running(), isSupervised: true)
+      intent: .run(desired), desiredState: desiredState(), observedState: running(),
+      isSupervised: true)
     let both = DesiredPodState(
       generation: 2,
       containers: [
-        ContainerOrder(spec: shell, attempt: 1, stop: stop(30_000, 2)),
-        ContainerOrder(spec: other, attempt: 1),
+        DesiredContainerState(spec: shell, attempt: 1, stop: stop(30_000, 2)),
+        DesiredContainerState(spec: other, attempt: 1),
       ])
-    #expect(planner.plan(view, now: now) == [.order(both)])
+    #expect(planner.plan(view, now: now) == [.saveDesiredState(both)])
     let ended = PodPlanner.View(
-      desire: .run(desired), orders: both, record: exited(generation: 2), isSupervised: true)
-    let rest = DesiredPodState(generation: 3, containers: [ContainerOrder(spec: other, attempt: 1)])
-    #expect(planner.plan(ended, now: now) == [.order(rest)])
+      intent: .run(desired), desiredState: both, observedState: exited(generation: 2),
+      isSupervised: true)
+    let rest = DesiredPodState(
+      generation: 3, containers: [DesiredContainerState(spec: other, attempt: 1)])
+    #expect(planner.plan(ended, now: now) == [.saveDesiredState(rest)])
   }
 
   @Test func `a value that cannot be run stops what ran`() {
     let view = PodPlanner.View(
-      desire: .invalid(.missing(field: "spec.containers"), isDeleted: false), orders: orders(),
-      record: running(),
+      intent: .invalid(.missing(field: "spec.containers"), isDeleted: false),
+      desiredState: desiredState(),
+      observedState: running(),
       isSupervised: true)
     #expect(
-      planner.plan(view, now: now) == [.order(orders(stop: stop(30_000, 2), generation: 2))])
-    #expect(planner.plan(.init(desire: .invalid(.notJSON(""), isDeleted: false)), now: now).isEmpty)
+      planner.plan(view, now: now) == [
+        .saveDesiredState(desiredState(stop: stop(30_000, 2), generation: 2))
+      ])
+    #expect(planner.plan(.init(intent: .invalid(.notJSON(""), isDeleted: false)), now: now).isEmpty)
     let waiting = PodPlanner.View(
-      desire: .invalid(.absent("a secret"), isDeleted: false), orders: orders(), record: running(),
+      intent: .invalid(.unavailable("a secret"), isDeleted: false), desiredState: desiredState(),
+      observedState: running(),
       isSupervised: true)
     #expect(planner.plan(waiting, now: now).isEmpty)
   }

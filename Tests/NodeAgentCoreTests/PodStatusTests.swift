@@ -14,11 +14,11 @@ import Testing
       containers: names.map { ContainerSpec(name: $0, arguments: ["x"]) }, restartPolicy: policy)
   }
 
-  private func orders(_ pod: Pod, attempt: Int = 1, streak: Int = 0) -> DesiredPodState {
+  private func desiredState(_ pod: Pod, attempt: Int = 1, streak: Int = 0) -> DesiredPodState {
     DesiredPodState(
       generation: 1,
       containers: pod.containers.map {
-        ContainerOrder(spec: $0, attempt: attempt, streak: streak)
+        DesiredContainerState(spec: $0, attempt: attempt, consecutiveRestarts: streak)
       })
   }
 
@@ -29,24 +29,27 @@ import Testing
       ranMilliseconds: 1000)
   }
 
-  private func running(attempt: Int = 1) -> ContainerRecord.State {
+  private func running(attempt: Int = 1) -> ObservedContainerState.State {
     .running(
       RunningProcess(
         attempt: attempt, process: ProcessIdentity(pid: 7, startTicks: 99, boot: "b"),
         startedAt: WallTime(milliseconds: 3000)))
   }
 
-  private func record(_ states: [(String, ContainerRecord.State)]) -> ObservedPodState {
+  private func observedState(_ states: [(String, ObservedContainerState.State)]) -> ObservedPodState
+  {
     ObservedPodState(
       generation: 1, firstStart: WallTime(milliseconds: 1000),
-      containers: states.map { ContainerRecord(name: $0.0, state: $0.1) })
+      containers: states.map { ObservedContainerState(name: $0.0, state: $0.1) })
   }
 
   private func status(
-    _ desire: PodPlanner.Desire, _ orders: DesiredPodState?, _ record: ObservedPodState?,
+    _ intent: PodPlanner.Intent, _ desiredState: DesiredPodState?,
+    _ observedState: ObservedPodState?,
     started: Set<String> = ["main"]
   ) -> PodStatus {
-    var view = PodPlanner.View(desire: desire, orders: orders, record: record)
+    var view = PodPlanner.View(
+      intent: intent, desiredState: desiredState, observedState: observedState)
     view.health.started = started
     view.health.ready = started
     return PodStatus(view, backoff: backoff)
@@ -55,11 +58,11 @@ import Testing
   @Test func `Pending until every container has begun`() {
     let pod = pod(.always, names: ["main", "side"])
     #expect(status(.run(pod), nil, nil).phase == .pending)
-    let half = status(.run(pod), orders(pod), record([("main", running())]))
+    let half = status(.run(pod), desiredState(pod), observedState([("main", running())]))
     #expect(half.phase == .pending)
     #expect(half.containers[1].state == .waiting(reason: "ContainerCreating", message: ""))
-    let both = record([("main", running()), ("side", running())])
-    #expect(status(.run(pod), orders(pod), both).phase == .running)
+    let both = observedState([("main", running()), ("side", running())])
+    #expect(status(.run(pod), desiredState(pod), both).phase == .running)
   }
 
   @Test(arguments: [
@@ -70,7 +73,8 @@ import Testing
     policy: Pod.RestartPolicy, code: Int32, phase: PodStatus.Phase
   ) {
     let pod = pod(policy)
-    let result = status(.run(pod), orders(pod), record([("main", .exited(exit(code)))]))
+    let result = status(
+      .run(pod), desiredState(pod), observedState([("main", .exited(exit(code)))]))
     #expect(result.phase == phase)
     #expect(result.conditions.first { $0.type == "Ready" }?.isTrue == false)
   }
@@ -84,14 +88,16 @@ import Testing
     policy: Pod.RestartPolicy, code: Int32, phase: PodStatus.Phase
   ) {
     let lost = DesiredPodState(generation: 2, containers: [])
-    #expect(status(.run(pod(policy)), lost, record([("main", .exited(exit(code)))])).phase == phase)
+    #expect(
+      status(.run(pod(policy)), lost, observedState([("main", .exited(exit(code)))])).phase == phase
+    )
   }
 
   @Test func `a crash loop shows as waiting, with the last end beside it`() {
     let pod = pod(.always)
     let result = status(
-      .run(pod), orders(pod, attempt: 3, streak: 2),
-      record([("main", .exited(exit(1, attempt: 3)))]))
+      .run(pod), desiredState(pod, attempt: 3, streak: 2),
+      observedState([("main", .exited(exit(1, attempt: 3)))]))
     let expected = PodStatus.State.waiting(
       reason: "CrashLoopBackOff",
       message: "back-off 20s restarting failed container=main pod=web_default(u1)")
@@ -102,7 +108,7 @@ import Testing
 
   @Test func `a stopped pod has ended, whatever its policy`() {
     let pod = pod(.always)
-    let ended = status(.stop(pod), orders(pod), record([("main", .exited(exit(143)))]))
+    let ended = status(.stop(pod), desiredState(pod), observedState([("main", .exited(exit(143)))]))
     #expect(ended.phase == .failed)
     #expect(ended.containers[0].state == .terminated(exit(143)))
   }
@@ -119,14 +125,14 @@ import Testing
     var pod = pod(.always)
     pod.traits["main"] = ContainerTraits()
     pod.traits["main"]?.image = "registry.example/web:7"
-    let record = ObservedPodState(
+    let observedState = ObservedPodState(
       generation: 1, firstStart: WallTime(milliseconds: 1000),
       containers: [
-        ContainerRecord(name: "main", state: running(attempt: 2), previous: exit(7))
+        ObservedContainerState(name: "main", state: running(attempt: 2), previous: exit(7))
       ])
     let report = PodReport(
       uid: "u1", name: "web", namespace: "default", desiredRevision: 17,
-      status: status(.run(pod), orders(pod, attempt: 2, streak: 1), record))
+      status: status(.run(pod), desiredState(pod, attempt: 2, streak: 1), observedState))
     // Field by field from core/v1's PodStatus, ContainerStatus and ContainerStateTerminated.
     let expected = """
       {"apiVersion":"v1","kind":"Pod","metadata":{"name":"web","namespace":"default","uid":"u1"},
@@ -149,13 +155,13 @@ import Testing
   /// Otherwise a pod that is deleted while it restarts would never be seen to have ended.
   @Test func `a restart that was ordered and called off leaves the attempt before it`() throws {
     let pod = pod(.always)
-    var orders = orders(pod, attempt: 2)
-    orders.generation = 3
-    orders.containers[0].stop = .init(graceMilliseconds: 0, generation: 3)
-    var record = record([("main", .exited(exit(7)))])
-    #expect(status(.stop(pod), orders, record).phase == .running)
-    record.generation = 3
-    let over = status(.stop(pod), orders, record)
+    var desiredState = desiredState(pod, attempt: 2)
+    desiredState.generation = 3
+    desiredState.containers[0].stop = .init(graceMilliseconds: 0, generation: 3)
+    var observedState = observedState([("main", .exited(exit(7)))])
+    #expect(status(.stop(pod), desiredState, observedState).phase == .running)
+    observedState.generation = 3
+    let over = status(.stop(pod), desiredState, observedState)
     #expect(over.phase == .failed && over.containers[0].state == .terminated(exit(7)))
   }
 }

@@ -22,28 +22,28 @@ import Testing
     return effects
   }
 
-  private func orders(
+  private func desiredState(
     _ generation: Int64, attempt: Int = 1, stop grace: Int64? = nil, isReleased: Bool = false
   ) -> DesiredPodState {
     let stop = grace.map {
-      ContainerOrder.Stop(graceMilliseconds: $0, generation: generation)
+      DesiredContainerState.Stop(graceMilliseconds: $0, generation: generation)
     }
     return DesiredPodState(
       generation: generation,
-      containers: [ContainerOrder(spec: shell, attempt: attempt, stop: stop)],
+      containers: [DesiredContainerState(spec: shell, attempt: attempt, stop: stop)],
       isReleased: isReleased)
   }
 
   private func started() -> PodSupervision {
     var supervision = PodSupervision()
-    _ = step(&supervision, .ordered(orders(1)))
+    _ = step(&supervision, .desiredStateChanged(desiredState(1)))
     _ = step(&supervision, .spawned(name: "main", attempt: 1, identity(7)))
     return supervision
   }
 
   private func lastExit(_ supervision: PodSupervision) throws -> ContainerExit {
     let exit: ContainerExit? =
-      switch supervision.record["main"]?.state {
+      switch supervision.observedState["main"]?.state {
       case .exited(let exit): exit
       case .running, nil: nil
       }
@@ -52,13 +52,14 @@ import Testing
 
   @Test func `a process is held until its identity is saved`() {
     var supervision = PodSupervision()
-    #expect(step(&supervision, .ordered(orders(1))) == [.spawn(shell, attempt: 1)])
+    #expect(
+      step(&supervision, .desiredStateChanged(desiredState(1))) == [.spawn(shell, attempt: 1)])
     #expect(
       step(&supervision, .spawned(name: "main", attempt: 1, identity(7)))
-        == [.save, .open(name: "main")])
-    #expect(supervision.record.generation == 1)
+        == [.save, .unpause(name: "main")])
+    #expect(supervision.observedState.generation == 1)
     let running = RunningProcess(attempt: 1, process: identity(7), startedAt: wall)
-    #expect(supervision.record["main"]?.state == .running(running))
+    #expect(supervision.observedState["main"]?.state == .running(running))
   }
 
   @Test func `two containers are each spawned once`() {
@@ -66,15 +67,16 @@ import Testing
     let both = DesiredPodState(
       generation: 1,
       containers: [
-        ContainerOrder(spec: shell, attempt: 1), ContainerOrder(spec: second, attempt: 1),
+        DesiredContainerState(spec: shell, attempt: 1),
+        DesiredContainerState(spec: second, attempt: 1),
       ])
     var supervision = PodSupervision()
     #expect(
-      step(&supervision, .ordered(both))
+      step(&supervision, .desiredStateChanged(both))
         == [.spawn(shell, attempt: 1), .spawn(second, attempt: 1)])
     #expect(
       step(&supervision, .spawned(name: "main", attempt: 1, identity(7)))
-        == [.save, .open(name: "main")])
+        == [.save, .unpause(name: "main")])
   }
 
   @Test func `what is spawned together is saved before any of it is let go`() {
@@ -82,11 +84,12 @@ import Testing
     var supervision = PodSupervision()
     _ = step(
       &supervision,
-      .ordered(
+      .desiredStateChanged(
         DesiredPodState(
           generation: 1,
           containers: [
-            ContainerOrder(spec: shell, attempt: 1), ContainerOrder(spec: second, attempt: 1),
+            DesiredContainerState(spec: shell, attempt: 1),
+            DesiredContainerState(spec: second, attempt: 1),
           ])))
     var effects: [PodSupervision.Effect] = []
     supervision.step(
@@ -94,37 +97,40 @@ import Testing
         .spawned(name: "main", attempt: 1, identity(7)),
         .spawned(name: "second", attempt: 1, identity(8)),
       ], at: Moment(instant: at(0), wall: wall), into: &effects)
-    #expect(effects == [.save, .open(name: "main"), .open(name: "second")])
+    #expect(effects == [.save, .unpause(name: "main"), .unpause(name: "second")])
   }
 
   @Test func `the same orders again change nothing`() {
     var supervision = started()
-    #expect(step(&supervision, .ordered(orders(1))).isEmpty)
-    #expect(step(&supervision, .ordered(orders(2))) == [.save])
+    #expect(step(&supervision, .desiredStateChanged(desiredState(1))).isEmpty)
+    #expect(step(&supervision, .desiredStateChanged(desiredState(2))) == [.save])
   }
 
   @Test func `an attempt that is on record is never started again`() {
     var supervision = started()
     _ = step(&supervision, .exited(name: "main", .init(code: 3)))
-    #expect(step(&supervision, .ordered(orders(2))) == [.save])
-    var again = PodSupervision(record: supervision.record)
-    #expect(step(&again, .ordered(orders(2))).isEmpty)
-    #expect(step(&again, .ordered(orders(3, attempt: 2))) == [.spawn(shell, attempt: 2), .save])
+    #expect(step(&supervision, .desiredStateChanged(desiredState(2))) == [.save])
+    var again = PodSupervision(observedState: supervision.observedState)
+    #expect(step(&again, .desiredStateChanged(desiredState(2))).isEmpty)
+    #expect(
+      step(&again, .desiredStateChanged(desiredState(3, attempt: 2))) == [
+        .spawn(shell, attempt: 2), .save,
+      ])
   }
 
   @Test func `an end is swept and saved, and the one before it kept`() throws {
     var supervision = started()
     #expect(
       step(&supervision, .exited(name: "main", .init(code: 3)), at: 4)
-        == [.sweep(name: "main", identity(7)), .save])
+        == [.cleanUp(name: "main", identity(7)), .save])
     let first = ContainerExit(
       attempt: 1, code: 3, reason: .error, startedAt: wall, finishedAt: wall, ranMilliseconds: 4000)
     #expect(try lastExit(supervision) == first)
-    _ = step(&supervision, .ordered(orders(2, attempt: 2)))
+    _ = step(&supervision, .desiredStateChanged(desiredState(2, attempt: 2)))
     _ = step(&supervision, .spawned(name: "main", attempt: 2, identity(8)), at: 5)
-    #expect(supervision.record["main"]?.previous == first)
+    #expect(supervision.observedState["main"]?.previous == first)
     _ = step(&supervision, .exited(name: "main", .init(code: 0, signal: 9)), at: 6)
-    #expect(supervision.record["main"]?.previous == first)
+    #expect(supervision.observedState["main"]?.previous == first)
     let second = try lastExit(supervision)
     #expect(second.code == 137 && second.signal == 9 && second.attempt == 2)
   }
@@ -139,7 +145,7 @@ import Testing
   @Test func `a stop terminates, waits, then kills`() {
     var supervision = started()
     #expect(
-      step(&supervision, .ordered(orders(2, stop: 5000)), at: 10) == [
+      step(&supervision, .desiredStateChanged(desiredState(2, stop: 5000)), at: 10) == [
         .save, .signal(name: "main", .terminate), .wake(at: at(15)),
       ])
     #expect(step(&supervision, .tick, at: 12) == [.wake(at: at(15))])
@@ -150,104 +156,117 @@ import Testing
   @Test func `no grace kills at once, and a shorter grace comes sooner`() {
     var supervision = started()
     #expect(
-      step(&supervision, .ordered(orders(2, stop: 0)), at: 10)
+      step(&supervision, .desiredStateChanged(desiredState(2, stop: 0)), at: 10)
         == [.save, .signal(name: "main", .kill)])
     supervision = started()
-    _ = step(&supervision, .ordered(orders(2, stop: 30_000)), at: 10)
+    _ = step(&supervision, .desiredStateChanged(desiredState(2, stop: 30_000)), at: 10)
     #expect(
-      step(&supervision, .ordered(orders(3, stop: 2000)), at: 11) == [.save, .wake(at: at(13))])
+      step(&supervision, .desiredStateChanged(desiredState(3, stop: 2000)), at: 11) == [
+        .save, .wake(at: at(13)),
+      ])
   }
 
   @Test func `a stop before the start prevents it`() {
     var supervision = PodSupervision()
-    #expect(step(&supervision, .ordered(orders(1, stop: 1000))) == [.save])
-    #expect(step(&supervision, .ordered(orders(2, stop: 1000, isReleased: true))) == [.save, .end])
+    #expect(step(&supervision, .desiredStateChanged(desiredState(1, stop: 1000))) == [.save])
+    #expect(
+      step(&supervision, .desiredStateChanged(desiredState(2, stop: 1000, isReleased: true))) == [
+        .save, .exit,
+      ])
   }
 
   @Test func `released it ends when the last process has`() {
     var supervision = started()
-    #expect(step(&supervision, .ordered(orders(2, isReleased: true))) == [.save])
+    #expect(step(&supervision, .desiredStateChanged(desiredState(2, isReleased: true))) == [.save])
     #expect(
       step(&supervision, .exited(name: "main", .init(code: 0)))
-        == [.sweep(name: "main", identity(7)), .save, .end])
+        == [.cleanUp(name: "main", identity(7)), .save, .exit])
   }
 
   @Test func `a command that cannot be executed is an end of its own kind`() throws {
     var supervision = PodSupervision()
-    _ = step(&supervision, .ordered(orders(1)))
+    _ = step(&supervision, .desiredStateChanged(desiredState(1)))
     #expect(
       step(&supervision, .startFailed(name: "main", attempt: 1, message: "no such file"))
-        == [.sweep(name: "main", nil), .save])
+        == [.cleanUp(name: "main", nil), .save])
     let exit = try lastExit(supervision)
     #expect(exit.reason == .startError && exit.code == 128 && exit.message == "no such file")
   }
 
   @Test func `an end that nobody saw is swept and recorded as unknown`() throws {
-    var supervision = PodSupervision(record: started().record)
+    var supervision = PodSupervision(observedState: started().observedState)
     #expect(
-      step(&supervision, .start(boot: "b")) == [.sweep(name: "main", identity(7)), .save])
+      step(&supervision, .start(boot: "b")) == [.cleanUp(name: "main", identity(7)), .save])
     let exit = try lastExit(supervision)
     #expect(exit.code == 137 && exit.reason == .unknown && exit.attempt == 1)
-    #expect(step(&supervision, .ordered(orders(1))).isEmpty)
+    #expect(step(&supervision, .desiredStateChanged(desiredState(1))).isEmpty)
   }
 
   @Test func `a container that still runs is adopted, let go, and can be stopped`() throws {
-    var supervision = PodSupervision(record: started().record)
+    var supervision = PodSupervision(observedState: started().observedState)
     var effects: [PodSupervision.Effect] = []
     let minuteLater = Moment(instant: at(0), wall: WallTime(milliseconds: 61_000))
     supervision.step(
-      [.start(boot: "b", found: ["main": .alive]), .ordered(orders(1))], at: minuteLater,
+      [.start(boot: "b", found: ["main": .alive]), .desiredStateChanged(desiredState(1))],
+      at: minuteLater,
       into: &effects)
-    #expect(effects == [.open(name: "main")])
+    #expect(effects == [.unpause(name: "main")])
     #expect(
-      step(&supervision, .ordered(orders(2, stop: 0))) == [.save, .signal(name: "main", .kill)])
+      step(&supervision, .desiredStateChanged(desiredState(2, stop: 0))) == [
+        .save, .signal(name: "main", .kill),
+      ])
     _ = step(&supervision, .exited(name: "main", nil), at: 2)
     let exit = try lastExit(supervision)
     #expect(exit.code == 137 && exit.reason == .unknown && exit.ranMilliseconds == 62_000)
   }
 
   @Test func `an end that somebody else saw keeps its code and its message`() throws {
-    var supervision = PodSupervision(record: started().record)
-    var end = ProcessEnd(code: 3)
-    end.message = "no database"
-    _ = step(&supervision, .start(boot: "b", found: ["main": .ended(end)]))
+    var supervision = PodSupervision(observedState: started().observedState)
+    var status = ProcessExitStatus(code: 3)
+    status.message = "no database"
+    _ = step(&supervision, .start(boot: "b", found: ["main": .exited(status)]))
     let exit = try lastExit(supervision)
     #expect(exit.code == 3 && exit.reason == .error && exit.message == "no database")
   }
 
   @Test func `a container that was made and never recorded is swept and made anew`() {
-    var supervision = PodSupervision(record: ObservedPodState(generation: 1))
+    var supervision = PodSupervision(observedState: ObservedPodState(generation: 1))
     #expect(
-      step(&supervision, .start(boot: "b", found: ["main": .remains]))
-        == [.sweep(name: "main", nil)])
-    #expect(step(&supervision, .ordered(orders(1))) == [.spawn(shell, attempt: 1)])
+      step(&supervision, .start(boot: "b", found: ["main": .needsCleanup]))
+        == [.cleanUp(name: "main", nil)])
+    #expect(
+      step(&supervision, .desiredStateChanged(desiredState(1))) == [.spawn(shell, attempt: 1)])
   }
 
   @Test func `a stop calls off the spawn that is under way, and its late answers are dropped`() {
     var supervision = PodSupervision()
-    _ = step(&supervision, .ordered(orders(1)))
+    _ = step(&supervision, .desiredStateChanged(desiredState(1)))
     #expect(
-      step(&supervision, .ordered(orders(2, stop: 1000))) == [.sweep(name: "main", nil), .save])
+      step(&supervision, .desiredStateChanged(desiredState(2, stop: 1000))) == [
+        .cleanUp(name: "main", nil), .save,
+      ])
     #expect(step(&supervision, .spawned(name: "main", attempt: 1, identity(7))).isEmpty)
     #expect(step(&supervision, .exited(name: "main", .init(code: 0, signal: 9))).isEmpty)
-    #expect(supervision.record == ObservedPodState(generation: 2))
+    #expect(supervision.observedState == ObservedPodState(generation: 2))
   }
 
   @Test func `without containers it waits, writes nothing, and ends when released`() {
     var supervision = PodSupervision()
     #expect(step(&supervision, .start(boot: "b")).isEmpty)
-    #expect(step(&supervision, .ordered(DesiredPodState(generation: 1, containers: []))).isEmpty)
+    #expect(
+      step(&supervision, .desiredStateChanged(DesiredPodState(generation: 1, containers: [])))
+        .isEmpty)
     let released = DesiredPodState(generation: 2, containers: [], isReleased: true)
-    #expect(step(&supervision, .ordered(released)) == [.end])
+    #expect(step(&supervision, .desiredStateChanged(released)) == [.exit])
   }
 
   private func sized(_ generation: Int64, memoryBytes: Int64) -> DesiredPodState {
-    var orders = orders(generation)
+    var desiredState = desiredState(generation)
     var oci = OCIContainer(imageName: "busybox", image: LocalImage(id: "sha256:1"))
     oci.resources.limits.memoryBytes = memoryBytes
-    orders.containers[0].spec.oci = oci
-    orders.resources.total = oci.resources
-    return orders
+    desiredState.containers[0].spec.oci = oci
+    desiredState.resources.total = oci.resources
+    return desiredState
   }
 
   @Test func `a resize is recorded once it is in force, and tried again until then`() {
@@ -255,53 +274,53 @@ import Testing
     let resize = PodSupervision.Effect.resize(
       small.resources, containers: ["main": small.resources.total])
     var supervision = PodSupervision()
-    _ = step(&supervision, .ordered(large))
+    _ = step(&supervision, .desiredStateChanged(large))
     #expect(
       step(&supervision, .spawned(name: "main", attempt: 1, identity(7)))
-        == [.save, .open(name: "main")])
-    #expect(step(&supervision, .ordered(small)) == [resize, .save])
+        == [.save, .unpause(name: "main")])
+    #expect(step(&supervision, .desiredStateChanged(small)) == [resize, .save])
     #expect(step(&supervision, .resized(failure: "in use")) == [.wake(at: at(5)), .save])
-    #expect(supervision.record["main"]?.resources == large.resources.total)
-    #expect(supervision.record["main"]?.resizeFailure == "in use")
+    #expect(supervision.observedState["main"]?.resources == large.resources.total)
+    #expect(supervision.observedState["main"]?.resizeFailure == "in use")
     var undone = supervision
     #expect(
-      step(&undone, .ordered(sized(3, memoryBytes: 2000))).first
+      step(&undone, .desiredStateChanged(sized(3, memoryBytes: 2000))).first
         == .resize(large.resources, containers: ["main": large.resources.total]))
     #expect(step(&supervision, .tick, at: 5) == [resize])
     #expect(step(&supervision, .resized(failure: nil), at: 5) == [.save])
-    #expect(supervision.record["main"]?.resources == small.resources.total)
-    #expect(supervision.record["main"]?.resizeFailure == nil)
+    #expect(supervision.observedState["main"]?.resources == small.resources.total)
+    #expect(supervision.observedState["main"]?.resizeFailure == nil)
   }
 
   @Test func `lost after any effect, each attempt of a container runs once and leaves nothing`() {
     var settings = HollowRuntime.Settings()
-    (settings.supervisorLosses, settings.unseenExits) = (Ratio(1, in: 4), Ratio(1, in: 2))
+    (settings.supervisorLosses, settings.unobservedExits) = (Ratio(1, in: 4), Ratio(1, in: 2))
     var reasons: Set<ContainerExit.Reason> = []
     for seed: UInt64 in 0..<200 {
       var runtime = HollowRuntime(settings: settings, seed: seed)
-      runtime.expectEnds(of: ["main"], in: "u")
-      var orders = sized(1, memoryBytes: 1000)
+      runtime.setRunToCompletion(of: ["main"], in: "u")
+      var desiredState = sized(1, memoryBytes: 1000)
       var changes: [HollowRuntime.Change] = []
       for tick: Int64 in 0..<1000 {
         let moment = Moment(instant: Instant(nanoseconds: tick * 7_000_000), wall: wall)
         runtime.advance(to: moment, into: &changes)
-        if case .exited(let exit)? = runtime.record(of: "u")?["main"]?.state {
+        if case .exited(let exit)? = runtime.observedState(of: "u")?["main"]?.state {
           reasons.insert(exit.reason)
           if exit.attempt == 3 { break }
-          orders.generation = Int64(exit.attempt + 1)
-          orders.containers[0].attempt = exit.attempt + 1
+          desiredState.generation = Int64(exit.attempt + 1)
+          desiredState.containers[0].attempt = exit.attempt + 1
         }
-        runtime.start("u", orders: orders, at: moment, into: &changes)
-        runtime.order("u", orders, at: moment, into: &changes)
+        runtime.start("u", desiredState: desiredState, at: moment, into: &changes)
+        runtime.update("u", desiredState, at: moment, into: &changes)
       }
-      #expect(runtime.begunAttempts(of: "main", in: "u") == [1, 2, 3], "seed \(seed)")
-      #expect(runtime.unswept(in: "u").isEmpty, "seed \(seed)")
+      #expect(runtime.startedAttempts(of: "main", in: "u") == [1, 2, 3], "seed \(seed)")
+      #expect(runtime.containersNeedingCleanup(in: "u").isEmpty, "seed \(seed)")
     }
     #expect(reasons == [.completed, .unknown])
   }
 
   @Test func `what ran before a reboot was lost with the node`() throws {
-    var supervision = PodSupervision(record: started().record)
+    var supervision = PodSupervision(observedState: started().observedState)
     _ = step(&supervision, .start(boot: "another"))
     #expect(try lastExit(supervision).reason == .nodeShutdown)
   }
@@ -313,9 +332,12 @@ import Testing
         == [.signal(name: "main", .terminate), .wake(at: at(20))])
     #expect(
       step(&supervision, .exited(name: "main", .init(code: 0)), at: 11)
-        == [.sweep(name: "main", identity(7)), .save, .end])
+        == [.cleanUp(name: "main", identity(7)), .save, .exit])
     let exit = try lastExit(supervision)
     #expect(exit.code == 0 && exit.reason == .nodeShutdown)
-    #expect(step(&supervision, .ordered(orders(2, attempt: 2)), at: 12) == [.save, .end])
+    #expect(
+      step(&supervision, .desiredStateChanged(desiredState(2, attempt: 2)), at: 12) == [
+        .save, .exit,
+      ])
   }
 }

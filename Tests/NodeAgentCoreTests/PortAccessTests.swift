@@ -8,13 +8,13 @@ import Testing
 @Suite struct `Access to the agent's port` {
   private let permissions = NodePermission.alternatives(isGet: true, path: ["pods"])
 
-  private func review(of check: AccessCheck) throws -> AccessReview {
-    let review: AccessReview? = if case .review(let review) = check.next { review } else { nil }
+  private func review(of check: AccessCheck) throws -> NodeAccessReview {
+    let review: NodeAccessReview? = if case .review(let review) = check.next { review } else { nil }
     return try #require(review)
   }
 
-  private func refusal(of check: AccessCheck) -> StatusCode? {
-    if case .refuse(let refusal) = check.next { refusal.status } else { nil }
+  private func rejection(of check: AccessCheck) -> StatusCode? {
+    if case .reject(let rejection) = check.next { rejection.status } else { nil }
   }
 
   /// Responds to the next review, and returns its spec.
@@ -22,7 +22,7 @@ import Testing
   private func respond(_ status: JSONValue, to check: inout AccessCheck) throws -> JSONValue? {
     let review = try review(of: check)
     let response: JSONValue = ["status": status]
-    check.take(try review.result(status: 201, body: Bytes(response.text())))
+    check.handle(try review.result(status: 201, body: Bytes(response.text())))
     return try JSONValue(parsing: review.call.body)["spec"]
   }
 
@@ -43,7 +43,7 @@ import Testing
       try respond(["allowed": true], to: &check)?["resourceAttributes"]?["subresource"] == "proxy")
     #expect(check.next == .allow)
     try respond([:], to: &denied)
-    #expect(refusal(of: denied) == .forbidden)
+    #expect(rejection(of: denied) == .forbidden)
   }
 
   @Test func `malformed credentials need no review`() {
@@ -53,7 +53,7 @@ import Testing
     ]
     for header in headers {
       let check = AccessCheck(authorization: header, node: "n1", permissions: permissions)
-      #expect(refusal(of: check) == .unauthorized)
+      #expect(rejection(of: check) == .unauthorized)
     }
   }
 
@@ -66,7 +66,7 @@ import Testing
     for status in statuses {
       var check = start
       try respond(status, to: &check)
-      #expect(refusal(of: check) == .unauthorized)
+      #expect(rejection(of: check) == .unauthorized)
     }
     let review = try review(
       of: AccessCheck(user: "ada", groups: [], node: "n1", permissions: permissions))
@@ -78,11 +78,11 @@ import Testing
   @Test func `a cached result expires after the lifetime of its kind`() {
     var cache = ReviewCache(ReviewCache.Lifetimes())
     let start = Instant(nanoseconds: 0)
-    let rows: [(AccessReview.Result.Kind, Int)] = [
+    let rows: [(NodeAccessReview.Result.Kind, Int)] = [
       (.authenticated, 120), (.allowed, 300), (.denied, 30),
     ]
     for (kind, seconds) in rows {
-      cache.add(AccessReview.Result(kind: kind), for: "key", at: start)
+      cache.add(NodeAccessReview.Result(kind: kind), for: "key", at: start)
       #expect(cache.result(for: "key", at: start + .seconds(seconds - 1))?.kind == kind)
       #expect(cache.result(for: "key", at: start + .seconds(seconds)) == nil)
     }
@@ -91,10 +91,10 @@ import Testing
   @Test func `the cache is bounded, and denials displace no other result`() {
     var cache = ReviewCache(ReviewCache.Lifetimes())
     let (now, count) = (Instant(nanoseconds: 0), ReviewCache.countMax + 20)
-    cache.add(AccessReview.Result(kind: .allowed), for: "good", at: now)
-    for kind in [AccessReview.Result.Kind.denied, .allowed] {
+    cache.add(NodeAccessReview.Result(kind: .allowed), for: "good", at: now)
+    for kind in [NodeAccessReview.Result.Kind.denied, .allowed] {
       for number in 0..<count {
-        cache.add(AccessReview.Result(kind: kind), for: Bytes("\(kind)\(number)"), at: now)
+        cache.add(NodeAccessReview.Result(kind: kind), for: Bytes("\(kind)\(number)"), at: now)
       }
       #expect(cache.count <= ReviewCache.countMax)
       if kind == .denied { #expect(cache.result(for: "good", at: now) != nil) }

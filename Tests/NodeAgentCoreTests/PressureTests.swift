@@ -18,7 +18,7 @@ import Testing
     return settings
   }
 
-  private func stocks(_ available: Int64) -> [PressureSignal: AvailableResource] {
+  private func resources(_ available: Int64) -> [PressureSignal: AvailableResource] {
     [.memory: AvailableResource(available: available, capacity: 1000)]
   }
 
@@ -45,14 +45,14 @@ import Testing
       (17, 99, [1, 20], true), (18, 119, [1, 20], true), (19, 120, [20], true),
       (78, 220, [], true), (79, 200, [], false),
     ]
-    var gauge = PressureGauge(settings)
+    var gauge = PressureTracker(settings)
     for row in rows {
-      gauge.take(stocks(row.available), now: Instant(nanoseconds: row.second * 1_000_000_000))
-      #expect(gauge.shortages.map(\.disruption.graceSecondsMax) == row.graces, "\(row)")
+      gauge.update(resources(row.available), now: Instant(nanoseconds: row.second * 1_000_000_000))
+      #expect(gauge.metThresholds.map(\.disruption.graceSecondsMax) == row.graces, "\(row)")
       #expect(gauge.pressures.contains(.memory) == row.isPressed, "\(row)")
     }
-    var uncounted = PressureGauge(settings)
-    uncounted.take(
+    var uncounted = PressureTracker(settings)
+    uncounted.update(
       [.memory: AvailableResource(available: 0, capacity: 0)], now: Instant(nanoseconds: 0))
     #expect(uncounted.pressures.isEmpty)
   }
@@ -72,25 +72,26 @@ import Testing
     ]
     let pods = rows.map { row in
       let spec = spec(priority: row.priority, request: row.request)
-      return Shortage.Candidate(
-        uid: row.uid, rank: PodRank(.init(value: spec)),
-        requests: PodDemands(.init(value: spec)).requests,
-        use: PodUse(total: row.use << 20, containers: ["main": row.use << 20]))
+      return MetThreshold.Candidate(
+        uid: row.uid, rank: EvictionRank(.init(value: spec)),
+        requests: PodRequirements(.init(value: spec)).requests,
+        usage: PodResourceUsage(total: row.use << 20, containers: ["main": row.use << 20]))
     }
-    func shortage(_ signal: PressureSignal) -> Shortage {
-      Shortage(signal: signal, threshold: 100 << 20, available: 5 << 10, disruption: .immediate)
+    func metThreshold(_ signal: PressureSignal) -> MetThreshold {
+      MetThreshold(signal: signal, threshold: 100 << 20, available: 5 << 10, disruption: .immediate)
     }
     for (signal, expected) in [(PressureSignal.memory, "dcbaf"), (.processes, "acdfb")] {
-      var gone: [String] = []
-      while let next = shortage(signal).victim(among: pods.filter { !gone.contains($0.uid) }) {
-        gone.append(next.uid)
+      var evicted: [String] = []
+      while let next = metThreshold(signal).victim(among: pods.filter { !evicted.contains($0.uid) })
+      {
+        evicted.append(next.uid)
       }
-      #expect(gone.joined() == expected)
+      #expect(evicted.joined() == expected)
     }
     let cause = "The node was low on resource: memory. Threshold quantity: 100Mi, available: 5Ki. "
     let use = "Container main was using 200Mi, request is 10Mi, has larger consumption of memory. "
-    #expect(shortage(.memory).failure(of: pods[0]).message == cause)
-    #expect(shortage(.memory).failure(of: pods[3]).message == cause + use)
+    #expect(metThreshold(.memory).failure(of: pods[0]).message == cause)
+    #expect(metThreshold(.memory).failure(of: pods[3]).message == cause + use)
   }
 
   @Test func `only some pods are still admitted`() {
@@ -102,34 +103,34 @@ import Testing
       (spec(priority: 2_000_000_000), [.disk], nil),
     ]
     for (spec, pressures, named) in rows {
-      let refusal = PodRank(.init(value: spec)).refusal(
-        under: pressures, demands: PodDemands(.init(value: spec)))
-      #expect(refusal?.message == named.map { "The node had condition: [\($0)]. " })
+      let rejection = EvictionRank(.init(value: spec)).rejection(
+        under: pressures, requirements: PodRequirements(.init(value: spec)))
+      #expect(rejection?.message == named.map { "The node had condition: [\($0)]. " })
     }
   }
 
   @Test func `one pod goes at a time, and a hard shortage hurries it`() throws {
     var harness = NodeHarness { $0.agent.eviction = settings }
     harness.start()
-    for uid in ["large", "small"] { harness.want(uid) }
-    func pass(seconds: Int, available: Int64) {
-      let uses = ["large": PodUse(total: 9), "small": PodUse(total: 1)]
+    for uid in ["large", "small"] { harness.putPod(uid) }
+    func advance(seconds: Int, available: Int64) {
+      let usage = ["large": PodResourceUsage(total: 9), "small": PodResourceUsage(total: 1)]
       for _ in 0..<seconds {
-        harness.give(.measured(stocks(available), uses: uses))
-        harness.pass(.seconds(1))
+        harness.send(.resourcesMeasured(resources(available), podUsage: usage))
+        harness.advance(.seconds(1))
       }
     }
-    pass(seconds: 13, available: 150)
+    advance(seconds: 13, available: 150)
     #expect(try harness.condition("MemoryPressure", of: "node")?["status"] == "True")
     #expect(try harness.condition("Ready", of: "pods/large")?["status"] == "False")
-    #expect(harness.orderedGrace("large") == nil)
+    #expect(harness.stopGraceMilliseconds("large") == nil)
     harness.killAgent()
     harness.start()
-    pass(seconds: 1, available: 50)
-    pass(seconds: 9, available: 500)
-    #expect(harness.orderedGrace("large") == 1000 && harness.running("small") == 1)
+    advance(seconds: 1, available: 50)
+    advance(seconds: 9, available: 500)
+    #expect(harness.stopGraceMilliseconds("large") == 1000 && harness.running("small") == 1)
     #expect(try harness.report("large")?["status"]?["reason"] == "Evicted")
-    #expect(harness.notices.map(\.reason) == ["Evicted"])
+    #expect(harness.podEvents.map(\.reason) == ["Evicted"])
   }
 
   @Test func `a hard shortage does not wait for a pod to leave its Services`() {
@@ -139,12 +140,12 @@ import Testing
       $0.agent.eviction.podGraceSecondsMax = 0
     }
     harness.start()
-    harness.want("web")
-    harness.pass(.seconds(2))
+    harness.putPod("web")
+    harness.advance(.seconds(2))
     for (available, grace) in [(150, nil), (50, 1000)] as [(Int64, Int64?)] {
-      harness.give(.measured(stocks(available), uses: ["web": PodUse()]))
-      harness.pass(.seconds(1))
-      #expect(harness.orderedGrace("web") == grace)
+      harness.send(.resourcesMeasured(resources(available), podUsage: ["web": PodResourceUsage()]))
+      harness.advance(.seconds(1))
+      #expect(harness.stopGraceMilliseconds("web") == grace)
     }
   }
 
@@ -154,15 +155,18 @@ import Testing
       $0.runtime.stopMillisecondsMax = 1_000_000_000
     }
     harness.start()
-    for uid in ["large", "small"] { harness.want(uid, grace: 600) }
-    harness.pass(.seconds(2))
-    harness.want("large", grace: 600, metadata: [("deletionTimestamp", "2026-01-01T00:00:00Z")])
-    harness.pass(.seconds(60))
+    for uid in ["large", "small"] { harness.putPod(uid, grace: 600) }
+    harness.advance(.seconds(2))
+    harness.putPod("large", grace: 600, metadata: [("deletionTimestamp", "2026-01-01T00:00:00Z")])
+    harness.advance(.seconds(60))
     for _ in 0..<2 {
       #expect(harness.running("large") == 1)
-      harness.give(.measured(stocks(50), uses: ["large": PodUse(total: 9), "small": PodUse()]))
+      harness.send(
+        .resourcesMeasured(
+          resources(50),
+          podUsage: ["large": PodResourceUsage(total: 9), "small": PodResourceUsage()]))
     }
-    harness.pass(.seconds(5))
+    harness.advance(.seconds(5))
     #expect(["large", "small"].map(harness.running) == [0, 1])
   }
 }

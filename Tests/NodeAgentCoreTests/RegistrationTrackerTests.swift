@@ -7,13 +7,13 @@ import Testing
   private typealias State = RegistrationTracker.State
 
   /// Returns the state after a new session lists these keys.
-  private func state(from earlier: State, listing keys: String...) -> State {
-    var tracker = RegistrationTracker(node: "n1", state: earlier, entropy: 1)
+  private func state(from previous: State, listing keys: String...) -> State {
+    var tracker = RegistrationTracker(node: "n1", state: previous, entropy: 1)
     let page = RangeResponse(
       header: ResponseHeader(revision: 5), kvs: keys.map { KeyValue(key: Bytes($0), value: "x") })
     var effects: [RegistrationTracker.Effect] = []
     tracker.step(
-      [.start, .store(.answered(StoreCallID(1), .range(page)))],
+      [.start, .store(.completed(StoreCallID(1), .range(page)))],
       at: Moment(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0)), into: &effects)
     return tracker.state
   }

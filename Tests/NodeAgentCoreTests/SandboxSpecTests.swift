@@ -97,11 +97,11 @@ extension SandboxSpec {
       let spec = try SandboxSpec(
         members: row.beside + #""securityContext":{"sysctls":[{"name":"\#(row.name)"}]}"#)
       let expected = row.objection.map { "forbidden sysctl: \"\(row.name)\" \($0)" }
-      #expect(settings.refusal(of: spec)?.message == expected)
+      #expect(settings.admissionFailure(of: spec)?.message == expected)
     }
     let dotted = Sysctl(name: "net.ipv4.conf.eth0/7.rp_filter", value: "1")
     #expect(dotted.path == "/proc/sys/net/ipv4/conf/eth0.7/rp_filter")
-    #expect(try SandboxSpec(members: #""hostNetwork":true"#).sysctlsInForce.isEmpty)
+    #expect(try SandboxSpec(members: #""hostNetwork":true"#).effectiveSysctls.isEmpty)
   }
 
   @Test func `containers and sidecars have host ports, other init containers none`() throws {

@@ -23,7 +23,7 @@ import Testing
     harness.store.put(record.key.bytes, value)
   }
 
-  private mutating func desire(_ uid: String, label: String = "a") {
+  private mutating func putPod(_ uid: String, label: String = "a") {
     let value = """
       {"metadata":{"name":"\(uid)","namespace":"shop","uid":"\(uid)","labels":{"x":"\(label)"}},
       "spec":{"containers":[{"name":"main","image":"web:1"}]},
@@ -32,13 +32,13 @@ import Testing
     harness.store.put(Bytes("/nodes/n1/desired/pods/\(uid)"), Bytes(value))
   }
 
-  private mutating func settle() {
-    harness.settle()
-    harness.pass(.seconds(3))
+  private mutating func runUntilIdle() {
+    harness.runUntilIdle()
+    harness.advance(.seconds(3))
   }
 
   private func hosts(_ uid: String) -> [String] {
-    (harness.node.orders(uid)?["main"]?.spec.environment ?? [])
+    (harness.node.desiredState(uid)?["main"]?.spec.environment ?? [])
       .filter { $0.name.hasSuffix("_SERVICE_HOST") }.map { "\($0.name)=\($0.value)" }.sorted()
   }
 
@@ -50,33 +50,33 @@ import Testing
     service("db", ["clusterIP": "10.96.0.7"])
     service("headless", ["clusterIP": "None"])
     service("foreign", in: "shop2", ["clusterIP": "10.96.0.8"])
-    desire("u1")
-    settle()
+    putPod("u1")
+    runUntilIdle()
     #expect(hosts("u1") == before)
 
     harness.store.delete("/network/services/shop/db")
     service("dual", ["clusterIP": "fd00::9", "clusterIPs": ["fd00::9", "10.96.0.9"]])
-    desire("u2")
-    settle()
+    putPod("u2")
+    runUntilIdle()
     #expect(hosts("u2") == ["DUAL_SERVICE_HOST=fd00::9", "KUBERNETES_SERVICE_HOST=10.96.0.1"])
     #expect(harness.store.watchCount == idleWatches + 1)
-    harness.unwant("u1")
-    harness.unwant("u2")
+    harness.deletePod("u1")
+    harness.deletePod("u2")
     #expect(harness.store.watchCount == idleWatches)
   }
 
   @Test mutating func `the list survives an update of the pod and a reboot without the store`() {
     harness.start()
     service("db", ["clusterIP": "10.96.0.7"])
-    desire("u1")
-    settle()
+    putPod("u1")
+    runUntilIdle()
     service("later", ["clusterIP": "10.96.0.8"])
-    desire("u1", label: "b")
-    settle()
-    harness.isCut = true
+    putPod("u1", label: "b")
+    runUntilIdle()
+    harness.isPartitioned = true
     harness.reboot()
     harness.start()
-    harness.pass(.seconds(60))
+    harness.advance(.seconds(60))
     #expect(harness.running("u1") == 1)
     #expect(hosts("u1") == before)
   }
@@ -84,10 +84,10 @@ import Testing
   @Test mutating func `a pod that is deleted while it waits for the Services never starts`() {
     harness.start()
     let idleWatches = harness.store.watchCount
-    desire("u1")
-    harness.unwant("u1")
-    settle()
-    #expect(harness.node.orders("u1") == nil)
+    putPod("u1")
+    harness.deletePod("u1")
+    runUntilIdle()
+    #expect(harness.node.desiredState("u1") == nil)
     #expect(harness.store.watchCount == idleWatches)
   }
 }

@@ -8,32 +8,34 @@ import Testing
 @Suite struct `A node that shuts down` {
   private let shutdown = NodeShutdown(id: "1", boot: "b", graceSeconds: 20, criticalGraceSeconds: 7)
 
-  private func announced() -> NodeHarness {
+  private func shuttingDown() -> NodeHarness {
     var harness = NodeHarness()
     harness.start()
-    harness.want("web")
-    harness.want("dns", priority: 2_000_001_000)
-    harness.pass(.seconds(2))
-    harness.give(.shutdown(shutdown))
-    harness.pass(.seconds(1))
+    harness.putPod("web")
+    harness.putPod("dns", priority: 2_000_001_000)
+    harness.advance(.seconds(2))
+    harness.send(.shutdown(shutdown))
+    harness.advance(.seconds(1))
     return harness
   }
 
   @Test func `ordinary pods leave their Services and end, and then critical ones`() throws {
-    var harness = announced()
+    var harness = shuttingDown()
     #expect(try harness.condition("Ready", of: "node")?["message"] == "node is shutting down")
     #expect(try harness.condition("Ready", of: "pods/web")?["status"] == "False")
     #expect(try harness.condition("Ready", of: "pods/dns")?["status"] == "True")
     harness.killAgent()
     harness.start()
-    harness.want("late")
+    harness.putPod("late")
     // Its controller may delete a pod that is not ready; proxies may still choose it.
-    harness.want("web", metadata: [("deletionTimestamp", "2026-01-01T00:00:00Z")])
-    #expect(harness.orderedGrace("web") == nil)
-    harness.want("web", isDrained: true)
-    #expect(harness.orderedGrace("web") == 20_000 && harness.node.shutdownProgress == .stopping)
-    harness.pass(.seconds(6))
-    #expect(harness.orderedGrace("dns") == 7_000 && harness.node.shutdownProgress == .reported)
+    harness.putPod("web", metadata: [("deletionTimestamp", "2026-01-01T00:00:00Z")])
+    #expect(harness.stopGraceMilliseconds("web") == nil)
+    harness.putPod("web", isDrained: true)
+    #expect(
+      harness.stopGraceMilliseconds("web") == 20_000 && harness.node.shutdownProgress == .stopping)
+    harness.advance(.seconds(6))
+    #expect(
+      harness.stopGraceMilliseconds("dns") == 7_000 && harness.node.shutdownProgress == .reported)
     for (uid, reason) in [("web", "Terminated"), ("dns", "Terminated"), ("late", "NodeShutdown")] {
       let status = try harness.report(uid)?["status"]
       #expect(status?["phase"] == "Failed" && status?["reason"]?.string == reason)
@@ -41,14 +43,14 @@ import Testing
   }
 
   @Test func `without the store pods end too, and are reported after the reboot`() throws {
-    var harness = announced()
-    harness.isCut = true
-    harness.pass(.seconds(11))
+    var harness = shuttingDown()
+    harness.isPartitioned = true
+    harness.advance(.seconds(11))
     #expect(harness.node.shutdownProgress == .stopped)
     harness.reboot()
-    harness.isCut = false
+    harness.isPartitioned = false
     harness.start()
-    harness.pass(.seconds(2))
+    harness.advance(.seconds(2))
     #expect(try harness.phase("dns") == "Failed" && harness.node.runtime.running.isEmpty)
     #expect(try harness.condition("Ready", of: "node")?["status"] == "True")
   }
@@ -56,40 +58,40 @@ import Testing
   @Test(arguments: [false, true])
   func `kept pods stop in the same order, and start again`(reboots: Bool) throws {
     var (harness, request) = (NodeHarness(), shutdown)
-    request.keepsPods = true
+    request.preservesPods = true
     #expect(try NodeShutdown(decoding: request.encoded) == request)
     harness.start()
     let policies = ["web": "Always", "job": "OnFailure", "once": "Never"]
-    for uid in policies.keys.sorted() { harness.want(uid, policy: policies[uid] ?? "") }
-    harness.pass(.seconds(2))
-    harness.give(.shutdown(request))
-    harness.pass(.seconds(1))
+    for uid in policies.keys.sorted() { harness.putPod(uid, policy: policies[uid] ?? "") }
+    harness.advance(.seconds(2))
+    harness.send(.shutdown(request))
+    harness.advance(.seconds(1))
     #expect(try harness.condition("Ready", of: "pods/web")?["status"] == "False")
-    #expect(harness.orderedGrace("web") == nil)
-    harness.pass(.seconds(30))
+    #expect(harness.stopGraceMilliseconds("web") == nil)
+    harness.advance(.seconds(30))
     #expect(harness.node.runtime.running.isEmpty && harness.node.shutdownProgress == .reported)
     if reboots {
       harness.reboot()
       harness.start()
     } else {
-      harness.give(.shutdown(nil))
+      harness.send(.shutdown(nil))
     }
-    harness.pass(.seconds(2))
+    harness.advance(.seconds(2))
     #expect(["web", "job", "once"].map(harness.running) == [1, 1, 0])
     #expect(try harness.phase("once") == "Failed" && harness.phase("web") == "Running")
   }
 
   @Test func `calling it off spares the pods that were not yet told`() {
-    var harness = announced()
-    harness.give(.shutdown(nil))
-    harness.want("new")
-    harness.pass(.seconds(60))
+    var harness = shuttingDown()
+    harness.send(.shutdown(nil))
+    harness.putPod("new")
+    harness.advance(.seconds(60))
     #expect(["web", "dns", "new"].map(harness.running) == [0, 1, 1])
   }
 
   @Test func `its files are read back, and damaged ones do not trap`() throws {
-    let orders = try #require(announced().node.orders("web"))
-    #expect(try DesiredPodState(decoding: orders.encoded) == orders)
+    let desiredState = try #require(shuttingDown().node.desiredState("web"))
+    #expect(try DesiredPodState(decoding: desiredState.encoded) == desiredState)
     #expect(try NodeShutdown(decoding: shutdown.encoded) == shutdown)
     var random = PRNG(seed: 1)
     for _ in 0..<500 {

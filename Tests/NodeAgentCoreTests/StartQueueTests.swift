@@ -23,41 +23,43 @@ import Testing
         """
       harness.store.put(Bytes("/nodes/n1/desired/pods/\(uid)"), Bytes(value))
     }
-    harness.settle()
+    harness.runUntilIdle()
     return harness
   }
 
   @Test func `begin two at a time, and each as soon as another runs`() {
     for seed: UInt64 in 1...10 {
       var harness = harness(seed: seed)
-      var most = 0
-      for _ in 0..<StartQueue.turnLimit.milliseconds - 1 {
-        harness.pass(.milliseconds(1))
-        most = max(most, harness.node.host.parts.keys.count { harness.running($0) == 0 })
+      var peak = 0
+      for _ in 0..<StartQueue.slotTimeout.milliseconds - 1 {
+        harness.advance(.milliseconds(1))
+        peak = max(peak, harness.node.host.podResources.keys.count { harness.running($0) == 0 })
       }
-      #expect(most == 2 && uids.allSatisfy { harness.running($0) == 1 }, "seed \(seed)")
+      #expect(peak == 2 && uids.allSatisfy { harness.running($0) == 1 }, "seed \(seed)")
     }
   }
 
   @Test func `do not wait for one that cannot go on, or that was deleted`() {
-    let refused = #""schedulingGroup":{"podGroupName":"a"},"#
-    let lacking = """
+    let unsupported = #""schedulingGroup":{"podGroupName":"a"},"#
+    let missingSecret = """
       "initContainers":[{"name":"first","image":"web:1","envFrom":[{"secretRef":{"name":"no"}}]}],
       """
-    var harness = harness(spec: { ["u1": lacking, "u2": lacking, "u3": refused][$0] ?? "" })
-    harness.unwant("u4")
-    harness.pass(StartQueue.turnLimit - .milliseconds(1))
+    var harness = harness(spec: {
+      ["u1": missingSecret, "u2": missingSecret, "u3": unsupported][$0] ?? ""
+    })
+    harness.deletePod("u4")
+    harness.advance(StartQueue.slotTimeout - .milliseconds(1))
     #expect(uids.map(harness.running) == [0, 0, 0, 0, 1, 1])
     #expect(!harness.node.podUIDs.contains("u4"))
   }
 
   @Test func `wait for a slow one only for the length of a turn`() {
     let start = Instant(nanoseconds: 0)
-    var queue = StartQueue(turnsMax: 1)
-    for uid in ["b", "c", "a"] { queue.join(uid, now: start) }
+    var queue = StartQueue(slotsMax: 1)
+    for uid in ["b", "c", "a"] { queue.add(uid, now: start) }
     #expect(queue.advance(now: start) == nil)
-    #expect(queue.nextDue == start + StartQueue.turnLimit)
-    #expect(queue.advance(now: start + StartQueue.turnLimit) == "c")
-    #expect(queue.holdsBack("a"))
+    #expect(queue.nextDue == start + StartQueue.slotTimeout)
+    #expect(queue.advance(now: start + StartQueue.slotTimeout) == "c")
+    #expect(queue.isWaiting("a"))
   }
 }

@@ -5,15 +5,16 @@ import Testing
 @testable import NodeAgentCore
 
 @Suite struct `A static pod` {
-  private func pod(_ command: String = "serve", more: String = "") throws(StaticPod.Refusal)
+  private func pod(_ command: String = "serve", extraFields: String = "") throws(StaticPod
+    .ManifestError)
     -> StaticPod
   {
     try read(
-      "{kind: Pod, metadata: {name: web}, spec: {containers: [{name: main, command: [\(command)]}]\(more)}}"
+      "{kind: Pod, metadata: {name: web}, spec: {containers: [{name: main, command: [\(command)]}]\(extraFields)}}"
     )
   }
 
-  private func read(_ text: String) throws(StaticPod.Refusal) -> StaticPod {
+  private func read(_ text: String) throws(StaticPod.ManifestError) -> StaticPod {
     try StaticPod(manifest: Bytes(text), node: "n1") { bytes in
       Hex.digits(bytes.array.reduce(0) { $0 &* 31 &+ UInt64($1) })
     }
@@ -21,21 +22,21 @@ import Testing
 
   @Test func `runs without the store, and stays when the store does not name it`() throws {
     var harness = NodeHarness()
-    harness.isCut = true
+    harness.isPartitioned = true
     harness.start()
     let web = try pod()
-    harness.give(.staticPods([web]))
-    harness.pass(.seconds(2))
+    harness.send(.staticPods([web]))
+    harness.advance(.seconds(2))
     #expect(harness.running(web.uid) == 1)
-    harness.isCut = false
+    harness.isPartitioned = false
     harness.killAgent()
     harness.start()
-    harness.pass(.seconds(20))
+    harness.advance(.seconds(20))
     let report = try harness.report(web.uid)
     #expect(report?["status"]?["containerStatuses"]?[0]?["restartCount"] == 0)
     #expect(report?["staticPod"]?["metadata"]?["name"] == "web-n1" && harness.running(web.uid) == 1)
-    harness.give(.staticPods([]))
-    harness.pass(.seconds(5))
+    harness.send(.staticPods([]))
+    harness.advance(.seconds(5))
     #expect(try harness.report(web.uid) == nil && harness.running(web.uid) == 0)
   }
 
@@ -43,12 +44,13 @@ import Testing
     var harness = NodeHarness()
     harness.start()
     let (first, second) = (try pod("one"), try pod("two"))
-    harness.give(.staticPods([first]))
-    harness.pass(.seconds(2))
-    harness.give(.staticPods([second]))
+    harness.send(.staticPods([first]))
+    harness.advance(.seconds(2))
+    harness.send(.staticPods([second]))
     for _ in 0..<500 {
-      #expect(harness.node.orders(first.uid) == nil || harness.node.orders(second.uid) == nil)
-      harness.pass(.milliseconds(10))
+      #expect(
+        harness.node.desiredState(first.uid) == nil || harness.node.desiredState(second.uid) == nil)
+      harness.advance(.milliseconds(10))
     }
     #expect(harness.running(first.uid) == 0 && harness.running(second.uid) == 1)
   }
@@ -57,18 +59,18 @@ import Testing
     var harness = NodeHarness()
     harness.start()
     let web = try pod()
-    harness.give(.staticPods([web]))
-    harness.pass(.seconds(2))
-    harness.give(
+    harness.send(.staticPods([web]))
+    harness.advance(.seconds(2))
+    harness.send(
       .shutdown(NodeShutdown(id: "1", boot: "b", graceSeconds: 2, criticalGraceSeconds: 2)))
-    harness.pass(.seconds(10))
-    harness.give(.staticPods([web]))
-    harness.pass(.seconds(2))
+    harness.advance(.seconds(10))
+    harness.send(.staticPods([web]))
+    harness.advance(.seconds(2))
     #expect(try harness.phase(web.uid) == "Failed")
     harness.reboot()
     harness.start()
-    harness.give(.staticPods([web]))
-    harness.pass(.seconds(5))
+    harness.send(.staticPods([web]))
+    harness.advance(.seconds(5))
     #expect(harness.running(web.uid) == 1)
   }
 
@@ -83,8 +85,8 @@ import Testing
     ", volumes: [{name: v, persistentVolumeClaim: {claimName: c}}]",
     ", imagePullSecrets: [{name: s}]",
   ])
-  func `can name no other object`(more: String) {
-    #expect(throws: StaticPod.Refusal.self) { try pod(more: more) }
+  func `can name no other object`(extraFields: String) {
+    #expect(throws: StaticPod.ManifestError.self) { try pod(extraFields: extraFields) }
   }
 
   @Test(arguments: [
@@ -92,6 +94,6 @@ import Testing
     "{kind: Pod, metadata: {name: a}}",
   ])
   func `is not made of anything else`(text: String) {
-    #expect(throws: StaticPod.Refusal.self) { try read(text) }
+    #expect(throws: StaticPod.ManifestError.self) { try read(text) }
   }
 }

@@ -8,11 +8,11 @@ import Testing
   private let process = ProcessIdentity(pid: 7, startTicks: 70, boot: "b")
 
   /// Orders in which no field of a container has its default.
-  private var orders: DesiredPodState {
+  private var desiredState: DesiredPodState {
     var image = LocalImage(id: "sha256:1")
     (image.digestName, image.layers, image.sizeBytes) = ("web@sha256:2", ["/a", "/b"], 3)
     (image.entrypoint, image.command, image.environment) = (["web"], ["-v"], ["A=b"])
-    (image.workingFolder, image.user, image.stopSignal, image.volumes) = ("/w", "u", "3", ["/v"])
+    (image.workingDirectory, image.user, image.stopSignal, image.volumes) = ("/w", "u", "3", ["/v"])
     var mount = VolumeMount(volume: "data", target: "/data")
     (mount.subPath, mount.access, mount.propagation) = ("part", .readOnly, .hostToContainer)
     var oci = OCIContainer(imageName: "web", image: image)
@@ -26,37 +26,37 @@ import Testing
     sandbox.mounts = [BindMount(source: "/hosts", target: "/etc/hosts", access: .readOnly)]
     var spec = ContainerSpec(name: "main", arguments: ["web", "-v"])
     spec.oci = oci
-    var orders = DesiredPodState(
-      generation: 4, containers: [ContainerOrder(spec: spec, attempt: 2)])
-    (orders.sandbox, orders.addresses, orders.resources.quality) = (
+    var desiredState = DesiredPodState(
+      generation: 4, containers: [DesiredContainerState(spec: spec, attempt: 2)])
+    (desiredState.sandbox, desiredState.addresses, desiredState.resources.qosClass) = (
       sandbox, ["10.0.0.2"], .burstable
     )
-    return orders
+    return desiredState
   }
 
-  private var record: ObservedPodState {
+  private var observedState: ObservedPodState {
     let running = RunningProcess(attempt: 2, process: process, startedAt: WallTime(milliseconds: 5))
-    var container = ContainerRecord(name: "main", state: .running(running))
+    var container = ObservedContainerState(name: "main", state: .running(running))
     (container.runtimeID, container.resizeFailure) = ("abc", "in use")
-    container.resources = orders.containers[0].spec.oci?.resources
+    container.resources = desiredState.containers[0].spec.oci?.resources
     return ObservedPodState(generation: 4, containers: [container])
   }
 
-  private var note: ExitNote {
-    var end = ProcessEnd(code: 0, signal: 9, wasOutOfMemory: true)
-    end.message = "two\nlines"
-    return ExitNote(process: process, end: end)
+  private var exitRecord: ExitRecord {
+    var status = ProcessExitStatus(code: 0, signal: 9, wasOutOfMemory: true)
+    status.message = "two\nlines"
+    return ExitRecord(process: process, status: status)
   }
 
   @Test func `files keep every field`() throws {
-    #expect(try DesiredPodState(decoding: orders.encoded) == orders)
-    #expect(try ObservedPodState(decoding: record.encoded) == record)
-    #expect(try ExitNote(decoding: note.encoded) == note)
+    #expect(try DesiredPodState(decoding: desiredState.encoded) == desiredState)
+    #expect(try ObservedPodState(decoding: observedState.encoded) == observedState)
+    #expect(try ExitRecord(decoding: exitRecord.encoded) == exitRecord)
   }
 
   /// It would run the `arguments` of a container on the host.
   @Test func `a supervisor of the first release cannot read the orders of a container`() {
-    #expect(!orders.encoded.text.contains("\"arguments\""))
+    #expect(!desiredState.encoded.text.contains("\"arguments\""))
   }
 
   private let frames: [(frame: SupervisorFrame, bytes: [UInt8])] = [
@@ -98,31 +98,32 @@ import Testing
       _ = try reader.read(bytes)
     }
     let decoders: [(Bytes, (Bytes) throws -> Void)] = [
-      (orders.encoded, { _ = try DesiredPodState(decoding: $0) }),
-      (record.encoded, { _ = try ObservedPodState(decoding: $0) }),
-      (note.encoded, { _ = try ExitNote(decoding: $0) }), (Bytes(frames.flatMap(\.bytes)), read),
+      (desiredState.encoded, { _ = try DesiredPodState(decoding: $0) }),
+      (observedState.encoded, { _ = try ObservedPodState(decoding: $0) }),
+      (exitRecord.encoded, { _ = try ExitRecord(decoding: $0) }),
+      (Bytes(frames.flatMap(\.bytes)), read),
     ]
     var random = PRNG(seed: 1)
-    for (whole, decode) in decoders {
-      let refusals = (0..<300).count { _ in
-        var bytes = whole.array
-        let place = random.below(bytes.count)
+    for (complete, decode) in decoders {
+      let rejections = (0..<300).count { _ in
+        var bytes = complete.array
+        let position = random.below(bytes.count)
         let byte = random.below(2) == 0 ? UInt8(ascii: "9") : UInt8(random.below(256))
-        bytes[place...place] = ArraySlice(repeating: byte, count: 1 + 5 * random.below(4))
+        bytes[position...position] = ArraySlice(repeating: byte, count: 1 + 5 * random.below(4))
         return (try? decode(Bytes(bytes))) == nil
       }
-      #expect((1..<300).contains(refusals))
+      #expect((1..<300).contains(rejections))
     }
   }
 
   @Test func `a killed supervisor comes back at once, unless it was killed just before`() {
-    var delay = SupervisorDelay()
+    var backoff = SupervisorBackoff()
     var now = Instant(nanoseconds: 0)
     let waits = [1, 1, 1, 60, 1].map { secondsRun in
-      delay.started(now: now)
+      backoff.started(now: now)
       now = now + .seconds(secondsRun)
-      delay.ended(.killed, now: now)
-      return ((delay.notBefore ?? now) - now).milliseconds
+      backoff.exited(.killed, now: now)
+      return ((backoff.notBefore ?? now) - now).milliseconds
     }
     #expect(waits == [0, 1000, 2000, 0, 1000])
   }

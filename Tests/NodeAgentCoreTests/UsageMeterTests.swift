@@ -65,10 +65,10 @@ import Testing
       self.usage((10, [main: 1]), (20, [main: 4, Self.container("side"): 1])))
     #expect(NodeUsage(usage.json) == usage)
     var random = PRNG(seed: 1)
-    let splinters = ["", "-", "e28", "Ei", "h", "99999999999999999999", "\"", "=", ","]
+    let fragments = ["", "-", "e28", "Ei", "h", "99999999999999999999", "\"", "=", ","]
     func damaged(_ text: String) -> String {
       var parts = text.map(String.init)
-      parts[random.below(parts.count)] = splinters[random.below(splinters.count)]
+      parts[random.below(parts.count)] = fragments[random.below(fragments.count)]
       return parts.joined()
     }
     for _ in 0..<2000 {

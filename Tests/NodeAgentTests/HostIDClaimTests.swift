@@ -6,14 +6,15 @@ import Testing
 
 @Suite struct `Claims to the host's user ids` {
   @Test func `no two pods share a range, and each gets its own back after a reboot`() throws {
-    let folder = "/tmp/keelson-claims-\(Machine.randomWord())"
-    defer { try? Files.removeTree(folder) }
+    let directory = "/tmp/keelson-claims-\(Machine.randomWord())"
+    defer { try? Files.removeTree(directory) }
     func reboot() throws {
-      try Files.removeTree(folder + "/run")
-      try Files.makeFolders(folder + "/run")
+      try Files.removeTree(directory + "/run")
+      try Files.makeDirectories(directory + "/run")
     }
     func claim(_ pod: Int) -> HostIDClaim {
-      HostIDClaim(recordPath: "\(folder)/\(pod)", claimsFolder: folder + "/run", ranges: 1..<9)
+      HostIDClaim(
+        recordPath: "\(directory)/\(pod)", claimsDirectory: directory + "/run", ranges: 1..<9)
     }
     func ensureAll() throws -> [Range<UInt32>] { try (1...8).map { try claim($0).ensure() } }
 

@@ -5,12 +5,12 @@ import Testing
 @testable import NodeAgent
 
 @Suite struct `Reading a log's files` {
-  private let folder: String
-  private var path: String { folder + "/1.log" }
+  private let directory: String
+  private var path: String { directory + "/1.log" }
 
   init() throws {
-    folder = "/tmp/keelson-test-\(Machine.processID)-\(Machine.randomWord())"
-    try Files.makeFolder(folder)
+    directory = "/tmp/keelson-test-\(Machine.processID)-\(Machine.randomWord())"
+    try Files.makeDirectory(directory)
   }
 
   private func append(_ text: String, to path: String) throws {
@@ -30,7 +30,7 @@ import Testing
     try append("1\n2\n", to: path + ".1")
     try append("3\n4\n", to: path)
     #expect(try all(LogFileReader(path: path, tailLines: nil)) == "1\n2\n3\n4\n")
-    try Files.removeTree(folder)
+    try Files.removeTree(directory)
   }
 
   @Test(arguments: [
@@ -41,7 +41,7 @@ import Testing
     try append("1\n2\n", to: path + ".1")
     try append("3\n4\n", to: path)
     #expect(try all(LogFileReader(path: path, tailLines: lines)) == text)
-    try Files.removeTree(folder)
+    try Files.removeTree(directory)
   }
 
   @Test func `the last lines of a file longer than one read`() throws {
@@ -51,7 +51,7 @@ import Testing
       #expect(
         try all(LogFileReader(path: path, tailLines: count)) == lines.suffix(count).joined())
     }
-    try Files.removeTree(folder)
+    try Files.removeTree(directory)
   }
 
   @Test func `what is written behind it, across the moment of putting aside`() throws {
@@ -66,7 +66,7 @@ import Testing
     #expect(try all(reader) == "3\n")
     try append("4\n", to: path)
     #expect(try all(reader) == "4\n")
-    try Files.removeTree(folder)
+    try Files.removeTree(directory)
   }
 
   @Test func `a slow reader skips no file after several rotations`() throws {
@@ -78,11 +78,11 @@ import Testing
     }
     #expect(try all(reader) == "1\n2\n3\n4\n")
     #expect(try all(LogFileReader(path: path, tailLines: 3)) == "2\n3\n4\n")
-    try Files.removeTree(folder)
+    try Files.removeTree(directory)
   }
 
   @Test func `no lines of a log that is not there`() throws {
     #expect(try all(LogFileReader(path: path, tailLines: 3)) == "")
-    try Files.removeTree(folder)
+    try Files.removeTree(directory)
   }
 }

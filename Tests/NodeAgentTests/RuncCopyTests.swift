@@ -21,7 +21,7 @@ import Testing
 
   @Test func `is executed in place of the file, and cannot be changed`() throws {
     try install(Files.read("/bin/true"))
-    copy.renew { installed }
+    copy.refresh { installed }
     let path = try copy.path(of: installed)
     #expect(try Files.linkTarget(path).hasPrefix("/memfd:runc"))
     #expect(try exitOfRun() == .exited(code: 0))
@@ -30,17 +30,17 @@ import Testing
 
   @Test func `gives way to an update at once`() throws {
     try install(Files.read("/bin/true"))
-    copy.renew { installed }
+    copy.refresh { installed }
     try install(Files.read("/bin/false"))
     #expect(try copy.path(of: installed) == installed)
-    copy.renew { installed }
+    copy.refresh { installed }
     #expect(try copy.path(of: installed) != installed)
     #expect(try exitOfRun() == .exited(code: 1))
   }
 
   @Test func `is not made of a script`() throws {
     try install("#!/bin/sh\nexec \"$0.real\" \"$@\"\n")
-    copy.renew { installed }
+    copy.refresh { installed }
     #expect(try copy.path(of: installed) == installed)
   }
 }

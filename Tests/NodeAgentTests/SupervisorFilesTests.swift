@@ -17,17 +17,17 @@ import Testing
   }
 
   @Test func `files that a loss of power tore leave a pod that is only torn down`() throws {
-    let folder = PodDirectory("/tmp/keelson-torn-\(Machine.randomWord())")
-    try folder.make()
-    defer { try? Files.removeTree(folder.path) }
+    let directory = PodDirectory("/tmp/keelson-torn-\(Machine.randomWord())")
+    try directory.create()
+    defer { try? Files.removeTree(directory.path) }
     for torn in [Bytes(), Bytes([0, 0, 0])] {
       for name in ["desired", "orders", "record"] {
-        try Files.replaceUnsynced("\(folder.path)/\(name)", with: torn)
+        try Files.replaceUnsynced("\(directory.path)/\(name)", with: torn)
       }
-      #expect(try folder.desired()?.isGone == true)
-      #expect(try folder.orders() == nil)
+      #expect(try directory.readSpec()?.isKeyDeleted == true)
+      #expect(try directory.readDesiredState() == nil)
       // A record is always synced: to take it for absent would start its attempts again.
-      #expect(throws: PodDirectoryError.self) { try folder.record() }
+      #expect(throws: PodDirectoryError.self) { try directory.readObservedState() }
     }
   }
 }

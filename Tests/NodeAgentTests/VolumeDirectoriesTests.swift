@@ -8,19 +8,19 @@ import Testing
 /// These need no privilege: the volumes belong to whoever runs the tests, and nothing is mounted.
 @Suite final class `Volumes on the host` {
   private let path = "/tmp/keelson-volumes-\(Machine.processID)-\(Machine.randomWord())"
-  private let folder: ProjectedDirectory
+  private let directory: ProjectedDirectory
 
   init() throws {
-    try Files.makeFolder(path)
+    try Files.makeDirectory(path)
     let status = try Files.status(path)
-    folder = ProjectedDirectory(
+    directory = ProjectedDirectory(
       path: path, owners: VolumeOwners(root: status.owner, sharedGroup: status.group))
   }
 
   deinit { try? Mounts.removeTree(path) }
 
   private func project(_ files: [ExactString: Bytes], mode: UInt32 = 0o644) throws {
-    try folder.ensure(files.mapValues { .init($0, mode: mode) })
+    try directory.ensure(files.mapValues { .init($0, mode: mode) })
   }
 
   private func statuses() throws -> Set<FileStatus> {
@@ -44,25 +44,25 @@ import Testing
   }
 
   @Test(arguments: ["old", "new"] as [Bytes])
-  func `a swap that was cut short is mended`(wanted: Bytes) throws {
+  func `a swap that was cut short is mended`(expected: Bytes) throws {
     try project(["a": "old"])
-    try Files.makeFolders(path + "/..2/a")
+    try Files.makeDirectories(path + "/..2/a")
     try Files.makeLink(path + "/..data_tmp", to: "..2")
     try Files.rename(path + "/a", to: path + "/stale")
-    try project(["a": wanted])
-    #expect(try Files.read(path + "/a") == wanted)
+    try project(["a": expected])
+    #expect(try Files.read(path + "/a") == expected)
     #expect(try Files.list(path).count == 3)
   }
 
   @Test func `a tree deeper than any path is removed, and no link is followed`() throws {
-    try Files.makeFolders(path + "/host/kept")
-    try Files.makeFolders(path + "/volumes/v")
-    try HostVolume(HostPath(path + "/host", .folder)).ensure(
+    try Files.makeDirectories(path + "/host/kept")
+    try Files.makeDirectories(path + "/volumes/v")
+    try HostVolume(HostPath(path + "/host", .directory)).ensure(
       linkedAt: path + "/volumes/h", group: nil)
-    var level = try Files.open(path + "/volumes/v", [.read, .folder])
+    var level = try Files.open(path + "/volumes/v", [.read, .directory])
     for _ in 0..<1100 {
-      try Files.makeFolder("deep", in: level)
-      level = try Files.open("deep", in: level, [.read, .folder])
+      try Files.makeDirectory("deep", in: level)
+      level = try Files.open("deep", in: level, [.read, .directory])
     }
     for _ in 0..<2 { try VolumeDirectories(PodDirectory(path)).remove() }
     #expect(try Files.list(path) == ["host"] && Files.exists(path + "/host/kept"))
@@ -70,13 +70,13 @@ import Testing
 
   @Test func `OnRootMismatch looks no further than the root`() throws {
     let file = path + "/host/file"
-    try Files.makeFolders(path + "/host")
+    try Files.makeDirectories(path + "/host")
     let modes = try [HostPath.GroupChange.onRootMismatch, .onRootMismatch, .always, nil].map {
       policy in
       try Files.replace(file, with: "", mode: 0o600)
       try Files.removeTree(path + "/link")
-      try HostVolume(HostPath(path + "/host", .folder, groupChange: policy))
-        .ensure(linkedAt: path + "/link", group: folder.owners.group)
+      try HostVolume(HostPath(path + "/host", .directory, groupChange: policy))
+        .ensure(linkedAt: path + "/link", group: directory.owners.group)
       return try Files.status(file).mode
     }
     #expect(modes == [0o660, 0o600, 0o660, 0o600])
@@ -84,11 +84,11 @@ import Testing
 
   @Test func `a local volume has one path, however the node's folder is spelled`() throws {
     let data = path + "/n1/volumes/v/files/data"
-    try Files.makeFolders(data)
+    try Files.makeDirectories(data)
     try Files.makeLink(path + "/link", to: "n1")
     for spelling in ["/n1", "/n1/", "/n1/../n1", "/link"] {
-      #expect(LocalVolume(serving: data, of: NodeDirectory(path + spelling)) != nil, "\(spelling)")
+      #expect(LocalVolume(atPath: data, of: NodeDirectory(path + spelling)) != nil, "\(spelling)")
     }
-    #expect(LocalVolume(serving: data, of: NodeDirectory(path)) == nil)
+    #expect(LocalVolume(atPath: data, of: NodeDirectory(path)) == nil)
   }
 }

@@ -8,7 +8,7 @@ import Testing
 @Suite struct `Empty fields` {
   private func dropped(_ text: String, _ kind: Kind) throws -> JSONValue {
     let object = try #require(try JSONValue(parsing: Bytes(text)).object)
-    return .object(EmptyFields.dropped(from: object, of: kind))
+    return .object(EmptyFields.removed(from: object, of: kind))
   }
 
   @Test(arguments: [
@@ -22,8 +22,8 @@ import Testing
       #"{"metadata":{"annotations":{"a":""}}}"#
     ),
   ])
-  func `what says nothing is dropped`(text: String, left: String) throws {
-    #expect(try dropped(text, .pod) == JSONValue(parsing: Bytes(left)))
+  func `what says nothing is dropped`(text: String, expected: String) throws {
+    #expect(try dropped(text, .pod) == JSONValue(parsing: Bytes(expected)))
   }
 
   @Test(arguments: [
@@ -42,7 +42,7 @@ import Testing
   }
 
   @Test func `schemas of custom resources keep the defaults that they give`() throws {
-    let kind = try #require(Kind.kept(plural: "customresourcedefinitions"))
+    let kind = try #require(Kind.stored(plural: "customresourcedefinitions"))
     let schema = { (inner: String) in
       #"{"spec":{"versions":[{"name":"v1","served":false,"storage":true,"schema":"#
         + #"{"openAPIV3Schema":{"type":"object","properties":{"a":"# + inner + "}}}}]}}"

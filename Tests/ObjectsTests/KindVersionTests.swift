@@ -20,7 +20,7 @@ import Testing
       "firstTimestamp": "1", "lastTimestamp": "2", "count": 3, "type": "Normal",
       "eventTime": nil, "reportingComponent": "c", "reportingInstance": "i",
     ])
-    let shown = KindVersion.shown(core, as: events)
+    let shown = KindVersion.served(core, as: events)
     #expect(
       shown
         == object([
@@ -31,7 +31,7 @@ import Testing
           "eventTime": nil, "reportingController": "c", "reportingInstance": "i",
         ]))
     #expect(KindVersion.stored(shown, of: .event) == core)
-    #expect(KindVersion.shown(core, as: .event) == core)
+    #expect(KindVersion.served(core, as: .event) == core)
   }
 
   /// https://kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale-walkthrough/
@@ -58,7 +58,7 @@ import Testing
         ],
       ],
     ])
-    let old = KindVersion.shown(new, as: autoscalerV1)
+    let old = KindVersion.served(new, as: autoscalerV1)
     #expect(old["spec"]?["targetCPUUtilizationPercentage"] == 50)
     #expect(old["spec"]?["metrics"] == nil)
     #expect(
@@ -82,7 +82,7 @@ import Testing
         "conditions": [["type": "AbleToScale", "status": "True"]], "desiredReplicas": 2,
       ],
     ])
-    let old = KindVersion.shown(new, as: autoscalerV1)
+    let old = KindVersion.served(new, as: autoscalerV1)
     #expect(old["spec"] == [:])
     #expect(KindVersion.stored(old, of: .horizontalPodAutoscaler) == new)
   }

@@ -8,7 +8,7 @@ import Testing
 
 /// Against bodies of stock kubectl, see `Fixtures/kubectl-protobuf/README.md`.
 @Suite struct `Objects in protobuf` {
-  private static let folder = Foundation.URL(filePath: #filePath).deletingLastPathComponent()
+  private static let directory = Foundation.URL(filePath: #filePath).deletingLastPathComponent()
     .deletingLastPathComponent().deletingLastPathComponent()
     .appending(path: "Fixtures/kubectl-protobuf")
 
@@ -19,18 +19,18 @@ import Testing
   ]
 
   private static func bytes(_ file: String) throws -> Bytes {
-    Bytes([UInt8](try Data(contentsOf: folder.appending(path: file))))
+    Bytes([UInt8](try Data(contentsOf: directory.appending(path: file))))
   }
 
   @Test(arguments: recorded)
   func `what kubectl sends is what it says`(name: String) throws {
     let sent = try ProtobufObject.decode(try Self.bytes("\(name).bin"))
-    let said = try #require(try JSONValue(parsing: try Self.bytes("\(name).json")).object)
-    #expect(Self.plain(.object(sent)) == Self.plain(.object(said)))
+    let printed = try #require(try JSONValue(parsing: try Self.bytes("\(name).json")).object)
+    #expect(Self.normalized(.object(sent)) == Self.normalized(.object(printed)))
   }
 
   /// kubectl fills the namespace in before it sends, and a nil list is told as null.
-  private static func plain(_ value: JSONValue) -> JSONValue {
+  private static func normalized(_ value: JSONValue) -> JSONValue {
     guard case .object(var object) = value else { return value }
     object.edit("metadata") { $0["namespace"] = nil }
     return .object(object)
@@ -133,11 +133,11 @@ import Testing
       for _ in 0..<200 {
         var mutant = body
         for _ in 0...random.below(4) {
-          let place = Int(random.below(UInt64(mutant.count)))
+          let index = Int(random.below(UInt64(mutant.count)))
           switch random.below(3) {
-          case 0: mutant[place] = UInt8(truncatingIfNeeded: random.next())
-          case 1: mutant.remove(at: place)
-          default: mutant.insert(UInt8(truncatingIfNeeded: random.next()), at: place)
+          case 0: mutant[index] = UInt8(truncatingIfNeeded: random.next())
+          case 1: mutant.remove(at: index)
+          default: mutant.insert(UInt8(truncatingIfNeeded: random.next()), at: index)
           }
         }
         do {

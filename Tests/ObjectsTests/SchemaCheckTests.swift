@@ -15,8 +15,8 @@ import Testing
       #expect(SchemaCheck.firstUndecodable(in: shared, type: variable) == nil)
       #expect(SchemaCheck.firstUndecodable(in: shared, type: port)?.path == "port")
       #expect(SchemaCheck.problems(in: shared, type: variable, requiresFields: false).count == 1)
-      #expect(EmptyFields.dropped(from: shared, type: "core.v1.ServicePort") == shared)
-      #expect(EmptyFields.dropped(from: shared, type: "core.v1.EnvVar")["value"] == nil)
+      #expect(EmptyFields.removed(from: shared, type: "core.v1.ServicePort") == shared)
+      #expect(EmptyFields.removed(from: shared, type: "core.v1.EnvVar")["value"] == nil)
     }
   }
 
@@ -82,10 +82,10 @@ import Testing
       #"unknown field "spec.containers[0].zz""#
     ),
   ])
-  func `in Kubernetes' words`(type: String, text: String, path: String, words: String) throws {
+  func `in Kubernetes' words`(type: String, text: String, path: String, message: String) throws {
     let problems = try problems(text, type, requiresFields: false)
     #expect(problems.map(\.path) == [path])
-    #expect(problems.map(\.kubernetesText) == [words])
+    #expect(problems.map(\.kubernetesText) == [message])
   }
 
   @Test(arguments: [
@@ -115,9 +115,9 @@ import Testing
       "metadata.zz: expected no such field, found an unknown field"
     ),
   ])
-  func `in plain words`(text: String, words: String) throws {
+  func `in plain words`(text: String, message: String) throws {
     let problems = try problems(text, "apps.v1.Deployment", requiresFields: false)
-    #expect(problems.map(\.description) == [words])
+    #expect(problems.map(\.description) == [message])
   }
 
   @Test func `fields that must be there`() throws {
@@ -183,12 +183,12 @@ import Testing
     ("2026-01-01 00:00:00Z", #"cannot parse " 00:00:00Z" as "T""#),
     ("2026-01-01T00:00:00Zx", #"extra text: "x""#),
   ])
-  func `times`(text: String, words: String?) throws {
+  func `times`(text: String, message: String?) throws {
     let type = try #require(schema.type("meta.v1.ObjectMeta"))
     let problems = SchemaCheck.problems(
       in: try #require(JSONValue.object(["creationTimestamp": .string(text)])), type: type)
-    guard let words else { return #expect(problems.isEmpty) }
-    #expect(problems.map(\.kubernetesText).first?.hasSuffix(words) == true, "\(problems)")
+    guard let message else { return #expect(problems.isEmpty) }
+    #expect(problems.map(\.kubernetesText).first?.hasSuffix(message) == true, "\(problems)")
   }
 
   @Test func `problems are bounded`() throws {
@@ -207,9 +207,9 @@ import Testing
   /// A value made by the schema fits its type; with a field more, that field is told of, and
   /// pruned.
   @Test func `made values fit, of every type`() throws {
-    var maker = ValueMaker(schema: schema, random: PRNG(seed: 21))
+    var generator = SchemaValueGenerator(schema: schema, random: PRNG(seed: 21))
     for type in schema.types where type.form == .fields {
-      let object = maker.object(type, depth: 5)
+      let object = generator.object(type, depth: 5)
       let problems = SchemaCheck.problems(in: object, type: type)
       #expect(problems.isEmpty, "\(type.name): \(problems)")
       #expect(SchemaCheck.pruned(object, type: type) == object)
@@ -223,18 +223,18 @@ import Testing
   }
 
   @Test func `mutated values never trap, of every type`() throws {
-    var maker = ValueMaker(schema: schema, random: PRNG(seed: 22))
+    var generator = SchemaValueGenerator(schema: schema, random: PRNG(seed: 22))
     var wrong = 0
     for _ in 0..<4 {
       for type in schema.types {
-        let object = maker.mutated(maker.object(type, depth: 4))
+        let object = generator.mutated(generator.object(type, depth: 4))
         let problems = SchemaCheck.problems(in: object, type: type)
         wrong += problems.isEmpty ? 0 : 1
         #expect(problems.count <= 32)
         let pruned = SchemaCheck.pruned(object, type: type)
-        let left = SchemaCheck.problems(in: pruned, type: type, requiresFields: false)
+        let remaining = SchemaCheck.problems(in: pruned, type: type, requiresFields: false)
         // Behind a wrong type nothing is pruned, and nothing is looked at either.
-        #expect(left.allSatisfy { !$0.kubernetesText.hasPrefix("unknown") }, "\(left)")
+        #expect(remaining.allSatisfy { !$0.kubernetesText.hasPrefix("unknown") }, "\(remaining)")
       }
     }
     #expect(wrong > 500)

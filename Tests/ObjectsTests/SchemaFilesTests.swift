@@ -12,7 +12,7 @@ import Testing
   }
 
   @Test func `every stored kind has a type`() {
-    for resource in ResourceTable.kubernetes.resources where resource.isKept {
+    for resource in ResourceTable.kubernetes.resources where resource.isStored {
       #expect(schema.type(of: resource.kind) != nil, "\(resource.kind)")
     }
   }

@@ -78,8 +78,8 @@ import Testing
     #expect(Kind.deployment.apiVersion == "apps/v1" && Kind.deployment.isNamespaced)
     #expect(Kind.lease.apiVersion == "coordination.k8s.io/v1")
     #expect(Kind.pod.apiVersion == "v1" && !Kind.node.isNamespaced)
-    #expect(Kind.kept(plural: "widgets") == nil)
-    #expect(Kind.kept(apiVersion: "apps/v1", name: "ReplicaSet") == .replicaSet)
+    #expect(Kind.stored(plural: "widgets") == nil)
+    #expect(Kind.stored(apiVersion: "apps/v1", name: "ReplicaSet") == .replicaSet)
   }
 
   @Test(arguments: [
@@ -109,16 +109,16 @@ import Testing
     let table = ResourceTable.kubernetes
     #expect(table.resources.count == 68)
     let pods = try #require(table.resource(apiVersion: "v1", kind: "Pod"))
-    #expect(pods.isKept && pods.shortNames == ["po"] && pods.categories == ["all"])
+    #expect(pods.isStored && pods.shortNames == ["po"] && pods.categories == ["all"])
     #expect(pods.storageVersionHash == "xPOwRZ+Yhw8=" && pods.verbs.contains("watch"))
     #expect(pods.subresources.map(\.name).contains("eviction"))
     #expect(pods.subresources.first { $0.name == "eviction" }?.kind == "policy/v1/Eviction")
     let bindings = try #require(table.resource(named: "bindings"))
-    #expect(!bindings.isKept && bindings.verbs == ["create"])
+    #expect(!bindings.isStored && bindings.verbs == ["create"])
   }
 }
 
-extension ValueType {
+extension FieldType {
   /// The type at the bottom of lists and maps.
   fileprivate var typeName: String? {
     switch self {

@@ -29,26 +29,26 @@ import Testing
     var limits = QueryLimits()
     limits.workMax = 400_000
     #expect(try values("rate({'a.b'}[20h])", limits: limits).count == 1001)
-    #expect(throws: EvaluationError.tooMuchWork) {
+    #expect(throws: QueryEvaluationError.tooMuchWork) {
       try values("quantile_over_time(0.5, {'a.b'}[20h])", limits: limits)
     }
     let doubled = (0..<60).reduce("{'a.b'}") { inner, _ in
       "label_join(\(inner), 'x', '-', 'x', 'x')"
     }
-    #expect(throws: EvaluationError.tooMuchWork) { try values(doubled, limits: limits) }
+    #expect(throws: QueryEvaluationError.tooMuchWork) { try values(doubled, limits: limits) }
   }
 
   @Test func `is refused before it holds too many samples`() {
-    #expect(throws: EvaluationError.tooManySamples(limit: 20_000_000)) {
+    #expect(throws: QueryEvaluationError.tooManySamples(limit: 20_000_000)) {
       try values("max_over_time(vector(1)[200y:1ms])")
     }
   }
 
   @Test(arguments: [("(", ")"), ("-", ""), ("", "+1"), ("1^", ""), ("abs(", ")"), ("sum(", ")")])
-  func `nests up to a limit`(before: String, behind: String) throws {
+  func `nests up to a limit`(prefix: String, suffix: String) throws {
     func nested(_ depth: Int) -> String {
-      String(repeating: before, count: depth) + "vector(1)"
-        + String(repeating: behind, count: depth)
+      String(repeating: prefix, count: depth) + "vector(1)"
+        + String(repeating: suffix, count: depth)
     }
     #expect(try values(nested(198)).count == 1001)
     let error = #expect(throws: ParseError.self) { try Query(nested(10_000)) }

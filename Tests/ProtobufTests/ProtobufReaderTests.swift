@@ -146,8 +146,8 @@ private struct Sample: ProtobufMessage {
     for _ in 0..<20_000 {
       var mutated = encoded
       for _ in 0..<Int.random(in: 1...4, using: &random) {
-        let place = Int.random(in: 0..<mutated.count, using: &random)
-        mutated[place] = UInt8.random(in: 0...255, using: &random)
+        let position = Int.random(in: 0..<mutated.count, using: &random)
+        mutated[position] = UInt8.random(in: 0...255, using: &random)
       }
       mutated.removeLast(Int.random(in: 0..<mutated.count, using: &random) / 8)
       guard let message = try? Sample(decoding: Bytes(mutated)) else { continue }

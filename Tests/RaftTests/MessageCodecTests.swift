@@ -73,7 +73,7 @@ import Testing
     var random = PRNG(seed: seed)
     var cluster = TestCluster(voters: [1, 2, 3], seed: seed)
     if random.chance(Ratio(1, in: 2)) { cluster.elect(1) }
-    var taken = 0
+    var decodedCount = 0
     for _ in 0..<400 {
       var bytes = Self.encode(Self.bodies[random.below(Self.bodies.count)]).array
       for _ in 0..<random.below(4) {
@@ -81,7 +81,7 @@ import Testing
       }
       let message: Message
       do { message = try MessageCodec.decode(Bytes(bytes)) } catch { continue }
-      taken += 1
+      decodedCount += 1
       // Terms that leap would leave the node deaf for the rest.
       let term = Term(min(message.term.value, cluster[1].node.term.value + 1))
       let to: NodeID = 1
@@ -92,7 +92,7 @@ import Testing
       if random.chance(Ratio(1, in: 8)) { cluster.completeStore(1) }
       if random.chance(Ratio(1, in: 8)) { cluster.tick(1) }
     }
-    #expect(taken > 100)
+    #expect(decodedCount > 100)
   }
 
   @Test func `configurations come back, and anything else is refused`() {

@@ -25,9 +25,9 @@ import Testing
   @Test func `5.1 a request of an earlier term is refused with the current one`() {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.load(1, term: 5)
-    let answers = cluster.receive(
+    let responses = cluster.receive(
       1, from: 2, term: 4, .append(previous: .zero, entries: [], commit: .zero))
-    #expect(answers.map(\.term) == [5])
+    #expect(responses.map(\.term) == [5])
     #expect(cluster[1].node.leader == nil)
     let vote = cluster.receive(1, from: 2, term: 4, .vote(last: .zero, isTransfer: false))
     #expect(vote.map(\.body) == [.voteResponse(granted: false)])
@@ -49,11 +49,11 @@ import Testing
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1)
     cluster.tick(1)
-    let beats = cluster.network.filter { message in
+    let heartbeats = cluster.network.filter { message in
       if case .heartbeat = message.body { return true }
       return false
     }
-    #expect(beats.map(\.to) == [2, 3])
+    #expect(heartbeats.map(\.to) == [2, 3])
   }
 
   @Test func `5.2 an election adds one to the term, votes for itself and asks everybody`() {
@@ -76,14 +76,14 @@ import Testing
     (5, 4, 0, .leader), (5, 2, 0, .leader), (5, 1, 3, .follower), (5, 1, 2, .candidate),
     (5, 0, 4, .follower),
   ])
-  func `5.2 a majority elects`(voters: Int, grants: Int, refusals: Int, role: Role) {
+  func `5.2 a majority elects`(voters: Int, grants: Int, rejections: Int, role: Role) {
     var cluster = TestCluster(voters: Array(1...UInt64(voters)))
     cluster.step(1, .campaign)
     for voter in 0..<voters / 2 {
       _ = cluster.receive(1, from: UInt64(voter) + 2, term: 1, .preVoteResponse(granted: true))
     }
     while !cluster[1].stores.isEmpty { cluster.completeStore(1) }
-    for vote in 0..<grants + refusals {
+    for vote in 0..<grants + rejections {
       _ = cluster.receive(
         1, from: UInt64(vote) + 2, term: 1, .voteResponse(granted: vote < grants))
     }
@@ -99,8 +99,8 @@ import Testing
   ) {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.load(1, term: 1, vote: vote)
-    let answers = cluster.receive(1, from: from, term: 1, .vote(last: .zero, isTransfer: false))
-    #expect(answers.map(\.body) == [.voteResponse(granted: isGranted)])
+    let responses = cluster.receive(1, from: from, term: 1, .vote(last: .zero, isTransfer: false))
+    #expect(responses.map(\.body) == [.voteResponse(granted: isGranted)])
     #expect(cluster[1].disk.hardState.vote == (isGranted ? NodeID(from) : vote.map { NodeID($0) }))
   }
 
@@ -151,10 +151,10 @@ import Testing
   ) {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.load(1, term: 2, logTerms: own)
-    let answers = cluster.receive(1, from: 2, term: 3, .vote(last: last, isTransfer: false))
-    #expect(answers.map(\.body) == [.voteResponse(granted: isGranted)])
-    let preAnswers = cluster.receive(1, from: 3, term: 9, .preVote(last: last))
-    #expect(preAnswers.map(\.body) == [.preVoteResponse(granted: isGranted)])
+    let responses = cluster.receive(1, from: 2, term: 3, .vote(last: last, isTransfer: false))
+    #expect(responses.map(\.body) == [.voteResponse(granted: isGranted)])
+    let preVoteResponses = cluster.receive(1, from: 3, term: 9, .preVote(last: last))
+    #expect(preVoteResponses.map(\.body) == [.preVoteResponse(granted: isGranted)])
   }
 }
 
@@ -174,7 +174,7 @@ import Testing
     #expect(cluster[1].node.commitIndex == 1, "the leader's own copy is not durable yet")
     cluster.completeStore(1)
     #expect(cluster[1].node.commitIndex == 2)
-    cluster.settle()
+    cluster.runUntilIdle()
     #expect(cluster[2].node.commitIndex == 2 && cluster[3].node.commitIndex == 2)
     #expect(cluster[3].applied[2]?.payload == "x")
   }
@@ -205,10 +205,10 @@ import Testing
     // The third votes; the paper's leader wins by nodes that are not shown.
     cluster.elect(1)
     #expect(cluster[1].node.role == .leader)
-    let wanted = cluster[1].node.entries(from: 1, through: 11)
-    #expect(wanted.map(\.term) == [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 9])
-    #expect(cluster[2].node.entries(from: 1, through: cluster[2].node.lastIndex) == wanted)
-    #expect(cluster[2].disk.entries == wanted)
+    let expected = cluster[1].node.entries(from: 1, through: 11)
+    #expect(expected.map(\.term) == [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 9])
+    #expect(cluster[2].node.entries(from: 1, through: cluster[2].node.lastIndex) == expected)
+    #expect(cluster[2].disk.entries == expected)
   }
 
   @Test func `5.3 an append that does not follow on is refused with a hint of where it may`() {
@@ -241,10 +241,10 @@ import Testing
     let falling = Entry(id: EntryID(term: 1, index: 2), kind: .command, payload: "x")
     let gap = Entry(id: EntryID(term: 2, index: 3), kind: .command, payload: "x")
     for entry in [falling, gap] {
-      let answers = cluster.receive(
+      let responses = cluster.receive(
         1, from: 2, term: 3,
         .append(previous: EntryID(term: 2, index: 1), entries: [entry], commit: .zero))
-      #expect(answers.isEmpty)
+      #expect(responses.isEmpty)
       #expect(cluster[1].node.lastIndex == 1)
     }
   }
@@ -256,7 +256,7 @@ import Testing
     cluster.load(2, term: 2, logTerms: [1])
     cluster.load(3, term: 2, logTerms: [1])
     cluster.step(1, .campaign)
-    cluster.settle { message in
+    cluster.runUntilIdle { message in
       guard case .append(_, let entries, _) = message.body else { return false }
       return entries.contains { $0.term > 2 }
     }
@@ -275,12 +275,12 @@ import Testing
     cluster.elect(1)
     try cluster.proposeConfiguration(1, ClusterConfiguration(voters: [2, 3]))
     #expect(cluster[1].node.configuration.isJoint)
-    cluster.settle()
+    cluster.runUntilIdle()
     #expect(cluster[1].node.role == .follower)
     #expect(cluster[2].node.configuration == ClusterConfiguration(voters: [2, 3]))
     cluster.step(3, .disconnected(1))
     cluster.step(2, .disconnected(1))
-    cluster.settle()
+    cluster.runUntilIdle()
     #expect(cluster[2].node.role == .leader || cluster[3].node.role == .leader)
   }
 
@@ -288,11 +288,11 @@ import Testing
     var cluster = TestCluster(voters: [1, 2, 3], spare: [4, 5])
     cluster.elect(1)
     try cluster.proposeConfiguration(1, ClusterConfiguration(voters: [1, 4, 5]))
-    cluster.settle { $0.to == 4 || $0.to == 5 }
+    cluster.runUntilIdle { $0.to == 4 || $0.to == 5 }
     #expect(cluster[1].node.commitIndex == 1, "only the old majority holds it")
     for _ in 0..<3 {
       cluster.tick(1)
-      cluster.settle { $0.to == 2 || $0.to == 3 }
+      cluster.runUntilIdle { $0.to == 2 || $0.to == 3 }
     }
     #expect(cluster[1].node.configuration == ClusterConfiguration(voters: [1, 4, 5]))
     #expect(cluster[4].node.commitIndex == 3)
@@ -307,10 +307,10 @@ import Testing
     #expect(cluster[1].node.configuration.isJoint)
     cluster.step(2, .disconnected(1))
     cluster.step(3, .disconnected(1))
-    cluster.settle { $0.to == 1 || $0.from == 1 }
+    cluster.runUntilIdle { $0.to == 1 || $0.from == 1 }
     cluster.tick(2)
     cluster.tick(3)
-    cluster.settle()
+    cluster.runUntilIdle()
     #expect(cluster[1].node.role == .follower)
     #expect(cluster[1].node.configuration == ClusterConfiguration(voters: [1, 2, 3]))
   }
@@ -319,11 +319,11 @@ import Testing
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1) { $0.to == 3 }
     for value in 0..<5 { try cluster.propose(1, Bytes("\(value)")) }
-    cluster.settle { $0.to == 3 }
+    cluster.runUntilIdle { $0.to == 3 }
     cluster.step(1, .compacted(through: 6))
     #expect(cluster[1].node.firstIndex == 7)
     cluster.tick(1)
-    cluster.settle()
+    cluster.runUntilIdle()
     let offer = cluster[3].effects.compactMap { effect -> SnapshotMetadata? in
       guard case .installSnapshot(let metadata, from: 1) = effect else { return nil }
       return metadata
@@ -333,7 +333,7 @@ import Testing
     cluster[3].disk.snapshot = offer[0]
     cluster.step(3, .snapshotInstalled(offer[0]))
     try cluster.propose(1, "after")
-    cluster.settle()
+    cluster.runUntilIdle()
     #expect(cluster[3].node.commitIndex == 7)
     #expect(cluster[3].node.entries(from: 7, through: 7).map(\.payload) == ["after"])
   }
@@ -342,6 +342,6 @@ import Testing
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1)
     #expect(cluster[2].applied[1]?.kind == .empty)
-    #expect(cluster[1].node.isLeaderSettled)
+    #expect(cluster[1].node.hasCommittedInTerm)
   }
 }

@@ -48,8 +48,8 @@ import Testing
       }
     }
     let granted = Set(nodes.filter { votes[$0] == true })
-    let hopeful = Set(nodes.filter { votes[$0] != false })
-    let expected: Quorum.Outcome = wins(granted) ? .won : wins(hopeful) ? .open : .lost
+    let notRejected = Set(nodes.filter { votes[$0] != false })
+    let expected: Quorum.Outcome = wins(granted) ? .won : wins(notRejected) ? .pending : .lost
     let configuration = ClusterConfiguration(voters: voters, outgoing: outgoing)
     #expect(Quorum.outcome(of: configuration) { votes[$0] } == expected)
   }

@@ -5,9 +5,9 @@ import Testing
 /// A seeded run of several nodes over a hostile network, watched for what Raft promises (Raft
 /// Figure 3). Messages are lost, doubled and reordered beyond what connections do; nodes crash at
 /// any step and restart from what was durable.
-struct HostileRun {
+struct RaftFaultRun {
   /// A fault in the code that carries the effects out, which the properties must notice.
-  enum Sabotage: CaseIterable {
+  enum InjectedBug: CaseIterable {
     case none
     /// Votes and accepted appends leave before they are durable.
     case sendsBeforeStored
@@ -27,8 +27,8 @@ struct HostileRun {
 
   var cluster: TestCluster
   var random: PRNG
-  let sabotage: Sabotage
-  let hostility: Ratio
+  let injectedBug: InjectedBug
+  let faultRate: Ratio
   /// How long a partition lasts.
   let partitionSteps: Int
   var violations: [String] = []
@@ -40,14 +40,14 @@ struct HostileRun {
   /// The greatest index known committed when each read began.
   var reads: [NodeID: [ReadContext: LogIndex]] = [:]
   var nextRead: UInt64 = 0
-  var readsAnswered = 0
+  var readsCompleted = 0
   var proposals: UInt64 = 0
   var snapshotsInstalled = 0
-  var changesMade = 0
+  var membershipChanges = 0
 
-  init(seed: UInt64, sabotage: Sabotage = .none) {
+  init(seed: UInt64, injectedBug: InjectedBug = .none) {
     random = PRNG(seed: seed)
-    hostility = Ratio(UInt64(random.below(4)), in: 3 + random.below(4 as UInt64))
+    faultRate = Ratio(UInt64(random.below(4)), in: 3 + random.below(4 as UInt64))
     partitionSteps = 250 + random.below(750)
     let size = random.chance(Ratio(1, in: 3)) ? 5 : 3
     cluster = TestCluster(
@@ -55,43 +55,43 @@ struct HostileRun {
       logTailBytesMax: random.below(400), appendBytesMax: 1 + random.below(60),
       inflightBytesMax: 1 + random.below(200), logLackedBytesMax: seed % 4 == 3 ? 600 : 0,
       seed: seed)
-    self.sabotage = sabotage
+    self.injectedBug = injectedBug
   }
 
   mutating func run(steps: Int) {
     var partition: Set<NodeID> = []
     for step in 0..<steps where violations.isEmpty {
       if step % partitionSteps == 0 {
-        let isCut = isHostile()
-        partition = Set(cluster.ids.filter { _ in isCut && random.chance(Ratio(1, in: 3)) })
+        let isPartitioned = shouldInjectFault()
+        partition = Set(cluster.ids.filter { _ in isPartitioned && random.chance(Ratio(1, in: 3)) })
       }
-      move(partition: partition)
+      performRandomAction(partition: partition)
     }
     if violations.isEmpty { heal() }
     compareLogs()
   }
 
-  private mutating func move(partition: Set<NodeID>) {
+  private mutating func performRandomAction(partition: Set<NodeID>) {
     let id = cluster.ids[random.below(cluster.ids.count)].value
     switch random.below(100) {
     case 0..<18: act(id) { $0.step(id, .tick) }
     case 18..<62: deliver(partition: partition)
     case 62..<80:
       act(id) { $0.completeStore(id) }
-      if sabotage == .hardStateForgotten, random.chance(Ratio(1, in: 4)) { restart(id) }
-    case 80..<88: propose(leaderOr(id))
-    case 88..<92: beginRead(leaderOr(id))
-    case 92..<94: if isHostile() { restart(id) }
+      if injectedBug == .hardStateForgotten, random.chance(Ratio(1, in: 4)) { restart(id) }
+    case 80..<88: propose(preferLeader(id))
+    case 88..<92: startRead(preferLeader(id))
+    case 92..<94: if shouldInjectFault() { restart(id) }
     case 94..<96: compact(id)
     case 96..<97:
-      guard isHostile() else { return }
+      guard shouldInjectFault() else { return }
       let other = cluster.ids[random.below(cluster.ids.count)]
       act(id) { $0.step(id, .disconnected(other)) }
     case 97..<98:
-      guard isHostile() else { return }
+      guard shouldInjectFault() else { return }
       let other = cluster.ids[random.below(cluster.ids.count)]
       act(id) { $0.step(id, .transferLeadership(to: other)) }
-    case 98..<99: change(id)
+    case 98..<99: changeMembership(id)
     default:
       if !cluster.network.isEmpty {
         let copy = cluster.network[random.below(cluster.network.count)]
@@ -101,7 +101,7 @@ struct HostileRun {
   }
 
   /// Any node, but mostly one that believes to lead: there may be several.
-  private mutating func leaderOr(_ id: UInt64) -> UInt64 {
+  private mutating func preferLeader(_ id: UInt64) -> UInt64 {
     let leaders = cluster.ids.filter { cluster[$0.value].node.role == .leader }
     guard !leaders.isEmpty, random.chance(Ratio(3, in: 4)) else { return id }
     return leaders[random.below(leaders.count)].value
@@ -113,10 +113,10 @@ struct HostileRun {
     let position = random.chance(Ratio(3, in: 4)) ? 0 : random.below(cluster.network.count)
     let message = forge(cluster.network[position])
     cluster.network[position] = message
-    let isCut = partition.contains(message.from) != partition.contains(message.to)
-    if isCut || (random.chance(Ratio(1, in: 30)) && isHostile()) {
+    let isPartitioned = partition.contains(message.from) != partition.contains(message.to)
+    if isPartitioned || (random.chance(Ratio(1, in: 30)) && shouldInjectFault()) {
       cluster.network.remove(at: position)
-      forgeAnswer(to: message)
+      forgeResponse(to: message)
     } else {
       act(message.to.value) { $0.deliver(at: position) }
     }
@@ -124,7 +124,7 @@ struct HostileRun {
 
   private func forge(_ message: Message) -> Message {
     var body = message.body
-    switch (sabotage, message.body) {
+    switch (injectedBug, message.body) {
     case (.votesForged, .voteResponse): body = .voteResponse(granted: true)
     case (.appendsForged, .appendRejected(let rejected, _)):
       body = .appendAccepted(match: rejected)
@@ -133,54 +133,54 @@ struct HostileRun {
     return Message(from: message.from, to: message.to, term: message.term, body: body)
   }
 
-  private mutating func forgeAnswer(to message: Message) {
-    guard sabotage == .readsForged, case .heartbeat(_, let read) = message.body else { return }
-    let answer = Message(
+  private mutating func forgeResponse(to message: Message) {
+    guard injectedBug == .readsForged, case .heartbeat(_, let read) = message.body else { return }
+    let response = Message(
       from: message.to, to: message.from, term: message.term, body: .heartbeatResponse(read: read))
-    act(message.from.value) { $0.step(message.from.value, .received(answer)) }
+    act(message.from.value) { $0.step(message.from.value, .received(response)) }
   }
 
   /// Some runs are rougher than others: an always failing cluster gets little done.
-  private mutating func isHostile() -> Bool { random.chance(hostility) }
+  private mutating func shouldInjectFault() -> Bool { random.chance(faultRate) }
 
   private mutating func act(_ id: UInt64, _ action: (inout TestCluster) -> Void) {
     guard cluster[id].isUp else { return }
     let before = cluster[id].effects.count
     action(&cluster)
-    if sabotage == .storesForged, let last = cluster[id].stores.last {
+    if injectedBug == .storesForged, let last = cluster[id].stores.last {
       cluster[id].held.forEach { cluster.network.append($0.message) }
       cluster[id].held = []
-      cluster.step(id, .stored(last.sequence))
+      cluster.step(id, .persisted(last.sequence))
       // The disk itself gets it later, unless a crash comes first.
     }
-    if sabotage == .sendsBeforeStored {
+    if injectedBug == .sendsBeforeStored {
       cluster[id].held.forEach { cluster.network.append($0.message) }
       cluster[id].held = []
     }
     let fresh = Array(cluster[id].effects[before...])
     cluster[id].effects = []
-    for effect in fresh { watch(effect, at: NodeID(id)) }
+    for effect in fresh { checkEffect(effect, at: NodeID(id)) }
   }
 
-  private mutating func watch(_ effect: RaftEffect, at id: NodeID) {
+  private mutating func checkEffect(_ effect: RaftEffect, at id: NodeID) {
     switch effect {
-    case .roleChanged(let change):
-      guard change.role == .leader else { return }
-      if let other = leaders[change.term], other != id {
-        violations.append("election safety: \(other) and \(id) lead term \(change.term)")
+    case .roleChanged(let roleChange):
+      guard roleChange.role == .leader else { return }
+      if let other = leaders[roleChange.term], other != id {
+        violations.append("election safety: \(other) and \(id) lead term \(roleChange.term)")
       }
-      leaders[change.term] = id
+      leaders[roleChange.term] = id
       checkCompleteness(of: id)
     case .committed:
       checkCommitted(by: id)
     case .readReady(let context, let index):
-      readsAnswered += 1
+      readsCompleted += 1
       if let floor = reads[id]?[context], index < floor {
         violations.append("stale read: \(index) answers a read begun at \(floor)")
       }
     case .installSnapshot(let metadata, let leader):
       install(metadata, from: leader, at: id)
-    case .store, .send, .sendWhenStored, .readFailed, .sendSnapshot:
+    case .persist, .send, .sendAfterPersist, .readFailed, .sendSnapshot:
       break
     }
   }
@@ -224,7 +224,7 @@ struct HostileRun {
     }
   }
 
-  private mutating func beginRead(_ id: UInt64) {
+  private mutating func startRead(_ id: UInt64) {
     guard cluster[id].isUp else { return }
     nextRead += 1
     let context = ReadContext(nextRead)
@@ -234,8 +234,8 @@ struct HostileRun {
 
   private mutating func restart(_ id: UInt64) {
     reads[NodeID(id)] = [:]
-    if sabotage == .hardStateForgotten { cluster[id].disk.hardState = HardState() }
-    if sabotage == .lastEntryLost, !cluster[id].disk.entries.isEmpty {
+    if injectedBug == .hardStateForgotten { cluster[id].disk.hardState = HardState() }
+    if injectedBug == .lastEntryLost, !cluster[id].disk.entries.isEmpty {
       cluster[id].disk.entries.removeLast()
     }
     cluster.restart(id)
@@ -256,7 +256,7 @@ struct HostileRun {
   /// The transfer of the state itself is not Raft's: here it succeeds at once or is refused.
   private mutating func install(_ metadata: SnapshotMetadata, from leader: NodeID, at id: NodeID) {
     guard random.chance(Ratio(4, in: 5)) else {
-      act(id.value) { $0.step(id.value, .snapshotRefused) }
+      act(id.value) { $0.step(id.value, .snapshotRejected) }
       if random.chance(Ratio(1, in: 2)) {
         act(leader.value) { $0.step(leader.value, .snapshotFailed(to: id)) }
       }
@@ -268,27 +268,27 @@ struct HostileRun {
     act(id.value) { $0.step(id.value, .snapshotInstalled(metadata)) }
   }
 
-  private mutating func change(_ id: UInt64) {
+  private mutating func changeMembership(_ id: UInt64) {
     guard cluster[id].isUp, cluster[id].node.role == .leader else { return }
     let picked = cluster.ids.filter { _ in random.chance(Ratio(3, in: 4)) }
     guard picked.count >= 2 else { return }
     let learners = cluster.ids.filter { !picked.contains($0) && random.chance(Ratio(1, in: 2)) }
     let target = ClusterConfiguration(voters: picked, learners: learners)
-    var isMade = false
+    var isCreated = false
     act(id) { cluster in
       do {
         try cluster.proposeConfiguration(id, target)
-        isMade = true
+        isCreated = true
       } catch {
         return
       }
     }
-    if isMade { changesMade += 1 }
+    if isCreated { membershipChanges += 1 }
   }
 
   /// Without faults the cluster elects a leader that commits again.
   private mutating func heal() {
-    guard sabotage == .none else { return }
+    guard injectedBug == .none else { return }
     let goal = highestCommitted
     for round in 0..<400 {
       for id in cluster.ids { act(id.value) { $0.step(id.value, .tick) } }
@@ -302,7 +302,7 @@ struct HostileRun {
         }
       }
       guard round % 10 == 9 else { continue }
-      let leader = cluster.ids.first { cluster[$0.value].node.isLeaderSettled }
+      let leader = cluster.ids.first { cluster[$0.value].node.hasCommittedInTerm }
       if let leader, highestCommitted <= goal { propose(leader.value) }
       if let leader, highestCommitted > goal {
         let members = cluster[leader.value].node.configuration.members
@@ -344,7 +344,7 @@ struct HostileRun {
 @Suite struct `Raft's safety properties over a hostile network` {
   @Test(arguments: UInt64(1)...40)
   func `hold at every seed, and the cluster heals`(seed: UInt64) {
-    var run = HostileRun(seed: seed)
+    var run = RaftFaultRun(seed: seed)
     run.run(steps: 4_000)
     #expect(run.violations == [])
     #expect(run.highestCommitted > .zero)
@@ -356,23 +356,23 @@ struct HostileRun {
     var changes = 0
     var terms = 0
     for seed in UInt64(100)...110 {
-      var run = HostileRun(seed: seed)
+      var run = RaftFaultRun(seed: seed)
       run.run(steps: 4_000)
-      reads += run.readsAnswered
+      reads += run.readsCompleted
       snapshots += run.snapshotsInstalled
-      changes += run.changesMade
+      changes += run.membershipChanges
       terms += run.leaders.count
     }
     #expect(reads > 100 && snapshots > 10 && changes > 10 && terms > 30)
   }
 
-  @Test(arguments: HostileRun.Sabotage.allCases.filter { $0 != .none })
-  func `are seen broken when the disk or the messages lie`(sabotage: HostileRun.Sabotage) {
-    let caught = (UInt64(1)...400).contains { seed in
-      var run = HostileRun(seed: seed, sabotage: sabotage)
+  @Test(arguments: RaftFaultRun.InjectedBug.allCases.filter { $0 != .none })
+  func `are seen broken when the disk or the messages lie`(injectedBug: RaftFaultRun.InjectedBug) {
+    let isDetected = (UInt64(1)...400).contains { seed in
+      var run = RaftFaultRun(seed: seed, injectedBug: injectedBug)
       run.run(steps: 3_000)
       return !run.violations.isEmpty
     }
-    #expect(caught, "400 seeds saw nothing wrong")
+    #expect(isDetected, "400 seeds saw nothing wrong")
   }
 }

@@ -9,14 +9,14 @@ struct TestCluster {
     /// What a restart finds.
     var disk: RecoveredState
     /// Stores asked for and not yet durable, in order.
-    var stores: [StoreRequest] = []
+    var stores: [PersistRequest] = []
     /// Messages that wait for a store.
-    var held: [(behind: StoreSequence, message: Message)] = []
+    var held: [(behind: PersistSequence, message: Message)] = []
     var isUp = true
     var starts: UInt64 = 0
     /// The entries told committed, by index; what the state machine would have applied.
     var applied: [LogIndex: Entry] = [:]
-    var answers: [ReadContext: LogIndex?] = [:]
+    var readResults: [ReadContext: LogIndex?] = [:]
     var effects: [RaftEffect] = []
   }
 
@@ -39,7 +39,7 @@ struct TestCluster {
       RaftConfiguration(
         id: id, electionTicks: electionTicks, seed: seed &* 1_000_003 &+ id.value,
         appendBytesMax: appendBytesMax, inflightBytesMax: inflightBytesMax,
-        logTailBytesMax: logTailBytesMax, logLackedBytesMax: logLackedBytesMax)
+        logTailBytesMax: logTailBytesMax, logCatchUpBytesMax: logLackedBytesMax)
     }
     ids = (voters + learners + spare).map { NodeID($0) }.sorted()
     for id in ids {
@@ -69,7 +69,7 @@ struct TestCluster {
     guard self[id].isUp else { return [] }
     var effects: [RaftEffect] = []
     self[id].node.step(event, into: &effects)
-    carryOut(effects, at: id)
+    apply(effects, at: id)
     return effects
   }
 
@@ -77,7 +77,7 @@ struct TestCluster {
   mutating func propose(_ id: UInt64, _ payload: Bytes) throws(ProposalError) -> [RaftEffect] {
     var effects: [RaftEffect] = []
     _ = try self[id].node.propose(payload, into: &effects)
-    carryOut(effects, at: id)
+    apply(effects, at: id)
     return effects
   }
 
@@ -87,19 +87,19 @@ struct TestCluster {
   ) throws(ProposalError) -> [RaftEffect] {
     var effects: [RaftEffect] = []
     _ = try self[id].node.proposeConfiguration(target, into: &effects)
-    carryOut(effects, at: id)
+    apply(effects, at: id)
     return effects
   }
 
-  private mutating func carryOut(_ effects: [RaftEffect], at id: UInt64) {
+  private mutating func apply(_ effects: [RaftEffect], at id: UInt64) {
     self[id].effects += effects
     for effect in effects {
       switch effect {
-      case .store(let request):
+      case .persist(let request):
         self[id].stores.append(request)
       case .send(let message):
         network.append(message)
-      case .sendWhenStored(let message):
+      case .sendAfterPersist(let message):
         if let last = self[id].stores.last {
           self[id].held.append((last.sequence, message))
         } else {
@@ -115,9 +115,9 @@ struct TestCluster {
           }
         }
       case .readReady(let context, let index):
-        self[id].answers[context] = .some(index)
+        self[id].readResults[context] = .some(index)
       case .readFailed(let context):
-        self[id].answers[context] = .some(nil)
+        self[id].readResults[context] = .some(nil)
       case .roleChanged, .sendSnapshot, .installSnapshot:
         break
       }
@@ -133,7 +133,7 @@ struct TestCluster {
     let ready = self[id].held.filter { $0.behind <= request.sequence }
     self[id].held.removeAll { $0.behind <= request.sequence }
     network += ready.map(\.message)
-    step(id, .stored(request.sequence))
+    step(id, .persisted(request.sequence))
   }
 
   /// Delivers the message at a position of the network.
@@ -156,18 +156,18 @@ struct TestCluster {
     configuration.seed = configuration.seed &+ self[id].starts &* 7_919
     self[id].node = RaftNode(configuration: configuration, recovered: self[id].disk)
     self[id].applied = [:]
-    self[id].answers = [:]
+    self[id].readResults = [:]
     self[id].isUp = true
   }
 
   /// Completes stores and delivers messages, first come first served, until nothing moves.
-  /// `isCut` says which messages are lost.
-  mutating func settle(isCut: (Message) -> Bool = { _ in false }) {
+  /// `isDropped` says which messages are lost.
+  mutating func runUntilIdle(isDropped: (Message) -> Bool = { _ in false }) {
     for _ in 0..<100_000 {
       if let id = ids.first(where: { !self[$0.value].stores.isEmpty && self[$0.value].isUp }) {
         completeStore(id.value)
       } else if let message = network.first {
-        if isCut(message) { network.removeFirst() } else { deliver(at: 0) }
+        if isDropped(message) { network.removeFirst() } else { deliver(at: 0) }
       } else {
         return
       }
@@ -204,15 +204,15 @@ struct TestCluster {
   }
 
   /// Makes `id` the leader and commits its first entry.
-  mutating func elect(_ id: UInt64, isCut: (Message) -> Bool = { _ in false }) {
+  mutating func elect(_ id: UInt64, isDropped: (Message) -> Bool = { _ in false }) {
     step(id, .campaign)
-    settle(isCut: isCut)
+    runUntilIdle(isDropped: isDropped)
   }
 }
 
 extension RecoveredState {
   /// What the disk holds after a store.
-  mutating func write(_ request: StoreRequest) {
+  mutating func write(_ request: PersistRequest) {
     if let hardState = request.hardState { self.hardState = hardState }
     guard let first = request.entries.first else { return }
     if let held = entries.first, first.index < held.index {

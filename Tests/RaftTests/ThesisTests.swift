@@ -8,13 +8,13 @@ import Testing
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1)
     cluster.tick(3, 100)
-    cluster.settle { $0.from == 3 || $0.to == 3 }
+    cluster.runUntilIdle { $0.from == 3 || $0.to == 3 }
     #expect(cluster[3].node.term == 1)
     cluster.tick(3, 20)
-    cluster.settle()
+    cluster.runUntilIdle()
     #expect(cluster[1].node.role == .leader && cluster[1].node.term == 1)
     cluster.tick(1)
-    cluster.settle()
+    cluster.runUntilIdle()
     #expect(cluster[3].node.leader == 1)
   }
 
@@ -23,8 +23,8 @@ import Testing
     cluster.elect(1)
     let last = EntryID(term: 1, index: 1)
     #expect(cluster.receive(2, from: 3, term: 2, .vote(last: last, isTransfer: false)).isEmpty)
-    let answers = cluster.receive(2, from: 3, term: 2, .vote(last: last, isTransfer: true))
-    #expect(answers.map(\.body) == [.voteResponse(granted: true)])
+    let responses = cluster.receive(2, from: 3, term: 2, .vote(last: last, isTransfer: true))
+    #expect(responses.map(\.body) == [.voteResponse(granted: true)])
   }
 
   @Test func `6.2 a leader that no quorum answers steps down`() {
@@ -32,7 +32,7 @@ import Testing
     cluster.elect(1)
     for _ in 0..<21 {
       cluster.tick(1)
-      cluster.settle { $0.to != 1 && $0.from == 1 }
+      cluster.runUntilIdle { $0.to != 1 && $0.from == 1 }
     }
     #expect(cluster[1].node.role != .leader)
   }
@@ -44,7 +44,7 @@ import Testing
     #expect(cluster[2].node.role == .follower)
     cluster.step(2, .disconnected(1))
     #expect(cluster[2].node.role == .preCandidate && cluster[2].node.term == 1)
-    cluster.settle()
+    cluster.runUntilIdle()
     #expect(cluster[1].node.role == .leader, "the others still hear it")
   }
 
@@ -56,7 +56,7 @@ import Testing
     let first = seed % 2 == 0 ? UInt64(1) : 2
     cluster.step(first, .disconnected(3))
     cluster.step(3 - first, .disconnected(3))
-    cluster.settle()
+    cluster.runUntilIdle()
     #expect(cluster[1].node.role == .leader || cluster[2].node.role == .leader)
   }
 
@@ -64,11 +64,11 @@ import Testing
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1)
     try cluster.propose(1, "x")
-    cluster.settle { $0.to == 2 }
+    cluster.runUntilIdle { $0.to == 2 }
     cluster.step(1, .transferLeadership(to: 2))
     #expect(throws: ProposalError.transferring) { try cluster.propose(1, "y") }
     cluster.tick(1)
-    cluster.settle()
+    cluster.runUntilIdle()
     #expect(cluster[2].node.role == .leader && cluster[2].node.lastIndex == 3)
     #expect(cluster[1].node.leader == 2)
   }
@@ -79,7 +79,7 @@ import Testing
     cluster.step(1, .transferLeadership(to: 2))
     for _ in 0..<10 {
       cluster.tick(1)
-      cluster.settle { $0.body == .timeoutNow }
+      cluster.runUntilIdle { $0.body == .timeoutNow }
     }
     try cluster.propose(1, "y")
   }
@@ -88,26 +88,26 @@ import Testing
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1)
     cluster.step(1, .read(ReadContext(7)))
-    #expect(cluster[1].answers.isEmpty)
-    cluster.settle()
-    #expect(cluster[1].answers[ReadContext(7)] == .some(1))
+    #expect(cluster[1].readResults.isEmpty)
+    cluster.runUntilIdle()
+    #expect(cluster[1].readResults[ReadContext(7)] == .some(1))
   }
 
   @Test func `6.4 answers to earlier heartbeats confirm no read`() {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1)
     cluster.step(1, .read(ReadContext(1)))
-    cluster.settle()
+    cluster.runUntilIdle()
     cluster.tick(1)
     let old = cluster.network
     cluster.network = []
     cluster.step(1, .read(ReadContext(2)))
     cluster.network = old
-    cluster.settle()
-    #expect(cluster[1].answers[ReadContext(2)] == nil)
+    cluster.runUntilIdle()
+    #expect(cluster[1].readResults[ReadContext(2)] == nil)
     cluster.tick(1)
-    cluster.settle()
-    #expect(cluster[1].answers[ReadContext(2)] == .some(1))
+    cluster.runUntilIdle()
+    #expect(cluster[1].readResults[ReadContext(2)] == .some(1))
   }
 
   @Test func `6.4 a leader that was deposed unawares answers no read`() throws {
@@ -115,24 +115,24 @@ import Testing
     cluster.elect(1)
     cluster.step(2, .disconnected(1))
     cluster.step(3, .disconnected(1))
-    cluster.settle { $0.to == 1 || $0.from == 1 }
+    cluster.runUntilIdle { $0.to == 1 || $0.from == 1 }
     let leader: UInt64 = cluster[2].node.role == .leader ? 2 : 3
     try cluster.propose(leader, "newer")
-    cluster.settle { $0.to == 1 || $0.from == 1 }
+    cluster.runUntilIdle { $0.to == 1 || $0.from == 1 }
     cluster.step(1, .read(ReadContext(1)))
-    cluster.settle()
+    cluster.runUntilIdle()
     #expect(cluster[1].node.role == .follower)
-    #expect(cluster[1].answers[ReadContext(1)] == .some(nil))
+    #expect(cluster[1].readResults[ReadContext(1)] == .some(nil))
   }
 
   @Test func `6.4 a follower's read is answered through the leader`() throws {
     var cluster = TestCluster(voters: [1, 2, 3])
     cluster.elect(1)
     try cluster.propose(1, "x")
-    cluster.settle()
+    cluster.runUntilIdle()
     cluster.step(3, .read(ReadContext(5)))
-    cluster.settle()
-    #expect(cluster[3].answers[ReadContext(5)] == .some(2))
+    cluster.runUntilIdle()
+    #expect(cluster[3].readResults[ReadContext(5)] == .some(2))
   }
 
   @Test func `6.4 an answer meant for a node's earlier life answers no read of this one`() {
@@ -149,11 +149,11 @@ import Testing
     cluster.network = []
     cluster.restart(3)
     cluster.tick(1)
-    cluster.settle()
+    cluster.runUntilIdle()
     cluster.step(3, .read(ReadContext(1)))
     cluster.network = late
-    cluster.settle()
-    #expect(cluster[3].answers.isEmpty)
+    cluster.runUntilIdle()
+    #expect(cluster[3].readResults.isEmpty)
   }
 
   @Test func `6.4 a follower's read whose question is lost fails after an election time`() {
@@ -164,22 +164,22 @@ import Testing
     for _ in 0..<10 {
       cluster.tick(1)
       cluster.tick(3)
-      cluster.settle()
+      cluster.runUntilIdle()
     }
-    #expect(cluster[3].answers[ReadContext(1)] == .some(nil))
+    #expect(cluster[3].readResults[ReadContext(1)] == .some(nil))
   }
 
   @Test func `a learner gets everything and never votes or campaigns`() throws {
     var cluster = TestCluster(voters: [1], learners: [2])
     cluster.elect(1)
     try cluster.propose(1, "x")
-    cluster.settle()
+    cluster.runUntilIdle()
     #expect(cluster[2].node.commitIndex == 2)
     cluster.tick(2, 200)
     #expect(cluster[2].node.role == .follower)
     cluster.crash(2)
     try cluster.propose(1, "y")
-    cluster.settle()
+    cluster.runUntilIdle()
     #expect(cluster[1].node.commitIndex == 3)
   }
 
@@ -194,7 +194,7 @@ import Testing
     cluster.completeStore(1)
     #expect(cluster[1].node.commitIndex == 2)
     cluster.step(1, .read(ReadContext(1)))
-    #expect(cluster[1].answers[ReadContext(1)] == .some(2))
+    #expect(cluster[1].readResults[ReadContext(1)] == .some(2))
   }
 
   /// etcd raft calls it the append ABA race: an old store's end must not count for equal entries
@@ -232,7 +232,7 @@ import Testing
     let sent = cluster.network.count
     #expect(sent == 3)
     #expect(cluster[1].node.progress.map(\.inflightBytes) == [30])
-    cluster.settle()
+    cluster.runUntilIdle()
     #expect(cluster[2].node.commitIndex == 21)
     #expect(cluster[1].node.progress.map(\.match) == [21])
   }
@@ -245,8 +245,8 @@ import Testing
     for id in UInt64(1)...3 { cluster.restart(id) }
     cluster.elect(1)
     try cluster.propose(1, "0123456789")
-    #expect(throws: ProposalError.full) { try cluster.propose(1, "0123456789") }
-    cluster.settle()
+    #expect(throws: ProposalError.tooManyUncommittedBytes) { try cluster.propose(1, "0123456789") }
+    cluster.runUntilIdle()
     try cluster.propose(1, "0123456789")
     #expect(throws: ProposalError.notLeader(leader: 1)) { try cluster.propose(2, "x") }
   }
@@ -256,10 +256,10 @@ import Testing
     cluster.elect(1)
     try cluster.propose(1, "x")
     cluster.network = []
-    cluster.settle()
+    cluster.runUntilIdle()
     #expect(cluster[2].node.lastIndex == 1)
     cluster.tick(1)
-    cluster.settle()
+    cluster.runUntilIdle()
     #expect(cluster[2].node.commitIndex == 2 && cluster[3].node.commitIndex == 2)
   }
 
@@ -271,7 +271,7 @@ import Testing
     let target = ClusterConfiguration(voters: [2, 4], learners: [3])
     try cluster.proposeConfiguration(1, target)
     // The joint configuration is committed everywhere; the one that leaves it reaches only 3.
-    cluster.settle { message in
+    cluster.runUntilIdle { message in
       guard case .append(let previous, let entries, _) = message.body else { return false }
       return message.to != 3 && previous.index.value + UInt64(entries.count) > 2
     }
@@ -282,7 +282,7 @@ import Testing
     for id in UInt64(2)...4 { cluster.step(id, .disconnected(1)) }
     for _ in 0..<60 {
       for id in UInt64(2)...4 { cluster.tick(id) }
-      cluster.settle()
+      cluster.runUntilIdle()
     }
     #expect(cluster[2].node.configuration == target)
     #expect(cluster[2].node.commitIndex > 3 && cluster[2].node.leader != nil)
@@ -293,11 +293,11 @@ import Testing
     var cluster = TestCluster(voters: [1, 2, 3], appendBytesMax: 1, inflightBytesMax: 3)
     cluster.elect(1)
     for _ in 0..<5 { try cluster.propose(1, "x") }
-    cluster.settle { $0.to == 3 }
+    cluster.runUntilIdle { $0.to == 3 }
     cluster.step(1, .compacted(through: cluster[1].node.commitIndex))
     for _ in 0..<3 {
       cluster.tick(1)
-      cluster.settle()
+      cluster.runUntilIdle()
     }
     #expect(
       cluster[3].effects.contains { effect in
@@ -310,11 +310,11 @@ import Testing
     var cluster = TestCluster(voters: [1, 2, 3], logTailBytesMax: 1 << 20)
     cluster.elect(1) { $0.to == 3 }
     for value in 0..<5 { try cluster.propose(1, Bytes("\(value)")) }
-    cluster.settle { $0.to == 3 }
+    cluster.runUntilIdle { $0.to == 3 }
     cluster.step(1, .compacted(through: 6))
     #expect(cluster[1].node.firstIndex == 1)
     cluster.tick(1)
-    cluster.settle()
+    cluster.runUntilIdle()
     #expect(cluster[3].node.commitIndex == 6)
   }
 
@@ -323,9 +323,9 @@ import Testing
     for (bytesMax, first) in [(0, 7), (200, 4), (1 << 20, 2)] {
       var cluster = TestCluster(voters: [1, 2, 3], logLackedBytesMax: bytesMax)
       cluster.elect(1)
-      cluster.settle()
+      cluster.runUntilIdle()
       for value in 0..<5 { try cluster.propose(1, Bytes("\(value)")) }
-      cluster.settle { $0.to == 3 }
+      cluster.runUntilIdle { $0.to == 3 }
       cluster.step(1, .compacted(through: 6))
       #expect(cluster[1].node.firstIndex == LogIndex(UInt64(first)))
       // One that leads nobody keeps none for others.
@@ -338,7 +338,7 @@ import Testing
     var cluster = TestCluster(voters: [1, 2, 3], logLackedBytesMax: 1 << 20)
     cluster.elect(1)
     for value in 0..<5 { try cluster.propose(1, Bytes("\(value)")) }
-    cluster.settle()
+    cluster.runUntilIdle()
     cluster.step(1, .compacted(through: 6))
     #expect(cluster[1].node.firstIndex == 7)
   }

@@ -40,53 +40,59 @@ struct TraceRunner {
     return result.joined(separator: "\n") + "\n"
   }
 
-  private mutating func perform(_ words: [String]) throws {
-    let numbers = words.dropFirst().compactMap { UInt64($0) }
+  private mutating func perform(_ arguments: [String]) throws {
+    let numbers = arguments.dropFirst().compactMap { UInt64($0) }
     let node = numbers.first ?? 0
-    switch words[0] {
-    case "nodes": build(words)
-    case "log": load(words)
-    case "campaign": show(node, cluster.step(node, .campaign))
+    switch arguments[0] {
+    case "nodes": build(arguments)
+    case "log": load(arguments)
+    case "campaign": printEffects(node, cluster.step(node, .campaign))
     case "tick": for _ in 0..<(numbers.dropFirst().first ?? 1) { tick(node) }
-    case "propose": show(node, try cluster.propose(node, Bytes(words[2])))
-    case "read": show(node, cluster.step(node, .read(ReadContext(numbers[1]))))
+    case "propose": printEffects(node, try cluster.propose(node, Bytes(arguments[2])))
+    case "read": printEffects(node, cluster.step(node, .read(ReadContext(numbers[1]))))
     case "restart": cluster.restart(node)
-    case "compact": show(node, cluster.step(node, .compacted(through: LogIndex(numbers[1]))))
+    case "compact":
+      printEffects(node, cluster.step(node, .compacted(through: LogIndex(numbers[1]))))
     case "change":
       let target = ClusterConfiguration(voters: numbers.dropFirst().map { NodeID($0) })
-      show(node, try cluster.proposeConfiguration(node, target))
-    case "transfer": show(node, cluster.step(node, .transferLeadership(to: NodeID(numbers[1]))))
-    case "disconnect": show(node, cluster.step(node, .disconnected(NodeID(numbers[1]))))
+      printEffects(node, try cluster.proposeConfiguration(node, target))
+    case "transfer":
+      printEffects(node, cluster.step(node, .transferLeadership(to: NodeID(numbers[1]))))
+    case "disconnect": printEffects(node, cluster.step(node, .disconnected(NodeID(numbers[1]))))
     case "store": store(node)
     case "deliver": deliver(node)
     case "drop": cluster.network.removeAll { $0.to == NodeID(node) }
     case "settle":
-      cluster.settle()
-      status()
-    default: throw Failure.unknownVerb(words[0])
+      cluster.runUntilIdle()
+      printStatus()
+    default: throw Failure.unknownVerb(arguments[0])
     }
   }
 
-  private mutating func build(_ words: [String]) {
+  private mutating func build(_ arguments: [String]) {
     var lists: [String: [UInt64]] = [:]
     var list = "voter"
-    for word in words.dropFirst() {
-      if let number = UInt64(word) { lists[list, default: []].append(number) } else { list = word }
+    for argument in arguments.dropFirst() {
+      if let number = UInt64(argument) {
+        lists[list, default: []].append(number)
+      } else {
+        list = argument
+      }
     }
     cluster = TestCluster(
       voters: lists["voter"] ?? [], learners: lists["learner"] ?? [], spare: lists["spare"] ?? [])
   }
 
-  private mutating func load(_ words: [String]) {
-    let split = words.firstIndex(of: "term") ?? words.count
-    let numbers = words.compactMap { UInt64($0) }
+  private mutating func load(_ arguments: [String]) {
+    let split = arguments.firstIndex(of: "term") ?? arguments.count
+    let numbers = arguments.compactMap { UInt64($0) }
     cluster.load(
       numbers[0], term: numbers[numbers.count - 1],
-      logTerms: words[2..<split].compactMap { UInt64($0) })
+      logTerms: arguments[2..<split].compactMap { UInt64($0) })
   }
 
   private mutating func tick(_ node: UInt64) {
-    show(node, cluster.step(node, .tick))
+    printEffects(node, cluster.step(node, .tick))
   }
 
   private mutating func store(_ node: UInt64) {
@@ -96,7 +102,7 @@ struct TraceRunner {
     for message in cluster.network[sent...] where message.from == NodeID(node) {
       output.append("  \(node) released \(describe(message))")
     }
-    show(node, Array(cluster[node].effects[before...]))
+    printEffects(node, Array(cluster[node].effects[before...]))
   }
 
   private mutating func deliver(_ node: UInt64) {
@@ -104,11 +110,11 @@ struct TraceRunner {
     cluster.network.removeAll { $0.to == NodeID(node) }
     for message in arriving {
       output.append("  \(node) received \(describe(message))")
-      show(node, cluster.step(node, .received(message)))
+      printEffects(node, cluster.step(node, .received(message)))
     }
   }
 
-  private mutating func status() {
+  private mutating func printStatus() {
     for id in cluster.ids {
       let node = cluster[id.value].node
       let leader = node.leader.map { " of \($0)" } ?? ""
@@ -120,20 +126,20 @@ struct TraceRunner {
     }
   }
 
-  private mutating func show(_ node: UInt64, _ effects: [RaftEffect]) {
+  private mutating func printEffects(_ node: UInt64, _ effects: [RaftEffect]) {
     for effect in effects { output.append("    \(describe(effect))") }
   }
 
   private func describe(_ effect: RaftEffect) -> String {
     switch effect {
-    case .store(let request):
+    case .persist(let request):
       let state = request.hardState.map { state in
         " term \(state.term) vote \(state.vote.map(\.description) ?? "-")"
       }
       let entries = request.entries.isEmpty ? "" : " entries \(describe(request.entries))"
       return "store #\(request.sequence.value)\(state ?? "")\(entries)"
     case .send(let message): return "send \(describe(message))"
-    case .sendWhenStored(let message): return "send when stored \(describe(message))"
+    case .sendAfterPersist(let message): return "send when stored \(describe(message))"
     case .committed(let index): return "committed \(index)"
     case .roleChanged(let change):
       return "role \(change.role) term \(change.term) leader \(change.leader?.description ?? "-")"
@@ -188,7 +194,7 @@ struct TraceRunner {
 }
 
 @Suite struct `Golden traces` {
-  static let folder = URL(filePath: #filePath).deletingLastPathComponent()
+  static let directory = URL(filePath: #filePath).deletingLastPathComponent()
     .deletingLastPathComponent().deletingLastPathComponent()
     .appending(path: "Fixtures/raft-traces")
 
@@ -199,19 +205,19 @@ struct TraceRunner {
 
   @Test(arguments: names)
   func `play as recorded`(name: String) throws {
-    let file = Self.folder.appending(path: "\(name).txt")
+    let file = Self.directory.appending(path: "\(name).txt")
     let recorded = try String(contentsOf: file, encoding: .utf8)
     var runner = TraceRunner()
-    let played = try runner.run(recorded)
+    let actual = try runner.run(recorded)
     if ProcessInfo.processInfo.environment["UPDATE_FIXTURES"] == "1" {
-      try played.write(to: file, atomically: true, encoding: .utf8)
+      try actual.write(to: file, atomically: true, encoding: .utf8)
     } else {
-      #expect(played == recorded)
+      #expect(actual == recorded)
     }
   }
 
   @Test func `are all played`() throws {
-    let files = try FileManager.default.contentsOfDirectory(atPath: Self.folder.path)
+    let files = try FileManager.default.contentsOfDirectory(atPath: Self.directory.path)
     #expect(files.sorted() == Self.names.map { "\($0).txt" })
   }
 }

@@ -10,25 +10,27 @@ import Testing
 
   private var merge: CertificateRolesMerge {
     CertificateRolesMerge(
-      own: [role("manager", "/a/", "/b/", "/new/"), role("node", "/n/"), role("proxy", "/p/")],
-      offered: [role("manager", "/a/", "/b/"), role("node", "/n/")])
+      defaults: [
+        role("manager", "/a/", "/b/", "/new/"), role("node", "/n/"), role("proxy", "/p/"),
+      ],
+      previousDefaults: [role("manager", "/a/", "/b/"), role("node", "/n/")])
   }
 
   @Test func `give way to this version's where nobody has touched them`() {
-    #expect(merge.roles(instead: merge.offered) == merge.own)
+    #expect(merge.roles(replacing: merge.previousDefaults) == merge.defaults)
   }
 
   @Test func `get what is new where an administrator has changed them`() {
     let changed = [role("manager", "/a/", "/mine/"), role("backup", "/")]
     #expect(
-      merge.roles(instead: changed) == [
+      merge.roles(replacing: changed) == [
         role("manager", "/a/", "/mine/", "/new/"), role("backup", "/"), role("node", "/n/"),
         role("proxy", "/p/"),
       ])
     // Offered once, it is the administrator's: taken out, it stays out.
-    let later = CertificateRolesMerge(own: merge.own, offered: merge.own)
+    let later = CertificateRolesMerge(defaults: merge.defaults, previousDefaults: merge.defaults)
     #expect(
-      later.roles(instead: [role("manager", "/a/"), role("node", "/n/"), role("proxy", "/p/")])
+      later.roles(replacing: [role("manager", "/a/"), role("node", "/n/"), role("proxy", "/p/")])
         == [role("manager", "/a/"), role("node", "/n/"), role("proxy", "/p/")])
   }
 }

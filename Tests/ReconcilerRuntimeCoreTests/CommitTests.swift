@@ -7,25 +7,25 @@ import ReconcilerRuntimeCore
 import Testing
 
 /// Plans what a test says, for one key, and counts how often it is asked.
-final class Script: Reconciler, @unchecked Sendable {
+final class ScriptedReconciler: Reconciler, @unchecked Sendable {
   let name = "script"
   let electsLeader: Bool
   var reads: [Objects.Collection] = [.nodes]
   var collections: [Objects.Collection] { reads }
   var plan: (ClusterView) -> Plan
-  private(set) var asked = 0
+  private(set) var reconcileCount = 0
 
   init(electsLeader: Bool = true, _ plan: @escaping (ClusterView) -> Plan) {
     self.electsLeader = electsLeader
     self.plan = plan
   }
 
-  func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
     [.everything]
   }
 
   func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
-    asked += 1
+    reconcileCount += 1
     return plan(view)
   }
 }
@@ -34,125 +34,129 @@ private func put(_ uid: String, guards: [Guard] = []) -> Step {
   Step([.put(.desiredPod(node: "n1", uid: uid), JSONObject(), from: nil)], guards: guards)
 }
 
-private func isThere(_ uid: String, _ view: ClusterView) -> Bool {
+private func exists(_ uid: String, _ view: ClusterView) -> Bool {
   view[.desiredPod(node: "n1", uid: uid)] != nil
 }
 
 @Suite struct `Commits` {
   @Test func `steps in sequence wait for each other`() {
-    let stage = Stage()
-    let script = Script { view in
-      isThere("c", view) ? .nothing : Plan([put("a"), put("b"), put("c")])
+    let stage = ComponentHarness()
+    let reconciler = ScriptedReconciler { view in
+      exists("c", view) ? .nothing : Plan([put("a"), put("b"), put("c")])
     }
-    let process = stage.start([script])
-    process.carriage = { isCommit($0) ? .held : .prompt }
+    let process = stage.start([reconciler])
+    process.delivery = { isCommit($0) ? .held : .immediate }
     stage.settle()
-    for made in 1...3 {
-      #expect(process.late.count == 1)
+    for created in 1...3 {
+      #expect(process.heldCalls.count == 1)
       process.release()
       stage.settle()
-      #expect(stage.pods().count == made)
+      #expect(stage.pods().count == created)
     }
-    #expect(process.late.isEmpty)
+    #expect(process.heldCalls.isEmpty)
   }
 
   @Test func `independent steps are under way together, up to the bound`() {
-    let stage = Stage()
+    let stage = ComponentHarness()
     let names = (0..<10).map { "p\($0)" }
-    let script = Script { view in
-      isThere("p0", view) ? .nothing : Plan(names.map { put($0) }, order: .independent)
+    let reconciler = ScriptedReconciler { view in
+      exists("p0", view) ? .nothing : Plan(names.map { put($0) }, order: .independent)
     }
-    let process = stage.start([script]) { $0.commitsMax = 4 }
-    process.carriage = { isCommit($0) ? .held : .prompt }
+    let process = stage.start([reconciler]) { $0.commitsMax = 4 }
+    process.delivery = { isCommit($0) ? .held : .immediate }
     stage.settle()
-    #expect(process.late.count == 4)
+    #expect(process.heldCalls.count == 4)
     process.release([0, 2])
     stage.settle()
-    #expect(process.late.count == 4)
-    process.carriage = { _ in .prompt }
+    #expect(process.heldCalls.count == 4)
+    process.delivery = { _ in .immediate }
     process.release()
     stage.settle()
     #expect(stage.pods().count == 10)
-    #expect(process.component.status.reconcilers[0].tally.commits == 10)
+    #expect(process.component.status.reconcilers[0].counters.commits == 10)
   }
 
   @Test func `keys that wait for room do not keep the component awake`() {
-    let stage = Stage()
-    for node in ["n1", "n2", "n3"] { stage.want(2, on: node) }
+    let stage = ComponentHarness()
+    for node in ["n1", "n2", "n3"] { stage.setDesiredCount(2, on: node) }
     let process = stage.start { $0.commitsMax = 1 }
-    process.carriage = { isCommit($0) ? .held : .prompt }
+    process.delivery = { isCommit($0) ? .held : .immediate }
     // Ends where the processes rest.
     stage.settle()
-    #expect(process.late.count == 1)
-    process.carriage = { _ in .prompt }
+    #expect(process.heldCalls.count == 1)
+    process.delivery = { _ in .immediate }
     process.release()
     stage.settle()
-    #expect(stage.podsMade == 6)
+    #expect(stage.createdPodCount == 6)
   }
 
   @Test func `after a refusal the rest is dropped and the key planned again, without spinning`() {
-    let stage = Stage()
+    let stage = ComponentHarness()
     // The guard never holds: the key that must not exist is there.
-    stage.want(1)
-    var isOver = false
-    let script = Script { _ in
-      isOver ? .nothing : Plan([put("a", guards: [.absent(.actualNode("n1"))]), put("b")])
+    stage.setDesiredCount(1)
+    var isFinished = false
+    let reconciler = ScriptedReconciler { _ in
+      isFinished ? .nothing : Plan([put("a", guards: [.absent(.actualNode("n1"))]), put("b")])
     }
-    let process = stage.start([script])
-    stage.pass(.seconds(10))
+    let process = stage.start([reconciler])
+    stage.advance(.seconds(10))
     #expect(stage.pods().isEmpty)
-    let tally = process.component.status.reconcilers[0].tally
-    #expect(tally.conflicts == UInt64(script.asked))
+    let tally = process.component.status.reconcilers[0].counters
+    #expect(tally.conflicts == UInt64(reconciler.reconcileCount))
     // 5 ms doubled with jitter: about eleven tries in ten seconds.
-    #expect((8...12).contains(script.asked))
-    isOver = true
-    stage.pass(.seconds(30))
-    let asked = script.asked
-    stage.pass(.seconds(3600))
-    #expect(script.asked == asked)
+    #expect((8...12).contains(reconciler.reconcileCount))
+    isFinished = true
+    stage.advance(.seconds(30))
+    let requested = reconciler.reconcileCount
+    stage.advance(.seconds(3600))
+    #expect(reconciler.reconcileCount == requested)
   }
 
   @Test func `a conflict is planned again with what the store has, at once when it is seen`() {
-    let stage = Stage()
-    stage.want(1)
-    let script = Script { view in
-      guard let node = view[.actualNode("n1")], !isThere("a", view) else { return .nothing }
+    let stage = ComponentHarness()
+    stage.setDesiredCount(1)
+    let reconciler = ScriptedReconciler { view in
+      guard let node = view[.actualNode("n1")], !exists("a", view) else { return .nothing }
       return Plan([put("a", guards: [.unchanged(node)])])
     }
-    let process = stage.start([script])
+    let process = stage.start([reconciler])
     stage.settle()
     stage.store.delete(.desiredPod(node: "n1", uid: "a"))
     // The plan is made of the view, and meanwhile the node changes.
-    process.carriage = { isCommit($0) ? .held : .prompt }
+    process.delivery = { isCommit($0) ? .held : .immediate }
     stage.settle()
-    #expect(process.late.count == 1)
-    stage.want(2)
-    process.carriage = { _ in .prompt }
+    #expect(process.heldCalls.count == 1)
+    stage.setDesiredCount(2)
+    process.delivery = { _ in .immediate }
     process.release()
     stage.settle()
-    #expect(process.component.status.reconcilers[0].tally.conflicts == 1)
+    #expect(process.component.status.reconcilers[0].counters.conflicts == 1)
     #expect(stage.pods().count == 1)
   }
 
   @Test func `a refusal by the store waits, and longer each time`() {
-    let stage = Stage()
-    let script = Script { view in isThere("a", view) ? .nothing : Plan([put("a"), put("b")]) }
-    let process = stage.start([script])
+    let stage = ComponentHarness()
+    let reconciler = ScriptedReconciler { view in
+      exists("a", view) ? .nothing : Plan([put("a"), put("b")])
+    }
+    let process = stage.start([reconciler])
     var isFull = true
-    process.refusals = { isCommit($0) && isFull ? .noSpace : nil }
-    stage.pass(.seconds(10))
-    let tally = process.component.status.reconcilers[0].tally
-    #expect(tally.refusals == UInt64(script.asked) && (8...12).contains(script.asked))
-    #expect(process.component.status.reconcilers[0].isActing)
+    process.rejection = { isCommit($0) && isFull ? .noSpace : nil }
+    stage.advance(.seconds(10))
+    let tally = process.component.status.reconcilers[0].counters
+    #expect(
+      tally.storeErrors == UInt64(reconciler.reconcileCount)
+        && (8...12).contains(reconciler.reconcileCount))
+    #expect(process.component.status.reconcilers[0].isActive)
     isFull = false
-    stage.pass(.seconds(20))
+    stage.advance(.seconds(20))
     #expect(stage.pods().count == 2)
   }
 
   @Test func `what the registry refuses is told and waits`() {
-    let stage = Stage()
+    let stage = ComponentHarness()
     stage.store.put(.object(ObjectKey(.namespace, name: "default")), namespace("default"))
-    let script = Script { _ in
+    let reconciler = ScriptedReconciler { _ in
       // No namespace of that name.
       var meta = JSONObject()
       meta["namespace"] = "nowhere"
@@ -161,64 +165,67 @@ private func isThere(_ uid: String, _ view: ClusterView) -> Bool {
       pod["metadata"] = .object(meta)
       return Plan([Step([.create(.pod, pod)])])
     }
-    let process = stage.start([script])
-    stage.pass(.seconds(10))
-    let tally = process.component.status.reconcilers[0].tally
-    #expect(tally.rejections == UInt64(script.asked) && (8...12).contains(script.asked))
+    let process = stage.start([reconciler])
+    stage.advance(.seconds(10))
+    let tally = process.component.status.reconcilers[0].counters
+    #expect(
+      tally.rejections == UInt64(reconciler.reconcileCount)
+        && (8...12).contains(reconciler.reconcileCount))
     #expect(process.notes.contains { $0.isWarning && $0.text == "write rejected" })
     #expect(stage.store.keys(under: "/registry/pods/").isEmpty)
   }
 
   @Test func `look again comes when nothing changes`() {
-    let stage = Stage()
-    let script = Script { view in
+    let stage = ComponentHarness()
+    let reconciler = ScriptedReconciler { view in
       var plan = Plan()
-      plan.lookAgain = .seconds(60)
+      plan.requeueAfter = .seconds(60)
       return plan
     }
-    _ = stage.start([script])
-    stage.pass(.seconds(1))
-    let asked = script.asked
-    stage.pass(.seconds(60) * 3)
-    #expect(script.asked == asked + 3)
+    _ = stage.start([reconciler])
+    stage.advance(.seconds(1))
+    let countBefore = reconciler.reconcileCount
+    stage.advance(.seconds(60) * 3)
+    #expect(reconciler.reconcileCount == countBefore + 3)
   }
 
   @Test func `a plan that awaits a revision is made again when all collections have reached it`() {
-    let stage = Stage()
-    stage.want(1)
+    let stage = ComponentHarness()
+    stage.setDesiredCount(1)
     var reached: [Int64] = []
-    let script = Script { view in
-      reached.append(view.reached)
-      return view.reached < stage.store.revision ? .waiting(for: stage.store.revision) : .nothing
+    let reconciler = ScriptedReconciler { view in
+      reached.append(view.syncedRevision)
+      return view.syncedRevision < stage.store.revision
+        ? .waiting(for: stage.store.revision) : .nothing
     }
     // Without an election, which would read and so ask for progress.
-    _ = stage.start([Script(electsLeader: false, script.plan)])
+    _ = stage.start([ScriptedReconciler(electsLeader: false, reconciler.plan)])
     stage.settle()
     // Only the namespaces' watch, which saw nothing, is behind now.
-    stage.want(2)
+    stage.setDesiredCount(2)
     stage.settle()
     #expect(reached.last == stage.store.revision)
     #expect(reached.dropLast().last.map { $0 < stage.store.revision } == true)
   }
 
   @Test func `an Event goes with its change under a lease of an hour, which many share`() {
-    let stage = Stage()
+    let stage = ComponentHarness()
     stage.store.put(.object(ObjectKey(.namespace, name: "default")), namespace("default"))
     stage.store.put(.object(ObjectKey(.node, name: "n1")), node("n1"))
-    let script = Script { view in
-      guard let node = view[ObjectKey(.node, name: "n1")], !isThere("b", view) else {
+    let reconciler = ScriptedReconciler { view in
+      guard let node = view[ObjectKey(.node, name: "n1")], !exists("b", view) else {
         return .nothing
       }
       return Plan(
         ["a", "b"].map { uid in
           var step = put(uid)
-          step.event = EventNote(regarding: node, reason: "Told", message: uid)
+          step.event = PlannedEvent(regarding: node, reason: "Told", message: uid)
           return step
         })
     }
-    script.reads = [.nodes, .objects(.node)]
-    let process = stage.start([script])
-    stage.pass(.seconds(1))
+    reconciler.reads = [.nodes, .objects(.node)]
+    let process = stage.start([reconciler])
+    stage.advance(.seconds(1))
     let events = stage.store.keys(under: "/registry/events/")
     #expect(events.count == 2)
     #expect(Set(events.map(\.lease)).count == 1)
@@ -232,17 +239,17 @@ private func isThere(_ uid: String, _ view: ClusterView) -> Bool {
   }
 
   @Test func `what one Txn cannot carry is not sent`() {
-    let stage = Stage()
+    let stage = ComponentHarness()
     var step = put("a")
     step.intents += (0..<128).map {
       .put(.desiredPod(node: "n1", uid: "x\($0)"), JSONObject(), from: nil)
     }
     let tooMany = step
-    let script = Script { _ in Plan([tooMany]) }
-    let process = stage.start([script])
-    stage.pass(.seconds(1))
+    let reconciler = ScriptedReconciler { _ in Plan([tooMany]) }
+    let process = stage.start([reconciler])
+    stage.advance(.seconds(1))
     #expect(stage.pods().isEmpty)
-    #expect(process.component.status.reconcilers[0].tally.rejections > 0)
+    #expect(process.component.status.reconcilers[0].counters.rejections > 0)
   }
 }
 
@@ -266,17 +273,19 @@ func node(_ name: String) -> Bytes {
   private func acts(
     batches: Bool = true, nodes: Int = 50, afterWriteOf write: Int, within wait: Int
   ) -> Bool {
-    let stage = Stage()
-    let process = stage.start([Filler(batchesChanges: batches)]) { $0.commitsMax = nodes }
-    stage.pass(.seconds(1))
-    process.carriage = { isCommit($0) ? .held : .prompt }
-    for node in 0..<nodes { stage.want(1, on: "n\(node)") }
-    stage.pass(.milliseconds(write))
-    process.carriage = { _ in .prompt }
+    let stage = ComponentHarness()
+    let process = stage.start([PodCountReconciler(batchesChanges: batches)]) {
+      $0.commitsMax = nodes
+    }
+    stage.advance(.seconds(1))
+    process.delivery = { isCommit($0) ? .held : .immediate }
+    for node in 0..<nodes { stage.setDesiredCount(1, on: "n\(node)") }
+    stage.advance(.milliseconds(write))
+    process.delivery = { _ in .immediate }
     process.release()
-    for node in 0..<nodes { stage.want(2, on: "n\(node)") }
-    stage.pass(.milliseconds(wait))
-    return stage.podsMade == 2 * nodes
+    for node in 0..<nodes { stage.setDesiredCount(2, on: "n\(node)") }
+    stage.advance(.milliseconds(wait))
+    return stage.createdPodCount == 2 * nodes
   }
 
   @Test func `waits ten times as long as its last write took, and at most a second`() {

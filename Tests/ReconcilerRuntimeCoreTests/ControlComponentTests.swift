@@ -7,29 +7,29 @@ import Testing
 
 @Suite struct `A component` {
   @Test func `lists, leads, plans and commits`() {
-    let stage = Stage()
-    stage.want(3)
+    let stage = ComponentHarness()
+    stage.setDesiredCount(3)
     let process = stage.start()
     stage.settle()
     #expect(stage.pods().count == 3)
     #expect(process.component.status.isReady)
     let status = process.component.status.reconcilers[0]
-    #expect(status.isLeading && status.isActing)
-    #expect(status.tally.commits == 3)
-    stage.want(1)
+    #expect(status.isLeading && status.isActive)
+    #expect(status.counters.commits == 3)
+    stage.setDesiredCount(1)
     stage.settle()
     #expect(stage.pods().count == 1)
-    #expect(stage.podsMade == 3)
+    #expect(stage.createdPodCount == 3)
   }
 
   @Test func `reads nothing while nothing changes`() {
-    let stage = Stage()
-    stage.want(3)
+    let stage = ComponentHarness()
+    stage.setDesiredCount(3)
     _ = stage.start()
     _ = stage.start()
-    stage.pass(.seconds(5))
+    stage.advance(.seconds(5))
     let (ranges, revision) = (stage.store.ranges, stage.store.revision)
-    stage.pass(.seconds(3600))
+    stage.advance(.seconds(3600))
     #expect(stage.store.ranges == ranges)
     #expect(stage.store.revision == revision)
   }
@@ -49,7 +49,7 @@ import Testing
     }
     effects = []
     component.step(
-      [.store(.answered(list, .refused(.permissionDenied)))], at: moment(0), into: &effects)
+      [.store(.completed(list, .rejected(.permissionDenied)))], at: moment(0), into: &effects)
     guard case .wake(let due)? = effects.last else { return #expect(Bool(false), "a wake") }
     effects = []
     component.step([.tick], at: moment(1), into: &effects)

@@ -14,9 +14,9 @@ import Testing
     var writes = 0
     var moment = 0
     while moment <= writes {
-      let stage = Stage()
-      stage.want(4)
-      var filler = Filler()
+      let stage = ComponentHarness()
+      stage.setDesiredCount(4)
+      var filler = PodCountReconciler()
       filler.order = order
       let first = stage.start([filler])
       var count = 0
@@ -25,15 +25,15 @@ import Testing
         count += 1
         if count == moment { first.isAlive = false }
       }
-      stage.pass(.seconds(1))
+      stage.advance(.seconds(1))
       writes = max(writes, count)
       let second = stage.start([filler])
-      stage.pass(.seconds(15))
-      #expect(second.filler.isActing == (moment > 0), "killed after Txn \(moment)")
+      stage.advance(.seconds(15))
+      #expect(second.filler.isActive == (moment > 0), "killed after Txn \(moment)")
       #expect(stage.pods().count == 4, "killed after Txn \(moment)")
-      #expect(stage.podsMade == 4, "killed after Txn \(moment)")
-      stage.want(1)
-      stage.pass(.seconds(1))
+      #expect(stage.createdPodCount == 4, "killed after Txn \(moment)")
+      stage.setDesiredCount(1)
+      stage.advance(.seconds(1))
       #expect(stage.pods().count == 1, "killed after Txn \(moment)")
       moment += 1
     }
@@ -42,54 +42,54 @@ import Testing
   }
 
   @Test func `a compacted watch is listed anew, and what went meanwhile is noticed`() {
-    let stage = Stage()
+    let stage = ComponentHarness()
     let process = stage.start()
-    stage.want(3)
-    stage.pass(.seconds(1))
-    process.mutes = { $0.hasPrefix("/nodes/") }
+    stage.setDesiredCount(3)
+    stage.advance(.seconds(1))
+    process.isMuted = { $0.hasPrefix("/nodes/") }
     for pod in stage.pods().prefix(2) {
       if let key = StoreKey(pod.key) { stage.store.delete(key) }
     }
     stage.store.compact()
-    process.mutes = { _ in false }
-    stage.pass(.seconds(1))
+    process.isMuted = { _ in false }
+    stage.advance(.seconds(1))
     #expect(stage.pods().count == 3)
-    #expect(stage.podsMade == 5)
+    #expect(stage.createdPodCount == 5)
     let nodes = process.component.status.informers.first { $0.collection == .nodes }
     #expect(nodes?.lists == 2)
   }
 
   /// Seed 330 of the story `storage` found this: the new list equals the old view.
   @Test func `a pod that came and went within a compacted time is made again`() {
-    let stage = Stage()
+    let stage = ComponentHarness()
     let process = stage.start()
-    stage.pass(.seconds(1))
+    stage.advance(.seconds(1))
     process.afterCall = { call in
-      if case .txn = call { process.mutes = { $0.hasPrefix("/nodes/") } }
+      if case .txn = call { process.isMuted = { $0.hasPrefix("/nodes/") } }
     }
-    stage.want(1)
-    stage.pass(.seconds(1))
+    stage.setDesiredCount(1)
+    stage.advance(.seconds(1))
     process.afterCall = { _ in }
-    #expect(stage.podsMade == 1)
+    #expect(stage.createdPodCount == 1)
     for key in stage.pods().compactMap({ StoreKey($0.key) }) { stage.store.delete(key) }
     stage.store.compact()
-    process.mutes = { _ in false }
-    stage.pass(.seconds(1))
+    process.isMuted = { _ in false }
+    stage.advance(.seconds(1))
     #expect(stage.pods().count == 1)
-    #expect(stage.podsMade == 2)
+    #expect(stage.createdPodCount == 2)
   }
 
   @Test func `a watch that the store ends is begun again by a list, not at once`() {
-    let stage = Stage()
+    let stage = ComponentHarness()
     let process = stage.start()
-    stage.want(1)
-    stage.pass(.seconds(1))
+    stage.setDesiredCount(1)
+    stage.advance(.seconds(1))
     process.endWatches(.permissionDenied)
-    stage.want(2)
+    stage.setDesiredCount(2)
     stage.settle()
-    #expect(stage.podsMade == 1)
-    stage.pass(.seconds(1))
-    #expect(stage.podsMade == 2)
+    #expect(stage.createdPodCount == 1)
+    stage.advance(.seconds(1))
+    #expect(stage.createdPodCount == 2)
   }
 
   /// Seeded: leaders die, sleep past their lease and wake, answers and requests are lost, late Txns
@@ -97,9 +97,9 @@ import Testing
   /// as were wanted, and no Txn of one that did not lead is carried out.
   @Test func `two components never interleave, seeded`() {
     for seed in 0..<60 {
-      var story = Story(seed: UInt64(seed))
-      story.play()
-      #expect(story.violation == nil, "seed \(seed)")
+      var scenario = ComponentFaultScenario(seed: UInt64(seed))
+      scenario.run()
+      #expect(scenario.violation == nil, "seed \(seed)")
     }
   }
 }
@@ -113,9 +113,9 @@ import Testing
     ])
     func `are caught by the stories`(bug: PlantedBug) {
       let seed = (0..<200).first { seed in
-        var story = Story(seed: UInt64(seed)) { $0.plantedBug = bug }
-        story.play()
-        return story.violation != nil
+        var scenario = ComponentFaultScenario(seed: UInt64(seed)) { $0.plantedBug = bug }
+        scenario.run()
+        return scenario.violation != nil
       }
       #expect(seed != nil)
     }
@@ -123,13 +123,13 @@ import Testing
 #endif
 
 /// A seeded history of a stage.
-private struct Story {
-  let stage = Stage()
+private struct ComponentFaultScenario {
+  let stage = ComponentHarness()
   var random: PRNG
-  var wanted = 3
+  var desiredCount = 3
   var violation: String?
   private var alive: [Process] = []
-  private var checkedTo = 0
+  private var checkedCount = 0
   private var pods = 0
   private let configure: (inout ControlComponent.Configuration) -> Void
   /// Candidates of the election by key, as the history has them.
@@ -142,27 +142,27 @@ private struct Story {
     self.configure = configure
   }
 
-  mutating func play() {
-    stage.want(wanted)
+  mutating func run() {
+    stage.setDesiredCount(desiredCount)
     start()
     start()
     for _ in 0..<40 where violation == nil {
-      act()
-      stage.pass(.milliseconds(Int64(random.below(3000))))
+      performRandomAction()
+      stage.advance(.milliseconds(Int64(random.below(3000))))
       check()
     }
     for process in alive {
-      process.carriage = { _ in .prompt }
-      process.refusals = { _ in nil }
-      process.mutes = { _ in false }
+      process.delivery = { _ in .immediate }
+      process.rejection = { _ in nil }
+      process.isMuted = { _ in false }
       process.isPaused = false
       process.release()
     }
     start()
-    stage.pass(.seconds(60))
+    stage.advance(.seconds(60))
     check()
-    if violation == nil && stage.pods().count != wanted {
-      violation = "\(stage.pods().count) pods in the end, \(wanted) wanted"
+    if violation == nil && stage.pods().count != desiredCount {
+      violation = "\(stage.pods().count) pods in the end, \(desiredCount) wanted"
     }
   }
 
@@ -175,7 +175,7 @@ private struct Story {
       })
   }
 
-  private mutating func act() {
+  private mutating func performRandomAction() {
     let process = alive[random.below(alive.count)]
     switch random.below(12) {
     case 0:
@@ -185,8 +185,8 @@ private struct Story {
     case 1: process.isPaused.toggle()
     case 2:
       // More are wanted: what is surplus never shows as a mistake.
-      wanted += 1
-      stage.want(wanted)
+      desiredCount += 1
+      stage.setDesiredCount(desiredCount)
     case 3:
       for pod in stage.pods().prefix(1) {
         if let key = StoreKey(pod.key) { stage.store.delete(key) }
@@ -194,62 +194,62 @@ private struct Story {
     case 4: stage.store.compact()
     case 5, 6:
       var dice = random.fork()
-      process.carriage = { call in
-        guard isCommit(call) else { return .prompt }
+      process.delivery = { call in
+        guard isCommit(call) else { return .immediate }
         switch dice.below(4) {
         case 0: return .held
-        case 1: return .answerLost
+        case 1: return .responseLost
         case 2: return .requestLost
-        default: return .prompt
+        default: return .immediate
         }
       }
     case 7:
-      process.carriage = { _ in .prompt }
-      process.refusals = { _ in nil }
-    case 8: process.mutes = { $0.hasPrefix("/nodes/") }
+      process.delivery = { _ in .immediate }
+      process.rejection = { _ in nil }
+    case 8: process.isMuted = { $0.hasPrefix("/nodes/") }
     case 9:
-      process.mutes = { _ in false }
+      process.isMuted = { _ in false }
       process.deliversSlowly.toggle()
     case 10:
       var dice = random.fork()
-      process.refusals = { isCommit($0) && dice.below(3) == 0 ? .noSpace : nil }
+      process.rejection = { isCommit($0) && dice.below(3) == 0 ? .noSpace : nil }
     default:
       if random.below(2) == 0 {
         process.release()
       } else {
-        process.loseAndKeep()
+        process.loseHeldCallsUntilLater()
       }
     }
   }
 
   private mutating func check() {
-    for (revision, events) in stage.store.history.dropFirst(checkedTo) {
+    for (revision, events) in stage.store.history.dropFirst(checkedCount) {
       let writer = stage.writers[revision].map { stage.processes[$0] }
       for event in events {
         guard let value = event.kv, let key = StoreKey(value.key) else { continue }
-        let isMade = event.type == .put && value.createRevision == value.modRevision
+        let isCreated = event.type == .put && value.createRevision == value.modRevision
         switch key {
         case .candidate, .policy, .balancer:
           candidates[value.key] =
             event.type == .delete ? nil : (value.createRevision, value.lease)
         case .desiredPod:
-          if isMade { pods += 1 }
+          if isCreated { pods += 1 }
           if event.type == .delete { pods -= 1 }
-          judge(writer, at: revision)
+          checkWriterIsLeader(writer, at: revision)
         case .object, .grant, .actualPod, .actualNode, .heartbeat, .allocation, .actualProxy,
           .actualBalancer, .desiredIngress, .actualIngress,
           .desiredVolume, .actualVolume,
           .record, .drain:
           break
         }
-        if pods > wanted { violation = "\(pods) pods at revision \(revision)" }
+        if pods > desiredCount { violation = "\(pods) pods at revision \(revision)" }
       }
     }
-    checkedTo = stage.store.history.count
+    checkedCount = stage.store.history.count
   }
 
   /// The writer held the oldest candidacy when its Txn was carried out.
-  private mutating func judge(_ writer: Process?, at revision: Int64) {
+  private mutating func checkWriterIsLeader(_ writer: Process?, at revision: Int64) {
     guard let writer else { return }
     let leader = candidates.min { $0.value.created < $1.value.created }
     guard let leader, writer.leases.contains(leader.value.lease) else {

@@ -10,7 +10,7 @@ import Testing
 
 /// The controller manager's reconcilers, on kinds that are defined while they run.
 @Suite struct `A component and custom kinds` {
-  private let stage = Stage()
+  private let stage = ComponentHarness()
   private let process: Process
 
   init() {
@@ -103,10 +103,10 @@ import Testing
     #expect(service?["spec"]?["groupPriorityMinimum"] == 1000)
     #expect(service?["status"]?["conditions"]?[0]?["reason"] == "Local")
     try delete("customresourcedefinitions/widgets.e.example")
-    stage.pass(.seconds(1))
+    stage.advance(.seconds(1))
     #expect(isEstablished("gadgets.e.example"))
     try delete("customresourcedefinitions/gadgets.e.example")
-    stage.pass(.seconds(1))
+    stage.advance(.seconds(1))
     #expect(get("apiservices/v1.e.example") == nil)
   }
 
@@ -116,7 +116,7 @@ import Testing
     stage.settle()
     #expect(!isEstablished("default.configmaps"))
     try delete("customresourcedefinitions/default.configmaps")
-    stage.pass(.seconds(1))
+    stage.advance(.seconds(1))
     #expect(get("customresourcedefinitions/default.configmaps") == nil)
     #expect(get("configmaps/default/kept") != nil)
   }
@@ -126,10 +126,10 @@ import Testing
     object("e.example/widgets/default/top")
     object("configmaps/default/middle", owner: ("Widget", "top"))
     object("e.example/widgets/default/bottom", owner: ("ConfigMap", "middle"))
-    stage.pass(.seconds(1))
+    stage.advance(.seconds(1))
     #expect(get("configmaps/default/middle") != nil)
     try delete("e.example/widgets/default/top")
-    stage.pass(.seconds(1))
+    stage.advance(.seconds(1))
     #expect(get("configmaps/default/middle") == nil)
     #expect(get("e.example/widgets/default/bottom") == nil)
   }
@@ -141,12 +141,12 @@ import Testing
     object("configmaps/default/owned", owner: ("Widget", "held"))
     stage.settle()
     try delete("customresourcedefinitions/widgets.e.example")
-    stage.pass(.seconds(10))
+    stage.advance(.seconds(10))
     #expect(get("e.example/widgets/default/plain") == nil)
     #expect(get("e.example/widgets/default/held")?["metadata"]?["deletionTimestamp"] != nil)
     #expect(get("customresourcedefinitions/widgets.e.example") != nil)
     stage.store.delete(try #require(StoreKey("/registry/e.example/widgets/default/held")))
-    stage.pass(.seconds(1))
+    stage.advance(.seconds(1))
     #expect(get("customresourcedefinitions/widgets.e.example") == nil)
     #expect(get("configmaps/default/owned") == nil)
   }
@@ -158,18 +158,18 @@ import Testing
         "apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "a", "uid": "a"],
         "spec": ["finalizers": ["kubernetes"]],
       ])
-    process.carriage = { call in
-      guard case .range(let request) = call else { return .prompt }
-      return request.key == "/registry/e.example/" ? .held : .prompt
+    process.delivery = { call in
+      guard case .range(let request) = call else { return .immediate }
+      return request.key == "/registry/e.example/" ? .held : .immediate
     }
     define("widgets")
     object("e.example/widgets/a/w")
     try delete("namespaces/a")
-    stage.pass(.seconds(1))
-    #expect(get("namespaces/a") != nil && process.late.count == 1)
-    process.carriage = { _ in .prompt }
+    stage.advance(.seconds(1))
+    #expect(get("namespaces/a") != nil && process.heldCalls.count == 1)
+    process.delivery = { _ in .immediate }
     process.release()
-    stage.pass(.seconds(1))
+    stage.advance(.seconds(1))
     #expect(get("e.example/widgets/a/w") == nil && get("namespaces/a") == nil)
   }
 
@@ -184,10 +184,10 @@ import Testing
         "metadata": ["name": "q", "namespace": "default", "uid": "q"],
         "spec": ["hard": ["count/widgets.e.example": "5"]],
       ])
-    stage.pass(.seconds(1))
+    stage.advance(.seconds(1))
     #expect(get("resourcequotas/default/q")?["status"]?["used"] == ["count/widgets.e.example": "1"])
     try delete("e.example/widgets/default/one")
-    stage.pass(.seconds(1))
+    stage.advance(.seconds(1))
     #expect(get("resourcequotas/default/q")?["status"]?["used"] == ["count/widgets.e.example": "0"])
   }
 
@@ -199,7 +199,7 @@ import Testing
       stage.settle()
       #expect(process.watchCount == before + 1)
       try delete("customresourcedefinitions/widgets.\(group)")
-      stage.pass(.seconds(1))
+      stage.advance(.seconds(1))
       #expect(get("\(group)/widgets/default/w") == nil && process.watchCount == before)
     }
   }

@@ -8,19 +8,19 @@ import Registry
 import Testing
 
 @Suite struct `Steps that webhooks and policies must see` {
-  private let stage = Stage()
-  private static let made = StoreKey.object(ObjectKey(.node, name: "made"))
-  private static let beside = StoreKey.desiredPod(node: "n1", uid: "beside")
+  private let stage = ComponentHarness()
+  private static let nodeKey = StoreKey.object(ObjectKey(.node, name: "made"))
+  private static let extraKey = StoreKey.desiredPod(node: "n1", uid: "beside")
   private static let blocker = StoreKey.actualNode("blocker")
   private static let rules: JSONValue = [
     ["apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["nodes"]]
   ]
   /// An API server answers with this.
   private static let admitted = DelegatedStep.Outcome.admitted(
-    ObjectTransaction(writes: [.put(key: made, value: #"{"metadata":{"name":"made"}}"#)]))
+    ObjectTransaction(writes: [.put(key: nodeKey, value: #"{"metadata":{"name":"made"}}"#)]))
 
   private func configure(_ plural: String, _ field: String, _ value: JSONValue) throws {
-    let kind = try #require(Kind.kept(plural: plural))
+    let kind = try #require(Kind.stored(plural: plural))
     let json: JSONValue = ["metadata": ["name": "a"], field: value]
     stage.store.put(.object(ObjectKey(kind, name: "a")), Bytes(json.text()))
   }
@@ -44,10 +44,10 @@ import Testing
 
   /// Starts a reconciler that makes a Node and a key beside it, unless there is a blocker.
   private func start() -> Process {
-    let script = Script { view in
-      guard view[Self.beside] == nil, view[Self.blocker] == nil else { return .nothing }
+    let script = ScriptedReconciler { view in
+      guard view[Self.extraKey] == nil, view[Self.blocker] == nil else { return .nothing }
       let node = JSONObject([.init(name: "metadata", value: ["name": "made"])])
-      let intents: [Intent] = [.create(.node, node), .put(Self.beside, JSONObject(), from: nil)]
+      let intents: [Intent] = [.create(.node, node), .put(Self.extraKey, JSONObject(), from: nil)]
       return Plan([Step(intents, guards: [.absent(Self.blocker)])])
     }
     let process = stage.start([script]) { $0.hasAdmissionRules = true }
@@ -55,21 +55,21 @@ import Testing
     return process
   }
 
-  private func answer(_ process: Process, _ outcome: DelegatedStep.Outcome) throws {
+  private func respond(_ process: Process, _ outcome: DelegatedStep.Outcome) throws {
     try #require(process.delegated.count == 1)
     process.send(.admitted(process.delegated.removeFirst().ticket, outcome))
     stage.settle()
   }
 
   private var revisions: [Int64] {
-    [Self.made, Self.beside].flatMap { stage.store.keys(under: $0.bytes) }.map(\.modRevision)
+    [Self.nodeKey, Self.extraKey].flatMap { stage.store.keys(under: $0.bytes) }.map(\.modRevision)
   }
 
   @Test func `wait for an API server, and are then committed whole`() throws {
     try addWebhook()
     let process = start()
     #expect(revisions.isEmpty)
-    try answer(process, Self.admitted)
+    try respond(process, Self.admitted)
     #expect(revisions == [stage.store.revision, stage.store.revision] && process.delegated.isEmpty)
   }
 
@@ -77,8 +77,8 @@ import Testing
     try addWebhook()
     let process = start()
     stage.store.put(Self.blocker, "{}")
-    try answer(process, Self.admitted)
-    #expect(revisions.isEmpty && process.component.status.reconcilers[0].tally.conflicts == 1)
+    try respond(process, Self.admitted)
+    #expect(revisions.isEmpty && process.component.status.reconcilers[0].counters.conflicts == 1)
   }
 
   @Test func `are fenced, if the lead is lost during the wait`() throws {
@@ -86,11 +86,11 @@ import Testing
     let first = start()
     first.isPaused = true
     let second = start()
-    stage.pass(.seconds(15))
+    stage.advance(.seconds(15))
     #expect(second.delegated.count == 1)
-    first.mutes = { _ in true }
+    first.isMuted = { _ in true }
     first.isPaused = false
-    try answer(first, Self.admitted)
+    try respond(first, Self.admitted)
     #expect(revisions.isEmpty)
   }
 
@@ -98,8 +98,8 @@ import Testing
   func `are planned again if they are not admitted`(outcome: DelegatedStep.Outcome) throws {
     try addWebhook()
     let process = start()
-    try answer(process, outcome)
-    stage.pass(.seconds(2))
+    try respond(process, outcome)
+    stage.advance(.seconds(2))
     #expect(revisions.isEmpty && process.delegated.count == 1)
   }
 
@@ -113,13 +113,15 @@ import Testing
   }
 
   @Test(arguments: [("Namespace", 0), ("Secret", 1)])
-  func `are judged in place if the component follows the policy's params`(kind: String, asked: Int)
+  func `are judged in place if the component follows the policy's params`(
+    kind: String, delegatedCount: Int
+  )
     throws
   {
     stage.store.put(.object(ObjectKey(.namespace, name: "prm")), #"{"metadata":{"name":"prm"}}"#)
     try addPolicy(
       "params.metadata.name == 'prm'", paramKind: ["apiVersion": "v1", "kind": .string(kind)])
-    #expect(start().delegated.count == asked && revisions.isEmpty == (asked == 1))
+    #expect(start().delegated.count == delegatedCount && revisions.isEmpty == (delegatedCount == 1))
   }
 
   @Test func `go to an API server if a policy asks the authorizer`() throws {

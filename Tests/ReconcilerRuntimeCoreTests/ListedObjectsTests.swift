@@ -118,28 +118,29 @@ private func object(_ number: Int, mod: Int64) throws -> StoredObject {
       "c","resources":{"requests":{"cpu":"100m","memory":"1Gi"}},"ports":[{"hostPort":80}]}]},\
       "status":{"phase":"Failed","conditions":[{"type":"Ready","status":"True"}]}}
       """)
-    let subtrees = Guarded(SharedSubtrees.ofObjects)
+    let subtrees = Guarded(SharedSubtrees.forAPIObjects)
     var random = PRNG(seed: 11)
     var decoded = 0
     for _ in 0..<3000 {
       var bytes = text.array
       for _ in 0..<(1 + random.below(3)) {
-        let place = random.below(bytes.count)
+        let position = random.below(bytes.count)
         switch random.below(3) {
-        case 0: bytes[place] = UInt8(random.below(UInt64(256)))
-        case 1: bytes.remove(at: place)
-        default: bytes.insert(bytes[random.below(bytes.count)], at: place)
+        case 0: bytes[position] = UInt8(random.below(UInt64(256)))
+        case 1: bytes.remove(at: position)
+        default: bytes.insert(bytes[random.below(bytes.count)], at: position)
         }
       }
       let key: Bytes = random.below(2) == 0 ? "/registry/pods/default/web" : "/nodes/n1/actual/node"
       let value = KeyValue(key: key, modRevision: 3, value: Bytes(bytes))
       let object = Result { () throws(UndecodableObject) in try StoredObject(decoding: value) }
       let listed = Result { () throws(UndecodableObject) in
-        try StoredObject.listed(value, sharing: subtrees)
+        try StoredObject.decodingLazily(value, sharing: subtrees)
       }
       switch (object, listed) {
       case (.success(let object), .success(let listed)):
-        #expect(listed.ties == object.ties && haveSameFields(listed.meta, object.meta))
+        #expect(
+          listed.indexFields == object.indexFields && haveSameFields(listed.meta, object.meta))
         #expect(listed == object && haveSameFields(listed.pod, object.pod))
         #expect(haveSameFields(listed.node, object.node))
         decoded += 1

@@ -21,7 +21,7 @@ struct ModelStore {
 
   // MARK: - Requests
 
-  mutating func answer(_ call: StoreCall, now: Instant) -> StoreResult {
+  mutating func respond(_ call: StoreCall, now: Instant) -> StoreResult {
     expire(now: now)
     switch call {
     case .range(let request):
@@ -38,7 +38,7 @@ struct ModelStore {
       leases[id] = now + .seconds(seconds)
       return .leaseKeepAlive(ttlSeconds: seconds)
     case .leaseRevoke(let id):
-      guard leases[id] != nil else { return .refused(.leaseNotFound) }
+      guard leases[id] != nil else { return .rejected(.leaseNotFound) }
       drop(lease: id)
       return .leaseRevoke
     }
@@ -47,7 +47,7 @@ struct ModelStore {
   private var header: ResponseHeader { ResponseHeader(revision: revision) }
 
   private func range(_ request: RangeRequest) -> StoreResult {
-    if request.revision > 0 && request.revision < compacted { return .refused(.compacted) }
+    if request.revision > 0 && request.revision < compacted { return .rejected(.compacted) }
     let keys = request.revision > 0 ? keys(at: request.revision) : sorted
     var response = read(request, of: keys)
     response.header = header
@@ -62,16 +62,16 @@ struct ModelStore {
       response.kvs = Array(found.prefix(limit))
       response.more = found.count > limit
       if request.keysOnly {
-        for place in response.kvs.indices { response.kvs[place].value = Bytes() }
+        for position in response.kvs.indices { response.kvs[position].value = Bytes() }
       }
     }
     return response
   }
 
   /// The keys as they were, by the whole history.
-  private func keys(at wanted: Int64) -> [KeyValue] {
+  private func keys(at target: Int64) -> [KeyValue] {
     var past: [Bytes: KeyValue] = [:]
-    for (revision, events) in history where revision <= wanted {
+    for (revision, events) in history where revision <= target {
       for event in events {
         guard let value = event.kv else { continue }
         past[value.key] = event.type == .delete ? nil : value
@@ -88,7 +88,7 @@ struct ModelStore {
     let operations = request.compare.allSatisfy(holds) ? request.success : request.failure
     let succeeded = request.compare.allSatisfy(holds)
     for case .put(let put)? in operations.map(\.request)
-    where put.lease != 0 && leases[put.lease] == nil { return .refused(.leaseNotFound) }
+    where put.lease != 0 && leases[put.lease] == nil { return .rejected(.leaseNotFound) }
     var response = TxnResponse(succeeded: succeeded)
     var events: [EtcdAPI.Event] = []
     for operation in operations {
@@ -100,11 +100,11 @@ struct ModelStore {
         events.append(write(put))
         response.responses.append(ResponseOp(response: .put(PutResponse())))
       case .deleteRange(let deletion):
-        let gone = remove(
+        let deleted = remove(
           sorted.filter { covers(deletion.key, deletion.rangeEnd, $0.key) })
-        events += gone
+        events += deleted
         response.responses.append(
-          ResponseOp(response: .deleteRange(DeleteRangeResponse(deleted: Int64(gone.count)))))
+          ResponseOp(response: .deleteRange(DeleteRangeResponse(deleted: Int64(deleted.count)))))
       case .txn, nil: preconditionFailure("no nested Txn is sent")
       }
     }
@@ -123,15 +123,15 @@ struct ModelStore {
     // A missing key compares as revision 0; an empty range holds.
     if found.isEmpty && end.isEmpty { found = [KeyValue()] }
     return found.allSatisfy { value in
-      let (own, wanted): (Int64, Int64) =
+      let (own, target): (Int64, Int64) =
         switch compare.targetUnion {
         case .createRevision(let revision): (value.createRevision, revision)
         case .modRevision(let revision): (value.modRevision, revision)
         case .version, .value, .lease, nil: preconditionFailure("not compared by a component")
         }
       switch compare.result {
-      case .equal: return own == wanted
-      case .greater: return own > wanted
+      case .equal: return own == target
+      case .greater: return own > target
       case .less, .notEqual, .unrecognized: preconditionFailure("not compared by a component")
       }
     }
@@ -149,8 +149,8 @@ struct ModelStore {
     return EtcdAPI.Event(kv: value)
   }
 
-  private mutating func remove(_ gone: [KeyValue]) -> [EtcdAPI.Event] {
-    gone.map { value in
+  private mutating func remove(_ deleted: [KeyValue]) -> [EtcdAPI.Event] {
+    deleted.map { value in
       keys[value.key] = nil
       return EtcdAPI.Event(type: .delete, kv: KeyValue(key: value.key, modRevision: revision + 1))
     }

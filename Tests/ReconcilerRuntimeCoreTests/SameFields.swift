@@ -1,17 +1,17 @@
 import Objects
 
 /// Tells whether the facts of two pods are equal, including those that are decoded on first use.
-func haveSameFields(_ left: PodFacts?, _ right: PodFacts?) -> Bool {
+func haveSameFields(_ left: PodSummary?, _ right: PodSummary?) -> Bool {
   guard let left, let right else { return left == nil && right == nil }
   return (left.node, left.phase, left.isReady, left.readySince, left.scheduler, left.isGated)
     == (right.node, right.phase, right.isReady, right.readySince, right.scheduler, right.isGated)
-    && (left.priority, left.demands, left.neighbours, left.claims)
-      == (right.priority, right.demands, right.neighbours, right.claims)
+    && (left.priority, left.requirements, left.affinityRules, left.claims)
+      == (right.priority, right.requirements, right.affinityRules, right.claims)
 }
 
 /// Tells whether two objects hold equal values in all their fields, or are both absent. A field
 /// that cannot be compared counts as different.
-func haveSameFields<Facts: AnyObject>(_ left: Facts?, _ right: Facts?) -> Bool {
+func haveSameFields<Object: AnyObject>(_ left: Object?, _ right: Object?) -> Bool {
   guard let left, let right else { return left == nil && right == nil }
   func isEqual<Value: Equatable>(_ value: Value, _ other: Any) -> Bool { value == other as? Value }
   return zip(Mirror(reflecting: left).children, Mirror(reflecting: right).children).allSatisfy {

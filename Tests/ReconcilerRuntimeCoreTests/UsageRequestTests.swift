@@ -8,67 +8,67 @@ import Testing
 
 /// Asks for usage whenever it is planned without an answer. With one, it writes a key that is named
 /// after the number of answers that it remembers.
-private struct Asker: Reconciler {
+private struct UsageRequester: Reconciler {
   let name = "asker"
   let electsLeader = true
   let collections: [Objects.Collection] = [.nodes]
 
-  func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
     [.everything]
   }
 
   func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
     guard context.usage != nil else {
-      return .asking(UsageRequest(namespace: "a", selector: .everything))
+      return .requestingUsage(UsageRequest(namespace: "a", selector: .everything))
     }
-    let count = (context.memory as? Int ?? 0) + 1
-    context.memory = count
+    let count = (context.savedState as? Int ?? 0) + 1
+    context.savedState = count
     return Plan([Step([.put(.desiredPod(node: "n1", uid: "\(count)"), JSONObject(), from: nil)])])
   }
 }
 
 @Suite struct `A plan that asks for usage` {
-  private let stage = Stage()
+  private let harness = ComponentHarness()
   private let process: Process
 
   init() {
-    process = stage.start([Asker()])
-    stage.settle()
+    process = harness.start([UsageRequester()])
+    harness.settle()
   }
 
-  private var counts: [Character] { stage.pods().compactMap(\.key.text.last) }
+  private var counts: [Character] { harness.pods().compactMap(\.key.text.last) }
 
-  private func answer(_ number: Int) {
+  private func respond(_ number: Int) {
     process.send(.usage(process.tickets[number], .measured([])))
-    stage.settle()
+    harness.settle()
   }
 
   @Test func `asks once, gets each answer once, and finds its memory again`() {
-    stage.want(1)
-    stage.settle()
+    harness.setDesiredCount(1)
+    harness.settle()
     #expect(process.tickets.count == 1)
-    answer(0)
+    respond(0)
     #expect(counts == ["1"])
-    answer(1)
+    respond(1)
     #expect(counts == ["1", "2"])
   }
 
   @Test func `keeps the answer and not the memory when its write is refused`() {
-    process.refusals = { if case .txn = $0 { .permissionDenied } else { nil } }
-    answer(0)
-    process.refusals = { _ in nil }
-    stage.pass(.seconds(1))
+    process.rejection = { if case .txn = $0 { .permissionDenied } else { nil } }
+    respond(0)
+    process.rejection = { _ in nil }
+    harness.advance(.seconds(1))
     #expect(counts == ["1"])
   }
 
   @Test func `gets no answer of an earlier term`() {
     process.isPaused = true
-    stage.pass(.seconds(30))
+    harness.advance(.seconds(30))
     process.isPaused = false
-    stage.pass(.seconds(5))
-    answer(0)
+    harness.advance(.seconds(5))
+    respond(0)
     #expect(counts.isEmpty)
-    answer(1)
+    respond(1)
     #expect(counts == ["1"])
   }
 }

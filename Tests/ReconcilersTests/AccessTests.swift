@@ -9,21 +9,21 @@ import Testing
 
 @Suite struct `The roles that every cluster begins with` {
   private func role(_ world: World, _ name: String) throws -> StoredObject {
-    try #require(world.truth[ObjectKey(.clusterRole, name: name)])
+    try #require(world.store[ObjectKey(.clusterRole, name: name)])
   }
 
   private func world(_ more: [any Reconciler] = []) -> World {
     var world = World(
       [NamespaceReconciler(kinds: [.namespace]), BootstrapPolicyReconciler()] + more)
-    world.settle()
+    world.runUntilIdle()
     return world
   }
 
   @Test func `are made once, marked as the defaults`() throws {
     let world = world()
-    #expect(world.truth.objects(.clusterRole).count == 68)
-    #expect(world.truth.objects(.clusterRoleBinding).count == 48)
-    #expect(world.truth.objects(.role).count == 7 && world.truth.objects(.roleBinding).count == 7)
+    #expect(world.store.objects(.clusterRole).count == 68)
+    #expect(world.store.objects(.clusterRoleBinding).count == 48)
+    #expect(world.store.objects(.role).count == 7 && world.store.objects(.roleBinding).count == 7)
     #expect(world.rejections.isEmpty)
     let admin = try role(world, "cluster-admin")
     #expect(
@@ -34,7 +34,7 @@ import Testing
     #expect(admin.meta.labels == ["kubernetes.io/bootstrapping": "rbac-defaults"])
     #expect(admin.meta.annotations == ["rbac.authorization.kubernetes.io/autoupdate": "true"])
     let binding = try #require(
-      world.truth[ObjectKey(.clusterRoleBinding, name: "system:public-info-viewer")])
+      world.store[ObjectKey(.clusterRoleBinding, name: "system:public-info-viewer")])
     #expect(
       binding.json["subjects"] == [
         [
@@ -58,10 +58,11 @@ import Testing
   func `are those of a fresh Kubernetes`(_ file: String) throws {
     let policy = BootstrapPolicy.kubernetes
     let own = (policy.roles + policy.bindings).filter { $0.key.kind.plural == file }
-    let wanted = try FreshCluster.objects(file)
+    let expected = try FreshCluster.objects(file)
     // Kubernetes gets the roles for metrics from the servers that provide them.
-    #expect(own.count == wanted.count + (["clusterroles": 2, "clusterrolebindings": 1][file] ?? 0))
-    for (name, json) in wanted {
+    #expect(
+      own.count == expected.count + (["clusterroles": 2, "clusterrolebindings": 1][file] ?? 0))
+    for (name, json) in expected {
       let found = own.first { key, _ in
         (key.namespace.isEmpty ? "" : key.namespace + "/") + key.name == name
       }
@@ -156,19 +157,19 @@ import Testing
     ]
     world.edit(binding, ["subjects"], [alice])
     world.delete(ObjectKey(.clusterRole, name: "view"))
-    world.settle()
-    #expect(world.truth[ObjectKey(.clusterRole, name: "view")] == nil)
+    world.runUntilIdle()
+    #expect(world.store[ObjectKey(.clusterRole, name: "view")] == nil)
     let reconciler = BootstrapPolicyReconciler()
     var context = PlanContext(now: world.now, random: PRNG(seed: 2))
-    let plan = reconciler.reconcile(.everything, in: world.truth, context: &context)
+    let plan = reconciler.reconcile(.everything, in: world.store, context: &context)
     for step in plan.steps { world.apply(step) }
-    let rules = try #require(world.truth[key]?.json["rules"]?.array)
+    let rules = try #require(world.store[key]?.json["rules"]?.array)
     #expect(rules.first == added && rules.count == 6)
-    #expect(world.truth[kept]?.json["rules"]?.isNull == true)
-    let subjects = try #require(world.truth[binding]?.json["subjects"]?.array)
+    #expect(world.store[kept]?.json["rules"]?.isNull == true)
+    let subjects = try #require(world.store[binding]?.json["subjects"]?.array)
     #expect(subjects.count == 2 && subjects.first == alice)
-    #expect(world.truth[ObjectKey(.clusterRole, name: "view")] != nil)
-    let again = reconciler.reconcile(.everything, in: world.truth, context: &context)
+    #expect(world.store[ObjectKey(.clusterRole, name: "view")] != nil)
+    let again = reconciler.reconcile(.everything, in: world.store, context: &context)
     #expect(again == .nothing || again.steps.isEmpty)
   }
 
@@ -176,7 +177,7 @@ import Testing
     var world = world()
     let before = try role(world, "system:aggregated-metrics-reader")
     world.delete(try #require(before.objectKey))
-    world.settle()
+    world.runUntilIdle()
     let after = try role(world, "system:aggregated-metrics-reader")
     #expect(after.meta.uid != before.meta.uid && after.json["rules"] == before.json["rules"])
   }
@@ -185,8 +186,8 @@ import Testing
     var world = world([RoleAggregation()])
     func allows(_ role: String, _ verb: String, _ resource: String) throws -> Bool {
       let rules = PolicyRule.rules(of: try self.role(world, role).json)
-      let asked = AccessAttributes(verb: verb, .resource(.init(plural: resource)))
-      return rules.contains { $0.allows(asked) }
+      let attributes = AccessAttributes(verb: verb, .resource(.init(plural: resource)))
+      return rules.contains { $0.allows(attributes) }
     }
     #expect(try allows("view", "list", "pods") && !allows("view", "list", "secrets"))
     #expect(try !allows("view", "create", "pods"))
@@ -199,10 +200,10 @@ import Testing
       ],
       "rules": [["apiGroups": [""], "resources": ["widgets"], "verbs": ["list"]]],
     ])
-    world.settle()
+    world.runUntilIdle()
     #expect(try allows("view", "list", "widgets") && allows("admin", "list", "widgets"))
     world.delete(ObjectKey(.clusterRole, name: "widgets"))
-    world.settle()
+    world.runUntilIdle()
     #expect(try !allows("view", "list", "widgets") && !allows("admin", "list", "widgets"))
   }
 
@@ -216,7 +217,7 @@ import Testing
       _ = view.put(role)
       let aggregation = RoleAggregation()
       var context = PlanContext(now: WallTime(milliseconds: 0), random: PRNG(seed: 1))
-      #expect(aggregation.keys(old: nil, new: role, in: view).isEmpty)
+      #expect(aggregation.affectedKeys(old: nil, new: role, in: view).isEmpty)
       #expect(aggregation.reconcile(.key(role.key), in: view, context: &context) == .nothing)
     }
   }
@@ -232,28 +233,28 @@ import Testing
       ServiceAccountReconciler(), RootCertificatePublisher(certificates: "PEM"),
     ])
     world.create(Self.namespace)
-    world.settle()
+    world.runUntilIdle()
     let account = ObjectKey(.serviceAccount, namespace: "w", name: "default")
     let map = ObjectKey(.configMap, namespace: "w", name: "kube-root-ca.crt")
-    #expect(world.truth[account] != nil)
-    #expect(world.truth[map]?.json["data"] == ["ca.crt": "PEM"])
+    #expect(world.store[account] != nil)
+    #expect(world.store[map]?.json["data"] == ["ca.crt": "PEM"])
     world.delete(account)
     world.edit(map, ["data"], ["ca.crt": "another"])
-    world.settle()
-    #expect(world.truth[account] != nil)
-    #expect(world.truth[map]?.json["data"] == ["ca.crt": "PEM"])
+    world.runUntilIdle()
+    #expect(world.store[account] != nil)
+    #expect(world.store[map]?.json["data"] == ["ca.crt": "PEM"])
     world.delete(ObjectKey(.namespace, name: "w"))
     world.delete(account)
     world.delete(map)
-    world.settle()
-    #expect(world.truth[account] == nil && world.truth[map] == nil)
+    world.runUntilIdle()
+    #expect(world.store[account] == nil && world.store[map] == nil)
     #expect(world.rejections.isEmpty)
   }
 
   @Test func `is told no certificates that nobody knows`() throws {
     var world = World([RootCertificatePublisher(certificates: "")])
     world.create(Self.namespace)
-    world.settle()
-    #expect(world.truth.objects(.configMap).isEmpty)
+    world.runUntilIdle()
+    #expect(world.store.objects(.configMap).isEmpty)
   }
 }

@@ -40,11 +40,11 @@ struct AutoscaledWorld {
     ["type": "Resource", "resource": ["name": name, "target": target]]
   }
 
-  var replicas: Int64 { world.truth[target]?.json["spec"]?["replicas"]?.int64 ?? -1 }
-  var conditions: RawConditions { RawConditions(world.truth[Self.key]?.json["status"]) }
+  var replicas: Int64 { world.store[target]?.json["spec"]?["replicas"]?.int64 ?? -1 }
+  var conditions: RawConditions { RawConditions(world.store[Self.key]?.json["status"]) }
   var reasons: [String] { conditions.list.compactMap { $0["reason"]?.string } }
   var events: [String] {
-    world.truth.objects(.event).compactMap { $0.json["reason"]?.string }.sorted()
+    world.store.objects(.event).compactMap { $0.json["reason"]?.string }.sorted()
   }
 
   mutating func addAutoscaler(_ name: JSONValue, _ more: JSONValue = [:]) {
@@ -66,32 +66,32 @@ struct AutoscaledWorld {
   @discardableResult
   mutating func run(_ loads: [Int64]) -> [Int64] {
     loads.map { load in
-      let pods = world.truth.objects(.pod)
-      world.pass(seconds: 15)
+      let pods = world.store.objects(.pod)
+      world.advanceTime(seconds: 15)
       let share = Usage(cpuNanocores: load * 1_000_000 / max(1, replicas), memoryBytes: 1 << 20)
       let window = UsageWindow(end: world.now, length: .seconds(10))
       world.usage = .measured(
         pods.map { PodUsage(uid: $0.meta.uid, window: window, containers: ["main": share]) })
-      world.settle(nodes: false)
+      world.runUntilIdle(nodes: false)
       followReplicas()
       return replicas
     }
   }
 
   private mutating func followReplicas() {
-    for pod in world.truth.objects(.pod).dropFirst(Int(replicas)) {
+    for pod in world.store.objects(.pod).dropFirst(Int(replicas)) {
       world.apply(Step([.delete(pod, DeleteOptions())]))
     }
-    for number in world.truth.objects(.pod).count..<Int(replicas) {
+    for number in world.store.objects(.pod).count..<Int(replicas) {
       let key = ObjectKey(.pod, namespace: "a", name: "web-\(100 + number)")
       world.create([
         "apiVersion": "v1", "kind": "Pod", "spec": Self.podSpec,
         "metadata": ["name": .string(key.name), "namespace": "a", "labels": ["app": "web"]],
       ])
       world.edit(key, ["status", "startTime"], .string(world.now.rfc3339))
-      if let pod = world.truth[key] { world.setReady(pod, true) }
+      if let pod = world.store[key] { world.setReady(pod, true) }
     }
-    world.settle(nodes: false)
+    world.runUntilIdle(nodes: false)
   }
 }
 
@@ -181,16 +181,16 @@ struct AutoscaledWorld {
     var cluster = AutoscaledWorld(replicas: 2)
     cluster.run([100])
     cluster.addAutoscaler("rival")
-    cluster.world.settle(nodes: false)
+    cluster.world.runUntilIdle(nodes: false)
     #expect(cluster.run([200]) == [2])
     #expect(cluster.reasons.contains("AmbiguousSelector"))
     cluster.world.delete(ObjectKey(.horizontalPodAutoscaler, namespace: "a", name: "rival"))
-    cluster.world.settle(nodes: false)
+    cluster.world.runUntilIdle(nodes: false)
     #expect(cluster.run([200]) == [4])
     cluster.world.delete(cluster.target)
-    cluster.world.settle(nodes: false)
-    cluster.world.pass(seconds: 15)
-    cluster.world.settle(nodes: false)
+    cluster.world.runUntilIdle(nodes: false)
+    cluster.world.advanceTime(seconds: 15)
+    cluster.world.runUntilIdle(nodes: false)
     #expect(cluster.reasons.first == "FailedGetScale")
   }
 }

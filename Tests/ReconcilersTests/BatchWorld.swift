@@ -56,13 +56,13 @@ struct BatchWorld {
     settle()
   }
 
-  var status: JSONValue? { world.truth[key]?.json["status"] }
-  var pods: [StoredObject] { Array(world.truth.objects(.pod)) }
+  var status: JSONValue? { world.store[key]?.json["status"] }
+  var pods: [StoredObject] { Array(world.store.objects(.pod)) }
   var active: [StoredObject] { pods.filter(\.isActivePod) }
 
   /// The reasons of the Events about the object, in the order in which they were told.
   var reasons: [String] {
-    world.truth.objects(.event).filter { $0.json["involvedObject"]?["name"] == "j" }
+    world.store.objects(.event).filter { $0.json["involvedObject"]?["name"] == "j" }
       .sorted { $0.modRevision < $1.modRevision }.compactMap { $0.json["reason"]?.string }
   }
 
@@ -79,9 +79,9 @@ struct BatchWorld {
         world.edit(
           ObjectKey(.pod, namespace: "a", name: active[0].meta.name), ["metadata", field], value)
       case .stop: for pod in pods where pod.meta.isBeingDeleted { end(pod, 137) }
-      case .pass(let seconds): world.pass(seconds: seconds)
+      case .pass(let seconds): world.advanceTime(seconds: seconds)
       case .edit(let text):
-        var spec = world.truth[key]?.json["spec"]
+        var spec = world.store[key]?.json["spec"]
         for member in Self.members(text).object?.members ?? [] {
           spec = spec?.setting([member.name], member.value)
         }
@@ -95,15 +95,16 @@ struct BatchWorld {
   mutating func settle() {
     var revision: Int64
     repeat {
-      world.settle(nodes: false)
+      world.runUntilIdle(nodes: false)
       revision = world.revision
       for pod in pods {
         if pod.isActivePod, pod.pod?.node == "" {
           world.apply(Step([.bind(pod: pod, node: "n")]))
         } else if pod.isActivePod, pod.pod?.phase == .pending {
           world.setReady(pod, true)
-        } else if pod.meta.isBeingDeleted, pod.meta.finalizers.isEmpty, pod.pod?.hasEnded == true {
-          world.apply(Step([.delete(pod, DeleteOptions(graceSeconds: 0))]))
+        } else if pod.meta.isBeingDeleted, pod.meta.finalizers.isEmpty, pod.pod?.isTerminal == true
+        {
+          world.apply(Step([.delete(pod, DeleteOptions(gracePeriodSeconds: 0))]))
         }
       }
     } while world.revision != revision

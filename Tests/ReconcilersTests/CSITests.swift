@@ -28,13 +28,13 @@ extension StorageScene {
   }
 
   fileprivate var attachedNodes: [String] {
-    world.truth.objects(.volumeAttachment).map { StorageV1.VolumeAttachment($0).spec.nodeName }
+    world.store.objects(.volumeAttachment).map { StorageV1.VolumeAttachment($0).spec.nodeName }
       .sorted()
   }
 
   /// The nodes that may mount the volume.
   fileprivate var usingNodes: [String] {
-    world.truth.objects(in: .nodes).compactMap { entry in
+    world.store.objects(in: .nodes).compactMap { entry in
       if case .desiredVolume(let node, _) = entry.key, entry.json["action"] == "use" {
         node
       } else {
@@ -45,7 +45,7 @@ extension StorageScene {
 
   /// Does the work of the driver's external-attacher.
   fileprivate mutating func attach() {
-    for name in world.truth.objects(.volumeAttachment).map(\.meta.name) {
+    for name in world.store.objects(.volumeAttachment).map(\.meta.name) {
       edit(.volumeAttachment, name, ["status"], ["attached": true])
     }
   }
@@ -75,11 +75,11 @@ extension StorageScene {
     var scene = Scene(accessMode: "ReadWriteOnce")
     scene.create([Scene.pod("old", on: "n1")])
     scene.attach()
-    scene.silentNodes = ["n1"]
+    scene.unresponsiveNodes = ["n1"]
     scene.delete(.pod, "old")
     scene.create([Scene.pod("new", on: "n2")])
     #expect(scene.attachedNodes == ["n1"])
-    #expect(scene.events("FailedAttachVolume", "out-of-service") == 1)
+    #expect(scene.eventCount("FailedAttachVolume", "out-of-service") == 1)
     scene.edit(.node, "n1", ["status", "conditions"], [["type": "Ready", "status": "Unknown"]])
     #expect(scene.attachedNodes == ["n1"])
     scene.edit(
@@ -115,21 +115,21 @@ extension StorageScene {
       let name = "\(claim)-\(node)"
       switch random.below(4) {
       case 0: scene.attach()
-      case 1: scene.silentNodes.formSymmetricDifference([node])
+      case 1: scene.unresponsiveNodes.formSymmetricDifference([node])
       case _ where scene.object(.pod, name) == nil:
         scene.create([Scene.pod(name, claims: [claim], on: node)])
       default: scene.delete(.pod, name)
       }
-      scene.settle()
+      scene.runUntilIdle()
       #expect(scene.attachedNodes.count <= 1)
       for case .desiredVolume(let mounting, _) in scene.disks.keys {
         #expect(scene.attachedNodes == [mounting])
       }
     }
-    scene.silentNodes = []
-    scene.settle()
+    scene.unresponsiveNodes = []
+    scene.runUntilIdle()
     scene.attach()
-    #expect(scene.usingNodes.count == min(1, scene.world.truth.count(of: .pod)))
+    #expect(scene.usingNodes.count == min(1, scene.world.store.count(of: .pod)))
   }
 }
 
@@ -152,7 +152,7 @@ extension StorageScene {
     #expect(listed() == ["a"])
     #expect(
       scene.object(.node, "n1")?.meta.labels == ["kubernetes.io/hostname": "n1", "a/zone": "1"])
-    #expect(scene.events("InvalidTopology") == 2)
+    #expect(scene.eventCount("InvalidTopology") == 2)
     scene.report("n1")
     #expect(listed() == ["a"])
     scene.report("n1", storage: ["csiDrivers": []])
@@ -162,7 +162,7 @@ extension StorageScene {
   @Test(arguments: 1...4 as ClosedRange<UInt64>)
   func `local volumes go to the nodes that can reserve their space`(seed: UInt64) {
     var scene = Scene(seed: seed)
-    scene.silentNodes = ["n1", "n2"]
+    scene.unresponsiveNodes = ["n1", "n2"]
     scene.report("n1", storage: ["reservable": "1Gi"])
     scene.report("n2", storage: ["reservable": "3Gi"])
     let names = ["a", "b", "c", "d"]
@@ -182,7 +182,7 @@ extension StorageScene {
     let json = chosen.json.without("metadata")
     let rejected = StoredObject(key: chosen.key, json: json, createRevision: 1, modRevision: 1)
     let delays = (0..<7).map { _ in
-      backoff.follow(old: chosen, new: rejected)
+      backoff.update(old: chosen, new: rejected)
       return backoff.delay(of: pod, now: WallTime(milliseconds: 0))?.components.seconds
     }
     #expect(delays == [nil, 1, 2, 4, 8, 10, 10])
@@ -202,7 +202,7 @@ extension StorageScene {
       Scene.storageClass("csi", ["provisioner": .string(Scene.driver)]), capacity("n1", "1023Mi"),
       Scene.claim("data", ["storageClassName": "csi"]), Scene.pod(),
     ])
-    #expect(scene.place()?.contains("2 node(s) did not have enough free storage") == true)
+    #expect(scene.placement()?.contains("2 node(s) did not have enough free storage") == true)
     scene.create([capacity("n2", "1Gi")])
     #expect(scene.claim()?.selectedNode == "n2")
   }

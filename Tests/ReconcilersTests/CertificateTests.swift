@@ -37,15 +37,15 @@ import Testing
   {
     var world = World(Self.reconcilers)
     for object in objects { world.create(object) }
-    let stored = try #require(world.truth[key])
+    let stored = try #require(world.store[key])
     world.apply(
       Step([.updateSubresource(from: stored, to: withConditions(types, stored), .approval)]))
-    world.settle()
+    world.runUntilIdle()
     return world
   }
 
   private func request(in world: World) -> SigningRequest {
-    SigningRequest(world.truth[key]?.json ?? JSONObject())
+    SigningRequest(world.store[key]?.json ?? JSONObject())
   }
 
   /// Lets the group of nodes create the subresource.
@@ -124,10 +124,10 @@ import Testing
     let rows: [(asked: Int64?, end: Int64)] = [
       (600, 600), (86_400, 86_100), (nil, year - 300), (2 * year, year - 300),
     ]
-    for (asked, end) in rows {
+    for (requested, end) in rows {
       let object = Samples.object(Samples.user, .client)
       let world = try world([
-        object.setting(["spec", "expirationSeconds"], asked.map { .number($0) })
+        object.setting(["spec", "expirationSeconds"], requested.map { .number($0) })
       ])
       let times = [-300, end].map { world.now.adding(seconds: $0).rfc3339 }
       #expect(Base64.decode(request(in: world).certificate)?.text == times.joined(separator: " "))
@@ -149,7 +149,7 @@ import Testing
       var world = try world([object], decided: [])
       for object in Self.permission(right) { world.create(object) }
       world.restartsAfterEachWrite = true
-      world.settle()
+      world.runUntilIdle()
       let result = request(in: world)
       #expect(result.conditions.count == (isIssued ? 1 : 0), "row \(number)")
       #expect(result.certificate.isEmpty != isIssued, "row \(number)")
@@ -166,9 +166,9 @@ import Testing
     for (object, types, seconds) in rows {
       var world = try world([object], decided: types)
       for (step, count) in [(seconds - 1, 1), (1, 0)] {
-        world.pass(seconds: step)
-        world.settle()
-        #expect(world.truth.objects(key.kind).count == count, "\(types) \(seconds)")
+        world.advanceTime(seconds: step)
+        world.runUntilIdle()
+        #expect(world.store.objects(key.kind).count == count, "\(types) \(seconds)")
       }
     }
   }
@@ -178,7 +178,7 @@ import Testing
     pending.edit(key, ["status", "conditions"], [["type": "Approved", "status": "True"]])
     #expect(request(in: pending).conditions == [])
     let world = try world([Samples.object(Samples.user, .client)])
-    let old = try #require(world.truth[key])
+    let old = try #require(world.store[key])
     let intents: [Intent] =
       [[], ["Denied"], ["Approved", "Denied"], ["Approved", "Approved"]].map {
         .updateSubresource(from: old, to: withConditions($0, old), .approval)
@@ -187,7 +187,7 @@ import Testing
     for intent in intents {
       #expect(throws: Rejection.self) {
         try ObjectRegistry(writer: "test").transaction(
-          for: Step([intent]), in: world.truth, context: &context)
+          for: Step([intent]), in: world.store, context: &context)
       }
     }
   }

@@ -9,7 +9,7 @@ extension StoredObject {
   /// An API object by its own `kind` and `metadata`.
   static func of(_ json: JSONValue, revision: Int64 = 1) -> StoredObject {
     guard let object = json.object,
-      let kind = Kind.kept(
+      let kind = Kind.stored(
         apiVersion: object["apiVersion"]?.string ?? "", name: object["kind"]?.string ?? "")
     else { preconditionFailure("no object of a kept kind: \(json.text())") }
     let meta = ObjectMeta(of: object)

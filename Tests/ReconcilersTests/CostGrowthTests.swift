@@ -10,14 +10,14 @@ import Testing
 /// one change is counted, not timed, so a scan of a collection fails on any machine.
 @Suite struct `The cost of a change does not grow with the namespace` {
   private struct Cluster {
-    var story = NodeStory(ReconcilerTable.controllerManager() + ReconcilerTable.scheduler())
+    var scenario = NodeScenario(ReconcilerTable.controllerManager() + ReconcilerTable.scheduler())
 
     /// The number of nodes grows with the applications, as in a real cluster.
     init(applications: Int) throws {
       for node in 0..<applications / 10 {
-        story.speak("n\(node)", nodeReport().setting(["expandsServiceLinks"], true))
+        scenario.startAgent("n\(node)", nodeReport().setting(["expandsServiceLinks"], true))
       }
-      try story.create(podObject("bare"))
+      try scenario.create(podObject("bare"))
       for number in 0..<applications { try deploy("app-\(number)") }
     }
 
@@ -39,60 +39,60 @@ import Testing
 
     mutating func create(_ kind: Kind, _ name: String, _ content: JSONValue) throws {
       let json = content.setting(["metadata"], ["name": .string(name), "namespace": "default"])
-      try story.user(.create(kind, json.object ?? JSONObject()))
+      try scenario.applyAsUser(.create(kind, json.object ?? JSONObject()))
     }
 
     mutating func edit(_ kind: Kind, _ name: String, _ path: [String], _ value: JSONValue) throws {
-      let old = try #require(story.view[ObjectKey(kind, namespace: "default", name: name)])
+      let old = try #require(scenario.view[ObjectKey(kind, namespace: "default", name: name)])
       let new = JSONValue.object(old.json).setting(path, value)
-      try story.user(.update(from: old, to: new.object ?? JSONObject()))
+      try scenario.applyAsUser(.update(from: old, to: new.object ?? JSONObject()))
       run()
     }
 
     mutating func delete(_ kind: Kind, _ name: String) throws {
-      let old = try #require(story.view[ObjectKey(kind, namespace: "default", name: name)])
-      try story.user(.delete(old, DeleteOptions()))
+      let old = try #require(scenario.view[ObjectKey(kind, namespace: "default", name: name)])
+      try scenario.applyAsUser(.delete(old, DeleteOptions()))
       run()
     }
 
     /// Settles the reconcilers, and acts as the nodes: they start new pods and stop deleted ones.
     mutating func run() {
       repeat {
-        story.settle()
-        for intent in story.committed.flatMap(\.intents) {
+        scenario.runUntilIdle()
+        for intent in scenario.committed.flatMap(\.intents) {
           guard case .put(.desiredPod(let node, let uid), let pod, _) = intent,
-            let desired = story.view[.desiredPod(node: node, uid: uid)]
+            let desired = scenario.view[.desiredPod(node: node, uid: uid)]
           else { continue }
           let runs = pod["metadata"]?["deletionTimestamp"] == nil
           let address = JSONValue.string(
-            "10.0.\(story.revision / 250 % 250).\(story.revision % 250)")
+            "10.0.\(scenario.revision / 250 % 250).\(scenario.revision % 250)")
           let report = podReport(
             runs ? "Running" : "Succeeded", ready: runs ? "True" : "False",
             revision: desired.modRevision, running: runs,
             more: ["podIP": address, "podIPs": [["ip": address]]])
-          story.put(.actualPod(node: node, uid: uid), report)
+          scenario.put(.actualPod(node: node, uid: uid), report)
         }
-      } while !story.committed.isEmpty
+      } while !scenario.committed.isEmpty
     }
 
     func readyEndpoints(of name: String) -> Int {
-      story.view[ObjectKey(.endpoints, namespace: "default", name: name)]?
+      scenario.view[ObjectKey(.endpoints, namespace: "default", name: name)]?
         .json["subsets"]?[0]?["addresses"]?.array?.count ?? 0
     }
   }
 
   /// Returns the objects visited and the bytes written by each kind of change.
-  private func costs(applications: Int) throws -> [(change: String, cost: NodeStory.Cost)] {
+  private func costs(applications: Int) throws -> [(change: String, cost: NodeScenario.Cost)] {
     var cluster = try Cluster(applications: applications)
-    var costs: [(change: String, cost: NodeStory.Cost)] = []
+    var costs: [(change: String, cost: NodeScenario.Cost)] = []
     // The order of plans is random, so each change is repeated to even that out.
     let names = (0..<5).map { "new-\($0)" }
     func measure(_ change: String, endpoints: Int, _ body: (inout Cluster, String) throws -> Void)
       throws
     {
-      _ = cluster.story.takeCost()
+      _ = cluster.scenario.resetCost()
       for name in names { try body(&cluster, name) }
-      costs.append((change, cluster.story.takeCost()))
+      costs.append((change, cluster.scenario.resetCost()))
       #expect(names.allSatisfy { cluster.readyEndpoints(of: $0) == endpoints }, "\(change)")
     }
     try measure("deploy", endpoints: 1) { try $0.deploy($1) }
@@ -102,7 +102,7 @@ import Testing
       try $0.edit(.deployment, $1, ["spec", "template", "metadata", "annotations"], ["v": "2"])
     }
     try measure("delete", endpoints: 0) { try $0.delete(.deployment, $1) }
-    #expect(cluster.story.rejections.isEmpty)
+    #expect(cluster.scenario.rejections.isEmpty)
     return costs
   }
 
@@ -117,15 +117,15 @@ import Testing
           ["spec": spec.setting(["resources"], ["requests": size])])
       }
       cluster.run()
-      _ = cluster.story.takeCost()
+      _ = cluster.scenario.resetCost()
       let volume: JSONValue = [
         "metadata": ["name": "v"],
         "spec": spec.setting(["capacity"], size).setting(["hostPath"], ["path": "/v"]),
       ]
-      try cluster.story.user(.create(.persistentVolume, try #require(volume.object)))
+      try cluster.scenario.applyAsUser(.create(.persistentVolume, try #require(volume.object)))
       cluster.run()
-      let visits = cluster.story.takeCost().visits
-      let phases = cluster.story.view.objects(.persistentVolumeClaim).map {
+      let visits = cluster.scenario.resetCost().visits
+      let phases = cluster.scenario.view.objects(.persistentVolumeClaim).map {
         $0.json["status"]?["phase"]
       }
       #expect(phases.count { $0 == "Bound" } == 1)
@@ -144,15 +144,15 @@ import Testing
           "metadata": ["name": .string("v\(number)")],
           "spec": spec.setting(["capacity"], size).setting(["hostPath"], ["path": "/v"]),
         ]
-        try cluster.story.user(.create(.persistentVolume, try #require(volume.object)))
+        try cluster.scenario.applyAsUser(.create(.persistentVolume, try #require(volume.object)))
       }
       cluster.run()
-      _ = cluster.story.takeCost()
+      _ = cluster.scenario.resetCost()
       try cluster.create(
         .persistentVolumeClaim, "c", ["spec": spec.setting(["resources"], ["requests": size])])
       cluster.run()
-      let visits = cluster.story.takeCost().visits
-      let claim = cluster.story.view.objects(.persistentVolumeClaim).first
+      let visits = cluster.scenario.resetCost().visits
+      let claim = cluster.scenario.view.objects(.persistentVolumeClaim).first
       #expect(claim?.json["status"]?["phase"] == "Bound")
       return visits
     }

@@ -13,8 +13,8 @@ import Testing
   /// Gives the time for which each Job was scheduled, with a star where the status says active.
   func jobs(_ scene: BatchWorld) -> String {
     let active = scene.status?["active"]?.array?.map { $0["uid"]?.string } ?? []
-    return scene.world.truth.objects(.job).map { job in
-      let time = job.meta.annotations[CronHistory.scheduledKey]?.dropFirst(11).prefix(5)
+    return scene.world.store.objects(.job).map { job in
+      let time = job.meta.annotations[CronHistory.scheduledTimeAnnotation]?.dropFirst(11).prefix(5)
       return String(time ?? "manual") + (active.contains(job.meta.uid) ? "*" : "")
     }.joined(separator: " ")
   }
@@ -68,7 +68,7 @@ import Testing
   @Test func `recovers from a schedule time in the future, but tolerates clock skew`() {
     for (ahead, expected, warnings) in [(86_400, "14:14*", 1), (240, "", 0)] {
       var scene = BatchWorld(.cronJob, #""schedule": "* * * * *""#)
-      guard let stored = scene.world.truth[scene.key], let now = stored.meta.creationTime else {
+      guard let stored = scene.world.store[scene.key], let now = stored.meta.creationTime else {
         preconditionFailure("the CronJob exists")
       }
       var jumped = stored.json
@@ -81,8 +81,8 @@ import Testing
   }
 
   /// Does what `kubectl create job --from` does.
-  func makeByHand(_ name: String, in scene: inout BatchWorld) throws {
-    let owner = OwnerReference.controller(try #require(scene.world.truth[scene.key]), scene.key)
+  func createManualJob(_ name: String, in scene: inout BatchWorld) throws {
+    let owner = OwnerReference.controller(try #require(scene.world.store[scene.key]), scene.key)
     let meta: JSONValue = [
       "name": .string(name), "namespace": "a", "ownerReferences": [owner.view.value],
     ]
@@ -91,7 +91,7 @@ import Testing
 
   @Test func `waits for its own Job, not for one made by hand, and says each once`() throws {
     var scene = BatchWorld(.cronJob, Self.hourly + #", "concurrencyPolicy": "Forbid""#)
-    try makeByHand("manual", in: &scene)
+    try createManualJob("manual", in: &scene)
     scene.play([.pass(1), .pass(39), .pass(3600), .pass(60), .exit(0)])
     #expect(jobs(scene) == "14:14 15:14* manual")
     #expect(scene.status?["lastSuccessfulTime"] == "2026-09-21T15:15:00Z")
@@ -104,10 +104,10 @@ import Testing
 
   @Test func `warns of ten Jobs made by hand at most`() throws {
     var scene = BatchWorld(.cronJob, Self.hourly)
-    for number in 0..<12 { try makeByHand("manual-\(number)", in: &scene) }
+    for number in 0..<12 { try createManualJob("manual-\(number)", in: &scene) }
     var context = PlanContext(now: scene.world.now, random: PRNG(seed: 1))
     let plan = CronJobReconciler().reconcile(
-      .object(scene.key), in: scene.world.truth, context: &context)
+      .object(scene.key), in: scene.world.store, context: &context)
     #expect(plan.steps.count == 10)
   }
 

@@ -39,8 +39,8 @@ import Testing
     for _ in 0..<2000 {
       var text = Array(samples[random.below(samples.count)])
       for _ in 0...random.below(2) {
-        let place = random.below(text.count)
-        text.replaceSubrange(place...place, with: pieces[random.below(pieces.count)])
+        let position = random.below(text.count)
+        text.replaceSubrange(position...position, with: pieces[random.below(pieces.count)])
       }
       guard let schedule = try? CronSchedule(String(text)) else { continue }
       accepted += 1

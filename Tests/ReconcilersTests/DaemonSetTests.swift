@@ -24,7 +24,7 @@ import Testing
     _ spec: JSONValue, first: JSONValue = [:], _ rows: KeyValuePairs<String, String>
   ) {
     for (pods, moves) in rows {
-      let found = scene(spec, first: first, pods: pods).moves
+      let found = scene(spec, first: first, pods: pods).podChanges
       #expect(found == moves, "\(pods) with \(spec.text()) and \(first.text())")
     }
   }
@@ -87,7 +87,8 @@ import Testing
       (["metadata", "labels", "rack"], "x", true), (["spec"], tainted("gpu", .noSchedule), true),
     ]
     for (path, value, wakes) in rows {
-      let keys = controller.keys(old: .of(node), new: .of(node.setting(path, value)), in: view)
+      let keys = controller.affectedKeys(
+        old: .of(node), new: .of(node.setting(path, value)), in: view)
       #expect(keys.isEmpty != wakes, "\(path)")
     }
   }
@@ -95,10 +96,10 @@ import Testing
   @Test func `a pod that waits for a deleted node goes`() {
     var set = SetWorld(controller, seed: 1)
     set.add(node: "3")
-    set.world.settle(nodes: false)
+    set.world.runUntilIdle(nodes: false)
     #expect(set.pods.count == 4)
     set.world.delete(ObjectKey(.node, name: "3"))
-    set.world.settle(nodes: false)
+    set.world.runUntilIdle(nodes: false)
     #expect(set.pods.compactMap(\.pod?.node).sorted() == ["0", "1", "2"])
   }
 
@@ -119,17 +120,17 @@ import Testing
   func `a pod that keeps failing comes back ever more slowly`(seed: UInt64) throws {
     var set = SetWorld(controller, seed: seed)
     var delays: [Int] = []
-    for life: Int64 in [0, 0, 0, 0, 3600, 0] {
-      let pod = try #require(set.world.truth.pods(onNode: "0").first)
-      set.world.pass(seconds: life)
+    for lifetime: Int64 in [0, 0, 0, 0, 3600, 0] {
+      let pod = try #require(set.world.store.pods(onNode: "0").first)
+      set.world.advanceTime(seconds: lifetime)
       set.world.setReady(pod, false, phase: "Failed")
       for seconds in 0...10 {
-        set.settle()
-        if set.world.truth[pod.key] == nil {
+        set.runUntilIdle()
+        if set.world.store[pod.key] == nil {
           delays.append(seconds)
           break
         }
-        set.world.pass(seconds: 1)
+        set.world.advanceTime(seconds: 1)
       }
     }
     #expect(delays == [0, 1, 2, 4, 0, 1])

@@ -49,12 +49,12 @@ import Testing
     _ name: String, _ image: String, _ replicas: Int64, revision: Int64, of desired: Int64 = 10,
     created: Int64 = 0, _ changes: Changes = []
   ) -> StoredObject {
-    let born = WallTime(milliseconds: now.milliseconds - 100_000 + created * 1000).rfc3339
+    let creationTime = WallTime(milliseconds: now.milliseconds - 100_000 + created * 1000).rfc3339
     var json: JSONValue = [
       "apiVersion": "apps/v1", "kind": "ReplicaSet",
       "metadata": [
         "name": .string(name), "namespace": "a", "uid": .string("u-\(name)"), "generation": 1,
-        "creationTimestamp": .string(born),
+        "creationTimestamp": .string(creationTime),
         "annotations": [
           "team": "blue", "deployment.kubernetes.io/revision": .string("\(revision)"),
           "deployment.kubernetes.io/desired-replicas": .string("\(desired)"),
@@ -298,7 +298,8 @@ import Testing
       return
     }
     #expect(ObjectMeta(of: to).controller?.uid == "d")
-    #expect(reconciler.keys(old: nil, new: orphan, in: ClusterView([deployment(3)])) == [key])
+    #expect(
+      reconciler.affectedKeys(old: nil, new: orphan, in: ClusterView([deployment(3)])) == [key])
   }
 
   @Test func `an old template that comes back is a rollback to its ReplicaSet`() {
@@ -372,13 +373,13 @@ import Testing
   // MARK: - Rolling update
 
   struct Rolling: CustomTestStringConvertible {
-    let story: String
+    let scenario: String
     let spec: (replicas: Int64, surge: JSONValue, unavailable: JSONValue)
     /// What it asks for and how many of its pods are available.
     let old: (replicas: Int64, pods: Int, ready: Int)
     let new: (replicas: Int64, pods: Int, ready: Int)
     let sizes: [String]
-    var testDescription: String { story }
+    var testDescription: String { scenario }
   }
 
   /// Kubernetes' rule by hand. 20: 25 pods in all, 13 before, so 8 become 15 and 3 become 6; the 4
@@ -462,7 +463,7 @@ import Testing
       condition(plan, "Progressing")?["message"]
         == "ReplicaSet \"one\" has successfully progressed.")
     #expect(condition(plan, "Available")?["message"] == "Deployment has minimum availability.")
-    #expect(plan.lookAgain == nil)
+    #expect(plan.requeueAfter == nil)
     let after = deployment(10, [(["status"], status)])
     #expect(self.plan([after, set] + pods(of: "one", 10)) == .nothing)
   }
@@ -482,10 +483,10 @@ import Testing
       return plan([deployment(10, [(["status"], status)]), set])
     }
     #expect(at(100).steps == [])
-    #expect(at(100).lookAgain == .seconds(501))
+    #expect(at(100).requeueAfter == .seconds(501))
     #expect(condition(at(601), "Progressing")?["reason"] == "ProgressDeadlineExceeded")
     #expect(condition(at(601), "Progressing")?["status"] == "False")
-    #expect(at(601).lookAgain == nil)
+    #expect(at(601).requeueAfter == nil)
   }
 
   @Test func `found without a word, and no deadline no condition`() {
@@ -514,5 +515,5 @@ import Testing
 }
 
 private func areAlike(_ left: JSONValue, _ right: JSONValue) -> Bool {
-  TemplateHash.areAlike(.init(value: left), .init(value: right))
+  TemplateHash.equalIgnoringHash(.init(value: left), .init(value: right))
 }

@@ -7,10 +7,10 @@ import Testing
 @testable import Reconcilers
 
 @Suite struct `Device allocation` {
-  private var story = NodeStory([Scheduler(), ResourceClaimReconciler()])
+  private var scenario = NodeScenario([Scheduler(), ResourceClaimReconciler()])
 
   init() throws {
-    for name in ["n1", "n2"] { story.put(nodeObject(name)) }
+    for name in ["n1", "n2"] { scenario.put(nodeObject(name)) }
     try create(.deviceClass, "any", [:])
   }
 
@@ -21,7 +21,7 @@ import Testing
       "apiVersion": .string(kind.apiVersion), "kind": .string(kind.name), "metadata": meta,
       "spec": spec,
     ]
-    try story.user(.create(kind, json.object ?? JSONObject()))
+    try scenario.applyAsUser(.create(kind, json.object ?? JSONObject()))
   }
 
   private mutating func offer(_ devices: [JSONValue], on node: String = "n1", slices: Int64 = 1)
@@ -48,18 +48,19 @@ import Testing
   {
     try create(
       .resourceClaim, name, ["devices": ["requests": .array(requests), "constraints": constraints]])
-    story.put(
+    scenario.put(
       podObject(
         name, spec: ["resourceClaims": [["name": "c", "resourceClaimName": .string(name)]]]))
   }
 
   /// Returns the devices of a pod's claim, after checking that they are on the pod's node.
   private mutating func devices(of name: String) -> [String] {
-    story.settle()
-    let claim = story.view[ObjectKey(.resourceClaim, namespace: "default", name: name)]
+    scenario.runUntilIdle()
+    let claim = scenario.view[ObjectKey(.resourceClaim, namespace: "default", name: name)]
     let results =
       claim.map { ResourceV1.ResourceClaim($0) }?.status.allocation?.devices.results ?? []
-    #expect(Set(results.map(\.pool)) == Set([story.pod(name)?.pod?.node ?? ""]).subtracting([""]))
+    #expect(
+      Set(results.map(\.pool)) == Set([scenario.pod(name)?.pod?.node ?? ""]).subtracting([""]))
     return results.map(\.device)
   }
 
@@ -77,7 +78,7 @@ import Testing
       #expect(!all.isEmpty && Set(all).count == all.count)
       #expect(held.allSatisfy { $0.devices.isEmpty || $0.devices.count == counts[$0.name] })
       let ended = try #require(held.randomElement(using: &random)?.name)
-      story.remove(try #require(story.pod(ended)).key)
+      scenario.remove(try #require(scenario.pod(ended)).key)
       counts[ended] = nil
       #expect(devices(of: ended) == [])
     }

@@ -40,21 +40,21 @@ import Testing
         "spec": ["replicas": 5, "selector": selector, "template": template],
       ])
     }
-    world.settle()
+    world.runUntilIdle()
     world.create(Self.budget(spec))
-    world.settle()
+    world.runUntilIdle()
     return world
   }
 
   /// Lists the expected, desired, healthy and allowed pods.
   private func counts(_ world: World) -> [Int64?] {
     ["expectedPods", "desiredHealthy", "currentHealthy", "disruptionsAllowed"].map {
-      world.truth[key]?.json["status"]?[$0]?.int64
+      world.store[key]?.json["status"]?[$0]?.int64
     }
   }
 
   private func eviction(of pod: StoredObject, _ world: World) throws -> Step {
-    try VoluntaryEviction.step(evicting: pod, in: world.truth, at: world.now)
+    try VoluntaryEviction.step(evicting: pod, in: world.store, at: world.now)
   }
 
   @Test func `counts by its controllers' scales, and rounds percentages up`() {
@@ -77,10 +77,10 @@ import Testing
     var world = world(["maxUnavailable": 1])
     let web = ObjectKey(.deployment, namespace: "a", name: "web")
     world.edit(web, ["spec", "template", "spec", "containers"], [["name": "c", "image": "j"]])
-    world.settle(nodes: false)
+    world.runUntilIdle(nodes: false)
     #expect(counts(world) == [5, 4, 4, 0])
     world.edit(web, ["spec", "replicas"], 3)
-    world.settle()
+    world.runUntilIdle()
     #expect(counts(world) == [3, 2, 3, 1])
   }
 
@@ -91,7 +91,7 @@ import Testing
     ]
     for (kind, reason) in rows {
       var world = world(["maxUnavailable": 2])
-      let pod = try #require(world.truth.objects(.pod).first)
+      let pod = try #require(world.store.objects(.pod).first)
       let owner: JSONValue = [
         "apiVersion": .string(kind.apiVersion), "kind": .string(kind.name), "name": "x", "uid": "x",
         "controller": true,
@@ -102,12 +102,12 @@ import Testing
           "name": "odd", "namespace": "a", "labels": ["app": "web"], "ownerReferences": [owner],
         ],
       ])
-      world.settle()
-      #expect(throws: VoluntaryEviction.Refusal.uncounted(budget: "b", reason: reason)) {
+      world.runUntilIdle()
+      #expect(throws: VoluntaryEviction.Failure.uncounted(budget: "b", reason: reason)) {
         try eviction(of: pod, world)
       }
       world.edit(ObjectKey(.pod, namespace: "a", name: "odd"), ["metadata", "labels"], [:])
-      world.settle()
+      world.runUntilIdle()
       #expect(counts(world) == [5, 3, 5, 2])
     }
   }
@@ -116,22 +116,24 @@ import Testing
     var world = world(["maxUnavailable": 1], of: [.statefulSet])
     world.edit(key, ["status", "disruptedPods", "web-0"], .string(world.now.rfc3339))
     for (seconds, healthy) in [(119, 4), (1, 5)] as [(Int64, Int64)] {
-      world.pass(seconds: seconds)
-      world.settle()
+      world.advanceTime(seconds: seconds)
+      world.runUntilIdle()
       #expect(counts(world) == [5, 4, healthy, healthy - 4])
     }
   }
 
   @Test func `holds although its status and the evicting view are out of date`() throws {
     var world = world(["maxUnavailable": 1])
-    let pods = Array(world.truth.objects(.pod))
+    let pods = Array(world.store.objects(.pod))
     var context = PlanContext(now: world.now, random: PRNG(seed: 1))
     let early = try ObjectRegistry(writer: "test").transaction(
-      for: eviction(of: pods[0], world), in: world.truth, context: &context)
+      for: eviction(of: pods[0], world), in: world.store, context: &context)
     world.setReady(pods[4], false)
-    var store = world.truth
-    #expect(throws: ClusterView.Refusal.self) { try store.apply(early, at: world.revision + 1) }
-    #expect(throws: VoluntaryEviction.Refusal.exhausted(budget: "b", desired: 4, healthy: 4)) {
+    var store = world.store
+    #expect(throws: ClusterView.CompareFailure.self) {
+      try store.apply(early, at: world.revision + 1)
+    }
+    #expect(throws: VoluntaryEviction.Failure.exhausted(budget: "b", desired: 4, healthy: 4)) {
       try eviction(of: pods[0], world)
     }
   }
@@ -140,12 +142,12 @@ import Testing
   {
     for seed in UInt64(1)...4 {
       var world = world(["maxUnavailable": 2], of: [.statefulSet], seed: seed)
-      let pods = Array(world.truth.objects(.pod))
+      let pods = Array(world.store.objects(.pod))
       for pod in pods.prefix(2) { world.apply(try eviction(of: pod, world)) }
-      #expect(throws: VoluntaryEviction.Refusal.self) { try eviction(of: pods[2], world) }
-      world.pass(seconds: 1)
+      #expect(throws: VoluntaryEviction.Failure.self) { try eviction(of: pods[2], world) }
+      world.advanceTime(seconds: 1)
       world.restartsAfterEachWrite = true
-      world.settle()
+      world.runUntilIdle()
       #expect(counts(world) == [5, 3, 5, 2])
     }
   }

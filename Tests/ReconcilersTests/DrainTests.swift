@@ -13,7 +13,7 @@ import Testing
   private let request = StoreKey.drain(uid: "uid-p")
 
   /// The cluster in which the Service's only pod is deleted.
-  private struct Setting {
+  private struct Options {
     var nodes = 2
     var proxies = ["n1", "n2"]
     var ready: JSONValue = "True"
@@ -22,80 +22,84 @@ import Testing
     var hasNetworkReconciler = true
   }
 
-  private func serving(_ setting: Setting, seed: UInt64) -> NodeStory {
+  private func serving(_ options: Options, seed: UInt64) -> NodeScenario {
     var reconcilers: [any Reconciler] = [
       Dispatcher(), DrainReconciler(), EndpointSliceReconciler(),
     ]
-    if setting.hasNetworkReconciler { reconcilers.append(NetworkReconciler()) }
-    var story = NodeStory(reconcilers, seed: seed)
-    for number in 1...setting.nodes { story.put(nodeObject("n\(number)")) }
-    for node in setting.proxies { story.put(.actualProxy(node), ["mode": "ipvs"]) }
+    if options.hasNetworkReconciler { reconcilers.append(NetworkReconciler()) }
+    var scenario = NodeScenario(reconcilers, seed: seed)
+    for number in 1...options.nodes { scenario.put(nodeObject("n\(number)")) }
+    for node in options.proxies { scenario.put(.actualProxy(node), ["mode": "ipvs"]) }
     var spec: JSONValue = [
       "clusterIP": "10.96.0.7", "selector": ["app": "web"], "ports": [["port": 80]],
     ]
-    for member in setting.service.object?.members ?? [] {
+    for member in options.service.object?.members ?? [] {
       spec = spec.replacing(member.name, member.value)
     }
     let meta: JSONValue = ["name": "web", "namespace": "default", "uid": "uid-web"]
-    story.put(["apiVersion": "v1", "kind": "Service", "metadata": meta, "spec": spec])
+    scenario.put(["apiVersion": "v1", "kind": "Service", "metadata": meta, "spec": spec])
     let status: JSONValue = [
       "phase": "Running", "podIPs": [["ip": "10.244.1.2"], ["ip": "fd00:244::2"]],
-      "conditions": [["type": "Ready", "status": setting.ready]],
+      "conditions": [["type": "Ready", "status": options.ready]],
     ]
-    story.put(podObject("p", node: "n1", meta: ["labels": ["app": "web"]], status: status))
-    story.settle()
-    return story
+    scenario.put(podObject("p", node: "n1", meta: ["labels": ["app": "web"]], status: status))
+    scenario.runUntilIdle()
+    return scenario
   }
 
-  private func afterDeletion(_ setting: Setting = Setting(), seed: UInt64 = 1) throws -> NodeStory {
-    var story = serving(setting, seed: seed)
-    try story.user(.delete(#require(story.pod("p")), DeleteOptions(graceSeconds: 30)))
-    story.settle()
-    try #require(story.view[desired]?.meta.isBeingDeleted == true)
-    return story
+  private func afterDeletion(_ options: Options = Options(), seed: UInt64 = 1) throws
+    -> NodeScenario
+  {
+    var scenario = serving(options, seed: seed)
+    try scenario.applyAsUser(
+      .delete(#require(scenario.pod("p")), DeleteOptions(gracePeriodSeconds: 30)))
+    scenario.runUntilIdle()
+    try #require(scenario.view[desired]?.meta.isBeingDeleted == true)
+    return scenario
   }
 
-  private func seconds(_ story: NodeStory) -> Int64? {
-    story.view[desired]?.json["drainSeconds"]?.int64
+  private func seconds(_ scenario: NodeScenario) -> Int64? {
+    scenario.view[desired]?.json["drainSeconds"]?.int64
   }
 
-  private func acknowledge(_ revision: Int64, on node: String, _ story: inout NodeStory) {
-    story.put(.actualProxy(node), ["acknowledged": .number(revision)])
-    story.settle()
+  private func acknowledge(_ revision: Int64, on node: String, _ scenario: inout NodeScenario) {
+    scenario.put(.actualProxy(node), ["acknowledged": .number(revision)])
+    scenario.runUntilIdle()
   }
 
   @Test(arguments: UInt64(1)...8)
   func `ends when the last proxy holds the records without it`(seed: UInt64) throws {
-    var story = try afterDeletion(seed: seed)
-    let revision = try #require(story.view[request]).modRevision
+    var scenario = try afterDeletion(seed: seed)
+    let revision = try #require(scenario.view[request]).modRevision
     let web = ServiceName(namespace: "default", name: "web")
-    let record = try #require(story.view.endpointsRecords(of: web).first)
+    let record = try #require(scenario.view.endpointsRecords(of: web).first)
     #expect(record.modRevision < revision && record.endpoints.map(\.state) == [.terminating])
-    acknowledge(revision, on: "n1", &story)
-    acknowledge(revision - 1, on: "n2", &story)
-    #expect(seconds(story) == 5)
-    acknowledge(revision, on: "n2", &story)
-    #expect(seconds(story) == nil && story.view[request] == nil && story.committed.count == 1)
+    acknowledge(revision, on: "n1", &scenario)
+    acknowledge(revision - 1, on: "n2", &scenario)
+    #expect(seconds(scenario) == 5)
+    acknowledge(revision, on: "n2", &scenario)
+    #expect(
+      seconds(scenario) == nil && scenario.view[request] == nil && scenario.committed.count == 1)
   }
 
   @Test(arguments: [["n1", "n2"], []])
   func `is also done for a pod that its node ends`(proxies: [String]) throws {
-    var story = serving(Setting(proxies: proxies), seed: 1)
-    let pod = try #require(story.pod("p"))
-    var ending = pod.json
-    ending.edit("status") {
+    var scenario = serving(Options(proxies: proxies), seed: 1)
+    let pod = try #require(scenario.pod("p"))
+    var terminating = pod.json
+    terminating.edit("status") {
       $0["conditions"] = [
         ["type": "Ready", "status": "False"],
         ["type": "DisruptionTarget", "status": "True", "reason": "TerminationByKubelet"],
       ]
     }
-    try story.user(.updateStatus(from: pod, to: ending))
-    story.settle()
+    try scenario.applyAsUser(.updateStatus(from: pod, to: terminating))
+    scenario.runUntilIdle()
     for proxy in proxies {
-      #expect(story.view[desired]?.json["drained"] == nil)
-      acknowledge(story.revision, on: proxy, &story)
+      #expect(scenario.view[desired]?.json["drained"] == nil)
+      acknowledge(scenario.revision, on: proxy, &scenario)
     }
-    #expect(story.view[desired]?.json["drained"] == true && story.view[request] == nil)
+    #expect(scenario.view[desired]?.json["drained"] == true && scenario.view[request] == nil)
   }
 
   @Test(arguments: [["IPv6"], ["IPv4", "IPv6"]], UInt64(1)...4)
@@ -105,51 +109,51 @@ import Testing
       "ipFamilies": .strings(families), "clusterIP": .string(addresses[0]),
       "clusterIPs": .strings(addresses),
     ]
-    let story = try afterDeletion(Setting(service: spec), seed: seed)
-    let revision = try #require(story.view[request]).modRevision
-    let records = story.view.endpointsRecords(of: ServiceName(namespace: "default", name: "web"))
+    let scenario = try afterDeletion(Options(service: spec), seed: seed)
+    let revision = try #require(scenario.view[request]).modRevision
+    let records = scenario.view.endpointsRecords(of: ServiceName(namespace: "default", name: "web"))
     #expect(records.flatMap(\.endpoints).map(\.state) == families.map { _ in .terminating })
     #expect(records.allSatisfy { $0.modRevision < revision })
   }
 
   @Test func `does not wait for a proxy whose lease has ended`() throws {
-    var story = try afterDeletion()
-    acknowledge(story.revision, on: "n1", &story)
-    story.remove(.actualProxy("n2"))
-    story.settle()
-    #expect(seconds(story) == nil)
+    var scenario = try afterDeletion()
+    acknowledge(scenario.revision, on: "n1", &scenario)
+    scenario.remove(.actualProxy("n2"))
+    scenario.runUntilIdle()
+    #expect(seconds(scenario) == nil)
   }
 
   @Test func `leaves no key behind when the pod has not waited to the end`() throws {
-    var story = try afterDeletion()
-    story.remove(try #require(story.pod("p")).key)
-    story.settle()
-    #expect(story.view[request] == nil)
+    var scenario = try afterDeletion()
+    scenario.remove(try #require(scenario.pod("p")).key)
+    scenario.runUntilIdle()
+    #expect(scenario.view[request] == nil)
   }
 
   @Test func `asks no proxy before the records know, nor beyond 100 nodes`() throws {
-    let rows: [(setting: Setting, seconds: Int64, isAsked: Bool)] = [
-      (Setting(hasNetworkReconciler: false), 5, false), (Setting(nodes: 100), 5, true),
-      (Setting(nodes: 101), 1, false),
+    let rows: [(setting: Options, seconds: Int64, isAsked: Bool)] = [
+      (Options(hasNetworkReconciler: false), 5, false), (Options(nodes: 100), 5, true),
+      (Options(nodes: 101), 1, false),
     ]
     for row in rows {
-      let story = try afterDeletion(row.setting)
-      #expect(seconds(story) == row.seconds && (story.view[request] != nil) == row.isAsked)
+      let scenario = try afterDeletion(row.setting)
+      #expect(seconds(scenario) == row.seconds && (scenario.view[request] != nil) == row.isAsked)
     }
   }
 
   @Test func `costs no wait and no write where it would spare no connection`() throws {
     let settings = [
-      Setting(proxies: []), Setting(ready: "False"), Setting(service: ["selector": ["app": "db"]]),
-      Setting(service: ["clusterIP": "None"]), Setting(service: ["publishNotReadyAddresses": true]),
-      Setting(service: ["ports": [["port": 80, "targetPort": "unknown"]]]),
+      Options(proxies: []), Options(ready: "False"), Options(service: ["selector": ["app": "db"]]),
+      Options(service: ["clusterIP": "None"]), Options(service: ["publishNotReadyAddresses": true]),
+      Options(service: ["ports": [["port": 80, "targetPort": "unknown"]]]),
     ]
-    for setting in settings {
-      let story = try afterDeletion(setting)
-      let written: [StoreKey] = story.committed.flatMap(\.intents).compactMap { intent in
+    for options in settings {
+      let scenario = try afterDeletion(options)
+      let written: [StoreKey] = scenario.committed.flatMap(\.intents).compactMap { intent in
         if case .put(let key, _, _) = intent { key } else { nil }
       }
-      #expect(seconds(story) == nil && written == [desired], "\(setting)")
+      #expect(seconds(scenario) == nil && written == [desired], "\(options)")
     }
   }
 }

@@ -43,12 +43,12 @@ import Testing
     ])
     let key = ObjectKey(.pod, namespace: "a", name: "p\(number)")
     world.edit(key, ["status", "podIP"], .string("10.1.\(number / 250).\(number % 250 + 1)"))
-    guard let pod = world.truth[key] else { return }
+    guard let pod = world.store[key] else { return }
     world.setReady(pod, ready)
   }
 
   private func slices(_ world: World) -> [StoredObject] {
-    Array(world.truth.objects(.endpointSlice, in: "a"))
+    Array(world.store.objects(.endpointSlice, in: "a"))
   }
 
   private func endpoints(_ slice: StoredObject?) -> [JSONValue] {
@@ -57,7 +57,7 @@ import Testing
 
   @Test func `a service without pods has one empty slice`() throws {
     var world = world()
-    world.settle(nodes: false)
+    world.runUntilIdle(nodes: false)
     let slice = try #require(slices(world).first)
     #expect(slices(world).count == 1 && endpoints(slice).isEmpty)
     #expect(slice.meta.labels["kubernetes.io/service-name"] == "web")
@@ -65,15 +65,15 @@ import Testing
     #expect(
       slice.meta.labels["endpointslice.kubernetes.io/managed-by"]
         == "endpointslice-controller.k8s.io")
-    #expect(slice.meta.controller?.uid == world.truth[service]?.meta.uid)
-    #expect(world.truth[ObjectKey(.endpoints, namespace: "a", name: "web")] != nil)
+    #expect(slice.meta.controller?.uid == world.store[service]?.meta.uid)
+    #expect(world.store[ObjectKey(.endpoints, namespace: "a", name: "web")] != nil)
   }
 
   @Test func `an endpoint says what its pod is`() throws {
     var world = world()
     addPod(1, to: &world)
     addPod(2, to: &world, ready: false)
-    world.settle(nodes: false)
+    world.runUntilIdle(nodes: false)
     let all = endpoints(slices(world).first)
     try #require(slices(world).count == 1 && all.count == 2)
     let first = try #require(all.first { $0["targetRef"]?["name"] == "p1" })
@@ -83,7 +83,7 @@ import Testing
     #expect(first["addresses"] == ["10.1.0.2"] && first["nodeName"] == "n1")
     #expect(slices(world)[0].json["ports"] == [["name": "", "protocol": "TCP", "port": 8080]])
     let key = ObjectKey(.endpoints, namespace: "a", name: "web")
-    let subset = try #require(world.truth[key]?.json["subsets"]?[0])
+    let subset = try #require(world.store[key]?.json["subsets"]?[0])
     #expect(subset["addresses"]?[0]?["ip"] == "10.1.0.2")
     #expect(subset["notReadyAddresses"]?[0]?["ip"] == "10.1.0.3")
     #expect(subset["ports"] == [["protocol": "TCP", "port": 8080]])
@@ -93,7 +93,7 @@ import Testing
     var world = world()
     addPod(1, to: &world)
     world.delete(ObjectKey(.pod, namespace: "a", name: "p1"))
-    world.settle(nodes: false)
+    world.runUntilIdle(nodes: false)
     let endpoint = try #require(endpoints(slices(world).first).first)
     #expect(endpoint["conditions"] == ["ready": false, "serving": true, "terminating": true])
   }
@@ -101,7 +101,7 @@ import Testing
   @Test func `who publishes all addresses publishes them as ready`() throws {
     var world = world([("publishNotReadyAddresses", true)])
     addPod(1, to: &world, ready: false)
-    world.settle(nodes: false)
+    world.runUntilIdle(nodes: false)
     let endpoint = try #require(endpoints(slices(world).first).first)
     #expect(endpoint["conditions"] == ["ready": true, "serving": false, "terminating": false])
   }
@@ -110,7 +110,7 @@ import Testing
     var world = world([("ports", [["port": 80, "targetPort": "http"]])])
     addPod(1, to: &world, named: 8080)
     addPod(2, to: &world, named: 9090)
-    world.settle(nodes: false)
+    world.runUntilIdle(nodes: false)
     let ports = slices(world).compactMap { $0.json["ports"]?[0]?["port"]?.int64 }
     #expect(ports.sorted() == [8080, 9090])
     #expect(slices(world).allSatisfy { endpoints($0).count == 1 })
@@ -120,10 +120,10 @@ import Testing
     let http: JSONValue = ["name": "http", "port": 80]
     var world = world([("ports", [http])])
     addPod(1, to: &world)
-    world.settle(nodes: false)
+    world.runUntilIdle(nodes: false)
     let before = try #require(slices(world).first)
     world.edit(service, ["spec", "ports"], [http, ["name": "metrics", "port": 9090]])
-    world.settle(nodes: false)
+    world.runUntilIdle(nodes: false)
     let after = try #require(slices(world).first)
     #expect(slices(world).count == 1 && after.meta.uid == before.meta.uid)
     #expect(after.json["ports"]?.array?.count == 2 && endpoints(after).count == 1)
@@ -133,13 +133,13 @@ import Testing
   func `no slice holds more than a hundred, and no pod is in two`(seed: UInt64) {
     var world = world(seed: seed)
     for number in 0..<120 { addPod(number, to: &world) }
-    world.settle(nodes: false)
+    world.runUntilIdle(nodes: false)
     check(world, pods: 120, slicesMax: 3)
     for number in stride(from: 0, to: 120, by: 3) {
       world.delete(
-        ObjectKey(.pod, namespace: "a", name: "p\(number)"), DeleteOptions(graceSeconds: 0))
+        ObjectKey(.pod, namespace: "a", name: "p\(number)"), DeleteOptions(gracePeriodSeconds: 0))
     }
-    world.settle(nodes: false)
+    world.runUntilIdle(nodes: false)
     check(world, pods: 80, slicesMax: 3)
   }
 
@@ -161,20 +161,20 @@ import Testing
       "addressType": "IPv4", "endpoints": [["addresses": ["10.2.0.1"]]], "ports": [],
     ])
     let before = try #require(slices(world).first)
-    world.settle(nodes: false)
+    world.runUntilIdle(nodes: false)
     #expect(slices(world) == [before])
     world.edit(service, ["spec", "selector"], ["app": "web"])
     addPod(1, to: &world)
-    world.settle(nodes: false)
+    world.runUntilIdle(nodes: false)
     #expect(slices(world).contains(before) && slices(world).count == 2)
   }
 
   @Test func `the slice of a removed selector goes once another is there`() {
     var world = world()
     addPod(1, to: &world)
-    world.settle(nodes: false)
+    world.runUntilIdle(nodes: false)
     world.edit(service, ["spec", "selector"], [:])
-    world.settle(nodes: false)
+    world.runUntilIdle(nodes: false)
     #expect(slices(world).count == 1)
     world.create([
       "apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice",
@@ -183,17 +183,17 @@ import Testing
       ],
       "addressType": "IPv4", "endpoints": [["addresses": ["10.2.0.1"]]], "ports": [],
     ])
-    world.settle(nodes: false)
+    world.runUntilIdle(nodes: false)
     #expect(slices(world).map(\.meta.name) == ["mine"])
   }
 
   @Test func `endpoints go with their service`() {
     var world = world()
     addPod(1, to: &world)
-    world.settle(nodes: false)
+    world.runUntilIdle(nodes: false)
     world.delete(service)
-    world.settle(nodes: false)
-    #expect(world.truth[ObjectKey(.endpoints, namespace: "a", name: "web")] == nil)
+    world.runUntilIdle(nodes: false)
+    #expect(world.store[ObjectKey(.endpoints, namespace: "a", name: "web")] == nil)
   }
 
   @Test func `hand-written endpoints wait for their service, and go with it`() {
@@ -204,18 +204,18 @@ import Testing
         "subsets": [["addresses": [["ip": "192.0.2.2"]]]],
       ])
     }
-    world.settle(nodes: false)
-    #expect(world.truth.objects(.endpoints).count == 2)
+    world.runUntilIdle(nodes: false)
+    #expect(world.store.objects(.endpoints).count == 2)
     world.delete(service)
-    world.settle(nodes: false)
-    #expect(world.truth.objects(.endpoints).map(\.meta.name) == ["later"])
+    world.runUntilIdle(nodes: false)
+    #expect(world.store.objects(.endpoints).map(\.meta.name) == ["later"])
   }
 
   @Test func `both kinds tell the hostname of a pod in the service's subdomain`() {
     var world = world()
     addPod(1, to: &world, spec: ["hostname": "db-0", "subdomain": "web"])
-    world.settle(nodes: false)
-    let subset = world.truth.objects(.endpoints).first?.json["subsets"]?[0]
+    world.runUntilIdle(nodes: false)
+    let subset = world.store.objects(.endpoints).first?.json["subsets"]?[0]
     #expect(subset?["addresses"]?[0]?["hostname"] == "db-0")
     #expect(endpoints(slices(world).first).first?["hostname"] == "db-0")
   }
@@ -223,10 +223,10 @@ import Testing
   @Test func `one more pod is one more write of each kind`() {
     var world = world()
     for number in 0..<20 { addPod(number, to: &world) }
-    world.settle(nodes: false)
+    world.runUntilIdle(nodes: false)
     let before = Set(slices(world).map(\.modRevision))
     addPod(20, to: &world)
-    world.settle(nodes: false)
+    world.runUntilIdle(nodes: false)
     let after = Set(slices(world).map(\.modRevision))
     #expect(after.subtracting(before).count == 1)
   }
@@ -237,14 +237,14 @@ import Testing
     world.create([
       "apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "default"], "spec": [:],
     ])
-    world.settle(nodes: false)
+    world.runUntilIdle(nodes: false)
     let key = ObjectKey(.service, namespace: "default", name: "kubernetes")
-    let service = try #require(world.truth[key])
+    let service = try #require(world.store[key])
     #expect(service.json["spec"]?["clusterIP"] == "10.96.0.1")
     #expect(service.json["spec"]?["ports"]?[0]?["port"] == 443)
     world.delete(key)
-    world.settle(nodes: false)
-    let again = try #require(world.truth[key])
+    world.runUntilIdle(nodes: false)
+    let again = try #require(world.store[key])
     #expect(again.meta.uid != service.meta.uid && again.json["spec"]?["clusterIP"] == "10.96.0.1")
   }
 }

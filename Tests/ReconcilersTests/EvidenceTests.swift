@@ -13,9 +13,9 @@ import Testing
   private func explain(
     _ kind: Kind, _ name: String, mayList: (Kind, String?) -> Bool
   ) throws -> Explanation {
-    let subject = try #require(scene.world.truth[StorageScene.key(kind, name)])
-    let evidence = try Evidence(about: subject, in: scene.world.truth, mayList: mayList)
-    return Inquiry(
+    let subject = try #require(scene.world.store[StorageScene.key(kind, name)])
+    let evidence = try Evidence(about: subject, in: scene.world.store, mayList: mayList)
+    return Explainer(
       evidence.view, elected: scene.elected, isPartial: evidence.isPartial, now: scene.world.now
     ).explain(subject)
   }
@@ -26,8 +26,8 @@ import Testing
       WhyScene.workload(.deployment, "report", replicas: 2, cpu: "3")
         .setting(["metadata", "namespace"], "batch"))
     scene.run(podObject("p", requests: ["cpu": "2"]))
-    let whole = try explain(.pod, "p") { _, _ in true }
-    #expect(whole == scene.explain(.pod, "p") && whole.sentence.contains("batch/report"))
+    let complete = try explain(.pod, "p") { _, _ in true }
+    #expect(complete == scene.explain(.pod, "p") && complete.sentence.contains("batch/report"))
     let partial = try explain(.pod, "p", mayList: Self.inOwnNamespace)
     #expect(partial.sentence.contains("2 Insufficient cpu"))
     #expect(!partial.sentence.contains("report") && partial.details.isEmpty)
@@ -41,9 +41,9 @@ import Testing
 
   @Test mutating func `is refused where it would be false`() {
     scene.run(WhyScene.workload(.deployment, "web"))
-    let lack = #expect(throws: Evidence.Lack.self) {
+    let missing = #expect(throws: Evidence.MissingPermission.self) {
       try explain(.deployment, "web") { kind, _ in kind != .replicaSet }
     }
-    #expect(lack?.kind == .replicaSet)
+    #expect(missing?.kind == .replicaSet)
   }
 }

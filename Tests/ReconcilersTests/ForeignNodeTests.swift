@@ -12,8 +12,8 @@ import Testing
     ObjectKey(.lease, namespace: "kube-node-lease", name: "k1"))
 
   /// A kubelet's Node, which says how it is, and its Lease.
-  private func story(posted: Bool = true) -> NodeStory {
-    var story = NodeStory([NodeLifecycle()])
+  private func scenario(posted: Bool = true) -> NodeScenario {
+    var scenario = NodeScenario([NodeLifecycle()])
     var node = nodeObject("k1")
     if posted {
       node = node.replacing(
@@ -22,82 +22,82 @@ import Testing
           "conditions": [
             [
               "type": "Ready", "status": "True", "reason": "KubeletReady",
-              "lastHeartbeatTime": .string(story.now.rfc3339),
+              "lastHeartbeatTime": .string(scenario.now.rfc3339),
             ]
           ]
         ])
     } else {
       node = node.replacing("status", [:])
       let meta = node["metadata"]?.replacing(
-        "creationTimestamp", .string(story.now.rfc3339))
+        "creationTimestamp", .string(scenario.now.rfc3339))
       node = node.replacing("metadata", meta)
     }
-    story.put(node)
-    return story
+    scenario.put(node)
+    return scenario
   }
 
-  private func renew(_ story: inout NodeStory) {
-    story.put(
+  private func renew(_ scenario: inout NodeScenario) {
+    scenario.put(
       lease,
       [
         "apiVersion": "coordination.k8s.io/v1", "kind": "Lease",
         "metadata": ["name": "k1", "namespace": "kube-node-lease"],
         "spec": [
           "holderIdentity": "k1", "leaseDurationSeconds": 40,
-          "renewTime": .string(story.now.rfc3339Micro),
+          "renewTime": .string(scenario.now.rfc3339Micro),
         ],
       ])
   }
 
   @Test func `a kubelet's Node is ready as long as its Lease is renewed`() {
-    var story = story()
-    let before = story.node("k1")?.json
+    var scenario = scenario()
+    let before = scenario.node("k1")?.json
     for _ in 0..<30 {
-      renew(&story)
-      story.settle()
-      #expect(story.committed.isEmpty)
-      story.advance(.seconds(10))
+      renew(&scenario)
+      scenario.runUntilIdle()
+      #expect(scenario.committed.isEmpty)
+      scenario.advance(.seconds(10))
     }
-    #expect(story.node("k1")?.json == before)
+    #expect(scenario.node("k1")?.json == before)
   }
 
   @Test func `a kubelet that stops renewing is silent after 50 s, and heard when it goes on`()
     throws
   {
-    var story = story()
-    renew(&story)
-    story.settle()
-    #expect(story.lookAgain == .milliseconds(50_001))
-    story.advance(.seconds(50))
-    story.lookAtAll()
-    story.settle()
-    #expect(story.committed.isEmpty && story.lookAgain == .milliseconds(1))
-    story.advance(.milliseconds(1))
-    story.lookAtAll()
-    story.settle()
-    let ready = try #require(story.node("k1")?.condition("Ready"))
+    var scenario = scenario()
+    renew(&scenario)
+    scenario.runUntilIdle()
+    #expect(scenario.requeueAfter == .milliseconds(50_001))
+    scenario.advance(.seconds(50))
+    scenario.resyncAll()
+    scenario.runUntilIdle()
+    #expect(scenario.committed.isEmpty && scenario.requeueAfter == .milliseconds(1))
+    scenario.advance(.milliseconds(1))
+    scenario.resyncAll()
+    scenario.runUntilIdle()
+    let ready = try #require(scenario.node("k1")?.condition("Ready"))
     #expect(ready["status"] == "Unknown" && ready["reason"] == "NodeStatusUnknown")
     #expect(ready["message"] == "Kubelet stopped posting node status.")
-    #expect(story.node("k1")?.node?.taints.first?.key == "node.kubernetes.io/unreachable")
+    #expect(scenario.node("k1")?.node?.taints.first?.key == "node.kubernetes.io/unreachable")
     // The kubelet renews, and posts its status when it sees what has become of it.
-    renew(&story)
-    story.settle()
-    #expect(story.node("k1")?.condition("Ready")?["status"] == "Unknown")
-    story.put(
-      try #require(story.node("k1").map { JSONValue.object($0.json) }).replacing(
+    renew(&scenario)
+    scenario.runUntilIdle()
+    #expect(scenario.node("k1")?.condition("Ready")?["status"] == "Unknown")
+    scenario.put(
+      try #require(scenario.node("k1").map { JSONValue.object($0.json) }).replacing(
         "status", ["conditions": [["type": "Ready", "status": "True"]]]))
-    story.settle()
-    #expect(story.node("k1")?.node?.taints.isEmpty == true)
+    scenario.runUntilIdle()
+    #expect(scenario.node("k1")?.node?.taints.isEmpty == true)
   }
 
   @Test func `a Node that nobody ever spoke for is given a minute`() {
-    var story = story(posted: false)
-    story.settle()
-    #expect(story.node("k1")?.condition("Ready") == nil)
-    story.advance(.milliseconds(60_001))
-    story.lookAtAll()
-    story.settle()
-    #expect(story.node("k1")?.condition("Ready")?["reason"] == "NodeStatusNeverUpdated")
+    var scenario = scenario(posted: false)
+    scenario.runUntilIdle()
+    #expect(scenario.node("k1")?.condition("Ready") == nil)
+    scenario.advance(.milliseconds(60_001))
+    scenario.resyncAll()
+    scenario.runUntilIdle()
+    #expect(scenario.node("k1")?.condition("Ready")?["reason"] == "NodeStatusNeverUpdated")
   }
 
   @Test func `a clock that is wrong on the node makes it neither silent nor heard`() {
@@ -111,50 +111,50 @@ import Testing
         ]), at: WallTime(milliseconds: seconds * 1000))
     }
     put("2001-01-01T00:00:00.000000Z", at: 100)
-    #expect(view.renewal(ofNode: "k1") == WallTime(milliseconds: 100_000))
+    #expect(view.lastLeaseRenewal(ofNode: "k1") == WallTime(milliseconds: 100_000))
     put("2001-01-01T00:00:00.000000Z", at: 200)
-    #expect(view.renewal(ofNode: "k1") == WallTime(milliseconds: 100_000))
+    #expect(view.lastLeaseRenewal(ofNode: "k1") == WallTime(milliseconds: 100_000))
     put("2001-01-01T00:00:10.000000Z", at: 300)
-    #expect(view.renewal(ofNode: "k1") == WallTime(milliseconds: 300_000))
+    #expect(view.lastLeaseRenewal(ofNode: "k1") == WallTime(milliseconds: 300_000))
   }
 
   // MARK: - Own nodes
 
-  private func ownNode() -> NodeStory {
-    var story = NodeStory([NodeLifecycle()])
-    story.speak("n1")
-    story.settle()
-    return story
+  private func ownNode() -> NodeScenario {
+    var scenario = NodeScenario([NodeLifecycle()])
+    scenario.startAgent("n1")
+    scenario.runUntilIdle()
+    return scenario
   }
 
   private func patch(
-    _ story: inout NodeStory, _ field: String, _ change: (inout JSONObject) -> Void
+    _ scenario: inout NodeScenario, _ field: String, _ change: (inout JSONObject) -> Void
   ) throws {
-    var json = try #require(story.node("n1")).json
+    var json = try #require(scenario.node("n1")).json
     json.edit("status") { $0.edit(field, change) }
-    story.put(.object(json))
-    story.settle()
+    scenario.put(.object(json))
+    scenario.runUntilIdle()
   }
 
   /// https://kubernetes.io/docs/tasks/administer-cluster/extended-resource-node/
   @Test func `an extended resource that is advertised stays, and can be taken away`() throws {
-    var story = ownNode()
-    try patch(&story, "capacity") { $0["example.com/dongle"] = "4" }
-    #expect(story.node("n1")?.json["status"]?["allocatable"]?["example.com/dongle"] == "4")
-    story.put(.actualNode("n1"), nodeReport(cpu: "8"))
-    story.settle()
-    let status = story.node("n1")?.json["status"]
+    var scenario = ownNode()
+    try patch(&scenario, "capacity") { $0["example.com/dongle"] = "4" }
+    #expect(scenario.node("n1")?.json["status"]?["allocatable"]?["example.com/dongle"] == "4")
+    scenario.put(.actualNode("n1"), nodeReport(cpu: "8"))
+    scenario.runUntilIdle()
+    let status = scenario.node("n1")?.json["status"]
     #expect(status?["capacity"]?["example.com/dongle"] == "4" && status?["capacity"]?["cpu"] == "8")
-    try patch(&story, "capacity") { $0["example.com/dongle"] = nil }
-    #expect(story.node("n1")?.json["status"]?["allocatable"]?["example.com/dongle"] == nil)
-    story.lookAtAll()
-    story.settle()
-    #expect(story.committed.isEmpty)
+    try patch(&scenario, "capacity") { $0["example.com/dongle"] = nil }
+    #expect(scenario.node("n1")?.json["status"]?["allocatable"]?["example.com/dongle"] == nil)
+    scenario.resyncAll()
+    scenario.runUntilIdle()
+    #expect(scenario.committed.isEmpty)
   }
 
   @Test func `conditions, addresses, labels and notes of others stay`() throws {
-    var story = ownNode()
-    var json = try #require(story.node("n1")).json
+    var scenario = ownNode()
+    var json = try #require(scenario.node("n1")).json
     json.edit("metadata") { meta in
       meta.edit("labels") { $0["mine"] = "1" }
       meta["annotations"] = ["note": "1"]
@@ -167,47 +167,47 @@ import Testing
         addresses + [["type": "ExternalIP", "address": "192.0.2.7"]])
       status.edit("nodeInfo") { $0["machineID"] = "m" }
     }
-    story.put(.object(json))
-    story.settle()
-    #expect(story.committed.isEmpty && story.node("n1")?.json == json)
+    scenario.put(.object(json))
+    scenario.runUntilIdle()
+    #expect(scenario.committed.isEmpty && scenario.node("n1")?.json == json)
   }
 
   @Test func `a Node of an earlier version gets the labels that manifests select by`() throws {
-    var story = ownNode()
-    var json = try #require(story.node("n1")).json
+    var scenario = ownNode()
+    var json = try #require(scenario.node("n1")).json
     json.edit("metadata") { $0["labels"] = ["kubernetes.io/os": "plan9"] }
-    story.put(.object(json))
-    story.settle()
+    scenario.put(.object(json))
+    scenario.runUntilIdle()
     #expect(
-      story.node("n1")?.meta.labels == [
+      scenario.node("n1")?.meta.labels == [
         "beta.kubernetes.io/arch": "amd64", "beta.kubernetes.io/os": "linux",
         "kubernetes.io/arch": "amd64", "kubernetes.io/hostname": "n1", "kubernetes.io/os": "plan9",
       ])
   }
 
   @Test func `every node of Keelson's own has a Lease, which is written once`() throws {
-    var story = NodeStory([NodeLifecycle(), NodeLeases()])
-    story.put([
+    var scenario = NodeScenario([NodeLifecycle(), NodeLeases()])
+    scenario.put([
       "apiVersion": "v1", "kind": "Namespace",
       "metadata": ["name": "kube-node-lease", "uid": "leases"], "status": ["phase": "Active"],
     ])
-    story.speak("n1")
-    story.settle()
-    let key = NodeSession.lease(of: "n1")
-    let made = try #require(story.view[key])
-    #expect(made.json["spec"] == ["holderIdentity": "n1", "leaseDurationSeconds": 10])
-    #expect(made.meta.owners.first?.uid == story.node("n1")?.meta.uid)
-    story.advance(.seconds(3600))
-    story.lookAtAll()
-    story.settle()
-    #expect(story.committed.isEmpty)
-    var json = made.json
+    scenario.startAgent("n1")
+    scenario.runUntilIdle()
+    let key = NodeLiveness.lease(of: "n1")
+    let created = try #require(scenario.view[key])
+    #expect(created.json["spec"] == ["holderIdentity": "n1", "leaseDurationSeconds": 10])
+    #expect(created.meta.owners.first?.uid == scenario.node("n1")?.meta.uid)
+    scenario.advance(.seconds(3600))
+    scenario.resyncAll()
+    scenario.runUntilIdle()
+    #expect(scenario.committed.isEmpty)
+    var json = created.json
     json.edit("spec") { $0["renewTime"] = "2026-01-01T00:00:00.000000Z" }
-    story.put(.object(json))
-    story.settle()
-    #expect(story.view[key]?.json["spec"] == made.json["spec"])
-    story.remove(.object(key))
-    story.settle()
-    #expect(story.view[key] != nil && story.rejections.isEmpty)
+    scenario.put(.object(json))
+    scenario.runUntilIdle()
+    #expect(scenario.view[key]?.json["spec"] == created.json["spec"])
+    scenario.remove(.object(key))
+    scenario.runUntilIdle()
+    #expect(scenario.view[key] != nil && scenario.rejections.isEmpty)
   }
 }

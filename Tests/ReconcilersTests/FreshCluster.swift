@@ -20,7 +20,7 @@ enum FreshCluster {
   }
 
   /// An object as the recordings show it: without what each one has for itself.
-  static func shown(_ object: StoredObject) -> JSONValue {
+  static func normalized(_ object: StoredObject) -> JSONValue {
     var json = object.json
     json.edit("metadata") { meta in
       for name in ["uid", "creationTimestamp", "generation", "managedFields"] { meta[name] = nil }

@@ -10,7 +10,7 @@ import Testing
 /// /docs/concepts/overview/working-with-objects/owners-dependents.
 @Suite struct `The garbage collector` {
   let collector = GarbageCollector()
-  static let gone: JSONValue = "2026-01-01T00:00:00Z"
+  static let deletionTime: JSONValue = "2026-01-01T00:00:00Z"
   typealias Changes = [([String], JSONValue?)]
 
   static func object(
@@ -39,16 +39,18 @@ import Testing
     ]
   }
 
-  static func leaving(_ finalizer: String) -> Changes {
+  static func terminating(_ finalizer: String) -> Changes {
     [
-      (["metadata", "deletionTimestamp"], gone),
+      (["metadata", "deletionTimestamp"], deletionTime),
       (["metadata", "finalizers"], [.string(finalizer)]),
     ]
   }
 
-  func plan(_ object: StoredObject, _ others: [StoredObject] = [], reached: Int64 = .max) -> Plan {
+  func plan(_ object: StoredObject, _ others: [StoredObject] = [], syncedRevision: Int64 = .max)
+    -> Plan
+  {
     var view = ClusterView([object] + others)
-    view.reached = reached
+    view.syncedRevision = syncedRevision
     var context = PlanContext(
       now: WallTime(milliseconds: 1_790_000_000_000), random: PRNG(seed: 1))
     return collector.reconcile(.key(object.key), in: view, context: &context)
@@ -143,14 +145,14 @@ import Testing
   @Test func `what is on its way out already is not deleted again`() {
     let pod = Self.object(
       "Pod", "p", owners: [Self.owner("ReplicaSet", "r")],
-      [(["metadata", "deletionTimestamp"], Self.gone)])
+      [(["metadata", "deletionTimestamp"], Self.deletionTime)])
     #expect(plan(pod) == .nothing)
   }
 
   // MARK: - Foreground
 
   @Test func `in the foreground the dependents that block go first`() {
-    let deployment = Self.object("Deployment", "d", Self.leaving("foregroundDeletion"))
+    let deployment = Self.object("Deployment", "d", Self.terminating("foregroundDeletion"))
     let blocking = Self.object("ReplicaSet", "r", owners: [Self.owner("Deployment", "d")])
     let free = Self.object(
       "ReplicaSet", "f", owners: [Self.owner("Deployment", "d", blocks: false)])
@@ -170,14 +172,14 @@ import Testing
 
   @Test func `a view that is behind does not say that no dependent is left`() {
     for finalizer in ["foregroundDeletion", "orphan"] {
-      let owner = Self.object("Deployment", "d", revision: 9, Self.leaving(finalizer))
-      #expect(plan(owner, reached: 8) == .waiting(for: 9))
-      #expect(plan(owner, reached: 9).steps.count == 1)
+      let owner = Self.object("Deployment", "d", revision: 9, Self.terminating(finalizer))
+      #expect(plan(owner, syncedRevision: 8) == .waiting(for: 9))
+      #expect(plan(owner, syncedRevision: 9).steps.count == 1)
     }
   }
 
   @Test func `of a waiting owner and one that stays, the one that stays keeps the object`() {
-    let waiting = Self.object("ReplicaSet", "r", Self.leaving("foregroundDeletion"))
+    let waiting = Self.object("ReplicaSet", "r", Self.terminating("foregroundDeletion"))
     let pod = Self.object(
       "Pod", "p", owners: [Self.owner("ReplicaSet", "r"), Self.owner("ReplicaSet", "s")])
     #expect(owners(plan(pod, [waiting, Self.object("ReplicaSet", "s")])) == ["u-s"])
@@ -186,7 +188,7 @@ import Testing
   @Test func `owners in a circle do not wait for each other`() {
     let one = Self.object(
       "ReplicaSet", "one", owners: [Self.owner("ReplicaSet", "two")],
-      Self.leaving("foregroundDeletion"))
+      Self.terminating("foregroundDeletion"))
     let two = Self.object("ReplicaSet", "two", owners: [Self.owner("ReplicaSet", "one")])
     let plan = plan(two, [one])
     guard case .update(_, let to)? = plan.steps.first?.intents.first else {
@@ -196,14 +198,14 @@ import Testing
     #expect(ObjectMeta(of: to).owners.map(\.blocksOwnerDeletion) == [false])
     let own = Self.object(
       "ReplicaSet", "own", owners: [Self.owner("ReplicaSet", "own")],
-      Self.leaving("foregroundDeletion"))
+      Self.terminating("foregroundDeletion"))
     #expect(self.plan(own).steps.count == 1)
   }
 
   // MARK: - Orphaning
 
   @Test func `orphaning takes the owner out of each dependent, then the finalizer off`() {
-    let set = Self.object("ReplicaSet", "r", Self.leaving("orphan"))
+    let set = Self.object("ReplicaSet", "r", Self.terminating("orphan"))
     let pods = ["p", "q"].map {
       Self.object(
         "Pod", $0, owners: [Self.owner("ReplicaSet", "r"), Self.owner("ReplicaSet", "s")])
@@ -227,19 +229,21 @@ import Testing
 
   @Test func `who is to be planned`() {
     let set = Self.object("ReplicaSet", "r")
-    let waiting = Self.object("ReplicaSet", "r", Self.leaving("foregroundDeletion"))
+    let waiting = Self.object("ReplicaSet", "r", Self.terminating("foregroundDeletion"))
     let pod = Self.object("Pod", "p", owners: [Self.owner("ReplicaSet", "r")])
     let ready = Self.object(
       "Pod", "p", owners: [Self.owner("ReplicaSet", "r")], revision: 6,
       [(["status", "phase"], "Running")])
     let view = ClusterView([pod])
-    #expect(collector.keys(old: nil, new: pod, in: ClusterView([pod, set])) == [.key(pod.key)])
-    #expect(collector.keys(old: pod, new: ready, in: ClusterView([ready, set])) == [])
-    #expect(collector.keys(old: set, new: nil, in: view) == [.key(pod.key)])
     #expect(
-      collector.keys(old: set, new: waiting, in: ClusterView([pod, waiting]))
+      collector.affectedKeys(old: nil, new: pod, in: ClusterView([pod, set])) == [.key(pod.key)])
+    #expect(collector.affectedKeys(old: pod, new: ready, in: ClusterView([ready, set])) == [])
+    #expect(collector.affectedKeys(old: set, new: nil, in: view) == [.key(pod.key)])
+    #expect(
+      collector.affectedKeys(old: set, new: waiting, in: ClusterView([pod, waiting]))
         == [.key(set.key), .key(pod.key)])
-    #expect(collector.keys(old: pod, new: nil, in: ClusterView([waiting])) == [.key(set.key)])
+    #expect(
+      collector.affectedKeys(old: pod, new: nil, in: ClusterView([waiting])) == [.key(set.key)])
   }
 
   // MARK: - Histories
@@ -273,18 +277,18 @@ import Testing
         #expect(view.objects(.pod).isEmpty, "revision \(revision)")
       }
     }
-    let sets = world.truth.objects(.replicaSet).map(\.meta.uid)
+    let sets = world.store.objects(.replicaSet).map(\.meta.uid)
     world.delete(key, DeleteOptions(propagation: propagation))
-    world.settle()
-    #expect(world.truth[key] == nil)
+    world.runUntilIdle()
+    #expect(world.store[key] == nil)
     switch propagation {
     case .background, .foreground:
-      #expect(world.truth.objects(.replicaSet).isEmpty)
-      #expect(world.truth.objects(.pod).isEmpty)
+      #expect(world.store.objects(.replicaSet).isEmpty)
+      #expect(world.store.objects(.pod).isEmpty)
     case .orphan:
-      #expect(world.truth.objects(.replicaSet).allSatisfy { $0.meta.owners.isEmpty })
-      #expect(Set(sets).isSubset(of: world.truth.objects(.replicaSet).map(\.meta.uid)))
-      #expect(world.truth.objects(.pod).count == (sets.isEmpty ? 0 : 4))
+      #expect(world.store.objects(.replicaSet).allSatisfy { $0.meta.owners.isEmpty })
+      #expect(Set(sets).isSubset(of: world.store.objects(.replicaSet).map(\.meta.uid)))
+      #expect(world.store.objects(.pod).count == (sets.isEmpty ? 0 : 4))
     }
     #expect(propagation != .foreground || ended > 0)
   }
@@ -312,7 +316,7 @@ import Testing
       #expect(count >= most, "revision \(revision)")
       most = count
     }
-    world.settle()
+    world.runUntilIdle()
     #expect(most == 12)
   }
 }

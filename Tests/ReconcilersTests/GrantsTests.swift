@@ -25,84 +25,86 @@ import Testing
   }
 
   @Test func `volumes, pull secrets and later ephemeral containers are granted`() {
-    var story = NodeStory([Dispatcher()])
+    var scenario = NodeScenario([Dispatcher()])
     let spec: JSONValue = [
       "imagePullSecrets": [["name": "pull"]],
       "volumes": [["name": "v", "projected": ["sources": [["configMap": ["name": "files"]]]]]],
     ]
-    story.put(podObject("p", node: "n1", spec: spec))
-    story.settle()
-    #expect(story.committed.count == 1)
+    scenario.put(podObject("p", node: "n1", spec: spec))
+    scenario.runUntilIdle()
+    #expect(scenario.committed.count == 1)
     let expected = ["/registry/configmaps/default/files", "/registry/secrets/default/pull"]
-    #expect(granted(story.view) == expected)
+    #expect(granted(scenario.view) == expected)
     let debugger: JSONValue = [["name": "d", "envFrom": [["secretRef": ["name": "db"]]]]]
-    story.put(podObject("p", node: "n1", spec: spec.replacing("ephemeralContainers", debugger)))
-    story.settle()
-    #expect(story.view[secret]?.json["pods"] == ["uid-p"])
+    scenario.put(podObject("p", node: "n1", spec: spec.replacing("ephemeralContainers", debugger)))
+    scenario.runUntilIdle()
+    #expect(scenario.view[secret]?.json["pods"] == ["uid-p"])
   }
 
   @Test func `more sources than a Txn holds are all granted and taken back`() {
-    var story = NodeStory([Dispatcher()])
+    var scenario = NodeScenario([Dispatcher()])
     let secrets = (0..<140).map { ["name": .string("s\($0)")] as JSONValue }
-    story.put(podObject("p", node: "n1", spec: ["imagePullSecrets": .array(secrets)]))
-    story.settle()
-    #expect(granted(story.view).count == 140)
-    #expect(story.committed.allSatisfy { $0.intents.count + $0.guards.count <= 128 })
-    story.remove(.object(podKey("p")))
-    story.settle()
-    #expect(granted(story.view).isEmpty)
+    scenario.put(podObject("p", node: "n1", spec: ["imagePullSecrets": .array(secrets)]))
+    scenario.runUntilIdle()
+    #expect(granted(scenario.view).count == 140)
+    #expect(scenario.committed.allSatisfy { $0.intents.count + $0.guards.count <= 128 })
+    scenario.remove(.object(podKey("p")))
+    scenario.runUntilIdle()
+    #expect(granted(scenario.view).isEmpty)
   }
 
   @Test(arguments: [ObjectKey(.node, name: "n1"), ObjectKey(.namespace, name: "default")])
   func `pods do not contend for the root certificates, which stay granted`(until: ObjectKey) throws
   {
-    var story = NodeStory([Dispatcher()])
-    story.put(nodeObject("n1"))
-    for name in ["p", "q"] { story.put(podObject(name, node: "n1", spec: usesRoots)) }
+    var scenario = NodeScenario([Dispatcher()])
+    scenario.put(nodeObject("n1"))
+    for name in ["p", "q"] { scenario.put(podObject(name, node: "n1", spec: usesRoots)) }
     let fromOneView = ["uid-p", "uid-q"].flatMap {
-      story.plan(Dispatcher(), .key(.desiredPod(node: "n1", uid: $0))).steps
+      scenario.plan(Dispatcher(), .key(.desiredPod(node: "n1", uid: $0))).steps
     }
-    for step in fromOneView { try story.apply(step) }
-    let first = try #require(story.view[roots])
-    story.put(podObject("r", node: "n1", spec: usesRoots))
-    story.settle()
-    for name in ["p", "q", "r"] { story.remove(.object(podKey(name))) }
-    story.settle()
-    #expect(story.view[roots] == first)
-    story.remove(.object(until))
-    story.settle()
-    #expect(story.view[roots] == nil)
+    for step in fromOneView { try scenario.apply(step) }
+    let first = try #require(scenario.view[roots])
+    scenario.put(podObject("r", node: "n1", spec: usesRoots))
+    scenario.runUntilIdle()
+    for name in ["p", "q", "r"] { scenario.remove(.object(podKey(name))) }
+    scenario.runUntilIdle()
+    #expect(scenario.view[roots] == first)
+    scenario.remove(.object(until))
+    scenario.runUntilIdle()
+    #expect(scenario.view[roots] == nil)
   }
 
   /// The last release left grants that name only the newest pod, and told no Services.
   @Test func `an older dispatcher's grants are mended, and its desired values stay`() {
-    var story = NodeStory([Dispatcher()])
+    var scenario = NodeScenario([Dispatcher()])
     let spec = usesRoots.replacing("imagePullSecrets", [["name": "db"]])
     let pod = podObject("p", node: "n1", spec: spec)
-    let place = StoreKey.desiredPod(node: "n1", uid: "uid-p")
+    let desiredKey = StoreKey.desiredPod(node: "n1", uid: "uid-p")
     let unused = StoreKey.grant(node: "n1", key: "/registry/secrets/default/unused")
     let byHand = StoreKey.grant(node: "n1", key: "/registry/secrets/default/by-hand")
-    story.put(pod)
-    story.put(place, pod.replacing("status", nil))
-    story.put([
+    scenario.put(pod)
+    scenario.put(desiredKey, pod.replacing("status", nil))
+    scenario.put([
       "kind": "Service", "metadata": ["namespace": "default", "name": "kubernetes"],
       "spec": ["clusterIP": "10.96.0.1"],
     ])
-    for grant in [secret, unused] { story.put(grant, ["pods": ["gone"]]) }
-    story.put(byHand, [:])
-    let told = story.view[place]
-    story.settle()
-    #expect(story.view[place] == told)
-    #expect(story.view[secret]?.json["pods"] == ["uid-p"])
-    #expect(story.view[roots] != nil && story.view[byHand] != nil && story.view[unused] == nil)
+    for grant in [secret, unused] { scenario.put(grant, ["pods": ["gone"]]) }
+    scenario.put(byHand, [:])
+    let stored = scenario.view[desiredKey]
+    scenario.runUntilIdle()
+    #expect(scenario.view[desiredKey] == stored)
+    #expect(scenario.view[secret]?.json["pods"] == ["uid-p"])
+    #expect(
+      scenario.view[roots] != nil && scenario.view[byHand] != nil && scenario.view[unused] == nil)
   }
 
   @Test func `a copy that has not seen the newest pod cannot take its grant back`() throws {
-    var story = NodeStory([Dispatcher()])
-    story.put(secret, ["pods": ["gone"]])
-    let late = try #require(story.plan(Dispatcher(), .key(secret)).steps.first)
-    story.put(podObject("p", node: "n1", spec: ["imagePullSecrets": [["name": "db"]]]))
-    try story.apply(story.plan(Dispatcher(), .key(.desiredPod(node: "n1", uid: "uid-p"))).steps[0])
-    #expect(throws: ClusterView.Refusal.self) { try story.apply(late) }
+    var scenario = NodeScenario([Dispatcher()])
+    scenario.put(secret, ["pods": ["gone"]])
+    let late = try #require(scenario.plan(Dispatcher(), .key(secret)).steps.first)
+    scenario.put(podObject("p", node: "n1", spec: ["imagePullSecrets": [["name": "db"]]]))
+    try scenario.apply(
+      scenario.plan(Dispatcher(), .key(.desiredPod(node: "n1", uid: "uid-p"))).steps[0])
+    #expect(throws: ClusterView.CompareFailure.self) { try scenario.apply(late) }
   }
 }

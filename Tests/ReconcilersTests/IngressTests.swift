@@ -25,7 +25,7 @@ import Testing
     for name in ["n1", "n2"] {
       let node = object(ObjectKey(.node, name: name))
       world.create(node.setting(["metadata", "labels"], ["name": .string(name)]))
-      world.apply(Step([.mark(.actualProxy(name))]))
+      world.apply(Step([.putMarker(.actualProxy(name))]))
     }
     world.create(object(own, spec: ["controller": "keelson.dev/ingress"]))
     let backend: JSONValue = ["service": ["name": "web", "port": ["number": 80]]]
@@ -34,9 +34,9 @@ import Testing
   }
 
   /// Returns the nodes that have the record, once the reconciler has come to rest.
-  private func holders(_ world: inout World) -> [String] {
-    world.settle()
-    return ["n1", "n2"].filter { world.truth[.desiredIngress(node: $0, name: "shop.web")] != nil }
+  private func nodesWithRecord(_ world: inout World) -> [String] {
+    world.runUntilIdle()
+    return ["n1", "n2"].filter { world.store[.desiredIngress(node: $0, name: "shop.web")] != nil }
   }
 
   private func select(_ text: String, _ world: inout World) {
@@ -50,43 +50,43 @@ import Testing
         world.run(steps: Int(seed))
         select(selector, &world)
       }
-      #expect(holders(&world) == ["n2"])
-      world.apply(Step([.mark(.actualIngress("n2"))]))
+      #expect(nodesWithRecord(&world) == ["n2"])
+      world.apply(Step([.putMarker(.actualIngress("n2"))]))
       world.delete([ingress, own, ObjectKey(.node, name: "n2")][Int(seed % 3)])
-      #expect(holders(&world) == [])
-      #expect(world.truth[.actualIngress("n2")] == nil)
+      #expect(nodesWithRecord(&world) == [])
+      #expect(world.store[.actualIngress("n2")] == nil)
     }
   }
 
   @Test func `a mistyped selector moves no record, and each fault is told once`() {
     var world = world()
-    world.settle()
+    world.runUntilIdle()
     select("name=n1", &world)
-    world.settle()
-    let told = world.truth.objects(.event).count
+    world.runUntilIdle()
+    let eventCount = world.store.objects(.event).count
     select("name in n2", &world)
-    #expect(holders(&world) == ["n1"])
-    #expect(world.truth.objects(.event).count == told + 1)
+    #expect(nodesWithRecord(&world) == ["n1"])
+    #expect(world.store.objects(.event).count == eventCount + 1)
   }
 
   @Test func `an Ingress without a class is served only by the default one`() {
     var world = world()
     world.edit(ingress, ["spec", "ingressClassName"], nil)
-    #expect(holders(&world) == [])
-    world.edit(own, ["metadata", "annotations"], [IngressClasses.defaultMark: "true"])
-    #expect(holders(&world) == ["n1", "n2"])
+    #expect(nodesWithRecord(&world) == [])
+    world.edit(own, ["metadata", "annotations"], [IngressClasses.defaultClassAnnotation: "true"])
+    #expect(nodesWithRecord(&world) == ["n1", "n2"])
   }
 
   @Test func `the status that another controller has written stays`() throws {
     var world = world()
     world.create(object(ObjectKey(own.kind, name: "other"), spec: ["controller": "a.test/other"]))
-    world.settle()
+    world.runUntilIdle()
     world.edit(ingress, ["spec", "ingressClassName"], "other")
-    let taken = try #require(world.truth[ingress])
+    let taken = try #require(world.store[ingress])
     var json = taken.json
     json["status"] = ["loadBalancer": ["ingress": [["ip": "192.0.2.7"]]]]
     world.apply(Step([.updateStatus(from: taken, to: json)]))
-    #expect(holders(&world) == [])
-    #expect(world.truth[ingress]?.json["status"] == json["status"])
+    #expect(nodesWithRecord(&world) == [])
+    #expect(world.store[ingress]?.json["status"] == json["status"])
   }
 }

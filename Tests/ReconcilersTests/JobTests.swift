@@ -31,18 +31,18 @@ import Testing
     let names = [
       "active", "terminating", "succeeded", "failed", "completedIndexes", "failedIndexes",
     ]
-    var words = names.compactMap { name in
+    var parts = names.compactMap { name in
       status[name].flatMap { $0 == 0 || $0 == "" ? nil : "\(name)=\($0.string ?? $0.text())" }
     }
     if let last = status["conditions"]?.array?.last {
-      words.append("\(last["type"]?.string ?? ""):\(last["reason"]?.string ?? "")")
+      parts.append("\(last["type"]?.string ?? ""):\(last["reason"]?.string ?? "")")
     }
-    return words.joined(separator: " ")
+    return parts.joined(separator: " ")
   }
 
   @Test func `fails when its count of failures is already at the maximum`() throws {
     var scene = BatchWorld(.job, #""backoffLimit": 2147483647"#)
-    let job = try #require(scene.world.truth[scene.key])
+    let job = try #require(scene.world.store[scene.key])
     var json = job.json
     json.edit("status") { $0["failed"] = 2_147_483_647 }
     scene.world.apply(Step([.updateStatus(from: job, to: json)]))
@@ -203,7 +203,7 @@ import Testing
     let free = JSONValue.object(scene.pods[0].json).setting(["metadata", "ownerReferences"], [])
     for phase: JSONValue in ["Running", "Succeeded"] {
       let pod = StoredObject.of(free.setting(["status", "phase"], phase))
-      let keys = JobReconciler().keys(old: nil, new: pod, in: scene.world.truth)
+      let keys = JobReconciler().affectedKeys(old: nil, new: pod, in: scene.world.store)
       #expect(keys.contains(.object(scene.key)) == (phase == "Running"))
     }
   }
@@ -224,10 +224,10 @@ import Testing
     for way in [DeleteOptions.Propagation.background, .foreground, .orphan, nil] {
       var scene = BatchWorld(.job, Self.perIndex, restarting: restarting)
       scene.play([.exit(1)])
-      let doomed = way == nil ? ObjectKey(.namespace, name: "a") : scene.key
-      scene.world.delete(doomed, DeleteOptions(propagation: way))
+      let deletedKey = way == nil ? ObjectKey(.namespace, name: "a") : scene.key
+      scene.world.delete(deletedKey, DeleteOptions(propagation: way))
       scene.play([.pass(1), .stop])
-      #expect(scene.world.truth[doomed] == nil)
+      #expect(scene.world.store[deletedKey] == nil)
       #expect(scene.pods.map(\.meta.finalizers) == (way == .orphan ? [[], [], []] : []))
     }
   }
@@ -264,7 +264,7 @@ import Testing
     let count = Int64(PodControl.burst + 1)
     let scene = BatchWorld(.job, #""completions": \#(count)"#)
     var pod = JSONValue.object(scene.pods[0].json).setting(["status", "phase"], "Succeeded")
-    var view = scene.world.truth
+    var view = scene.world.store
     _ = view.remove(scene.pods[0].key)
     for number in 0..<count {
       for field in ["name", "uid"] {
@@ -285,6 +285,6 @@ import Testing
     }
     #expect(sizes == [1, PodControl.burst, 1, 1, 1, 0])
     #expect(view[scene.key]?.json["status"]?["succeeded"] == .number(count))
-    #expect(view[scene.key].map { view.pods(attendedBy: $0.meta.uid).count } == 0)
+    #expect(view[scene.key].map { view.pods(trackedBy: $0.meta.uid).count } == 0)
   }
 }

@@ -33,12 +33,12 @@ extension World {
   }
 
   fileprivate func addresses(_ name: String) -> [String] {
-    BalancedService(truth[key(name)])?.addresses.map(\.description) ?? []
+    LoadBalancerService(store[key(name)])?.addresses.map(\.description) ?? []
   }
 
   fileprivate func why(_ name: String) -> String {
-    let inquiry = Inquiry(truth, elected: ["load-balancer"], now: now)
-    return truth[key(name)].map { inquiry.explain($0).sentence } ?? ""
+    let explainer = Explainer(store, elected: ["load-balancer"], now: now)
+    return store[key(name)].map { explainer.explain($0).sentence } ?? ""
   }
 }
 
@@ -48,7 +48,7 @@ extension World {
     "127.0.0.1",
   ])
   func `refuses nonsense`(text: String) {
-    #expect(throws: AddressPool.Mistake.self) { try AddressPool(parsing: text) }
+    #expect(throws: AddressPool.ParseError.self) { try AddressPool(parsing: text) }
   }
 
   @Test(arguments: 0..<10 as Range<UInt64>)
@@ -58,36 +58,36 @@ extension World {
     // The first is the network's own address, and the second a node's.
     var world = try World(pool: "192.0.2.0/30,192.0.2.9", seed: seed)
     world.addNode("n1", at: "192.0.2.1")
-    world.settle()
+    world.runUntilIdle()
     world.restartsAfterEachWrite = seed < 5
     world.check = { view, _ in
-      let given = view.objects(.service).flatMap { BalancedService($0)?.addresses ?? [] }
+      let given = view.objects(.service).flatMap { LoadBalancerService($0)?.addresses ?? [] }
       #expect(Set(given).count == given.count)
     }
     let names = ["a", "b", "c", "d", "e"]
     for name in names { world.expose(name) }
-    world.settle()
+    world.runUntilIdle()
     let served = names.filter { !world.addresses($0).isEmpty }
     try #require(served.count == 3)
     let exhausted = "every IPv4 address in the load balancer pool is in use"
     #expect(names.count { world.why($0).contains(exhausted) } == 2)
     world.delete(key(served[0]))
     world.edit(key(served[1]), ["spec", "type"], "ClusterIP")
-    world.settle()
+    world.runUntilIdle()
     #expect(names.flatMap(world.addresses).sorted() == ["192.0.2.2", "192.0.2.3", "192.0.2.9"])
-    #expect(world.truth[key(served[1])]?.json["status"] == ["loadBalancer": [:]])
+    #expect(world.store[key(served[1])]?.json["status"] == ["loadBalancer": [:]])
   }
 
   @Test func `grants a wish, and a bad one costs no address`() throws {
     var world = try World(pool: "192.0.2.16/28")
     world.expose("a", ["loadBalancerIP": "192.0.2.20"])
-    world.settle()
+    world.runUntilIdle()
     world.expose("b", ["loadBalancerIP": "192.0.2.20"])
     world.edit(key("a"), ["spec", "loadBalancerIP"], "192.0.2.99")
-    world.settle()
+    world.runUntilIdle()
     #expect(world.why("b").contains("192.0.2.20 is in use by the Service default/a"))
     world.edit(key("a"), ["spec", "loadBalancerIP"], "192.0.2.21")
-    world.settle()
+    world.runUntilIdle()
     #expect(["a", "b"].flatMap(world.addresses) == ["192.0.2.21", "192.0.2.20"])
   }
 
@@ -100,7 +100,7 @@ extension World {
       var world = try World(pool: pool)
       world.expose("a", fields)
       let before = world.revision
-      world.settle()
+      world.runUntilIdle()
       #expect(world.revision == before && world.why("a").contains(cause))
     }
   }
@@ -113,14 +113,14 @@ extension World {
     /// The calls of killed leaders, which take effect at the last moment that the contract allows.
     var late: [(due: Int64, errand: ExternalCall)] = []
 
-    func perform(_ errand: ExternalCall) -> ExternalCall.Outcome {
-      verbs.append(errand.arguments[0])
-      balancers[errand.arguments[1]] = verbs.last == "ensure" ? errand.input : .none
+    func perform(_ call: ExternalCall) -> ExternalCall.Outcome {
+      verbs.append(call.arguments[0])
+      balancers[call.arguments[1]] = verbs.last == "ensure" ? call.input : .none
       return .done(output: #"{"ingress": [{"ip": "198.51.100.7"}]}"#)
     }
 
     func pass(seconds: Int64, in world: inout World) {
-      world.pass(seconds: seconds)
+      world.advanceTime(seconds: seconds)
       while let next = late.first, next.due <= world.now.milliseconds {
         _ = perform(late.removeFirst().errand)
       }
@@ -131,7 +131,7 @@ extension World {
 
   @Test func `costs one call for each change, and none for anything else`() throws {
     var world = try World(provider: "/cloud")
-    world.errands = { errand, _ in cloud.perform(errand) }
+    world.handleExternalCall = { call, _ in cloud.perform(call) }
     let changes: [(verbs: [String], make: (inout World) -> Void)] = [
       (["ensure"], { $0.expose("a") }),
       ([], { $0.edit(key("a"), ["spec", "selector"], ["app": "a"]) }),
@@ -143,10 +143,10 @@ extension World {
     for change in changes {
       cloud.verbs = []
       change.make(&world)
-      world.settle()
+      world.runUntilIdle()
       #expect(cloud.verbs == change.verbs)
     }
-    #expect(world.truth[key("a")] == nil)
+    #expect(world.store[key("a")] == nil)
   }
 
   @Test(arguments: [
@@ -155,60 +155,61 @@ extension World {
   ])
   func `is tried again after a pause`(outcome: ExternalCall.Outcome) throws {
     var world = try World(provider: "/cloud")
-    world.errands = { _, _ in outcome }
+    world.handleExternalCall = { _, _ in outcome }
     world.expose("a")
-    world.settle()
+    world.runUntilIdle()
     #expect(world.why("a").contains("no quota"))
-    world.errands = { errand, _ in cloud.perform(errand) }
-    world.pass(seconds: 2)
-    world.settle()
+    world.handleExternalCall = { call, _ in cloud.perform(call) }
+    world.advanceTime(seconds: 2)
+    world.runUntilIdle()
     #expect(world.addresses("a") == ["198.51.100.7"])
-    world.errands = { _, _ in .failed(reason: "it is locked") }
+    world.handleExternalCall = { _, _ in .failed(reason: "it is locked") }
     world.delete(key("a"))
-    world.settle()
+    world.runUntilIdle()
     #expect(world.why("a").contains("it is locked"))
   }
 
   @Test func `is there exactly once or not at all, after kills at any step`() throws {
     for seed: UInt64 in 0..<60 {
       var world = try World(provider: "/cloud", seed: seed)
-      var (random, fate) = (PRNG(seed: seed), PRNG(seed: ~seed))
+      var (random, outcomeRandom) = (PRNG(seed: seed), PRNG(seed: ~seed))
       let cloud = Cloud()
-      world.errands = { errand, now in
-        switch fate.below(5) {
+      world.handleExternalCall = { call, now in
+        switch outcomeRandom.below(5) {
         case 0: break
-        case 1: _ = cloud.perform(errand)
-        case 2: cloud.late.append((now.milliseconds + errand.patience.milliseconds, errand))
-        default: return cloud.perform(errand)
+        case 1: _ = cloud.perform(call)
+        case 2: cloud.late.append((now.milliseconds + call.timeout.milliseconds, call))
+        default: return cloud.perform(call)
         }
         return nil
       }
       for _ in 0..<12 {
-        Self.disturb(&world, by: random.below(7))
+        Self.applyChange(&world, by: random.below(7))
         world.run(steps: random.below(40))
         cloud.pass(seconds: Int64(random.below(40)), in: &world)
       }
-      world.errands = { errand, _ in cloud.perform(errand) }
+      world.handleExternalCall = { call, _ in cloud.perform(call) }
       for _ in 0..<3 {
-        world.settle()
+        world.runUntilIdle()
         cloud.pass(seconds: 60, in: &world)
       }
-      let wanted = BalancedService(world.truth[key("a")]).map {
+      let balanced = LoadBalancerService(world.store[key("a")]).map {
         ["keelson-\($0.object.meta.uid)": $0.spec.json["ports"]]
       }
-      #expect(cloud.balancers.mapValues { $0["ports"] } == wanted ?? [:], "seed \(seed)")
-      #expect(world.truth[key("a")]?.meta.isBeingDeleted != true, "seed \(seed)")
+      #expect(cloud.balancers.mapValues { $0["ports"] } == balanced ?? [:], "seed \(seed)")
+      #expect(world.store[key("a")]?.meta.isBeingDeleted != true, "seed \(seed)")
     }
   }
 
-  private static func disturb(_ world: inout World, by choice: Int) {
-    guard let service = world.truth[key("a")] else { return world.expose("a") }
+  private static func applyChange(_ world: inout World, by choice: Int) {
+    guard let service = world.store[key("a")] else { return world.expose("a") }
     switch choice {
     case 0: world.delete(key("a"))
     case 1: world.edit(key("a"), ["metadata", "finalizers"], [])
     case 2:
       world.edit(
-        key("a"), ["spec", "type"], BalancedService(service) == nil ? "LoadBalancer" : "NodePort")
+        key("a"), ["spec", "type"],
+        LoadBalancerService(service) == nil ? "LoadBalancer" : "NodePort")
     case 3, 4: world.edit(key("a"), ["spec", "ports"], [["port": choice == 3 ? 80 : 81]])
     default: world.restart(0)
     }

@@ -23,7 +23,7 @@ import Testing
     scene.world.restartsAfterEachWrite = seed % 2 == 0
     scene.create([
       Scene.pod(claims: ["data", "logs"]), Scene.pod("q"), Scene.claim(), Scene.claim("logs"),
-      Scene.podWithOwnClaim("r"), Scene.volume("v"),
+      Scene.podWithEphemeralVolume("r"), Scene.volume("v"),
       Scene.claim("own", ["storageClassName": "manual"]),
     ])
     scene.edit(.persistentVolumeClaim, "data", request, "2Gi")
@@ -31,27 +31,27 @@ import Testing
       ("p", "data", 2), ("q", "data", 2), ("p", "logs", 1), ("r", "r-v", 1),
     ] {
       let key = StoreKey.desiredVolume(
-        node: scene.place(of: pod) ?? "", name: scene.claim(claim)?.volumeName ?? "")
+        node: scene.placement(of: pod) ?? "", name: scene.claim(claim)?.volumeName ?? "")
       #expect(scene.disks[key] == Int64(size) << 30)
     }
-    #expect(scene.disks.count == 3 && scene.events("ProvisioningSucceeded") == 3)
+    #expect(scene.disks.count == 3 && scene.eventCount("ProvisioningSucceeded") == 3)
     for claim in ["data", "logs", "own"] { scene.delete(.persistentVolumeClaim, claim) }
     #expect(scene.disks.count == 3)
     for pod in ["p", "q", "r"] { scene.delete(.pod, pod) }
-    #expect(scene.disks.isEmpty && scene.world.truth.objects(in: .nodes).isEmpty)
+    #expect(scene.disks.isEmpty && scene.world.store.objects(in: .nodes).isEmpty)
     #expect(scene.volumes.map(\.phase) == ["Released"])
   }
 
   @Test func `data is deleted only under the policy Delete, and only once its claim is gone`() {
     let (start, name) = provisioned()
-    typealias Act = (inout Scene) -> Void
-    func set(_ path: String..., to value: JSONValue?) -> Act {
+    typealias Action = (inout Scene) -> Void
+    func set(_ path: String..., to value: JSONValue?) -> Action {
       { $0.edit(.persistentVolume, name, path, value) }
     }
-    let claim: Act = { $0.delete(.persistentVolumeClaim, "data") }
-    let volume: Act = { $0.delete(.persistentVolume, name) }
+    let claim: Action = { $0.delete(.persistentVolumeClaim, "data") }
+    let volume: Action = { $0.delete(.persistentVolume, name) }
     let retain = set("spec", "persistentVolumeReclaimPolicy", to: "Retain")
-    let rows: [(acts: [Act], phase: String?, disks: Int)] = [
+    let rows: [(acts: [Action], phase: String?, disks: Int)] = [
       ([claim], nil, 0),
       ([volume], "Bound", 1),
       ([volume, claim], nil, 0),
@@ -68,7 +68,7 @@ import Testing
       for act in row.acts { act(&scene) }
       #expect(scene.volumes.first?.phase == row.phase, "row \(number)")
       #expect(scene.disks.count == row.disks, "row \(number)")
-      #expect(scene.world.truth.objects(in: .nodes).isEmpty == (row.phase == nil), "row \(number)")
+      #expect(scene.world.store.objects(in: .nodes).isEmpty == (row.phase == nil), "row \(number)")
     }
   }
 
@@ -97,50 +97,51 @@ import Testing
       (nil, nil, "2Gi"),
     ]
     for stage in stages {
-      scene.excuse = stage.excuse
-      scene.settle()
+      scene.forcedOutcome = stage.excuse
+      scene.runUntilIdle()
       let status = scene.claim()?.object.json["status"]
       #expect(status?["conditions"]?.array?.first?["type"]?.string == stage.condition)
       #expect(status?["capacity"]?["storage"]?.string == stage.size)
       #expect(scene.volumes.first?.capacity.description == stage.size)
     }
-    #expect(scene.events("VolumeResizeFailed", "no room") == 1)
+    #expect(scene.eventCount("VolumeResizeFailed", "no room") == 1)
   }
 
   @Test func `a node that is gone holds up neither a new volume nor a deletion`() {
     var (scene, _) = provisioned()
-    scene.excuse = .failed("disk trouble")
+    scene.forcedOutcome = .failed("disk trouble")
     scene.delete(.persistentVolumeClaim, "data")
     scene.create([Scene.claim("next"), Scene.pod(claims: ["next"], on: "n1")])
-    #expect(scene.events("VolumeFailedDelete") == 1 && scene.events("ProvisioningFailed") == 1)
+    #expect(
+      scene.eventCount("VolumeFailedDelete") == 1 && scene.eventCount("ProvisioningFailed") == 1)
     scene.delete(.node, "n1")
     #expect(scene.volumes.isEmpty && scene.claim("next")?.selectedNode == nil)
     // It comes back, and finds its orders.
-    scene.excuse = nil
-    scene.settle()
-    #expect(scene.disks.isEmpty && scene.world.truth.objects(in: .nodes).isEmpty)
+    scene.forcedOutcome = nil
+    scene.runUntilIdle()
+    #expect(scene.disks.isEmpty && scene.world.store.objects(in: .nodes).isEmpty)
   }
 
   @Test func `a volume is made elsewhere if its node falls silent before it is ready`() throws {
     var scene = Scene()
-    scene.excuse = .failed("not now")
+    scene.forcedOutcome = .failed("not now")
     scene.create([Scene.claim(), Scene.pod()])
     let first = try #require(scene.claim()?.selectedNode)
     scene.edit(.node, first, ["status", "conditions"], [["type": "Ready", "status": "Unknown"]])
-    #expect(scene.events("ProvisioningFailed", "is not responding") == 0)
+    #expect(scene.eventCount("ProvisioningFailed", "is not responding") == 0)
     let taint: JSONValue = ["key": "node.kubernetes.io/unreachable", "effect": "NoSchedule"]
     scene.edit(.node, first, ["spec", "taints"], [taint])
-    scene.excuse = nil
-    scene.settle()
-    #expect(scene.place() == (first == "n1" ? "n2" : "n1") && scene.disks.count == 1)
+    scene.forcedOutcome = nil
+    scene.runUntilIdle()
+    #expect(scene.placement() == (first == "n1" ? "n2" : "n1") && scene.disks.count == 1)
   }
 
   @Test func `a pod whose own claim is refused says so`() {
-    var story = NodeStory()
-    story.put(Scene.podWithOwnClaim("p"))
-    var context = story.context
-    let plan = EphemeralClaims().explain(
-      .badRequest("no"), of: .object(Scene.key(.pod, "p")), in: story.view, context: &context)
+    var scenario = NodeScenario()
+    scenario.put(Scene.podWithEphemeralVolume("p"))
+    var context = scenario.context
+    let plan = EphemeralClaims().reportRejection(
+      .badRequest("no"), of: .object(Scene.key(.pod, "p")), in: scenario.view, context: &context)
     #expect(plan.steps.first?.event?.message == "ephemeral volume v: create PVC p-v: no")
   }
 }

@@ -6,11 +6,11 @@ import Testing
 @testable import Reconcilers
 
 @Suite struct `The mirror of a static pod` {
-  private var story = NodeStory([Dispatcher(), PodStatusReconciler(), MirrorPods()])
+  private var scenario = NodeScenario([Dispatcher(), PodStatusReconciler(), MirrorPods()])
 
   init() {
-    story.speak("n1")
-    story.put(
+    scenario.startAgent("n1")
+    scenario.put(
       .object(ObjectKey(.node, name: "n1")),
       ["apiVersion": "v1", "kind": "Node", "metadata": ["name": "n1", "uid": "uid-n1"]])
   }
@@ -26,32 +26,32 @@ import Testing
     report["staticPod"] = [
       "metadata": ["name": .string(name), "namespace": "default"], "spec": .object(spec),
     ]
-    story.put(.actualPod(node: "n1", uid: uid), .object(report))
-    story.settle()
+    scenario.put(.actualPod(node: "n1", uid: uid), .object(report))
+    scenario.runUntilIdle()
   }
 
   @Test mutating func `shows its status, is told to no node, and returns when it is deleted`()
     throws
   {
     report("static-a-1")
-    let first = try #require(story.pod("web-n1"))
+    let first = try #require(scenario.pod("web-n1"))
     #expect(first.pod?.isReady == true && first.pod?.node == "n1")
-    #expect(story.view[.desiredPod(node: "n1", uid: first.meta.uid)] == nil)
+    #expect(scenario.view[.desiredPod(node: "n1", uid: first.meta.uid)] == nil)
     var deleted = first.json
     deleted.edit("metadata") { $0["deletionTimestamp"] = "2023-11-14T22:13:20Z" }
-    story.put(first.key, .object(deleted))
-    story.settle()
-    let second = try #require(story.pod("web-n1"))
+    scenario.put(first.key, .object(deleted))
+    scenario.runUntilIdle()
+    let second = try #require(scenario.pod("web-n1"))
     #expect(second.meta.uid != first.meta.uid && second.pod?.isReady == true)
   }
 
   @Test mutating func `gives way to the next version's once its own pod is stopping`() {
     report("static-a-1")
     report("static-a-2")
-    #expect(story.pod("web-n1").flatMap(MirrorPods.original) == "static-a-1")
-    story.put(.actualPod(node: "n1", uid: "static-a-1"), podReport("Running", running: true))
-    story.settle()
-    #expect(story.pod("web-n1").flatMap(MirrorPods.original) == "static-a-2")
+    #expect(scenario.pod("web-n1").flatMap(MirrorPods.staticPodUID) == "static-a-1")
+    scenario.put(.actualPod(node: "n1", uid: "static-a-1"), podReport("Running", running: true))
+    scenario.runUntilIdle()
+    #expect(scenario.pod("web-n1").flatMap(MirrorPods.staticPodUID) == "static-a-2")
   }
 
   @Test mutating func `is not made where it would let the node read anything`() {
@@ -62,6 +62,6 @@ import Testing
       "static-a-3",
       more: [("volumes", [["name": "v", "persistentVolumeClaim": ["claimName": "c"]]])])
     report("static-a-4", name: "web-n2")
-    #expect(story.view.objects(.pod).isEmpty)
+    #expect(scenario.view.objects(.pod).isEmpty)
   }
 }

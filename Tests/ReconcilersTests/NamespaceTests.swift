@@ -23,7 +23,9 @@ import Testing
     return .of(json, revision: 9)
   }
 
-  func object(_ kind: String, _ name: String, finalizers: [String] = [], isLeaving: Bool = false)
+  func object(
+    _ kind: String, _ name: String, finalizers: [String] = [], isTerminating: Bool = false
+  )
     -> StoredObject
   {
     let version =
@@ -36,15 +38,15 @@ import Testing
         "finalizers": .array(finalizers.map(JSONValue.string)),
       ],
     ]
-    if isLeaving {
+    if isTerminating {
       json = json.setting(["metadata", "deletionTimestamp"], "2026-01-01T00:00:00Z")
     }
     return .of(json)
   }
 
-  func plan(_ objects: [StoredObject], reached: Int64 = .max) -> Plan {
+  func plan(_ objects: [StoredObject], syncedRevision: Int64 = .max) -> Plan {
     var view = ClusterView(objects)
-    view.reached = reached
+    view.syncedRevision = syncedRevision
     var context = PlanContext(now: now, random: PRNG(seed: 1))
     return reconciler.reconcile(.object(key), in: view, context: &context)
   }
@@ -57,17 +59,17 @@ import Testing
 
   @Test func `four namespaces are always there`() {
     var world = World([reconciler])
-    world.settle()
+    world.runUntilIdle()
     let names = ["default", "kube-node-lease", "kube-public", "kube-system"]
-    #expect(world.truth.objects(.namespace).map(\.meta.name) == names)
+    #expect(world.store.objects(.namespace).map(\.meta.name) == names)
     #expect(
-      world.truth.objects(.namespace).allSatisfy {
+      world.store.objects(.namespace).allSatisfy {
         $0.meta.labels["kubernetes.io/metadata.name"] == $0.meta.name
       })
     world.delete(ObjectKey(.namespace, name: "kube-node-lease"))
-    world.settle()
-    #expect(world.truth.objects(.namespace).map(\.meta.name) == names)
-    #expect(world.truth.objects(.namespace).allSatisfy { !$0.meta.isBeingDeleted })
+    world.runUntilIdle()
+    #expect(world.store.objects(.namespace).map(\.meta.name) == names)
+    #expect(world.store.objects(.namespace).allSatisfy { !$0.meta.isBeingDeleted })
   }
 
   @Test func `a namespace that stays is left alone, and so is one that is not there`() {
@@ -84,7 +86,7 @@ import Testing
     #expect(deleted(first) == ["p", "q"])
     #expect(first.order == .independent)
     #expect(first.steps.allSatisfy { $0.intents.count == 1 })
-    let waiting = plan([namespace(), object("Pod", "p", isLeaving: true)] + others)
+    let waiting = plan([namespace(), object("Pod", "p", isTerminating: true)] + others)
     #expect(deleted(waiting) == [])
     #expect(Set(deleted(plan([namespace()] + others))) == ["d", "r", "e", "l"])
     #expect(deleted(plan([namespace()] + (0..<700).map { object("Pod", "p\($0)") })).count == 500)
@@ -92,8 +94,8 @@ import Testing
 
   @Test func `the conditions say what remains`() throws {
     let plan = plan([
-      namespace([(["status"], nil)]), object("Pod", "p", finalizers: ["x/y"], isLeaving: true),
-      object("Pod", "q", isLeaving: true), object("ReplicaSet", "r", isLeaving: true),
+      namespace([(["status"], nil)]), object("Pod", "p", finalizers: ["x/y"], isTerminating: true),
+      object("Pod", "q", isTerminating: true), object("ReplicaSet", "r", isTerminating: true),
     ])
     guard case .updateStatus(_, let to)? = plan.steps.first?.intents.first else {
       Issue.record("no status: \(plan)")
@@ -121,8 +123,9 @@ import Testing
   }
 
   @Test func `it is empty only in a view that has reached its mark`() {
-    #expect(plan([namespace()], reached: 8) == .waiting(for: 9))
-    guard case .update(_, let to)? = plan([namespace()], reached: 9).steps.first?.intents.first
+    #expect(plan([namespace()], syncedRevision: 8) == .waiting(for: 9))
+    guard
+      case .update(_, let to)? = plan([namespace()], syncedRevision: 9).steps.first?.intents.first
     else {
       Issue.record("the finalizer stays")
       return
@@ -138,8 +141,8 @@ import Testing
     }
     let condition = RawConditions(to["status"])["NamespaceContentRemaining"]
     #expect(condition?["reason"] == "ContentRemoved")
-    let said = StoredObject.of(.object(to), revision: 9)
-    #expect(plan([said]) == .nothing)
+    let stored = StoredObject.of(.object(to), revision: 9)
+    #expect(plan([stored]) == .nothing)
     #expect(deleted(plan([namespace([(["spec"], [:])])])) == ["a"])
   }
 
@@ -162,28 +165,28 @@ import Testing
     ])
     world.run(steps: Int(seed) * 20)
     world.delete(key)
-    #expect(world.truth[key]?.json["status"]?["phase"] == "Terminating")
+    #expect(world.store[key]?.json["status"]?["phase"] == "Terminating")
     world.check = { view, revision in
       guard view[key] == nil else { return }
       for kind in Kind.all where kind.isNamespaced {
         #expect(view.objects(kind, in: "a").isEmpty, "revision \(revision): \(kind.plural)")
       }
     }
-    world.settle()
+    world.runUntilIdle()
     // Its pods are held by somebody else's finalizer.
-    let held = world.truth.objects(.pod, in: "a")
-    #expect((world.truth[key] != nil) == !held.isEmpty)
+    let held = world.store.objects(.pod, in: "a")
+    #expect((world.store[key] != nil) == !held.isEmpty)
     for pod in held {
       #expect(pod.meta.isBeingDeleted)
       guard let key = pod.objectKey else { continue }
       world.edit(key, ["metadata", "finalizers"], nil)
     }
-    world.settle()
-    #expect(world.truth[key] == nil)
-    #expect(world.truth.objects(.pod, in: "a").isEmpty)
-    #expect(world.truth.objects(.event, in: "a").isEmpty)
+    world.runUntilIdle()
+    #expect(world.store[key] == nil)
+    #expect(world.store.objects(.pod, in: "a").isEmpty)
+    #expect(world.store.objects(.event, in: "a").isEmpty)
     let revision = world.revision
-    world.settle()
+    world.runUntilIdle()
     #expect(world.revision == revision)
   }
 }

@@ -19,8 +19,8 @@ import Testing
   }
 
   private func settledKeys(_ world: inout World) -> [String] {
-    world.settle(nodes: false)
-    return world.truth.objects(in: .network).map {
+    world.runUntilIdle(nodes: false)
+    return world.store.objects(in: .network).map {
       $0.key.bytes.dropFirst(PolicyKey.prefix.count).text
     }
   }
@@ -29,7 +29,7 @@ import Testing
     for seed in 1...10 as ClosedRange<UInt64> {
       var world = World([NetworkPolicyReconciler()], seed: seed)
       world.create(object(ObjectKey(.namespace, name: "x")))
-      world.settle(nodes: false)
+      world.runUntilIdle(nodes: false)
       world.check = { view, _ in
         #expect(view.objects(in: .network).isEmpty || view[.policy(.namespace("x"))] != nil)
       }
@@ -38,7 +38,7 @@ import Testing
         world.create(object(key, ["podSelector": [:]]))
       }
       #expect(settledKeys(&world).count == 21)
-      #expect(world.refusals == 0)
+      #expect(world.conflictCount == 0)
     }
   }
 

@@ -28,13 +28,13 @@ import Testing
   }
 
   private func keys(_ world: World) -> [String] {
-    world.truth.objects(in: .network).map(\.key.bytes.text)
+    world.store.objects(in: .network).map(\.key.bytes.text)
   }
 
   /// Returns the IPv4 endpoints that the records give to the Service.
   private func backends(_ world: World) -> [String] {
     var found: [String] = []
-    let records = world.truth.endpointsRecords(
+    let records = world.store.endpointsRecords(
       of: ServiceName(namespace: "kube-system", name: "db"))
     for case .endpoints(_, _, let slice?) in records.compactMap(\.networkRecord) {
       for case .v4(let address) in slice.endpoints.map(\.address) {
@@ -56,7 +56,7 @@ import Testing
         world.edit(slice, ["endpoints"], [["addresses": [.string("192.0.2.\(number)")]]])
         world.run(steps: Int(seed))
       }
-      world.settle()
+      world.runUntilIdle()
       #expect(backends(world) == ["192.0.2.3:5432"])
       let expected = ["endpoints/kube-system/db/own", "nodes/n1", "services/kube-system/db"]
       #expect(keys(world) == expected.map { "/network/" + $0 })
@@ -65,28 +65,28 @@ import Testing
         world.edit(key, ["metadata", "annotations"], ["a": "b"])
       }
       let revision = world.revision
-      world.settle()
+      world.runUntilIdle()
       #expect(world.revision == revision)
 
       for key in [service, slice, node] { world.delete(key) }
-      world.settle()
+      world.runUntilIdle()
       #expect(keys(world).isEmpty)
     }
   }
 
   @Test func `stale and damaged records are mended, and drains are left alone`() {
     var world = world(NetworkReconciler())
-    world.settle()
+    world.runUntilIdle()
     let key = NetworkKey.service(ServiceName(namespace: "kube-system", name: "db"))
-    let sound = world.truth[.record(key)]
+    let sound = world.store[.record(key)]
     world.apply(
       Step([
         .putRecord(key, "damaged", from: sound), .putRecord(.node("gone"), "", from: nil),
-        .mark(.drain(uid: "u")),
+        .putMarker(.drain(uid: "u")),
       ]))
-    world.settle()
+    world.runUntilIdle()
     #expect(keys(world) == ["/network/drains/u", "/network/services/kube-system/db"])
-    #expect(world.truth[.record(key)]?.value == sound?.value)
+    #expect(world.store[.record(key)]?.value == sound?.value)
   }
 
   /// See "EndpointSlice mirroring" in Kubernetes' concepts.
@@ -105,19 +105,19 @@ import Testing
       let collector = GarbageCollector(kinds: [.endpoints, .endpointSlice])
       var world = world(EndpointsMirror(), NetworkReconciler(), collector, seed: seed)
       world.create(object(endpoints, "subsets", [subset, subset, another]))
-      world.settle()
+      world.runUntilIdle()
       #expect(backends(world) == ["192.0.2.1:1", "192.0.2.2:1", "192.0.2.3:2"])
-      #expect(world.truth.objects(.endpointSlice).count == 3)
+      #expect(world.store.objects(.endpointSlice).count == 3)
 
       world.edit(endpoints, ["subsets"], [another.setting(["ports"], [["port": 1]])])
-      world.settle()
-      for key in world.truth.objects(.endpointSlice).compactMap(\.objectKey) { world.delete(key) }
-      world.settle()
+      world.runUntilIdle()
+      for key in world.store.objects(.endpointSlice).compactMap(\.objectKey) { world.delete(key) }
+      world.runUntilIdle()
       #expect(backends(world) == ["192.0.2.3:1"])
 
       reason(&world)
-      world.settle()
-      #expect(world.truth.objects(.endpointSlice).isEmpty && backends(world).isEmpty)
+      world.runUntilIdle()
+      #expect(world.store.objects(.endpointSlice).isEmpty && backends(world).isEmpty)
     }
   }
 
@@ -125,8 +125,8 @@ import Testing
     for isEnabled in [true, false] {
       var world = world(DNSServiceReconciler(isEnabled: isEnabled))
       func settledAddress() -> String? {
-        world.settle()
-        return world.truth[dns]?.json["spec"]?["clusterIP"]?.string
+        world.runUntilIdle()
+        return world.store[dns]?.json["spec"]?["clusterIP"]?.string
       }
       #expect(settledAddress() == nil)
       world.create(object(dns, "spec", ["clusterIP": "10.96.0.11", "ports": [["port": 53]]]))

@@ -10,26 +10,26 @@ import Testing
   private let actual = StoreKey.actualPod(node: "n1", uid: "uid-p")
 
   /// A pod that its node was told of.
-  private func story(_ pod: JSONValue = podObject("p", node: "n1")) -> NodeStory {
-    var story = NodeStory([Dispatcher(), PodStatusReconciler()])
-    story.speak("n1")
-    story.put(pod)
-    story.settle()
-    return story
+  private func scenario(_ pod: JSONValue = podObject("p", node: "n1")) -> NodeScenario {
+    var scenario = NodeScenario([Dispatcher(), PodStatusReconciler()])
+    scenario.startAgent("n1")
+    scenario.put(pod)
+    scenario.runUntilIdle()
+    return scenario
   }
 
   @Test func `a report becomes the pod's status; what others decide stays`() throws {
-    var story = story(
+    var scenario = scenario(
       podObject(
         "p", node: "n1",
         status: [
           "phase": "Pending", "qosClass": "Burstable",
           "conditions": [["type": "PodScheduled", "status": "True"]],
         ]))
-    story.put(
+    scenario.put(
       actual, podReport("Running", ready: "True", running: true, more: ["podIP": "10.1.0.5"]))
-    story.settle()
-    let pod = try #require(story.pod("p"))
+    scenario.runUntilIdle()
+    let pod = try #require(scenario.pod("p"))
     #expect(pod.pod?.phase == .running && pod.pod?.isReady == true)
     let status = try #require(pod.json["status"])
     #expect(status["qosClass"] == "Burstable" && status["podIP"] == "10.1.0.5")
@@ -41,87 +41,87 @@ import Testing
         "PodScheduled", "Initialized", "Ready", "ContainersReady",
       ])
     #expect(pod.condition("Ready")?["lastTransitionTime"] == "2023-11-14T22:13:11Z")
-    #expect(story.committed.count == 1)
+    #expect(scenario.committed.count == 1)
   }
 
   @Test func `a pod that was never ready is unready since its start`() {
-    var story = story()
-    story.put(actual, podReport("Running", ready: "False", running: true))
-    story.settle()
-    #expect(story.pod("p")?.condition("Ready")?["lastTransitionTime"] == "2023-11-14T22:13:09Z")
+    var scenario = scenario()
+    scenario.put(actual, podReport("Running", ready: "False", running: true))
+    scenario.runUntilIdle()
+    #expect(scenario.pod("p")?.condition("Ready")?["lastTransitionTime"] == "2023-11-14T22:13:09Z")
   }
 
   @Test func `a node decides no condition but its own`() throws {
-    var story = story()
+    var scenario = scenario()
     let conditions: JSONValue = [
       "conditions": [
         ["type": "Ready", "status": "True"], ["type": "PodScheduled", "status": "False"],
         ["type": "example.com/mine", "status": "True"],
       ]
     ]
-    story.put(actual, podReport("Running", running: true, more: conditions))
-    story.settle()
-    let pod = try #require(story.pod("p"))
+    scenario.put(actual, podReport("Running", running: true, more: conditions))
+    scenario.runUntilIdle()
+    let pod = try #require(scenario.pod("p"))
     #expect(pod.pod?.isReady == true)
     #expect(pod.condition("PodScheduled") == nil && pod.condition("example.com/mine") == nil)
   }
 
   @Test func `the same report twice writes once`() {
-    var story = story()
-    story.put(actual, podReport("Running", ready: "True", running: true))
-    story.settle()
-    story.put(actual, podReport("Running", ready: "True", revision: 9, running: true))
-    story.settle()
-    #expect(story.committed.isEmpty)
+    var scenario = scenario()
+    scenario.put(actual, podReport("Running", ready: "True", running: true))
+    scenario.runUntilIdle()
+    scenario.put(actual, podReport("Running", ready: "True", revision: 9, running: true))
+    scenario.runUntilIdle()
+    #expect(scenario.committed.isEmpty)
   }
 
   @Test func `a report of another node or another pod counts for nothing`() {
-    var story = story()
-    story.put(.actualPod(node: "n2", uid: "uid-p"), podReport("Running", running: true))
-    story.put(.actualPod(node: "n1", uid: "uid-q"), podReport("Running", running: true))
-    story.settle()
-    #expect(story.pod("p")?.pod?.phase == .pending)
+    var scenario = scenario()
+    scenario.put(.actualPod(node: "n2", uid: "uid-p"), podReport("Running", running: true))
+    scenario.put(.actualPod(node: "n1", uid: "uid-q"), podReport("Running", running: true))
+    scenario.runUntilIdle()
+    #expect(scenario.pod("p")?.pod?.phase == .pending)
   }
 
   @Test func `a pod that its node is not to run any more takes no report`() {
-    var story = NodeStory([PodStatusReconciler()])
-    story.speak("n1")
-    story.put(podObject("p", node: "n1"))
-    story.put(actual, podReport("Running", running: true))
-    story.settle()
-    #expect(story.committed.isEmpty)
+    var scenario = NodeScenario([PodStatusReconciler()])
+    scenario.startAgent("n1")
+    scenario.put(podObject("p", node: "n1"))
+    scenario.put(actual, podReport("Running", running: true))
+    scenario.runUntilIdle()
+    #expect(scenario.committed.isEmpty)
   }
 
   @Test(arguments: [("Succeeded", "Running"), ("Failed", "Pending"), ("Failed", "Succeeded")])
   func `an ended pod stays ended`(_ before: String, _ reported: String) {
-    var story = story()
-    story.put(podObject("p", node: "n1", status: ["phase": .string(before)]))
-    story.put(actual, podReport(reported, running: true))
-    story.settle()
-    #expect(story.pod("p")?.json["status"]?["phase"] == .string(before))
+    var scenario = scenario()
+    scenario.put(podObject("p", node: "n1", status: ["phase": .string(before)]))
+    scenario.put(actual, podReport(reported, running: true))
+    scenario.runUntilIdle()
+    #expect(scenario.pod("p")?.json["status"]?["phase"] == .string(before))
   }
 
   @Test func `why a pod ended stays, what held it up does not`() {
-    var story = story()
-    story.put(podObject("p", node: "n1", status: ["phase": "Failed", "reason": "Evicted"]))
-    story.put(actual, podReport("Failed"))
-    story.settle()
-    #expect(story.pod("p")?.json["status"]?["reason"] == "Evicted")
-    story.put(podObject("p", node: "n1", status: ["phase": "Pending", "reason": "Waiting"]))
-    story.put(actual, podReport("Running", running: true))
-    story.settle()
-    #expect(story.pod("p")?.json["status"]?["reason"] == nil)
+    var scenario = scenario()
+    scenario.put(podObject("p", node: "n1", status: ["phase": "Failed", "reason": "Evicted"]))
+    scenario.put(actual, podReport("Failed"))
+    scenario.runUntilIdle()
+    #expect(scenario.pod("p")?.json["status"]?["reason"] == "Evicted")
+    scenario.put(podObject("p", node: "n1", status: ["phase": "Pending", "reason": "Waiting"]))
+    scenario.put(actual, podReport("Running", running: true))
+    scenario.runUntilIdle()
+    #expect(scenario.pod("p")?.json["status"]?["reason"] == nil)
   }
 
   @Test func `readiness gates hold Ready back, and nothing else`() throws {
-    var story = story(
+    var scenario = scenario(
       podObject(
         "p", node: "n1",
         spec: ["readinessGates": [["conditionType": "a"], ["conditionType": "b"]]],
         status: ["phase": "Pending", "conditions": [["type": "b", "status": "False"]]]))
-    story.put(actual, podReport("Running", ready: "True", running: true))
-    story.settle()
-    let held = try #require(story.pod("p"))
+    scenario.put(actual, podReport("Running", ready: "True", running: true))
+    scenario.runUntilIdle()
+    let held = try #require(scenario.pod("p"))
     #expect(held.pod?.isReady == false)
     #expect(held.condition("ContainersReady")?["status"] == "True")
     #expect(held.condition("Ready")?["reason"] == "ReadinessGatesNotReady")
@@ -137,26 +137,26 @@ import Testing
         ["type": "a", "status": "True"], ["type": "b", "status": "True"],
       ])
     open = .object(held.json).replacing("status", .object(status))
-    story.put(open)
-    story.advance(.seconds(60))
-    story.settle()
-    #expect(story.pod("p")?.pod?.isReady == true)
-    #expect(story.pod("p")?.condition("Ready")?["reason"] == nil)
+    scenario.put(open)
+    scenario.advance(.seconds(60))
+    scenario.runUntilIdle()
+    #expect(scenario.pod("p")?.pod?.isReady == true)
+    #expect(scenario.pod("p")?.condition("Ready")?["reason"] == nil)
   }
 
   @Test func `a silent node vouches for no pod's readiness, but for its end`() {
-    var story = story()
-    story.remove(.heartbeat("n1"))
-    story.put(actual, podReport("Running", ready: "True", running: true))
-    story.settle()
-    #expect(story.pod("p")?.pod?.phase == .running && story.pod("p")?.pod?.isReady == false)
-    story.put(.heartbeat("n1"), [:])
-    story.settle()
-    #expect(story.pod("p")?.pod?.isReady == true)
-    story.remove(.heartbeat("n1"))
-    story.put(actual, podReport("Succeeded"))
-    story.settle()
-    #expect(story.pod("p")?.pod?.phase == .succeeded)
+    var scenario = scenario()
+    scenario.remove(.heartbeat("n1"))
+    scenario.put(actual, podReport("Running", ready: "True", running: true))
+    scenario.runUntilIdle()
+    #expect(scenario.pod("p")?.pod?.phase == .running && scenario.pod("p")?.pod?.isReady == false)
+    scenario.put(.heartbeat("n1"), [:])
+    scenario.runUntilIdle()
+    #expect(scenario.pod("p")?.pod?.isReady == true)
+    scenario.remove(.heartbeat("n1"))
+    scenario.put(actual, podReport("Succeeded"))
+    scenario.runUntilIdle()
+    #expect(scenario.pod("p")?.pod?.phase == .succeeded)
   }
 
   // MARK: - What is told
@@ -172,96 +172,96 @@ import Testing
   }
 
   @Test func `a crash loop is told of once, and again when it comes back`() throws {
-    var story = story()
-    story.put(actual, podReport("Running", more: waiting("ContainerCreating")))
-    story.settle()
-    #expect(story.events == [])
-    story.put(actual, podReport("Running", more: waiting("CrashLoopBackOff", "back-off 10s")))
-    story.settle()
-    let note = try #require(story.committed.compactMap(\.event).first)
-    #expect(note.type == .warning && note.reason == "BackOff")
-    #expect(note.message == "Back-off restarting failed container c in pod p_default(uid-p)")
-    story.put(actual, podReport("Running", more: waiting("CrashLoopBackOff", "back-off 20s")))
-    story.settle()
-    #expect(story.committed.count == 1 && story.events == [])
-    story.put(actual, podReport("Running", running: true))
-    story.settle()
-    #expect(story.events == [])
-    story.put(actual, podReport("Running", more: waiting("CrashLoopBackOff", "back-off 40s")))
-    story.settle()
-    #expect(story.events == ["BackOff"])
+    var scenario = scenario()
+    scenario.put(actual, podReport("Running", more: waiting("ContainerCreating")))
+    scenario.runUntilIdle()
+    #expect(scenario.events == [])
+    scenario.put(actual, podReport("Running", more: waiting("CrashLoopBackOff", "back-off 10s")))
+    scenario.runUntilIdle()
+    let event = try #require(scenario.committed.compactMap(\.event).first)
+    #expect(event.type == .warning && event.reason == "BackOff")
+    #expect(event.message == "Back-off restarting failed container c in pod p_default(uid-p)")
+    scenario.put(actual, podReport("Running", more: waiting("CrashLoopBackOff", "back-off 20s")))
+    scenario.runUntilIdle()
+    #expect(scenario.committed.count == 1 && scenario.events == [])
+    scenario.put(actual, podReport("Running", running: true))
+    scenario.runUntilIdle()
+    #expect(scenario.events == [])
+    scenario.put(actual, podReport("Running", more: waiting("CrashLoopBackOff", "back-off 40s")))
+    scenario.runUntilIdle()
+    #expect(scenario.events == ["BackOff"])
   }
 
   @Test func `a container that cannot be made is told of with the reason`() throws {
-    var story = story()
-    story.put(
+    var scenario = scenario()
+    scenario.put(
       actual,
       podReport(
         "Pending",
         more: ["reason": "CreateContainerConfigError", "message": "spec.c is missing"]))
-    story.settle()
-    let note = try #require(story.committed.compactMap(\.event).first)
-    #expect(note.reason == "Failed" && note.message == "Error: spec.c is missing")
-    story.put(actual, podReport("Pending", more: waiting("RunContainerError", "no such file")))
-    story.settle()
-    #expect(story.committed.compactMap(\.event?.message) == ["Error: no such file"])
+    scenario.runUntilIdle()
+    let event = try #require(scenario.committed.compactMap(\.event).first)
+    #expect(event.reason == "Failed" && event.message == "Error: spec.c is missing")
+    scenario.put(actual, podReport("Pending", more: waiting("RunContainerError", "no such file")))
+    scenario.runUntilIdle()
+    #expect(scenario.committed.compactMap(\.event?.message) == ["Error: no such file"])
   }
 
   /// The kubelet's events of rejectPod and active_deadline.go.
   @Test(arguments: [
     (
       "OutOfcpu", "Pod was rejected: Node didn't have enough resource: cpu",
-      EventNote.EventType.warning
+      PlannedEvent.EventType.warning
     ),
     ("DeadlineExceeded", "Pod was active on the node longer than the specified deadline", .normal),
   ])
   func `a pod that its node gave up is told of by the reason`(
-    reason: String, message: String, type: EventNote.EventType
+    reason: String, message: String, type: PlannedEvent.EventType
   ) throws {
-    var story = story()
-    story.put(
+    var scenario = scenario()
+    scenario.put(
       actual, podReport("Failed", more: ["reason": .string(reason), "message": .string(message)]))
-    story.settle()
-    let note = try #require(story.committed.compactMap(\.event).first)
-    #expect(note.reason == reason && note.type == type)
-    #expect(message.hasSuffix(note.message) && !note.message.hasPrefix("Pod was rejected"))
+    scenario.runUntilIdle()
+    let event = try #require(scenario.committed.compactMap(\.event).first)
+    #expect(event.reason == reason && event.type == type)
+    #expect(message.hasSuffix(event.message) && !event.message.hasPrefix("Pod was rejected"))
   }
 
   /// Containers of one report, how the pod's status told of them before, and what is told in turn.
-  struct Troubles: Sendable, CustomTestStringConvertible {
+  struct FailureCase: Sendable, CustomTestStringConvertible {
     let name: String
     var before: [String: String] = [:]
     let reported: [(name: String, reason: String)]
     var pod: JSONValue = [:]
     /// The events, and the reasons that the pod's status has when each is recorded.
-    let told: [(event: String, reasons: [String])]
+    let expected: [(event: String, reasons: [String])]
 
     var testDescription: String { name }
   }
 
-  private static let loops = "CrashLoopBackOff"
+  private static let crashLoop = "CrashLoopBackOff"
 
-  static let troubles = [
-    Troubles(
-      name: "one container", reported: [("a", loops)],
-      told: [("a in pod p_default(uid-p)", [loops])]),
-    Troubles(
-      name: "two that were not told of before", reported: [("a", loops), ("b", loops)],
-      told: [
-        ("a in pod p_default(uid-p)", [loops, "ContainerCreating"]),
-        ("b in pod p_default(uid-p)", [loops, loops]),
+  static let failureCases = [
+    FailureCase(
+      name: "one container", reported: [("a", crashLoop)],
+      expected: [("a in pod p_default(uid-p)", [crashLoop])]),
+    FailureCase(
+      name: "two that were not told of before", reported: [("a", crashLoop), ("b", crashLoop)],
+      expected: [
+        ("a in pod p_default(uid-p)", [crashLoop, "ContainerCreating"]),
+        ("b in pod p_default(uid-p)", [crashLoop, crashLoop]),
       ]),
-    Troubles(
+    FailureCase(
       name: "two that were created before", before: ["a": "PodInitializing", "b": "Stopped"],
-      reported: [("a", "RunContainerError"), ("b", loops)],
-      told: [
+      reported: [("a", "RunContainerError"), ("b", crashLoop)],
+      expected: [
         ("Error: a RunContainerError", ["RunContainerError", "Stopped"]),
-        ("b in pod p_default(uid-p)", ["RunContainerError", loops]),
+        ("b in pod p_default(uid-p)", ["RunContainerError", crashLoop]),
       ]),
-    Troubles(
-      name: "three, of which one is well", before: ["b": loops],
+    FailureCase(
+      name: "three, of which one is well", before: ["b": crashLoop],
       reported: [("a", "InvalidImageName"), ("b", "ContainerCreating"), ("c", "InvalidImageName")],
-      told: [
+      expected: [
         (
           "Error: a InvalidImageName",
           ["InvalidImageName", "ContainerCreating", "ContainerCreating"]
@@ -271,27 +271,27 @@ import Testing
           ["InvalidImageName", "ContainerCreating", "InvalidImageName"]
         ),
       ]),
-    Troubles(
-      name: "one that is told of already", before: ["a": loops],
-      reported: [("a", loops), ("b", loops)],
-      told: [("b in pod p_default(uid-p)", [loops, loops])]),
-    Troubles(
+    FailureCase(
+      name: "one that is told of already", before: ["a": crashLoop],
+      reported: [("a", crashLoop), ("b", crashLoop)],
+      expected: [("b in pod p_default(uid-p)", [crashLoop, crashLoop])]),
+    FailureCase(
       name: "the pod and its container, by the same words",
       reported: [("a", "CreateContainerConfigError")],
       pod: ["reason": "CreateContainerConfigError", "message": "a CreateContainerConfigError"],
-      told: [("Error: a CreateContainerConfigError", ["CreateContainerConfigError"])]),
-    Troubles(
+      expected: [("Error: a CreateContainerConfigError", ["CreateContainerConfigError"])]),
+    FailureCase(
       name: "the pod and a container", reported: [("a", "InvalidImageName")],
       pod: ["reason": "CreateContainerConfigError", "message": "spec.c is missing"],
-      told: [
+      expected: [
         ("Error: spec.c is missing", ["ContainerCreating"]),
         ("Error: a InvalidImageName", ["InvalidImageName"]),
       ]),
   ]
 
   /// The kubelet tells of each; a Txn records one event.
-  @Test(arguments: troubles)
-  func `each container that fails is told of`(_ troubles: Troubles) throws {
+  @Test(arguments: failureCases)
+  func `each container that fails is told of`(_ failureCase: FailureCase) throws {
     func report(_ containers: [(name: String, reason: String)], _ more: JSONValue) -> JSONValue {
       let statuses = containers.map { name, reason -> JSONValue in
         let waiting: JSONValue = [
@@ -303,110 +303,110 @@ import Testing
       all["containerStatuses"] = .array(statuses)
       return podReport("Pending", more: .object(all))
     }
-    var story = story()
-    if !troubles.before.isEmpty {
-      let before = troubles.before.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
-      story.put(actual, report(before, [:]))
-      story.settle()
+    var scenario = scenario()
+    if !failureCase.before.isEmpty {
+      let before = failureCase.before.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
+      scenario.put(actual, report(before, [:]))
+      scenario.runUntilIdle()
     }
-    story.put(actual, report(troubles.reported, troubles.pod))
-    story.settle()
-    let steps = story.committed
-    #expect(steps.count == troubles.told.count)
-    for (step, expected) in zip(steps, troubles.told) {
+    scenario.put(actual, report(failureCase.reported, failureCase.pod))
+    scenario.runUntilIdle()
+    let steps = scenario.committed
+    #expect(steps.count == failureCase.expected.count)
+    for (step, expected) in zip(steps, failureCase.expected) {
       #expect(step.event?.message.hasSuffix(expected.event) == true, "\(step)")
-      guard case .updateStatus(_, let wanted)? = step.intents.first else {
+      guard case .updateStatus(_, let desired)? = step.intents.first else {
         Issue.record("not a status: \(step)")
         continue
       }
-      let containers = wanted["status"]?["containerStatuses"]?.array ?? []
+      let containers = desired["status"]?["containerStatuses"]?.array ?? []
       #expect(
         containers.map { $0["state"]?["waiting"]?["reason"]?.string } == expected.reasons)
     }
-    let pod = try #require(story.pod("p"))
+    let pod = try #require(scenario.pod("p"))
     var final = pod.json
     final.edit("status") {
       $0["containerStatuses"] =
-        report(troubles.reported, [:])["status"]?["containerStatuses"]
+        report(failureCase.reported, [:])["status"]?["containerStatuses"]
     }
-    #expect(pod.isSame(as: final))
+    #expect(pod.isEquivalent(to: final))
   }
 
   // MARK: - The way out
 
   /// A pod whose deletion its node was told of.
-  private func deleted(finalizers: JSONValue = []) throws -> NodeStory {
-    var story = story(podObject("p", node: "n1", meta: ["finalizers": finalizers]))
-    story.put(actual, podReport("Running", ready: "True", running: true))
-    story.settle()
-    try story.user(.delete(try #require(story.pod("p")), DeleteOptions()))
-    story.settle()
-    #expect(story.pod("p")?.meta.isBeingDeleted == true)
-    return story
+  private func deleted(finalizers: JSONValue = []) throws -> NodeScenario {
+    var scenario = scenario(podObject("p", node: "n1", meta: ["finalizers": finalizers]))
+    scenario.put(actual, podReport("Running", ready: "True", running: true))
+    scenario.runUntilIdle()
+    try scenario.applyAsUser(.delete(try #require(scenario.pod("p")), DeleteOptions()))
+    scenario.runUntilIdle()
+    #expect(scenario.pod("p")?.meta.isBeingDeleted == true)
+    return scenario
   }
 
   @Test func `a deleted pod goes when its node has stopped it`() throws {
-    var story = try deleted()
-    let told = try #require(story.view[desired]).modRevision
-    story.put(actual, podReport("Running", revision: told, running: true))
-    story.settle()
-    #expect(story.pod("p") != nil)
-    story.put(actual, podReport("Succeeded", revision: told))
-    story.settle()
-    #expect(story.pod("p") == nil)
-    #expect(story.view[desired] == nil)
+    var scenario = try deleted()
+    let revision = try #require(scenario.view[desired]).modRevision
+    scenario.put(actual, podReport("Running", revision: revision, running: true))
+    scenario.runUntilIdle()
+    #expect(scenario.pod("p") != nil)
+    scenario.put(actual, podReport("Succeeded", revision: revision))
+    scenario.runUntilIdle()
+    #expect(scenario.pod("p") == nil)
+    #expect(scenario.view[desired] == nil)
   }
 
   @Test func `an end from before the deletion was heard is not its end`() throws {
-    var story = try deleted()
-    let told = try #require(story.view[desired]).modRevision
-    story.put(actual, podReport("Succeeded", revision: told - 1))
-    story.settle()
-    #expect(story.pod("p") != nil)
+    var scenario = try deleted()
+    let revision = try #require(scenario.view[desired]).modRevision
+    scenario.put(actual, podReport("Succeeded", revision: revision - 1))
+    scenario.runUntilIdle()
+    #expect(scenario.pod("p") != nil)
   }
 
   @Test func `a container that still runs keeps the pod`() throws {
-    var story = try deleted()
-    let told = try #require(story.view[desired]).modRevision
-    story.put(actual, podReport("Failed", revision: told, running: true))
-    story.settle()
-    #expect(story.pod("p") != nil)
+    var scenario = try deleted()
+    let revision = try #require(scenario.view[desired]).modRevision
+    scenario.put(actual, podReport("Failed", revision: revision, running: true))
+    scenario.runUntilIdle()
+    #expect(scenario.pod("p") != nil)
   }
 
   @Test func `finalizers keep a stopped pod; the last one takes it along`() throws {
-    var story = try deleted(finalizers: ["example.com/hold"])
-    let told = try #require(story.view[desired]).modRevision
-    story.put(actual, podReport("Succeeded", revision: told))
-    story.settle()
-    let held = try #require(story.pod("p"))
+    var scenario = try deleted(finalizers: ["example.com/hold"])
+    let revision = try #require(scenario.view[desired]).modRevision
+    scenario.put(actual, podReport("Succeeded", revision: revision))
+    scenario.runUntilIdle()
+    let held = try #require(scenario.pod("p"))
     #expect(held.pod?.phase == .succeeded)
     var meta = try #require(held.json["metadata"]?.object)
     meta["finalizers"] = nil
-    story.put(JSONValue.object(held.json).replacing("metadata", .object(meta)))
-    story.settle()
-    #expect(story.pod("p") == nil)
+    scenario.put(JSONValue.object(held.json).replacing("metadata", .object(meta)))
+    scenario.runUntilIdle()
+    #expect(scenario.pod("p") == nil)
   }
 
   @Test func `a running pod that nobody deleted stays when it ends`() {
-    var story = story()
-    let told = story.view[desired]?.modRevision ?? 0
-    story.put(actual, podReport("Succeeded", revision: told))
-    story.settle()
-    #expect(story.pod("p")?.pod?.phase == .succeeded)
+    var scenario = scenario()
+    let revision = scenario.view[desired]?.modRevision ?? 0
+    scenario.put(actual, podReport("Succeeded", revision: revision))
+    scenario.runUntilIdle()
+    #expect(scenario.pod("p")?.pod?.phase == .succeeded)
   }
 
   @Test func `every write compares the report and the heartbeat`() throws {
-    var story = NodeStory()
-    story.speak("n1")
-    story.put(podObject("p", node: "n1"))
-    story.put(desired, [:])
-    story.put(actual, podReport("Running", running: true))
-    let step = try #require(story.plan(PodStatusReconciler(), .key(actual)).steps.first)
-    let report = try #require(story.view[actual])
-    let heartbeat = try #require(story.view[.heartbeat("n1")])
+    var scenario = NodeScenario()
+    scenario.startAgent("n1")
+    scenario.put(podObject("p", node: "n1"))
+    scenario.put(desired, [:])
+    scenario.put(actual, podReport("Running", running: true))
+    let step = try #require(scenario.plan(PodStatusReconciler(), .key(actual)).steps.first)
+    let report = try #require(scenario.view[actual])
+    let heartbeat = try #require(scenario.view[.heartbeat("n1")])
     #expect(step.guards == [.unchanged(report), .unchanged(heartbeat)])
-    story.remove(.heartbeat("n1"))
-    #expect(throws: ClusterView.Refusal.self) { try story.apply(step) }
+    scenario.remove(.heartbeat("n1"))
+    #expect(throws: ClusterView.CompareFailure.self) { try scenario.apply(step) }
   }
 }
 

@@ -32,11 +32,11 @@ import Testing
     return json["status"]?.text()
   }
 
-  private static let sound = #"{"observedGeneration":1,"typeChecking":{}}"#
+  private static let noWarnings = #"{"observedGeneration":1,"typeChecking":{}}"#
 
   @Test func `has no warning for fields that the kind has`() throws {
     let images = "object.spec.template.spec.containers.all(c, c.image.startsWith('a'))"
-    #expect(try status("object.spec.replicas <= 5", images) == Self.sound)
+    #expect(try status("object.spec.replicas <= 5", images) == Self.noWarnings)
   }
 
   @Test func `warns of a field that the kind lacks`() throws {
@@ -49,6 +49,6 @@ import Testing
   }
 
   @Test func `is not checked against kinds behind a wildcard`() throws {
-    #expect(try status("object.spec.nope == 1", resource: "*") == Self.sound)
+    #expect(try status("object.spec.nope == 1", resource: "*") == Self.noWarnings)
   }
 }

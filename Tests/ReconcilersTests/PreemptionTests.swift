@@ -21,28 +21,30 @@ import Testing
       status: node == nil ? ["phase": "Pending"] : ready)
   }
 
-  private func story(nodes: Int = 1, _ objects: [JSONValue]) -> NodeStory {
-    var story = NodeStory([Scheduler()])
+  private func scenario(nodes: Int = 1, _ objects: [JSONValue]) -> NodeScenario {
+    var scenario = NodeScenario([Scheduler()])
     for name in (1...nodes).map({ "n\($0)" }) {
-      story.put(nodeObject(name, labels: ["host": .string(name)]))
+      scenario.put(nodeObject(name, labels: ["host": .string(name)]))
     }
-    for json in objects { story.put(json) }
-    story.settle()
-    #expect(story.rejections == [])
-    return story
+    for json in objects { scenario.put(json) }
+    scenario.runUntilIdle()
+    #expect(scenario.rejections == [])
+    return scenario
   }
 
-  private func victims(_ story: NodeStory) -> [String] {
-    story.view.objects(.pod).filter(\.meta.isBeingDeleted).map(\.meta.name)
+  private func victims(_ scenario: NodeScenario) -> [String] {
+    scenario.view.objects(.pod).filter(\.meta.isBeingDeleted).map(\.meta.name)
   }
 
-  private func removeVictims(_ story: inout NodeStory) {
-    for pod in story.view.objects(.pod) where pod.meta.isBeingDeleted { story.remove(pod.key) }
-    story.settle()
+  private func removeVictims(_ scenario: inout NodeScenario) {
+    for pod in scenario.view.objects(.pod) where pod.meta.isBeingDeleted {
+      scenario.remove(pod.key)
+    }
+    scenario.runUntilIdle()
   }
 
-  private func message(_ story: NodeStory, _ name: String = "p") -> String {
-    story.pod(name)?.condition("PodScheduled")?["message"]?.string ?? ""
+  private func message(_ scenario: NodeScenario, _ name: String = "p") -> String {
+    scenario.pod(name)?.condition("PodScheduled")?["message"]?.string ?? ""
   }
 
   private func budget(allowing count: Int64, of healthy: Int64) -> JSONValue {
@@ -66,17 +68,17 @@ import Testing
   }
 
   @Test func `the least important pod goes, with notice, and its room is kept`() {
-    var story = story([
+    var scenario = scenario([
       pod("a", on: "n1", priority: 2), pod("b", on: "n1", priority: 1), pod("p", priority: 9),
     ])
-    #expect(victims(story) == ["b"] && story.pod("p")?.nominatedNode == "n1")
-    #expect(story.pod("b")?.condition("DisruptionTarget")?["reason"] == "PreemptionByScheduler")
-    #expect(story.pod("b")?.meta.deletionGraceSeconds == 30)
-    #expect(story.events == ["FailedScheduling", "Preempted"])
-    story.put(pod("older", priority: 9, spec: ["preemptionPolicy": "Never"]))
-    removeVictims(&story)
-    #expect(story.pod("p")?.pod?.node == "n1" && story.pod("older")?.pod?.node == "")
-    #expect(story.pod("p")?.nominatedNode == nil)
+    #expect(victims(scenario) == ["b"] && scenario.pod("p")?.nominatedNode == "n1")
+    #expect(scenario.pod("b")?.condition("DisruptionTarget")?["reason"] == "PreemptionByScheduler")
+    #expect(scenario.pod("b")?.meta.deletionGraceSeconds == 30)
+    #expect(scenario.events == ["FailedScheduling", "Preempted"])
+    scenario.put(pod("older", priority: 9, spec: ["preemptionPolicy": "Never"]))
+    removeVictims(&scenario)
+    #expect(scenario.pod("p")?.pod?.node == "n1" && scenario.pod("older")?.pod?.node == "")
+    #expect(scenario.pod("p")?.nominatedNode == nil)
   }
 
   @Test func `the node is chosen whose victims matter least, and then by their number`() {
@@ -84,7 +86,7 @@ import Testing
       pod("high", on: "n1", cpu: 4, priority: 5), pod("two", on: "n2"), pod("too", on: "n2"),
       pod("one", on: "n3", cpu: 4),
     ]
-    #expect(victims(story(nodes: 3, full + [pod("p", cpu: 4, priority: 9)])) == ["one"])
+    #expect(victims(scenario(nodes: 3, full + [pod("p", cpu: 4, priority: 9)])) == ["one"])
   }
 
   @Test func `nobody goes for an equal, for a pod that declines, or in vain`() {
@@ -95,55 +97,56 @@ import Testing
       (pod("p", cpu: 3, priority: 5), "evicting lower-priority pods would not help on any node."),
     ]
     for (pod, ending) in rows {
-      let story = story(full + [pod])
-      #expect(victims(story) == [] && message(story).hasSuffix(ending))
+      let scenario = scenario(full + [pod])
+      #expect(victims(scenario) == [] && message(scenario).hasSuffix(ending))
     }
   }
 
   @Test func `a budget is kept, except for a system-critical pod`() {
-    let kept = [pod("k1", on: "n1", app: "kept"), pod("k2", on: "n1", app: "kept")]
+    let protectedPods = [pod("k1", on: "n1", app: "kept"), pod("k2", on: "n1", app: "kept")]
     let urgent = [pod("p", priority: 9), pod("q", priority: 9)]
-    var none = story(kept + urgent + [budget(allowing: 0, of: 2)])
+    var none = scenario(protectedPods + urgent + [budget(allowing: 0, of: 2)])
     #expect(victims(none) == [] && message(none).contains("a PodDisruptionBudget protects"))
     none.put(budget(allowing: 1, of: 2))
-    none.settle()
+    none.runUntilIdle()
     #expect(victims(none) == ["k2"])
     let critical = pod("p", priority: 2_000_000_000)
-    #expect(victims(story(kept + [critical, budget(allowing: 0, of: 2)])) == ["k2"])
-    let spared = [kept[0], pod("free", on: "n1", priority: 5), budget(allowing: 0, of: 1)]
-    #expect(victims(story(spared + [urgent[0]])) == ["free"])
+    #expect(victims(scenario(protectedPods + [critical, budget(allowing: 0, of: 2)])) == ["k2"])
+    let spared = [protectedPods[0], pod("free", on: "n1", priority: 5), budget(allowing: 0, of: 1)]
+    #expect(victims(scenario(spared + [urgent[0]])) == ["free"])
   }
 
   @Test func `a pod spares those that it must be near, and takes all that it must be apart from`() {
     let full = [pod("d1", on: "n1", app: "db"), pod("d2", on: "n1", app: "db")]
     #expect(
-      victims(story(full + [pod("p", priority: 9, spec: affinity("podAffinity", to: "db"))])) == [])
+      victims(scenario(full + [pod("p", priority: 9, spec: affinity("podAffinity", to: "db"))]))
+        == [])
     let apart = pod("p", cpu: 1, priority: 9, spec: affinity("podAntiAffinity", to: "db"))
-    #expect(victims(story(full + [apart])) == ["d1", "d2"])
+    #expect(victims(scenario(full + [apart])) == ["d1", "d2"])
   }
 
   @Test func `the next scheduler takes no further victim`() {
-    let story = story(
+    let scenario = scenario(
       nodes: 2, [pod("a", on: "n1", cpu: 4), pod("b", on: "n2", cpu: 4), pod("p", priority: 9)])
-    #expect(victims(story).count == 1)
-    #expect(story.plan(Scheduler(), .everything).steps == [])
+    #expect(victims(scenario).count == 1)
+    #expect(scenario.plan(Scheduler(), .everything).steps == [])
   }
 
   @Test func `a nominated pod does not take the room that was made for another`() {
     let nominated = [("p", "n1"), ("q", "n2")].map { name, node in
       pod(name, priority: 9).setting(["status", "nominatedNodeName"], .string(node))
     }
-    let leaving = pod("a", on: "n1", cpu: 4)
+    let terminating = pod("a", on: "n1", cpu: 4)
       .setting(["metadata", "deletionTimestamp"], "2023-11-14T22:13:20Z")
-    let story = story(nodes: 2, [leaving, pod("b", on: "n2")] + nominated)
-    #expect(victims(story) == ["a"] && story.pod("q")?.pod?.node == "n2")
+    let scenario = scenario(nodes: 2, [terminating, pod("b", on: "n2")] + nominated)
+    #expect(victims(scenario) == ["a"] && scenario.pod("q")?.pod?.node == "n2")
   }
 
   @Test func `a pod of still higher priority takes the room, and the nomination ends`() {
-    var story = story([pod("a", on: "n1", cpu: 4), pod("p", cpu: 4, priority: 5)])
-    story.put(pod("q", cpu: 4, priority: 9))
-    removeVictims(&story)
-    #expect(story.pod("q")?.pod?.node == "n1" && story.pod("p")?.nominatedNode == nil)
+    var scenario = scenario([pod("a", on: "n1", cpu: 4), pod("p", cpu: 4, priority: 5)])
+    scenario.put(pod("q", cpu: 4, priority: 9))
+    removeVictims(&scenario)
+    #expect(scenario.pod("q")?.pod?.node == "n1" && scenario.pod("p")?.nominatedNode == nil)
   }
 
   // MARK: - Groups
@@ -159,25 +162,27 @@ import Testing
   }
 
   @Test func `a group starts whole or not at all`() {
-    var story = story(members(1...2))
+    var scenario = scenario(members(1...2))
     #expect(
-      message(story, "g1") == "0/1 nodes are available: pod group g needs 3 pods but has only 2.")
-    story.put(members(3...3)[0])
-    story.settle()
-    #expect(story.view.pods(onNode: "").count == 3)
+      message(scenario, "g1") == "0/1 nodes are available: pod group g needs 3 pods but has only 2."
+    )
+    scenario.put(members(3...3)[0])
+    scenario.runUntilIdle()
+    #expect(scenario.view.pods(onNode: "").count == 3)
     #expect(
-      message(story, "g3").hasPrefix("pod group g needs 3 pods scheduled together, but only 2 fit"))
-    story.put(nodeObject("n2"))
-    story.settle()
-    #expect(story.view.pods(onNode: "").isEmpty)
+      message(scenario, "g3").hasPrefix(
+        "pod group g needs 3 pods scheduled together, but only 2 fit"))
+    scenario.put(nodeObject("n2"))
+    scenario.runUntilIdle()
+    #expect(scenario.view.pods(onNode: "").isEmpty)
   }
 
   @Test func `a group preempts only if that makes room for all of it`() {
     let low = [pod("a", on: "n1", cpu: 4)]
-    #expect(victims(story(low + members(1...3, priority: 9))) == [])
-    var story = story(nodes: 2, low + members(1...3, priority: 9))
-    #expect(victims(story) == ["a"] && story.view.pods(onNode: "").count == 3)
-    removeVictims(&story)
-    #expect(story.view.pods(onNode: "").isEmpty)
+    #expect(victims(scenario(low + members(1...3, priority: 9))) == [])
+    var scenario = scenario(nodes: 2, low + members(1...3, priority: 9))
+    #expect(victims(scenario) == ["a"] && scenario.view.pods(onNode: "").count == 3)
+    removeVictims(&scenario)
+    #expect(scenario.view.pods(onNode: "").isEmpty)
   }
 }

@@ -8,36 +8,38 @@ import Testing
 
 @Suite struct `The report of a node's proxy` {
   @Test func `shows in the Node's status, and each news is told once`() {
-    var story = NodeStory([NodeLifecycle()])
+    var scenario = NodeScenario([NodeLifecycle()])
     var report = ProxyReport(mode: "ipvs")
-    func shown(_ name: String) -> String? {
-      story.node("n1")?.condition("ServiceProxyReady")?[name]?.string
+    func conditionField(_ name: String) -> String? {
+      scenario.node("n1")?.condition("ServiceProxyReady")?[name]?.string
     }
-    func tell() -> [String] {
-      story.put(.actualProxy("n1"), .object(report.json))
-      story.settle()
-      return story.events
+    func reportAndCollectEvents() -> [String] {
+      scenario.put(.actualProxy("n1"), .object(report.json))
+      scenario.runUntilIdle()
+      return scenario.events
     }
-    story.speak("n1")
-    story.settle()
-    #expect(shown("status") == nil)
-    #expect(tell() == [] && shown("status") == "True" && shown("reason") == "IPVS")
+    scenario.startAgent("n1")
+    scenario.runUntilIdle()
+    #expect(conditionField("status") == nil)
+    #expect(
+      reportAndCollectEvents() == [] && conditionField("status") == "True"
+        && conditionField("reason") == "IPVS")
 
     for _ in 1...2 {
-      report.repaired(differences: 3, at: story.now)
-      #expect(tell() == ["DriftRepaired"])
+      report.recordRepair(differences: 3, at: scenario.now)
+      #expect(reportAndCollectEvents() == ["DriftRepaired"])
     }
-    #expect(shown("message")?.contains("3 differences") == true)
+    #expect(conditionField("message")?.contains("3 differences") == true)
     report.acknowledge(500)
-    #expect(tell() == [] && story.committed.isEmpty)
+    #expect(reportAndCollectEvents() == [] && scenario.committed.isEmpty)
 
     report.failure = "cannot add a service"
-    #expect(tell() == ["ProxyFault"] && shown("status") == "False")
+    #expect(reportAndCollectEvents() == ["ProxyFault"] && conditionField("status") == "False")
     (report.failure, report.problems) = (nil, ["no route to n2"])
-    #expect(tell() == ["ProxyFault"] && shown("status") == "True")
+    #expect(reportAndCollectEvents() == ["ProxyFault"] && conditionField("status") == "True")
 
-    story.remove(.actualProxy("n1"))
-    story.settle()
-    #expect(shown("status") == "Unknown" && story.node("n1")?.node?.isReady == true)
+    scenario.remove(.actualProxy("n1"))
+    scenario.runUntilIdle()
+    #expect(conditionField("status") == "Unknown" && scenario.node("n1")?.node?.isReady == true)
   }
 }

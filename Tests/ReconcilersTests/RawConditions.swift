@@ -8,5 +8,5 @@ struct RawConditions {
 
   subscript(type: String) -> JSONValue? { list.first { $0["type"]?.string == type } }
 
-  func holds(_ type: String) -> Bool { self[type]?["status"] == "True" }
+  func isTrue(_ type: String) -> Bool { self[type]?["status"] == "True" }
 }

@@ -104,9 +104,9 @@ import Testing
     let sidecar: JSONValue = ["name": "side", "restartPolicy": "Always"]
     let requests: JSONValue = ["requests": ["cpu": "300m"]]
     let vague = AutoscaledWorld.podSpec.setting(["initContainers"], [sidecar])
-    let whole = vague.setting(
+    let complete = vague.setting(
       ["initContainers"], [["name": "setup"], sidecar.setting(["resources"], requests)])
-    #expect(try outcome([500], spec: whole, side: side) == "3")
+    #expect(try outcome([500], spec: complete, side: side) == "3")
     #expect(try outcome([500], spec: vague.setting(["resources"], requests), side: side) == "4")
     #expect(try outcome([500], metric(of: "main"), spec: vague, side: side) == "10")
     #expect(try outcome([500], spec: vague).hasSuffix("for cpu in container side of Pod p"))

@@ -93,14 +93,16 @@ import Testing
       (5, 0, nil), (6, 0, 1), (6, 1, nil), (10, 1, 3), (200, 10, 50), (200, 601, nil),
     ]
     for row in rows {
-      let birth = JSONValue.string(now.adding(seconds: -row.age).rfc3339)
+      let creationTime = JSONValue.string(now.adding(seconds: -row.age).rfc3339)
       let pods = (0..<row.failed).map {
-        pod("p\($0)", node: "n1", phase: "Failed", [(["metadata", "creationTimestamp"], birth)])
+        pod(
+          "p\($0)", node: "n1", phase: "Failed",
+          [(["metadata", "creationTimestamp"], creationTime)])
       }
       let plan = plan([set(2)] + pods)
-      let made = plan.steps.count { $0.event?.reason == "SuccessfulCreate" }
-      #expect(made == (row.wait == nil ? 2 : 0), "\(row)")
-      #expect(plan.lookAgain == row.wait.map { .seconds($0) }, "\(row)")
+      let created = plan.steps.count { $0.event?.reason == "SuccessfulCreate" }
+      #expect(created == (row.wait == nil ? 2 : 0), "\(row)")
+      #expect(plan.requeueAfter == row.wait.map { .seconds($0) }, "\(row)")
     }
   }
 
@@ -140,11 +142,11 @@ import Testing
   }
 
   @Test func `ended and terminating pods are not counted; failed ones are replaced`() {
-    let leaving = pod(
+    let terminating = pod(
       "leaving", node: "n1", phase: "Running",
       [(["metadata", "deletionTimestamp"], "2026-01-01T00:00:00Z")])
     let plan = plan([
-      set(2), running("one"), leaving, pod("failed", node: "n1", phase: "Failed"),
+      set(2), running("one"), terminating, pod("failed", node: "n1", phase: "Failed"),
       pod("done", node: "n1", phase: "Succeeded"),
     ])
     #expect(plan.steps.count == 1)
@@ -152,8 +154,8 @@ import Testing
   }
 
   @Test func `while it is being deleted it only counts its pods`() {
-    let leaving = set(3, [(["metadata", "deletionTimestamp"], "2026-01-01T00:00:00Z")])
-    let plan = plan([leaving, running("p"), pod("orphan", owner: nil)])
+    let terminating = set(3, [(["metadata", "deletionTimestamp"], "2026-01-01T00:00:00Z")])
+    let plan = plan([terminating, running("p"), pod("orphan", owner: nil)])
     #expect(plan.steps.count == 1)
     #expect(written(plan)?["replicas"] == 1 && written(plan)?["readyReplicas"] == 1)
   }
@@ -165,11 +167,11 @@ import Testing
   }
 
   @Test func `no pods are tried in a namespace on its way out`() {
-    let leaving = StoredObject.of([
+    let terminating = StoredObject.of([
       "apiVersion": "v1", "kind": "Namespace",
       "metadata": ["name": "a", "deletionTimestamp": "2026-01-01T00:00:00Z"],
     ])
-    let plan = plan([set(3), leaving])
+    let plan = plan([set(3), terminating])
     #expect(plan.steps.allSatisfy { $0.event == nil })
     #expect(written(plan)?["observedGeneration"] == 3)
   }
@@ -189,9 +191,9 @@ import Testing
 
   @Test func `a matching pod without controller is adopted, a terminating one is not`() throws {
     let orphan = pod("orphan", owner: nil)
-    let leaving = pod(
+    let terminating = pod(
       "leaving", owner: nil, [(["metadata", "deletionTimestamp"], "2026-01-01T00:00:00Z")])
-    let plan = plan([set(1), orphan, leaving, pod("other", owner: nil, labels: ["app": "db"])])
+    let plan = plan([set(1), orphan, terminating, pod("other", owner: nil, labels: ["app": "db"])])
     #expect(plan.steps.count == 1)
     guard case .update(orphan, let to)? = plan.steps.first?.intents.first else {
       Issue.record("no adoption")
@@ -208,10 +210,10 @@ import Testing
   }
 
   @Test func `a pod whose labels match no longer is released, and one made in its place`() {
-    let strayed = pod("strayed", labels: ["app": "debug"])
-    let plan = plan([set(1), strayed])
+    let relabeled = pod("strayed", labels: ["app": "debug"])
+    let plan = plan([set(1), relabeled])
     #expect(plan.steps.count == 2)
-    guard case .update(strayed, let to)? = plan.steps.first?.intents.first else {
+    guard case .update(relabeled, let to)? = plan.steps.first?.intents.first else {
       Issue.record("no release")
       return
     }
@@ -225,14 +227,14 @@ import Testing
     let own = pod("own")
     let orphan = pod("y", owner: nil)
     let foreign = pod("z", owner: nil, labels: ["app": "db"])
-    #expect(reconciler.keys(old: nil, new: own, in: view) == [key])
-    #expect(reconciler.keys(old: own, new: nil, in: view) == [key])
-    #expect(reconciler.keys(old: own, new: own, in: view) == [key])
-    #expect(reconciler.keys(old: nil, new: other, in: view) == [])
-    #expect(reconciler.keys(old: nil, new: orphan, in: view) == [key])
-    #expect(reconciler.keys(old: nil, new: foreign, in: view) == [])
-    #expect(reconciler.keys(old: own, new: foreign, in: view) == [key])
-    #expect(reconciler.keys(old: nil, new: set(1), in: view) == [key])
+    #expect(reconciler.affectedKeys(old: nil, new: own, in: view) == [key])
+    #expect(reconciler.affectedKeys(old: own, new: nil, in: view) == [key])
+    #expect(reconciler.affectedKeys(old: own, new: own, in: view) == [key])
+    #expect(reconciler.affectedKeys(old: nil, new: other, in: view) == [])
+    #expect(reconciler.affectedKeys(old: nil, new: orphan, in: view) == [key])
+    #expect(reconciler.affectedKeys(old: nil, new: foreign, in: view) == [])
+    #expect(reconciler.affectedKeys(old: own, new: foreign, in: view) == [key])
+    #expect(reconciler.affectedKeys(old: nil, new: set(1), in: view) == [key])
   }
 
   // MARK: - Surplus
@@ -276,10 +278,10 @@ import Testing
         ])
     }
     #expect(victim(restarted("a", 1), restarted("b", 3)) == ["b"])
-    func born(_ name: String, _ time: JSONValue?) -> StoredObject {
+    func created(_ name: String, _ time: JSONValue?) -> StoredObject {
       pod(name, node: "n1", phase: "Running", [(["metadata", "creationTimestamp"], time)])
     }
-    #expect(victim(born("a", "2026-01-01T00:00:00Z"), born("b", nil)) == ["b"])
+    #expect(victim(created("a", "2026-01-01T00:00:00Z"), created("b", nil)) == ["b"])
     #expect(victim(running("b"), running("a")) == ["a"])
   }
 
@@ -326,11 +328,11 @@ import Testing
         "extra": "kept", "replicas": 3, "fullyLabeledReplicas": 1, "readyReplicas": 2,
         "availableReplicas": 1, "observedGeneration": 3, "terminatingReplicas": 0,
       ])
-    #expect(plan.lookAgain == .seconds(3))
+    #expect(plan.requeueAfter == .seconds(3))
     let second = set(3, [(["spec", "minReadySeconds"], 5), (["status"], .object(status))])
     let again = self.plan([second] + pods)
     #expect(again.steps == [])
-    #expect(again.lookAgain == .seconds(3))
+    #expect(again.requeueAfter == .seconds(3))
   }
 
   @Test func `zero counts are left out, replicas is not`() throws {
@@ -351,22 +353,22 @@ import Testing
       let count = view.objects(.pod).count(where: \.isActivePod)
       #expect(count <= most)
     }
-    world.settle()
-    #expect(world.truth.objects(.pod).count == 4)
+    world.runUntilIdle()
+    #expect(world.store.objects(.pod).count == 4)
     world.check = { _, _ in }
     for replicas: Int64 in [9, 2, 5] {
-      most = max(world.truth.objects(.pod).count, Int(replicas))
+      most = max(world.store.objects(.pod).count, Int(replicas))
       world.edit(key, ["spec", "replicas"], .number(replicas))
       world.run(steps: 20)
-      if let pod = world.truth.objects(.pod).first(where: \.isActivePod) {
+      if let pod = world.store.objects(.pod).first(where: \.isActivePod) {
         world.delete(ObjectKey(.pod, namespace: "a", name: pod.meta.name))
       }
-      world.settle()
-      #expect(world.truth.objects(.pod).count == Int(replicas))
-      let status = world.truth[key]?.json["status"]
+      world.runUntilIdle()
+      #expect(world.store.objects(.pod).count == Int(replicas))
+      let status = world.store[key]?.json["status"]
       #expect(status?["replicas"] == .number(replicas))
       #expect(status?["availableReplicas"] == .number(replicas))
-      #expect(status?["observedGeneration"]?.int64 == world.truth[key]?.meta.generation)
+      #expect(status?["observedGeneration"]?.int64 == world.store[key]?.meta.generation)
     }
     // Until its namespace is in the view, a pod is refused and tried again.
     #expect(world.rejections.allSatisfy { $0 == .notFound(.namespace, name: "a") })
@@ -376,10 +378,10 @@ import Testing
     var world = World([reconciler])
     world.create(["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "a"]])
     world.create(.object(set(3, [(["metadata", "uid"], nil)]).json))
-    world.settle()
+    world.runUntilIdle()
     let revision = world.revision
-    world.pass(seconds: 3600)
-    world.settle()
+    world.advanceTime(seconds: 3600)
+    world.runUntilIdle()
     #expect(world.revision == revision)
     // Per pod: made, bound, ready; and statuses that say so.
     #expect(revision <= 2 + 3 * 3 + 3 * 2 + 1)

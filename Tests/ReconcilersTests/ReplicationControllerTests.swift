@@ -19,7 +19,7 @@ import Testing
       "apiVersion": "v1", "kind": "Pod", "spec": spec,
       "metadata": ["name": "stray", "namespace": "a", "labels": ["app": "web"]],
     ])
-    world.settle()
+    world.runUntilIdle()
     world.create([
       "apiVersion": "v1", "kind": "ReplicationController",
       "metadata": ["name": "web", "namespace": "a"],
@@ -31,11 +31,11 @@ import Testing
     ]
     for row in rows {
       world.edit(row.0, row.path, row.value)
-      world.settle()
-      let owners = world.truth.objects(.pod).map(\.meta.controller?.kind)
+      world.runUntilIdle()
+      let owners = world.store.objects(.pod).map(\.meta.controller?.kind)
       #expect(owners.count { $0 == "ReplicationController" } == row.owned)
       #expect(owners.count { $0 == nil } == row.free)
-      #expect(world.truth[key]?.json["status"]?["availableReplicas"]?.int64 == row.owned)
+      #expect(world.store[key]?.json["status"]?["availableReplicas"]?.int64 == row.owned)
     }
   }
 }

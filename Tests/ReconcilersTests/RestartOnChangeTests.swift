@@ -14,27 +14,27 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func `the template changes with the data behind its variables`(isWanted: Bool) throws {
+  func `the template changes with the data behind its variables`(isEnabled: Bool) throws {
     let variables: JSONValue = [["configMapRef": ["name": "env"]], ["secretRef": ["name": "db"]]]
     let spec: JSONValue = [
       "containers": [["name": "c", "image": "a:1", "envFrom": variables]],
       "volumes": [["name": "v", "configMap": ["name": "files"]]],
     ]
-    let wish: JSONValue = ["keelson.dev/restart-on-change": .string("\(isWanted)")]
+    let annotation: JSONValue = ["keelson.dev/restart-on-change": .string("\(isEnabled)")]
     var deployment = JSONObject()
-    deployment["metadata"] = ["namespace": "default", "name": "web", "annotations": wish]
+    deployment["metadata"] = ["namespace": "default", "name": "web", "annotations": annotation]
     deployment["spec"] = [
       "selector": ["matchLabels": ["a": "b"]],
       "template": ["metadata": ["labels": ["a": "b"]], "spec": spec],
     ]
-    var story = NodeStory([RestartOnChange()])
-    story.put(source("ConfigMap", "env", "1"))
-    try story.user(.create(.deployment, deployment))
+    var scenario = NodeScenario([RestartOnChange()])
+    scenario.put(source("ConfigMap", "env", "1"))
+    try scenario.applyAsUser(.create(.deployment, deployment))
     func restarts(_ change: JSONValue?) -> Bool {
-      let before = story.view.objects(.deployment).first?.json["spec"]
-      if let change { story.put(change) }
-      story.settle()
-      return story.view.objects(.deployment).first?.json["spec"] != before
+      let before = scenario.view.objects(.deployment).first?.json["spec"]
+      if let change { scenario.put(change) }
+      scenario.runUntilIdle()
+      return scenario.view.objects(.deployment).first?.json["spec"] != before
     }
     let changes: [(JSONValue?, matters: Bool)] = [
       (nil, false), (source("ConfigMap", "env", "1").replacing("immutable", false), false),
@@ -42,9 +42,9 @@ import Testing
       (source("ConfigMap", "env", "1"), true), (source("Secret", "db", "YQ=="), true),
       (source("Secret", "db", "Yg=="), true),
     ]
-    #expect(changes.map { restarts($0.0) } == changes.map { $0.matters && isWanted })
-    story.remove(.object(ObjectKey(.secret, namespace: "default", name: "db")))
+    #expect(changes.map { restarts($0.0) } == changes.map { $0.matters && isEnabled })
+    scenario.remove(.object(ObjectKey(.secret, namespace: "default", name: "db")))
     #expect(restarts(source("ConfigMap", "env", "1")) == false)
-    #expect(story.rejections.isEmpty)
+    #expect(scenario.rejections.isEmpty)
   }
 }

@@ -13,7 +13,7 @@ import Testing
 
   /// Returns each revision's number and image.
   private func history(_ set: SetWorld) -> [String] {
-    set.world.truth.objects(.controllerRevision).map { revision in
+    set.world.store.objects(.controllerRevision).map { revision in
       let containers = revision.json["data"]?["spec"]?["template"]?["spec"]?["containers"]?.array
       return "\(revision.json["revision"]?.int64 ?? 0) \(containers?.first?["image"]?.string ?? "")"
     }.sorted()
@@ -37,9 +37,9 @@ import Testing
   @Test func `revision numbers increase beyond 32 bits`() throws {
     for (controller, spec) in sets {
       var set = SetWorld(controller, spec: spec, seed: 1)
-      let first = try #require(set.world.truth.objects(.controllerRevision).first?.objectKey)
+      let first = try #require(set.world.store.objects(.controllerRevision).first?.objectKey)
       set.world.edit(first, ["revision"], 2_147_483_647)
-      set.settle()
+      set.runUntilIdle()
       set.roll(to: "b")
       set.roll(to: "c")
       #expect(history(set).suffix(2) == ["2147483648 b", "2147483649 c"])
@@ -50,10 +50,10 @@ import Testing
   func `a name that is taken counts as a collision`(seed: UInt64) throws {
     for (controller, spec) in sets {
       var set = SetWorld(controller, spec: spec, seed: seed)
-      let first = try #require(set.world.truth.objects(.controllerRevision).first?.objectKey)
+      let first = try #require(set.world.store.objects(.controllerRevision).first?.objectKey)
       set.roll(to: "b")
       set.world.edit(first, ["metadata", "labels", "app"], "other")
-      set.settle()
+      set.runUntilIdle()
       set.roll(to: "a")
       #expect(set.status?["collisionCount"] == 1)
       #expect(history(set) == ["1 a", "2 b", "3 a"])
@@ -67,12 +67,12 @@ import Testing
       var set = SetWorld(controller, spec: spec, seed: seed)
       let before = set.pods.map(\.meta.uid)
       set.world.delete(set.key, DeleteOptions(propagation: .orphan))
-      set.settle()
+      set.runUntilIdle()
       set.world.create(SetScene.manifest(controller.kind, spec))
-      set.settle()
+      set.runUntilIdle()
       #expect(set.pods.map(\.meta.uid) == before)
       set.world.delete(set.key, DeleteOptions(propagation: .foreground))
-      set.settle()
+      set.runUntilIdle()
       #expect(set.pods.isEmpty && history(set).isEmpty && set.status == nil)
     }
   }
@@ -87,7 +87,7 @@ import Testing
       let selector: JSONValue = ["matchExpressions": [["key": label, "operator": "DoesNotExist"]]]
       let set = SetWorld(controller, spec: ["selector": selector], seed: 1)
       #expect(set.pods.isEmpty && history(set).count == revisions)
-      #expect(set.world.truth.objects(.event).map { $0.json["reason"] } == ["FailedCreate"])
+      #expect(set.world.store.objects(.event).map { $0.json["reason"] } == ["FailedCreate"])
     }
   }
 }

@@ -70,8 +70,8 @@ import Testing
     world.check = { view, revision in
       #expect(active(view).count <= 8 + strategy.more, "revision \(revision)")
     }
-    world.settle()
-    #expect(isComplete(world.truth, 8))
+    world.runUntilIdle()
+    #expect(isComplete(world.store, 8))
     world.check = { view, revision in
       #expect(active(view).count <= 8 + strategy.more, "revision \(revision)")
       #expect(available(view) >= 8 - strategy.less, "revision \(revision)")
@@ -81,18 +81,18 @@ import Testing
       image(&world, next)
       world.run(steps: 60)
     }
-    world.settle()
-    #expect(isComplete(world.truth, 8))
-    #expect(active(world.truth).count == 8)
+    world.runUntilIdle()
+    #expect(isComplete(world.store, 8))
+    #expect(active(world.store).count == 8)
     #expect(
-      active(world.truth).allSatisfy {
+      active(world.store).allSatisfy {
         $0.json["spec"]?["containers"]?[0]?["image"]?.string == "v0"
       })
     // A rollback finds its ReplicaSet again.
-    #expect(Set(world.truth.objects(.replicaSet).map(\.meta.name)).count <= 3)
-    let revision = world.truth[key]?.meta.annotations["deployment.kubernetes.io/revision"]
+    #expect(Set(world.store.objects(.replicaSet).map(\.meta.name)).count <= 3)
+    let revision = world.store[key]?.meta.annotations["deployment.kubernetes.io/revision"]
     #expect(
-      world.truth.objects(.replicaSet).contains {
+      world.store.objects(.replicaSet).contains {
         $0.meta.annotations["deployment.kubernetes.io/revision"] == revision
       })
   }
@@ -115,7 +115,7 @@ import Testing
         world.edit(key, ["spec", "replicas"], .number(replicas))
       case 1: image(&world, "v\(random.below(3))")
       case 2:
-        if let pod = active(world.truth).first, let podKey = pod.objectKey {
+        if let pod = active(world.store).first, let podKey = pod.objectKey {
           world.delete(podKey)
         }
       default: world.edit(key, ["spec", "paused"], .bool(round % 2 == 0))
@@ -127,12 +127,12 @@ import Testing
       world.run(steps: random.below(80))
     }
     world.edit(key, ["spec", "paused"], false)
-    world.settle()
-    #expect(isComplete(world.truth, replicas))
-    #expect(active(world.truth).count == Int(replicas))
+    world.runUntilIdle()
+    #expect(isComplete(world.store, replicas))
+    #expect(active(world.store).count == Int(replicas))
     let revision = world.revision
-    world.pass(seconds: 3600)
-    world.settle()
+    world.advanceTime(seconds: 3600)
+    world.runUntilIdle()
     #expect(world.revision == revision, "nothing is left to do")
   }
 
@@ -143,27 +143,27 @@ import Testing
       let images = view.objects(.pod).map { $0.json["spec"]?["containers"]?[0]?["image"]?.string }
       #expect(Set(images).count <= 1, "revision \(revision)")
     }
-    world.settle()
+    world.runUntilIdle()
     image(&world, "v1")
-    world.settle()
-    #expect(isComplete(world.truth, 8))
+    world.runUntilIdle()
+    #expect(isComplete(world.store, 8))
   }
 
   @Test func `a rollout to what never gets ready keeps what is available, and is late`() {
     var world = world(
       3,
       strategy: ["type": "RollingUpdate", "rollingUpdate": ["maxSurge": 1, "maxUnavailable": 1]])
-    world.settle()
+    world.runUntilIdle()
     image(&world, "broken")
-    world.settle(nodes: false)
-    #expect(available(world.truth) == 7)
-    #expect(active(world.truth).count == 9)
-    world.pass(seconds: 700)
-    world.settle(nodes: false)
-    let condition = RawConditions(world.truth[key]?.json["status"])["Progressing"]
+    world.runUntilIdle(nodes: false)
+    #expect(available(world.store) == 7)
+    #expect(active(world.store).count == 9)
+    world.advanceTime(seconds: 700)
+    world.runUntilIdle(nodes: false)
+    let condition = RawConditions(world.store[key]?.json["status"])["Progressing"]
     #expect(condition?["reason"] == "ProgressDeadlineExceeded")
     image(&world, "v0")
-    world.settle()
-    #expect(isComplete(world.truth, 8))
+    world.runUntilIdle()
+    #expect(isComplete(world.store, 8))
   }
 }

@@ -8,14 +8,14 @@ import Testing
 
 /// A Deployment of three pods that read a ConfigMap and a Secret. A pod never gets ready if its
 /// image, colour or password is among `broken`.
-private struct Painters {
+private struct ConfiguredDeployment {
   var world: World
   var broken: Set<String> = ["bad"]
   static let web = ObjectKey(.deployment, namespace: "a", name: "web")
   static let paint = ObjectKey(.configMap, namespace: "a", name: "paint")
 
   /// With an even seed the reconcilers start anew after every write.
-  init(_ seed: UInt64, wishes: [String], strategy: JSONValue = [:]) {
+  init(_ seed: UInt64, options: [String], strategy: JSONValue = [:]) {
     world = World([DeploymentReconciler(), ReplicaSetReconciler()], seed: seed)
     world.restartsAfterEachWrite = seed % 2 == 0
     func create(_ kind: Kind, _ name: JSONValue, _ field: String, _ value: JSONValue) -> Step {
@@ -25,7 +25,7 @@ private struct Painters {
       return Step([.create(kind, json)])
     }
     world.create(["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "a"]])
-    world.settle()
+    world.runUntilIdle()
     world.apply(create(.configMap, "paint", "data", ["key": "red"]))
     world.apply(create(.secret, "db", "data", ["key": "AAAA"]))
     let pod: JSONValue = [
@@ -37,7 +37,7 @@ private struct Painters {
       "revisionHistoryLimit": 1, "template": ["metadata": ["labels": ["app": "web"]], "spec": pod],
     ]
     world.apply(create(.deployment, "web", "spec", spec))
-    for name in wishes { wish(name) }
+    for name in options { setOption(name) }
     _ = pods()
   }
 
@@ -45,7 +45,7 @@ private struct Painters {
     [["name": "c", "image": image, "envFrom": [["secretRef": ["name": "db"]]]]]
   }
 
-  mutating func wish(_ name: String, _ value: JSONValue? = "true") {
+  mutating func setOption(_ name: String, _ value: JSONValue? = "true") {
     world.edit(Self.web, ["metadata", "annotations", "keelson.dev/\(name)"], value)
   }
 
@@ -57,26 +57,26 @@ private struct Painters {
 
   /// Lets time pass and all come to rest, and counts the pods by what they run and read.
   mutating func pods(after seconds: Int64 = 0) -> [String: Int] {
-    world.pass(seconds: seconds)
-    world.settle(nodes: false)
-    while let pod = world.truth.objects(.pod).first(where: {
+    world.advanceTime(seconds: seconds)
+    world.runUntilIdle(nodes: false)
+    while let pod = world.store.objects(.pod).first(where: {
       $0.pod?.isReady == false && broken.isDisjoint(with: parts(of: $0))
     }) {
       world.setReady(pod, true)
-      world.settle(nodes: false)
+      world.runUntilIdle(nodes: false)
     }
     #expect(world.rejections.isEmpty)
-    let all = world.truth.objects(.pod).map { (parts(of: $0).joined(separator: " "), 1) }
+    let all = world.store.objects(.pod).map { (parts(of: $0).joined(separator: " "), 1) }
     return Dictionary(all, uniquingKeysWith: +)
   }
 
   func parts(of pod: StoredObject) -> [String] {
     let sources = PodSources.allKeys(of: CoreV1.Pod(pod).spec, in: "a")
-    let data = sources.map { world.truth[$0]?.json["data"]?["key"] }
+    let data = sources.map { world.store[$0]?.json["data"]?["key"] }
     return ([pod.json["spec"]?["containers"]?[0]?["image"]] + data).compactMap { $0?.string }
   }
 
-  var reverts: Int { world.truth.objects(.event).count { $0.json["reason"] == "RolloutReverted" } }
+  var reverts: Int { world.store.objects(.event).count { $0.json["reason"] == "RolloutReverted" } }
 }
 
 @Suite struct `Rollouts that annotations ask for` {
@@ -86,8 +86,8 @@ private struct Painters {
 
   @Test(arguments: 1...2 as ClosedRange<UInt64>)
   func `a steered template gets pods by order alone, until the switch goes`(seed: UInt64) throws {
-    var app = Painters(seed, wishes: ["strategy"])
-    if app.world.truth[ObjectKey(.namespace, name: "kube-system")] == nil {
+    var app = ConfiguredDeployment(seed, options: ["strategy"])
+    if app.world.store[ObjectKey(.namespace, name: "kube-system")] == nil {
       app.world.create([
         "apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "kube-system"],
       ])
@@ -96,49 +96,50 @@ private struct Painters {
       "apiVersion": "v1", "kind": "ConfigMap",
       "metadata": ["name": "deployment-steering", "namespace": "kube-system"],
     ])
-    app.wish("steering", #"{"version": 1, "percents": {"of-another-cluster": 100}}"#)
+    app.setOption("steering", #"{"version": 1, "percents": {"of-another-cluster": 100}}"#)
     #expect(app.pods() == [red: 3])
     app.set(image: "v2")
     #expect(app.pods() == [red: 3])
-    let sizes = app.world.truth.objects(.replicaSet).compactMap(OwnedReplicaSet.init)
+    let sizes = app.world.store.objects(.replicaSet).compactMap(OwnedReplicaSet.init)
       .map { #""\#($0.hash)": \#($0.isActive ? 100 : 25)"# }.joined(separator: ",")
-    app.wish("steering", .string(#"{"version": 1, "percents": {\#(sizes)}}"#))
+    app.setOption("steering", .string(#"{"version": 1, "percents": {\#(sizes)}}"#))
     #expect(app.pods(after: 1000) == [red: 3, "v2 red AAAA": 1])
-    app.world.edit(Painters.web, ["spec", "replicas"], 5)
+    app.world.edit(ConfiguredDeployment.web, ["spec", "replicas"], 5)
     #expect(app.pods() == [red: 5, "v2 red AAAA": 2])
-    let steering = try #require(app.world.truth[Rollout.steeringSwitch])
-    app.world.apply(Step([.delete(steering, DeleteOptions())]))
+    let overrideSwitch = try #require(app.world.store[Rollout.replicaOverrideSwitch])
+    app.world.apply(Step([.delete(overrideSwitch, DeleteOptions())]))
     #expect(app.pods() == ["v2 red AAAA": 5])
   }
 
   @Test(arguments: 1...2 as ClosedRange<UInt64>)
   func `configuration goes to a canary, then to all, and comes back with its revision`(seed: UInt64)
   {
-    var app = Painters(seed, wishes: [rolls])
-    let first = app.world.truth[Painters.web]?.json["spec"]?["template"]
+    var app = ConfiguredDeployment(seed, options: [rolls])
+    let first = app.world.store[ConfiguredDeployment.web]?.json["spec"]?["template"]
     #expect(first?["spec"]?["volumes"]?[0]?["configMap"]?["name"] == "paint")
-    #expect(app.world.truth.objects(.replicaSet).count == 1)
+    #expect(app.world.store.objects(.replicaSet).count == 1)
     app.set(colour: "blue")
     #expect(app.pods() == [red: 3, "v1 blue AAAA": 1])
     for count in [1, 8, 3] {
-      app.world.edit(Painters.web, ["spec", "replicas"], .number(Int64(count)))
+      app.world.edit(ConfiguredDeployment.web, ["spec", "replicas"], .number(Int64(count)))
       #expect(app.pods() == [red: count, "v1 blue AAAA": 1])
     }
     #expect(app.pods(after: 9) == [red: 3, "v1 blue AAAA": 1])
     #expect(app.pods(after: 1) == ["v1 blue AAAA": 3])
-    app.world.edit(Painters.web, ["spec", "template"], first)
-    app.world.edit(Painters.paint, ["metadata", "labels", "is"], "no-data")
+    app.world.edit(ConfiguredDeployment.web, ["spec", "template"], first)
+    app.world.edit(ConfiguredDeployment.paint, ["metadata", "labels", "is"], "no-data")
     #expect(app.pods() == [red: 3])
     app.world.edit(ObjectKey(.secret, namespace: "a", name: "db"), ["data", "key"], "BBBB")
     #expect(app.pods() == [red: 3, "v1 red BBBB": 1])
-    app.world.delete(Painters.paint)
+    app.world.delete(ConfiguredDeployment.paint)
     #expect(app.pods(after: 10) == ["v1 red BBBB": 3])
   }
 
   @Test(arguments: [0, 1, 3] as [Int64])
   func `a canary replaces an earlier one, and copies go with their revisions`(surge: Int64) {
     let bounds: JSONValue = ["maxSurge": .number(surge), "maxUnavailable": 2]
-    var app = Painters(UInt64(surge), wishes: [rolls], strategy: ["rollingUpdate": bounds])
+    var app = ConfiguredDeployment(
+      UInt64(surge), options: [rolls], strategy: ["rollingUpdate": bounds])
     _ = app.pods(after: 10)
     for colour in ["bad", "green", "blue"] {
       app.set(colour: .string(colour))
@@ -146,22 +147,22 @@ private struct Painters {
     }
     app.set(colour: "red")
     #expect(app.pods() == [red: 3])
-    let colours = app.world.truth.objects(.configMap).compactMap { $0.json["data"]?["key"]?.string }
+    let colours = app.world.store.objects(.configMap).compactMap { $0.json["data"]?["key"]?.string }
     #expect(colours.sorted() == ["blue", "red", "red"])
-    app.wish(rolls, nil)
-    app.world.edit(Painters.web, ["spec", "revisionHistoryLimit"], 0)
+    app.setOption(rolls, nil)
+    app.world.edit(ConfiguredDeployment.web, ["spec", "revisionHistoryLimit"], 0)
     #expect(app.pods() == [red: 3])
-    #expect(app.world.truth.objects(.configMap).map(\.meta.name) == ["paint"])
+    #expect(app.world.store.objects(.configMap).map(\.meta.name) == ["paint"])
   }
 
   @Test(arguments: 1...2 as ClosedRange<UInt64>)
   func `a canary that keeps crashing is reverted with its configuration`(seed: UInt64) throws {
-    var app = Painters(seed, wishes: [rolls, reverts])
+    var app = ConfiguredDeployment(seed, options: [rolls, reverts])
     app.set(colour: "bad")
     #expect(app.pods() == [red: 3, "v1 bad AAAA": 1])
     _ = app.pods(after: 590)
     for isReady in [true, false] {
-      let canary = app.world.truth.objects(.pod).first { app.parts(of: $0).contains("bad") }
+      let canary = app.world.store.objects(.pod).first { app.parts(of: $0).contains("bad") }
       app.world.setReady(try #require(canary), isReady)
       #expect(app.pods(after: 1).count == 2)
     }
@@ -173,14 +174,14 @@ private struct Painters {
   @Test(arguments: 1...2 as ClosedRange<UInt64>)
   func `a Deployment that is orphaned and made anew keeps its pods and copies`(seed: UInt64) throws
   {
-    var app = Painters(seed, wishes: [rolls])
-    let pods = app.world.truth.objects(.pod).map(\.meta.uid)
-    let old = try #require(app.world.truth[Painters.web])
-    app.world.delete(Painters.web)
-    for dependent in app.world.truth.dependents(of: old.meta.uid) {
+    var app = ConfiguredDeployment(seed, options: [rolls])
+    let pods = app.world.store.objects(.pod).map(\.meta.uid)
+    let old = try #require(app.world.store[ConfiguredDeployment.web])
+    app.world.delete(ConfiguredDeployment.web)
+    for dependent in app.world.store.dependents(of: old.meta.uid) {
       app.world.edit(try #require(dependent.objectKey), ["metadata", "ownerReferences"], nil)
     }
-    app.world.settle(nodes: false)
+    app.world.runUntilIdle(nodes: false)
     let meta: JSONValue = [
       "name": "web", "namespace": "a", "annotations": ["keelson.dev/rollout-on-change": "true"],
     ]
@@ -188,29 +189,30 @@ private struct Painters {
       JSONValue.object(old.json).setting(["metadata"], meta)
         .setting(["spec", "template", "metadata", "annotations"], nil))
     #expect(app.pods(after: 10) == [red: 3])
-    #expect(app.world.truth.objects(.pod).map(\.meta.uid) == pods)
-    #expect(app.world.truth.objects(.secret).map { $0.meta.controller != nil } == [false, true])
+    #expect(app.world.store.objects(.pod).map(\.meta.uid) == pods)
+    #expect(app.world.store.objects(.secret).map { $0.meta.controller != nil } == [false, true])
   }
 
   @Test func `a revision whose copy is gone is no way back, and an undo says so`() throws {
-    var app = Painters(1, wishes: [rolls, reverts])
-    let first = app.world.truth[Painters.web]?.json["spec"]?["template"]
-    let copy = try #require(app.world.truth.objects(.configMap).last?.objectKey)
+    var app = ConfiguredDeployment(1, options: [rolls, reverts])
+    let first = app.world.store[ConfiguredDeployment.web]?.json["spec"]?["template"]
+    let copy = try #require(app.world.store.objects(.configMap).last?.objectKey)
     app.set(colour: "bad")
     _ = app.pods()
     app.world.delete(copy)
     _ = app.pods(after: 700)
     #expect(app.reverts == 0)
-    app.world.edit(Painters.web, ["spec", "template"], first)
+    app.world.edit(ConfiguredDeployment.web, ["spec", "template"], first)
     _ = app.pods()
-    #expect(app.world.truth.objects(.event).count { $0.json["reason"] == "CopyLost" } == 1)
+    #expect(app.world.store.objects(.event).count { $0.json["reason"] == "CopyLost" } == 1)
   }
 
   @Test(arguments: 1...4 as ClosedRange<UInt64>)
   func `a revert goes to the last complete revision, and never back and forth`(seed: UInt64) {
-    var app = Painters(seed, wishes: [], strategy: seed > 2 ? ["type": "Recreate"] : [:])
+    var app = ConfiguredDeployment(
+      seed, options: [], strategy: seed > 2 ? ["type": "Recreate"] : [:])
     app.broken.insert("worse")
-    app.wish(reverts)
+    app.setOption(reverts)
     let rounds: [(images: [JSONValue], end: String)] = [
       (["bad"], "v1"), (["bad"], "v1"), (["v2", "bad", "worse"], "v2"),
     ]
@@ -224,7 +226,7 @@ private struct Painters {
     app.set(image: "bad")
     _ = app.pods()
     app.broken.insert("v2")
-    for pod in app.world.truth.objects(.pod) { app.world.setReady(pod, false) }
+    for pod in app.world.store.objects(.pod) { app.world.setReady(pod, false) }
     for _ in 0..<4 { _ = app.pods(after: 602) }
     #expect(app.reverts == 4)
   }

@@ -16,13 +16,13 @@ import Testing
     let heavy = "profiles: [{plugins: {score: {enabled: [{name: NodeResourcesFit, weight: 9}]}}}]"
     let off = "profiles: [{plugins: {score: {disabled: [{name: TaintToleration}]}}}]"
     for (body, node) in [("", "full"), (heavy, "tainted"), (off, "tainted")] {
-      var story = NodeStory([Scheduler(try read(body))])
-      story.put(nodeObject("full"))
-      story.put(nodeObject("tainted", spec: avoid))
-      story.put(podObject("q", node: "full", requests: ["cpu": "3", "memory": "6Gi"]))
-      story.put(podObject("p"))
-      story.settle()
-      #expect(story.pod("p")?.pod?.node == node)
+      var scenario = NodeScenario([Scheduler(try read(body))])
+      scenario.put(nodeObject("full"))
+      scenario.put(nodeObject("tainted", spec: avoid))
+      scenario.put(podObject("q", node: "full", requests: ["cpu": "3", "memory": "6Gi"]))
+      scenario.put(podObject("p"))
+      scenario.runUntilIdle()
+      #expect(scenario.pod("p")?.pod?.node == node)
     }
   }
 
@@ -38,7 +38,7 @@ import Testing
           args: {scoringStrategy: {type: MostAllocated, resources: [{name: cpu, weight: 3}]}}
       """)
     #expect(Scheduler(configuration).name == "scheduler-tight")
-    #expect(configuration.mootFields == ["leaderElection"])
+    #expect(configuration.ignoredFields == ["leaderElection"])
     let profile = try #require(configuration.profiles["tight"])
     #expect(
       profile.resources
@@ -60,8 +60,8 @@ import Testing
       "profiles[0].plugins.filter.disabled[0]", "filter plugins are always enabled"
     ),
   ])
-  func `is refused with the field that is wrong`(body: String, path: String, words: String) {
+  func `is refused with the field that is wrong`(body: String, path: String, message: String) {
     let problem = #expect(throws: JSONFieldError.self) { try read(body) }
-    #expect(problem?.path == path && problem?.reason.contains(words) == true)
+    #expect(problem?.path == path && problem?.reason.contains(message) == true)
   }
 }

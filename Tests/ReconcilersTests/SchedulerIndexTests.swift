@@ -10,36 +10,38 @@ import Testing
 @Suite struct `The scheduler's index` {
   /// Makes random nodes and pods of few names, so that they often replace each other.
   private struct Churn {
-    var story: NodeStory
+    var scenario: NodeScenario
     var random: PRNG
 
     init(seed: UInt64) {
-      (story, random) = (NodeStory([Scheduler()], seed: seed), PRNG(seed: seed))
+      (scenario, random) = (NodeScenario([Scheduler()], seed: seed), PRNG(seed: seed))
     }
 
     mutating func pick(_ values: JSONValue...) -> JSONValue { values[random.below(values.count)] }
 
     mutating func changeNode(of count: Int) {
       let name = "n\(random.below(count))"
-      guard random.below(6) > 0 else { return story.remove(.object(ObjectKey(.node, name: name))) }
+      guard random.below(6) > 0 else {
+        return scenario.remove(.object(ObjectKey(.node, name: name)))
+      }
       let effect = pick("NoSchedule", "PreferNoSchedule")
       let node = nodeObject(
         name, cpu: String(1 + random.below(3)),
         labels: ["topology.kubernetes.io/zone": pick("a", "b", "c"), "host": .string(name)],
         spec: pick([:], [:], ["unschedulable": true], ["taints": [["key": "k", "effect": effect]]]))
       let image: JSONValue = ["names": ["a:1"], "sizeBytes": 900_000_000]
-      story.put(node.setting(["status", "images"], pick([], [image])))
+      scenario.put(node.setting(["status", "images"], pick([], [image])))
     }
 
     mutating func changePod() {
       let name = "p\(random.below(16))"
-      guard let old = story.pod(name) else { return story.put(pod(name)) }
+      guard let old = scenario.pod(name) else { return scenario.put(pod(name)) }
       let json = JSONValue.object(old.json)
       switch random.below(5) {
-      case 0: story.put(json.setting(["metadata", "labels"], ["app": pick("web", "db")]))
-      case 1: story.put(json.setting(["status", "phase"], pick("Running", "Succeeded")))
-      case 2: story.put(json.setting(["metadata", "deletionTimestamp"], "2023-11-14T22:13:20Z"))
-      default: story.remove(old.key)
+      case 0: scenario.put(json.setting(["metadata", "labels"], ["app": pick("web", "db")]))
+      case 1: scenario.put(json.setting(["status", "phase"], pick("Running", "Succeeded")))
+      case 2: scenario.put(json.setting(["metadata", "deletionTimestamp"], "2023-11-14T22:13:20Z"))
+      default: scenario.remove(old.key)
       }
     }
 
@@ -66,21 +68,22 @@ import Testing
   }
 
   /// Describes a snapshot by the nodes' names, since their places depend on its history.
-  private func facts(_ snapshot: ClusterSnapshot) -> Set<AnyHashable> {
+  private func summary(_ snapshot: SchedulerSnapshot) -> Set<AnyHashable> {
     func named(_ counts: [Int: Int64]) -> [String: Int64] {
       Dictionary(uniqueKeysWithValues: counts.map { (snapshot.nodes[$0].name, $1) })
     }
-    let nodes = snapshot.places.mapValues { place -> [AnyHashable] in
-      let node = snapshot.nodes[place]
+    let nodes = snapshot.nodeIndexes.mapValues { index -> [AnyHashable] in
+      let node = snapshot.nodes[index]
       return [
-        node.object, node.facts.taints, node.meta.labels, node.requested, node.scoredCPUMilli,
-        node.scoredMemoryBytes, Set(node.residents.map(\.pod)), node.podCount,
+        node.object, node.info.taints, node.meta.labels, node.requested, node.scoredCPUMilli,
+        node.scoredMemoryBytes, Set(node.assignedPods.map(\.pod)), node.podCount,
       ]
     }
     return [
-      nodes, snapshot.nodes.count, snapshot.cohorts.mapValues(named), snapshot.minding,
-      snapshot.crowds.mapValues { [named($0.byPlace), $0.byZone] }, snapshot.priorities,
-      snapshot.groups, snapshot.imageHolders, snapshot.namespaceLabels,
+      nodes, snapshot.nodes.count, snapshot.podClasses.mapValues(named),
+      snapshot.classesWithAffinity,
+      snapshot.siblingCounts.mapValues { [named($0.byNode), $0.byZone] }, snapshot.priorities,
+      snapshot.groups, snapshot.imageNodeCounts, snapshot.namespaceLabels,
     ]
   }
 
@@ -93,11 +96,11 @@ import Testing
     for step in 0..<120 {
       if churn.random.below(4) == 0 { churn.changeNode(of: 4) } else { churn.changePod() }
       guard churn.random.below(2) == 0 else { continue }
-      churn.story.settle()
-      binds += churn.story.events.count { $0 == "Scheduled" }
-      let kept = try #require(churn.story.schedulerIndex).snapshot
-      try #require(facts(kept) == facts(ClusterSnapshot(churn.story.view)), "step \(step)")
-      let missed = churn.story.plan(Scheduler(), .everything).steps.compactMap(\.event)
+      churn.scenario.runUntilIdle()
+      binds += churn.scenario.events.count { $0 == "Scheduled" }
+      let kept = try #require(churn.scenario.schedulerIndex).snapshot
+      try #require(summary(kept) == summary(SchedulerSnapshot(churn.scenario.view)), "step \(step)")
+      let missed = churn.scenario.plan(Scheduler(), .everything).steps.compactMap(\.event)
         .filter { $0.reason != "FailedScheduling" }
       try #require(missed.map(\.message) == [], "step \(step)")
     }
@@ -112,46 +115,47 @@ import Testing
     for number in 0..<60 {
       churn.changeNode(of: 20)
       let pod = podObject("p\(number)", requests: ["cpu": "300m"], meta: ["labels": ["app": "web"]])
-      let applicant = PodSignature(StoredObject.of(pod))
-      let snapshot = try #require(churn.story.schedulerIndex).snapshot
+      let signature = PodSignature(StoredObject.of(pod))
+      let snapshot = try #require(churn.scenario.schedulerIndex).snapshot
       let filters = NodeFilters(
-        demands: applicant.demands, volumes: nil, around: Neighbourhood(of: applicant, in: snapshot)
+        requirements: signature.requirements, volumes: nil,
+        topology: TopologyCounts(of: signature, in: snapshot)
       )
-      let places = snapshot.nodes.indices.filter { filters.admits(snapshot.nodes[$0]) }
+      let indexes = snapshot.nodes.indices.filter { filters.isFeasible(snapshot.nodes[$0]) }
       let all = NodeScores(
-        applicant: applicant, around: filters.around, profile: .init(),
-        candidates: Candidates(places: places, count: places.count), snapshot: snapshot)
+        signature: signature, topology: filters.topology, profile: .init(),
+        candidates: CandidateNodes(indexes: indexes, count: indexes.count), snapshot: snapshot)
       let best = try #require(
-        search.best(for: applicant, filters, .init(), in: snapshot, random: &churn.random))
+        search.best(for: signature, filters, .init(), in: snapshot, random: &churn.random))
       #expect(all.best.contains(best), "pod \(number)")
-      churn.story.put(pod.setting(["spec", "nodeName"], .string(snapshot.nodes[best].name)))
+      churn.scenario.put(pod.setting(["spec", "nodeName"], .string(snapshot.nodes[best].name)))
     }
   }
 
   @Test func `looks at a waiting pod again only after a change that could help`() throws {
-    var story = NodeStory([Scheduler()])
-    story.put(nodeObject("n1", cpu: "2"))
-    story.put(nodeObject("n2", spec: ["unschedulable": true]))
+    var scenario = NodeScenario([Scheduler()])
+    scenario.put(nodeObject("n1", cpu: "2"))
+    scenario.put(nodeObject("n2", spec: ["unschedulable": true]))
     for (name, node) in [("a", "n1"), ("b", "n1"), ("c", "n2")] {
-      story.put(podObject(name, node: node, requests: ["cpu": "1"]))
+      scenario.put(podObject(name, node: node, requests: ["cpu": "1"]))
     }
-    for number in 0..<20 { try story.create(podObject("p\(number)", requests: ["cpu": "2"])) }
-    story.settle()
-    #expect(story.schedulerIndex?.attempts == 1)
-    #expect(story.lookAgain == nil)
+    for number in 0..<20 { try scenario.create(podObject("p\(number)", requests: ["cpu": "2"])) }
+    scenario.runUntilIdle()
+    #expect(scenario.schedulerIndex?.attempts == 1)
+    #expect(scenario.requeueAfter == nil)
     func remove(_ name: String) {
-      story.remove(.object(ObjectKey(.pod, namespace: "default", name: name)))
+      scenario.remove(.object(ObjectKey(.pod, namespace: "default", name: name)))
     }
-    story.advance(.seconds(86_400))
-    story.put(nodeObject("n1", cpu: "2").setting(["metadata", "annotations"], ["a": "b"]))
-    story.put(podObject("b", node: "n1", requests: ["cpu": "1"], status: ["phase": "Running"]))
+    scenario.advance(.seconds(86_400))
+    scenario.put(nodeObject("n1", cpu: "2").setting(["metadata", "annotations"], ["a": "b"]))
+    scenario.put(podObject("b", node: "n1", requests: ["cpu": "1"], status: ["phase": "Running"]))
     remove("a")
     remove("c")
-    story.lookAtAll()
-    story.settle()
-    #expect(story.schedulerIndex?.attempts == 1)
+    scenario.resyncAll()
+    scenario.runUntilIdle()
+    #expect(scenario.schedulerIndex?.attempts == 1)
     remove("b")
-    story.settle()
-    #expect(story.view.pods(onNode: "n1").count == 1)
+    scenario.runUntilIdle()
+    #expect(scenario.view.pods(onNode: "n1").count == 1)
   }
 }

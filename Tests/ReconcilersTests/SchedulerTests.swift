@@ -11,10 +11,10 @@ import Testing
 
   /// The node that the pod `p` is bound to, or what it is told.
   private func outcome(_ nodes: [JSONValue], _ pods: [JSONValue]) -> String {
-    var story = NodeStory([scheduler])
-    for json in nodes + pods { story.put(json) }
-    story.settle()
-    guard let pod = story.pod("p") else { return "no pod" }
+    var scenario = NodeScenario([scheduler])
+    for json in nodes + pods { scenario.put(json) }
+    scenario.runUntilIdle()
+    guard let pod = scenario.pod("p") else { return "no pod" }
     if let node = pod.pod?.node, !node.isEmpty { return node }
     return pod.condition("PodScheduled")?["message"]?.string ?? ""
   }
@@ -22,34 +22,34 @@ import Testing
   // MARK: - Binding
 
   @Test func `a bind compares the pod and the node, and is told`() throws {
-    var story = NodeStory()
-    story.put(nodeObject("n1"))
-    story.put(podObject("p"))
-    let pod = try #require(story.pod("p"))
-    let node = try #require(story.node("n1"))
-    let plan = story.plan(scheduler, .everything)
+    var scenario = NodeScenario()
+    scenario.put(nodeObject("n1"))
+    scenario.put(podObject("p"))
+    let pod = try #require(scenario.pod("p"))
+    let node = try #require(scenario.node("n1"))
+    let plan = scenario.plan(scheduler, .everything)
     #expect(
       plan
         == Plan(
           [
             Step(
               [.bind(pod: pod, node: "n1")], guards: [.unchanged(node)],
-              event: EventNote(
+              event: PlannedEvent(
                 regarding: pod, reason: "Scheduled",
                 message: "Successfully assigned default/p to n1"))
           ], order: .independent))
-    try story.apply(plan.steps[0])
-    #expect(story.pod("p")?.pod?.node == "n1")
-    #expect(story.plan(scheduler, .everything) == .nothing)
+    try scenario.apply(plan.steps[0])
+    #expect(scenario.pod("p")?.pod?.node == "n1")
+    #expect(scenario.plan(scheduler, .everything) == .nothing)
   }
 
   @Test func `a node cordoned meanwhile gets no pod`() throws {
-    var story = NodeStory()
-    story.put(nodeObject("n1"))
-    story.put(podObject("p"))
-    let plan = story.plan(scheduler, .everything)
-    story.put(nodeObject("n1", spec: ["unschedulable": true]))
-    #expect(throws: ClusterView.Refusal.self) { try story.apply(plan.steps[0]) }
+    var scenario = NodeScenario()
+    scenario.put(nodeObject("n1"))
+    scenario.put(podObject("p"))
+    let plan = scenario.plan(scheduler, .everything)
+    scenario.put(nodeObject("n1", spec: ["unschedulable": true]))
+    #expect(throws: ClusterView.CompareFailure.self) { try scenario.apply(plan.steps[0]) }
   }
 
   @Test(arguments: [
@@ -60,18 +60,18 @@ import Testing
     podObject("p", node: "n9"),
   ])
   func `not every pod is this scheduler's to place`(_ pod: JSONValue) {
-    var story = NodeStory([scheduler])
-    story.put(nodeObject("n1"))
-    story.put(pod)
-    story.settle()
-    #expect(story.committed.isEmpty)
+    var scenario = NodeScenario([scheduler])
+    scenario.put(nodeObject("n1"))
+    scenario.put(pod)
+    scenario.runUntilIdle()
+    #expect(scenario.committed.isEmpty)
   }
 
   @Test func `what a plan has placed counts for the next pod of it`() {
-    var story = NodeStory([scheduler])
-    for name in ["n1", "n2"] { story.put(nodeObject(name, cpu: "1")) }
-    for index in 0..<3 { story.put(podObject("p\(index)", requests: ["cpu": "600m"])) }
-    let plan = story.plan(scheduler, .everything)
+    var scenario = NodeScenario([scheduler])
+    for name in ["n1", "n2"] { scenario.put(nodeObject(name, cpu: "1")) }
+    for index in 0..<3 { scenario.put(podObject("p\(index)", requests: ["cpu": "600m"])) }
+    let plan = scenario.plan(scheduler, .everything)
     let binds = plan.steps.compactMap { step -> String? in
       if case .bind(_, let node) = step.intents[0] { node } else { nil }
     }
@@ -80,16 +80,16 @@ import Testing
   }
 
   @Test func `higher priority first, then age, then name`() {
-    var story = NodeStory()
-    story.put(nodeObject("n1", cpu: "1"))
+    var scenario = NodeScenario()
+    scenario.put(nodeObject("n1", cpu: "1"))
     let request: JSONValue = ["cpu": "400m"]
     let times = ["c": "2023-11-14T10:00:00Z", "b": "2023-11-14T09:00:00Z"]
     for name in ["a", "b", "c", "d"] {
       let meta: JSONValue = ["creationTimestamp": .string(times[name] ?? "2023-11-14T11:00:00Z")]
       let priority: JSONValue = name == "d" ? 1000 : 0
-      story.put(podObject(name, requests: request, meta: meta, spec: ["priority": priority]))
+      scenario.put(podObject(name, requests: request, meta: meta, spec: ["priority": priority]))
     }
-    let bound = story.plan(scheduler, .everything).steps.compactMap { step -> String? in
+    let bound = scenario.plan(scheduler, .everything).steps.compactMap { step -> String? in
       if case .bind(let pod, _) = step.intents[0] { pod.meta.name } else { nil }
     }
     #expect(bound == ["d", "b"])
@@ -97,11 +97,11 @@ import Testing
 
   @Test func `the same seed draws the same nodes, another one others`() {
     func nodes(seed: UInt64) -> [String?] {
-      var story = NodeStory([scheduler], seed: seed)
-      for index in 0..<8 { story.put(nodeObject("n\(index)")) }
-      for index in 0..<8 { story.put(podObject("p\(index)")) }
-      story.settle()
-      return (0..<8).map { story.pod("p\($0)")?.pod?.node }
+      var scenario = NodeScenario([scheduler], seed: seed)
+      for index in 0..<8 { scenario.put(nodeObject("n\(index)")) }
+      for index in 0..<8 { scenario.put(podObject("p\(index)")) }
+      scenario.runUntilIdle()
+      return (0..<8).map { scenario.pod("p\($0)")?.pod?.node }
     }
     #expect(nodes(seed: 5) == nodes(seed: 5))
     #expect(Set((1...5).map(nodes)).count > 1)
@@ -123,7 +123,7 @@ import Testing
     #expect(outcome([], [podObject("p")]) == "no nodes available to schedule pods")
   }
 
-  static let refusals: [(node: JSONValue, pod: JSONValue, reason: String)] = [
+  static let filterFailures: [(node: JSONValue, pod: JSONValue, reason: String)] = [
     (
       nodeObject("n", spec: ["unschedulable": true]), podObject("p"), "node(s) were unschedulable"
     ),
@@ -165,9 +165,9 @@ import Testing
     ),
   ]
 
-  @Test(arguments: refusals.indices)
+  @Test(arguments: filterFailures.indices)
   func `a node says why`(_ index: Int) {
-    let row = Self.refusals[index]
+    let row = Self.filterFailures[index]
     #expect(outcome([row.node], [row.pod]) == "0/1 nodes are available: 1 \(row.reason).")
   }
 
@@ -238,8 +238,8 @@ import Testing
       ["status", "phase"], "Bound"
     )
     .setting(["metadata", "annotations", VolumeClaim.completedAnnotation], "yes")
-    let refusal = "0/1 nodes are available: 1 node(s) had no available volume zone."
-    for (name, expected) in [("b", "n"), ("c", refusal)] {
+    let rejection = "0/1 nodes are available: 1 node(s) had no available volume zone."
+    for (name, expected) in [("b", "n"), ("c", rejection)] {
       let node = nodeObject("n").setting(["metadata", "labels", zone], .string(name))
       #expect(outcome([node, volume, claim], [StorageScene.pod()]) == expected)
     }
@@ -263,19 +263,22 @@ import Testing
   }
 
   @Test func `ended pods take nothing, those on their way out still do`() {
-    let ended = podObject("q", node: "n", requests: ["cpu": "1"], status: ["phase": "Succeeded"])
-    let leaving = podObject(
+    let terminated = podObject(
+      "q", node: "n", requests: ["cpu": "1"], status: ["phase": "Succeeded"])
+    let terminating = podObject(
       "q", node: "n", requests: ["cpu": "1"], meta: ["deletionTimestamp": "2023-11-14T22:13:20Z"])
     let pod = podObject("p", requests: ["cpu": "1"])
-    #expect(outcome([nodeObject("n", cpu: "1")], [ended, pod]) == "n")
+    #expect(outcome([nodeObject("n", cpu: "1")], [terminated, pod]) == "n")
     #expect(
-      outcome([nodeObject("n", cpu: "1")], [leaving, pod])
+      outcome([nodeObject("n", cpu: "1")], [terminating, pod])
         == "0/1 nodes are available: 1 Insufficient cpu.")
   }
 
   // MARK: - Requests
 
-  private func demands(_ spec: JSONValue) -> PodDemands { PodDemands(.init(value: spec)) }
+  private func requirements(_ spec: JSONValue) -> PodRequirements {
+    PodRequirements(.init(value: spec))
+  }
 
   /// Kubernetes' documentation of sidecars: the higher of the highest init request and the sum of
   /// what runs on, plus overhead.
@@ -287,32 +290,34 @@ import Testing
       return .object(object)
     }
     let containers: JSONValue = .array([container("200m"), container("300m")])
-    #expect(demands(["containers": containers]).requests.cpuMilli == 500)
+    #expect(requirements(["containers": containers]).requests.cpuMilli == 500)
     // One after the other: only the largest counts, and only above the sum.
     #expect(
-      demands(["containers": containers, "initContainers": [container("400m"), container("100m")]])
-        .requests.cpuMilli == 500)
+      requirements([
+        "containers": containers, "initContainers": [container("400m"), container("100m")],
+      ])
+      .requests.cpuMilli == 500)
     #expect(
-      demands(["containers": containers, "initContainers": [container("900m")]])
+      requirements(["containers": containers, "initContainers": [container("900m")]])
         .requests.cpuMilli == 900)
     // A sidecar runs beside the containers, and beside the init containers after it.
     #expect(
-      demands([
+      requirements([
         "containers": containers,
         "initContainers": [container("100m", always: true), container("600m")],
       ]).requests.cpuMilli == 700)
     #expect(
-      demands([
+      requirements([
         "containers": containers,
         "initContainers": [container("600m"), container("150m", always: true)],
       ]).requests.cpuMilli == 650)
     #expect(
-      demands(["containers": containers, "overhead": ["cpu": "25m"]]).requests.cpuMilli == 525)
+      requirements(["containers": containers, "overhead": ["cpu": "25m"]]).requests.cpuMilli == 525)
   }
 
   @Test func `nonsense asks for nothing, and too much fits nowhere`() {
-    #expect(demands(["containers": "x", "tolerations": 3, "nodeSelector": [1]]) == .none)
-    let huge = demands([
+    #expect(requirements(["containers": "x", "tolerations": 3, "nodeSelector": [1]]) == .none)
+    let huge = requirements([
       "containers": [
         ["resources": ["requests": ["memory": "9223372036854775807", "cpu": "-1", "x": "y"]]],
         ["resources": ["requests": ["memory": "9223372036854775807"]]],
@@ -340,8 +345,8 @@ import Testing
   }
 
   @Test func `pods of one owner spread over the nodes`() {
-    var story = NodeStory([scheduler])
-    for index in 0..<5 { story.put(nodeObject("n\(index)")) }
+    var scenario = NodeScenario([scheduler])
+    for index in 0..<5 { scenario.put(nodeObject("n\(index)")) }
     let owner: JSONValue = [
       "ownerReferences": [
         [
@@ -350,9 +355,9 @@ import Testing
         ]
       ]
     ]
-    for index in 0..<10 { story.put(podObject("p\(index)", meta: owner)) }
-    story.settle()
-    let counts = (0..<5).map { story.view.pods(onNode: "n\($0)").count }
+    for index in 0..<10 { scenario.put(podObject("p\(index)", meta: owner)) }
+    scenario.runUntilIdle()
+    let counts = (0..<5).map { scenario.view.pods(onNode: "n\($0)").count }
     #expect(counts == [2, 2, 2, 2, 2])
   }
 
@@ -383,85 +388,86 @@ import Testing
   private static let annotation = "keelson.dev/scheduling-verdicts"
 
   @Test func `a pod that fits nowhere is told once, with every node's verdict`() throws {
-    var story = NodeStory([scheduler])
-    story.put(nodeObject("n1", cpu: "1"))
-    story.put(nodeObject("n2", spec: ["unschedulable": true]))
-    try story.create(podObject("p", requests: ["cpu": "2"]))
-    story.settle()
-    let pod = try #require(story.pod("p"))
+    var scenario = NodeScenario([scheduler])
+    scenario.put(nodeObject("n1", cpu: "1"))
+    scenario.put(nodeObject("n2", spec: ["unschedulable": true]))
+    try scenario.create(podObject("p", requests: ["cpu": "2"]))
+    scenario.runUntilIdle()
+    let pod = try #require(scenario.pod("p"))
     let condition = try #require(pod.condition("PodScheduled"))
     let message =
       "0/2 nodes are available: 1 Insufficient cpu, 1 node(s) were unschedulable."
     #expect(condition["status"] == "False" && condition["reason"] == "Unschedulable")
     #expect(condition["message"] == .string(message))
-    #expect(story.events == ["FailedScheduling"])
+    #expect(scenario.events == ["FailedScheduling"])
     let kept = try JSONValue(parsing: Bytes(try #require(pod.meta.annotations[Self.annotation])))
     #expect(
       kept["nodes"] == [
         "n1": "NodeResourcesFit: Insufficient cpu",
         "n2": "NodeUnschedulable: node(s) were unschedulable",
       ])
-    #expect(story.plan(scheduler, .everything).steps.isEmpty)
+    #expect(scenario.plan(scheduler, .everything).steps.isEmpty)
   }
 
   @Test func `verdicts that change are written at most every ten seconds`() throws {
-    var story = NodeStory([scheduler])
-    story.put(nodeObject("n1", cpu: "1"))
-    try story.create(podObject("p", requests: ["cpu": "2"]))
-    story.settle()
-    let first = try #require(story.pod("p")?.modRevision)
-    story.put(nodeObject("n2", cpu: "1"))
-    story.settle()
-    #expect(story.pod("p")?.modRevision == first)
-    #expect(story.lookAgain == .seconds(10))
-    story.advance(.seconds(10))
-    story.lookAtAll()
-    story.settle()
+    var scenario = NodeScenario([scheduler])
+    scenario.put(nodeObject("n1", cpu: "1"))
+    try scenario.create(podObject("p", requests: ["cpu": "2"]))
+    scenario.runUntilIdle()
+    let first = try #require(scenario.pod("p")?.modRevision)
+    scenario.put(nodeObject("n2", cpu: "1"))
+    scenario.runUntilIdle()
+    #expect(scenario.pod("p")?.modRevision == first)
+    #expect(scenario.requeueAfter == .seconds(10))
+    scenario.advance(.seconds(10))
+    scenario.resyncAll()
+    scenario.runUntilIdle()
     #expect(
-      story.pod("p")?.condition("PodScheduled")?["message"]
+      scenario.pod("p")?.condition("PodScheduled")?["message"]
         == "0/2 nodes are available: 2 Insufficient cpu.")
     // Only a new reason is an event, and a new count is none.
-    #expect(story.events == [])
-    story.advance(.seconds(10))
-    story.put(nodeObject("n2", cpu: "1", spec: ["unschedulable": true]))
-    story.settle()
-    #expect(story.events == ["FailedScheduling"])
+    #expect(scenario.events == [])
+    scenario.advance(.seconds(10))
+    scenario.put(nodeObject("n2", cpu: "1", spec: ["unschedulable": true]))
+    scenario.runUntilIdle()
+    #expect(scenario.events == ["FailedScheduling"])
   }
 
   @Test func `many nodes are named up to a bound`() throws {
-    var story = NodeStory([scheduler])
-    for index in 0..<60 { story.put(nodeObject("n\(index)", cpu: "1")) }
-    try story.create(podObject("p", requests: ["cpu": "2"]))
-    story.settle()
-    let text = try #require(story.pod("p")?.meta.annotations[Self.annotation])
+    var scenario = NodeScenario([scheduler])
+    for index in 0..<60 { scenario.put(nodeObject("n\(index)", cpu: "1")) }
+    try scenario.create(podObject("p", requests: ["cpu": "2"]))
+    scenario.runUntilIdle()
+    let text = try #require(scenario.pod("p")?.meta.annotations[Self.annotation])
     let kept = try JSONValue(parsing: Bytes(text))
     #expect(kept["nodes"]?.object?.count == 50 && kept["more"] == 10)
   }
 
   @Test func `a node that frees or appears lets a waiting pod go on`() throws {
-    var story = NodeStory([scheduler])
-    story.put(nodeObject("n1", cpu: "1"))
-    story.put(podObject("q", node: "n1", requests: ["cpu": "1"]))
-    try story.create(podObject("p", requests: ["cpu": "1"]))
-    story.settle()
-    #expect(story.pod("p")?.pod?.node == "")
-    story.remove(.object(ObjectKey(.pod, namespace: "default", name: "q")))
-    story.settle()
-    #expect(story.pod("p")?.pod?.node == "n1")
+    var scenario = NodeScenario([scheduler])
+    scenario.put(nodeObject("n1", cpu: "1"))
+    scenario.put(podObject("q", node: "n1", requests: ["cpu": "1"]))
+    try scenario.create(podObject("p", requests: ["cpu": "1"]))
+    scenario.runUntilIdle()
+    #expect(scenario.pod("p")?.pod?.node == "")
+    scenario.remove(.object(ObjectKey(.pod, namespace: "default", name: "q")))
+    scenario.runUntilIdle()
+    #expect(scenario.pod("p")?.pod?.node == "n1")
   }
 
   // MARK: - Many pods
 
   @Test func `a thousand pods over a hundred nodes are planned at once`() {
-    var story = NodeStory()
-    for index in 0..<100 { story.put(nodeObject("n\(index)")) }
+    var scenario = NodeScenario()
+    for index in 0..<100 { scenario.put(nodeObject("n\(index)")) }
     let owner: JSONValue = [
       "ownerReferences": [["kind": "ReplicaSet", "name": "web", "uid": "rs", "controller": true]]
     ]
     for index in 0..<1000 {
-      story.put(podObject("p\(index)", requests: ["cpu": "100m", "memory": "64Mi"], meta: owner))
+      scenario.put(
+        podObject("p\(index)", requests: ["cpu": "100m", "memory": "64Mi"], meta: owner))
     }
-    let plan = story.plan(scheduler, .everything)
+    let plan = scenario.plan(scheduler, .everything)
     #expect(plan.steps.count == 1000)
     var counts: [String: Int] = [:]
     for step in plan.steps {
@@ -471,13 +477,13 @@ import Testing
   }
 
   @Test func `a hundred pods that fit nowhere are told once`() throws {
-    var story = NodeStory([scheduler])
-    for index in 0..<100 { story.put(nodeObject("n\(index)", cpu: "1")) }
+    var scenario = NodeScenario([scheduler])
+    for index in 0..<100 { scenario.put(nodeObject("n\(index)", cpu: "1")) }
     for index in 0..<100 {
-      try story.create(podObject("p\(index)", requests: ["cpu": "2"]))
+      try scenario.create(podObject("p\(index)", requests: ["cpu": "2"]))
     }
-    story.settle()
-    #expect(story.committed.count == 200)
-    #expect(story.plan(scheduler, .everything).steps.isEmpty)
+    scenario.runUntilIdle()
+    #expect(scenario.committed.count == 200)
+    #expect(scenario.plan(scheduler, .everything).steps.isEmpty)
   }
 }

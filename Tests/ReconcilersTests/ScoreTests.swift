@@ -13,15 +13,15 @@ import Testing
   private func scores(
     _ plugin: ScorePlugin, _ objects: [JSONValue], by profile: SchedulerProfile = .init()
   ) throws -> [Int64]? {
-    var story = NodeStory()
-    for json in objects { story.put(json) }
-    let (snapshot, applicant) = (
-      ClusterSnapshot(story.view), PodSignature(try #require(story.pod("p")))
+    var scenario = NodeScenario()
+    for json in objects { scenario.put(json) }
+    let (snapshot, signature) = (
+      SchedulerSnapshot(scenario.view), PodSignature(try #require(scenario.pod("p")))
     )
-    let places = Array(snapshot.nodes.indices)
+    let indexes = Array(snapshot.nodes.indices)
     return NodeScores(
-      applicant: applicant, around: Neighbourhood(of: applicant, in: snapshot), profile: profile,
-      candidates: Candidates(places: places, count: places.count), snapshot: snapshot
+      signature: signature, topology: TopologyCounts(of: signature, in: snapshot), profile: profile,
+      candidates: CandidateNodes(indexes: indexes, count: indexes.count), snapshot: snapshot
     ).scores(by: plugin)
   }
 
@@ -48,15 +48,15 @@ import Testing
   }
 
   @Test func `RequestedToCapacityRatio gives the documentation's example`() throws {
-    func asking(_ foo: JSONValue, _ memory: JSONValue, _ cpu: JSONValue) -> JSONValue {
+    func resources(_ foo: JSONValue, _ memory: JSONValue, _ cpu: JSONValue) -> JSONValue {
       ["intel.com/foo": foo, "memory": memory, "cpu": cpu, "pods": "9"]
     }
     let objects = [
-      nodeObject("n1").setting(["status", "allocatable"], asking("4", "1Gi", "8")),
-      nodeObject("n2").setting(["status", "allocatable"], asking("8", "1Gi", "8")),
-      podObject("q1", node: "n1", requests: asking("1", "256Mi", "1")),
-      podObject("q2", node: "n2", requests: asking("2", "512Mi", "6")),
-      podObject("p", requests: asking("2", "256Mi", "2")),
+      nodeObject("n1").setting(["status", "allocatable"], resources("4", "1Gi", "8")),
+      nodeObject("n2").setting(["status", "allocatable"], resources("8", "1Gi", "8")),
+      podObject("q1", node: "n1", requests: resources("1", "256Mi", "1")),
+      podObject("q2", node: "n2", requests: resources("2", "512Mi", "6")),
+      podObject("p", requests: resources("2", "256Mi", "2")),
     ]
     let resources = ResourceScores(
       strategy: .ratio([.init(utilization: 0, score: 0), .init(utilization: 10_000, score: 10_000)]
@@ -99,7 +99,7 @@ import Testing
     #expect(try scores(.nodeAffinity, objects) == [196, 9803, 10_000, 0])
   }
 
-  private func wish(for app: JSONValue, weight: JSONValue) -> JSONValue {
+  private func preference(for app: JSONValue, weight: JSONValue) -> JSONValue {
     let term: JSONValue = [
       "labelSelector": ["matchLabels": ["app": app]], "topologyKey": "topology.kubernetes.io/zone",
     ]
@@ -112,12 +112,13 @@ import Testing
 
   @Test func `InterPodAffinity weighs each pod nearby, and others' wishes too`() throws {
     let affinity: JSONValue = [
-      "podAffinity": wish(for: "db", weight: 100), "podAntiAffinity": wish(for: "log", weight: 50),
+      "podAffinity": preference(for: "db", weight: 100),
+      "podAntiAffinity": preference(for: "log", weight: 50),
     ]
-    let admirer = podObject(
-      "q", node: "d", spec: ["affinity": ["podAffinity": wish(for: "web", weight: 25)]])
+    let affinePod = podObject(
+      "q", node: "d", spec: ["affinity": ["podAffinity": preference(for: "web", weight: 25)]])
     let pod = podObject("p", meta: ["labels": ["app": "web"]], spec: ["affinity": affinity])
-    let others = pods(2, "db", on: "a") + pods(1, "log", on: "b") + [admirer]
+    let others = pods(2, "db", on: "a") + pods(1, "log", on: "b") + [affinePod]
     // The sums are 200, -50, 0 and 25, on a scale from -50 to 200.
     #expect(
       try scores(.interPodAffinity, zoned("a", "b", "c", "d") + others + [pod])
@@ -163,10 +164,10 @@ import Testing
   ) -> Int {
     var nodes: [(cpu: Int, memory: Int)] = []
     for pod in pods.sorted(by: { size($0.cpu, $0.memory) > size($1.cpu, $1.memory) }) {
-      let place = nodes.firstIndex { $0.cpu + pod.cpu <= 80 && $0.memory + pod.memory <= 80 }
-      if place == nil { nodes.append((0, 0)) }
-      nodes[place ?? nodes.count - 1].cpu += pod.cpu
-      nodes[place ?? nodes.count - 1].memory += pod.memory
+      let position = nodes.firstIndex { $0.cpu + pod.cpu <= 80 && $0.memory + pod.memory <= 80 }
+      if position == nil { nodes.append((0, 0)) }
+      nodes[position ?? nodes.count - 1].cpu += pod.cpu
+      nodes[position ?? nodes.count - 1].memory += pod.memory
     }
     return nodes.count
   }
@@ -174,19 +175,19 @@ import Testing
   /// A node has 80 units of each resource, which are 100m and 256Mi.
   @Test(arguments: 1...UInt64(30))
   func `MostAllocated needs no more nodes than first-fit-decreasing`(seed: UInt64) {
-    var (story, random) = (NodeStory([Scheduler()], seed: seed), PRNG(seed: seed))
+    var (scenario, random) = (NodeScenario([Scheduler()], seed: seed), PRNG(seed: seed))
     let sizes = [1, 1, 2, 2, 4, 5, 10, 16]
     let pods = (0..<100).map { _ in (cpu: sizes[random.below(8)], memory: sizes[random.below(8)]) }
-    for number in 0..<10 { story.put(nodeObject("n\(number)", cpu: "8", memory: "20Gi")) }
+    for number in 0..<10 { scenario.put(nodeObject("n\(number)", cpu: "8", memory: "20Gi")) }
     for (number, pod) in pods.enumerated() {
       let requests: JSONValue = [
         "cpu": .string("\(pod.cpu * 100)m"), "memory": .string("\(pod.memory * 256)Mi"),
       ]
-      story.put(
+      scenario.put(
         podObject("p\(number)", requests: requests, spec: ["schedulerName": "most-allocated"]))
     }
-    story.settle()
-    let byNode = Dictionary(grouping: pods.indices) { story.pod("p\($0)")?.pod?.node ?? "" }
+    scenario.runUntilIdle()
+    let byNode = Dictionary(grouping: pods.indices) { scenario.pod("p\($0)")?.pod?.node ?? "" }
     #expect(byNode[""] == nil)
     #expect(byNode.count <= nodesOfFirstFitDecreasing(pods) { cpu, memory in 100 * cpu + memory })
     // In the scheduler's own order, first fit is now and then one node better, and as often worse.

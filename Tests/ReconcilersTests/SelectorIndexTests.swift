@@ -44,10 +44,10 @@ import Testing
             key: .object(key), json: json.object ?? JSONObject(), createRevision: 1, modRevision: 1)
         )
       }
-      let wanted = (try? LabelSelector(json: selector(&random))) ?? .nothing
-      let matching = view.objects(.pod, in: "x").filter { wanted.matches($0.meta.labels) }
-      #expect(view.objects(.pod, in: "x", matching: wanted) == matching)
-      #expect(view.uncontrolled(.pod, in: "x", matching: wanted) == matching)
+      let parsed = (try? LabelSelector(json: selector(&random))) ?? .nothing
+      let matching = view.objects(.pod, in: "x").filter { parsed.matches($0.meta.labels) }
+      #expect(view.objects(.pod, in: "x", matching: parsed) == matching)
+      #expect(view.uncontrolled(.pod, in: "x", matching: parsed) == matching)
 
       let own = ObjectMeta(of: json.object ?? JSONObject()).labels
       let services = view.objects(.service, in: "x").filter { service in

@@ -11,18 +11,20 @@ import Testing
 @Suite struct `Objects of the API server's own` {
   private func world(_ reconcilers: any Reconciler...) -> World {
     var world = World([NamespaceReconciler(kinds: [.namespace])] + reconcilers)
-    world.settle()
+    world.runUntilIdle()
     return world
   }
 
   private func expect(_ world: World, has kind: Kind, as fixture: String) throws {
-    let wanted = try FreshCluster.objects(fixture)
-    let others = world.truth.objects(kind).map(\.meta.name).filter { !wanted.map(\.0).contains($0) }
+    let expected = try FreshCluster.objects(fixture)
+    let others = world.store.objects(kind).map(\.meta.name).filter {
+      !expected.map(\.0).contains($0)
+    }
     // Kubernetes has this one only with a metrics-server.
     #expect(others == (kind == .apiService ? ["v1beta1.metrics.k8s.io"] : []))
-    for (name, json) in wanted {
-      let object = try #require(world.truth[ObjectKey(kind, name: name)], "\(name)")
-      #expect(FreshCluster.shown(object) == json, "\(name)")
+    for (name, json) in expected {
+      let object = try #require(world.store[ObjectKey(kind, name: name)], "\(name)")
+      #expect(FreshCluster.normalized(object) == json, "\(name)")
     }
     #expect(world.rejections.isEmpty)
   }
@@ -40,14 +42,14 @@ import Testing
     world.delete(probes)
     world.delete(ObjectKey(.priorityLevel, name: "system"))
     world.edit(ObjectKey(.flowSchema, name: "service-accounts"), precedence, 7)
-    world.settle()
+    world.runUntilIdle()
     try expect(world, has: .priorityLevel, as: "prioritylevelconfigurations")
     try expect(world, has: .flowSchema, as: "flowschemas")
     world.edit(
       probes, ["metadata", "annotations"], ["apf.kubernetes.io/autoupdate-spec": "false"])
     world.edit(probes, precedence, 7)
-    world.settle()
-    #expect(world.truth[probes]?.json["spec"]?["matchingPrecedence"] == 7)
+    world.runUntilIdle()
+    #expect(world.store[probes]?.json["spec"]?["matchingPrecedence"] == 7)
   }
 
   @Test func `a flow schema whose level is missing says so`() throws {
@@ -57,14 +59,14 @@ import Testing
       "apiVersion": "flowcontrol.apiserver.k8s.io/v1", "kind": "FlowSchema",
       "metadata": ["name": "mine"], "spec": ["priorityLevelConfiguration": ["name": "own"]],
     ])
-    world.settle()
-    func dangling() -> JSONValue? { world.truth[key]?.json["status"]?["conditions"]?[0] }
+    world.runUntilIdle()
+    func dangling() -> JSONValue? { world.store[key]?.json["status"]?["conditions"]?[0] }
     #expect(dangling()?["status"] == "True" && dangling()?["reason"] == "NotFound")
     world.create([
       "apiVersion": "flowcontrol.apiserver.k8s.io/v1", "kind": "PriorityLevelConfiguration",
       "metadata": ["name": "own"], "spec": ["type": "Limited", "limited": [:]],
     ])
-    world.settle()
+    world.runUntilIdle()
     #expect(dangling()?["status"] == "False" && dangling()?["reason"] == "Found")
   }
 
@@ -73,15 +75,15 @@ import Testing
   {
     var world = world(APIServiceReconciler())
     try expect(world, has: .apiService, as: "apiservices")
-    let (gone, changed) = (
+    let (deleted, changed) = (
       ObjectKey(.apiService, name: "v1.apps"), ObjectKey(.apiService, name: "v1.batch")
     )
-    world.delete(gone)
+    world.delete(deleted)
     world.edit(changed, ["spec", "versionPriority"], 3)
-    world.settle()
-    #expect(world.truth[gone] == nil)
+    world.runUntilIdle()
+    #expect(world.store[deleted] == nil)
     var context = PlanContext(now: world.now, random: PRNG(seed: 2))
-    let plan = APIServiceReconciler().reconcile(.everything, in: world.truth, context: &context)
+    let plan = APIServiceReconciler().reconcile(.everything, in: world.store, context: &context)
     for step in plan.steps { world.apply(step) }
     try expect(world, has: .apiService, as: "apiservices")
   }
@@ -90,10 +92,10 @@ import Testing
     var world = world(APIServiceReconciler())
     let key = ObjectKey(.apiService, name: "v1beta1.metrics.k8s.io")
     world.edit(key, ["spec", "service"], ["namespace": "kube-system", "name": "metrics-server"])
-    world.settle()
+    world.runUntilIdle()
     var context = PlanContext(now: world.now, random: PRNG(seed: 2))
-    let plan = APIServiceReconciler().reconcile(.everything, in: world.truth, context: &context)
-    #expect(plan.steps.isEmpty && world.truth[key]?.json["spec"]?["service"] != nil)
+    let plan = APIServiceReconciler().reconcile(.everything, in: world.store, context: &context)
+    #expect(plan.steps.isEmpty && world.store[key]?.json["spec"]?["service"] != nil)
   }
 
   // MARK: - Addresses
@@ -113,8 +115,8 @@ import Testing
       "apiVersion": "networking.k8s.io/v1", "kind": "ServiceCIDR",
       "metadata": ["name": "kubernetes"], "spec": ["cidrs": ["10.96.0.0/16"]],
     ])
-    world.settle()
-    let range = try #require(world.truth[ServiceRanges.published])
+    world.runUntilIdle()
+    let range = try #require(world.store[ServiceRanges.published])
     #expect(range.json["spec"]?["cidrs"] == ["10.96.0.0/16", "fd00:96::/112"])
   }
 
@@ -128,11 +130,11 @@ import Testing
       "metadata": ["name": "192.0.2.1"],
       "spec": ["parentRef": ["resource": "widgets", "name": "mine"]],
     ])
-    world.settle()
+    world.runUntilIdle()
     let key = ObjectKey(.ipAddress, name: "10.96.0.9")
     // As a kube-apiserver 1.33 shows the one of its own Service.
     #expect(
-      try FreshCluster.shown(#require(world.truth[key])) == [
+      try FreshCluster.normalized(#require(world.store[key])) == [
         "apiVersion": "networking.k8s.io/v1", "kind": "IPAddress",
         "metadata": [
           "name": "10.96.0.9",
@@ -143,14 +145,14 @@ import Testing
         ],
         "spec": ["parentRef": ["resource": "services", "namespace": "default", "name": "web"]],
       ])
-    #expect(world.truth.objects(.ipAddress).count == 2)
+    #expect(world.store.objects(.ipAddress).count == 2)
     world.delete(key)
-    world.settle()
-    #expect(world.truth[key] != nil)
+    world.runUntilIdle()
+    #expect(world.store[key] != nil)
     world.delete(ObjectKey(.service, namespace: "default", name: "web"))
-    world.settle()
-    #expect(world.truth.objects(.ipAddress).map(\.meta.name) == ["192.0.2.1"])
-    let range = try #require(world.truth[ServiceAddressReconciler.range])
+    world.runUntilIdle()
+    #expect(world.store.objects(.ipAddress).map(\.meta.name) == ["192.0.2.1"])
+    let range = try #require(world.store[ServiceAddressReconciler.range])
     #expect(range.json["spec"]?["cidrs"] == ["10.96.0.0/16"])
     #expect(range.json["status"]?["conditions"]?[0]?["status"] == "True")
   }
@@ -163,55 +165,55 @@ import Testing
       .init(name: "namespace", value: "default"), .init(name: "name", value: "gone"),
     ])
     world.apply(Step([.put(leaked, owner, from: nil)]))
-    #expect(world.truth[leaked] != nil)
-    world.settle()
-    #expect(world.truth[leaked] == nil)
-    #expect(world.truth[.allocation(.nodePort, name: "30001")] != nil)
+    #expect(world.store[leaked] != nil)
+    world.runUntilIdle()
+    #expect(world.store[leaked] == nil)
+    #expect(world.store[.allocation(.nodePort, name: "30001")] != nil)
   }
 
   @Test func `the Service kubernetes says where the API servers are`() throws {
-    let servers = [6443, 6444].map { APIServerFacts.Endpoint(address: "127.0.0.1", port: $0) }
+    let servers = [6443, 6444].map { APIServerInfo.Endpoint(address: "127.0.0.1", port: $0) }
     var world = world(KubernetesServiceReconciler(endpoints: servers))
     let key = ObjectKey(.endpoints, namespace: "default", name: "kubernetes")
     // A loopback address means a host only once a node is known to be there.
-    #expect(world.truth[key] == nil)
+    #expect(world.store[key] == nil)
     world.create(["apiVersion": "v1", "kind": "Node", "metadata": ["name": "n1"]])
     world.edit(
       ObjectKey(.node, name: "n1"), ["status", "addresses"],
       [["type": "InternalIP", "address": "127.0.0.1"]])
-    world.settle()
+    world.runUntilIdle()
     func port(_ number: Int64) -> JSONValue {
       [["name": "https", "port": .number(number), "protocol": "TCP"]]
     }
     let addresses: JSONValue = [["ip": "127.0.0.1", "nodeName": "n1"]]
-    let endpoints = try #require(world.truth[key])
+    let endpoints = try #require(world.store[key])
     #expect(
       endpoints.json["subsets"] == [
         ["addresses": addresses, "ports": port(6443)],
         ["addresses": addresses, "ports": port(6444)],
       ])
     #expect(endpoints.meta.labels == ["endpointslice.kubernetes.io/skip-mirror": "true"])
-    let slices = world.truth.objects(.endpointSlice, in: "default")
+    let slices = world.store.objects(.endpointSlice, in: "default")
     #expect(slices.map(\.meta.name) == ["kubernetes", "kubernetes-6444"])
     #expect(slices.first?.json["ports"] == port(6443))
     #expect(slices.first?.meta.labels == ["kubernetes.io/service-name": "kubernetes"])
     world.delete(key)
     world.delete(ObjectKey(.endpointSlice, namespace: "default", name: "kubernetes"))
-    world.settle()
-    #expect(world.truth[key] != nil)
-    #expect(world.truth.objects(.endpointSlice, in: "default").count == 2)
+    world.runUntilIdle()
+    #expect(world.store[key] != nil)
+    #expect(world.store.objects(.endpointSlice, in: "default").count == 2)
     #expect(world.rejections.isEmpty)
   }
 
   @Test func `other API servers are told how requests are passed on to them`() {
-    var facts = APIServerFacts()
-    (facts.proxyCertificates, facts.proxyNames) = ("PROXY\n", ["ours"])
-    var world = world(AuthenticationTrustReconciler(facts))
+    var info = APIServerInfo()
+    (info.proxyCertificates, info.proxyNames) = ("PROXY\n", ["ours"])
+    var world = world(AuthenticationTrustReconciler(info))
     let key = AuthenticationTrustReconciler.key
     world.edit(
       key, ["data"],
       ["requestheader-allowed-names": #"["theirs"]"#, "requestheader-group-headers": "broken"])
-    world.settle()
+    world.runUntilIdle()
     let expected: JSONValue = [
       "requestheader-client-ca-file": "PROXY\n",
       "requestheader-allowed-names": #"["theirs","ours"]"#,
@@ -220,25 +222,25 @@ import Testing
       "requestheader-group-headers": #"["X-Remote-Group"]"#,
       "requestheader-extra-headers-prefix": #"["X-Remote-Extra-"]"#,
     ]
-    #expect(world.truth[key]?.json["data"] == expected)
+    #expect(world.store[key]?.json["data"] == expected)
   }
 
   @Test func `other API servers are told whose clients are good`() throws {
-    var facts = APIServerFacts()
-    facts.clientCertificates = "OURS\n"
-    var world = world(AuthenticationTrustReconciler(facts))
+    var info = APIServerInfo()
+    info.clientCertificates = "OURS\n"
+    var world = world(AuthenticationTrustReconciler(info))
     let key = AuthenticationTrustReconciler.key
-    #expect(world.truth[key]?.json["data"] == ["client-ca-file": "OURS\n"])
+    #expect(world.store[key]?.json["data"] == ["client-ca-file": "OURS\n"])
     world.edit(key, ["data"], ["client-ca-file": "THEIRS\n", "more": "1"])
-    world.settle()
+    world.runUntilIdle()
     #expect(
-      world.truth[key]?.json["data"] == ["client-ca-file": "THEIRS\nOURS\n", "more": "1"])
+      world.store[key]?.json["data"] == ["client-ca-file": "THEIRS\nOURS\n", "more": "1"])
     // Each certificate begins a line.
     world.edit(key, ["data"], ["client-ca-file": "THEIRS"])
-    world.settle()
-    #expect(world.truth[key]?.json["data"] == ["client-ca-file": "THEIRS\nOURS\n"])
+    world.runUntilIdle()
+    #expect(world.store[key]?.json["data"] == ["client-ca-file": "THEIRS\nOURS\n"])
     world.delete(key)
-    world.settle()
-    #expect(world.truth[key] != nil && world.rejections.isEmpty)
+    world.runUntilIdle()
+    #expect(world.store[key] != nil && world.rejections.isEmpty)
   }
 }

@@ -28,14 +28,14 @@ struct SetScene {
     _ = view.put(set)
     for (number, hash) in zip(Int64(1)..., ["a", "b", "c"]) {
       let template = Self.template(hash, spec["template"]?["spec"] ?? [:])
-      var revision = ControllerRevision.record(
+      var revision = ControllerRevision.makeRevision(
         .init(value: template), of: set, hash: hash, number: number)
       revision["apiVersion"] = "apps/v1"
       revision["kind"] = "ControllerRevision"
       _ = view.put(.of(.object(revision)))
     }
-    for (number, word) in zip(Int64(1)..., pods.split(separator: " ")) {
-      _ = view.put(.of(pod(word.map(String.init)), revision: number))
+    for (number, token) in zip(Int64(1)..., pods.split(separator: " ")) {
+      _ = view.put(.of(pod(token.map(String.init)), revision: number))
     }
   }
 
@@ -66,20 +66,20 @@ struct SetScene {
     .string(WallTime(milliseconds: now.milliseconds - secondsAgo * 1000).rfc3339)
   }
 
-  private func pod(_ word: [String]) -> JSONValue {
-    let (place, hash, state) = (word[0], word[1], word[2])
+  private func pod(_ token: [String]) -> JSONValue {
+    let (slot, hash, state) = (token[0], token[1], token[2])
     let isStateful = controller.kind == .statefulSet
-    let name = isStateful ? "s-\(place)" : "s-\(place)\(hash)"
+    let name = isStateful ? "s-\(slot)" : "s-\(slot)\(hash)"
     let labels = [
       "controller-revision-hash": isStateful ? "s-\(hash)" : hash,
-      "apps.kubernetes.io/pod-index": place, "statefulset.kubernetes.io/pod-name": name,
+      "apps.kubernetes.io/pod-index": slot, "statefulset.kubernetes.io/pod-name": name,
     ]
     let start = Self.time(secondsAgo: 100)
     let ready: JSONValue = [
       "type": "Ready", "status": ["+", "!", "~"].contains(state) ? "True" : "False",
       "lastTransitionTime": state == "?" ? start : Self.time(secondsAgo: state == "!" ? 0 : 60),
     ]
-    var pod = CoreV1.PodTemplateSpec(value: Self.template(hash, ["nodeName": .string(place)])).pod(
+    var pod = CoreV1.PodTemplateSpec(value: Self.template(hash, ["nodeName": .string(slot)])).pod(
       named: name, of: set, labels: labels
     ).json
     pod["status"] = [
@@ -93,7 +93,7 @@ struct SetScene {
   }
 
   mutating func edit(pod name: String, _ path: [String], _ value: JSONValue) {
-    guard let pod = view[set.neighbour(.pod, name)] else { preconditionFailure("no \(name)") }
+    guard let pod = view[set.siblingKey(.pod, name)] else { preconditionFailure("no \(name)") }
     _ = view.put(.of(JSONValue.object(pod.json).setting(path, value)))
   }
 
@@ -103,14 +103,14 @@ struct SetScene {
   }
 
   /// The pods that the plan makes and deletes, such as `+0c -1a`.
-  var moves: String {
-    func word(_ pod: StoredObject) -> String {
-      let place = pod.pod?.demands.pinnedNode ?? pod.meta.labels["apps.kubernetes.io/pod-index"]
-      return (place ?? "") + SetWorld.image(of: pod)
+  var podChanges: String {
+    func token(_ pod: StoredObject) -> String {
+      let slot = pod.pod?.requirements.pinnedNode ?? pod.meta.labels["apps.kubernetes.io/pod-index"]
+      return (slot ?? "") + SetWorld.image(of: pod)
     }
     return plan.steps.flatMap(\.intents).compactMap { intent -> String? in
-      if case .create(.pod, let json) = intent { return "+" + word(.of(.object(json))) }
-      if case .delete(let pod, DeleteOptions()) = intent { return "-" + word(pod) }
+      if case .create(.pod, let json) = intent { return "+" + token(.of(.object(json))) }
+      if case .delete(let pod, DeleteOptions()) = intent { return "-" + token(pod) }
       return nil
     }.joined(separator: " ")
   }

@@ -23,18 +23,18 @@ struct SetWorld {
     world.create(["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "a"]])
     for name in ["0", "1", "2"] { add(node: name) }
     world.create(SetScene.manifest(key.kind, spec))
-    settle()
+    runUntilIdle()
   }
 
   static func image(of pod: StoredObject) -> String {
     pod.json["spec"]?["containers"]?.array?.first?["image"]?.string ?? ""
   }
 
-  var pods: [StoredObject] { Array(world.truth.objects(.pod)) }
+  var pods: [StoredObject] { Array(world.store.objects(.pod)) }
   var images: [String] { pods.map(Self.image) }
-  var status: JSONValue? { world.truth[key]?.json["status"] }
+  var status: JSONValue? { world.store[key]?.json["status"] }
 
-  func names(_ kind: Kind) -> [String] { world.truth.objects(kind).map(\.meta.name) }
+  func names(_ kind: Kind) -> [String] { world.store.objects(kind).map(\.meta.name) }
 
   mutating func add(node name: String) {
     world.create(SetScene.node(name))
@@ -43,13 +43,13 @@ struct SetWorld {
 
   mutating func change(_ field: String, to value: JSONValue) {
     world.edit(key, ["spec", field], value)
-    settle()
+    runUntilIdle()
   }
 
   /// Pods of the image `broken` never become ready.
   mutating func roll(to image: String) { change("template", to: SetScene.template(image)) }
 
-  mutating func settle() {
+  mutating func runUntilIdle() {
     for _ in 0..<10_000 where !(world.stepReconcilers() || stepNodes()) { return }
     Issue.record("the set does not come to rest")
   }
@@ -57,9 +57,9 @@ struct SetWorld {
   private mutating func stepNodes() -> Bool {
     for pod in pods {
       if pod.meta.isBeingDeleted {
-        world.apply(Step([.delete(pod, DeleteOptions(graceSeconds: 0))]))
+        world.apply(Step([.delete(pod, DeleteOptions(gracePeriodSeconds: 0))]))
       } else if pod.pod?.node == "" {
-        world.apply(Step([.bind(pod: pod, node: pod.pod?.demands.pinnedNode ?? "0")]))
+        world.apply(Step([.bind(pod: pod, node: pod.pod?.requirements.pinnedNode ?? "0")]))
       } else if pod.pod?.phase == .pending, Self.image(of: pod) != "broken" {
         world.setReady(pod, true)
       } else {

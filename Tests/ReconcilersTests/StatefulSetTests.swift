@@ -13,9 +13,9 @@ import Testing
 
   /// Each row has the pods of a set of three and the moves that follow, as `SetScene` writes them.
   private func expect(_ spec: JSONValue, _ rows: KeyValuePairs<String, String>) {
-    for (pods, moves) in rows {
-      let found = SetScene(controller, spec: spec.setting(["replicas"], 3), pods: pods).moves
-      #expect(found == moves, "\(pods) with \(spec.text())")
+    for (pods, expectedChanges) in rows {
+      let found = SetScene(controller, spec: spec.setting(["replicas"], 3), pods: pods).podChanges
+      #expect(found == expectedChanges, "\(pods) with \(spec.text())")
     }
   }
 
@@ -36,10 +36,10 @@ import Testing
   @Test func `a set that is being deleted only counts its pods`() throws {
     let scene = SetScene(controller, spec: ["replicas": 3], pods: "0c+ 1c~")
     let since = SetScene.time(secondsAgo: 1)
-    let leaving = JSONValue.object(scene.set.json).setting(
+    let terminating = JSONValue.object(scene.set.json).setting(
       ["metadata", "deletionTimestamp"], since)
     var context = PlanContext(now: SetScene.now, random: PRNG(seed: 1))
-    let intents = controller.plan(for: .of(leaving), in: scene.view, context: &context)
+    let intents = controller.plan(for: .of(terminating), in: scene.view, context: &context)
       .steps.flatMap(\.intents)
     guard intents.count == 1, case .updateStatus(_, let written) = intents[0] else {
       Issue.record("\(intents)")
@@ -82,14 +82,14 @@ import Testing
 
   @Test func `a set looks again when time alone will change its decision`() {
     #expect(
-      SetScene(controller, spec: ["minReadySeconds": 70], pods: "0c+").plan.lookAgain
+      SetScene(controller, spec: ["minReadySeconds": 70], pods: "0c+").plan.requeueAfter
         == .seconds(10))
-    var refused = SetScene(controller, spec: [:], pods: "0cx")
-    refused.edit(pod: "s-0", ["metadata", "creationTimestamp"], SetScene.time(secondsAgo: 0))
-    #expect(refused.moves.isEmpty && refused.plan.lookAgain == .seconds(1))
+    var rejected = SetScene(controller, spec: [:], pods: "0cx")
+    rejected.edit(pod: "s-0", ["metadata", "creationTimestamp"], SetScene.time(secondsAgo: 0))
+    #expect(rejected.podChanges.isEmpty && rejected.plan.requeueAfter == .seconds(1))
   }
 
-  private func withClaims(
+  private func makeSetWithClaims(
     whenDeleted: JSONValue, whenScaled: JSONValue, seed: UInt64,
     meta: JSONValue = ["name": "my-data"]
   ) -> SetWorld {
@@ -112,40 +112,40 @@ import Testing
       ("Delete", "Delete", 1, 0),
     ]
     for row in rows {
-      var set = withClaims(whenDeleted: row.0, whenScaled: row.1, seed: seed)
-      let claims = set.world.truth.objects(.persistentVolumeClaim)
+      var set = makeSetWithClaims(whenDeleted: row.0, whenScaled: row.1, seed: seed)
+      let claims = set.world.store.objects(.persistentVolumeClaim)
       #expect(claims.map(\.meta.name) == ["my-data-s-0", "my-data-s-1"])
       set.roll(to: "b")
       set.change("replicas", to: 1)
-      #expect(set.world.truth.objects(.persistentVolumeClaim) == claims.prefix(row.afterScaling))
+      #expect(set.world.store.objects(.persistentVolumeClaim) == claims.prefix(row.afterScaling))
       set.world.delete(set.key)
-      set.settle()
-      #expect(set.world.truth.objects(.persistentVolumeClaim) == claims.prefix(row.afterDeletion))
+      set.runUntilIdle()
+      #expect(set.world.store.objects(.persistentVolumeClaim) == claims.prefix(row.afterDeletion))
     }
   }
 
   @Test(arguments: SetWorld.seeds)
   func `a change to Retain saves the claims that have no pod`(seed: UInt64) {
-    var set = withClaims(whenDeleted: "Delete", whenScaled: "Retain", seed: seed)
+    var set = makeSetWithClaims(whenDeleted: "Delete", whenScaled: "Retain", seed: seed)
     set.change("replicas", to: 0)
     set.change("persistentVolumeClaimRetentionPolicy", to: ["whenDeleted": "Retain"])
     set.world.delete(set.key)
-    set.settle()
+    set.runUntilIdle()
     #expect(set.names(.persistentVolumeClaim).count == 2)
   }
 
   @Test(arguments: SetWorld.seeds)
   func `a pod waits until its doomed claim is replaced`(seed: UInt64) {
-    var set = withClaims(whenDeleted: "Retain", whenScaled: "Delete", seed: seed)
+    var set = makeSetWithClaims(whenDeleted: "Retain", whenScaled: "Delete", seed: seed)
     let claim = ObjectKey(.persistentVolumeClaim, namespace: "a", name: "my-data-s-1")
     set.world.edit(claim, ["metadata", "finalizers"], ["example.com/hold"])
     set.change("replicas", to: 1)
     set.change("replicas", to: 2)
     #expect(set.names(.pod) == ["s-0"])
     set.world.edit(claim, ["metadata", "finalizers"], [])
-    set.settle()
+    set.runUntilIdle()
     #expect(set.names(.pod) == ["s-0", "s-1"])
-    #expect(set.world.truth[claim]?.meta.owners == [])
+    #expect(set.world.store[claim]?.meta.owners == [])
   }
 
   @Test func `a refused pod is told once, and the status is still written`() {
@@ -153,7 +153,7 @@ import Testing
     let invalid: JSONValue = [["name": "c", "image": "allowed only in a template "]]
     set.world.edit(set.key, ["spec", "template", "spec", "containers"], invalid)
     set.world.run(steps: 200)
-    let warnings = set.world.truth.objects(.event).filter { $0.json["reason"] == "FailedCreate" }
+    let warnings = set.world.store.objects(.event).filter { $0.json["reason"] == "FailedCreate" }
     let message = warnings.first?.json["message"]?.string ?? ""
     #expect(set.world.rejections.count > 1 && warnings.count == 1)
     #expect(
@@ -169,7 +169,7 @@ import Testing
       var context = PlanContext(now: SetScene.now, random: PRNG(seed: 1))
       let rejection = #expect(throws: Rejection.self) {
         try ObjectRegistry(writer: "test").transaction(
-          for: Step([.create(.statefulSet, StoredObject.of(other).json)]), in: set.world.truth,
+          for: Step([.create(.statefulSet, StoredObject.of(other).json)]), in: set.world.store,
           context: &context)
       }
       #expect(rejection?.message.contains("rollingUpdate.maxUnavailable") == true)
@@ -179,9 +179,9 @@ import Testing
   @Test func `a claim whose template names a controller is left to that one`() {
     let owner = OwnerReference(apiVersion: "example.com/v1", kind: "Database", name: "d", uid: "u")
     let meta: JSONValue = ["name": "data", "ownerReferences": [owner.view.value]]
-    let set = withClaims(whenDeleted: "Delete", whenScaled: "Retain", seed: 1, meta: meta)
+    let set = makeSetWithClaims(whenDeleted: "Delete", whenScaled: "Retain", seed: 1, meta: meta)
     #expect(set.names(.pod) == ["s-0", "s-1"])
     #expect(
-      set.world.truth.objects(.persistentVolumeClaim).map(\.meta.owners) == [[owner], [owner]])
+      set.world.store.objects(.persistentVolumeClaim).map(\.meta.owners) == [[owner], [owner]])
   }
 }

@@ -11,7 +11,7 @@ import Testing
 
   private func world(_ more: any Reconciler...) -> World {
     var world = World([NamespaceReconciler(), StorageProtection()] + more)
-    world.settle()
+    world.runUntilIdle()
     world.create([
       "apiVersion": "v1", "kind": "PersistentVolumeClaim",
       "metadata": ["name": "data", "namespace": "default"],
@@ -35,10 +35,10 @@ import Testing
 
   @Test func `a claim that nobody uses goes at once`() {
     var world = world()
-    #expect(world.truth[data]?.meta.finalizers == ["kubernetes.io/pvc-protection"])
+    #expect(world.store[data]?.meta.finalizers == ["kubernetes.io/pvc-protection"])
     world.delete(data)
-    world.settle()
-    #expect(world.truth[data] == nil)
+    world.runUntilIdle()
+    #expect(world.store[data] == nil)
   }
 
   @Test(arguments: ["Succeeded", nil]) func `a claim stays until its last pod ends or goes`(
@@ -47,17 +47,17 @@ import Testing
     var world = world()
     let key = ObjectKey(.pod, namespace: "default", name: "p")
     world.create(pod("p"))
-    world.settle()
+    world.runUntilIdle()
     world.delete(data)
-    world.settle()
-    #expect(world.truth[data]?.meta.isBeingDeleted == true)
+    world.runUntilIdle()
+    #expect(world.store[data]?.meta.isBeingDeleted == true)
     if let end {
-      world.setReady(try #require(world.truth[key]), false, phase: end)
+      world.setReady(try #require(world.store[key]), false, phase: end)
     } else {
       world.delete(key)
     }
-    world.settle()
-    #expect(world.truth[data] == nil)
+    world.runUntilIdle()
+    #expect(world.store[data] == nil)
   }
 
   @Test func `a namespace that holds a claim goes`() {
@@ -71,8 +71,8 @@ import Testing
       ],
     ])
     world.delete(ObjectKey(.namespace, name: "w"))
-    world.settle()
-    #expect(world.truth[ObjectKey(.namespace, name: "w")] == nil)
+    world.runUntilIdle()
+    #expect(world.store[ObjectKey(.namespace, name: "w")] == nil)
   }
 
   @Test func `a volume goes once it is bound to no claim`() {
@@ -87,10 +87,10 @@ import Testing
     ])
     world.edit(key, ["status", "phase"], "Bound")
     world.delete(key)
-    world.settle()
-    #expect(world.truth[key]?.meta.isBeingDeleted == true)
+    world.runUntilIdle()
+    #expect(world.store[key]?.meta.isBeingDeleted == true)
     world.edit(key, ["status", "phase"], "Released")
-    world.settle()
-    #expect(world.truth[key] == nil)
+    world.runUntilIdle()
+    #expect(world.store[key] == nil)
   }
 }

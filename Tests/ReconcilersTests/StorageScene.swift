@@ -16,9 +16,9 @@ struct StorageScene {
   /// The sizes of the volumes that the nodes have, by their orders' keys.
   private(set) var disks: [StoreKey: Int64] = [:]
   /// The nodes answer this to every order, and do nothing.
-  var excuse: VolumeOutcome?
+  var forcedOutcome: VolumeOutcome?
   /// The nodes that do not respond to orders.
-  var silentNodes: Set<String> = []
+  var unresponsiveNodes: Set<String> = []
 
   init(seed: UInt64 = 1) {
     let kinds: [Kind] = [.namespace, .persistentVolumeClaim, .pod]
@@ -30,78 +30,79 @@ struct StorageScene {
       world.edit(Self.key(.node, name), ["spec", "taints"], nil)
       world.edit(Self.key(.node, name), ["status"], node["status"])
     }
-    settle()
+    runUntilIdle()
   }
 
   // MARK: - Acting
 
   mutating func create(_ objects: [JSONValue]) {
     for object in objects { world.create(object) }
-    settle()
+    runUntilIdle()
   }
 
   mutating func edit(_ kind: Kind, _ name: String, _ path: [String], _ value: JSONValue?) {
     world.edit(Self.key(kind, name), path, value)
-    settle()
+    runUntilIdle()
   }
 
   mutating func delete(_ kind: Kind, _ name: String) {
-    world.delete(Self.key(kind, name), DeleteOptions(graceSeconds: 0))
-    settle()
+    world.delete(Self.key(kind, name), DeleteOptions(gracePeriodSeconds: 0))
+    runUntilIdle()
   }
 
   /// Writes a node's report, with this member `storage`.
   mutating func report(_ node: String, storage: JSONValue = [:]) {
     let key = StoreKey.actualNode(node)
     let report = JSONObject([.init(name: "storage", value: storage)])
-    world.apply(Step([.put(key, report, from: world.truth[key])]))
-    settle()
+    world.apply(Step([.put(key, report, from: world.store[key])]))
+    runUntilIdle()
   }
 
-  mutating func settle() {
-    var answered: Int64
+  mutating func runUntilIdle() {
+    var idleRevision: Int64
     repeat {
-      world.settle(nodes: false, stepsMax: 20_000)
-      answered = world.revision
-      for entry in world.truth.objects(in: .nodes) { answer(entry) }
-    } while world.revision > answered
+      world.runUntilIdle(nodes: false, stepsMax: 20_000)
+      idleRevision = world.revision
+      for entry in world.store.objects(in: .nodes) { respond(entry) }
+    } while world.revision > idleRevision
   }
 
-  private mutating func answer(_ entry: StoredObject) {
-    guard case .desiredVolume(let node, let name) = entry.key, !silentNodes.contains(node) else {
+  private mutating func respond(_ entry: StoredObject) {
+    guard case .desiredVolume(let node, let name) = entry.key, !unresponsiveNodes.contains(node)
+    else {
       return
     }
     let bytes = entry.json["action"] == "use" ? 0 : entry.json["bytes"]?.int64
-    if excuse == nil { disks[entry.key] = bytes }
-    let outcome = excuse ?? (bytes == nil ? .deleted : .ready(path: "/volumes/\(name)"))
+    if forcedOutcome == nil { disks[entry.key] = bytes }
+    let outcome = forcedOutcome ?? (bytes == nil ? .deleted : .ready(path: "/volumes/\(name)"))
     let key = StoreKey.actualVolume(node: node, name: name)
-    let report = outcome.report(answering: entry.modRevision)
-    guard world.truth[key]?.json != report else { return }
-    world.apply(Step([.put(key, report, from: world.truth[key])]))
+    let report = outcome.report(forRevision: entry.modRevision)
+    guard world.store[key]?.json != report else { return }
+    world.apply(Step([.put(key, report, from: world.store[key])]))
   }
 
   // MARK: - Looking
 
-  func object(_ kind: Kind, _ name: String) -> StoredObject? { world.truth[Self.key(kind, name)] }
+  func object(_ kind: Kind, _ name: String) -> StoredObject? { world.store[Self.key(kind, name)] }
 
   func claim(_ name: String = "data") -> VolumeClaim? {
     VolumeClaim(object(.persistentVolumeClaim, name))
   }
 
   var volumes: [PersistentVolume] {
-    world.truth.objects(.persistentVolume).compactMap(PersistentVolume.init)
+    world.store.objects(.persistentVolume).compactMap(PersistentVolume.init)
   }
 
   /// Returns the pod's node, or else why it has none.
-  func place(of name: String = "p") -> String? {
+  func placement(of name: String = "p") -> String? {
     let pod = object(.pod, name)
     return pod?.condition("PodScheduled")?["message"]?.string ?? pod?.pod?.node
   }
 
   /// Counts the events of this reason whose messages have these words.
-  func events(_ reason: String, _ words: String = " ") -> Int {
-    world.truth.objects(.event).count {
-      $0.json["reason"]?.string == reason && $0.json["message"]?.string?.contains(words) == true
+  func eventCount(_ reason: String, _ substring: String = " ") -> Int {
+    world.store.objects(.event).count {
+      $0.json["reason"]?.string == reason && $0.json["message"]?.string?.contains(substring) == true
     }
   }
 
@@ -112,29 +113,29 @@ struct StorageScene {
   }
 
   static func claim(_ name: String = "data", _ spec: JSONValue = [:]) -> JSONValue {
-    let usual: JSONValue = [
+    let defaults: JSONValue = [
       "accessModes": ["ReadWriteOnce"], "resources": ["requests": ["storage": "1Gi"]],
     ]
-    return manifest(.persistentVolumeClaim, name, ["spec": merged(usual, spec)])
+    return manifest(.persistentVolumeClaim, name, ["spec": merged(defaults, spec)])
   }
 
   /// The volume is of the class `manual`, and has its name as the label `disk`.
   static func volume(_ name: String, _ size: JSONValue = "1Gi", _ spec: JSONValue = [:])
     -> JSONValue
   {
-    let usual: JSONValue = [
+    let defaults: JSONValue = [
       "accessModes": ["ReadWriteOnce"], "capacity": ["storage": size],
       "hostPath": ["path": "/srv"], "storageClassName": "manual",
     ]
-    return manifest(.persistentVolume, name, ["spec": merged(usual, spec)])
+    return manifest(.persistentVolume, name, ["spec": merged(defaults, spec)])
       .setting(["metadata", "labels"], ["disk": .string(name)])
   }
 
   static func storageClass(_ name: String, _ fields: JSONValue = [:]) -> JSONValue {
-    let usual: JSONValue = [
+    let defaults: JSONValue = [
       "provisioner": "keelson.dev/local", "volumeBindingMode": "WaitForFirstConsumer",
     ]
-    return manifest(.storageClass, name, merged(usual, fields))
+    return manifest(.storageClass, name, merged(defaults, fields))
   }
 
   static func pod(_ name: String = "p", claims: [String] = ["data"], on node: String? = nil)
@@ -148,7 +149,7 @@ struct StorageScene {
   }
 
   /// The pod's claim is to be `<name>-v`.
-  static func podWithOwnClaim(_ name: String) -> JSONValue {
+  static func podWithEphemeralVolume(_ name: String) -> JSONValue {
     let template: JSONValue = ["spec": claim()["spec"] ?? .null]
     return podObject(
       name, spec: ["volumes": [["name": "v", "ephemeral": ["volumeClaimTemplate": template]]]])
@@ -163,7 +164,7 @@ struct StorageScene {
     return merged(head, fields)
   }
 
-  private static func merged(_ base: JSONValue, _ more: JSONValue) -> JSONValue {
-    (more.object?.members ?? []).reduce(base) { $0.setting([$1.name], $1.value) }
+  private static func merged(_ base: JSONValue, _ overrides: JSONValue) -> JSONValue {
+    (overrides.object?.members ?? []).reduce(base) { $0.setting([$1.name], $1.value) }
   }
 }

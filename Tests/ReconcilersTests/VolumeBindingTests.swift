@@ -64,10 +64,10 @@ import Testing
     for row in rows {
       var scene = start
       scene.create([Scene.claim("data", row.spec)] + (row.hasPod ? [Scene.pod()] : []))
-      for event in scene.world.truth.objects(.event) { scene.delete(.event, event.meta.name) }
-      #expect(scene.events(row.reason, row.words) == 1, "\(row.words)")
+      for event in scene.world.store.objects(.event) { scene.delete(.event, event.meta.name) }
+      #expect(scene.eventCount(row.reason, row.words) == 1, "\(row.words)")
       scene.edit(.persistentVolumeClaim, "data", ["metadata", "labels"], ["a": "b"])
-      #expect(scene.events(row.reason, row.words) == 1 && scene.disks.isEmpty, "\(row.words)")
+      #expect(scene.eventCount(row.reason, row.words) == 1 && scene.disks.isEmpty, "\(row.words)")
     }
   }
 
@@ -114,7 +114,7 @@ import Testing
     scene.delete(.persistentVolume, "v")
     #expect(scene.claim()?.phase == "Bound")
     scene.edit(.persistentVolume, "v", ["metadata", "finalizers"], nil)
-    #expect(scene.claim()?.phase == "Lost" && scene.events("ClaimLost") == 1)
+    #expect(scene.claim()?.phase == "Lost" && scene.eventCount("ClaimLost") == 1)
     scene.create([Scene.volume("v")])
     #expect(scene.claim()?.phase == "Bound")
   }
@@ -141,15 +141,15 @@ import Testing
       ([zoned, claim], Scene.pod(on: "n1"), "1 " + none),
       ([late, disk, claim, more], Scene.pod(claims: ["data", "more"]), "2 " + none),
       ([single, Scene.pod("first")], Scene.pod(), "ReadWriteOncePod"),
-      ([Scene.claim("p-v")], Scene.podWithOwnClaim("p"), "(pod is not owner)"),
+      ([Scene.claim("p-v")], Scene.podWithEphemeralVolume("p"), "(pod is not owner)"),
     ]
     let start = Scene()
     for row in rows {
       var scene = start
       scene.create(row.before)
       scene.create([row.pod])
-      let place = scene.place() ?? ""
-      #expect(place.contains(row.place))
+      let node = scene.placement() ?? ""
+      #expect(node.contains(row.place))
     }
   }
 
@@ -159,7 +159,7 @@ import Testing
     scene.create([Scene.storageClass("late"), Scene.claim("data", shared), Scene.pod()])
     #expect(scene.claim()?.selectedNode != nil && scene.claim()?.phase == "Pending")
     scene.create([Scene.volume("disk", "1Gi", shared)])
-    #expect(scene.claim()?.volumeName == "disk" && scene.place()?.hasPrefix("n") == true)
+    #expect(scene.claim()?.volumeName == "disk" && scene.placement()?.hasPrefix("n") == true)
   }
 
   @Test func `a pod preempts the lesser one that has its ReadWriteOncePod claim`() {
@@ -176,15 +176,15 @@ import Testing
 
   @Test func `a pod that waits for its volume keeps its room`() {
     var scene = Scene()
-    func greedy(_ pod: JSONValue) -> JSONValue {
+    func withLargeCPURequest(_ pod: JSONValue) -> JSONValue {
       let model = podObject("", requests: ["cpu": "3"])
       return pod.setting(["spec", "containers"], model["spec"]?["containers"])
     }
-    scene.excuse = .failed("not now")
-    scene.create([Scene.claim(), greedy(Scene.pod(on: "n1"))])
-    scene.create([greedy(Scene.pod("another", claims: [], on: "n1"))])
-    scene.excuse = nil
-    scene.settle()
-    #expect(scene.place() == "n1")
+    scene.forcedOutcome = .failed("not now")
+    scene.create([Scene.claim(), withLargeCPURequest(Scene.pod(on: "n1"))])
+    scene.create([withLargeCPURequest(Scene.pod("another", claims: [], on: "n1"))])
+    scene.forcedOutcome = nil
+    scene.runUntilIdle()
+    #expect(scene.placement() == "n1")
   }
 }

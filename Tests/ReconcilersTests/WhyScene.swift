@@ -20,7 +20,7 @@ struct WhyScene {
         GarbageCollector(kinds: kinds),
       ]
     (world, elected) = (World(reconcilers), Set(reconcilers.map(\.name) + ["node-lifecycle"]))
-    world.settle(nodes: false)
+    world.runUntilIdle(nodes: false)
     for name in ["n1", "n2"] {
       let node = nodeObject(name, labels: ["kubernetes.io/hostname": .string(name)])
       world.create(node)
@@ -32,15 +32,15 @@ struct WhyScene {
   /// Creates objects, and lets every pod that gets a node become ready.
   mutating func run(_ objects: JSONValue...) {
     for object in objects { world.create(object) }
-    settle()
-    for pod in world.truth.objects(.pod) where pod.pod?.node != "" && pod.pod?.phase == .pending {
+    runUntilIdle()
+    for pod in world.store.objects(.pod) where pod.pod?.node != "" && pod.pod?.phase == .pending {
       world.setReady(pod, true)
     }
-    settle()
+    runUntilIdle()
   }
 
   /// A reconciler whose pods are refused tries for ever, so this gives up after some refusals.
-  private mutating func settle() {
+  private mutating func runUntilIdle() {
     let rejectionsMax = world.rejections.count + 30
     while world.rejections.count < rejectionsMax, world.stepReconcilers() {}
   }
@@ -53,11 +53,11 @@ struct WhyScene {
     world.edit(StorageScene.key(.pod, pod), ["status"], status)
   }
 
-  func explain(_ kind: Kind, _ name: String, clockOff seconds: Int64 = 0) -> Explanation {
-    guard let object = world.truth[StorageScene.key(kind, name)] else {
+  func explain(_ kind: Kind, _ name: String, clockSkew seconds: Int64 = 0) -> Explanation {
+    guard let object = world.store[StorageScene.key(kind, name)] else {
       return Explanation("there is no \(name)")
     }
-    return Inquiry(world.truth, elected: elected, now: world.now.adding(seconds: seconds))
+    return Explainer(world.store, elected: elected, now: world.now.adding(seconds: seconds))
       .explain(object)
   }
 
@@ -65,7 +65,7 @@ struct WhyScene {
 
   /// The name of the pod that was made last.
   var newestPod: String {
-    world.truth.objects(.pod).max { $0.createRevision < $1.createRevision }?.meta.name ?? ""
+    world.store.objects(.pod).max { $0.createRevision < $1.createRevision }?.meta.name ?? ""
   }
 
   static func workload(

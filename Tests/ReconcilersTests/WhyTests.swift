@@ -14,11 +14,11 @@ import Testing
   @Test mutating func `after five days without a control plane`() {
     scene.run(WhyScene.workload(.deployment, "old"))
     let old = scene.newestPod
-    let node = scene.world.truth.objects(.pod).first?.pod?.node ?? ""
+    let node = scene.world.store.objects(.pod).first?.pod?.node ?? ""
     scene.elected = []
     scene.world.create(WhyScene.workload(.deployment, "web", replicas: 3))
     scene.world.create(podObject("p"))
-    scene.world.pass(seconds: 5 * 86_400)
+    scene.world.advanceTime(seconds: 5 * 86_400)
     #expect(
       scene.why(.deployment, "web") == """
         deployment/web has 0 of 3 pods available because no controller-manager is running \
@@ -45,7 +45,7 @@ import Testing
   @Test mutating func `a clock that jumps`() {
     scene.run(WhyScene.workload(.deployment, "web").setting(["spec", "minReadySeconds"], 10))
     #expect(
-      scene.explain(.deployment, "web", clockOff: -3 * 86_400).sentence == """
+      scene.explain(.deployment, "web", clockSkew: -3 * 86_400).sentence == """
         deployment/web has 0 of 1 pod available because a host's clock is wrong: \
         pod/\(scene.newestPod) became ready at 2026-09-21T14:13:20Z, which is 3d in the future; \
         synchronize the clocks of all hosts, and delete that pod if its timestamp is wrong.
@@ -90,9 +90,9 @@ import Testing
         """)
     scene.world.edit(
       ObjectKey(.deployment, namespace: "batch", name: "report"), ["spec", "replicas"], 2)
-    scene.world.settle(nodes: false)
-    for pod in scene.world.truth.objects(.pod) where pod.meta.isBeingDeleted {
-      scene.world.apply(Step([.delete(pod, DeleteOptions(graceSeconds: 0))]))
+    scene.world.runUntilIdle(nodes: false)
+    for pod in scene.world.store.objects(.pod) where pod.meta.isBeingDeleted {
+      scene.world.apply(Step([.delete(pod, DeleteOptions(gracePeriodSeconds: 0))]))
     }
     scene.run()
     #expect(scene.why(.pod, "p") == "pod/p is ready on node/n1.")
@@ -224,7 +224,7 @@ import Testing
     scene.run(["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "shop"]], manifest)
     scene.world.delete(ObjectKey(.namespace, name: "shop"))
     scene.run()
-    scene.world.pass(seconds: 7200)
+    scene.world.advanceTime(seconds: 7200)
     #expect(
       scene.why(.namespace, "shop") == """
         namespace/shop has been terminating for 120m because configmap/c has been terminating for \
@@ -240,9 +240,9 @@ import Testing
       "deletionTimestamp": "2026-09-21T14:13:20Z", "finalizers": ["a.io/b"],
       "managedFields": [["manager": "widget-operator", "fieldsV1": fields]],
     ]
-    let inquiry = Inquiry(scene.world.truth, elected: [], now: scene.world.now)
+    let explainer = Explainer(scene.world.store, elected: [], now: scene.world.now)
     #expect(
-      inquiry.explain(StoredObject.of(podObject("p", meta: meta))).sentence
+      explainer.explain(StoredObject.of(podObject("p", meta: meta))).sentence
         .contains(
           "its controller widget-operator has not removed it, and no pod with that name is running")
     )

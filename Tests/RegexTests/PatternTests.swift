@@ -5,7 +5,8 @@ import Regex
 import Testing
 
 @Suite struct `A pattern` {
-  private func found(_ pattern: String, in text: String, limit: Int = .max) throws -> [String] {
+  private func allMatches(_ pattern: String, in text: String, limit: Int = .max) throws -> [String]
+  {
     let bytes = Bytes(text)
     return try Pattern(pattern).ranges(in: bytes, limit: limit).map { bytes[$0].text }
   }
@@ -15,14 +16,14 @@ import Testing
     let path =
       ProcessInfo.processInfo.environment["KEELSON_PATTERNS"]
       ?? root.appending(path: "Fixtures/expressions/patterns.jsonl").path
-    var (refused, matched) = (0, 0)
+    var (rejected, matched) = (0, 0)
     for line in try Data(contentsOf: URL(filePath: path)).split(separator: UInt8(ascii: "\n")) {
       let record = try JSONValue(parsing: Bytes(Array(line)))
       let text = try #require(record[0]?.string)
       let pattern = try? Pattern(text)
       #expect((pattern == nil) == (record[1] == .null), "\(text)")
       guard let pattern else {
-        refused += 1
+        rejected += 1
         continue
       }
       for sample in record[1]?.array ?? [] {
@@ -35,17 +36,17 @@ import Testing
         matched += expected == nil ? 0 : 1
       }
     }
-    #expect(refused > 100 && matched > 1000)
+    #expect(rejected > 100 && matched > 1000)
   }
 
   /// The answers are those of the examples of Go's `regexp.FindAllString`, and of its rule for
   /// empty ones.
   @Test func `finds all matches as Go does`() throws {
-    #expect(try found("a.", in: "paranormal") == ["ar", "an", "al"])
-    #expect(try found("a.", in: "paranormal", limit: 2) == ["ar", "an"])
-    #expect(try found("a*", in: "baaaé") == ["", "aaa", ""])
-    #expect(try found("^a|\\bb", in: "aab b") == ["a", "b"])
-    #expect(try found("\\Ba", in: "a ba") == ["a"])
+    #expect(try allMatches("a.", in: "paranormal") == ["ar", "an", "al"])
+    #expect(try allMatches("a.", in: "paranormal", limit: 2) == ["ar", "an"])
+    #expect(try allMatches("a*", in: "baaaé") == ["", "aaa", ""])
+    #expect(try allMatches("^a|\\bb", in: "aab b") == ["a", "b"])
+    #expect(try allMatches("\\Ba", in: "a ba") == ["a"])
   }
 
   /// The rules are those that Go documents for `Regexp.Expand`.
@@ -81,9 +82,9 @@ import Testing
     ("(?=a)", "invalid or unsupported Perl syntax: `(?=`"),
     ("(a)\\1", "invalid escape sequence: `\\1`"), ("(a{50}){50}", "invalid repeat count: `{50}`"),
   ])
-  func `that is wrong is refused in Go's words`(pattern: String, words: String) {
+  func `that is wrong is refused in Go's words`(pattern: String, message: String) {
     let error = #expect(throws: PatternError.self) { try Pattern(pattern) }
-    #expect(error?.description == "error parsing regexp: " + words)
+    #expect(error?.description == "error parsing regexp: " + message)
   }
 
   @Test func `beyond the limits is refused`() {

@@ -8,7 +8,8 @@ import Testing
 
 /// Go's netutils.ParseIPSloppy, and what apimachinery's util/validation/ip.go of 1.33 adds.
 @Suite struct `Addresses` {
-  private static let wanted = "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)"
+  private static let invalidIPMessage =
+    "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)"
 
   @Test(arguments: [
     ("010.009.8.7", "10.9.8.7"), ("0000010.9.8.7", "10.9.8.7"), ("::ffff:10.9.8.7", "10.9.8.7"),
@@ -36,17 +37,18 @@ import Testing
   }
 
   @Test(arguments: [
-    ("fe80::42:1dff:fe84:f9e2", nil), ("10.9.8.7", nil), ("not-an-ip", wanted),
+    ("fe80::42:1dff:fe84:f9e2", nil), ("10.9.8.7", nil), ("not-an-ip", invalidIPMessage),
     ("010.9.8.7", "must not have leading 0s"),
     ("::ffff:10.9.8.7", "must not be an IPv4-mapped IPv6 address"),
-    ("2001:DB8::1", "must be in canonical form (\"2001:db8::1\")"), ("fe80::1%eth0", wanted),
+    ("2001:DB8::1", "must be in canonical form (\"2001:db8::1\")"),
+    ("fe80::1%eth0", invalidIPMessage),
   ])
-  func `an AddressLiteral is named by the canonical text`(name: String, complaint: String?) throws {
-    let kind = try #require(Kind.kept(plural: "ipaddresses"))
+  func `an AddressLiteral is named by the canonical text`(name: String, message: String?) throws {
+    let kind = try #require(Kind.stored(plural: "ipaddresses"))
     let parent: JSONValue = ["resource": "services", "name": "s", "namespace": "default"]
     let errors = rejection(
       kind, ["metadata": ["name": .string(name)], "spec": ["parentRef": parent]])
-    #expect(errors.map(\.detail) == (complaint.map { [$0] } ?? []))
+    #expect(errors.map(\.detail) == (message.map { [$0] } ?? []))
     #expect(errors.allSatisfy { $0.path == "metadata.name" })
   }
 
@@ -57,11 +59,11 @@ import Testing
     ("2001:DB8::/64", "must be in canonical form (\"2001:db8::/64\")"),
     ("10.0.0.0", "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)"),
   ])
-  func `a ServiceCIDR has canonical networks`(network: String, complaint: String) throws {
-    let kind = try #require(Kind.kept(plural: "servicecidrs"))
+  func `a ServiceCIDR has canonical networks`(network: String, message: String) throws {
+    let kind = try #require(Kind.stored(plural: "servicecidrs"))
     let errors = rejection(
       kind, ["metadata": ["name": "s"], "spec": ["cidrs": [.string(network)]]])
-    #expect(errors.map(\.detail) == [complaint] && errors.first?.path == "spec.cidrs[0]")
+    #expect(errors.map(\.detail) == [message] && errors.first?.path == "spec.cidrs[0]")
   }
 
   @Test func `a slice takes IPv4 within IPv6 for IPv4`() {
@@ -87,8 +89,8 @@ import Testing
       ]
     }
     _ = try cluster.create(.service, service("a", "10.96.0.50"))
-    let twin = cluster.rejection(of: .create(.service, members(service("b", "010.096.0.50"))))
-    #expect(twin?.message.contains("provided IP is already allocated") == true)
+    let duplicate = cluster.rejection(of: .create(.service, members(service("b", "010.096.0.50"))))
+    #expect(duplicate?.message.contains("provided IP is already allocated") == true)
   }
 
   @Test(
@@ -112,13 +114,13 @@ import Testing
       case .service: ["ports": [["port": 80]], "type": "LoadBalancer"]
       default: ["defaultBackend": ["service": ["name": "s", "port": ["number": 80]]]]
       }
-    let made = try cluster.create(
+    let created = try cluster.create(
       kind, ["metadata": ["name": "x", "namespace": "default"], "spec": spec])
-    let update = Intent.updateStatus(from: made, to: made.with("status", status))
+    let update = Intent.updateStatus(from: created, to: created.with("status", status))
     guard case .invalid(_, _, let errors)? = cluster.rejection(of: update) else {
       Issue.record("accepted")
       return
     }
-    #expect(errors.map(\.path) == [path] && errors.map(\.detail) == [Self.wanted])
+    #expect(errors.map(\.path) == [path] && errors.map(\.detail) == [Self.invalidIPMessage])
   }
 }

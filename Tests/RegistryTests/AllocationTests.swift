@@ -24,33 +24,33 @@ import Testing
 
   @Test func `what a service holds has its keys, and they go with it`() throws {
     var cluster = ClusterHistory()
-    let made = try cluster.create(.service, service("s", [("type", "NodePort")]))
-    let address = try #require(made.at("spec.clusterIP")?.string)
-    let port = try #require(made.at("spec.ports.0.nodePort")?.int64)
+    let created = try cluster.create(.service, service("s", [("type", "NodePort")]))
+    let address = try #require(created.at("spec.clusterIP")?.string)
+    let port = try #require(created.at("spec.ports.0.nodePort")?.int64)
     #expect(
       allocations(cluster) == [
         "/allocations/clusterip/\(address)", "/allocations/nodeport/\(port)",
       ])
     let owner = try #require(cluster.view[.allocation(.clusterAddress, name: address)])
-    #expect(owner.json["name"] == "s" && owner.json["uid"]?.string == made.meta.uid)
-    let removal = try cluster.commit(.delete(made, DeleteOptions()))
+    #expect(owner.json["name"] == "s" && owner.json["uid"]?.string == created.meta.uid)
+    let removal = try cluster.commit(.delete(created, DeleteOptions()))
     // The Service, its address, its port and its Endpoints go in one Txn.
     #expect(removal.writes.count == 4 && allocations(cluster).isEmpty)
   }
 
   @Test func `a service held by a finalizer holds its address until it goes`() throws {
     var cluster = ClusterHistory()
-    let made = try cluster.create(
+    let created = try cluster.create(
       .service, service().with("metadata.finalizers", ["a.example/f"]))
-    try cluster.commit(.delete(made, DeleteOptions()))
+    try cluster.commit(.delete(created, DeleteOptions()))
     #expect(allocations(cluster).count == 1)
-    let leaving = try #require(cluster.current(made))
+    let leaving = try #require(cluster.current(created))
     try cluster.commit(.update(from: leaving, to: leaving.with("metadata.finalizers", [])))
-    #expect(allocations(cluster).isEmpty && cluster.current(made) == nil)
+    #expect(allocations(cluster).isEmpty && cluster.current(created) == nil)
   }
 
   /// What the stored Services say that they hold.
-  private func held(_ cluster: ClusterHistory) -> [String] {
+  private func expectedAllocations(_ cluster: ClusterHistory) -> [String] {
     var names: [String] = []
     for service in cluster.view.objects(.service) where service.at("spec.type") != "ExternalName" {
       for address in service.at("spec.clusterIPs")?.array ?? [] {
@@ -72,23 +72,23 @@ import Testing
   ) throws {
     var random = PRNG(seed: seed)
     var cluster = ClusterHistory(seed: seed)
-    var refused = 0
+    var rejected = 0
     for _ in 0..<120 {
       let name = ["a", "b", "c"][random.below(3)]
       let key = ObjectKey(.service, namespace: "default", name: name)
       let type = ["ClusterIP", "NodePort", "LoadBalancer", "ExternalName"][random.below(4)]
-      let ports = (0..<1 + random.below(3)).map { place -> JSONValue in
-        ["name": .string("p\(place)"), "port": .number(80 + Int64(place))]
+      let ports = (0..<1 + random.below(3)).map { position -> JSONValue in
+        ["name": .string("p\(position)"), "port": .number(80 + Int64(position))]
       }
-      var wanted: [(String, JSONValue)] = [("type", .string(type)), ("ports", .array(ports))]
-      if type == "ExternalName" { wanted.append(("externalName", "a.example")) }
+      var fields: [(String, JSONValue)] = [("type", .string(type)), ("ports", .array(ports))]
+      if type == "ExternalName" { fields.append(("externalName", "a.example")) }
       if type == "LoadBalancer", random.below(2) == 0 {
-        wanted.append(("externalTrafficPolicy", "Local"))
+        fields.append(("externalTrafficPolicy", "Local"))
       }
       if random.below(6) == 0 {
-        wanted.append(("clusterIP", ["None", "10.96.0.77", "10.96.0.78"][random.below(3)]))
+        fields.append(("clusterIP", ["None", "10.96.0.77", "10.96.0.78"][random.below(3)]))
       }
-      let manifest = service(name, wanted)
+      let manifest = service(name, fields)
         .with("metadata.finalizers", random.below(5) == 0 ? ["a.example/f"] : [])
       do {
         if let current = cluster.view[key] {
@@ -97,7 +97,7 @@ import Testing
           case 1: try cluster.commit(.update(from: current, to: manifest.members))
           default:
             var changed = JSONValue.object(current.json)
-            for (field, value) in wanted { changed = changed.with("spec.\(field)", value) }
+            for (field, value) in fields { changed = changed.with("spec.\(field)", value) }
             if random.below(2) == 0 { changed = changed.with("metadata.finalizers", []) }
             try cluster.commit(.update(from: current, to: changed.members))
           }
@@ -105,36 +105,36 @@ import Testing
           try cluster.commit(.create(.service, manifest.members))
         }
       } catch is Rejection {
-        refused += 1
+        rejected += 1
       }
-      #expect(allocations(cluster) == held(cluster))
+      #expect(allocations(cluster) == expectedAllocations(cluster))
     }
-    #expect(refused < 100)
+    #expect(rejected < 100)
   }
 
   @Test func `a change of type adds and releases`() throws {
     var cluster = ClusterHistory()
-    var made = try cluster.create(.service, service())
-    let address = try #require(made.at("spec.clusterIP"))
-    try cluster.commit(.update(from: made, to: made.with("spec.type", "NodePort")))
-    made = try #require(cluster.current(made))
-    #expect(made.at("spec.clusterIP") == address && allocations(cluster).count == 2)
-    try cluster.commit(.update(from: made, to: made.with("spec.type", "ClusterIP")))
-    made = try #require(cluster.current(made))
-    #expect(made.at("spec.ports.0.nodePort") == nil && allocations(cluster).count == 1)
-    #expect(made.at("spec.externalTrafficPolicy") == nil)
-    let external = JSONValue.object(made.with("spec.type", "ExternalName"))
+    var created = try cluster.create(.service, service())
+    let address = try #require(created.at("spec.clusterIP"))
+    try cluster.commit(.update(from: created, to: created.with("spec.type", "NodePort")))
+    created = try #require(cluster.current(created))
+    #expect(created.at("spec.clusterIP") == address && allocations(cluster).count == 2)
+    try cluster.commit(.update(from: created, to: created.with("spec.type", "ClusterIP")))
+    created = try #require(cluster.current(created))
+    #expect(created.at("spec.ports.0.nodePort") == nil && allocations(cluster).count == 1)
+    #expect(created.at("spec.externalTrafficPolicy") == nil)
+    let external = JSONValue.object(created.with("spec.type", "ExternalName"))
       .with("spec.externalName", "e.example")
-    try cluster.commit(.update(from: made, to: external.members))
-    made = try #require(cluster.current(made))
-    #expect(made.at("spec.clusterIP") == nil && allocations(cluster).isEmpty)
+    try cluster.commit(.update(from: created, to: external.members))
+    created = try #require(cluster.current(created))
+    #expect(created.at("spec.clusterIP") == nil && allocations(cluster).isEmpty)
   }
 
   @Test func `what an update leaves out is kept`() throws {
     var cluster = ClusterHistory()
-    let made = try cluster.create(.service, service("s", [("type", "NodePort")]))
+    let created = try cluster.create(.service, service("s", [("type", "NodePort")]))
     let again = service("s", [("type", "NodePort")]).members
-    #expect(try cluster.commit(.update(from: made, to: again)).writes.isEmpty)
+    #expect(try cluster.commit(.update(from: created, to: again)).writes.isEmpty)
   }
 
   @Test func `two who take one address meet at its key`() throws {
@@ -144,7 +144,7 @@ import Testing
     _ = try cluster.create(.service, service("one", explicit))
     // Another server does not see the first Service yet.
     let late = try stale.commit(.create(.service, service("two", explicit).members))
-    #expect(throws: ClusterView.Refusal.self) { try cluster.view.apply(late, at: 100) }
+    #expect(throws: ClusterView.CompareFailure.self) { try cluster.view.apply(late, at: 100) }
   }
 
   @Test func `a nearly full range is used to its end, then nothing is left`() throws {
@@ -173,8 +173,8 @@ import Testing
   @Test func `a first address is drawn beyond those that people choose`() throws {
     for seed in 1...20 as ClosedRange<UInt64> {
       var cluster = ClusterHistory(seed: seed)
-      let made = try cluster.create(.service, service())
-      let parts = (made.at("spec.clusterIP")?.string ?? "").split(separator: ".")
+      let created = try cluster.create(.service, service())
+      let parts = (created.at("spec.clusterIP")?.string ?? "").split(separator: ".")
       // 10.96.0.1 to 10.96.1.0 are the first 256.
       #expect(parts.count == 4 && (Int(parts[2]) ?? 0) * 256 + (Int(parts[3]) ?? 0) > 256)
     }
@@ -183,55 +183,56 @@ import Testing
   /// Helm charts write `clusterIP: ""`, and apply merges it with the `clusterIPs` that were given.
   @Test func `an empty address leaves the one that the service has`() throws {
     var cluster = ClusterHistory()
-    let made = try cluster.create(.service, service())
+    let created = try cluster.create(.service, service())
     #expect(
-      try cluster.commit(.update(from: made, to: made.with("spec.clusterIP", ""))).writes.isEmpty)
+      try cluster.commit(.update(from: created, to: created.with("spec.clusterIP", ""))).writes
+        .isEmpty)
   }
 
   /// registry/core/service patchAllocatedValues
   @Test func `a port keeps its node port while its name stays`() throws {
     var cluster = ClusterHistory()
-    let made = try cluster.create(.service, service("s", [("type", "NodePort")]))
+    let created = try cluster.create(.service, service("s", [("type", "NodePort")]))
     let other = service("s", [("type", "NodePort"), ("ports", [["port": 81]])])
-    try cluster.commit(.update(from: made, to: other.members))
-    let now = try #require(cluster.current(made))
+    try cluster.commit(.update(from: created, to: other.members))
+    let now = try #require(cluster.current(created))
     #expect(now.at("spec.ports.0.port") == 81)
-    #expect(now.at("spec.ports.0.nodePort") == made.at("spec.ports.0.nodePort"))
+    #expect(now.at("spec.ports.0.nodePort") == created.at("spec.ports.0.nodePort"))
   }
 
   /// registry/core/service dropTypeDependentFields
   @Test func `a change of type drops what the new one has no use for`() throws {
     var cluster = ClusterHistory()
-    let made = try cluster.create(.service, service("s", [("type", "NodePort")]))
-    let ports = made.at("spec.ports")?.array ?? []
+    let created = try cluster.create(.service, service("s", [("type", "NodePort")]))
+    let ports = created.at("spec.ports")?.array ?? []
     let grown: JSONValue = .array(
       ports.map { $0.with("name", "a") } + [["name": "b", "port": 443]])
-    let plain = JSONValue.object(made.with("spec.type", "ClusterIP")).with("spec.ports", grown)
-    try cluster.commit(.update(from: made, to: plain.members))
-    let now = try #require(cluster.current(made))
+    let plain = JSONValue.object(created.with("spec.type", "ClusterIP")).with("spec.ports", grown)
+    try cluster.commit(.update(from: created, to: plain.members))
+    let now = try #require(cluster.current(created))
     #expect(now.at("spec.ports.0.nodePort") == nil && now.at("spec.ports.1.port") == 443)
     let external = JSONValue.object(now.with("spec.type", "ExternalName"))
       .with("spec.externalName", "e.example").with("spec.clusterIP", "")
     try cluster.commit(.update(from: now, to: external.members))
-    #expect(cluster.current(made)?.at("spec.ipFamilies") == nil)
+    #expect(cluster.current(created)?.at("spec.ipFamilies") == nil)
   }
 
   @Test func `a load balancer's addresses go with its type`() throws {
     var cluster = ClusterHistory()
-    let made = try cluster.create(.service, service("s", [("type", "LoadBalancer")]))
-    let served = made.with("status.loadBalancer.ingress", [["ip": "198.51.100.20"]])
-    try cluster.commit(.updateStatus(from: made, to: served))
-    let now = try #require(cluster.current(made))
+    let created = try cluster.create(.service, service("s", [("type", "LoadBalancer")]))
+    let served = created.with("status.loadBalancer.ingress", [["ip": "198.51.100.20"]])
+    try cluster.commit(.updateStatus(from: created, to: served))
+    let now = try #require(cluster.current(created))
     #expect(now.at("status.loadBalancer.ingress.0.ip") == "198.51.100.20")
     try cluster.commit(.update(from: now, to: now.with("spec.type", "ClusterIP")))
-    #expect(cluster.current(made)?.at("status.loadBalancer") == [:])
+    #expect(cluster.current(created)?.at("status.loadBalancer") == [:])
   }
 
   @Test(arguments: ["PreferSameNode", "PreferSameZone"] as [JSONValue])
   func `every traffic distribution that the proxy knows is taken`(value: JSONValue) throws {
     var cluster = ClusterHistory()
-    let made = try cluster.create(.service, service("s", [("trafficDistribution", value)]))
-    #expect(made.at("spec.trafficDistribution") == value)
+    let created = try cluster.create(.service, service("s", [("trafficDistribution", value)]))
+    #expect(created.at("spec.trafficDistribution") == value)
   }
 
   /// registry/core/service initNodePorts
@@ -240,19 +241,19 @@ import Testing
     let both: JSONValue = [
       ["name": "t", "port": 53, "protocol": "TCP"], ["name": "u", "port": 53, "protocol": "UDP"],
     ]
-    let made = try cluster.create(
+    let created = try cluster.create(
       .service, service("s", [("type", "NodePort"), ("ports", both)]))
-    #expect(made.at("spec.ports.0.nodePort") == made.at("spec.ports.1.nodePort"))
+    #expect(created.at("spec.ports.0.nodePort") == created.at("spec.ports.1.nodePort"))
     // Written again without them, both keep theirs.
     let again = service("s", [("type", "NodePort"), ("ports", both)]).members
-    #expect(try cluster.commit(.update(from: made, to: again)).writes.isEmpty)
+    #expect(try cluster.commit(.update(from: created, to: again)).writes.isEmpty)
     let one: JSONValue = [
       ["name": "t", "port": 80, "protocol": "TCP", "nodePort": 30400],
       ["name": "u", "port": 53, "protocol": "UDP", "nodePort": 30400],
     ]
-    let refused = service("two", [("type", "NodePort"), ("ports", one)])
+    let rejected = service("two", [("type", "NodePort"), ("ports", one)])
     #expect(
-      cluster.rejection(of: .create(.service, refused.members))?.message.hasSuffix(
+      cluster.rejection(of: .create(.service, rejected.members))?.message.hasSuffix(
         "spec.ports[1].nodePort: Invalid value: 30400: provided port is already allocated")
         == true)
   }

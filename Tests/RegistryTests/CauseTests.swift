@@ -45,18 +45,18 @@ import Testing
         ]
       ),
     ] as [(String, [String])])
-  func `a cron job runs by a time zone that there is`(zone: String, complaints: [String]) {
+  func `a cron job runs by a time zone that there is`(zone: String, messages: [String]) {
     #expect(
       causes(.cronJob, Self.cronJob.with("spec.timeZone", .string(zone)))
-        == complaints.map { "spec.timeZone: Invalid value: \(GoText.quoted(zone)): \($0)" })
+        == messages.map { "spec.timeZone: Invalid value: \(GoText.quoted(zone)): \($0)" })
   }
 
   @Test func `a zone that was stored may stay`() throws {
     var cluster = ClusterHistory()
-    let made = try cluster.create(.cronJob, Self.cronJob)
+    let created = try cluster.create(.cronJob, Self.cronJob)
     let old = StoredObject(
-      key: made.key, json: made.with("spec.timeZone", "Old/Zone"),
-      createRevision: made.createRevision, modRevision: made.modRevision)
+      key: created.key, json: created.with("spec.timeZone", "Old/Zone"),
+      createRevision: created.createRevision, modRevision: created.modRevision)
     let suspended = JSONValue.object(old.json).with("spec.suspend", true)
     #expect(cluster.rejection(of: .update(from: old, to: members(suspended))) == nil)
     let moved = JSONValue.object(old.json).with("spec.timeZone", "New/Zone")
@@ -123,18 +123,18 @@ import Testing
       "metadata": ["name": "r"],
       "aggregationRule": ["clusterRoleSelectors": [["matchLabels": ["a b": "c"]]]],
     ]
-    let place = "aggregationRule.clusterRoleSelectors[0]"
+    let path = "aggregationRule.clusterRoleSelectors[0]"
     let found = causes(.clusterRole, role)
     #expect(found.count == 2)
     #expect(
-      found.first?.hasPrefix("\(place).matchLabels: Invalid value: \"a b\": name part") == true)
-    #expect(found.last == "\(place): Invalid value: \"null\": invalid label selector.")
+      found.first?.hasPrefix("\(path).matchLabels: Invalid value: \"a b\": name part") == true)
+    #expect(found.last == "\(path): Invalid value: \"null\": invalid label selector.")
   }
 
   // MARK: - Defaults of custom resources
 
   private func defaults(_ property: JSONValue) throws -> [String] {
-    let kind = try #require(Kind.kept(plural: "customresourcedefinitions"))
+    let kind = try #require(Kind.stored(plural: "customresourcedefinitions"))
     let schema: JSONValue = [
       "type": "object",
       "properties": ["spec": ["type": "object", "properties": ["a": property]]],
@@ -207,7 +207,7 @@ import Testing
     (#"{"type":"object","x-kubernetes-preserve-unknown-fields":true,"default":{"c":1}}"#, []),
     (#"{"type":"string","enum":["a"],"pattern":"^[a-z]([-a-z0-9]*[a-z0-9])?$","default":"a"}"#, []),
   ])
-  func `a default is a value that its schema takes`(property: String, complaints: [String]) throws {
-    #expect(try defaults(JSONValue(property)) == complaints)
+  func `a default is a value that its schema takes`(property: String, messages: [String]) throws {
+    #expect(try defaults(JSONValue(property)) == messages)
   }
 }

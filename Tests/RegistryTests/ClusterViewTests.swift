@@ -9,8 +9,8 @@ import Testing
   private struct Model {
     var objects: [Bytes: StoredObject] = [:]
 
-    func sorted(_ isMeant: (StoredObject) -> Bool) -> [StoredObject] {
-      objects.sorted { $0.key < $1.key }.map(\.value).filter(isMeant)
+    func sorted(_ isIncluded: (StoredObject) -> Bool) -> [StoredObject] {
+      objects.sorted { $0.key < $1.key }.map(\.value).filter(isIncluded)
     }
   }
 
@@ -68,19 +68,19 @@ import Testing
   }
 
   private func compare(_ view: ClusterView, _ model: Model) {
-    func same(_ found: ArraySlice<StoredObject>, _ isMeant: (StoredObject) -> Bool) -> Bool {
-      found.elementsEqual(model.sorted(isMeant), by: ===)
+    func same(_ found: ArraySlice<StoredObject>, _ isIncluded: (StoredObject) -> Bool) -> Bool {
+      found.elementsEqual(model.sorted(isIncluded), by: ===)
     }
     for kind in [Kind.pod, .replicaSet] {
       #expect(same(view.objects(kind)) { $0.objectKey?.kind == kind })
       for namespace in Self.namespaces + ["c"] {
-        let isThere = { (object: StoredObject) in
+        let isInNamespace = { (object: StoredObject) in
           object.objectKey?.kind == kind && object.meta.namespace == namespace
         }
-        #expect(same(view.objects(kind, in: namespace), isThere))
+        #expect(same(view.objects(kind, in: namespace), isInNamespace))
         #expect(
           same(view.uncontrolled(kind, in: namespace, matching: .everything)[...]) {
-            isThere($0) && $0.meta.controller == nil
+            isInNamespace($0) && $0.meta.controller == nil
           })
       }
     }
@@ -113,7 +113,8 @@ import Testing
     #expect(cluster.view.object(uid: pod.meta.uid) === cluster.current(pod))
     try cluster.commit(.bind(pod: pod, node: "n1"))
     #expect(cluster.view.object(uid: pod.meta.uid)?.pod?.node == "n1")
-    try cluster.commit(.delete(#require(cluster.current(pod)), DeleteOptions(graceSeconds: 0)))
+    try cluster.commit(
+      .delete(#require(cluster.current(pod)), DeleteOptions(gracePeriodSeconds: 0)))
     #expect(cluster.view.object(uid: pod.meta.uid) == nil)
     let next = try cluster.create(.pod, podManifest)
     #expect(cluster.view.object(uid: next.meta.uid) === cluster.current(next))

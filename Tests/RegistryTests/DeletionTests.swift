@@ -30,13 +30,14 @@ import Testing
     // Again without a word about the grace: nothing changes.
     #expect(try cluster.commit(.delete(marked, DeleteOptions())).writes.isEmpty)
     // A longer grace comes too late.
-    #expect(try cluster.commit(.delete(marked, DeleteOptions(graceSeconds: 60))).writes.isEmpty)
+    #expect(
+      try cluster.commit(.delete(marked, DeleteOptions(gracePeriodSeconds: 60))).writes.isEmpty)
     // A shorter one wins.
-    try cluster.commit(.delete(marked, DeleteOptions(graceSeconds: 5)))
+    try cluster.commit(.delete(marked, DeleteOptions(gracePeriodSeconds: 5)))
     let sooner = try #require(cluster.current(pod))
     #expect(sooner.at("metadata.deletionTimestamp") == "2023-11-14T22:13:25Z")
     #expect(sooner.meta.deletionGraceSeconds == 5)
-    try cluster.commit(.delete(sooner, DeleteOptions(graceSeconds: 0)))
+    try cluster.commit(.delete(sooner, DeleteOptions(gracePeriodSeconds: 0)))
     #expect(cluster.current(pod) == nil)
   }
 
@@ -44,8 +45,8 @@ import Testing
     var cluster = ClusterHistory()
     let pod = try boundPod(in: &cluster)
     try cluster.commit(.updateStatus(from: pod, to: pod.with("status.phase", "Succeeded")))
-    let ended = try #require(cluster.current(pod))
-    try cluster.commit(.delete(ended, DeleteOptions()))
+    let finished = try #require(cluster.current(pod))
+    try cluster.commit(.delete(finished, DeleteOptions()))
     #expect(cluster.current(pod) == nil)
   }
 
@@ -73,7 +74,7 @@ import Testing
     try cluster.commit(.update(from: marked, to: marked.with("metadata.finalizers", nil)))
     let graceful = try #require(cluster.current(pod))
     #expect(graceful.meta.finalizers.isEmpty)
-    try cluster.commit(.delete(graceful, DeleteOptions(graceSeconds: 0)))
+    try cluster.commit(.delete(graceful, DeleteOptions(gracePeriodSeconds: 0)))
     #expect(cluster.current(pod) == nil)
   }
 
@@ -99,13 +100,13 @@ import Testing
     var cluster = ClusterHistory(namespaces: ["default", "a"])
     let namespace = try #require(cluster.view[ObjectKey(.namespace, name: "a")])
     try cluster.commit(.delete(namespace, DeleteOptions()))
-    let leaving = try #require(cluster.current(namespace))
-    #expect(leaving.at("status.phase") == "Terminating")
+    let terminating = try #require(cluster.current(namespace))
+    #expect(terminating.at("status.phase") == "Terminating")
     #expect(
       cluster.rejection(
         of: .create(.pod, podManifest.with("metadata.namespace", "a").members))
         == .namespaceTerminating(.pod, name: "p", namespace: "a"))
-    try cluster.commit(.update(from: leaving, to: leaving.with("spec.finalizers", nil)))
+    try cluster.commit(.update(from: terminating, to: terminating.with("spec.finalizers", nil)))
     #expect(cluster.current(namespace) == nil)
     let immortal = try #require(cluster.view[ObjectKey(.namespace, name: "default")])
     #expect(
@@ -122,7 +123,7 @@ import Testing
     let late = try cluster.registry.transaction(
       for: Step([.create(.pod, podManifest.with("metadata.namespace", "a").members)]),
       in: stale, context: &context)
-    #expect(throws: ClusterView.Refusal.self) { try cluster.view.apply(late, at: 99) }
+    #expect(throws: ClusterView.CompareFailure.self) { try cluster.view.apply(late, at: 99) }
     #expect(
       cluster.rejection(
         of: .create(.pod, podManifest.with("metadata.namespace", "b").members))
@@ -142,7 +143,7 @@ import Testing
   @Test func `the longest grace makes no date that cannot be written`() throws {
     var cluster = ClusterHistory()
     let pod = try boundPod(in: &cluster)
-    try cluster.commit(.delete(pod, DeleteOptions(graceSeconds: .max)))
+    try cluster.commit(.delete(pod, DeleteOptions(gracePeriodSeconds: .max)))
     let marked = try #require(cluster.current(pod))
     #expect(marked.meta.deletionTime != nil)
   }

@@ -17,51 +17,51 @@ import Testing
     ],
   ]
 
-  private static let empties: [(String, JSONValue)] = [
+  private static let emptyFields: [(String, JSONValue)] = [
     ("spec.template.spec.nodeSelector", [:]), ("spec.template.spec.tolerations", []),
     ("spec.template.spec.hostNetwork", false), ("spec.minReadySeconds", 0),
     ("spec.template.metadata.annotations", [:]), ("spec.template.spec.containers.0.env", []),
     ("metadata.labels", [:]),
   ]
 
-  @Test(arguments: empties) func `an empty field is no change`(
+  @Test(arguments: emptyFields) func `an empty field is no change`(
     path: String, value: JSONValue
   ) throws {
     var cluster = ClusterHistory()
-    let made = try cluster.create(.deployment, Self.deployment)
-    let same = try cluster.commit(.update(from: made, to: made.with(path, value)))
+    let created = try cluster.create(.deployment, Self.deployment)
+    let same = try cluster.commit(.update(from: created, to: created.with(path, value)))
     #expect(same.writes.isEmpty)
     // With another change beside it the field is still not kept.
-    let scaled = JSONValue.object(made.with(path, value)).with("spec.replicas", 3)
-    try cluster.commit(.update(from: made, to: members(scaled)))
-    let after = try #require(cluster.current(made))
+    let scaled = JSONValue.object(created.with(path, value)).with("spec.replicas", 3)
+    try cluster.commit(.update(from: created, to: members(scaled)))
+    let after = try #require(cluster.current(created))
     #expect(after.meta.generation == 2)
-    #expect(after.json["spec"]?["template"] == made.json["spec"]?["template"])
+    #expect(after.json["spec"]?["template"] == created.json["spec"]?["template"])
   }
 
   @Test func `an object that was stored with empty fields loses them without a change`() throws {
     var cluster = ClusterHistory()
-    let made = try cluster.create(.deployment, Self.deployment)
-    var old = JSONValue.object(made.json)
-    for (path, value) in Self.empties { old = old.with(path, value) }
+    let created = try cluster.create(.deployment, Self.deployment)
+    var old = JSONValue.object(created.json)
+    for (path, value) in Self.emptyFields { old = old.with(path, value) }
     let stored = StoredObject(
-      key: made.key, json: members(old), createRevision: made.createRevision,
-      modRevision: made.modRevision)
-    #expect(try cluster.commit(.update(from: stored, to: made.json)).writes.isEmpty)
+      key: created.key, json: members(old), createRevision: created.createRevision,
+      modRevision: created.modRevision)
+    #expect(try cluster.commit(.update(from: stored, to: created.json)).writes.isEmpty)
     try cluster.commit(
       .update(from: stored, to: members(old.with("metadata.labels", ["a": "b"]))))
-    let after = try #require(cluster.current(made))
+    let after = try #require(cluster.current(created))
     #expect(after.meta.generation == 1)
-    #expect(after.json["spec"] == made.json["spec"])
+    #expect(after.json["spec"] == created.json["spec"])
   }
 
   @Test func `a new object is kept without them`() throws {
     var cluster = ClusterHistory()
     var full = Self.deployment
-    for (path, value) in Self.empties { full = full.with(path, value) }
-    let made = try cluster.create(.deployment, full)
+    for (path, value) in Self.emptyFields { full = full.with(path, value) }
+    let created = try cluster.create(.deployment, full)
     var other = ClusterHistory()
-    #expect(made.json == (try other.create(.deployment, Self.deployment)).json)
+    #expect(created.json == (try other.create(.deployment, Self.deployment)).json)
   }
 
   // KEP-4188 and the gate DefaultHostNetworkHostPortsInPodTemplates, off since 1.28.
@@ -72,8 +72,8 @@ import Testing
       .with("\(template).terminationGracePeriodSeconds", -1)
       .with("\(template).containers.0.ports", [["containerPort": 9100]])
     for kind in [Kind.deployment, .daemonSet, .replicaSet] {
-      let made = try cluster.create(kind, onHost)
-      let spec = made.json["spec"]?["template"]?["spec"]
+      let created = try cluster.create(kind, onHost)
+      let spec = created.json["spec"]?["template"]?["spec"]
       #expect(spec?["containers"]?[0]?["ports"]?[0]?["hostPort"] == nil)
       #expect(spec?["terminationGracePeriodSeconds"] == -1)
       #expect(spec?["enableServiceLinks"] == nil)

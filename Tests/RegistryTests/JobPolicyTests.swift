@@ -88,8 +88,8 @@ import Testing
         ["spec.successPolicy: …: requires indexed completion mode"]
       ),
     ] as [(JSONValue, [String])])
-  func `numbers and names are bound`(spec: JSONValue, wanted: [String]) {
-    expect(errors(spec), wanted)
+  func `numbers and names are bound`(spec: JSONValue, expected: [String]) {
+    expect(errors(spec), expected)
   }
 
   @Test(
@@ -134,10 +134,10 @@ import Testing
         ]
       ),
     ] as [(JSONValue, [String])])
-  func `rules of failure say what and when`(rule: JSONValue, wanted: [String]) {
+  func `rules of failure say what and when`(rule: JSONValue, expected: [String]) {
     expect(
       errors(["podFailurePolicy": ["rules": [rule]]]),
-      wanted.map { "spec.podFailurePolicy.rules[0].\($0)" })
+      expected.map { "spec.podFailurePolicy.rules[0].\($0)" })
   }
 
   @Test(
@@ -166,17 +166,17 @@ import Testing
           + "most two parts separated by '-'"
       ),
     ] as [(JSONValue, String)])
-  func `rules of success fit the completions`(rule: JSONValue, wanted: String) {
-    var wanted = wanted
-    if let indexes = rule["succeededIndexes"]?.string, wanted.hasPrefix("\(indexes): ") {
-      wanted =
+  func `rules of success fit the completions`(rule: JSONValue, expected: String) {
+    var expected = expected
+    if let indexes = rule["succeededIndexes"]?.string, expected.hasPrefix("\(indexes): ") {
+      expected =
         ".succeededIndexes: Invalid value: \"\(indexes)\": error parsing succeededIndexes: "
-        + wanted.dropFirst(indexes.count + 2)
+        + expected.dropFirst(indexes.count + 2)
     }
     expect(
       errors([
         "completions": 5, "completionMode": "Indexed", "successPolicy": ["rules": [rule]],
-      ]), ["spec.successPolicy.rules[0]\(wanted)"])
+      ]), ["spec.successPolicy.rules[0]\(expected)"])
   }
 
   @Test func `are for good`() throws {
@@ -205,23 +205,23 @@ import Testing
   }
 
   @Test func `the hostname of the last index must be a DNS label`() {
-    for (completions, isRefused) in [(JSONValue.number(10), false), (11, true)] {
+    for (completions, isRejected) in [(JSONValue.number(10), false), (11, true)] {
       let job = JSONValue.object(
         Self.job(["completionMode": "Indexed", "completions": completions])
       )
       .with("metadata.name", .string(String(repeating: "x", count: 61)))
-      #expect((ClusterHistory().rejection(of: .create(.job, job.members)) != nil) == isRefused)
+      #expect((ClusterHistory().rejection(of: .create(.job, job.members)) != nil) == isRejected)
     }
   }
 
   /// `…` stands for what Go prints of a struct.
-  private func expect(_ found: [String], _ wanted: [String]) {
-    #expect(found.count == wanted.count, "\(found)")
-    for (found, wanted) in zip(found, wanted) {
-      let parts = wanted.split(separator: "…")
+  private func expect(_ found: [String], _ expected: [String]) {
+    #expect(found.count == expected.count, "\(found)")
+    for (found, expected) in zip(found, expected) {
+      let parts = expected.split(separator: "…")
       #expect(
         parts.count == 2
-          ? found.hasPrefix(parts[0]) && found.hasSuffix(parts[1]) : found == wanted)
+          ? found.hasPrefix(parts[0]) && found.hasSuffix(parts[1]) : found == expected)
     }
   }
 }

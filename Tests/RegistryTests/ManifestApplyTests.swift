@@ -89,13 +89,13 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
       """
     #expect(try cluster.apply(manifest) == [.created])
     let serverSide = ManifestApply(
-      registry: ObjectRegistry(writer: "t"), mode: .serverSide(takesFields: false))
+      registry: ObjectRegistry(writer: "t"), mode: .serverSide(force: false))
     _ = try cluster.apply(manifest, serverSide)
     _ = try cluster.apply(manifest.replacing(", old: bye", ""), serverSide)
     #expect(try cluster.object(.configMap, "m")["data"] == ["hello": "world"])
     // The copy of the manifest stays, for who goes back.
-    let notes = try cluster.object(.configMap, "m")["metadata"]?["annotations"]
-    #expect(notes?[lastApplied]?.string?.contains("old") == false)
+    let annotations = try cluster.object(.configMap, "m")["metadata"]?["annotations"]
+    #expect(annotations?[lastApplied]?.string?.contains("old") == false)
   }
 
   @Test func `a list of nothing holds nothing up`() throws {
@@ -211,7 +211,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
     var cluster = AppliedCluster()
     let registry = ObjectRegistry(writer: "t")
     let manifest = "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, data: {a: b}}"
-    let ours = ManifestApply(registry: registry, mode: .serverSide(takesFields: false))
+    let ours = ManifestApply(registry: registry, mode: .serverSide(force: false))
     #expect(try cluster.apply(manifest, ours) == [.appliedByServer])
     let meta = try cluster.object(.configMap, "a")["metadata"]
     #expect(meta?["annotations"] == nil)
@@ -219,7 +219,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
     #expect(meta?["managedFields"]?[0]?["operation"] == "Apply")
     let changed = manifest.replacing("a: b", "a: c")
     let theirs = ManifestApply(
-      registry: registry, mode: .serverSide(takesFields: false), fieldManager: "ci")
+      registry: registry, mode: .serverSide(force: false), fieldManager: "ci")
     do {
       _ = try cluster.apply(changed, theirs)
       Issue.record("another manager's field was taken")
@@ -231,7 +231,7 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
           == true, "\(problems)")
     }
     let forced = ManifestApply(
-      registry: registry, mode: .serverSide(takesFields: true), fieldManager: "ci")
+      registry: registry, mode: .serverSide(force: true), fieldManager: "ci")
     #expect(try cluster.apply(changed, forced) == [.appliedByServer])
     #expect(try cluster.object(.configMap, "a")["data"] == ["a": "c"])
   }
@@ -242,8 +242,8 @@ private let lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
   private func problem(_ text: String) throws -> String {
     var reader = ManifestReader()
     reader.read(Bytes(text), file: "f")
-    let told = reader.problems.map(\.description) + reader.unknownKinds.map(\.description)
-    if let first = told.first { return first }
+    let messages = reader.problems.map(\.description) + reader.unknownKinds.map(\.description)
+    if let first = messages.first { return first }
     var cluster = ClusterHistory()
     let applying = ManifestApply(registry: cluster.registry)
     let problems = applying.problems(

@@ -327,16 +327,18 @@ private func deployment(
 }
 
 @Suite struct `Naming objects` {
-  private func parse(_ words: String) -> Result<ResourceArgument, ResourceArgument.Failure> {
+  private func parse(_ arguments: String) -> Result<ResourceArgument, ResourceArgument.Failure> {
     do throws(ResourceArgument.Failure) {
-      return .success(try ResourceArgument(words.split(separator: " ").map(String.init)))
+      return .success(try ResourceArgument(arguments.split(separator: " ").map(String.init)))
     } catch {
       return .failure(error)
     }
   }
 
   @Test func `as kubectl takes them`() throws {
-    for words in ["po", "pods", "pod", "Pod"] { #expect(try parse(words).get().kinds == [.pod]) }
+    for arguments in ["po", "pods", "pod", "Pod"] {
+      #expect(try parse(arguments).get().kinds == [.pod])
+    }
     #expect(try parse("deploy,rs,po").get().kinds == [.deployment, .replicaSet, .pod])
     #expect(try parse("deployments.apps").get().kinds == [.deployment])
     #expect(try parse("deploy web db").get().objects.map(\.name) == ["web", "db"])
@@ -349,7 +351,7 @@ private func deployment(
     #expect(parse("po a/b") == .failure(.mixed))
     #expect(parse("po/") == .failure(.noName("po/")))
     #expect(parse("po,rs a") == .failure(.ambiguous))
-    guard case .failure(.notKept(let kind)) = parse("tokenreviews") else {
+    guard case .failure(.notStored(let kind)) = parse("tokenreviews") else {
       Issue.record("token reviews are kept now: name another kind here")
       return
     }

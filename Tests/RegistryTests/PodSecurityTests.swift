@@ -14,13 +14,15 @@ import Testing
   }
 
   @Test(arguments: ["spec", "spec.containers.0"])
-  func `profiles say their type, and where they lie`(place: String) {
-    func complaints(_ field: String, _ profile: JSONValue) -> [String] {
-      errors("\(place).securityContext", .object(JSONObject([.init(name: field, value: profile)])))
-        .map { error in
-          let parts = error.split(separator: "\(field).", maxSplits: 1)
-          return String(parts.last ?? "")
-        }
+  func `profiles say their type, and where they lie`(parentPath: String) {
+    func profileErrors(_ field: String, _ profile: JSONValue) -> [String] {
+      errors(
+        "\(parentPath).securityContext", .object(JSONObject([.init(name: field, value: profile)]))
+      )
+      .map { error in
+        let parts = error.split(separator: "\(field).", maxSplits: 1)
+        return String(parts.last ?? "")
+      }
     }
     let types = "supported values: \"Localhost\", \"RuntimeDefault\", \"Unconfined\""
     for (field, name) in [("seccompProfile", "seccomp"), ("appArmorProfile", "AppArmor")] {
@@ -28,27 +30,28 @@ import Testing
         ["type": "RuntimeDefault"], ["type": "Unconfined"],
         ["type": "Localhost", "localhostProfile": "a/b.json"],
       ] {
-        #expect(complaints(field, good) == [])
+        #expect(profileErrors(field, good) == [])
       }
       #expect(
-        complaints(field, ["type": "runtime/default"])
+        profileErrors(field, ["type": "runtime/default"])
           == ["type: Unsupported value: \"runtime/default\": \(types)"])
       #expect(
-        complaints(field, [:]) == ["type: Required value: type is required when \(field) is set"])
+        profileErrors(field, [:]) == ["type: Required value: type is required when \(field) is set"]
+      )
       #expect(
-        complaints(field, ["type": "Localhost"])
+        profileErrors(field, ["type": "Localhost"])
           == ["localhostProfile: Required value: must be set when \(name) type is Localhost"])
       #expect(
-        complaints(field, ["type": "Unconfined", "localhostProfile": "a"])
+        profileErrors(field, ["type": "Unconfined", "localhostProfile": "a"])
           == [
             "localhostProfile: Invalid value: \"a\": can only be set when \(name) type is Localhost"
           ])
     }
     #expect(
-      complaints("seccompProfile", ["type": "Localhost", "localhostProfile": "../a"])
+      profileErrors("seccompProfile", ["type": "Localhost", "localhostProfile": "../a"])
         == ["localhostProfile: Invalid value: \"../a\": must not contain '..'"])
     #expect(
-      complaints("appArmorProfile", ["type": "Localhost", "localhostProfile": " a"])
+      profileErrors("appArmorProfile", ["type": "Localhost", "localhostProfile": " a"])
         == ["localhostProfile: Invalid value: \" a\": must not be padded with whitespace"])
   }
 

@@ -40,7 +40,7 @@ import Testing
     for (name, image) in pods {
       let intent = pod(name, image: image, isControlled: isControlled)
       alone.context = together.context
-      alone.context.lastPod = nil
+      alone.context.lastPreparedPod = nil
       #expect(try together.commit(intent).writes == alone.commit(intent).writes, "\(name)")
     }
     #expect(Set(together.view.objects(.pod).map(\.meta.uid)).count == pods.count)
@@ -51,7 +51,7 @@ import Testing
     var cluster = try cluster()
     try cluster.commit(pod("web-bcdfg"))
     let rejection = try #require(cluster.rejection(of: pod(name)))
-    cluster.context.lastPod = nil
+    cluster.context.lastPreparedPod = nil
     #expect(rejection == cluster.rejection(of: pod(name)))
   }
 

@@ -27,7 +27,7 @@ extension ClusterHistory {
   /// What the reconciler of quotas does.
   fileprivate mutating func count(_ quota: StoredObject) throws {
     let latest = try #require(current(quota))
-    guard let counted = QuotaCount.counted(latest, in: view) else { return }
+    guard let counted = QuotaCount.recalculated(latest, in: view) else { return }
     try commit(.updateStatus(from: latest, to: counted))
   }
 
@@ -82,12 +82,12 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
   @Test func `a charge compares the quota`() throws {
     var cluster = try limited(["pods": "1"])
     var context = cluster.context
-    let late = try cluster.registry.transaction(
+    let staleTransaction = try cluster.registry.transaction(
       for: Step([.create(.pod, pod("y").members)]), in: cluster.view, context: &context)
     try cluster.commit(.create(.pod, pod("x").members))
     var view = cluster.view
-    #expect(throws: ClusterView.Refusal.self) {
-      try view.apply(late, at: cluster.revision + 1)
+    #expect(throws: ClusterView.CompareFailure.self) {
+      try view.apply(staleTransaction, at: cluster.revision + 1)
     }
   }
 
@@ -174,8 +174,8 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
     scope: String, hasDeadline: Bool, counts: Bool
   ) throws {
     let cluster = try limited(["pods": "0"], scopes: [scope])
-    let wanted = hasDeadline ? pod("x").with("spec.activeDeadlineSeconds", 5) : pod("x")
-    #expect((cluster.rejection(of: .create(.pod, wanted.members)) != nil) == counts)
+    let manifest = hasDeadline ? pod("x").with("spec.activeDeadlineSeconds", 5) : pod("x")
+    #expect((cluster.rejection(of: .create(.pod, manifest.members)) != nil) == counts)
   }
 
   @Test func `several quotas: each limits, and each is charged in the Txn`() throws {
@@ -202,14 +202,14 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
     try cluster.limit("b", ["pods": "1"])
     let ending = pod("x").with("spec.activeDeadlineSeconds", 5)
     var context = cluster.context
-    let late = try cluster.registry.transaction(
+    let staleTransaction = try cluster.registry.transaction(
       for: Step([.create(.pod, pod("y").members)]), in: cluster.view, context: &context)
     try cluster.commit(.create(.pod, ending.members))
     #expect(cluster.used("a") == ["pods": "1"])
     #expect(cluster.used("b") == ["pods": "1"])
     var view = cluster.view
-    #expect(throws: ClusterView.Refusal.self) {
-      try view.apply(late, at: cluster.revision + 1)
+    #expect(throws: ClusterView.CompareFailure.self) {
+      try view.apply(staleTransaction, at: cluster.revision + 1)
     }
     #expect(
       cluster.rejection(of: .create(.pod, pod("y").members))?.message
@@ -220,10 +220,10 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
   @Test func `a quota that counts quotas is charged for a new one`() throws {
     var cluster = try limited(["resourcequotas": "2"])
     #expect(cluster.used() == ["resourcequotas": "1"])
-    let made = try cluster.create(
+    let created = try cluster.create(
       .resourceQuota,
       ["metadata": ["name": "r", "namespace": "v"], "spec": ["hard": ["pods": "1"]]])
-    #expect(made.meta.name == "r" && cluster.used() == ["resourcequotas": "2"])
+    #expect(created.meta.name == "r" && cluster.used() == ["resourcequotas": "2"])
     let third: JSONValue = [
       "metadata": ["name": "s", "namespace": "v"], "spec": ["hard": ["pods": "1"]],
     ]
@@ -239,12 +239,12 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
       .resourceQuota,
       ["metadata": ["name": "q", "namespace": "v"], "spec": ["hard": ["pods": "1"]]])
     var context = cluster.context
-    let counted = try #require(QuotaCount.counted(quota, in: cluster.view))
+    let counted = try #require(QuotaCount.recalculated(quota, in: cluster.view))
     let count = try cluster.registry.transaction(
       for: Step([.updateStatus(from: quota, to: counted)]), in: cluster.view, context: &context)
     try cluster.commit(.create(.pod, pod("x").members))
     var view = cluster.view
-    #expect(throws: ClusterView.Refusal.self) {
+    #expect(throws: ClusterView.CompareFailure.self) {
       try view.apply(count, at: cluster.revision + 1)
     }
   }
@@ -298,8 +298,8 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
     var two = pod("x").with(
       "spec.containers",
       [["name": "c", "image": "a:1"], ["name": "d", "image": "a:1"]])
-    for place in 0...1 {
-      two = two.with("spec.containers.\(place).resources.limits.memory", "600Mi")
+    for index in 0...1 {
+      two = two.with("spec.containers.\(index).resources.limits.memory", "600Mi")
     }
     #expect(
       cluster.rejection(of: .create(.pod, two.members))?.message
@@ -356,7 +356,7 @@ private func pod(_ name: String, cpu: String? = nil) -> JSONValue {
     let object = try cluster.create(.pod, pod("x").with("spec.runtimeClassName", "vm"))
     #expect(object.at("spec.overhead") == ["cpu": "250m"])
     #expect(object.at("spec.nodeSelector") == ["vm": "yes"])
-    #expect(object.pod?.demands.requests.cpuMilli == 250)
+    #expect(object.pod?.requirements.requests.cpuMilli == 250)
     let clash = pod("y").with("spec.runtimeClassName", "vm").with("spec.nodeSelector.vm", "no")
     #expect(
       cluster.rejection(of: .create(.pod, clash.members))?.message

@@ -84,8 +84,8 @@ extension JSONValue {
   func with(_ path: ArraySlice<String>, _ value: JSONValue?) -> JSONValue {
     guard let name = path.first else { return value ?? .null }
     let rest = path.dropFirst()
-    if case .array(var elements) = self, let place = Int(name) {
-      elements[place] = elements[place].with(rest, value)
+    if case .array(var elements) = self, let index = Int(name) {
+      elements[index] = elements[index].with(rest, value)
       return .array(elements)
     }
     var object = members

@@ -104,11 +104,11 @@ import Testing
     var spec = JSONObject()
     spec["automountServiceAccountToken"] = false
     #expect(try create(spec, account("default"))["volumes"] == nil)
-    var refuses = JSONObject()
-    refuses["automountServiceAccountToken"] = false
-    #expect(try create(JSONObject(), account("default", refuses))["volumes"] == nil)
+    var optOut = JSONObject()
+    optOut["automountServiceAccountToken"] = false
+    #expect(try create(JSONObject(), account("default", optOut))["volumes"] == nil)
     spec["automountServiceAccountToken"] = true
-    #expect(try create(spec, account("default", refuses))["volumes"]?.array?.count == 1)
+    #expect(try create(spec, account("default", optOut))["volumes"]?.array?.count == 1)
   }
 
   @Test func `leaves a place that is taken`() throws {

@@ -74,8 +74,8 @@ import Testing
     ]
     for row in rows {
       var cluster = try cluster()
-      let made = try cluster.create(.service, service(row.spec))
-      #expect(texts("ipFamilies", of: made) == row.families, "\(row.spec.text())")
+      let created = try cluster.create(.service, service(row.spec))
+      #expect(texts("ipFamilies", of: created) == row.families, "\(row.spec.text())")
       expectConsistency(cluster)
     }
   }
@@ -106,36 +106,36 @@ import Testing
   @Test(arguments: ["IPv4", "IPv6"] as [JSONValue])
   func `only the policy adds and releases the second address`(first: JSONValue) throws {
     var cluster = try cluster()
-    let made = try cluster.create(.service, service(["ipFamilies": [first]]))
-    let address = try #require(made.at("spec.clusterIP"))
-    let grown = try patch(made, preferred, in: &cluster)
+    let created = try cluster.create(.service, service(["ipFamilies": [first]]))
+    let address = try #require(created.at("spec.clusterIP"))
+    let grown = try patch(created, preferred, in: &cluster)
     #expect(texts("clusterIPs", of: grown).count == 2 && grown.at("spec.clusterIP") == address)
     let shortenings: [(JSONValue, String)] = [
       (["clusterIPs": [address]], "cluster IP"), (["ipFamilies": [first]], "IP family"),
     ]
     for (spec, what) in shortenings {
-      let refusal = cluster.rejection(
+      let rejection = cluster.rejection(
         of: .update(from: grown, to: patched(grown.json, spec).members))
       let end = "must be 'SingleStack' to release the secondary \(what)"
-      #expect(refusal?.message.hasSuffix(end) == true)
+      #expect(rejection?.message.hasSuffix(end) == true)
     }
     for unaware: JSONValue in [[:], ["clusterIP": address]] {
       #expect(try cluster.commit(.update(from: grown, to: service(unaware).members)).writes.isEmpty)
     }
-    #expect(try patch(grown, single, in: &cluster).at("spec") == made.at("spec"))
+    #expect(try patch(grown, single, in: &cluster).at("spec") == created.at("spec"))
     expectConsistency(cluster)
   }
 
   @Test func `a preference does not follow the cluster`() throws {
     var cluster = try cluster(nil)
-    var made = try cluster.create(.service, service(preferred))
+    var created = try cluster.create(.service, service(preferred))
     try publish("fd00:96::/64", in: &cluster)
-    made = try patch(made, ["ports": [["port": 81]]], in: &cluster)
-    #expect(texts("ipFamilies", of: made) == ["IPv4"])
-    made = try patch(made, ["ipFamilies": ["IPv4", "IPv6"]], in: &cluster)
+    created = try patch(created, ["ports": [["port": 81]]], in: &cluster)
+    #expect(texts("ipFamilies", of: created) == ["IPv4"])
+    created = try patch(created, ["ipFamilies": ["IPv4", "IPv6"]], in: &cluster)
     try cluster.commit(.delete(#require(cluster.view[ServiceRanges.published]), DeleteOptions()))
-    made = try patch(made, ["ports": [["port": 82]]], in: &cluster)
-    #expect(texts("clusterIPs", of: made).count == 2)
+    created = try patch(created, ["ports": [["port": 82]]], in: &cluster)
+    #expect(texts("clusterIPs", of: created).count == 2)
     expectConsistency(cluster)
   }
 
@@ -143,8 +143,8 @@ import Testing
     var cluster = try cluster("fd00:96::/124")
     // Of 15 addresses, the first and the tenth are not drawn.
     for number in 0..<13 { _ = try cluster.create(.service, service(required, name: "s\(number)")) }
-    let refusal = cluster.rejection(of: .create(.service, service(required).members))
-    #expect(refusal?.message.hasSuffix("range is full") == true)
+    let rejection = cluster.rejection(of: .create(.service, service(required).members))
+    #expect(rejection?.message.hasSuffix("range is full") == true)
     expectConsistency(cluster)
   }
 

@@ -71,7 +71,7 @@ import Testing
     var cluster = ClusterHistory()
     let pod = try cluster.create(.pod, podManifest)
     try cluster.commit(.update(from: pod, to: pod.with("metadata.labels", ["a": "b"])))
-    #expect(throws: ClusterView.Refusal.self) {
+    #expect(throws: ClusterView.CompareFailure.self) {
       try cluster.commit(.update(from: pod, to: pod.with("metadata.labels", ["a": "c"])))
     }
   }
@@ -147,7 +147,7 @@ import Testing
   @Test func `an event rides with the change that it tells of`() throws {
     var cluster = ClusterHistory()
     let pod = try cluster.create(.pod, podManifest)
-    let note = EventNote(regarding: pod, reason: "Scheduled", message: "to n1")
+    let note = PlannedEvent(regarding: pod, reason: "Scheduled", message: "to n1")
     let transaction = try cluster.commit(Step([.bind(pod: pod, node: "n1")], event: note))
     guard case .putEvent(.object(let key), let value) = transaction.writes.last else {
       Issue.record("no event")
@@ -167,10 +167,10 @@ import Testing
     let same = try #require(cluster.current(pod))
     let quiet = Step(
       [.update(from: same, to: same.json)],
-      event: EventNote(regarding: same, reason: "Nothing", message: ""))
+      event: PlannedEvent(regarding: same, reason: "Nothing", message: ""))
     #expect(try cluster.commit(quiet) == ObjectTransaction())
     // Without intents the event is the change.
-    let alone = Step([], event: EventNote(regarding: same, reason: "Told", message: ""))
+    let alone = Step([], event: PlannedEvent(regarding: same, reason: "Told", message: ""))
     #expect(try cluster.commit(alone).writes.count == 1)
   }
 
@@ -181,7 +181,7 @@ import Testing
     let first = try #require(cluster.view[key])
     #expect(try cluster.commit(.put(key, members(["a": 1]), from: first)).writes.isEmpty)
     try cluster.commit(.put(key, members(["a": 2]), from: first))
-    #expect(throws: ClusterView.Refusal.self) { try cluster.commit(.remove(first)) }
+    #expect(throws: ClusterView.CompareFailure.self) { try cluster.commit(.remove(first)) }
     let second = try #require(cluster.view[key])
     try cluster.commit(.remove(second))
     #expect(cluster.view[key] == nil)

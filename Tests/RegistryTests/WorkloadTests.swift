@@ -88,8 +88,8 @@ import Testing
     try cluster.commit(.delete(namespace, DeleteOptions()))
     // The change itself goes on.
     let step = Step(
-      [.delete(pod, DeleteOptions(graceSeconds: 0))],
-      event: EventNote(regarding: pod, reason: "Killing", message: "it"))
+      [.delete(pod, DeleteOptions(gracePeriodSeconds: 0))],
+      event: PlannedEvent(regarding: pod, reason: "Killing", message: "it"))
     #expect(try cluster.commit(step).writes == [.delete(key: pod.key)])
   }
 
@@ -97,7 +97,7 @@ import Testing
     var cluster = ClusterHistory()
     let name = String(repeating: "a", count: 235) + "." + String(repeating: "b", count: 17)
     let pod = try cluster.create(.pod, podManifest.with("metadata.name", .string(name)))
-    let note = EventNote(
+    let note = PlannedEvent(
       regarding: pod, reason: "Long", message: String(repeating: "é", count: 1000))
     let transaction = try cluster.commit(Step([], event: note))
     guard case .putEvent(.object(let key), let value) = transaction.writes.first else {
@@ -114,7 +114,7 @@ import Testing
   @Test func `an event of a node lies in the default namespace`() throws {
     var cluster = ClusterHistory()
     let node = try cluster.create(.node, ["metadata": ["name": "n1"]])
-    let note = EventNote(regarding: node, type: .warning, reason: "Gone", message: "it")
+    let note = PlannedEvent(regarding: node, type: .warning, reason: "Gone", message: "it")
     let transaction = try cluster.commit(Step([], event: note))
     guard case .putEvent(.object(let key), let value) = transaction.writes.first else {
       Issue.record("no event")
@@ -139,15 +139,15 @@ import Testing
     try cluster.commit(guarded)
     try cluster.commit(.remove(#require(cluster.view[.grant(node: "n1", key: "/a")])))
     try cluster.commit(.delete(#require(cluster.current(node)), DeleteOptions()))
-    #expect(throws: ClusterView.Refusal.self) { try cluster.commit(guarded) }
+    #expect(throws: ClusterView.CompareFailure.self) { try cluster.commit(guarded) }
     _ = try cluster.create(.node, ["metadata": ["name": "n1"]])
-    #expect(throws: ClusterView.Refusal.self) { try cluster.commit(guarded) }
+    #expect(throws: ClusterView.CompareFailure.self) { try cluster.commit(guarded) }
   }
 
   @Test func `a negative grace is the shortest one`() throws {
     var cluster = ClusterHistory()
     let pod = try cluster.create(.pod, podManifest.with("spec.nodeName", "n1"))
-    try cluster.commit(.delete(pod, DeleteOptions(graceSeconds: -1)))
+    try cluster.commit(.delete(pod, DeleteOptions(gracePeriodSeconds: -1)))
     #expect(cluster.current(pod)?.meta.deletionGraceSeconds == 1)
   }
 
@@ -179,7 +179,7 @@ import Testing
 
   @Test func `a kind without rules has its metadata and types checked`() throws {
     var cluster = ClusterHistory()
-    let network = try #require(Kind.kept(plural: "servicecidrs"))
+    let network = try #require(Kind.stored(plural: "servicecidrs"))
     let manifest: JSONValue = [
       "metadata": ["name": "data"], "spec": ["cidrs": ["10.9.0.0/16"], "future": 1],
       "status": ["conditions": []],

@@ -6,15 +6,17 @@ import Testing
 
 /// Writes small histories as clients would have seen them.
 struct HistoryBuilder {
-  var history = History()
+  var history = ClientHistory()
 
   private static func time(_ milliseconds: Int64) -> Instant {
     Instant(nanoseconds: milliseconds * 1_000_000)
   }
 
-  private mutating func add(_ request: Request, _ from: Int64, _ outcome: Operation.Outcome) {
+  private mutating func add(
+    _ request: SimulatedRequest, _ from: Int64, _ outcome: Operation.Outcome
+  ) {
     history.operations.append(
-      Operation(client: 0, request: request, began: Self.time(from), outcome: outcome))
+      Operation(client: 0, request: request, startedAt: Self.time(from), outcome: outcome))
   }
 
   /// A put that was answered with a revision, from one millisecond to another.
@@ -328,19 +330,19 @@ struct HistoryBuilder {
     // Revision n comes in second n.
     let appeared = (Int64(0)...20).map(Self.at)
     var checker = RetentionChecker(retention: .seconds(5))
-    checker.compacted(through: 4, at: Self.at(9), appeared: appeared)
-    checker.compacted(through: 4, at: Self.at(9), appeared: appeared)
-    checker.asked(8)
-    checker.compacted(through: 8, at: Self.at(10), appeared: appeared)
+    checker.compacted(through: 4, at: Self.at(9), creationTimes: appeared)
+    checker.compacted(through: 4, at: Self.at(9), creationTimes: appeared)
+    checker.recordRequest(8)
+    checker.compacted(through: 8, at: Self.at(10), creationTimes: appeared)
     #expect(checker.violations == [])
-    checker.compacted(through: 9, at: Self.at(13), appeared: appeared)
+    checker.compacted(through: 9, at: Self.at(13), creationTimes: appeared)
     #expect(checker.violations.count == 1)
 
     var unlimited = RetentionChecker(retention: nil)
-    unlimited.asked(3)
-    unlimited.compacted(through: 3, at: Self.at(20), appeared: appeared)
+    unlimited.recordRequest(3)
+    unlimited.compacted(through: 3, at: Self.at(20), creationTimes: appeared)
     #expect(unlimited.violations == [])
-    unlimited.compacted(through: 4, at: Self.at(20), appeared: appeared)
+    unlimited.compacted(through: 4, at: Self.at(20), creationTimes: appeared)
     #expect(unlimited.violations.count == 1)
   }
 
@@ -348,32 +350,32 @@ struct HistoryBuilder {
     let appeared = (Int64(0)...20).map(Self.at)
     // Two retentions, a tenth, and two seconds: in second 18 revision 5 is 13 seconds old.
     var checker = RetentionChecker(retention: .seconds(5))
-    checker.kept(since: 5, at: Self.at(18), appeared: appeared)
+    checker.checkRetained(since: 5, at: Self.at(18), creationTimes: appeared)
     #expect(checker.violations == [])
-    checker.kept(since: 4, at: Self.at(18), appeared: appeared)
+    checker.checkRetained(since: 4, at: Self.at(18), creationTimes: appeared)
     #expect(checker.violations.count == 1)
     var unlimited = RetentionChecker(retention: nil)
-    unlimited.kept(since: 0, at: Self.at(100_000), appeared: appeared)
+    unlimited.checkRetained(since: 0, at: Self.at(100_000), creationTimes: appeared)
     #expect(unlimited.violations == [])
   }
 
   @Test func `a lease lives as long as it was granted and renewed`() {
     var checker = LeaseChecker()
-    checker.granted(7, seconds: 5, began: Self.at(0))
-    checker.renewed(7, began: Self.at(4))
-    checker.seenEnded(7, at: Self.at(9))
+    checker.granted(7, seconds: 5, startedAt: Self.at(0))
+    checker.renewed(7, startedAt: Self.at(4))
+    checker.observedExpired(7, at: Self.at(9))
     #expect(checker.violations == [])
-    checker.seenEnded(7, at: Self.at(8))
+    checker.observedExpired(7, at: Self.at(8))
     #expect(checker.violations.count == 1)
   }
 
   @Test func `a lease that a client ended may go early, but not before it was asked`() {
     var checker = LeaseChecker()
-    checker.granted(7, seconds: 5, began: Self.at(0))
-    checker.revoked(7, began: Self.at(2))
-    checker.seenEnded(7, at: Self.at(3))
+    checker.granted(7, seconds: 5, startedAt: Self.at(0))
+    checker.revoked(7, startedAt: Self.at(2))
+    checker.observedExpired(7, at: Self.at(3))
     #expect(checker.violations == [])
-    checker.seenEnded(7, at: Self.at(1))
+    checker.observedExpired(7, at: Self.at(1))
     #expect(checker.violations.count == 1)
   }
 

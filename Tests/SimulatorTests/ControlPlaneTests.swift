@@ -6,8 +6,8 @@ import Testing
   /// `KEELSON_SEEDS=first-last` runs others. CI runs many more in an optimized build, which takes a
   /// tenth of the time.
   static let seeds: ClosedRange<UInt64> = {
-    let words = (ProcessInfo.processInfo.environment["KEELSON_SEEDS"] ?? "").split(separator: "-")
-    guard words.count == 2, let first = UInt64(words[0]), let last = UInt64(words[1]) else {
+    let bounds = (ProcessInfo.processInfo.environment["KEELSON_SEEDS"] ?? "").split(separator: "-")
+    guard bounds.count == 2, let first = UInt64(bounds[0]), let last = UInt64(bounds[1]) else {
       return 1...10
     }
     return first...last
@@ -23,7 +23,7 @@ import Testing
   @Test(arguments: [UInt64(2), 3, 5, 9, 12, 14, 36])
   func `ends as it does when nothing befalls it`(seed: UInt64) {
     var options = ControlSimulation.Options()
-    options.isUndisturbed = true
+    options.isFaultFree = true
     let undisturbed = ControlSimulation.run(seed: seed, options: options)
     #expect(undisturbed.violations == [])
     #expect(undisturbed.counters.faults == 0)
@@ -77,7 +77,7 @@ import Testing
     @Test(arguments: ControlSimulation.plantedBugs)
     func `is found by the general scenarios`(name: String) {
       var options = ControlSimulation.Options()
-      options.plant(name)
+      options.plantBug(name)
       let found = (UInt64(1)...600).contains { seed in
         !ControlSimulation.run(seed: seed, options: options).violations.isEmpty
       }

@@ -6,8 +6,8 @@ import Testing
   /// `KEELSON_SEEDS=first-last` runs others. CI runs many more in an optimized build, which takes a
   /// tenth of the time.
   static let seeds: ClosedRange<UInt64> = {
-    let words = (ProcessInfo.processInfo.environment["KEELSON_SEEDS"] ?? "").split(separator: "-")
-    guard words.count == 2, let first = UInt64(words[0]), let last = UInt64(words[1]) else {
+    let bounds = (ProcessInfo.processInfo.environment["KEELSON_SEEDS"] ?? "").split(separator: "-")
+    guard bounds.count == 2, let first = UInt64(bounds[0]), let last = UInt64(bounds[1]) else {
       return 1...10
     }
     return first...last
@@ -77,8 +77,8 @@ import Testing
       let report = Simulation.run(seed: seed)
       sum.crashes += report.counters.crashes
       sum.stops += report.counters.stops
-      sum.answers += report.counters.answers
-      sum.unanswered += report.counters.unanswered
+      sum.responses += report.counters.responses
+      sum.unknownOutcomes += report.counters.unknownOutcomes
       sum.events += report.counters.events
       sum.checkpoints += report.counters.checkpoints
       sum.autoCompactions += report.counters.autoCompactions
@@ -90,7 +90,7 @@ import Testing
       terms += report.terms
     }
     #expect(sum.crashes > 20 && terms > 20)
-    #expect(sum.answers > 2_000 && sum.unanswered > 5 && sum.events > 2_000)
+    #expect(sum.responses > 2_000 && sum.unknownOutcomes > 5 && sum.events > 2_000)
     #expect(sum.autoCompactions > 20 && sum.compactions > 60)
     #expect(sum.checkpoints > 50 && sum.snapshots > 3 && sum.leaseEnds > 10)
     #expect(sum.replacements > 3 && sum.disasters > 3)

@@ -5,7 +5,7 @@ import Testing
 
 /// `.ci/whole` runs many more seeds, and searches for the planted bugs.
 @Suite struct `A controller's story` {
-  private struct IdleStory: Story {
+  private struct IdleScenario: ClusterScenario {
     let reconcilers: [any Reconciler] = []
     let actions = [UserAction.wait(until: "it rains") { _ in false }]
     let checkers: [any HistoryChecker] = []
@@ -16,26 +16,26 @@ import Testing
     func differences(in cluster: ControlCluster) -> [String] { ["it is dry"] }
   }
 
-  @Test(arguments: WorkloadSimulation.storyNames)
-  func `keeps every promise, and replays exactly`(story: String) {
-    let report = WorkloadSimulation.run(story: story, seed: 1)
+  @Test(arguments: WorkloadSimulation.scenarioNames)
+  func `keeps every promise, and replays exactly`(scenario: String) {
+    let report = WorkloadSimulation.run(scenario: scenario, seed: 1)
     #expect(report.violations == [])
     #expect(report.counters.faults > 0)
-    #expect(WorkloadSimulation.run(story: story, seed: 1) == report)
+    #expect(WorkloadSimulation.run(scenario: scenario, seed: 1) == report)
   }
 
   @Test func `a waiting pod's last reason is no unrest`() {
-    #expect(WorkloadSimulation.run(story: PreemptionStory.name, seed: 10691).violations == [])
+    #expect(WorkloadSimulation.run(scenario: PreemptionScenario.name, seed: 10691).violations == [])
   }
 
   @Test func `an add-on's controller waits for its custom resource definition`() {
-    #expect(WorkloadSimulation.run(story: CanaryStory.name, seed: 3379).violations == [])
+    #expect(WorkloadSimulation.run(scenario: CanaryScenario.name, seed: 3379).violations == [])
   }
 
   @Test func `fails for all that did not happen`() {
     let report = ControlSimulation.run(seed: 1, options: .init()) { _, plan in
-      (plan.faultTime, plan.settlingTime) = (.seconds(1), .seconds(10))
-      return IdleStory()
+      (plan.faultTime, plan.convergenceTimeout) = (.seconds(1), .seconds(10))
+      return IdleScenario()
     }
     #expect(
       report.violations == [

@@ -12,35 +12,36 @@ private let id = StoreCallID(1)
 /// etcd clientv3's rule: reads are repeated on Unavailable, writes only when unseen.
 @Suite struct `Repeating calls` {
   @Test func `what no member has seen is always sent again`() {
-    #expect(RetryRule.repeatable.verdict(on: refused) == .again)
-    #expect(RetryRule.onlyUnseen.verdict(on: refused) == .again)
+    #expect(RetryRule.repeatable.decision(on: refused) == .retry)
+    #expect(RetryRule.onlyIfNotSent.decision(on: refused) == .retry)
   }
 
   @Test func `a write that a member may have seen is never sent again`() {
     let failure = ConnectionFailure(endpoint: "a:1", reason: "reset")
-    #expect(RetryRule.onlyUnseen.verdict(on: reset) == .fail(.outcomeUnknown(failure)))
-    #expect(RetryRule.onlyUnseen.verdict(on: .deadline) == .fail(.timedOut(cause: nil)))
+    #expect(RetryRule.onlyIfNotSent.decision(on: reset) == .fail(.outcomeUnknown(failure)))
+    #expect(RetryRule.onlyIfNotSent.decision(on: .deadline) == .fail(.timedOut(cause: nil)))
     for status in [EtcdStatus.noLeader, .leaderChanged, .timedOut, .stopped] {
-      #expect(RetryRule.onlyUnseen.verdict(on: .status(status)) == .fail(.status(status)))
+      #expect(RetryRule.onlyIfNotSent.decision(on: .status(status)) == .fail(.status(status)))
     }
   }
 
   @Test func `a read goes to another member when one is unavailable, and no further otherwise`() {
-    #expect(RetryRule.repeatable.verdict(on: reset) == .again)
-    #expect(RetryRule.repeatable.verdict(on: .status(.noLeader)) == .again)
+    #expect(RetryRule.repeatable.decision(on: reset) == .retry)
+    #expect(RetryRule.repeatable.decision(on: .status(.noLeader)) == .retry)
     for status in [EtcdStatus.permissionDenied, .compacted, .tooManyRequests, .corrupt] {
-      #expect(RetryRule.repeatable.verdict(on: .status(status)) == .fail(.status(status)))
+      #expect(RetryRule.repeatable.decision(on: .status(status)) == .fail(.status(status)))
     }
   }
 
   @Test func `streams are opened anew after what stands for a broken connection`() {
-    #expect(RetryRule.stream.verdict(on: reset) == .again)
-    #expect(RetryRule.stream.verdict(on: .deadline) == .again)
-    #expect(RetryRule.stream.verdict(on: .status(.noLeader)) == .again)
+    #expect(RetryRule.stream.decision(on: reset) == .retry)
+    #expect(RetryRule.stream.decision(on: .deadline) == .retry)
+    #expect(RetryRule.stream.decision(on: .status(.noLeader)) == .retry)
     let broken = EtcdStatus(code: 13, text: "stream terminated by RST_STREAM")
-    #expect(RetryRule.stream.verdict(on: .status(broken)) == .again)
+    #expect(RetryRule.stream.decision(on: .status(broken)) == .retry)
     #expect(
-      RetryRule.stream.verdict(on: .status(.permissionDenied)) == .fail(.status(.permissionDenied)))
+      RetryRule.stream.decision(on: .status(.permissionDenied)) == .fail(.status(.permissionDenied))
+    )
   }
 
   @Test func `every endpoint is tried before the first wait, and waits stay bounded`() {
@@ -54,10 +55,10 @@ private let id = StoreCallID(1)
   @Test func `a transaction counts as a read only when no branch writes at any depth`() {
     let read = RequestOp(request: .range(RangeRequest(key: "k")))
     let write = RequestOp(request: .put(PutRequest(key: "k")))
-    #expect(TxnRequest(success: [read], failure: [read]).onlyReads)
-    #expect(!TxnRequest(success: [read], failure: [write]).onlyReads)
+    #expect(TxnRequest(success: [read], failure: [read]).isReadOnly)
+    #expect(!TxnRequest(success: [read], failure: [write]).isReadOnly)
     let nested = RequestOp(request: .txn(TxnRequest(success: [write])))
-    #expect(!TxnRequest(success: [nested]).onlyReads)
+    #expect(!TxnRequest(success: [nested]).isReadOnly)
   }
 }
 
@@ -66,75 +67,76 @@ private let id = StoreCallID(1)
   func `a write that a learner refuses goes to another endpoint, if there is one`(
     endpoints: Int
   ) throws {
-    var stage = ClientStage(endpoints: endpoints)
-    stage.take(.call(id, write))
-    let first = try #require(stage.opened.first)
-    stage.take(.answered(first.stream, .failure(.status(.notSupportedForLearner))))
-    let refusal = ClientCore.Report.answered(id, .put, .failure(.status(.notSupportedForLearner)))
-    #expect(stage.endpoints == (endpoints == 1 ? [] : [1]))
-    #expect(stage.reports == (endpoints == 1 ? [refusal] : []))
+    var harness = ClientCoreHarness(endpoints: endpoints)
+    harness.step(.call(id, write))
+    let first = try #require(harness.opened.first)
+    harness.step(.responded(first.stream, .failure(.status(.notSupportedForLearner))))
+    let rejection = ClientCore.Report.responded(
+      id, .put, .failure(.status(.notSupportedForLearner)))
+    #expect(harness.endpoints == (endpoints == 1 ? [] : [1]))
+    #expect(harness.reports == (endpoints == 1 ? [rejection] : []))
   }
 
   @Test func `a read that is lost is asked of the next member, with half of the time`() throws {
-    var stage = ClientStage()
-    stage.take(.call(id, read))
-    guard case .call(let first, endpoint: 0, .range, _, timeout: .seconds(2)) = stage.effects[0]
-    else { return #expect(Bool(false), "\(stage.effects)") }
-    stage.take(.answered(first, .failure(reset)))
-    let second = try #require(stage.opened.first)
-    #expect(stage.endpoints == [1] && stage.reports.isEmpty)
+    var harness = ClientCoreHarness()
+    harness.step(.call(id, read))
+    guard case .call(let first, endpoint: 0, .range, _, timeout: .seconds(2)) = harness.effects[0]
+    else { return #expect(Bool(false), "\(harness.effects)") }
+    harness.step(.responded(first, .failure(reset)))
+    let second = try #require(harness.opened.first)
+    #expect(harness.endpoints == [1] && harness.reports.isEmpty)
     // The old connection's answer comes too late.
-    stage.take(.answered(first, .success("old")))
-    #expect(stage.effects.isEmpty)
-    stage.take(.answered(second.stream, .success("new")))
-    #expect(stage.reports == [.answered(id, .range, .success("new"))])
-    #expect(stage.core.isIdle)
+    harness.step(.responded(first, .success("old")))
+    #expect(harness.effects.isEmpty)
+    harness.step(.responded(second.stream, .success("new")))
+    #expect(harness.reports == [.responded(id, .range, .success("new"))])
+    #expect(harness.core.isIdle)
   }
 
   @Test func `a write is sent once to a member that breaks off, then the next one is used`() throws
   {
-    var stage = ClientStage()
-    stage.take(.call(id, write))
-    let first = try #require(stage.opened.first)
-    stage.take(.answered(first.stream, .failure(reset)))
+    var harness = ClientCoreHarness()
+    harness.step(.call(id, write))
+    let first = try #require(harness.opened.first)
+    harness.step(.responded(first.stream, .failure(reset)))
     let cause = ConnectionFailure(endpoint: "a:1", reason: "reset")
-    #expect(stage.reports == [.answered(id, .put, .failure(.outcomeUnknown(cause)))])
-    stage.take(.call(StoreCallID(2), write))
-    #expect(stage.endpoints == [1])
+    #expect(harness.reports == [.responded(id, .put, .failure(.outcomeUnknown(cause)))])
+    harness.step(.call(StoreCallID(2), write))
+    #expect(harness.endpoints == [1])
   }
 
   @Test func `a write finds a member that can be reached`() throws {
-    var stage = ClientStage()
-    stage.take(.call(id, write))
+    var harness = ClientCoreHarness()
+    harness.step(.call(id, write))
     for endpoint in [1, 2, 0, 1] {
-      let last = try #require(stage.opened.first)
-      stage.take(.answered(last.stream, .failure(refused)))
-      if let wake = stage.wake { stage.wait(wake - stage.now) }
-      #expect(stage.endpoints == [endpoint])
+      let last = try #require(harness.opened.first)
+      harness.step(.responded(last.stream, .failure(refused)))
+      if let wake = harness.wake { harness.advance(wake - harness.now) }
+      #expect(harness.endpoints == [endpoint])
     }
   }
 
   @Test func `calls that fail together turn to the next member once`() throws {
-    var stage = ClientStage()
-    stage.take(.call(id, read), .call(StoreCallID(2), read))
-    let streams = stage.opened.map(\.stream)
-    stage.take(.answered(streams[0], .failure(reset)), .answered(streams[1], .failure(reset)))
-    #expect(stage.endpoints == [1, 1])
+    var harness = ClientCoreHarness()
+    harness.step(.call(id, read), .call(StoreCallID(2), read))
+    let streams = harness.opened.map(\.stream)
+    harness.step(.responded(streams[0], .failure(reset)), .responded(streams[1], .failure(reset)))
+    #expect(harness.endpoints == [1, 1])
   }
 
   @Test func `without any member a call ends in its time and tells what stood in the way`() throws {
-    var stage = ClientStage(endpoints: 1, requestTimeout: .milliseconds(100))
-    stage.take(.call(id, write))
+    var harness = ClientCoreHarness(endpoints: 1, requestTimeout: .milliseconds(100))
+    harness.step(.call(id, write))
     var attempts = 0
-    while stage.reports.isEmpty, attempts < 20 {
+    while harness.reports.isEmpty, attempts < 20 {
       attempts += 1
-      let last = try #require(stage.opened.first)
-      stage.take(.answered(last.stream, .failure(refused)))
-      if let wake = stage.wake { stage.wait(wake - stage.now) }
+      let last = try #require(harness.opened.first)
+      harness.step(.responded(last.stream, .failure(refused)))
+      if let wake = harness.wake { harness.advance(wake - harness.now) }
     }
     let cause = ConnectionFailure(endpoint: "a:1", reason: "refused")
-    #expect(stage.reports == [.answered(id, .put, .failure(.timedOut(cause: cause)))])
-    #expect(stage.now == Instant(nanoseconds: 100_000_000) && attempts < 20)
+    #expect(harness.reports == [.responded(id, .put, .failure(.timedOut(cause: cause)))])
+    #expect(harness.now == Instant(nanoseconds: 100_000_000) && attempts < 20)
     #expect(StoreError.timedOut(cause: cause).description == "context deadline exceeded")
   }
 
@@ -142,111 +144,113 @@ private let id = StoreCallID(1)
   func `a last attempt with no time to connect does not hide the earlier error`(
     first: CallFailure, reason: String
   ) throws {
-    var stage = ClientStage(requestTimeout: .seconds(2))
-    stage.take(.call(id, write))
-    stage.take(.answered(try #require(stage.opened.first).stream, .failure(first)))
-    let last = try #require(stage.opened.first)
-    stage.wait(.seconds(2))
-    stage.take(.answered(last.stream, .failure(.notConnected(to: "b:1"))))
+    var harness = ClientCoreHarness(requestTimeout: .seconds(2))
+    harness.step(.call(id, write))
+    harness.step(.responded(try #require(harness.opened.first).stream, .failure(first)))
+    let last = try #require(harness.opened.first)
+    harness.advance(.seconds(2))
+    harness.step(.responded(last.stream, .failure(.notConnected(to: "b:1"))))
     let cause = ConnectionFailure(endpoint: "a:1", reason: reason)
-    #expect(stage.reports == [.answered(id, .put, .failure(.timedOut(cause: cause)))])
+    #expect(harness.reports == [.responded(id, .put, .failure(.timedOut(cause: cause)))])
   }
 
   @Test func `a cancelled call ends its stream and is not heard of again`() throws {
-    var stage = ClientStage()
-    stage.take(.call(id, read))
-    let stream = try #require(stage.opened.first).stream
-    stage.take(.cancelCall(id))
-    #expect(stage.cancelled == [stream] && stage.reports.isEmpty)
-    stage.take(.answered(stream, .success("late")))
-    #expect(stage.effects.isEmpty)
+    var harness = ClientCoreHarness()
+    harness.step(.call(id, read))
+    let stream = try #require(harness.opened.first).stream
+    harness.step(.cancelCall(id))
+    #expect(harness.cancelled == [stream] && harness.reports.isEmpty)
+    harness.step(.responded(stream, .success("late")))
+    #expect(harness.effects.isEmpty)
   }
 
   @Test func `a closed client ends what is under way and refuses the rest`() {
-    var stage = ClientStage()
+    var harness = ClientCoreHarness()
     let watch = StoreWatchID(7)
-    stage.take(.call(id, read), .watch(watch, WatchCreateRequest(key: "k")))
-    stage.take(.close)
-    #expect(stage.cancelled.count == 2)
+    harness.step(.call(id, read), .watch(watch, WatchCreateRequest(key: "k")))
+    harness.step(.close)
+    #expect(harness.cancelled.count == 2)
     let ends: [ClientCore.Report] = [
-      .answered(id, .range, .failure(.cancelled)), .delivered(watch, .failure(.cancelled)),
+      .responded(id, .range, .failure(.cancelled)), .delivered(watch, .failure(.cancelled)),
     ]
-    #expect(stage.reports == ends)
-    stage.take(.call(id, read), .watch(watch, WatchCreateRequest(key: "k")))
-    #expect(stage.reports == ends && stage.opened.isEmpty)
+    #expect(harness.reports == ends)
+    harness.step(.call(id, read), .watch(watch, WatchCreateRequest(key: "k")))
+    #expect(harness.reports == ends && harness.opened.isEmpty)
   }
 }
 
 @Suite struct `Keeping a lease alive` {
-  private func answer(_ ttl: Int64) -> Result<Bytes, CallFailure> {
+  private func response(_ ttl: Int64) -> Result<Bytes, CallFailure> {
     .success(LeaseKeepAliveResponse(id: 7, ttl: ttl).encoded)
   }
 
   @Test func `it is renewed each third of its time, at whichever member answers`() throws {
-    var stage = ClientStage()
-    stage.take(.keepAlive(id, lease: 7))
-    #expect(stage.sent == [LeaseKeepAliveRequest(id: 7).encoded])
-    let first = try #require(stage.opened.first).stream
+    var harness = ClientCoreHarness()
+    harness.step(.keepAlive(id, lease: 7))
+    #expect(harness.sent == [LeaseKeepAliveRequest(id: 7).encoded])
+    let first = try #require(harness.opened.first).stream
     // A member that is silent for two seconds is given up.
-    stage.take(.answered(first, .failure(.deadline)))
-    #expect(stage.endpoints == [1])
-    let second = try #require(stage.opened.first).stream
-    stage.take(.answered(second, answer(9)))
-    #expect(stage.reports.count == 1)
-    #expect(stage.wake == stage.now + .seconds(3))
-    stage.wait(.seconds(3))
-    #expect(stage.endpoints == [1])
+    harness.step(.responded(first, .failure(.deadline)))
+    #expect(harness.endpoints == [1])
+    let second = try #require(harness.opened.first).stream
+    harness.step(.responded(second, response(9)))
+    #expect(harness.reports.count == 1)
+    #expect(harness.wake == harness.now + .seconds(3))
+    harness.advance(.seconds(3))
+    #expect(harness.endpoints == [1])
   }
 
   @Test func `without an answer it ends with the lease, or in a call's time before the first`()
     throws
   {
     for hasRenewed in [true, false] {
-      var stage = ClientStage(endpoints: 1, requestTimeout: .seconds(4))
-      stage.take(.keepAlive(id, lease: 7))
+      var harness = ClientCoreHarness(endpoints: 1, requestTimeout: .seconds(4))
+      harness.step(.keepAlive(id, lease: 7))
       if hasRenewed {
-        stage.take(.answered(try #require(stage.opened.first).stream, answer(6)))
-        stage.wait(.seconds(2))
+        harness.step(.responded(try #require(harness.opened.first).stream, response(6)))
+        harness.advance(.seconds(2))
       }
-      while stage.reports.isEmpty, stage.now < Instant(nanoseconds: 60_000_000_000) {
-        let last = try #require(stage.opened.first)
-        stage.take(.answered(last.stream, .failure(refused)))
-        if let wake = stage.wake { stage.wait(wake - stage.now) }
+      while harness.reports.isEmpty, harness.now < Instant(nanoseconds: 60_000_000_000) {
+        let last = try #require(harness.opened.first)
+        harness.step(.responded(last.stream, .failure(refused)))
+        if let wake = harness.wake { harness.advance(wake - harness.now) }
       }
       let cause = ConnectionFailure(endpoint: "a:1", reason: "refused")
       let end = hasRenewed ? StoreError.leaseExpired : .timedOut(cause: cause)
-      #expect(stage.reports == [.answered(id, .leaseKeepAlive, .failure(end))])
-      #expect(stage.now == Instant(nanoseconds: hasRenewed ? 6_000_000_000 : 4_000_000_000))
+      #expect(harness.reports == [.responded(id, .leaseKeepAlive, .failure(end))])
+      #expect(harness.now == Instant(nanoseconds: hasRenewed ? 6_000_000_000 : 4_000_000_000))
     }
   }
 
   @Test(arguments: [100, 1900, 2500, 3500])
   func `it survives when every write takes this many milliseconds`(milliseconds: Int) throws {
     let latency = Duration.milliseconds(milliseconds)
-    var stage = ClientStage()
-    stage.take(.keepAlive(id, lease: 7))
-    stage.take(.answered(try #require(stage.opened.first).stream, answer(10)))
+    var harness = ClientCoreHarness()
+    harness.step(.keepAlive(id, lease: 7))
+    harness.step(.responded(try #require(harness.opened.first).stream, response(10)))
     var renewals = 0
     while renewals < 5 {
-      if stage.opened.isEmpty { stage.wait(try #require(stage.wake) - stage.now) }
-      let (stream, timeout) = (try #require(stage.opened.first).stream, try #require(stage.timeout))
-      stage.wait(min(latency, timeout))
-      stage.take(.answered(stream, latency < timeout ? answer(10) : .failure(.deadline)))
+      if harness.opened.isEmpty { harness.advance(try #require(harness.wake) - harness.now) }
+      let (stream, timeout) = (
+        try #require(harness.opened.first).stream, try #require(harness.timeout)
+      )
+      harness.advance(min(latency, timeout))
+      harness.step(.responded(stream, latency < timeout ? response(10) : .failure(.deadline)))
       if latency < timeout { renewals += 1 }
     }
     // Once writes are fast again, a member that hangs is left after two seconds.
-    stage.wait(.seconds(4))
-    stage.take(.answered(try #require(stage.opened.first).stream, answer(10)))
-    stage.wait(.seconds(4))
-    #expect(stage.timeout == .seconds(2))
+    harness.advance(.seconds(4))
+    harness.step(.responded(try #require(harness.opened.first).stream, response(10)))
+    harness.advance(.seconds(4))
+    #expect(harness.timeout == .seconds(2))
   }
 
   @Test func `a lease that is gone ends the renewals`() throws {
-    var stage = ClientStage()
-    stage.take(.keepAlive(id, lease: 7))
-    let stream = try #require(stage.opened.first).stream
-    stage.take(.answered(stream, answer(0)))
-    #expect(stage.reports == [.answered(id, .leaseKeepAlive, .failure(.leaseExpired))])
-    #expect(stage.core.isIdle)
+    var harness = ClientCoreHarness()
+    harness.step(.keepAlive(id, lease: 7))
+    let stream = try #require(harness.opened.first).stream
+    harness.step(.responded(stream, response(0)))
+    #expect(harness.reports == [.responded(id, .leaseKeepAlive, .failure(.leaseExpired))])
+    #expect(harness.core.isIdle)
   }
 }

@@ -12,17 +12,17 @@ private let id = StoreCallID(1)
 
 @Suite struct `What a component hears` {
   /// How the component's call ends when its only member answers so.
-  private func answer(
+  private func event(
     to call: StoreCall, _ result: Result<Bytes, CallFailure>
   ) throws -> StoreEvent {
-    var stage = ClientStage(endpoints: 1)
-    stage.take(ClientCore.Event(.call(id, call)))
-    stage.take(.answered(try #require(stage.opened.first).stream, result))
-    return StoreEvent(try #require(stage.reports.first))
+    var harness = ClientCoreHarness(endpoints: 1)
+    harness.step(ClientCore.Event(.call(id, call)))
+    harness.step(.responded(try #require(harness.opened.first).stream, result))
+    return StoreEvent(try #require(harness.reports.first))
   }
 
   @Test func `each call is answered in its own kind`() throws {
-    let answers: [(StoreCall, Bytes, StoreResult)] = [
+    let cases: [(StoreCall, Bytes, StoreResult)] = [
       (
         .range(RangeRequest(key: "k")), RangeResponse(count: 3).encoded,
         .range(RangeResponse(count: 3))
@@ -38,25 +38,25 @@ private let id = StoreCallID(1)
         .leaseKeepAlive(ttlSeconds: 0)
       ),
     ]
-    for (call, bytes, wanted) in answers {
-      #expect(try answer(to: call, .success(bytes)) == .answered(id, wanted))
+    for (call, bytes, expected) in cases {
+      #expect(try event(to: call, .success(bytes)) == .completed(id, expected))
     }
   }
 
   /// What may have been handed on to the store's leader is unknown; what was refused before is not.
   @Test(arguments: [
-    (CallFailure.status(.noSpace), StoreResult.refused(.noSpace)),
-    (.status(.permissionDenied), .refused(.permissionDenied)),
-    (.status(.tooManyRequests), .refused(.tooManyRequests)),
-    (.status(.leaseNotFound), .refused(.leaseNotFound)),
+    (CallFailure.status(.noSpace), StoreResult.rejected(.noSpace)),
+    (.status(.permissionDenied), .rejected(.permissionDenied)),
+    (.status(.tooManyRequests), .rejected(.tooManyRequests)),
+    (.status(.leaseNotFound), .rejected(.leaseNotFound)),
     (.status(.leaderChanged), .unknown), (.status(.timedOut), .unknown),
     (.status(.stopped), .unknown), (.status(.deadlineExceeded), .unknown),
     (reset, .unknown), (.deadline, .unknown),
   ])
   func `a write that fails is refused or its outcome unknown`(
-    failure: CallFailure, wanted: StoreResult
+    failure: CallFailure, expected: StoreResult
   ) throws {
-    #expect(try answer(to: .txn(write), .failure(failure)) == .answered(id, wanted))
+    #expect(try event(to: .txn(write), .failure(failure)) == .completed(id, expected))
   }
 
   @Test func `deliveries name the last revision that they complete`() {

@@ -40,9 +40,9 @@ import Testing
   }
 
   @Test func `numbers that are none are explained as strconv does`() {
-    #expect(GoText.parseComplaint("zz") == #"strconv.ParseInt: parsing "zz": invalid syntax"#)
+    #expect(GoText.parseIntError("zz") == #"strconv.ParseInt: parsing "zz": invalid syntax"#)
     #expect(
-      GoText.parseComplaint("99999999999999999999")
+      GoText.parseIntError("99999999999999999999")
         == #"strconv.ParseInt: parsing "99999999999999999999": value out of range"#)
   }
 }
@@ -76,7 +76,7 @@ import Testing
     var script = TransactionScript()
     for line in ["mod(\"a\") > \"0\"", "", "put b 1", "  ", "get b", ""] {
       #expect(script.section != nil)
-      try script.take(line: line)
+      try script.append(line: line)
     }
     #expect(script.section == nil)
     #expect(
@@ -114,7 +114,7 @@ import Testing
       let line = (0..<count).compactMap { _ in pieces.randomElement(using: &random) }.joined()
       var script = TransactionScript()
       for text in [line, "", line] {
-        do { try script.take(line: text) } catch { break }
+        do { try script.append(line: text) } catch { break }
       }
     }
   }
@@ -178,19 +178,19 @@ private final class RecordedConsole: Sendable {
 }
 
 @Suite struct `Verbs` {
-  private func answering(_ response: some ProtobufMessage) -> ScriptedMembers {
+  private func responding(_ response: some ProtobufMessage) -> ScriptedMembers {
     ScriptedMembers(["127.0.0.1:12379": .init(calls: [.success(response.encoded)])])
   }
 
   @Test func `documents are laid out on a terminal and untouched elsewhere`() throws {
     let response = RangeResponse(kvs: [KeyValue(key: "k", value: "{\"a\":[1]}")], count: 1)
-    let piped = RecordedConsole(answering(response))
+    let piped = RecordedConsole(responding(response))
     #expect(try piped.run("get k") == 0)
     #expect(piped.output == "k\n{\"a\":[1]}\n")
-    let terminal = RecordedConsole(answering(response), isTerminal: true)
+    let terminal = RecordedConsole(responding(response), isTerminal: true)
     #expect(try terminal.run("get k") == 0)
     #expect(terminal.output == "k\n{\n  \"a\": [\n    1\n  ]\n}\n")
-    let hex = RecordedConsole(answering(response), isTerminal: true)
+    let hex = RecordedConsole(responding(response), isTerminal: true)
     #expect(try hex.run("get k --hex") == 0)
     #expect(hex.output.hasPrefix("\\x6b\n\\x7b"))
   }
@@ -206,7 +206,7 @@ private final class RecordedConsole: Sendable {
   }
 
   @Test func `the environment cannot widen what a verb does`() throws {
-    let members = answering(DeleteRangeResponse(deleted: 1))
+    let members = responding(DeleteRangeResponse(deleted: 1))
     let console = RecordedConsole(members, environment: ["KEELSON_PREFIX": "true"])
     #expect(try console.run("del k --write-out=json") == 0)
     #expect(console.output == "{\"deleted\":1}\n")
@@ -239,14 +239,14 @@ private final class RecordedConsole: Sendable {
 
   @Test func `flags before the verb move behind it`() {
     #expect(
-      StoreCommand.verbFirst(["--endpoints", "x:1", "--hex", "-w=json", "lease", "list", "a"])
+      StoreCommand.subcommandFirst(["--endpoints", "x:1", "--hex", "-w=json", "lease", "list", "a"])
         == ["lease", "list", "--endpoints", "x:1", "--hex", "-w=json", "a"])
-    #expect(StoreCommand.verbFirst(["get", "-w", "json"]) == ["get", "-w", "json"])
+    #expect(StoreCommand.subcommandFirst(["get", "-w", "json"]) == ["get", "-w", "json"])
     #expect(
-      StoreCommand.verbFirst(["-w", "table", "endpoint", "--cluster", "status"])
+      StoreCommand.subcommandFirst(["-w", "table", "endpoint", "--cluster", "status"])
         == ["endpoint", "status", "-w", "table", "--cluster"])
-    #expect(StoreCommand.verbFirst(["--help"]) == ["--help"])
-    #expect(StoreCommand.verbFirst(["--cert"]) == ["--cert"])
+    #expect(StoreCommand.subcommandFirst(["--help"]) == ["--help"])
+    #expect(StoreCommand.subcommandFirst(["--cert"]) == ["--cert"])
   }
 
   @Test func `every verb has its flags and tells them`() throws {
@@ -278,7 +278,7 @@ private final class RecordedConsole: Sendable {
     ])
     let response = RangeResponse(
       kvs: actual.kvs + desired.kvs + [KeyValue(key: "/nodes/n1/heartbeat")])
-    let console = RecordedConsole(answering(response))
+    let console = RecordedConsole(responding(response))
     #expect(try console.run("diff n1") == 0)
     #expect(
       console.output == """

@@ -31,7 +31,7 @@ final class ScriptedMembers: Sendable {
   /// cancel`, `endpoint pause` and `endpoint resume` for what a stream is told.
   var log: [String] { state.withLock(\.log) }
 
-  func note(_ line: String) { state.withLock { $0.log.append(line) } }
+  func record(_ line: String) { state.withLock { $0.log.append(line) } }
 
   /// A client of these members, which uses `loop`.
   func client(
@@ -40,7 +40,7 @@ final class ScriptedMembers: Sendable {
   ) -> StoreClient {
     StoreClient(
       endpoints: endpoints, credentials: credentials, options: options,
-      connector: ScriptedConnector(members: self, loop: loop), first: 0, loop: loop)
+      connector: ScriptedConnector(members: self, loop: loop), initialEndpoint: 0, loop: loop)
   }
 
   fileprivate func nextCall(_ endpoint: String) -> Result<Bytes, CallFailure>? {
@@ -63,7 +63,7 @@ private struct ScriptedConnector: MemberConnector {
   let loop: EventLoop
 
   func connect(to endpoint: StoreEndpoint) throws(CallFailure) -> any MemberConnection {
-    members.note("\(endpoint.text) dial")
+    members.record("\(endpoint.text) dial")
     return ScriptedConnection(members: members, endpoint: endpoint.text, loop: loop)
   }
 }
@@ -83,11 +83,11 @@ private final class ScriptedConnection: MemberConnection {
     _ method: MethodPath, _ request: Bytes, token: String?, timeout: Duration,
     completion: @escaping (Result<Bytes, CallFailure>) -> Void
   ) -> any MemberStream {
-    members.note("\(endpoint) \(method)" + (token.map { " token=\($0)" } ?? ""))
+    members.record("\(endpoint) \(method)" + (token.map { " token=\($0)" } ?? ""))
     let stream = ScriptedStream(members: members, endpoint: endpoint)
-    let answer = members.nextCall(endpoint) ?? .failure(lost)
+    let result = members.nextCall(endpoint) ?? .failure(lost)
     // Handlers never run within the verb that was given them.
-    loop.submitLocally { if !stream.isCancelled { completion(answer) } }
+    loop.submitLocally { if !stream.isCancelled { completion(result) } }
     return stream
   }
 
@@ -95,7 +95,7 @@ private final class ScriptedConnection: MemberConnection {
     _ method: MethodPath, _ first: Bytes, token: String?,
     handler: @escaping (StreamEvent) -> Void
   ) -> any MemberStream {
-    members.note("\(endpoint) \(method)" + (token.map { " token=\($0)" } ?? ""))
+    members.record("\(endpoint) \(method)" + (token.map { " token=\($0)" } ?? ""))
     let stream = ScriptedStream(members: members, endpoint: endpoint)
     let messages = members.nextStream(endpoint)
     loop.submitLocally { [lost] in
@@ -120,12 +120,12 @@ private final class ScriptedStream: MemberStream {
     self.endpoint = endpoint
   }
 
-  func send(_ message: Bytes) { members.note("\(endpoint) send") }
-  func pause() { members.note("\(endpoint) pause") }
-  func resume() { members.note("\(endpoint) resume") }
+  func send(_ message: Bytes) { members.record("\(endpoint) send") }
+  func pause() { members.record("\(endpoint) pause") }
+  func resume() { members.record("\(endpoint) resume") }
 
   func cancel() {
     isCancelled = true
-    members.note("\(endpoint) cancel")
+    members.record("\(endpoint) cancel")
   }
 }

@@ -63,16 +63,16 @@ private func change(_ key: Bytes, at revision: Int64) -> Bytes {
     let members = ScriptedMembers([endpoint: .init(streams: [[created(1), change("k", at: 2)]])])
     let client = try client(members, loop)
     try loop.runBlocking {
-      let hasHeard = Mutex(false)
+      let hasReceived = Mutex(false)
       let reading = Task {
         var count = 0
         for try await _ in client.watch(WatchCreateRequest(key: "k")) {
           count += 1
-          hasHeard.withLock { $0 = true }
+          hasReceived.withLock { $0 = true }
         }
         return count
       }
-      while !hasHeard.withLock({ $0 }) { await Task.yield() }
+      while !hasReceived.withLock({ $0 }) { await Task.yield() }
       reading.cancel()
       let count = try await reading.value
       #expect(count == 1)
@@ -116,10 +116,10 @@ private func change(_ key: Bytes, at revision: Int64) -> Bytes {
 
   @Test func `hears its answers on the loop, and nothing once it is closed`() throws {
     let loop = try EventLoop()
-    let answers = (1...3).map {
+    let responses = (1...3).map {
       Result<Bytes, CallFailure>.success(RangeResponse(count: $0).encoded)
     }
-    let members = ScriptedMembers([endpoint: .init(calls: answers)])
+    let members = ScriptedMembers([endpoint: .init(calls: responses)])
     var events: [StoreEvent] = []
     let caller = StoreCaller(client: try client(members, loop)) { events.append($0) }
     caller.perform(.call(StoreCallID(1), range))
@@ -129,7 +129,7 @@ private func change(_ key: Bytes, at revision: Int64) -> Bytes {
     #expect(
       events
         == (1...2).map {
-          .answered(StoreCallID(UInt64($0)), .range(RangeResponse(count: $0)))
+          .completed(StoreCallID(UInt64($0)), .range(RangeResponse(count: $0)))
         })
     caller.perform(.call(StoreCallID(3), range))
     #expect(loop.run(atMost: .seconds(10)) { members.log.count == 4 })

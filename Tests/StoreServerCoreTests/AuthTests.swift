@@ -14,18 +14,18 @@ import Testing
     let old = NodeID(0x1003)
     let cluster = try TestCluster(3) { if $0.id == old { $0.format = 2 } }
     _ = try cluster.awaitLeader()
-    cluster.pass(.seconds(1))
+    cluster.advance(.seconds(1))
     #expect(cluster.status(.roleAdd, AuthRoleAddRequest(name: "r")) == .notCapable)
     try cluster.kill(old)
-    try cluster.node(old).configuration.format = Command.Kind.newestFormat
+    try cluster.node(old).configuration.format = KVCommand.Kind.newestFormat
     try cluster.start(old)
-    cluster.pass(.seconds(5))
+    cluster.advance(.seconds(5))
     #expect(cluster.status(.roleAdd, AuthRoleAddRequest(name: "r")) == .ok)
   }
 
   @Test func `can be added as soon as a new cluster starts`() throws {
     let cluster = try TestCluster()
-    cluster.pass(until: { cluster.leader != nil }, "a leader", settling: 1)
+    cluster.advance(until: { cluster.leader != nil }, "a leader", settling: 1)
     #expect(cluster.status(.roleAdd, AuthRoleAddRequest(name: "r")) == .ok)
   }
 
@@ -33,7 +33,7 @@ import Testing
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     var sent = Bytes()
-    cluster.watchEffect = { _, effect in
+    cluster.onEffect = { _, effect in
       if case .send(let frame, _) = effect { sent = Bytes(joining: [sent] + frame) }
     }
     let put = PutRequest(key: "the-key")
@@ -44,9 +44,9 @@ import Testing
   @Test func `put only the hash of a password into the log`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
-    cluster.pass(.seconds(1))
+    cluster.advance(.seconds(1))
     var sent = Bytes()
-    cluster.watchEffect = { _, effect in
+    cluster.onEffect = { _, effect in
       if case .send(let frame, _) = effect { sent = Bytes(joining: [sent] + frame) }
     }
     let origin = cluster.send(leader, .userAdd, AuthUserAddRequest(name: "u", password: "hunter2"))
@@ -55,7 +55,7 @@ import Testing
     #expect(job.password == "hunter2")
     cluster.step(leader, .client(try #require(job.request(with: "$2a$hash"))))
     cluster.settle()
-    #expect(cluster.answers[origin]?.end == .ok)
+    #expect(cluster.responses[origin]?.end == .ok)
     #expect(sent.text.contains(Base64.encode("$2a$hash")) && !sent.text.contains("hunter2"))
   }
 
@@ -71,7 +71,7 @@ import Testing
     let cluster = try TestCluster.withUsers()
     try cluster.kill(cluster.ids[1])
     try cluster.start(cluster.ids[1])
-    cluster.pass(.seconds(3))
+    cluster.advance(.seconds(3))
     #expect(
       cluster.ids.map { cluster.nodes[$0]?.member?.tokenSecret }
         == Array(repeating: Bytes("secret of \(cluster.ids[0])"), count: 3))
@@ -82,11 +82,11 @@ import Testing
     let create = WatchRequest(requestUnion: .create(WatchCreateRequest(prefix: "app/")))
     let watch = cluster.send(cluster.ids[2], .watch, create, as: app)
     #expect(cluster.status(.put, PutRequest(key: "app/seen"), as: root) == .ok)
-    cluster.pass(.milliseconds(200))
+    cluster.advance(.milliseconds(200))
     #expect(cluster.status(.roleDelete, AuthRoleDeleteRequest(role: "app"), as: root) == .ok)
     #expect(cluster.status(.put, PutRequest(key: "app/hidden"), as: root) == .ok)
-    cluster.pass(.milliseconds(200))
-    let responses: [WatchResponse] = try #require(cluster.answers[watch]).decoded()
+    cluster.advance(.milliseconds(200))
+    let responses: [WatchResponse] = try #require(cluster.responses[watch]).decoded()
     #expect(responses.flatMap(\.events).map(\.kv?.key) == ["app/seen"])
     #expect(
       responses.last?.cancelReason
@@ -98,8 +98,8 @@ import Testing
     for key in ["/election/deployment/1", "/registry/namespaces/default"] {
       #expect(cluster.status(.put, PutRequest(key: Bytes(key))) == .ok)
     }
-    let refusal = try #require(cluster.status(.authEnable, AuthEnableRequest()))
-    #expect(refusal.code == 9 && refusal.text.contains("certificate roles"))
+    let rejection = try #require(cluster.status(.authEnable, AuthEnableRequest()))
+    #expect(rejection.code == 9 && rejection.text.contains("certificate roles"))
   }
 
   @Test func `do not keep a member from seeding certificate roles`() throws {
@@ -107,7 +107,7 @@ import Testing
     try cluster.kill(cluster.ids[0])
     try cluster.node(cluster.ids[0]).configuration.certificateRoles = #"{"roles": []}"#
     try cluster.start(cluster.ids[0])
-    cluster.pass(.seconds(8))
+    cluster.advance(.seconds(8))
     let administrator = ClientIdentity(commonName: "a", organizations: ["root"])
     #expect(cluster.status(.put, PutRequest(key: "k"), as: administrator) == .ok)
   }
@@ -117,7 +117,7 @@ import Testing
       $0.limits.autoCompaction = .periodic(retention: .seconds(1))
     }
     for _ in 0..<3 { #expect(cluster.status(.put, PutRequest(key: "app/k"), as: app) == .ok) }
-    cluster.pass(
+    cluster.advance(
       until: { cluster.nodes[cluster.ids[0]]?.member?.compactRevision == 4 }, "compaction")
   }
 }
@@ -146,7 +146,7 @@ extension TestCluster {
         cluster.status(.userGrantRole, AuthUserGrantRoleRequest(user: name, role: name)) == .ok)
     }
     if enabling { #expect(cluster.status(.authEnable, AuthEnableRequest()) == .ok) }
-    cluster.pass(.milliseconds(200))
+    cluster.advance(.milliseconds(200))
     return cluster
   }
 
@@ -157,7 +157,7 @@ extension TestCluster {
   ) -> EtcdStatus? {
     let origin = send(id ?? ids[0], method, request, as: identity)
     settle()
-    pass(until: { answers[origin]?.end != nil }, "a response to \(method)")
-    return answers[origin]?.end
+    advance(until: { responses[origin]?.end != nil }, "a response to \(method)")
+    return responses[origin]?.end
   }
 }

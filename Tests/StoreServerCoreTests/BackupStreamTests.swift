@@ -14,10 +14,10 @@ import Testing
       cluster.send(id, .snapshot, SnapshotRequest()), cluster.send(id, .snapshot, SnapshotRequest())
     )
     cluster.step(id, clients: [.congested(unread)])
-    cluster.pass(.seconds(29))
-    #expect(cluster.answers[read]?.end == .ok)
-    #expect(cluster.answers[unread]?.end == nil)
-    cluster.pass(.seconds(2))
-    #expect(cluster.answers[unread]?.end == .backupNotRead)
+    cluster.advance(.seconds(29))
+    #expect(cluster.responses[read]?.end == .ok)
+    #expect(cluster.responses[unread]?.end == nil)
+    cluster.advance(.seconds(2))
+    #expect(cluster.responses[unread]?.end == .backupNotRead)
   }
 }

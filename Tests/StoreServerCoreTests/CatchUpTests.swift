@@ -16,7 +16,7 @@ import Testing
   }
 
   private func keys(_ cluster: TestCluster, _ origin: RequestOrigin) throws -> Int? {
-    let messages = cluster.answers[origin]?.messages ?? []
+    let messages = cluster.responses[origin]?.messages ?? []
     return try messages.first.map { try RangeResponse(decoding: $0).kvs.count }
   }
 
@@ -29,7 +29,7 @@ import Testing
     try cluster.start(killed)
     let origin = cluster.send(killed, .range, all)
     #expect(try keys(cluster, origin) == nil, "no leader has told it how far the cluster is")
-    cluster.pass(until: { cluster.answers[origin]?.end == .ok }, "an answer")
+    cluster.advance(until: { cluster.responses[origin]?.end == .ok }, "an answer")
     #expect(try keys(cluster, origin) == 40)
   }
 
@@ -44,10 +44,10 @@ import Testing
     try cluster.start(killed)
     let watch = WatchCreateRequest(key: Bytes([0]), rangeEnd: Bytes([0]))
     let origin = cluster.send(killed, .watch, WatchRequest(requestUnion: .create(watch)))
-    cluster.pass(until: { cluster.answers[origin] != nil }, "the watch is created")
+    cluster.advance(until: { cluster.responses[origin] != nil }, "the watch is created")
     let last = try cluster.put(leader, "new", "v")
-    cluster.pass(.milliseconds(300))
-    let responses = try #require(cluster.answers[origin]).decoded(WatchResponse.self)
+    cluster.advance(.milliseconds(300))
+    let responses = try #require(cluster.responses[origin]).decoded(WatchResponse.self)
     let revisions = responses.flatMap(\.events).compactMap(\.kv?.modRevision)
     #expect(revisions == [try #require(last.header?.revision)])
   }
@@ -61,8 +61,8 @@ import Testing
     let watch = WatchCreateRequest(key: "k")
     let origin = cluster.send(killed, .watch, WatchRequest(requestUnion: .create(watch)))
     cluster.step(killed, clients: [.closed(origin)])
-    cluster.pass(.seconds(1))
-    #expect(try cluster.figures(killed).watchers == 0)
+    cluster.advance(.seconds(1))
+    #expect(try cluster.stats(killed).watchers == 0)
   }
 
   /// Nobody would ever close what a stream that has ended had asked for.
@@ -78,9 +78,9 @@ import Testing
       let item = ClientEvent.request(origin, .watch, nil, body: body)
       cluster.step(killed, clients: [item])
     }
-    cluster.pass(.seconds(1))
-    #expect(cluster.answers[origin]?.end != nil)
-    #expect(try cluster.figures(killed).watchers == 0)
+    cluster.advance(.seconds(1))
+    #expect(cluster.responses[origin]?.end != nil)
+    #expect(try cluster.stats(killed).watchers == 0)
   }
 
   /// What a leader could not replicate lies behind what is committed, and is nobody's yet.
@@ -94,7 +94,7 @@ import Testing
     try cluster.kill(leader)
     try cluster.start(leader)
     let origin = cluster.send(leader, .range, all)
-    cluster.pass(until: { cluster.answers[origin]?.end != nil }, "an answer without a leader")
+    cluster.advance(until: { cluster.responses[origin]?.end != nil }, "an answer without a leader")
     #expect(try keys(cluster, origin) == 20)
   }
 
@@ -102,7 +102,7 @@ import Testing
   @Test func `stays silent alone where its log lacks what it had applied`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
-    cluster.pass(.seconds(1))
+    cluster.advance(.seconds(1))
     try cluster.node(leader).isDiskStalled = true
     // A quorum of the others makes it durable, and the leader answers.
     _ = try cluster.put(leader, "a", "1")
@@ -111,10 +111,10 @@ import Testing
     try cluster.node(leader).isDiskStalled = false
     try cluster.start(leader)
     let origin = cluster.send(leader, .range, all)
-    cluster.pass(.seconds(5))
-    #expect(cluster.answers[origin] == nil)
+    cluster.advance(.seconds(5))
+    #expect(cluster.responses[origin] == nil)
     for other in cluster.ids where other != leader { try cluster.start(other) }
-    cluster.pass(until: { cluster.answers[origin]?.end != nil }, "an answer with a leader")
+    cluster.advance(until: { cluster.responses[origin]?.end != nil }, "an answer with a leader")
     #expect(try keys(cluster, origin) == 1)
   }
 
@@ -127,8 +127,8 @@ import Testing
     try cluster.node(leader).isDiskStalled = false
     try cluster.start(leader)
     let origin = cluster.send(leader, .range, all)
-    cluster.pass(.seconds(8))
-    #expect(cluster.answers[origin]?.end == .timedOut)
+    cluster.advance(.seconds(8))
+    #expect(cluster.responses[origin]?.end == .timedOut)
   }
 }
 
@@ -137,10 +137,10 @@ import Testing
     let cluster = try TestCluster()
     for other in cluster.ids.dropFirst() { try cluster.kill(other) }
     let origin = cluster.send(cluster.ids[0], .status, StatusRequest())
-    cluster.pass(.seconds(5))
-    #expect(cluster.answers[origin] == nil)
-    cluster.pass(.seconds(2))
-    #expect(cluster.answers[origin]?.end == .ok)
+    cluster.advance(.seconds(5))
+    #expect(cluster.responses[origin] == nil)
+    cluster.advance(.seconds(2))
+    #expect(cluster.responses[origin]?.end == .ok)
   }
 }
 

@@ -9,7 +9,7 @@ import Testing
   @Test func `raises the term of the repaired member`() throws {
     let cluster = try TestCluster { $0.limits.checkpointLogBytes = 1 }
     let damaged = try cluster.awaitLeader()
-    let term = try cluster.figures(damaged).term
+    let term = try cluster.stats(damaged).term
     try cluster.kill(damaged)
     let leader = try cluster.awaitLeader()
     _ = try cluster.put(leader, "a", "1")
@@ -18,7 +18,7 @@ import Testing
 
     var repair = CheckpointRepair(node.configuration, peers: [leader], disk: node.disk)
     var events: [MemberEvent] = [.connected(leader)]
-    cluster.watchEffect = { id, effect in
+    cluster.onEffect = { id, effect in
       guard case .send(let frame, let peer) = effect, peer == damaged else { return }
       events.append(.received(Bytes(joining: frame), from: id))
     }
@@ -35,8 +35,8 @@ import Testing
     _ = try cluster.put(leader, "b", "2")
 
     try cluster.start(damaged)
-    #expect(try cluster.figures(damaged).term > term)
-    cluster.pass(.seconds(2))
+    #expect(try cluster.stats(damaged).term > term)
+    cluster.advance(.seconds(2))
     #expect(try cluster.value(damaged, "a") == "1")
   }
 }

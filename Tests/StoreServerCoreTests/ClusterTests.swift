@@ -13,15 +13,15 @@ import WAL
   func `has a leader without waiting for a time-out when it starts`(count: Int) throws {
     let cluster = try TestCluster(count)
     for id in cluster.ids { cluster.step(id, .started) }
-    cluster.pass(.milliseconds(300))
+    cluster.advance(.milliseconds(300))
     let leader = try #require(cluster.leader)
     guard let follower = cluster.ids.first(where: { $0 != leader }) else { return }
-    let term = try cluster.figures(leader).term
+    let term = try cluster.stats(leader).term
     try cluster.kill(follower)
     try cluster.start(follower)
     cluster.step(follower, .started)
-    cluster.pass(.seconds(2))
-    #expect(try cluster.leader == leader && cluster.figures(leader).term == term)
+    cluster.advance(.seconds(2))
+    #expect(try cluster.leader == leader && cluster.stats(leader).term == term)
   }
 
   @Test func `one member alone elects itself, writes and reads`() throws {
@@ -54,8 +54,8 @@ import WAL
   @Test func `a turn's writes are one entry and one write to the log`() throws {
     let cluster = try TestCluster(1)
     let id = try cluster.awaitLeader()
-    cluster.pass(.seconds(1))
-    let before = try cluster.figures(id).lastIndex
+    cluster.advance(.seconds(1))
+    let before = try cluster.stats(id).lastIndex
     let writes = try cluster.node(id).diskWrites
     let origins = (0..<100).map { _ in cluster.newOrigin() }
     let items = origins.enumerated().map { number, origin in
@@ -64,8 +64,8 @@ import WAL
     }
     cluster.step(id, clients: items)
     cluster.settle()
-    for origin in origins { #expect(cluster.answers[origin]?.end == .ok) }
-    #expect(try cluster.figures(id).lastIndex.value == before.value + 1)
+    for origin in origins { #expect(cluster.responses[origin]?.end == .ok) }
+    #expect(try cluster.stats(id).lastIndex.value == before.value + 1)
     #expect(try cluster.node(id).diskWrites == writes + 1)
   }
 
@@ -73,14 +73,14 @@ import WAL
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     _ = try cluster.put(leader, "a", "1")
-    cluster.pass(.seconds(1))
-    let before = try cluster.figures(leader).lastIndex
+    cluster.advance(.seconds(1))
+    let before = try cluster.stats(leader).lastIndex
     var range = RequestOp()
     range.request = .range(RangeRequest(key: "a"))
     let read: TxnResponse = try cluster.call(
       leader, .transaction, TxnRequest(compare: [], success: [range], failure: []))
     #expect(read.succeeded)
-    #expect(try cluster.figures(leader).lastIndex == before)
+    #expect(try cluster.stats(leader).lastIndex == before)
     var compare = Compare()
     compare.key = "a"
     compare.target = .value
@@ -97,8 +97,8 @@ import WAL
   @Test func `requests that etcd refuses are refused before they are proposed`() throws {
     let cluster = try TestCluster(1)
     let id = try cluster.awaitLeader()
-    cluster.pass(.seconds(1))
-    let before = try cluster.figures(id).lastIndex
+    cluster.advance(.seconds(1))
+    let before = try cluster.stats(id).lastIndex
     #expect(throws: EtcdStatus.keyNotProvided) { _ = try cluster.put(id, "", "x") }
     let big = Bytes([UInt8](repeating: 1, count: 1 << 18))
     #expect(throws: EtcdStatus.requestTooLarge) { _ = try cluster.put(id, "k", big) }
@@ -106,43 +106,43 @@ import WAL
       let _: LeaseGrantResponse = try cluster.call(
         id, .leaseGrant, LeaseGrantRequest(ttl: 9_000_000_001, id: 0))
     }
-    #expect(try cluster.figures(id).lastIndex == before)
+    #expect(try cluster.stats(id).lastIndex == before)
   }
 
   @Test func `without a leader a write ends in a timeout, 5 s and two elections later`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let follower = try #require(cluster.ids.first { $0 != leader })
-    cluster.cut = Set(cluster.ids)
-    cluster.pass(.seconds(5))
+    cluster.partitioned = Set(cluster.ids)
+    cluster.advance(.seconds(5))
     let origin = cluster.send(follower, .put, PutRequest(key: "a", value: "1"))
     let read = cluster.send(follower, .range, RangeRequest(key: "a"))
     let serializable = cluster.send(
       follower, .range, RangeRequest(key: "a", serializable: true))
     cluster.settle()
-    #expect(cluster.answers[serializable]?.end == .ok)
-    cluster.pass(.milliseconds(6900))
-    #expect(cluster.answers[origin] == nil)
-    cluster.pass(.milliseconds(200))
-    #expect(cluster.answers[origin]?.end == .timedOut)
-    #expect(cluster.answers[read]?.end == .timedOut)
+    #expect(cluster.responses[serializable]?.end == .ok)
+    cluster.advance(.milliseconds(6900))
+    #expect(cluster.responses[origin] == nil)
+    cluster.advance(.milliseconds(200))
+    #expect(cluster.responses[origin]?.end == .timedOut)
+    #expect(cluster.responses[read]?.end == .timedOut)
   }
 
   @Test func `a write that waited for a leader is proposed once there is one`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let follower = try #require(cluster.ids.first { $0 != leader })
-    cluster.cut = [leader]
-    cluster.pass(until: { (try? cluster.figures(follower).leader) != leader }, "leader lost")
+    cluster.partitioned = [leader]
+    cluster.advance(until: { (try? cluster.stats(follower).leader) != leader }, "leader lost")
     let origin = cluster.send(follower, .put, PutRequest(key: "late", value: "1"))
-    cluster.pass(until: { cluster.answers[origin]?.end == .ok }, "the write is answered")
+    cluster.advance(until: { cluster.responses[origin]?.end == .ok }, "the write is answered")
     #expect(try cluster.value(follower, "late") == "1")
   }
 
   @Test func `members that publish themselves are listed with name and URLs`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
-    cluster.pass(.seconds(1))
+    cluster.advance(.seconds(1))
     let list: MemberListResponse = try cluster.call(
       leader, .memberList, MemberListRequest(linearizable: true))
     #expect(list.members.map(\.id) == cluster.ids.map(\.value))
@@ -160,7 +160,7 @@ import WAL
       let status: StatusResponse = try cluster.call(id, .status, StatusRequest())
       #expect(status.leader == leader.value)
       #expect(status.version == "3.6.13")
-      #expect(status.raftTerm == (try cluster.figures(leader).term.value))
+      #expect(status.raftTerm == (try cluster.stats(leader).term.value))
       #expect(status.errors.isEmpty)
     }
   }
@@ -170,12 +170,12 @@ import WAL
     let leader = try cluster.awaitLeader()
     let _: LeaseGrantResponse = try cluster.call(
       leader, .leaseGrant, LeaseGrantRequest(ttl: 3600, id: 7))
-    cluster.pass(.seconds(2))
+    cluster.advance(.seconds(2))
     let before = try cluster.ids.map { try cluster.node($0).diskWrites }
-    let ranges = try cluster.ids.map { try cluster.figures($0).ranges }
-    cluster.pass(.seconds(60))
+    let ranges = try cluster.ids.map { try cluster.stats($0).ranges }
+    cluster.advance(.seconds(60))
     #expect(try cluster.ids.map { try cluster.node($0).diskWrites } == before)
-    #expect(try cluster.ids.map { try cluster.figures($0).ranges } == ranges)
+    #expect(try cluster.ids.map { try cluster.stats($0).ranges } == ranges)
   }
 
   @Test func `equal events give equal effects`() throws {
@@ -187,7 +187,7 @@ import WAL
       }
       let _: LeaseGrantResponse = try cluster.call(
         leader, .leaseGrant, LeaseGrantRequest(ttl: 3, id: 0))
-      cluster.pass(.seconds(5))
+      cluster.advance(.seconds(5))
       return cluster.trace.value
     }
     #expect(try run() == run())
@@ -196,12 +196,12 @@ import WAL
   @Test func `more requests than the bound are refused at once`() throws {
     let cluster = try TestCluster(3) { $0.limits.requestsPendingMax = 10 }
     let leader = try cluster.awaitLeader()
-    cluster.pass(.seconds(1))
-    cluster.cut = Set(cluster.ids)
+    cluster.advance(.seconds(1))
+    cluster.partitioned = Set(cluster.ids)
     let origins = (0..<12).map { _ in
       cluster.send(leader, .put, PutRequest(key: "k", value: "v"))
     }
-    let ends = origins.map { cluster.answers[$0]?.end }
+    let ends = origins.map { cluster.responses[$0]?.end }
     #expect(ends.prefix(10).allSatisfy { $0 == nil })
     #expect(ends.suffix(2).allSatisfy { $0 == .tooManyRequests })
   }

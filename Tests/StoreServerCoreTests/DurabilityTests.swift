@@ -16,7 +16,7 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
   configuration.limits.snapshotChunksInFlight = 2
   configuration.keySpace = KeySpaceConfiguration(segmentBytes: 32 << 10)
   configuration.logTailBytesMax = 4 << 10
-  configuration.logLackedBytesMax = 0
+  configuration.logCatchUpBytesMax = 0
 }
 
 @Suite struct `Members that stop and start` {
@@ -27,7 +27,7 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
     for number in 0..<50 {
       _ = try cluster.put(cluster.ids[number % 3], Bytes("k\(number)"), Bytes("v\(number)"))
     }
-    let revision = try cluster.figures(leader).revision
+    let revision = try cluster.stats(leader).revision
     for id in cluster.ids { try cluster.kill(id, losingPower: &random) }
     for id in cluster.ids { try cluster.start(id) }
     _ = try cluster.awaitLeader()
@@ -35,7 +35,7 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
       for number in 0..<50 {
         #expect(try cluster.value(id, Bytes("k\(number)")) == Bytes("v\(number)"))
       }
-      #expect(try cluster.figures(id).revision == revision)
+      #expect(try cluster.stats(id).revision == revision)
     }
   }
 
@@ -57,12 +57,12 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
       let victim = cluster.ids[random.below(3)]
       try cluster.kill(victim, losingPower: &random)
       cluster.settle()
-      cluster.pass(.seconds(random.below(3)))
-      for write in sent where cluster.answers[write.origin]?.end == .ok {
+      cluster.advance(.seconds(random.below(3)))
+      for write in sent where cluster.responses[write.origin]?.end == .ok {
         acknowledged[write.key] = write.value
       }
       try cluster.start(victim)
-      cluster.pass(.seconds(3))
+      cluster.advance(.seconds(3))
     }
     _ = try cluster.awaitLeader()
     #expect(acknowledged.count > 50)
@@ -70,8 +70,8 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
       for (key, value) in acknowledged { #expect(try cluster.value(id, key) == value) }
     }
     let hashes = try cluster.ids.map { id -> UInt32 in
-      let answer: HashKVResponse = try cluster.call(id, .hashKV, HashKVRequest())
-      return answer.hash
+      let response: HashKVResponse = try cluster.call(id, .hashKV, HashKVRequest())
+      return response.hash
     }
     #expect(Set(hashes).count == 1)
   }
@@ -88,12 +88,12 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
     let checkpoints = node.reports.filter { if case .checkpointed = $0 { true } else { false } }
     #expect(checkpoints.count >= 3)
     #expect(try node.disk.list("checkpoint").contains { $0.hasSuffix(".segment") })
-    let revision = try cluster.figures(id).revision
+    let revision = try cluster.stats(id).revision
     var random = PRNG(seed: 3)
     try cluster.kill(id, losingPower: &random)
     try cluster.start(id)
     _ = try cluster.awaitLeader()
-    #expect(try cluster.figures(id).revision == revision)
+    #expect(try cluster.stats(id).revision == revision)
     for number in 260..<300 {
       #expect(
         try cluster.value(id, Bytes("k\(number % 40)"))
@@ -109,8 +109,8 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
     let cluster = try TestCluster(3, smallCheckpoints)
     let leader = try cluster.awaitLeader()
     let behind = try #require(cluster.ids.first { $0 != leader })
-    cluster.pass(.seconds(1))
-    cluster.cut = [behind]
+    cluster.advance(.seconds(1))
+    cluster.partitioned = [behind]
     let node = try cluster.node(leader)
     var mapped = 0
     for number in 0..<400 {
@@ -127,13 +127,13 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
     }
     #expect(mapped > 5)
     #expect(node.member?.mappableSegments.isEmpty == true)
-    cluster.cut = []
+    cluster.partitioned = []
     let other = try cluster.node(behind)
-    cluster.pass(
+    cluster.advance(
       until: {
         other.reports.contains { if case .snapshotInstalled = $0 { true } else { false } }
       }, "a snapshot is installed")
-    cluster.pass(.seconds(2))
+    cluster.advance(.seconds(2))
     for number in 310..<400 {
       for id in [leader, behind] {
         let found = try cluster.get(id, Bytes("k\(number % 90)"), serializable: true).kvs.first
@@ -152,52 +152,52 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
     create.key = "watched"
     cluster.send(behind, .watch, WatchRequest(requestUnion: .create(create)), on: origin)
     cluster.settle()
-    cluster.cut = [behind]
+    cluster.partitioned = [behind]
     for number in 0..<400 {
       _ = try cluster.put(
         leader, Bytes("k\(number)"), Bytes([UInt8](repeating: UInt8(number % 251), count: 900)))
       if number % 100 == 0 { _ = try cluster.put(leader, "watched", Bytes("\(number)")) }
     }
-    cluster.cut = []
+    cluster.partitioned = []
     let node = try cluster.node(behind)
-    cluster.pass(
+    cluster.advance(
       until: {
         node.reports.contains { if case .snapshotInstalled = $0 { true } else { false } }
       }, "a snapshot is installed")
-    cluster.pass(.seconds(2))
+    cluster.advance(.seconds(2))
     for number in stride(from: 0, to: 400, by: 37) {
       let value = try cluster.get(behind, Bytes("k\(number)"), serializable: true).kvs.first?.value
       #expect(value == Bytes([UInt8](repeating: UInt8(number % 251), count: 900)))
     }
     // The watch saw every change, though the member did not apply them one by one.
-    let responses = try #require(cluster.answers[origin]).decoded(WatchResponse.self)
+    let responses = try #require(cluster.responses[origin]).decoded(WatchResponse.self)
     #expect(responses.flatMap(\.events).compactMap(\.kv?.value) == ["0", "100", "200", "300"])
     // What it installed is durable.
     var random = PRNG(seed: 5)
-    let revision = try cluster.figures(behind).revision
+    let revision = try cluster.stats(behind).revision
     try cluster.kill(behind, losingPower: &random)
     try cluster.start(behind)
-    #expect(try cluster.figures(behind).revision > 300)
-    cluster.pass(.seconds(3))
-    #expect(try cluster.figures(behind).revision == revision)
+    #expect(try cluster.stats(behind).revision > 300)
+    cluster.advance(.seconds(3))
+    #expect(try cluster.stats(behind).revision == revision)
   }
 
   @Test func `a snapshot goes on after the sender is replaced`() throws {
     let cluster = try TestCluster(3, smallCheckpoints)
     let leader = try cluster.awaitLeader()
     let behind = try #require(cluster.ids.first { $0 != leader })
-    cluster.cut = [behind]
+    cluster.partitioned = [behind]
     for number in 0..<400 {
       _ = try cluster.put(
         leader, Bytes("k\(number)"), Bytes([UInt8](repeating: UInt8(number % 251), count: 900)))
     }
-    cluster.cut = []
+    cluster.partitioned = []
     // Some frames pass, then the leader dies in the middle of the transfer.
-    cluster.pass(
+    cluster.advance(
       until: { cluster.isReceivingSnapshot(behind) }, "a snapshot is on its way", settling: 3)
     var random = PRNG(seed: 8)
     try cluster.kill(leader, losingPower: &random)
-    cluster.pass(.seconds(20))
+    cluster.advance(.seconds(20))
     #expect(
       try cluster.get(behind, "k399", serializable: true).kvs.first?.value
         == Bytes([UInt8](repeating: UInt8(399 % 251), count: 900)))
@@ -208,7 +208,7 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
   @Test func `a write that fails stops the member, and the others go on`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
-    cluster.pass(.seconds(1))
+    cluster.advance(.seconds(1))
     try cluster.node(leader).disk.operationsLeft = 1
     let origin = cluster.send(leader, .put, PutRequest(key: "a", value: "1"))
     cluster.settle()
@@ -218,22 +218,22 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
     cluster.step(leader, .tick)
     for id in cluster.ids where id != leader { cluster.step(id, .disconnected(leader)) }
     node.member = nil
-    cluster.pass(until: { cluster.leader != nil }, "another leader")
+    cluster.advance(until: { cluster.leader != nil }, "another leader")
     let other = try #require(cluster.leader)
     _ = try cluster.put(other, "b", "2")
     #expect(try cluster.value(other, "b") == "2")
     // The write was replicated before the disk was asked: its outcome may be either.
-    if cluster.answers[origin]?.end == .ok { #expect(try cluster.value(other, "a") == "1") }
+    if cluster.responses[origin]?.end == .ok { #expect(try cluster.value(other, "a") == "1") }
   }
 
   @Test func `a stalled disk holds up no other member's writes`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
-    cluster.pass(.seconds(1))
+    cluster.advance(.seconds(1))
     try cluster.node(leader).isDiskStalled = true
     let origin = cluster.send(leader, .put, PutRequest(key: "a", value: "1"))
     cluster.settle()
-    #expect(cluster.answers[origin]?.end == .ok)
+    #expect(cluster.responses[origin]?.end == .ok)
     try cluster.node(leader).isDiskStalled = false
     cluster.settle()
     #expect(try cluster.value(leader, "a") == "1")
@@ -277,7 +277,7 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
   }
 
   @Test func `one that lost its log never starts under its old name`() throws {
-    try expect(.log(.missing(folder: "wal"))) { node in
+    try expect(.log(.missing(directory: "wal"))) { node in
       for name in try node.disk.list("wal") {
         try node.disk.perform([.remove(FilePath("wal/" + name))])
       }
@@ -309,14 +309,14 @@ func smallCheckpoints(_ configuration: inout MemberConfiguration) {
   @Test func `one that was lost whole never votes under its old name`() throws {
     let cluster = try TestCluster()
     _ = try cluster.awaitLeader()
-    cluster.pass(.seconds(2))
+    cluster.advance(.seconds(2))
     var random = PRNG(seed: 2)
     let lost = cluster.ids[2]
     try cluster.kill(lost, losingPower: &random)
     let node = try cluster.node(lost)
     try node.disk.perform(node.disk.contents.keys.sorted().map { .remove(FilePath($0)) })
     try cluster.start(lost)
-    cluster.pass(.seconds(2))
+    cluster.advance(.seconds(2))
     #expect(node.stopped == .alreadyBootstrapped)
     #expect(node.reports.allSatisfy { if case .roleChanged = $0 { false } else { true } })
     // The others go on without it.

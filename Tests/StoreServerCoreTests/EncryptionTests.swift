@@ -60,7 +60,7 @@ private struct ToyKey: EncryptionKey {
       let (cluster, node) = try stopped(under: Self.keys[from])
       #expect(keysInUse(node) == [UInt64(from)])
       node.configuration.encryption = Encryption(
-        current: Self.keys[to], former: Self.keys.compactMap { $0 })
+        current: Self.keys[to], previous: Self.keys.compactMap { $0 })
       node.disk.operationsLeft = operations
       let isDone = (try? cluster.start(cluster.ids[0])) != nil
       var random = PRNG(seed: UInt64(operations))
@@ -92,7 +92,7 @@ private struct ToyKey: EncryptionKey {
     let cluster = try TestCluster { configuration in
       configuration.encryption = Encryption(current: Self.keys[number])
       (configuration.keySpace.segmentBytes, configuration.limits.checkpointLogBytes) = (1024, 4096)
-      (configuration.logTailBytesMax, configuration.logLackedBytesMax) = (0, 0)
+      (configuration.logTailBytesMax, configuration.logCatchUpBytesMax) = (0, 0)
       number += 1
     }
     let leader = try cluster.awaitLeader()
@@ -100,7 +100,7 @@ private struct ToyKey: EncryptionKey {
     try cluster.kill(late)
     for number in 0..<40 { _ = try cluster.put(leader, Bytes("k\(number)"), Self.secret) }
     try cluster.start(late)
-    cluster.pass(.seconds(1))
+    cluster.advance(.seconds(1))
     let node = try cluster.node(late)
     #expect(node.reports.contains { if case .snapshotInstalled = $0 { true } else { false } })
     #expect(try cluster.value(late, "k0") == Self.secret)

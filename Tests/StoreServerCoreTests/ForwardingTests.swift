@@ -9,8 +9,8 @@ import WAL
 @testable import StoreServerCore
 
 @Suite struct `Writes that travel to the leader` {
-  private func put(_ key: Bytes, of origin: NodeID, number: UInt64) -> Command {
-    Command(
+  private func put(_ key: Bytes, of origin: NodeID, number: UInt64) -> KVCommand {
+    KVCommand(
       kind: .put, origin: origin, request: number, identity: nil,
       body: PutRequest(key: key, value: "x").encoded)
   }
@@ -19,59 +19,59 @@ import WAL
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let follower = try #require(cluster.ids.first { $0 != leader })
-    cluster.pass(.seconds(1))
-    let before = try cluster.figures(leader).revision
+    cluster.advance(.seconds(1))
+    let before = try cluster.stats(leader).revision
     let frame = PeerFrame.forward(
-      life: 99, number: 1, term: try cluster.figures(leader).term,
+      incarnation: 99, number: 1, term: try cluster.stats(leader).term,
       commands: [put("twice", of: follower, number: 1 << 60)]
     ).encoded()
     cluster.step(leader, .received(frame, from: follower))
     cluster.step(leader, .received(frame, from: follower))
     cluster.settle()
-    #expect(try cluster.figures(leader).revision == before + 1)
+    #expect(try cluster.stats(leader).revision == before + 1)
   }
 
   @Test func `nobody forwards in another member's name`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let others = cluster.ids.filter { $0 != leader }
-    cluster.pass(.seconds(1))
-    let before = try cluster.figures(leader).revision
+    cluster.advance(.seconds(1))
+    let before = try cluster.stats(leader).revision
     let frame = PeerFrame.forward(
-      life: 99, number: 1, term: try cluster.figures(leader).term,
+      incarnation: 99, number: 1, term: try cluster.stats(leader).term,
       commands: [put("forged", of: others[0], number: 1 << 60)]
     ).encoded()
     cluster.step(leader, .received(frame, from: others[1]))
     cluster.settle()
-    #expect(try cluster.figures(leader).revision == before)
+    #expect(try cluster.stats(leader).revision == before)
   }
 
   @Test func `one that a former leader refuses is sent to the next`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let follower = try #require(cluster.ids.first { $0 != leader })
-    cluster.pass(.seconds(1))
+    cluster.advance(.seconds(1))
     // The leader has handed over, which the follower does not know yet.
     let origin = cluster.send(follower, .put, PutRequest(key: "a", value: "1"))
-    cluster.step(leader, .handOver)
-    cluster.pass(.seconds(3))
+    cluster.step(leader, .transferLeadership)
+    cluster.advance(.seconds(3))
     #expect(cluster.leader != leader)
-    #expect(cluster.answers[origin]?.end == .ok)
+    #expect(cluster.responses[origin]?.end == .ok)
     #expect(try cluster.value(follower, "a") == "1")
-    #expect(try cluster.figures(follower).proposalsPending == 0)
+    #expect(try cluster.stats(follower).proposalsPending == 0)
   }
 
   @Test func `one whose frame is lost under the same leader ends in a timeout`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let follower = try #require(cluster.ids.first { $0 != leader })
-    cluster.pass(.seconds(1))
-    cluster.cut = [follower]
+    cluster.advance(.seconds(1))
+    cluster.partitioned = [follower]
     let origin = cluster.send(follower, .put, PutRequest(key: "lost", value: "1"))
     cluster.settle()
-    cluster.cut = []
-    cluster.pass(.seconds(8))
-    #expect(cluster.answers[origin]?.end == .timedOut)
+    cluster.partitioned = []
+    cluster.advance(.seconds(8))
+    #expect(cluster.responses[origin]?.end == .timedOut)
     #expect(try cluster.value(leader, "lost") == nil)
   }
 
@@ -80,8 +80,8 @@ import WAL
     let leader = try cluster.awaitLeader()
     let others = cluster.ids.filter { $0 != leader }
     var random = PRNG(seed: 11)
-    cluster.pass(.seconds(1))
-    let before = try cluster.figures(others[0]).revision
+    cluster.advance(.seconds(1))
+    let before = try cluster.stats(others[0]).revision
     // Some reach the leader and its log, some only the wire.
     try cluster.node(leader).isDiskStalled = true
     let origins = (0..<8).map { number in
@@ -89,51 +89,51 @@ import WAL
     }
     cluster.settle(rounds: 1)
     try cluster.kill(leader, losingPower: &random)
-    cluster.pass(.seconds(4))
-    for origin in origins { #expect(cluster.answers[origin]?.end == .ok) }
-    #expect(try cluster.figures(others[0]).revision == before + 8)
+    cluster.advance(.seconds(4))
+    for origin in origins { #expect(cluster.responses[origin]?.end == .ok) }
+    #expect(try cluster.stats(others[0]).revision == before + 8)
   }
 
   @Test func `a leader that was cut off proposes its writes anew, once, through the next`() throws {
     let cluster = try TestCluster()
     let leader = try cluster.awaitLeader()
     let other = try #require(cluster.ids.first { $0 != leader })
-    cluster.pass(.seconds(1))
-    let before = try cluster.figures(leader).revision
-    cluster.cut = [leader]
+    cluster.advance(.seconds(1))
+    let before = try cluster.stats(leader).revision
+    cluster.partitioned = [leader]
     let origin = cluster.send(leader, .put, PutRequest(key: "a", value: "1"))
-    cluster.pass(.seconds(4))
-    #expect(cluster.answers[origin] == nil)
-    cluster.cut = []
-    cluster.pass(.seconds(2))
-    #expect(cluster.answers[origin]?.end == .ok)
+    cluster.advance(.seconds(4))
+    #expect(cluster.responses[origin] == nil)
+    cluster.partitioned = []
+    cluster.advance(.seconds(2))
+    #expect(cluster.responses[origin]?.end == .ok)
     #expect(try cluster.value(other, "a") == "1")
-    #expect(try cluster.figures(other).revision == before + 1)
+    #expect(try cluster.stats(other).revision == before + 1)
   }
 
   @Test func `a late refusal of an earlier term repeats nothing`() throws {
     let instant = Instant(nanoseconds: 1)
     var pending = PendingWrites(firstNumber: 1 << 32)
-    let number = pending.add(.own, deadline: instant)
+    let number = pending.add(.system, deadline: instant)
     let command = put("a", of: NodeID(1), number: number)
     pending.setSent(command, in: Term(1))
-    let early = pending.takeLost(before: Term(1))
+    let early = pending.reclaimLost(before: Term(1))
     #expect(early.isEmpty)
-    let lost = pending.takeLost(before: Term(2))
+    let lost = pending.reclaimLost(before: Term(2))
     #expect(lost == [command])
     pending.setSent(command, in: Term(2))
-    let late = pending.takeRefused(number, in: Term(1))
+    let late = pending.reclaimRejected(number, in: Term(1))
     #expect(late == nil)
-    let refused = pending.takeRefused(number, in: Term(2))
+    let refused = pending.reclaimRejected(number, in: Term(2))
     #expect(refused == command)
   }
 
   @Test func `what a snapshot may have brought is not proposed anew`() throws {
     var pending = PendingWrites(firstNumber: 7)
-    let number = pending.add(.own, deadline: Instant(nanoseconds: 1))
+    let number = pending.add(.system, deadline: Instant(nanoseconds: 1))
     pending.setSent(put("a", of: NodeID(1), number: number), in: Term(1))
     pending.forgetSent()
-    let lost = pending.takeLost(before: Term(9))
+    let lost = pending.reclaimLost(before: Term(9))
     #expect(lost.isEmpty)
     #expect(pending.contains(number))
   }
@@ -148,17 +148,17 @@ import WAL
     try cluster.start(follower)
     // What the new life asks is answered with its own revision, though the log is applied anew.
     let origin = cluster.send(follower, .put, PutRequest(key: "new", value: "2"))
-    cluster.pass(.seconds(2))
-    let answers = try #require(cluster.answers[origin]).decoded(PutResponse.self)
+    cluster.advance(.seconds(2))
+    let responses = try #require(cluster.responses[origin]).decoded(PutResponse.self)
     let revision = try cluster.get(leader, "new").kvs.first?.modRevision
-    #expect(answers.map(\.header?.revision) == [revision])
+    #expect(responses.map(\.header?.revision) == [revision])
   }
 
   @Test func `a snapshot arrives while compactions rewrite what it names`() throws {
     let cluster = try TestCluster(3, smallCheckpoints)
     let leader = try cluster.awaitLeader()
     let behind = try #require(cluster.ids.first { $0 != leader })
-    cluster.cut = [behind]
+    cluster.partitioned = [behind]
     func fill(_ from: Int) throws {
       for number in from..<from + 300 {
         _ = try cluster.put(
@@ -166,21 +166,21 @@ import WAL
           Bytes([UInt8](repeating: UInt8(number % 251), count: 900)))
       }
       var compact = CompactionRequest()
-      compact.revision = try cluster.figures(leader).revision
+      compact.revision = try cluster.stats(leader).revision
       let _: CompactionResponse = try cluster.call(leader, .compact, compact)
       cluster.settle()
     }
     try fill(0)
-    cluster.cut = []
-    cluster.pass(.milliseconds(300), settling: 4)
+    cluster.partitioned = []
+    cluster.advance(.milliseconds(300), settling: 4)
     try fill(300)
-    cluster.pass(.seconds(10))
+    cluster.advance(.seconds(10))
     let hashes = try cluster.ids.map { id -> UInt32 in
-      let answer: HashKVResponse = try cluster.call(id, .hashKV, HashKVRequest())
-      return answer.hash
+      let response: HashKVResponse = try cluster.call(id, .hashKV, HashKVRequest())
+      return response.hash
     }
     #expect(Set(hashes).count == 1)
-    #expect(try cluster.figures(behind).revision == cluster.figures(leader).revision)
+    #expect(try cluster.stats(behind).revision == cluster.stats(leader).revision)
   }
 
   @Test func `the hash of the whole state is one for all members, and leases count`() throws {
@@ -190,18 +190,18 @@ import WAL
       cluster.settle()
       return Set(
         try cluster.ids.map { id in
-          let answer: HashResponse = try cluster.call(id, .hash, HashRequest())
-          #expect(answer.header?.memberID == id.value)
-          return answer.hash
+          let response: HashResponse = try cluster.call(id, .hash, HashRequest())
+          #expect(response.header?.memberID == id.value)
+          return response.hash
         })
     }
     _ = try cluster.put(leader, "a", "1")
-    cluster.pass(.seconds(1))
+    cluster.advance(.seconds(1))
     let first = try hashes()
     #expect(first.count == 1)
     let _: LeaseGrantResponse = try cluster.call(
       leader, .leaseGrant, LeaseGrantRequest(ttl: 600, id: 7))
-    cluster.pass(.seconds(1))
+    cluster.advance(.seconds(1))
     let second = try hashes()
     #expect(second.count == 1 && second != first)
   }

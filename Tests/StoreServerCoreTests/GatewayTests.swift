@@ -154,9 +154,9 @@ import Testing
         RangeResponse(kvs: [pairs[1]]), RangeResponse(kvs: [pairs[2]], count: count),
       ].map(\.encoded)
       var encoder = GatewayResponseEncoder(try route("/v3/kv/range"))
-      let whole = try encoder.encode(Bytes(joining: parts))
+      let complete = try encoder.encode(Bytes(joining: parts))
       let chunks = try parts.map { try encoder.encode(part: $0) }
-      #expect(Bytes(joining: chunks + [encoder.ending]) == whole)
+      #expect(Bytes(joining: chunks + [encoder.ending]) == complete)
     }
   }
 
@@ -166,13 +166,13 @@ import Testing
     var mutated = bytes.array
     let syntax = Array(#"{}[]",:\u0189-.eE=n "#.utf8)
     for _ in 0...random.below(3) where !mutated.isEmpty {
-      let place = random.below(mutated.count)
+      let index = random.below(mutated.count)
       switch random.below(5) {
-      case 0: mutated[place] = UInt8(random.below(256))
-      case 1: mutated.insert(syntax[random.below(syntax.count)], at: place)
-      case 2: mutated.remove(at: place)
-      case 3: mutated.insert(contentsOf: mutated[random.below(place + 1)..<place], at: place)
-      default: mutated.removeLast(mutated.count - place)
+      case 0: mutated[index] = UInt8(random.below(256))
+      case 1: mutated.insert(syntax[random.below(syntax.count)], at: index)
+      case 2: mutated.remove(at: index)
+      case 3: mutated.insert(contentsOf: mutated[random.below(index + 1)..<index], at: index)
+      default: mutated.removeLast(mutated.count - index)
       }
     }
     return Bytes(mutated)

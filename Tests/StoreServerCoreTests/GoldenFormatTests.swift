@@ -35,29 +35,30 @@ import WAL
     (
       "forward",
       .forward(
-        life: 6, number: 7, term: Term(8),
+        incarnation: 6, number: 7, term: Term(8),
         commands: [
-          Command(
+          KVCommand(
             kind: .put, origin: NodeID(1), request: 9,
             identity: ClientIdentity(commonName: "n1", organizations: ["node"]), body: "body")
         ])
     ),
-    ("refused", .refused(term: Term(8), requests: [1, 2])),
+    ("refused", .forwardRejected(term: Term(8), requests: [1, 2])),
     ("fetch", .fetch(snapshot: LogIndex(11), file: "1-2-3.segment", offset: 300)),
     (
       "chunk",
       .chunk(snapshot: LogIndex(13), file: "1-2-3.segment", offset: 300, total: 305, bytes: "bytes")
     ),
-    ("gone", .gone(snapshot: LogIndex(16))),
-    ("introduction", .introduction),
-    ("introduced", .introduced(isKnown: true)),
-    ("promises", .promises(promise(1), found: promise(4), yours: promise(7))),
+    ("gone", .snapshotExpired(snapshot: LogIndex(16))),
+    ("introduction", .bootstrapCheck),
+    ("introduced", .bootstrapCheckResponse(isKnown: true)),
+    ("promises", .watermarks(watermark(1), startup: watermark(4), receiver: watermark(7))),
     ("ping", .ping(17)),
     ("pong", .pong(18)),
   ]
 
-  private static func promise(_ start: UInt64) -> Promise {
-    Promise(start: start, position: DiskPosition(term: Term(start + 1), index: LogIndex(start + 2)))
+  private static func watermark(_ start: UInt64) -> DiskWatermark {
+    DiskWatermark(
+      incarnation: start, position: DiskPosition(term: Term(start + 1), index: LogIndex(start + 2)))
   }
 
   @Test func `frames are what they were`() throws {
@@ -74,7 +75,7 @@ import WAL
         last: EntryID(term: Term(2), index: LogIndex(70)),
         configuration: ClusterConfiguration(
           voters: [NodeID(1), NodeID(2)], learners: [NodeID(3)])),
-      floor: WALPosition(generation: 4, offset: 1024), state: "the key space's own")
+      durableFloor: WALPosition(generation: 4, offset: 1024), state: "the key space's own")
     try expect(manifest.encoded(), "manifest-1.bin")
     let bytes = try Data(contentsOf: Self.fixtures.appending(path: "manifest-1.bin"))
     #expect(try CheckpointManifest(decoding: Bytes(Array(bytes))) == manifest)

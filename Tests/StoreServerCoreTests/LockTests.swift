@@ -36,13 +36,13 @@ import Testing
   }
 
   private func end(of origin: RequestOrigin) -> EtcdStatus? {
-    cluster.pass(.milliseconds(200))
-    return cluster.answers[origin]?.end
+    cluster.advance(.milliseconds(200))
+    return cluster.responses[origin]?.end
   }
 
   @Test func `are granted in the order of the calls`() throws {
     let calls = [lock(255, at: leader), lock(2, at: follower), lock(1, at: leader)]
-    let first: [LockResponse] = try #require(cluster.answers[calls[0]]).decoded()
+    let first: [LockResponse] = try #require(cluster.responses[calls[0]]).decoded()
     #expect(first.map(\.key) == ["l/ff"])
     #expect(calls.map(end) == [.ok, nil, nil])
     #expect(cluster.status(.unlock, UnlockRequest(key: "l/ff")) == .ok)
@@ -70,16 +70,16 @@ import Testing
   {
     _ = lock(1, at: leader)
     let first = lock(2, at: follower)
-    cluster.cut = [follower]
+    cluster.partitioned = [follower]
     cluster.step(follower, .client(.closed(first)))
     let repeated = lock(2, at: leader)
     #expect(cluster.status(.unlock, UnlockRequest(key: "l/1"), at: leader) == .ok)
     #expect(end(of: repeated) == .ok)
-    cluster.cut = []
+    cluster.partitioned = []
     // A new leader makes the follower send its write again.
     #expect(
       cluster.status(.moveLeader, MoveLeaderRequest(targetID: follower.value), at: leader) == .ok)
-    cluster.pass(.seconds(1))
+    cluster.advance(.seconds(1))
     #expect(try keys() == ["l/2"])
   }
 
@@ -116,7 +116,7 @@ import Testing
     #expect(cluster.status(.resign, ResignRequest(leader: first.leader)) == .ok)
     #expect(cluster.status(.proclaim, proclamation)?.text == "election: not leader")
     #expect(end(of: observer) == nil)
-    let seen: [LeaderResponse] = try #require(cluster.answers[observer]).decoded()
+    let seen: [LeaderResponse] = try #require(cluster.responses[observer]).decoded()
     #expect(seen.map(\.kv?.value) == ["a", "b", "c"])
   }
 

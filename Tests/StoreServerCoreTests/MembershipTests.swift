@@ -16,7 +16,7 @@ import Testing
   ) throws -> (cluster: TestCluster, leader: NodeID, followers: [NodeID]) {
     let cluster = try TestCluster(3, change)
     let leader = try cluster.awaitLeader()
-    cluster.pass(.seconds(1))
+    cluster.advance(.seconds(1))
     _ = try cluster.put(leader, "a", "1")
     return (cluster, leader, cluster.ids.filter { $0 != leader })
   }
@@ -25,22 +25,23 @@ import Testing
     let old = NodeID(0x1003)
     let (cluster, leader, _) = try running { if $0.id == old { $0.format = 1 } }
     let request = MemberAddRequest(peerURLs: [url], isLearner: true)
-    #expect(cluster.ask(leader, .memberAdd, request) == .notCapable)
+    #expect(cluster.finalStatus(leader, .memberAdd, request) == .notCapable)
     try cluster.kill(old)
-    try cluster.node(old).configuration.format = Command.Kind.newestFormat
+    try cluster.node(old).configuration.format = KVCommand.Kind.newestFormat
     try cluster.start(old)
-    cluster.pass(.seconds(5))
-    #expect(cluster.ask(old, .memberAdd, request) == .ok)
+    cluster.advance(.seconds(5))
+    #expect(cluster.finalStatus(old, .memberAdd, request) == .ok)
   }
 
   @Test func `replace a member whose disk is lost, and its successor votes`() throws {
     let (cluster, leader, followers) = try running()
     try cluster.kill(followers[0])
     #expect(
-      cluster.ask(followers[1], .memberRemove, MemberRemoveRequest(id: followers[0].value)) == .ok)
-    #expect(cluster.ask(leader, .memberAdd, MemberAddRequest(peerURLs: [url])) == .ok)
-    let successor = try cluster.join(at: url, asking: leader)
-    cluster.pass(.seconds(3))
+      cluster.finalStatus(followers[1], .memberRemove, MemberRemoveRequest(id: followers[0].value))
+        == .ok)
+    #expect(cluster.finalStatus(leader, .memberAdd, MemberAddRequest(peerURLs: [url])) == .ok)
+    let successor = try cluster.join(at: url, via: leader)
+    cluster.advance(.seconds(3))
     try cluster.kill(leader)
     _ = try cluster.awaitLeader()
     _ = try cluster.put(successor, "b", "2")
@@ -50,19 +51,21 @@ import Testing
   @Test func `never cost the quorum by a member that does not come`() throws {
     let cluster = try TestCluster(1)
     let leader = try cluster.awaitLeader()
-    #expect(cluster.ask(leader, .memberAdd, MemberAddRequest(peerURLs: [url])) == .ok)
-    cluster.pass(.seconds(5))
+    #expect(cluster.finalStatus(leader, .memberAdd, MemberAddRequest(peerURLs: [url])) == .ok)
+    cluster.advance(.seconds(5))
     #expect(try cluster.put(leader, "a", "1").header?.revision == 2)
   }
 
   @Test func `are refused where the rest would be no majority`() throws {
     let (cluster, leader, followers) = try running()
     try cluster.kill(followers[0])
-    cluster.pass(.seconds(2))
+    cluster.advance(.seconds(2))
     let removal = MemberRemoveRequest(id: followers[1].value)
-    #expect(cluster.ask(leader, .memberRemove, removal) == .unhealthy)
-    #expect(cluster.ask(leader, .memberAdd, MemberAddRequest(peerURLs: [url])) == .unhealthy)
-    #expect(cluster.ask(leader, .memberRemove, MemberRemoveRequest(id: 1)) == .memberNotFound)
+    #expect(cluster.finalStatus(leader, .memberRemove, removal) == .unhealthy)
+    #expect(
+      cluster.finalStatus(leader, .memberAdd, MemberAddRequest(peerURLs: [url])) == .unhealthy)
+    #expect(
+      cluster.finalStatus(leader, .memberRemove, MemberRemoveRequest(id: 1)) == .memberNotFound)
   }
 
   @Test func `promote a learner only once it has caught up`() throws {
@@ -70,34 +73,35 @@ import Testing
     let added: MemberAddResponse = try cluster.call(
       leader, .memberAdd, MemberAddRequest(peerURLs: [url], isLearner: true))
     let promotion = MemberPromoteRequest(id: try #require(added.member).id)
-    #expect(cluster.ask(leader, .memberPromote, promotion) == .learnerNotReady)
+    #expect(cluster.finalStatus(leader, .memberPromote, promotion) == .learnerNotReady)
     let second = MemberAddRequest(peerURLs: ["http://127.0.0.1:9001"], isLearner: true)
-    #expect(cluster.ask(leader, .memberAdd, second) == .tooManyLearners)
-    _ = try cluster.join(at: url, asking: leader)
-    cluster.pass(.seconds(3))
-    #expect(cluster.ask(leader, .memberPromote, promotion) == .ok)
-    #expect(cluster.ask(leader, .memberPromote, promotion) == .memberNotLearner)
+    #expect(cluster.finalStatus(leader, .memberAdd, second) == .tooManyLearners)
+    _ = try cluster.join(at: url, via: leader)
+    cluster.advance(.seconds(3))
+    #expect(cluster.finalStatus(leader, .memberPromote, promotion) == .ok)
+    #expect(cluster.finalStatus(leader, .memberPromote, promotion) == .memberNotLearner)
   }
 
   @Test func `remove a leader, which hands over and stops`() throws {
     let (cluster, leader, followers) = try running()
-    #expect(cluster.ask(leader, .memberRemove, MemberRemoveRequest(id: leader.value)) == .ok)
-    cluster.pass(until: { cluster.nodes[leader]?.stopped == .removed }, "its stop")
+    #expect(
+      cluster.finalStatus(leader, .memberRemove, MemberRemoveRequest(id: leader.value)) == .ok)
+    cluster.advance(until: { cluster.nodes[leader]?.stopped == .removed }, "its stop")
     #expect(try cluster.value(followers[0], "a") == "1")
   }
 
   @Test func `make the last survivor a cluster of one, with all of its log`() throws {
     let (cluster, leader, followers) = try running()
-    let revision = try cluster.figures(leader).revision
+    let revision = try cluster.stats(leader).revision
     for id in cluster.ids { try cluster.kill(id) }
     let survivor = try cluster.node(followers[0])
-    let roster = try StoreMember.forceNewCluster(survivor.configuration, disk: survivor.disk)
-    survivor.configuration.roster = roster
+    let memberList = try StoreMember.forceNewCluster(survivor.configuration, disk: survivor.disk)
+    survivor.configuration.memberList = memberList
     try cluster.start(followers[0])
     #expect(try cluster.awaitLeader() == followers[0])
-    let answer = try cluster.get(followers[0], "a")
-    #expect(answer.kvs.map(\.value) == ["1"])
-    #expect(answer.header?.revision == revision + StoreMember.skippedRevisions)
+    let response = try cluster.get(followers[0], "a")
+    #expect(response.kvs.map(\.value) == ["1"])
+    #expect(response.header?.revision == revision + StoreMember.skippedRevisions)
   }
 
   @Test func `are asked for by a follower whose disk is an older copy`() throws {
@@ -109,7 +113,7 @@ import Testing
     let node = try cluster.node(followers[0])
     (node.disk, node.mark) = (older, nil)
     try cluster.start(followers[0])
-    cluster.pass(until: { node.stopped != nil }, "its stop")
+    cluster.advance(until: { node.stopped != nil }, "its stop")
     guard case .rolledBack(let had, let has) = node.stopped else {
       Issue.record("stopped for \(String(describing: node.stopped))")
       return
@@ -122,44 +126,44 @@ import Testing
     let (id, node) = (followers[0], try cluster.node(followers[0]))
     let older = try running().cluster.node(id).disk
     for value in 0..<5 { _ = try cluster.put(leader, "a", Bytes("\(value)")) }
-    cluster.pass(.seconds(7))
+    cluster.advance(.seconds(7))
     for member in cluster.ids { try cluster.kill(member) }
     (node.disk, node.mark) = (older, nil)
     for member in [id, followers[1]] { try cluster.start(member) }
     cluster.step(followers[1], .connected(id))
-    cluster.pass(.seconds(5))
+    cluster.advance(.seconds(5))
     #expect(node.stopped.map { if case .rolledBack = $0 { true } else { false } } == true)
     #expect(cluster.leader == nil)
     try cluster.kill(id)
     try cluster.start(leader)
     _ = try cluster.awaitLeader()
-    cluster.step(followers[1], .replacementAsked(id))
-    cluster.pass(.seconds(1))
-    let successor = try cluster.join(at: node.configuration.ownEntry.peerURLs[0], asking: leader)
-    cluster.pass(.seconds(2))
+    cluster.step(followers[1], .replacementRequested(id))
+    cluster.advance(.seconds(1))
+    let successor = try cluster.join(at: node.configuration.localMember.peerURLs[0], via: leader)
+    cluster.advance(.seconds(2))
     #expect(try successor != id && cluster.value(successor, "a") == "4")
   }
 }
 
 extension TestCluster {
   /// Returns how a call ends, which may take some ticks.
-  fileprivate func ask(_ id: NodeID, _ method: Method, _ request: some ProtobufMessage)
+  fileprivate func finalStatus(_ id: NodeID, _ method: Method, _ request: some ProtobufMessage)
     -> EtcdStatus?
   {
     let origin = send(id, method, request)
     settle()
-    pass(until: { answers[origin]?.end != nil }, "an answer to \(method)")
-    return answers[origin]?.end
+    advance(until: { responses[origin]?.end != nil }, "an answer to \(method)")
+    return responses[origin]?.end
   }
 
   /// Starts the member that was added under this URL, on an empty disk.
-  fileprivate func join(at url: String, asking peer: NodeID) throws -> NodeID {
-    let known = try node(peer).member?.listedRoster
-    let entry = known?.members.first { $0.peerURLs == [url] }
+  fileprivate func join(at url: String, via peer: NodeID) throws -> NodeID {
+    let memberList = try node(peer).member?.reportedMemberList
+    let entry = memberList?.members.first { $0.peerURLs == [url] }
     var configuration = try node(peer).configuration
     configuration.id = NodeID(try #require(entry).id)
     configuration.initialMembers = [.init(id: configuration.id, name: "new", peerURLs: [url])]
-    configuration.roster = known
+    configuration.memberList = memberList
     nodes[configuration.id] = TestNode(configuration)
     ids.append(configuration.id)
     try start(configuration.id)

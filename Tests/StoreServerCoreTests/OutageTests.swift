@@ -14,27 +14,27 @@ import Testing
     let cluster = try TestCluster()
     let id = try cluster.awaitLeader()
     let _: LeaseGrantResponse = try cluster.call(id, .leaseGrant, LeaseGrantRequest(ttl: 10, id: 7))
-    cluster.pass(.seconds(7))
+    cluster.advance(.seconds(7))
     _ = try cluster.put(id, "leased", "x", lease: 7)
     switch outage {
     case .suspended: cluster.instant = cluster.instant + .seconds(60)
     case .disksStalled:
       for node in cluster.nodes.values { node.isDiskStalled = true }
       cluster.send(id, .put, PutRequest(key: "k", value: "v"))
-      cluster.pass(.seconds(60))
+      cluster.advance(.seconds(60))
       for node in cluster.nodes.values { node.isDiskStalled = false }
     case .partitioned:
-      cluster.cut = Set(cluster.ids)
-      cluster.pass(.seconds(60))
-      cluster.cut = []
+      cluster.partitioned = Set(cluster.ids)
+      cluster.advance(.seconds(60))
+      cluster.partitioned = []
     }
-    cluster.pass(.seconds(10))
+    cluster.advance(.seconds(10))
     for member in cluster.ids {
       let lease: LeaseTimeToLiveResponse = try cluster.call(
         member, .leaseTimeToLive, LeaseTimeToLiveRequest(id: 7))
       #expect(lease.ttl > 0)
     }
-    cluster.pass(.seconds(7))
+    cluster.advance(.seconds(7))
     #expect(try cluster.value(id, "leased") == nil)
   }
 }

@@ -13,19 +13,19 @@ import WAL
         from: NodeID(1), to: NodeID(2), term: Term(3),
         body: .heartbeat(commit: LogIndex(4), read: 5))),
     .forward(
-      life: 6, number: 7, term: Term(8),
+      incarnation: 6, number: 7, term: Term(8),
       commands: [
-        Command(
+        KVCommand(
           kind: .put, origin: NodeID(1), request: 9,
           identity: ClientIdentity(commonName: "n1", organizations: ["node", "x"]), body: "body"),
-        Command(kind: .compact, origin: NodeID(1), request: 10, identity: nil, body: ""),
+        KVCommand(kind: .compact, origin: NodeID(1), request: 10, identity: nil, body: ""),
       ]),
-    .refused(term: Term(8), requests: [1, .max]),
+    .forwardRejected(term: Term(8), requests: [1, .max]),
     .fetch(snapshot: LogIndex(11), file: "1-2-3.segment", offset: 12),
     .chunk(snapshot: LogIndex(13), file: "", offset: 14, total: 15, bytes: "bytes"),
-    .gone(snapshot: LogIndex(16)),
-    .introduction,
-    .introduced(isKnown: false),
+    .snapshotExpired(snapshot: LogIndex(16)),
+    .bootstrapCheck,
+    .bootstrapCheckResponse(isKnown: false),
     .damaged,
     .hashRequest(HashPoint(index: LogIndex(2), revision: 2, compactRevision: 0)),
     .hashResponse(HashPoint(index: LogIndex(17), revision: 18, compactRevision: 19), 20),
@@ -61,7 +61,7 @@ import WAL
     }
     let stopped = try cluster.node(leader).stopped
     #expect(stopped == nil)
-    cluster.pass(.seconds(30))
+    cluster.advance(.seconds(30))
     let now = try cluster.awaitLeader()
     _ = try cluster.put(now, "b", "2")
     #expect(try cluster.value(now, "a") == "1")
@@ -74,7 +74,7 @@ import WAL
       snapshot: SnapshotMetadata(
         last: EntryID(term: Term(2), index: LogIndex(70)),
         configuration: ClusterConfiguration(voters: [NodeID(1), NodeID(2), NodeID(3)])),
-      floor: .zero, state: "the key space's own")
+      durableFloor: .zero, state: "the key space's own")
     let bytes = manifest.encoded()
     #expect(try CheckpointManifest(decoding: bytes) == manifest)
     for offset in 0..<bytes.count {

@@ -21,13 +21,13 @@ import Testing
         """
     }
     leader = try cluster.awaitLeader()
-    cluster.pass(.seconds(1))
+    cluster.advance(.seconds(1))
   }
 
   private func put(_ request: PutRequest, as identity: ClientIdentity) -> EtcdStatus? {
     let origin = cluster.send(leader, .put, request, as: identity)
     cluster.settle()
-    return cluster.answers[origin]?.end
+    return cluster.responses[origin]?.end
   }
 
   enum Writes: CaseIterable { case newKeys, oneKey, copiedValue, nested, concurrent }
@@ -47,12 +47,12 @@ import Testing
       } else {
         cluster.send(member, .put, request, as: node)
       }
-      if writes != .concurrent { cluster.pass(.milliseconds(100)) }
+      if writes != .concurrent { cluster.advance(.milliseconds(100)) }
     }
-    cluster.pass(.seconds(1))
-    #expect(try cluster.figures(leader).sizeBytes < Self.quota * 3 / 4)
-    let refusal = put(PutRequest(key: "/nodes/n1/more", value: value), as: node)
-    #expect(refusal?.text.hasPrefix("node quota exceeded") == true)
+    cluster.advance(.seconds(1))
+    #expect(try cluster.stats(leader).sizeBytes < Self.quota * 3 / 4)
+    let rejection = put(PutRequest(key: "/nodes/n1/more", value: value), as: node)
+    #expect(rejection?.text.hasPrefix("node quota exceeded") == true)
     let other = ClientIdentity(commonName: "n2", organizations: ["node"])
     #expect(put(PutRequest(key: "/nodes/n2/k", value: value), as: other) == .ok)
   }
@@ -62,7 +62,7 @@ import Testing
     let outcomes = requests.map { put($0, as: node) == .ok }
     #expect(outcomes.last == false)
     cluster.send(leader, .deleteRange, DeleteRangeRequest(key: "/nodes/n1/0"), as: node)
-    cluster.pass(.seconds(1))
+    cluster.advance(.seconds(1))
     #expect(put(requests[9], as: node) == .ok)
   }
 
@@ -71,12 +71,12 @@ import Testing
       cluster.send(leader, .leaseGrant, LeaseGrantRequest(ttl: 5, id: id), as: node)
     }
     let calls = (1...1030).map(grant)
-    cluster.pass(.seconds(6))
-    let granted = calls.filter { cluster.answers[$0]?.end == .ok }
+    cluster.advance(.seconds(6))
+    let granted = calls.filter { cluster.responses[$0]?.end == .ok }
     #expect(granted.count == 1024)
     let afterExpiry = grant(2000)
     cluster.settle()
-    #expect(cluster.answers[afterExpiry]?.end == .ok)
+    #expect(cluster.responses[afterExpiry]?.end == .ok)
   }
 
   @Test func `a node can still report when others have filled the store`() throws {
@@ -86,7 +86,7 @@ import Testing
       let lease: LeaseGrantResponse = try cluster.call(
         member, .leaseGrant, LeaseGrantRequest(ttl: 10, id: 0), as: node)
       #expect(put(PutRequest(key: "/nodes/n1/heartbeat", lease: lease.id), as: node) == .ok)
-      #expect(try cluster.figures(member).alarms.count == 1)
+      #expect(try cluster.stats(member).alarms.count == 1)
     }
     #expect(put(PutRequest(key: "k", value: "v"), as: root) == .noSpace)
   }

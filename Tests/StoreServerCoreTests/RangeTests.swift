@@ -13,7 +13,7 @@ import WAL
     keys: Int = 3000, _ change: (inout MemberLimits) -> Void = { _ in }
   ) throws -> (cluster: TestCluster, id: NodeID) {
     let cluster = try TestCluster(1) { configuration in
-      configuration.limits.readBytesPerTurn = 16 << 10
+      configuration.limits.readBytesPerStep = 16 << 10
       change(&configuration.limits)
     }
     let id = try cluster.awaitLeader()
@@ -35,9 +35,9 @@ import WAL
 
   @Test func `are whole, in order, and of one revision, whatever is written meanwhile`() throws {
     let (cluster, id) = try filled(keys: 20_000)
-    let revision = try cluster.figures(id).revision
+    let revision = try cluster.stats(id).revision
     let origin = cluster.send(id, .range, everything())
-    #expect(cluster.answers[origin] == nil)
+    #expect(cluster.responses[origin] == nil)
     // Writes and another read go first and are not waited for.
     _ = cluster.send(id, .put, PutRequest(key: "k10001", value: "changed"))
     var delete = DeleteRangeRequest()
@@ -49,7 +49,7 @@ import WAL
     cluster.settle(rounds: 2)
     _ = cluster.send(id, .compact, compact)
     cluster.settle()
-    let answer = try #require(cluster.answers[origin])
+    let answer = try #require(cluster.responses[origin])
     #expect(answer.end == .ok)
     let response = try RangeResponse(decoding: try #require(answer.messages.first))
     #expect(response.header?.revision == revision)
@@ -62,11 +62,11 @@ import WAL
     let (cluster, id) = try filled(keys: 20_000)
     let long = (0..<6).map { _ in cluster.send(id, .range, everything()) }
     let short = cluster.send(id, .range, RangeRequest(key: "k10007"))
-    #expect(cluster.answers[short]?.end == .ok)
-    #expect(long.allSatisfy { cluster.answers[$0]?.end == nil })
+    #expect(cluster.responses[short]?.end == .ok)
+    #expect(long.allSatisfy { cluster.responses[$0]?.end == nil })
     cluster.settle()
     for origin in long {
-      let messages = try #require(cluster.answers[origin]).decoded(RangeResponse.self)
+      let messages = try #require(cluster.responses[origin]).decoded(RangeResponse.self)
       #expect(messages.map(\.count) == [20_000])
     }
   }
@@ -74,14 +74,14 @@ import WAL
   @Test func `are written no faster than their client takes them`() throws {
     let (cluster, id) = try filled()
     let origin = cluster.send(id, .range, everything())
-    while cluster.answers[origin] == nil { cluster.step(id, .resume) }
+    while cluster.responses[origin] == nil { cluster.step(id, .resume) }
     cluster.step(id, clients: [.congested(origin)])
     cluster.settle()
-    let sent = try #require(cluster.answers[origin]?.messages.first).count
-    #expect(sent < 8 << 10 && cluster.answers[origin]?.end == nil)
+    let sent = try #require(cluster.responses[origin]?.messages.first).count
+    #expect(sent < 8 << 10 && cluster.responses[origin]?.end == nil)
     cluster.step(id, clients: [.writable(origin)])
     cluster.settle()
-    #expect(try cluster.answers[origin]?.decoded(RangeResponse.self).first?.kvs.count == 3000)
+    #expect(try cluster.responses[origin]?.decoded(RangeResponse.self).first?.kvs.count == 3000)
   }
 
   @Test func `count towards too many requests while they wait`() throws {
@@ -89,7 +89,7 @@ import WAL
     var origins: [RequestOrigin] = []
     for _ in 0..<200 { origins.append(cluster.send(id, .range, everything())) }
     cluster.settle()
-    let ends = origins.map { cluster.answers[$0]?.end }
+    let ends = origins.map { cluster.responses[$0]?.end }
     #expect(Set(ends) == [.ok, .tooManyRequests])
     #expect(ends.prefix(120).allSatisfy { $0 == .ok })
   }
@@ -98,12 +98,12 @@ import WAL
     let (cluster, id) = try filled(keys: 20_000)
     var (last, recent) = (everything(limit: 1), everything())
     (last.sortOrder, last.sortTarget) = (.descend, .value)
-    recent.minModRevision = try cluster.figures(id).revision
+    recent.minModRevision = try cluster.stats(id).revision
     let origins = [last, recent].map { cluster.send(id, .range, $0) }
-    #expect(origins.allSatisfy { cluster.answers[$0] == nil })
+    #expect(origins.allSatisfy { cluster.responses[$0] == nil })
     cluster.settle()
     let found = try origins.flatMap {
-      try #require(cluster.answers[$0]).decoded(RangeResponse.self)
+      try #require(cluster.responses[$0]).decoded(RangeResponse.self)
     }
     #expect(found.map { $0.kvs.map(\.value) } == [["v9999"], ["v19999"]])
   }
@@ -114,34 +114,35 @@ import WAL
     var page = everything(limit: 500)
     page.rangeEnd = "k10600"
     let origin = cluster.send(id, .range, page)
-    while cluster.answers[origin]?.end == nil { cluster.settle(rounds: 1) }
-    #expect(long.allSatisfy { cluster.answers[$0]?.end == nil })
+    while cluster.responses[origin]?.end == nil { cluster.settle(rounds: 1) }
+    #expect(long.allSatisfy { cluster.responses[$0]?.end == nil })
   }
 
   @Test func `are deleted in turns, and nobody sees a part of that`() throws {
-    let (cluster, id) = try filled { $0.deletedKeysPerTurn = 100 }
-    let revision = try cluster.figures(id).revision
+    let (cluster, id) = try filled { $0.deletedKeysPerStep = 100 }
+    let revision = try cluster.stats(id).revision
     let deletion = cluster.send(id, .deleteRange, DeleteRangeRequest(key: "k", rangeEnd: "l"))
-    while try cluster.figures(id).keys == 3000 { cluster.settle(rounds: 1) }
-    try #require(cluster.figures(id).keys > 2500)
+    while try cluster.stats(id).keys == 3000 { cluster.settle(rounds: 1) }
+    try #require(cluster.stats(id).keys > 2500)
     let create = WatchCreateRequest(key: "k", rangeEnd: "l")
     let watch = cluster.send(id, .watch, WatchRequest(requestUnion: .create(create)))
     let read = cluster.send(id, .range, RangeRequest(key: "k", rangeEnd: "l", serializable: true))
     cluster.settle()
-    #expect(try cluster.answers[deletion]?.decoded(DeleteRangeResponse.self).first?.deleted == 3000)
-    let found = try #require(cluster.answers[read]?.decoded(RangeResponse.self).first)
+    #expect(
+      try cluster.responses[deletion]?.decoded(DeleteRangeResponse.self).first?.deleted == 3000)
+    let found = try #require(cluster.responses[read]?.decoded(RangeResponse.self).first)
     #expect(found.count == 0 && found.header?.revision == revision + 1)
     #expect(
-      try cluster.answers[watch]?.decoded(WatchResponse.self).map(\.events.count) == [0, 3000])
+      try cluster.responses[watch]?.decoded(WatchResponse.self).map(\.events.count) == [0, 3000])
   }
 
   @Test func `are hashed in turns, as they were at the start`() throws {
     let (cluster, id) = try filled(keys: 20_000)
     let expected: HashKVResponse = try cluster.call(id, .hashKV, HashKVRequest())
     let origin = cluster.send(id, .hashKV, HashKVRequest())
-    #expect(cluster.answers[origin] == nil)
+    #expect(cluster.responses[origin] == nil)
     _ = try cluster.put(id, "k29999", "changed")
-    #expect(try cluster.answers[origin]?.decoded() == [expected])
+    #expect(try cluster.responses[origin]?.decoded() == [expected])
   }
 
   @Test func `end where their client is gone`() throws {
@@ -150,9 +151,9 @@ import WAL
     cluster.step(id, clients: [.closed(origins[1]), .closed(origins[5])])
     cluster.settle()
     for (position, origin) in origins.enumerated() {
-      #expect((cluster.answers[origin] == nil) == [1, 5].contains(position))
+      #expect((cluster.responses[origin] == nil) == [1, 5].contains(position))
     }
-    let more = try #require(cluster.answers[origins[0]]).decoded(RangeResponse.self)
+    let more = try #require(cluster.responses[origins[0]]).decoded(RangeResponse.self)
     #expect(more.map(\.more) == [true])
     #expect(more.map(\.kvs.count) == [19_900])
     #expect(more.map(\.count) == [20_000])

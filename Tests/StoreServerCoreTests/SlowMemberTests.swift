@@ -11,14 +11,14 @@ import Testing
 
   init() throws { cluster = try TestCluster() }
 
-  private func stalls() throws -> [Stall?] { try cluster.ids.map { try cluster.figures($0).stall } }
+  private func stalls() throws -> [Stall?] { try cluster.ids.map { try cluster.stats($0).stall } }
 
   /// Lets each disk complete one request per period, while a client keeps writing.
   private func writeOnSlowDisks(period: Duration, count: Int, at id: NodeID) {
     for _ in 0..<count {
       for node in cluster.nodes.values { node.isDiskStalled = true }
       cluster.send(id, .put, PutRequest(key: "k", value: "v"))
-      cluster.pass(period)
+      cluster.advance(period)
       for node in cluster.nodes.values { node.isDiskStalled = false }
       cluster.settle()
     }
@@ -26,14 +26,14 @@ import Testing
 
   @Test func `serves no data before it has caught up once, even after a restart`() throws {
     let late = cluster.ids[2]
-    cluster.cut = [late]
+    cluster.partitioned = [late]
     _ = try cluster.put(try cluster.awaitLeader(), "secret", "before")
     for _ in 0..<2 {
       let read = cluster.send(late, .range, RangeRequest(key: "secret", serializable: true))
       let watch = cluster.send(
         late, .watch, WatchRequest(requestUnion: .create(.init(key: "secret"))))
-      cluster.pass(.seconds(8))
-      #expect(cluster.answers[read]?.end == .timedOut && cluster.answers[watch] == nil)
+      cluster.advance(.seconds(8))
+      #expect(cluster.responses[read]?.end == .timedOut && cluster.responses[watch] == nil)
       try cluster.kill(late)
       try cluster.start(late)
     }
@@ -46,10 +46,10 @@ import Testing
     let origin = cluster.send(id, .watch, WatchRequest(requestUnion: .create(request)))
     cluster.send(id, .watch, WatchRequest(requestUnion: .progress(.init())), on: origin)
     for _ in 0..<3 {
-      cluster.pass(.seconds(1))
+      cluster.advance(.seconds(1))
       _ = try cluster.put(id, "other", "v")
     }
-    let responses = try #require(cluster.answers[origin]).decoded(WatchResponse.self).dropFirst()
+    let responses = try #require(cluster.responses[origin]).decoded(WatchResponse.self).dropFirst()
     #expect(responses.compactMap(\.header?.revision).min() == 3)
     #expect(responses.contains { $0.watchID == -1 })
   }
@@ -57,17 +57,17 @@ import Testing
   @Test(arguments: [true, false])
   func `is the only one that is not ready while its disk hangs`(isLeader: Bool) throws {
     let leader = try cluster.awaitLeader()
-    cluster.pass(.seconds(1))
+    cluster.advance(.seconds(1))
     let hung = try #require(cluster.ids.first { ($0 == leader) == isLeader })
     try cluster.node(hung).isDiskStalled = true
     _ = try cluster.put(leader, "a", "1")
-    cluster.pass(.seconds(4))
+    cluster.advance(.seconds(4))
     #expect(try stalls().map { $0 != nil } == cluster.ids.map { $0 == hung })
     let next = try #require(cluster.leader)
     #expect(next != hung)
     _ = try cluster.put(next, "a", "2")
     try cluster.node(hung).isDiskStalled = false
-    cluster.pass(.seconds(1))
+    cluster.advance(.seconds(1))
     #expect(try stalls() == [nil, nil, nil] && cluster.value(hung, "a") == "2")
   }
 
@@ -77,15 +77,15 @@ import Testing
     try cluster.node(followers[0]).isDiskStalled = true
     try cluster.kill(followers[1])
     cluster.send(leader, .put, PutRequest(key: "a", value: "1"))
-    cluster.pass(.seconds(4))
-    #expect(try cluster.figures(leader).stall == .commit)
+    cluster.advance(.seconds(4))
+    #expect(try cluster.stats(leader).stall == .commit)
   }
 
   @Test func `keeps its leadership if all disks are slow`() throws {
     let leader = try cluster.awaitLeader()
-    let term = try cluster.figures(leader).term
+    let term = try cluster.stats(leader).term
     writeOnSlowDisks(period: .milliseconds(2_900), count: 10, at: leader)
-    #expect(try cluster.figures(leader).term == term)
+    #expect(try cluster.stats(leader).term == term)
   }
 
   @Test(arguments: [1_200, 3_000])
@@ -104,14 +104,14 @@ import Testing
     let value = Bytes([UInt8](repeating: 1, count: 50_000))
     for _ in 0..<4 { _ = try cluster.put(leader, "a", value) }
     var sent = 0
-    cluster.watchEffect = { _, effect in
+    cluster.onEffect = { _, effect in
       if case .send(let frame, slow) = effect { sent += Bytes(joining: frame).count }
     }
     try cluster.start(slow)
     try cluster.node(slow).isDiskStalled = true
-    cluster.pass(.seconds(2))
+    cluster.advance(.seconds(2))
     try cluster.node(slow).isDiskStalled = false
-    cluster.pass(.seconds(1))
+    cluster.advance(.seconds(1))
     #expect(try cluster.value(slow, "a") == value)
     #expect(sent < 220_000)
   }

@@ -19,7 +19,8 @@ import WAL
   }
 
   private func events(_ cluster: TestCluster, _ origin: RequestOrigin) throws -> [Event] {
-    try cluster.answers[origin, default: Answers()].decoded(WatchResponse.self).flatMap(\.events)
+    try cluster.responses[origin, default: CallResponses()].decoded(WatchResponse.self).flatMap(
+      \.events)
   }
 
   @Test func `a watch at a follower sees what others write, created first`() throws {
@@ -31,7 +32,7 @@ import WAL
     _ = try cluster.put(leader, "a", "1")
     _ = try cluster.put(leader, "b", "2")
     _ = try cluster.put(leader, "a", "3")
-    let responses = try #require(cluster.answers[origin]).decoded(WatchResponse.self)
+    let responses = try #require(cluster.responses[origin]).decoded(WatchResponse.self)
     #expect(responses.first?.created == true)
     #expect(responses.dropFirst().flatMap(\.events).compactMap(\.kv?.value) == ["1", "3"])
     #expect(responses.last?.header?.memberID == follower.value)
@@ -41,20 +42,20 @@ import WAL
     let cluster = try TestCluster(1)
     let id = try cluster.awaitLeader()
     let slow = cluster.send(id, .watch, create("a"))
-    let gone = cluster.send(id, .watch, create("a"))
+    let closedWatch = cluster.send(id, .watch, create("a"))
     cluster.settle()
-    cluster.step(id, clients: [.congested(slow), .closed(gone)])
+    cluster.step(id, clients: [.congested(slow), .closed(closedWatch)])
     _ = try cluster.put(id, "a", "1")
     #expect(try events(cluster, slow).isEmpty)
-    #expect(try events(cluster, gone).isEmpty)
+    #expect(try events(cluster, closedWatch).isEmpty)
     cluster.step(id, clients: [.writable(slow)])
     cluster.settle()
     #expect(try events(cluster, slow).compactMap(\.kv?.value) == ["1"])
-    #expect(try cluster.figures(id).watchStreams == 1)
+    #expect(try cluster.stats(id).watchStreams == 1)
   }
 
   @Test func `a stream that closes with much to hear leaves no work behind`() throws {
-    let cluster = try TestCluster(1) { $0.limits.watchBytesPerTurn = 256 }
+    let cluster = try TestCluster(1) { $0.limits.watchBytesPerStep = 256 }
     let id = try cluster.awaitLeader()
     let origin = cluster.send(id, .watch, create("a") { $0.rangeEnd = "b" })
     cluster.settle()
@@ -86,14 +87,15 @@ import WAL
     let stream = cluster.newOrigin()
     for _ in 0..<10 {
       cluster.send(follower, .leaseKeepAlive, LeaseKeepAliveRequest(id: grant.id), on: stream)
-      cluster.pass(.seconds(2))
+      cluster.advance(.seconds(2))
     }
-    let answers = try #require(cluster.answers[stream])
+    let responses = try #require(cluster.responses[stream])
     #expect(
-      try answers.decoded(LeaseKeepAliveResponse.self).map(\.ttl) == Array(repeating: 5, count: 10))
+      try responses.decoded(LeaseKeepAliveResponse.self).map(\.ttl)
+        == Array(repeating: 5, count: 10))
     #expect(try cluster.value(leader, "leased") == "x")
     cluster.step(follower, clients: [.halfClosed(stream, .leaseKeepAlive)])
-    #expect(cluster.answers[stream]?.end == .ok)
+    #expect(cluster.responses[stream]?.end == .ok)
     let left: LeaseTimeToLiveResponse = try cluster.call(
       follower, .leaseTimeToLive, LeaseTimeToLiveRequest(id: grant.id, keys: true))
     #expect((2...3).contains(left.ttl))
@@ -108,8 +110,8 @@ import WAL
     let (keepAlive, watch) = (cluster.newOrigin(), cluster.newOrigin())
     cluster.step(
       leader, clients: [.halfClosed(keepAlive, .leaseKeepAlive), .halfClosed(watch, .watch)])
-    #expect(cluster.answers[keepAlive]?.end == .ok)
-    #expect(cluster.answers[watch]?.end == nil)
+    #expect(cluster.responses[keepAlive]?.end == .ok)
+    #expect(cluster.responses[watch]?.end == nil)
   }
 
   @Test func `a lease ends after its time and not before, also over a change of leader`() throws {
@@ -120,9 +122,9 @@ import WAL
     _ = try cluster.put(leader, "leased", "x", lease: 77)
     let other = try #require(cluster.ids.first { $0 != leader })
     let watch = cluster.send(other, .watch, create("leased") { $0.prevKv = true })
-    cluster.pass(.seconds(4))
+    cluster.advance(.seconds(4))
     #expect(try events(cluster, watch).isEmpty)
-    cluster.step(leader, .handOver)
+    cluster.step(leader, .transferLeadership)
     cluster.settle()
     #expect(cluster.leader != leader)
     for id in cluster.ids {
@@ -130,10 +132,10 @@ import WAL
         id, .leaseTimeToLive, LeaseTimeToLiveRequest(id: 77))
       #expect((4...5).contains(left.ttl))
     }
-    cluster.pass(.milliseconds(900))
+    cluster.advance(.milliseconds(900))
     #expect(try events(cluster, watch).isEmpty)
     // The new leader counts from the last batch that was applied, which was the put.
-    cluster.pass(.seconds(5))
+    cluster.advance(.seconds(5))
     let ended = try events(cluster, watch)
     #expect(ended.map(\.type) == [.delete])
     #expect(ended.first?.prevKv?.value == "x")
@@ -145,8 +147,8 @@ import WAL
     let id = try cluster.awaitLeader()
     let stream = cluster.send(id, .leaseKeepAlive, LeaseKeepAliveRequest(id: 4711))
     cluster.settle()
-    let answers = try #require(cluster.answers[stream]).decoded(LeaseKeepAliveResponse.self)
-    #expect(answers.map(\.ttl) == [0])
+    let responses = try #require(cluster.responses[stream]).decoded(LeaseKeepAliveResponse.self)
+    #expect(responses.map(\.ttl) == [0])
     let grant: LeaseGrantResponse = try cluster.call(
       id, .leaseGrant, LeaseGrantRequest(ttl: -5, id: 1))
     #expect(grant.ttl == 2)
@@ -161,16 +163,16 @@ import WAL
       configuration.keySpace = KeySpaceConfiguration(segmentBytes: 32 << 10)
     }
     let leader = try cluster.awaitLeader()
-    var refused: EtcdStatus?
-    for number in 0..<1000 where refused == nil {
+    var rejection: EtcdStatus?
+    for number in 0..<1000 where rejection == nil {
       do {
         _ = try cluster.put(
           leader, Bytes("k\(number % 10)"), Bytes([UInt8](repeating: 1, count: 2000)))
       } catch let error as EtcdStatus {
-        refused = error
+        rejection = error
       }
     }
-    #expect(refused == .noSpace)
+    #expect(rejection == .noSpace)
     // No tick has passed: whoever was refused finds the alarm, at any member.
     var get = AlarmRequest()
     get.action = .get
@@ -184,10 +186,10 @@ import WAL
     let deleted: DeleteRangeResponse = try cluster.call(leader, .deleteRange, delete)
     #expect(deleted.deleted == 10)
     var compact = CompactionRequest()
-    compact.revision = try cluster.figures(leader).revision
+    compact.revision = try cluster.stats(leader).revision
     let _: CompactionResponse = try cluster.call(leader, .compact, compact)
     cluster.settle()
-    cluster.pass(.milliseconds(200))
+    cluster.advance(.milliseconds(200))
     _ = try cluster.put(leader, "other", "x")
     #expect(try cluster.value(leader, "other") == "x")
   }
@@ -208,7 +210,7 @@ import WAL
         cluster.ids[0], .range, RangeRequest(key: "a", serializable: true))
     }
     _ = try cluster.awaitLeader()
-    cluster.pass(.seconds(1))
+    cluster.advance(.seconds(1))
     #expect(throws: EtcdStatus.permissionDenied) { _ = try cluster.put(cluster.ids[0], "a", "1") }
     for id in cluster.ids {
       let _: PutResponse = try cluster.call(
@@ -232,7 +234,7 @@ import WAL
         }
       }
       _ = try cluster.awaitLeader()
-      cluster.pass(.seconds(5))
+      cluster.advance(.seconds(5))
       for id in cluster.ids {
         #expect(throws: EtcdStatus.permissionDenied) { _ = try cluster.put(id, "a", "1") }
         let _: PutResponse = try cluster.call(

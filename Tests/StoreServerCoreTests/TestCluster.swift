@@ -32,7 +32,7 @@ final class TestNode {
 }
 
 /// A reply as a client sees it.
-struct Answers {
+struct CallResponses {
   var messages: [Bytes] = []
   var end: EtcdStatus?
 
@@ -45,15 +45,15 @@ struct Answers {
 final class TestCluster {
   var nodes: [NodeID: TestNode] = [:]
   var ids: [NodeID]
-  var answers: [RequestOrigin: Answers] = [:]
+  var responses: [RequestOrigin: CallResponses] = [:]
   var passwordJobs: [PasswordJob] = []
   var instant = Instant(nanoseconds: 0)
   /// Frames between these members are lost.
-  var cut: Set<NodeID> = []
+  var partitioned: Set<NodeID> = []
   /// Every effect in its order, to compare runs.
   var trace = CRC32C()
   /// Sees every effect, with the member that wants it.
-  var watchEffect: ((NodeID, MemberEffect) -> Void)?
+  var onEffect: ((NodeID, MemberEffect) -> Void)?
   private var frames: [(from: NodeID, to: NodeID, bytes: Bytes)] = []
   private var nextStream: UInt32 = 1
   private let seed: UInt64
@@ -75,7 +75,7 @@ final class TestCluster {
         wal: WriteAheadLog.Configuration(segmentBytes: 1 << 18, batchBytesMax: 1 << 16))
       configuration.limits.batchBytesMax = 1 << 16
       configuration.limits.requestBytesMax = 1 << 17
-      configuration.tokenSecretOffer = Bytes("secret of \(id)")
+      configuration.proposedTokenSecret = Bytes("secret of \(id)")
       change(&configuration)
       nodes[id] = TestNode(configuration)
     }
@@ -128,7 +128,7 @@ final class TestCluster {
     var effects: [MemberEffect] = []
     node.member?.step(events, at: time, into: &effects)
     for effect in effects {
-      watchEffect?(id, effect)
+      onEffect?(id, effect)
       perform(effect, of: id, node)
     }
   }
@@ -140,25 +140,25 @@ final class TestCluster {
       node.submissions.append((operations, token))
       for operation in operations {
         if case .write(let file, let offset, let bytes) = operation {
-          note(id.value, offset, bytes)
-          note(id.value, 0, Bytes(file.text))
+          addToTrace(id.value, offset, bytes)
+          addToTrace(id.value, 0, Bytes(file.text))
         }
       }
     case .send(let frame, let peer):
       let bytes = Bytes(joining: frame)
-      note(id.value, peer.value, bytes)
-      if !cut.contains(id), !cut.contains(peer) { frames.append((id, peer, bytes)) }
+      addToTrace(id.value, peer.value, bytes)
+      if !partitioned.contains(id), !partitioned.contains(peer) { frames.append((id, peer, bytes)) }
     case .mark(let mark): node.mark = mark
-    case .reply(let batch): take(batch)
+    case .reply(let batch): recordReplies(batch)
     case .password(let job): passwordJobs.append(job)
-    case .peers(let peers): node.configuration.roster = peers.roster
+    case .peers(let peers): node.configuration.memberList = peers.memberList
     case .wake(let due): node.wake = due
     case .report(let report): node.reports.append(report)
     case .stop(let reason): node.stopped = reason
     }
   }
 
-  private func note(_ first: UInt64, _ second: UInt64, _ bytes: Bytes) {
+  private func addToTrace(_ first: UInt64, _ second: UInt64, _ bytes: Bytes) {
     var buffer = ByteBuffer()
     buffer.write(littleEndian: first)
     buffer.write(littleEndian: second)
@@ -166,21 +166,21 @@ final class TestCluster {
     trace.update(bytes)
   }
 
-  private func take(_ batch: ReplyBatch) {
+  private func recordReplies(_ batch: ReplyBatch) {
     let buffer = batch.buffer.bytes
     for item in batch.items {
       switch item {
       case .message(let origin, let range):
-        answers[origin, default: Answers()].messages.append(buffer[range])
-      case .answer(let origin, let range):
-        answers[origin, default: Answers()].messages.append(buffer[range])
-        answers[origin]?.end = .ok
-      case .longAnswer(let origin, _): answers[origin] = Answers(messages: [Bytes()])
+        responses[origin, default: CallResponses()].messages.append(buffer[range])
+      case .response(let origin, let range):
+        responses[origin, default: CallResponses()].messages.append(buffer[range])
+        responses[origin]?.end = .ok
+      case .longResponse(let origin, _): responses[origin] = CallResponses(messages: [Bytes()])
       case .part(let origin, let range):
-        let parts = (answers[origin]?.messages ?? []) + [buffer[range]]
-        answers[origin]?.messages = [Bytes(joining: parts)]
+        let parts = (responses[origin]?.messages ?? []) + [buffer[range]]
+        responses[origin]?.messages = [Bytes(joining: parts)]
       case .end(let origin, let status):
-        answers[origin, default: Answers()].end = status
+        responses[origin, default: CallResponses()].end = status
       }
     }
   }
@@ -188,10 +188,10 @@ final class TestCluster {
   /// Delivers all that is on its way, until nothing is or for so many rounds.
   func settle(rounds: Int = .max) {
     var isBusy = true
-    var left = rounds
-    while isBusy, left > 0 {
+    var remaining = rounds
+    while isBusy, remaining > 0 {
       isBusy = false
-      left -= 1
+      remaining -= 1
       let sent = frames
       frames = []
       for frame in sent {
@@ -219,7 +219,7 @@ final class TestCluster {
   }
 
   /// Lets time pass, in ticks of 100 ms.
-  func pass(_ duration: Duration, settling rounds: Int = .max) {
+  func advance(_ duration: Duration, settling rounds: Int = .max) {
     for _ in 0..<duration.milliseconds / 100 {
       instant = instant + .milliseconds(100)
       for id in ids { step(id, .tick) }
@@ -228,12 +228,12 @@ final class TestCluster {
   }
 
   /// Lets time pass until the condition holds; an issue where it does not within 20 s.
-  func pass(until condition: () -> Bool, _ what: Comment, settling rounds: Int = .max) {
+  func advance(until condition: () -> Bool, _ expectation: Comment, settling rounds: Int = .max) {
     for _ in 0..<200 {
       if condition() { return }
-      pass(.milliseconds(100), settling: rounds)
+      advance(.milliseconds(100), settling: rounds)
     }
-    Issue.record("not within 20 s: \(what)")
+    Issue.record("not within 20 s: \(expectation)")
   }
 
   func isReceivingSnapshot(_ id: NodeID) -> Bool {
@@ -249,18 +249,18 @@ final class TestCluster {
   }
 
   var leader: NodeID? {
-    ids.first { nodes[$0]?.member?.figures.role == .leader }
+    ids.first { nodes[$0]?.member?.stats.role == .leader }
   }
 
   func awaitLeader() throws -> NodeID {
-    pass(until: { leader != nil }, "a leader")
+    advance(until: { leader != nil }, "a leader")
     settle()
     return try #require(leader)
   }
 
-  func figures(_ id: NodeID) throws -> MemberStats {
-    let figures = nodes[id]?.member?.figures
-    return try #require(figures)
+  func stats(_ id: NodeID) throws -> MemberStats {
+    let stats = nodes[id]?.member?.stats
+    return try #require(stats)
   }
 
   // MARK: - Clients
@@ -287,9 +287,9 @@ final class TestCluster {
   ) throws -> Response {
     let origin = send(id, method, message, as: identity)
     settle()
-    let answer = try #require(answers[origin], "\(method) has no answer")
-    if let end = answer.end, end != .ok { throw end }
-    return try Response(decoding: try #require(answer.messages.first))
+    let response = try #require(responses[origin], "\(method) has no answer")
+    if let end = response.end, end != .ok { throw end }
+    return try Response(decoding: try #require(response.messages.first))
   }
 
   func put(_ id: NodeID, _ key: Bytes, _ value: Bytes, lease: Int64 = 0) throws -> PutResponse {

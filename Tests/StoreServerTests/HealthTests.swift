@@ -5,12 +5,14 @@ import StoreServerCore
 import Testing
 
 @Suite struct `Health` {
-  private static let fine = HealthFindings(alarms: [], hasLeader: true, isLearner: false)
+  private static let healthy = HealthCheckInputs(alarms: [], hasLeader: true, isLearner: false)
 
-  private static func ask(_ target: String, _ findings: HealthFindings = fine) -> PlainResponse? {
+  private static func respond(_ target: String, _ inputs: HealthCheckInputs = healthy)
+    -> PlainResponse?
+  {
     let parts = target.split(separator: "?", maxSplits: 1).map(String.init)
     let request = HealthRequest(path: parts[0], query: parts.count > 1 ? parts[1] : "")
-    return request?.answer(findings)
+    return request?.response(inputs)
   }
 
   // Bodies as etcd 3.6.13 gave them.
@@ -26,39 +28,39 @@ import Testing
     ),
   ])
   func `a healthy member answers as etcd does`(target: String, body: String) {
-    #expect(Self.ask(target)?.status == 200)
-    #expect(Self.ask(target)?.body == body)
+    #expect(Self.respond(target)?.status == 200)
+    #expect(Self.respond(target)?.body == body)
   }
 
   @Test(arguments: ["/", "/healthz", "/readyz/nothing", "/livez/linearizable_read", "/health/x"])
   func `other paths are none of it`(target: String) {
-    #expect(Self.ask(target) == nil)
+    #expect(Self.respond(target) == nil)
   }
 
   @Test func `an alarm makes health false unless it is excluded`() {
-    var findings = Self.fine
-    findings.alarms = [.nospace]
-    let answer = Self.ask("/health", findings)
-    #expect(answer?.status == 503)
-    #expect(answer?.body == "{\"health\":\"false\",\"reason\":\"ALARM NOSPACE\"}\n")
-    #expect(Self.ask("/health?exclude=NOSPACE", findings)?.status == 200)
-    #expect(Self.ask("/readyz", findings)?.status == 200)
-    findings.alarms = [.corrupt]
+    var inputs = Self.healthy
+    inputs.alarms = [.nospace]
+    let response = Self.respond("/health", inputs)
+    #expect(response?.status == 503)
+    #expect(response?.body == "{\"health\":\"false\",\"reason\":\"ALARM NOSPACE\"}\n")
+    #expect(Self.respond("/health?exclude=NOSPACE", inputs)?.status == 200)
+    #expect(Self.respond("/readyz", inputs)?.status == 200)
+    inputs.alarms = [.corrupt]
     #expect(
-      Self.ask("/readyz/data_corruption", findings)?.body
+      Self.respond("/readyz/data_corruption", inputs)?.body
         == "[-]data_corruption failed: alarm activated: CORRUPT\n\n")
   }
 
   @Test func `no leader fails what needs one`() {
-    var findings = Self.fine
-    findings.hasLeader = false
-    findings.linearizable = .noLeader
+    var inputs = Self.healthy
+    inputs.hasLeader = false
+    inputs.linearizable = .noLeader
     #expect(
-      Self.ask("/health", findings)?.body
+      Self.respond("/health", inputs)?.body
         == "{\"health\":\"false\",\"reason\":\"RAFT NO LEADER\"}\n")
-    #expect(Self.ask("/health?serializable=true", findings)?.status == 200)
-    #expect(Self.ask("/livez", findings)?.status == 200)
-    #expect(Self.ask("/readyz", findings)?.status == 503)
+    #expect(Self.respond("/health?serializable=true", inputs)?.status == 200)
+    #expect(Self.respond("/livez", inputs)?.status == 200)
+    #expect(Self.respond("/readyz", inputs)?.status == 503)
   }
 
   @Test func `each question asks for the reads that it needs`() {

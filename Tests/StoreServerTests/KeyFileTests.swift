@@ -25,8 +25,8 @@ import Testing
   }
 
   @Test func `is refused by the line that is no key`() {
-    #expect(throws: KeyFile.Fault.empty) { try current("# nothing\n") }
-    #expect(throws: KeyFile.Fault.notAKey(line: 2)) {
+    #expect(throws: KeyFile.Failure.empty) { try current("# nothing\n") }
+    #expect(throws: KeyFile.Failure.notAKey(line: 2)) {
       try current(Bytes("\(Self.line)\r\n\(Self.line.dropFirst(4))"))
     }
   }
@@ -41,11 +41,11 @@ import Testing
       #expect(sealed != key.seal(plain, context: "here"))
       #expect(
         key.open(sealed, context: "there") == nil && other.open(sealed, context: "here") == nil)
-      for place in 0..<sealed.count {
+      for position in 0..<sealed.count {
         var changed = sealed.array
-        changed[place] ^= 1
+        changed[position] ^= 1
         #expect(key.open(Bytes(changed), context: "here") == nil)
-        #expect(key.open(sealed.prefix(place), context: "here") == nil)
+        #expect(key.open(sealed.prefix(position), context: "here") == nil)
       }
     }
   }

@@ -9,7 +9,7 @@ import Testing
 
 @Suite struct `Members that talk` {
   /// One member's end, and what it was told.
-  private final class End: PeerTransportDelegate {
+  private final class TestPeer: PeerTransportDelegate {
     let loop: EventLoop
     let lines = Lines()
     private(set) var events: [String] = []
@@ -18,7 +18,7 @@ import Testing
     /// It is sent as soon as a peer is connected.
     var greeting: Bytes?
     /// It is sent to whoever has sent a frame, under the server's condition for sending.
-    var answer: Bytes?
+    var response: Bytes?
 
     init(
       _ name: String, of cluster: Cluster, loop: EventLoop, token: String = "t",
@@ -27,15 +27,16 @@ import Testing
       self.loop = loop
       let configuration = try cluster.configuration(name, token: token)
       let lines = lines
-      let made = try PeerTransport(
+      let newTransport = try PeerTransport(
         configuration: configuration, loop: loop,
         logger: Logger("peers", minimum: .info) { lines.append($0) },
         workers: try WorkerPool(threads: 1), delegate: self)
       for url in configuration.listenPeerURLs where listens {
-        try made.accept(from: .listen(on: SocketAddress(.loopbackV4, port: url.port)), at: url)
+        try newTransport.accept(
+          from: .listen(on: SocketAddress(.loopbackV4, port: url.port)), at: url)
       }
-      made.dialAll()
-      transport = made
+      newTransport.dialAll()
+      transport = newTransport
     }
 
     func send(_ frame: Bytes, to peer: NodeID) {
@@ -49,14 +50,14 @@ import Testing
 
     func peerConnected(_ peer: NodeID) {
       events.append("connected \(peer)")
-      if let greeting { loop.atTurnEnd { [self] in send(greeting, to: peer) } }
+      if let greeting { loop.atIterationEnd { [self] in send(greeting, to: peer) } }
     }
 
     func peerDisconnected(_ peer: NodeID) { events.append("disconnected \(peer)") }
 
     func peerReceived(_ frame: Bytes, from peer: NodeID) {
       frames.append(frame)
-      if let answer, transport?.takesFrames(for: peer) == true { send(answer, to: peer) }
+      if let response, transport?.acceptsFrames(for: peer) == true { send(response, to: peer) }
     }
   }
 
@@ -98,18 +99,18 @@ import Testing
   }
 
   private static func wait(
-    _ loop: EventLoop, _ what: Comment, _ condition: () -> Bool
+    _ loop: EventLoop, _ expectation: Comment, _ condition: () -> Bool
   ) {
     let isTrue = loop.run(atMost: .seconds(10), until: condition)
-    #expect(isTrue, what)
+    #expect(isTrue, expectation)
   }
 
   @Test func `exchange frames in order, and notice the other's end and return`() throws {
     let cluster = try Cluster()
     let loop = try EventLoop()
     let (idA, idB) = (try cluster.id("a"), try cluster.id("b"))
-    let first = try End("a", of: cluster, loop: loop)
-    let second = try End("b", of: cluster, loop: loop)
+    let first = try TestPeer("a", of: cluster, loop: loop)
+    let second = try TestPeer("b", of: cluster, loop: loop)
     Self.wait(loop, "both connect") { !first.events.isEmpty && !second.events.isEmpty }
     #expect(first.events == ["connected \(idB)"])
     let large = Bytes([UInt8](repeating: 7, count: 3 << 20))
@@ -124,7 +125,7 @@ import Testing
     Self.wait(loop, "the end is noticed") { first.events.count == 2 }
     #expect(first.events.last == "disconnected \(idB)")
     first.send("lost", to: idB)
-    let third = try End("b", of: cluster, loop: loop)
+    let third = try TestPeer("b", of: cluster, loop: loop)
     Self.wait(loop, "the return is noticed") { first.events.count == 3 }
     first.send("again", to: idB)
     Self.wait(loop, "the frame arrives") { !third.frames.isEmpty }
@@ -139,10 +140,10 @@ import Testing
     let cluster = try Cluster()
     let (loop, lateLoop) = (try EventLoop(), try EventLoop())
     // These two are the halves of one member, whose port answers only once the late loop runs.
-    let listening = try End("b", of: cluster, loop: lateLoop)
-    let first = try End("a", of: cluster, loop: loop)
-    let dialling = try End("b", of: cluster, loop: loop, listens: false)
-    (dialling.greeting, first.answer, first.greeting) = ("candidate", "vote", "promise")
+    let listening = try TestPeer("b", of: cluster, loop: lateLoop)
+    let first = try TestPeer("a", of: cluster, loop: loop)
+    let dialling = try TestPeer("b", of: cluster, loop: loop, listens: false)
+    (dialling.greeting, first.response, first.greeting) = ("candidate", "vote", "promise")
     Self.wait(loop, "a is asked") { first.frames == ["candidate"] }
     #expect(first.events.isEmpty)
     let turns = loop.scheduleRepeating(every: .milliseconds(1)) {
@@ -157,23 +158,23 @@ import Testing
   @Test func `refuse a member of another cluster and say so on both sides`() throws {
     let cluster = try Cluster()
     let loop = try EventLoop()
-    let first = try End("a", of: cluster, loop: loop)
-    let stranger = try End("b", of: cluster, loop: loop, token: "other")
+    let first = try TestPeer("a", of: cluster, loop: loop)
+    let foreignMember = try TestPeer("b", of: cluster, loop: loop, token: "other")
     Self.wait(loop, "both complain") {
       first.lines.contains("rejected a peer connection: the peer belongs to another cluster")
-        && stranger.lines.contains("the peer belongs to another cluster")
+        && foreignMember.lines.contains("the peer belongs to another cluster")
     }
-    #expect(first.events.isEmpty && stranger.events.isEmpty)
+    #expect(first.events.isEmpty && foreignMember.events.isEmpty)
     #expect(first.frames.isEmpty)
     first.close()
-    stranger.close()
+    foreignMember.close()
   }
 
   @Test func `survive received invalid data on the peer port`() throws {
     let cluster = try Cluster()
     let loop = try EventLoop()
-    let first = try End("a", of: cluster, loop: loop)
-    let second = try End("b", of: cluster, loop: loop)
+    let first = try TestPeer("a", of: cluster, loop: loop)
+    let second = try TestPeer("b", of: cluster, loop: loop)
     Self.wait(loop, "both connect") { !first.events.isEmpty && !second.events.isEmpty }
     var random = PRNG(seed: 5)
     let address = SocketAddress(.loopbackV4, port: cluster.ports[0])
@@ -213,19 +214,19 @@ import Testing
   }
 
   @Test func `verify each other where TLS is on`() throws {
-    let folder = "/tmp/keelson-test-\(String(Machine.randomWord(), radix: 16))"
-    try Files.makeFolder(folder)
-    defer { do { try Files.removeTree(folder) } catch { Issue.record(error) } }
+    let directory = "/tmp/keelson-test-\(String(Machine.randomWord(), radix: 16))"
+    try Files.makeDirectory(directory)
+    defer { do { try Files.removeTree(directory) } catch { Issue.record(error) } }
     func issue(_ name: String) throws -> [String] {
       let now = Machine.wallTime()
-      let authority = try CertificateAuthority.make(
+      let ca = try CertificateAuthority.create(
         commonName: "\(name)-ca", now: now, validity: .seconds(3600))
-      let leaf = try authority.issue(
+      let leaf = try ca.issue(
         CertificateProfile(
           commonName: name, usage: .both, addresses: ["127.0.0.1"], now: now,
           validity: .seconds(3600)))
-      let files = ["ca", "crt", "key"].map { "\(folder)/\(name).\($0)" }
-      try Files.replace(files[0], with: authority.certificate.pem())
+      let files = ["ca", "crt", "key"].map { "\(directory)/\(name).\($0)" }
+      try Files.replace(files[0], with: ca.certificate.pem())
       try Files.replace(files[1], with: leaf.certificate.pem())
       try Files.replace(files[2], with: leaf.key.pem())
       return [
@@ -236,18 +237,18 @@ import Testing
     var trusted = try Cluster()
     trusted.scheme = "https"
     trusted.tls = try issue("good")
-    var stranger = trusted
-    stranger.tls = try issue("bad")
+    var foreignMember = trusted
+    foreignMember.tls = try issue("bad")
 
     let loop = try EventLoop()
-    let first = try End("a", of: trusted, loop: loop)
-    let intruder = try End("b", of: stranger, loop: loop)
+    let first = try TestPeer("a", of: trusted, loop: loop)
+    let intruder = try TestPeer("b", of: foreignMember, loop: loop)
     Self.wait(loop, "the other authority is refused") {
       first.lines.contains("failed to establish TLS on the peer port")
     }
     #expect(first.events.isEmpty && intruder.events.isEmpty)
     intruder.close()
-    let second = try End("b", of: trusted, loop: loop)
+    let second = try TestPeer("b", of: trusted, loop: loop)
     Self.wait(loop, "members of one authority connect") {
       !first.events.isEmpty && !second.events.isEmpty
     }

@@ -91,7 +91,7 @@ import Testing
 
   @Test func `the acceptor says why it refuses`() {
     func verdict(by local: UInt64, cluster: UInt64, members: [UInt64]) -> PeerHello.Verdict {
-      Self.hello.judged(by: NodeID(local), of: cluster, members: members.map(NodeID.init))
+      Self.hello.evaluate(by: NodeID(local), of: cluster, members: members.map(NodeID.init))
     }
     #expect(verdict(by: 2, cluster: 0x1122, members: [1, 2, 3]) == .accepted)
     #expect(verdict(by: 2, cluster: 0x1123, members: [1, 2, 3]) == .otherCluster)

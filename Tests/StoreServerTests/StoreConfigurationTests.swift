@@ -115,16 +115,16 @@ import Testing
     ),
   ])
   func `a retention that is none is refused in etcd's words`(
-    mode: String, retention: String, words: String
+    mode: String, retention: String, message: String
   ) throws {
     let values = try StoreConfiguration.flags.parse(
       ["--auto-compaction-mode=\(mode)", "--auto-compaction-retention=\(retention)"],
       environment: [:])
     let error = #expect(throws: ConfigurationError.self) { try StoreConfiguration(values) }
-    #expect(error?.description == words)
+    #expect(error?.description == message)
   }
 
-  private static let refusals: [(String, ConfigurationError)] = [
+  private static let invalidConfigurations: [(String, ConfigurationError)] = [
     ("--name a --initial-cluster b=http://h:1", .localNameMissing("a")),
     (
       "--name a --initial-cluster a=http://h:1 --initial-advertise-peer-urls http://h:2",
@@ -174,7 +174,7 @@ import Testing
     ),
   ]
 
-  @Test(arguments: refusals)
+  @Test(arguments: invalidConfigurations)
   func `what does not go together is refused`(line: String, error: ConfigurationError) {
     #expect(throws: error) { try Self.configure(line) }
     #expect(!error.description.isEmpty)
@@ -186,7 +186,7 @@ import Testing
     #expect(throws: ConfigurationError.self) { try Self.configure(files) }
     let secure = try Self.configure(
       files + " --listen-client-urls https://[::1]:1 --advertise-client-urls https://h:1")
-    #expect(secure.clientTLS?.trustedAuthorities == "ca")
+    #expect(secure.clientTLS?.trustedCAs == "ca")
     #expect(secure.listenClientURLs.map(\.host) == ["::1"])
   }
 }

@@ -21,7 +21,7 @@ enum Rules {
   /// Functions over the limit that stand for now: the list may only get shorter.
   static let longFunctions: Set<String> = []
 
-  static let foreignModules: Set<String> = [
+  static let systemModules: Set<String> = [
     "Foundation", "FoundationEssentials", "Glibc", "Dispatch", "Synchronization", "Testing",
   ]
 
@@ -31,7 +31,7 @@ enum Rules {
       return []
     }
     return imported(file).compactMap { line, module in
-      if foreignModules.contains(module) {
+      if systemModules.contains(module) {
         // Pure code shares state between threads only through these caches.
         let caches = ["Guarded", "Memo"].map { "Sources/Base/Base/Memory/\($0).swift" }
         if caches.contains(file.path), module == "Synchronization" { return nil }
@@ -48,7 +48,7 @@ enum Rules {
   }
 
   /// A row that names an import which no file of the target makes.
-  static func needlessImports(_ files: [SourceFile], table: [TargetRow]) -> [Violation] {
+  static func unusedImports(_ files: [SourceFile], table: [TargetRow]) -> [Violation] {
     table.flatMap { row -> [Violation] in
       let own = files.filter { $0.target == row.name }
       if own.isEmpty { return [] }
@@ -62,12 +62,12 @@ enum Rules {
   static func imported(_ file: SourceFile) -> [(line: Int, module: String)] {
     file.code.enumerated().compactMap { number, line in
       guard line.includes("import ") else { return nil }
-      let words = line.split(separator: " ")
-      guard let keyword = words.firstIndex(of: "import"), keyword <= 2, words.count > keyword + 1
+      let tokens = line.split(separator: " ")
+      guard let keyword = tokens.firstIndex(of: "import"), keyword <= 2, tokens.count > keyword + 1
       else { return nil }
       let kinds: Set<Substring> = ["struct", "class", "enum", "protocol", "func", "var", "let"]
-      let position = kinds.contains(words[keyword + 1]) ? keyword + 2 : keyword + 1
-      guard position < words.count, let module = words[position].split(separator: ".").first
+      let position = kinds.contains(tokens[keyword + 1]) ? keyword + 2 : keyword + 1
+      guard position < tokens.count, let module = tokens[position].split(separator: ".").first
       else { return nil }
       return (number + 1, String(module))
     }
@@ -129,26 +129,26 @@ enum Rules {
   /// Where memory safety and concurrency checks may be set aside, and that a reason stands beside.
   static func unsafety(_ file: SourceFile) -> [Violation] {
     if file.isTest { return [] }
-    let unsafePlaces = [
+    let unsafePaths = [
       "Sources/Base/Linux/", "Sources/Protocols/Cryptography/", "Sources/Base/Base/Bytes/",
       "Sources/Base/Base/Memory/", "Sources/Runtime/EventLoop/",
     ]
-    let uncheckedPlaces = [
+    let uncheckedPaths = [
       "Sources/Runtime/EventLoop/", "Sources/Protocols/Cryptography/", "Sources/Base/Base/Memory/",
     ]
     var found: [Violation] = []
     var usesUnsafe = false
     for (number, line) in file.code.enumerated()
     where line.includes("unsafe") || line.includes("@unchecked") {
-      let words = line.split { !$0.isLetter && !$0.isNumber && $0 != "_" && $0 != "@" }
-      if words.contains("unsafe") {
+      let tokens = line.split { !$0.isLetter && !$0.isNumber && $0 != "_" && $0 != "@" }
+      if tokens.contains("unsafe") {
         usesUnsafe = true
-        if !unsafePlaces.contains(where: file.path.hasPrefix) {
+        if !unsafePaths.contains(where: file.path.hasPrefix) {
           found.append(Violation(path: file.path, line: number + 1, rule: "unsafe is not for here"))
         }
       }
       if line.contains("@unchecked Sendable")
-        && !uncheckedPlaces.contains(where: file.path.hasPrefix)
+        && !uncheckedPaths.contains(where: file.path.hasPrefix)
       {
         found.append(
           Violation(path: file.path, line: number + 1, rule: "@unchecked Sendable is not for here"))
@@ -194,11 +194,11 @@ enum Rules {
     let code = file.code
     var found: [(String, Int, Int)] = []
     for (number, line) in code.enumerated() where line.includes("func") || line.includes("init") {
-      let words = line.split(separator: " ").map(String.init)
-      let isFunction = words.contains("func")
+      let tokens = line.split(separator: " ").map(String.init)
+      let isFunction = tokens.contains("func")
       let isInitialiser =
-        words.contains { $0.hasPrefix("init(") || $0.hasPrefix("init?(") }
-        && words.allSatisfy { !$0.hasPrefix("self.init") && !$0.hasPrefix("=") }
+        tokens.contains { $0.hasPrefix("init(") || $0.hasPrefix("init?(") }
+        && tokens.allSatisfy { !$0.hasPrefix("self.init") && !$0.hasPrefix("=") }
       guard isFunction || isInitialiser else { continue }
       let indent = line.prefix { $0 == " " }
       guard
@@ -207,7 +207,7 @@ enum Rules {
       else { continue }
       let name =
         isFunction
-        ? words[words.firstIndex(of: "func").map { $0 + 1 } ?? 0] : "init"
+        ? tokens[tokens.firstIndex(of: "func").map { $0 + 1 } ?? 0] : "init"
       // A declaration without a body, as a protocol has, ends before anything opens.
       let signatureEnd = code[number...end].firstIndex {
         $0.hasSuffix("{") || $0.contains("{ ")
@@ -238,7 +238,7 @@ enum Rules {
   }
 
   /// A note of unfinished work names who and which issue: `TODO(name, #12)`.
-  static func notes(_ file: SourceFile) -> [Violation] {
+  static func todos(_ file: SourceFile) -> [Violation] {
     file.lines.enumerated().compactMap { number, line in
       for word in ["TODO", "FIXME", "XXX"] where line.includes(word) {
         guard let range = line.range(of: word) else { continue }
@@ -290,13 +290,13 @@ enum Rules {
       let parts = mentions.utf8.split(whereSeparator: { bytes.contains($0) })
       return Set(parts.map { String(decoding: $0, as: UTF8.self) })
     }
-    let words = parts(separatedBy: "\"`/ \n")
+    let tokens = parts(separatedBy: "\"`/ \n")
     let strings = parts(separatedBy: "\"")
     return fixtures.filter { path in
       let name = (path as NSString).lastPathComponent
       if name == "README.md" || name.hasSuffix(".py") { return false }
       if enumeratedFixtures.contains(where: { path.hasPrefix($0) }) { return false }
-      return !words.contains(name) && !strings.contains(String(name.prefix { $0 != "." }))
+      return !tokens.contains(name) && !strings.contains(String(name.prefix { $0 != "." }))
     }
     .map { Violation(path: $0, line: 0, rule: "no test or script names this fixture") }
   }

@@ -46,8 +46,8 @@ import Testing
   }
 
   @Test func `an import that only the row makes`() {
-    #expect(Rules.needlessImports([file("struct A {}")], table: table).count == 1)
-    #expect(Rules.needlessImports([file("import Base")], table: table) == [])
+    #expect(Rules.unusedImports([file("struct A {}")], table: table).count == 1)
+    #expect(Rules.unusedImports([file("import Base")], table: table) == [])
   }
 
   @Test func `a banned call, but not in prose`() {
@@ -91,8 +91,8 @@ import Testing
   @Test func `a name that says nothing, a note without an issue, an unused fixture`() {
     #expect(Rules.names("Sources/Base/Base/StringUtil.swift").count == 1)
     #expect(Rules.names("Sources/Base/Base/Deque.swift") == [])
-    #expect(Rules.notes(file("// TODO: later")).count == 1)
-    #expect(Rules.notes(file("// TODO(ana, #12): later")) == [])
+    #expect(Rules.todos(file("// TODO: later")).count == 1)
+    #expect(Rules.todos(file("// TODO(ana, #12): later")) == [])
     #expect(Rules.unusedFixtures(["Fixtures/a/b.txt"], mentions: "c.txt").count == 1)
     #expect(Rules.unusedFixtures(["Fixtures/a/b.txt"], mentions: "b.txt") == [])
     #expect(Rules.unusedFixtures(["Fixtures/a/b.txt"], mentions: "Fixtures/a/ab.txt").count == 1)

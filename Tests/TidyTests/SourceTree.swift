@@ -37,7 +37,7 @@ struct SourceFile {
 
   private static func stripped(_ line: String) -> String {
     guard line.includes("\"") || line.includes("//") else { return line }
-    var kept = ""
+    var result = ""
     var insideString = false
     var previous: Character = " "
     for character in line {
@@ -47,14 +47,14 @@ struct SourceFile {
         continue
       }
       if character == "/" && previous == "/" {
-        kept.removeLast()
+        result.removeLast()
         break
       }
       if character == "\"" { insideString = true }
-      kept.append(character)
+      result.append(character)
       previous = character
     }
-    return kept
+    return result
   }
 }
 
@@ -76,16 +76,16 @@ enum SourceTree {
     .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
 
   /// Every file below a folder, sorted by path; build folders are left out.
-  static func paths(below folder: String) -> [String] {
-    let base = root.appendingPathComponent(folder)
+  static func paths(below directory: String) -> [String] {
+    let base = root.appendingPathComponent(directory)
     guard let walker = FileManager.default.enumerator(atPath: base.path) else { return [] }
     var found: [String] = []
     for case let path as String in walker {
-      var isFolder: ObjCBool = false
+      var isDirectory: ObjCBool = false
       let full = base.appendingPathComponent(path).path
-      _ = FileManager.default.fileExists(atPath: full, isDirectory: &isFolder)
-      if !isFolder.boolValue && !path.hasPrefix(".build") && !path.contains("__pycache__") {
-        found.append("\(folder)/\(path)")
+      _ = FileManager.default.fileExists(atPath: full, isDirectory: &isDirectory)
+      if !isDirectory.boolValue && !path.hasPrefix(".build") && !path.contains("__pycache__") {
+        found.append("\(directory)/\(path)")
       }
     }
     return found.sorted()
@@ -95,8 +95,8 @@ enum SourceTree {
     try String(contentsOf: root.appendingPathComponent(path), encoding: .utf8)
   }
 
-  static func swiftFiles(below folders: [String]) throws -> [SourceFile] {
-    try folders.flatMap { paths(below: $0) }.filter { $0.hasSuffix(".swift") }
+  static func swiftFiles(below directories: [String]) throws -> [SourceFile] {
+    try directories.flatMap { paths(below: $0) }.filter { $0.hasSuffix(".swift") }
       .map { SourceFile(path: $0, text: try text($0)) }
   }
 
@@ -104,8 +104,8 @@ enum SourceTree {
   static func table(manifest: String) throws -> [TargetRow] {
     let pattern = try NSRegularExpression(
       pattern: #"Row\(\s*"(\w+)",\s*"\w+",\s*\.(\w+)(?:,\s*(?:path:[^,\[]*,\s*)?\[([^\]]*)\])?"#)
-    let whole = NSRange(manifest.startIndex..., in: manifest)
-    return pattern.matches(in: manifest, range: whole).map { match in
+    let fullRange = NSRange(manifest.startIndex..., in: manifest)
+    return pattern.matches(in: manifest, range: fullRange).map { match in
       func group(_ number: Int) -> String {
         Range(match.range(at: number), in: manifest).map { String(manifest[$0]) } ?? ""
       }

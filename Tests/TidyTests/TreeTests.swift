@@ -50,7 +50,7 @@ import Testing
 
   @Test func `imports agree with the manifest's table`() {
     #expect(sources.flatMap { Rules.imports($0, table: table) } == [])
-    #expect(Rules.needlessImports(sources, table: table) == [])
+    #expect(Rules.unusedImports(sources, table: table) == [])
   }
 
   @Test func `nothing calls what has a better substitute`() {
@@ -72,7 +72,7 @@ import Testing
     #expect((sources + tests).flatMap { Rules.names($0.path) } == [])
     #expect(
       (sources + tests).filter { !$0.path.hasPrefix("Tests/TidyTests") }
-        .flatMap(Rules.notes) == [])
+        .flatMap(Rules.todos) == [])
   }
 
   @Test func `messages and the manual use standard terms`() throws {

@@ -55,14 +55,14 @@ final class EchoServer: HTTPServerDelegate {
     case "/test.Echo/Sink":
       server.withholdCredit(on: stream)
       return .accept(tag: Tag.sink)
-    default: return .refuse(GRPCStatus(.unimplemented, "unknown method: 100 % new"))
+    default: return .reject(GRPCStatus(.unimplemented, "unknown method: 100 % new"))
     }
   }
 
   func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {
     receivedBytes += message.count
     switch tag {
-    case Tag.unary: server.sendAnswer(message, on: stream)
+    case Tag.unary: server.sendUnaryResponse(message, on: stream)
     case Tag.stream: server.sendMessage(message, on: stream)
     case Tag.flood:
       // As much as it takes to be congested, and a bit.

@@ -29,17 +29,17 @@ import Transport
   @Test func `a thousand calls in flight share one connection`() throws {
     let server = try EchoServer(loop: EventLoop())
     let client = client(of: server)
-    var answers: [Int: Bytes] = [:]
+    var responses: [Int: Bytes] = [:]
     for number in 0..<1000 {
       let request = Bytes("request \(number)")
       client.unary("/test.Echo/Unary", request, timeout: .seconds(20)) { outcome in
-        guard case .success(let answer) = outcome else { return }
-        answers[number] = answer
+        guard case .success(let response) = outcome else { return }
+        responses[number] = response
       }
     }
-    wait(server) { answers.count == 1000 }
-    for number in 0..<1000 { #expect(answers[number] == Bytes("request \(number)")) }
-    #expect(server.server.figures.connectionsAccepted == 1)
+    wait(server) { responses.count == 1000 }
+    for number in 0..<1000 { #expect(responses[number] == Bytes("request \(number)")) }
+    #expect(server.server.metrics.connectionsAccepted == 1)
   }
 
   @Test func `a message of many megabytes passes both ways`() throws {
@@ -76,7 +76,7 @@ import Transport
   @Test func `parts of messages on many streams are bounded together`() throws {
     var limits = HTTPServerLimits()
     // Ten streams fit whether or not their prefixes count.
-    limits.heldBytesMax = 1_050_000
+    limits.bufferedBytesMax = 1_050_000
     let server = try EchoServer(loop: EventLoop(), limits: limits)
     var http2 = HTTP2Connection(role: .client)
     let client = try RawClient(to: server.address, loop: server.loop)
@@ -297,7 +297,7 @@ import Transport
 
   /// Its first word is an empty SETTINGS frame; a process that stands still does not say even that.
   @Test(arguments: [true, false])
-  func `a silent server is given up`(hasGreeted: Bool) throws {
+  func `a silent server is given up`(sendsSettings: Bool) throws {
     let loop = try EventLoop()
     var accepted: [SilentPeer] = []
     let listener = try TCPListener(on: SocketAddress(.loopbackV4, port: 0), loop: loop) {
@@ -305,7 +305,7 @@ import Transport
       let silent = SilentPeer()
       do {
         let connection = try TCPConnection(socket, peer: peer, loop: loop, delegate: silent)
-        if hasGreeted { connection.write(Bytes([0, 0, 0, 4, 0, 0, 0, 0, 0])) }
+        if sendsSettings { connection.write(Bytes([0, 0, 0, 4, 0, 0, 0, 0, 0])) }
         silent.connection = connection
       } catch {
         Issue.record("accept: \(error)")
@@ -322,7 +322,7 @@ import Transport
     client.unary("/test.Echo/Unary", "x", timeout: .seconds(10)) { outcome = $0 }
     #expect(loop.run(atMost: .seconds(5)) { outcome != nil })
     let isDeaf = GRPCCallError.unreachable(.closed(listener.address, .connectTimedOut))
-    #expect(outcome == .failure(hasGreeted ? .lost(.silent) : isDeaf))
+    #expect(outcome == .failure(sendsSettings ? .lost(.pingTimeout) : isDeaf))
     listener.close()
     for silent in accepted { silent.connection?.abort() }
   }

@@ -73,24 +73,25 @@ import Transport
   }
 
   @Test(arguments: [
-    ("SSH-2.0-OpenSSH_9\r\n\r\n", HTTPClientError.broken(.badStartLine)),
-    ("HTTP/1.1 200 OK\r\ncontent-length: 10\r\n\r\nhalf", .cutShort(.peer)),
-    ("HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\nzz\r\n", .broken(.badChunk)),
-    ("", .cutShort(.peer)),
+    ("SSH-2.0-OpenSSH_9\r\n\r\n", HTTPClientError.invalidResponse(.badStartLine)),
+    ("HTTP/1.1 200 OK\r\ncontent-length: 10\r\n\r\nhalf", .truncated(.peer)),
+    ("HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\nzz\r\n", .invalidResponse(.badChunk)),
+    ("", .truncated(.peer)),
   ])
   func `a server that talks nonsense is told from one that answers`(
-    _ nonsense: String, _ error: HTTPClientError
+    _ rawResponse: String, _ error: HTTPClientError
   ) throws {
-    var talkers: [Talker] = []
+    var responders: [FixedResponsePeer] = []
     let listener = try TCPListener(on: SocketAddress(.loopbackV4, port: 0), loop: loop) {
       [loop] socket, peer in
-      let talker = Talker(nonsense)
+      let responder = FixedResponsePeer(rawResponse)
       do {
-        talker.connection = try TCPConnection(socket, peer: peer, loop: loop, delegate: talker)
+        responder.connection = try TCPConnection(
+          socket, peer: peer, loop: loop, delegate: responder)
       } catch {
         Issue.record("\(error)")
       }
-      talkers.append(talker)
+      responders.append(responder)
     }
     #expect(try send("http://\(listener.address)/") == .failure(error))
     listener.close()
@@ -98,7 +99,7 @@ import Transport
 }
 
 /// Says its piece to whoever asks anything, and ends.
-private final class Talker: TCPConnectionDelegate {
+private final class FixedResponsePeer: TCPConnectionDelegate {
   var connection: TCPConnection?
   private let text: String
 

@@ -60,9 +60,9 @@ private let unavailable = "HTTP/1.1 503 Unavailable\r\ncontent-length: 2\r\n\r\n
   @Test func `are retried only if they were reused and ended without a byte`() throws {
     let peer = try ScriptedPeer(
       [.close(""), .send(ok), .close(""), .send(ok), .close(partial)], loop)
-    #expect(get(peer) == .failure(.cutShort(.peer)))
+    #expect(get(peer) == .failure(.truncated(.peer)))
     #expect([get(peer), get(peer)] == [.success("ok"), .success("ok")])
-    #expect(get(peer) == .failure(.cutShort(.peer)))
+    #expect(get(peer) == .failure(.truncated(.peer)))
     #expect(peer.received.count == 5)
   }
 
@@ -79,7 +79,7 @@ private let unavailable = "HTTP/1.1 503 Unavailable\r\ncontent-length: 2\r\n\r\n
     }
     #expect(first.body == "ok")
     let second = wait { client.send("POST", url, timeout: .seconds(20), completion: $0) }
-    #expect(second == .failure(.cutShort(.peer)))
+    #expect(second == .failure(.truncated(.peer)))
     #expect(peer.channels.count == 2 && peer.received.count == 2)
   }
 
@@ -106,7 +106,7 @@ private let unavailable = "HTTP/1.1 503 Unavailable\r\ncontent-length: 2\r\n\r\n
     #expect(pooled == .success("ok"))
     let url = try URL("https://localhost:\(peer.port)/")
     let single = wait { client.send("GET", url, timeout: .seconds(20), completion: $0) }
-    #expect(single == .failure(.cutShort(.tls(.truncated))))
+    #expect(single == .failure(.truncated(.tls(.truncated))))
   }
 
   @Test func `stream a body beyond the timeout of the head`() throws {

@@ -37,7 +37,7 @@ import Transport
     return (tool, SocketAddress(.loopbackV4, port: port ?? 1))
   }
 
-  private func outcome(
+  private func connect(
     _ address: SocketAddress, name: String, _ settings: TLSSettings
   ) throws -> ChannelProbe {
     let channelSettings = ChannelSettings(tls: try TLSContext(settings))
@@ -52,7 +52,7 @@ import Transport
     return probe
   }
 
-  private var trusting: TLSSettings {
+  private var trustedSettings: TLSSettings {
     .client(trustedFile: certificates.authorityFile, protocols: [])
   }
 
@@ -60,7 +60,7 @@ import Transport
   func `a server with the right chain and name is believed`(_ name: String) throws {
     let (tool, address) = try server(certificates.server())
     defer { tool.stop() }
-    let probe = try outcome(address, name: name, trusting)
+    let probe = try connect(address, name: name, trustedSettings)
     #expect(probe.received.text == "em esrever\n")
   }
 
@@ -68,7 +68,7 @@ import Transport
     let other = try TestCertificates("another CA")
     let (tool, address) = try server(other.server())
     defer { tool.stop() }
-    let probe = try outcome(address, name: "localhost", trusting)
+    let probe = try connect(address, name: "localhost", trustedSettings)
     guard case .tls(.certificateRejected(let code, _)) = probe.reason else {
       Issue.record("not refused: \(String(describing: probe.reason))")
       return
@@ -85,7 +85,7 @@ import Transport
     profile.notAfter = WallTime(milliseconds: Machine.wallTime().milliseconds - 60_000)
     let (tool, address) = try server(certificates.issue(profile, as: "old"))
     defer { tool.stop() }
-    let probe = try outcome(address, name: "localhost", trusting)
+    let probe = try connect(address, name: "localhost", trustedSettings)
     // X509_V_ERR_CERT_HAS_EXPIRED
     #expect(
       probe.reason == .tls(.certificateRejected(code: 10, reason: "certificate has expired")))
@@ -100,7 +100,7 @@ import Transport
   ) throws {
     let (tool, address) = try server(certificates.server())
     defer { tool.stop() }
-    let probe = try outcome(address, name: name, trusting)
+    let probe = try connect(address, name: name, trustedSettings)
     #expect(probe.reason == .tls(.certificateRejected(code: code, reason: reason)))
     #expect(!probe.hasOpened)
   }
@@ -111,7 +111,7 @@ import Transport
       validity: .seconds(60))
     let (tool, address) = try server(certificates.issue(profile, as: "cn-only"))
     defer { tool.stop() }
-    let probe = try outcome(address, name: "localhost", trusting)
+    let probe = try connect(address, name: "localhost", trustedSettings)
     #expect(
       probe.reason == .tls(.certificateRejected(code: 62, reason: "hostname mismatch")))
   }
@@ -122,7 +122,7 @@ import Transport
       validity: .seconds(60))
     let (tool, address) = try server(certificates.issue(profile, as: "client-as-server"))
     defer { tool.stop() }
-    let probe = try outcome(address, name: "localhost", trusting)
+    let probe = try connect(address, name: "localhost", trustedSettings)
     guard case .tls(.certificateRejected(let code, _)) = probe.reason else {
       Issue.record("not refused: \(String(describing: probe.reason))")
       return
@@ -137,11 +137,11 @@ import Transport
       ["-Verify", "1", "-verify_return_error", "-CAfile", certificates.authorityFile])
     defer { tool.stop() }
     let credentials = try certificates.client()
-    let known = try outcome(
+    let known = try connect(
       address, name: "localhost",
       .client(credentials, trustedFile: certificates.authorityFile, protocols: []))
     #expect(known.received.text == "em esrever\n")
-    let unknown = try outcome(address, name: "localhost", trusting)
+    let unknown = try connect(address, name: "localhost", trustedSettings)
     #expect(unknown.received.isEmpty)
     guard case .tls(.protocolFailure(let reason)) = unknown.reason else {
       Issue.record("not ended: \(String(describing: unknown.reason))")
@@ -154,9 +154,9 @@ import Transport
     let other = try TestCertificates("another CA")
     let (tool, address) = try server(other.server())
     defer { tool.stop() }
-    var settings = trusting
+    var settings = trustedSettings
     settings.verification = .none
-    let probe = try outcome(address, name: "anything", settings)
+    let probe = try connect(address, name: "anything", settings)
     #expect(probe.received.text == "em esrever\n")
     #expect(probe.identity == nil)
   }
@@ -180,7 +180,7 @@ import Transport
     let probe = ChannelProbe()
     let channel = try Channel(
       to: address, serverName: "localhost", loop: loop,
-      settings: ChannelSettings(tls: try TLSContext(trusting)), delegate: probe)
+      settings: ChannelSettings(tls: try TLSContext(trustedSettings)), delegate: probe)
     channel.write("x\n")
     #expect(loop.run(atMost: .seconds(10)) { !probe.received.isEmpty })
     tool.stop()

@@ -37,7 +37,7 @@ import Transport
       ["s_client", "-connect", address, "-servername", "localhost", "-verify_return_error"]
         + arguments, package: "openssl", loop: loop)
     // Ends the session where one stands.
-    try tool.type("GET /hello HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")
+    try tool.writeInput("GET /hello HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")
     let code = tool.finish()
     return (code, tool.outputText + tool.errorText)
   }
@@ -76,7 +76,7 @@ import Transport
     let run = try curl(["--cacert", other.authorityFile, server.secureURL + "/hello"])
     // curl's manual: 60, the peer's certificate cannot be authenticated.
     #expect(run.code == 60)
-    #expect(loop.run(atMost: .seconds(5)) { server.server.figures.handshakesFailed == 1 })
+    #expect(loop.run(atMost: .seconds(5)) { server.server.metrics.handshakesFailed == 1 })
   }
 
   @Test func `openssl verifies chain and name, and TLS 1.3 is spoken`() throws {
@@ -116,7 +116,7 @@ import Transport
     let run = try openssl(server, ["-CAfile", certificates.authorityFile])
     #expect(run.text.contains("certificate required"), "\(run.text)")
     #expect(!run.text.contains("hello"))
-    #expect(loop.run(atMost: .seconds(5)) { server.server.figures.handshakesFailed == 1 })
+    #expect(loop.run(atMost: .seconds(5)) { server.server.metrics.handshakesFailed == 1 })
   }
 
   @Test func `a client of another authority is refused`() throws {
@@ -131,7 +131,7 @@ import Transport
       ])
     #expect(run.text.contains("alert"), "\(run.text)")
     #expect(!run.text.contains("hello"))
-    #expect(loop.run(atMost: .seconds(5)) { server.server.figures.handshakesFailed == 1 })
+    #expect(loop.run(atMost: .seconds(5)) { server.server.metrics.handshakesFailed == 1 })
   }
 
   @Test func `an expired client is refused`() throws {
@@ -182,7 +182,7 @@ import Transport
     }
     #expect(try subject() == "subject=CN = server")
     let second = try certificates.server(as: "second")
-    let first = certificates.folder.file("server")
+    let first = certificates.directory.file("server")
     try Files.rename(second.privateKeyFile, to: first + ".key")
     // The key alone does not fit: the first certificate stays in use.
     #expect(try subject() == "subject=CN = server")
@@ -206,7 +206,7 @@ import Transport
     let plain = try RawClient(to: server.address, loop: loop)
     plain.connection?.write("GET /hello HTTP/1.1\r\nHost: a\r\n\r\n")
     #expect(loop.run(atMost: .seconds(5)) { plain.hasEnded })
-    #expect(loop.run(atMost: .seconds(5)) { server.server.figures.handshakesFailed == 1 })
+    #expect(loop.run(atMost: .seconds(5)) { server.server.metrics.handshakesFailed == 1 })
     let run = try curl(["--cacert", certificates.authorityFile, server.secureURL + "/hello"])
     #expect(run.output == "hello\n", "\(run.errors)")
   }

@@ -3,12 +3,12 @@ import Cryptography
 import Linux
 
 /// A folder that ends with this object.
-final class TemporaryFolder {
+final class TemporaryDirectory {
   let path: String
 
   init() throws {
     path = "/tmp/keelson-test-\(Machine.processID)-\(Machine.randomWord())"
-    try Files.makeFolder(path)
+    try Files.makeDirectory(path)
   }
 
   deinit {
@@ -25,15 +25,15 @@ final class TemporaryFolder {
 
 /// An authority and certificates of its making, as files.
 final class TestCertificates {
-  let folder: TemporaryFolder
+  let directory: TemporaryDirectory
   let authority: CertificateAuthority
   let authorityFile: String
 
   init(_ name: String = "test CA") throws {
-    folder = try TemporaryFolder()
-    authority = try CertificateAuthority.make(
+    directory = try TemporaryDirectory()
+    authority = try CertificateAuthority.create(
       commonName: name, now: Machine.wallTime(), validity: .seconds(3600))
-    authorityFile = folder.file("ca.crt")
+    authorityFile = directory.file("ca.crt")
     try Files.replace(authorityFile, with: authority.certificate.pem())
   }
 
@@ -41,7 +41,7 @@ final class TestCertificates {
   func issue(_ profile: CertificateProfile, as name: String) throws -> TLSCredentials {
     let certified = try authority.issue(profile)
     let credentials = TLSCredentials(
-      certificateFile: folder.file(name + ".crt"), privateKeyFile: folder.file(name + ".key"))
+      certificateFile: directory.file(name + ".crt"), privateKeyFile: directory.file(name + ".key"))
     try Files.replace(credentials.privateKeyFile, with: certified.key.pem())
     try Files.replace(credentials.certificateFile, with: certified.certificate.pem())
     return credentials

@@ -14,7 +14,7 @@ final class ToolRun {
   private(set) var isReaped = false
   private let input: FileDescriptor
 
-  struct Missing: Error, CustomStringConvertible {
+  struct ProgramNotFound: Error, CustomStringConvertible {
     let description: String
   }
 
@@ -25,7 +25,7 @@ final class ToolRun {
     self.loop = loop
     let path = Machine.environmentValue("PATH") ?? "/usr/bin:/bin"
     guard let program = Process.find(command, path: path) else {
-      throw Missing(description: "\(command) is missing: apt-get install \(package)")
+      throw ProgramNotFound(description: "\(command) is missing: apt-get install \(package)")
     }
     let outputPipe = try Pipe()
     let errorPipe = try Pipe()
@@ -39,11 +39,12 @@ final class ToolRun {
     input = try inputPipe.writer.duplicate()
     let outputReader = try outputPipe.reader.duplicate()
     let errorReader = try errorPipe.reader.duplicate()
-    _ = try ReadSource(outputReader, loop: loop) { [self] part in take(part, isError: false) }
-    _ = try ReadSource(errorReader, loop: loop) { [self] part in take(part, isError: true) }
+    _ = try ReadSource(outputReader, loop: loop) { [self] part in recordOutput(part, isError: false)
+    }
+    _ = try ReadSource(errorReader, loop: loop) { [self] part in recordOutput(part, isError: true) }
   }
 
-  private func take(_ part: Result<Bytes, Errno>, isError: Bool) {
+  private func recordOutput(_ part: Result<Bytes, Errno>, isError: Bool) {
     guard case .success(let bytes) = part, !bytes.isEmpty else {
       openStreams -= 1
       return
@@ -51,7 +52,7 @@ final class ToolRun {
     if isError { errors.write(bytes) } else { output.write(bytes) }
   }
 
-  func type(_ text: String) throws {
+  func writeInput(_ text: String) throws {
     try input.write(Bytes(text))
   }
 
@@ -60,7 +61,7 @@ final class ToolRun {
   var outputCount: Int { output.count }
 
   /// Whether it has ended and everything that it wrote was read.
-  var hasEnded: Bool {
+  var hasExited: Bool {
     if !isReaped {
       do {
         exit = try process.poll()
@@ -75,11 +76,11 @@ final class ToolRun {
   /// Its exit code once it has ended; fails the test where that takes more than 20 s.
   func finish() -> Int32 {
     // A child's end is no event of the loop, so it is asked for now and then.
-    let pulse = loop.scheduleRepeating(every: .milliseconds(10)) {}
-    defer { pulse.cancel() }
-    let ended = loop.run(atMost: .seconds(20)) { hasEnded }
-    #expect(ended, "the tool did not end: \(errorText)")
-    if !ended { stop() }
+    let pollTimer = loop.scheduleRepeating(every: .milliseconds(10)) {}
+    defer { pollTimer.cancel() }
+    let didExit = loop.run(atMost: .seconds(20)) { hasExited }
+    #expect(didExit, "the tool did not end: \(errorText)")
+    if !didExit { stop() }
     return exit?.shellCode ?? -1
   }
 

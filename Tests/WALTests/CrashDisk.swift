@@ -22,7 +22,7 @@ final class CrashDisk: Disk {
     }
 
     /// Brings a sector to the disk.
-    func keep(_ sector: Int) {
+    func persist(_ sector: Int) {
       let range = sector * 512..<min((sector + 1) * 512, bytes.count)
       durable.replaceSubrange(range, with: bytes[range])
     }
@@ -49,8 +49,8 @@ final class CrashDisk: Disk {
     preconditionFailure("the log's owner performs what the log asks for")
   }
 
-  func list(_ folder: FilePath?) throws(DiskError) -> [String] {
-    let prefix = folder.map { $0.text + "/" } ?? ""
+  func list(_ directory: FilePath?) throws(DiskError) -> [String] {
+    let prefix = directory.map { $0.text + "/" } ?? ""
     return names.keys.filter { $0.hasPrefix(prefix) }.map { String($0.dropFirst(prefix.count)) }
       .sorted()
   }
@@ -77,7 +77,7 @@ final class CrashDisk: Disk {
 
   private func perform(_ operation: DiskOperation) throws(DiskError) {
     switch operation {
-    case .makeFolder: break
+    case .makeDirectory: break
     case .create(let path, let size):
       let file = File()
       file.bytes = [UInt8](repeating: 0, count: size)
@@ -92,9 +92,9 @@ final class CrashDisk: Disk {
         file.dirty = []
         throw .failed(path, errno: 5)
       }
-      for sector in file.dirty { file.keep(sector) }
+      for sector in file.dirty { file.persist(sector) }
       file.dirty = []
-    case .syncFolder:
+    case .syncDirectory:
       durableNames = names
       unsynced = []
     case .rename(let path, let target):
@@ -154,7 +154,9 @@ final class CrashDisk: Disk {
     for name in names.keys.sorted() {
       guard let file = names[name] else { continue }
       file.grow()
-      for sector in file.dirty.sorted() where random.chance(Ratio(1, in: 2)) { file.keep(sector) }
+      for sector in file.dirty.sorted() where random.chance(Ratio(1, in: 2)) {
+        file.persist(sector)
+      }
       file.dirty = []
       file.bytes = file.durable
     }

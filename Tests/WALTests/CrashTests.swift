@@ -21,7 +21,7 @@ private struct CrashRun {
     driven = try DrivenLog()
   }
 
-  mutating func work() throws {
+  mutating func runRandomOperations() throws {
     for _ in 0..<random.below(12) + 1 {
       switch random.below(10) {
       case 0 where confirmed < appended.count: overwrite()
@@ -32,13 +32,13 @@ private struct CrashRun {
           try driven.disk.perform(operations)
           driven.log.sparePrepared()
         }
-      default: appendSome()
+      default: appendRandomEntries()
       }
       if random.chance(Ratio(1, in: 2)) { try flush() }
     }
   }
 
-  private mutating func appendSome() {
+  private mutating func appendRandomEntries() {
     let entries = (0..<random.below(3) + 1).map { position in
       entry(UInt64(appended.count + position + 1), term: term, bytes: random.below(1500))
     }
@@ -50,7 +50,7 @@ private struct CrashRun {
   private mutating func overwrite() {
     term += 1
     appended.removeLast(random.below(appended.count - confirmed) + 1)
-    appendSome()
+    appendRandomEntries()
   }
 
   private mutating func vote() {
@@ -78,18 +78,18 @@ private struct CrashRun {
   /// Loses power in the middle of the work, reads the log again and compares.
   mutating func crashAndCheck() throws {
     driven.disk.operationsLeft = random.below(40)
-    do { try work() } catch DiskError.failed {}
+    do { try runRandomOperations() } catch DiskError.failed {}
     driven.disk.crash(&random)
     let recovery = try driven.recover(checkpoint, floor: floor)
-    let behind = Int(checkpoint.index.value)
+    let checkpointedCount = Int(checkpoint.index.value)
     // All that was confirmed is there. More may be: of what was appended, in order.
-    let kept = behind + recovery.entries.count
-    try #require(kept >= confirmed)
-    let wanted = appended[behind..<confirmed]
-    #expect(Array(recovery.entries.prefix(wanted.count)) == Array(wanted))
+    let recoveredCount = checkpointedCount + recovery.entries.count
+    try #require(recoveredCount >= confirmed)
+    let expected = appended[checkpointedCount..<confirmed]
+    #expect(Array(recovery.entries.prefix(expected.count)) == Array(expected))
     #expect(hardStates.contains(recovery.hardState))
     #expect(recovery.hardState.term >= hardState.term)
-    appended = Array(appended[..<behind]) + recovery.entries
+    appended = Array(appended[..<checkpointedCount]) + recovery.entries
     confirmed = appended.count
     hardState = recovery.hardState
     hardStates = [hardState]
@@ -126,16 +126,16 @@ private struct CrashRun {
 
 @Suite struct `Garbage in segment files` {
   @Test func `flipped, copied and random bytes end in entries or in an error`() throws {
-    let scene = try TailScene()
-    let original = scene.driven.disk[scene.name]
-    let contents = scene.driven.disk.contents
-    let whole = try scene.driven.recover(scene.checkpoint).entries
+    let fixture = try RecycledSegmentFixture()
+    let original = fixture.driven.disk[fixture.name]
+    let contents = fixture.driven.disk.contents
+    let originalEntries = try fixture.driven.recover(fixture.checkpoint).entries
     var random = PRNG(seed: 20_261_122)
-    var refused = 0
+    var rejectedCount = 0
     for _ in 0..<1500 {
       var segment = original
       for _ in 0..<random.below(4) + 1 {
-        let start = random.below(random.chance(Ratio(1, in: 2)) ? scene.end : segment.count)
+        let start = random.below(random.chance(Ratio(1, in: 2)) ? fixture.end : segment.count)
         let length = min(random.below(64) + 1, segment.count - start)
         let source = random.below(segment.count - length)
         for offset in 0..<length {
@@ -146,17 +146,17 @@ private struct CrashRun {
           }
         }
       }
-      for (name, bytes) in contents { scene.driven.disk[name] = bytes }
-      scene.driven.disk[scene.name] = segment
+      for (name, bytes) in contents { fixture.driven.disk[name] = bytes }
+      fixture.driven.disk[fixture.name] = segment
       do {
-        let entries = try scene.driven.recover(scene.checkpoint).entries
-        #expect(entries == Array(whole.prefix(entries.count)))
+        let entries = try fixture.driven.recover(fixture.checkpoint).entries
+        #expect(entries == Array(originalEntries.prefix(entries.count)))
       } catch is WALError {
-        refused += 1
-        #expect(scene.driven.disk[scene.name] == segment)
+        rejectedCount += 1
+        #expect(fixture.driven.disk[fixture.name] == segment)
       }
     }
-    #expect(refused > 0 && refused < 1500)
+    #expect(rejectedCount > 0 && rejectedCount < 1500)
   }
 
   @Test func `a file of random bytes is corrupt from its start`() throws {

@@ -5,7 +5,7 @@ import WAL
 
 /// A log whose current segment is recycled and half full, so that its previous generation's records
 /// lie behind and, in a copy, under every sector.
-struct TailScene {
+struct RecycledSegmentFixture {
   let driven: DrivenLog
   /// The current segment and the bytes that its file held before it was used again.
   let name: String
@@ -14,7 +14,7 @@ struct TailScene {
   private(set) var starts: [Int] = []
   private(set) var end = 0
   /// The last entry before each batch.
-  private(set) var lasts: [UInt64] = []
+  private(set) var precedingIndexes: [UInt64] = []
   let checkpoint = EntryID(term: Term(1), index: LogIndex(12))
 
   init() throws {
@@ -35,15 +35,15 @@ struct TailScene {
       index += 1
     }
     starts = [512]
-    lasts = [index - 2]
+    precedingIndexes = [index - 2]
     for bytes in [10, 600, 1300, 40, 2000, 900] {
       starts.append(Int(driven.log.durable.offset))
-      lasts.append(index - 1)
+      precedingIndexes.append(index - 1)
       try driven.write([entry(index, bytes: bytes)])
       index += 1
     }
     end = Int(driven.log.durable.offset)
-    lasts.append(index - 1)
+    precedingIndexes.append(index - 1)
     self.driven = driven
   }
 
@@ -54,149 +54,150 @@ struct TailScene {
 
   /// What recovery must say if the first changed batch is `batch` and everything from `gone` on is
   /// not there to bear witness.
-  func check(_ segment: [UInt8], firstDamaged batch: Int, isWitnessed: Bool, _ what: String) throws
+  func check(_ segment: [UInt8], firstDamaged batch: Int, hasLaterBatch: Bool, _ label: String)
+    throws
   {
     let disk = driven.disk
     let before = disk.contents
     defer { for (name, bytes) in before { disk[name] = bytes } }
     disk[name] = segment
     let damaged = disk.contents
-    if isWitnessed {
+    if hasLaterBatch {
       let offset = batch < 0 ? 0 : starts[batch]
       #expect(
         throws: WALError.corrupt(
           file: FilePath(name), offset: UInt64(offset), batch < 0 ? .segmentHeader : .batch),
-        "\(what)"
+        "\(label)"
       ) { try driven.recover(checkpoint) }
-      #expect(disk.contents == damaged, "\(what): corruption is left as it is")
+      #expect(disk.contents == damaged, "\(label): corruption is left as it is")
       return
     }
     let recovery = try driven.recover(checkpoint)
-    #expect(recovery.entries.last?.index.value == lasts[batch], "\(what)")
+    #expect(recovery.entries.last?.index.value == precedingIndexes[batch], "\(label)")
     // The tail is blotted out and the log goes on.
     let start = batch < starts.count ? starts[batch] : end
-    #expect(disk[name][start...].allSatisfy { $0 == 0 }, "\(what)")
+    #expect(disk[name][start...].allSatisfy { $0 == 0 }, "\(label)")
     #expect(disk[name].count == 16384)
     var again = driven
     again.log = recovery.log
-    try again.write([entry(lasts[batch] + 1, term: 2)])
+    try again.write([entry(precedingIndexes[batch] + 1, term: 2)])
     let second = try again.recover(checkpoint)
-    #expect(second.entries.last == entry(lasts[batch] + 1, term: 2), "\(what)")
-    #expect(second.torn == nil)
+    #expect(second.entries.last == entry(precedingIndexes[batch] + 1, term: 2), "\(label)")
+    #expect(second.tornPosition == nil)
   }
 
   /// Damage to some sectors, all others being there to bear witness.
-  func checkChange(_ segment: [UInt8], _ what: String) throws {
+  func checkChange(_ segment: [UInt8], _ label: String) throws {
     let original = driven.disk[name]
     let changed = (0..<end / 512).filter {
       segment[$0 * 512..<$0 * 512 + 512] != original[$0 * 512..<$0 * 512 + 512]
     }
     guard let first = changed.first else {
-      try check(segment, firstDamaged: starts.count, isWitnessed: false, what)
+      try check(segment, firstDamaged: starts.count, hasLaterBatch: false, label)
       return
     }
     let damaged = batch(first)
-    try check(segment, firstDamaged: damaged, isWitnessed: damaged < starts.count - 1, what)
+    try check(segment, firstDamaged: damaged, hasLaterBatch: damaged < starts.count - 1, label)
   }
 }
 
 @Suite struct `Damage at every sector of the tail` {
   @Test func `a cut leaves what lies before it`() throws {
-    let scene = try TailScene()
-    let original = scene.driven.disk[scene.name]
-    for sector in 1...scene.end / 512 {
+    let fixture = try RecycledSegmentFixture()
+    let original = fixture.driven.disk[fixture.name]
+    for sector in 1...fixture.end / 512 {
       let cut = Array(original[..<(sector * 512)])
-      try scene.check(
-        cut, firstDamaged: scene.batch(sector), isWitnessed: false, "cut at sector \(sector)")
+      try fixture.check(
+        cut, firstDamaged: fixture.batch(sector), hasLaterBatch: false, "cut at sector \(sector)")
     }
   }
 
   @Test func `truncation keeps a batch that lost only its padding`() throws {
-    let scene = try TailScene()
-    let original = scene.driven.disk[scene.name]
-    for (batch, end) in (scene.starts.dropFirst() + [scene.end]).enumerated() {
+    let fixture = try RecycledSegmentFixture()
+    let original = fixture.driven.disk[fixture.name]
+    for (batch, end) in (fixture.starts.dropFirst() + [fixture.end]).enumerated() {
       let padding = try #require(original[..<end].lastIndex { $0 != 0 }) + 1
-      for length in [scene.starts[batch] + 1, padding - 1, padding, end - 1] {
-        try scene.check(
+      for length in [fixture.starts[batch] + 1, padding - 1, padding, end - 1] {
+        try fixture.check(
           Array(original[..<length]), firstDamaged: length < padding ? batch : batch + 1,
-          isWitnessed: false, "truncated to \(length) bytes")
+          hasLaterBatch: false, "truncated to \(length) bytes")
       }
     }
   }
 
   @Test func `truncation keeps a segment header that lost only its padding`() throws {
-    let scene = try TailScene()
-    let header = Array(scene.driven.disk[scene.name][..<511])
-    try scene.check(header, firstDamaged: 0, isWitnessed: false, "truncated to 511 bytes")
+    let fixture = try RecycledSegmentFixture()
+    let header = Array(fixture.driven.disk[fixture.name][..<511])
+    try fixture.check(header, firstDamaged: 0, hasLaterBatch: false, "truncated to 511 bytes")
   }
 
   @Test func `a zeroed sector is torn in the last batch and corruption before it`() throws {
-    let scene = try TailScene()
-    for sector in 0..<scene.end / 512 + 2 {
-      var segment = scene.driven.disk[scene.name]
+    let fixture = try RecycledSegmentFixture()
+    for sector in 0..<fixture.end / 512 + 2 {
+      var segment = fixture.driven.disk[fixture.name]
       for offset in sector * 512..<sector * 512 + 512 { segment[offset] = 0 }
-      try scene.checkChange(segment, "zeroed sector \(sector)")
+      try fixture.checkChange(segment, "zeroed sector \(sector)")
     }
   }
 
   @Test func `zeros from a sector on are torn as far as anything says`() throws {
-    let scene = try TailScene()
-    for sector in 1...scene.end / 512 {
-      var segment = scene.driven.disk[scene.name]
+    let fixture = try RecycledSegmentFixture()
+    for sector in 1...fixture.end / 512 {
+      var segment = fixture.driven.disk[fixture.name]
       for offset in sector * 512..<segment.count { segment[offset] = 0 }
-      try scene.check(
-        segment, firstDamaged: scene.batch(sector), isWitnessed: false, "zeros from \(sector)")
+      try fixture.check(
+        segment, firstDamaged: fixture.batch(sector), hasLaterBatch: false, "zeros from \(sector)")
     }
   }
 
   @Test func `two sectors that changed places are noticed`() throws {
-    let scene = try TailScene()
-    for sector in 0..<scene.end / 512 {
-      for other in sector + 1..<scene.end / 512 + 1 {
-        var segment = scene.driven.disk[scene.name]
+    let fixture = try RecycledSegmentFixture()
+    for sector in 0..<fixture.end / 512 {
+      for other in sector + 1..<fixture.end / 512 + 1 {
+        var segment = fixture.driven.disk[fixture.name]
         for offset in 0..<512 {
           segment.swapAt(sector * 512 + offset, other * 512 + offset)
         }
-        try scene.checkChange(segment, "sectors \(sector) and \(other) swapped")
+        try fixture.checkChange(segment, "sectors \(sector) and \(other) swapped")
       }
     }
   }
 
   @Test func `a sector of the previous generation is not taken for the log`() throws {
-    let scene = try TailScene()
-    let original = scene.driven.disk[scene.name]
-    #expect(scene.previous.count == original.count)
+    let fixture = try RecycledSegmentFixture()
+    let original = fixture.driven.disk[fixture.name]
+    #expect(fixture.previous.count == original.count)
     for sector in 0..<original.count / 512 {
       var segment = original
       let range = sector * 512..<sector * 512 + 512
-      segment.replaceSubrange(range, with: scene.previous[range])
-      try scene.checkChange(segment, "previous generation at sector \(sector)")
+      segment.replaceSubrange(range, with: fixture.previous[range])
+      try fixture.checkChange(segment, "previous generation at sector \(sector)")
     }
   }
 
   @Test func `the previous generation from a sector on is torn as far as anything says`() throws {
-    let scene = try TailScene()
-    let original = scene.driven.disk[scene.name]
-    for sector in 1...scene.end / 512 {
-      let segment = Array(original[..<(sector * 512)] + scene.previous[(sector * 512)...])
-      try scene.check(
-        segment, firstDamaged: scene.batch(sector), isWitnessed: false,
+    let fixture = try RecycledSegmentFixture()
+    let original = fixture.driven.disk[fixture.name]
+    for sector in 1...fixture.end / 512 {
+      let segment = Array(original[..<(sector * 512)] + fixture.previous[(sector * 512)...])
+      try fixture.check(
+        segment, firstDamaged: fixture.batch(sector), hasLaterBatch: false,
         "previous generation from sector \(sector)")
     }
   }
 
   @Test func `any subset of the last write's sectors is a torn tail`() throws {
-    let scene = try TailScene()
-    let original = scene.driven.disk[scene.name]
-    let last = scene.starts.count - 1
-    let sectors = Array(scene.starts[last] / 512..<scene.end / 512)
+    let fixture = try RecycledSegmentFixture()
+    let original = fixture.driven.disk[fixture.name]
+    let last = fixture.starts.count - 1
+    let sectors = Array(fixture.starts[last] / 512..<fixture.end / 512)
     for subset in 0..<(1 << sectors.count) - 1 {
       var segment = original
       for (bit, sector) in sectors.enumerated() where subset >> bit & 1 == 0 {
         let range = sector * 512..<sector * 512 + 512
-        segment.replaceSubrange(range, with: scene.previous[range])
+        segment.replaceSubrange(range, with: fixture.previous[range])
       }
-      try scene.check(segment, firstDamaged: last, isWitnessed: false, "subset \(subset)")
+      try fixture.check(segment, firstDamaged: last, hasLaterBatch: false, "subset \(subset)")
     }
   }
 
@@ -211,8 +212,8 @@ struct TailScene {
     var log = created.log
     let filler = [UInt8](repeating: 1, count: 512 - 100)
     log.append(
-      StoreRequest(
-        sequence: StoreSequence(1), hardState: nil,
+      PersistRequest(
+        sequence: PersistSequence(1), hardState: nil,
         entries: [
           Entry(
             id: EntryID(term: Term(1), index: LogIndex(1)), kind: .command,

@@ -17,7 +17,7 @@ func entry(_ index: UInt64, term: UInt64 = 1, bytes: Int = 40) -> Entry {
 struct DrivenLog {
   let disk: CrashDisk
   var log: WriteAheadLog
-  private var sequence = StoreSequence.zero
+  private var sequence = PersistSequence.zero
 
   init(_ configuration: WriteAheadLog.Configuration = smallSegments) throws {
     disk = CrashDisk()
@@ -28,7 +28,7 @@ struct DrivenLog {
 
   mutating func append(_ entries: [Entry], _ hardState: HardState? = nil) {
     sequence = sequence.next
-    log.append(StoreRequest(sequence: sequence, hardState: hardState, entries: entries))
+    log.append(PersistRequest(sequence: sequence, hardState: hardState, entries: entries))
   }
 
   /// Makes durable all that waits.
@@ -45,7 +45,8 @@ struct DrivenLog {
   }
 
   func recover(_ checkpoint: EntryID = .zero, floor: WALPosition = .zero) throws -> WALRecovery {
-    try WriteAheadLog.recover(log.configuration, from: disk, checkpoint: checkpoint, floor: floor)
+    try WriteAheadLog.recover(
+      log.configuration, from: disk, checkpoint: checkpoint, durableFloor: floor)
   }
 }
 
@@ -58,7 +59,7 @@ struct DrivenLog {
     let recovery = try driven.recover()
     #expect(recovery.hardState == state)
     #expect(recovery.entries == (1...5).map { entry($0) } + [entry(6, term: 3)])
-    #expect(recovery.torn == nil)
+    #expect(recovery.tornPosition == nil)
     #expect(recovery.log.last == EntryID(term: Term(3), index: LogIndex(6)))
   }
 
@@ -70,7 +71,7 @@ struct DrivenLog {
     #expect(operations.count == 2)
     #expect(operations.last == .sync("wal/0000000000000001.wal"))
     let confirmed = driven.log.completed()
-    #expect(confirmed == StoreSequence(4))
+    #expect(confirmed == PersistSequence(4))
     #expect(!driven.log.hasWaiting)
   }
 
@@ -82,7 +83,7 @@ struct DrivenLog {
     #expect(first == nil)
     _ = try driven.log.flush()
     let second = driven.log.completed()
-    #expect(second == StoreSequence(1))
+    #expect(second == PersistSequence(1))
   }
 
   @Test func `an entry takes the place of those from its index on`() throws {
@@ -198,7 +199,7 @@ struct DrivenLog {
 
   @Test func `without segments it is missing, never new`() throws {
     let disk = CrashDisk()
-    #expect(throws: WALError.missing(folder: "wal")) {
+    #expect(throws: WALError.missing(directory: "wal")) {
       try WriteAheadLog.recover(smallSegments, from: disk, checkpoint: .zero)
     }
   }

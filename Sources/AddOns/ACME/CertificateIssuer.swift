@@ -39,7 +39,7 @@ public struct CertificateIssuer: Sendable {
       ProcessProblems.set(bound.value.decisions.problems, of: "orders")
       for (order, state) in bound.value.decisions.takeOrders() {
         Task(executorPreference: client.loop) {
-          let result = await place(order, in: state)
+          let result = await placeOrder(order, in: state)
           client.loop.submit { bound.value.decisions.finish(order, in: result) }
         }
       }
@@ -62,7 +62,7 @@ public struct CertificateIssuer: Sendable {
   }
 
   /// Returns the state after the attempt.
-  private func place(_ order: CertificateOrder, in state: OrderState) async -> OrderState {
+  private func placeOrder(_ order: CertificateOrder, in state: OrderState) async -> OrderState {
     var state = state
     if state.requiresSelfCheck(at: Machine.wallTime()), let reason = await selfCheck(order.hosts) {
       state.selfCheckFailed(reason, at: Machine.wallTime())
@@ -75,10 +75,11 @@ public struct CertificateIssuer: Sendable {
       try await issue(order, &state)
       state.succeeded()
     } catch {
-      let known = error as? ACMESession.Failure
+      let sessionFailure = error as? ACMESession.Failure
       failure = "\(error)"
       state.failed(
-        "\(error)", isValidation: known?.isValidation == true, retryAfter: known?.retryAfter,
+        "\(error)", isValidation: sessionFailure?.isValidation == true,
+        retryAfter: sessionFailure?.retryAfter,
         at: Machine.wallTime())
     }
     logger.log(

@@ -54,7 +54,7 @@ public struct CertificateController: Controller {
     }.sorted { $0.subject < $1.subject }
   }
 
-  public func keys(old: StoredObject?, new: StoredObject?, in cache: ObjectCache) -> [WorkKey] {
+  public func keys(old: StoredObject?, new: StoredObject?, in cache: ControllerCache) -> [WorkKey] {
     guard let key = (new ?? old)?.objectKey else { return [] }
     if key.kind == .secret { return [.object(key)] }
     let kinds = [Kind.ingress, GatewayAPI.gateway]
@@ -64,7 +64,7 @@ public struct CertificateController: Controller {
     return users.flatMap(CertificateOrder.requests).map { .object($0.secret) }
   }
 
-  public mutating func reconcile(_ key: WorkKey, in cache: ObjectCache, now: WallTime)
+  public mutating func reconcile(_ key: WorkKey, in cache: ControllerCache, now: WallTime)
     -> ControllerStep
   {
     var step = ControllerStep()

@@ -18,17 +18,18 @@ public struct CertificateOrder: Sendable {
   private let server: String
 
   /// The annotation that marks a Secret as managed. Its value is the URL of the ACME server.
-  private static let mark = "keelson.dev/acme-server"
+  private static let managedAnnotation = "keelson.dev/acme-server"
 
   init(_ secret: ObjectKey, server: String, in view: ClusterView) {
     (self.secret, self.server, stored) = (secret, server, view[secret])
-    users = view.members(of: .ingresses(naming: secret)).filter {
+    users = view.members(of: .ingresses(referencing: secret)).filter {
       ACMENames.isRequested(by: $0) && $0.meta.namespace == secret.namespace
-        && Self.isOwn($0, in: view)
+        && Self.usesKeelsonClass($0, in: view)
     }
-    let wanted = users.flatMap(Self.requests).filter { $0.secret == secret }.flatMap(\.hosts)
-    guard !wanted.isEmpty else { return }
-    guard stored == nil || stored?.meta.annotations[Self.mark] != nil else {
+    let requestedHosts = users.flatMap(Self.requests).filter { $0.secret == secret }.flatMap(
+      \.hosts)
+    guard !requestedHosts.isEmpty else { return }
+    guard stored == nil || stored?.meta.annotations[Self.managedAnnotation] != nil else {
       problems = [
         "the Secret already exists and is not managed by Keelson; delete it or use another name"
       ]
@@ -36,18 +37,19 @@ public struct CertificateOrder: Sendable {
     }
     // All namespaces share one account, for which the CA remembers validated hosts.
     let reservations = HostReservations(in: view)
-    for host in Set(wanted).sorted() {
+    for host in Set(requestedHosts).sorted() {
       let problem =
         HostScope.isPattern(host)
         ? "HTTP validation needs exact host names, not \(host.isEmpty ? "*" : host)"
-        : reservations.objection(to: host, in: [secret.namespace])
+        : reservations.conflictMessage(to: host, in: [secret.namespace])
       if let problem { problems = problems.prefix(2) + [problem] } else { hosts.append(host) }
     }
   }
 
-  private static func isOwn(_ object: StoredObject, in view: ClusterView) -> Bool {
+  private static func usesKeelsonClass(_ object: StoredObject, in view: ClusterView) -> Bool {
     if object.objectKey?.kind == .ingress {
-      return IngressClasses.find(for: object.json, in: view).map(IngressClasses.isOwn) == true
+      return IngressClasses.find(for: object.json, in: view).map(IngressClasses.isKeelsonClass)
+        == true
     }
     return GatewayAPI.ownClass(of: object, in: view) != nil
   }
@@ -78,7 +80,7 @@ public struct CertificateOrder: Sendable {
 
   /// The stored certificate, if the configured server has issued it.
   var currentChain: Bytes? {
-    guard let stored, stored.meta.annotations[Self.mark] == server else { return nil }
+    guard let stored, stored.meta.annotations[Self.managedAnnotation] == server else { return nil }
     return CoreV1.Secret(stored).data["tls.crt"].flatMap(Base64.decode)
   }
 
@@ -86,7 +88,9 @@ public struct CertificateOrder: Sendable {
   public func write(chain: Bytes, key: Bytes) -> APIWrite {
     let address = ObjectAddress("v1", "Secret", namespace: secret.namespace, name: secret.name)
     let fields: JSONValue = [
-      "metadata": ["annotations": [Self.mark: .string(server)], "uid": .text(stored?.meta.uid)],
+      "metadata": [
+        "annotations": [Self.managedAnnotation: .string(server)], "uid": .text(stored?.meta.uid),
+      ],
       "type": "kubernetes.io/tls",
       "data": ["tls.crt": .string(Base64.encode(chain)), "tls.key": .string(Base64.encode(key))],
     ]

@@ -3,7 +3,7 @@ public import KubeClientCore
 
 /// An optional part of a cluster, which `keelson addon` enables and disables.
 ///
-/// To add one, define it in a file of the directory `Catalog` and list it in `AddOn.all`.
+/// To add one, define it in a file of the directory `DiscoveryCatalog` and list it in `AddOn.all`.
 public struct AddOn: Sendable {
   public let name: String
   /// The version is raised whenever the bundle changes, so that users see what is out of date.
@@ -16,18 +16,18 @@ public struct AddOn: Sendable {
   public var preferredPort: UInt16?
   /// These add-ons are enabled first, and cannot be disabled before this one.
   public var prerequisites: [AddOn] = []
-  public var withdrawal: Withdrawal?
+  public var cleanup: Cleanup?
   /// Says what the add-on consists of in one cluster.
   public let bundle: @Sendable (AddOnContext) -> AddOnBundle
 
   /// Undoes what the add-on's process has written into the user's objects, once it has ended.
-  public struct Withdrawal: Sendable {
+  public struct Cleanup: Sendable {
     public let collections: [FollowedCollection]
-    public let writes: @Sendable (ObjectCache) -> [APIWrite]
+    public let writes: @Sendable (ControllerCache) -> [APIWrite]
 
     /// Deletes the objects that the add-on has made in users' namespaces.
-    static func deleting(_ collection: FollowedCollection) -> Withdrawal {
-      Withdrawal(collections: [collection]) {
+    static func deleting(_ collection: FollowedCollection) -> Cleanup {
+      Cleanup(collections: [collection]) {
         $0.objects(of: collection).compactMap(ObjectAddress.init).map(APIWrite.delete)
       }
     }

@@ -28,5 +28,5 @@ public struct AddOnProcess: Hashable, Sendable {
   /// cluster's CA has certified that server.
   public var healthURL: String?
   /// The process gets a certificate that the store's members accept, and that has no role there.
-  public var callsStore = false
+  public var needsStoreCertificate = false
 }

@@ -1,16 +1,16 @@
 /// The facts about a cluster and the enabling host on which an add-on's bundle may depend.
 public struct AddOnContext: Sendable {
   /// The cluster's folder on this host.
-  public var clusterFolder = ""
+  public var clusterDirectory = ""
   /// This folder has the bundle's files, and the cluster's CA as `ca.crt`.
-  public var folder = ""
+  public var directory = ""
   /// The process keeps its data here. The folder stays until the user purges the add-on.
-  public var dataFolder = ""
+  public var dataDirectory = ""
   /// The process reaches the API by this file, as the user `AddOn.user(of:)`.
   public var kubeconfig = ""
   /// This folder has the API's `ca.crt` and, as far as the bundle needs them, `store-ca.crt` and
   /// the `.crt` and `.key` of `api`, `store` and `serving`. All are replaced in time.
-  public var certificateFolder = ""
+  public var certificateDirectory = ""
   /// Pods and API servers reach this host at this address. It is nil without a pod network.
   public var hostAddress: String?
   /// The port that was chosen for `AddOn.preferredPort`, or 0.

@@ -9,10 +9,10 @@ public enum AddOnError: Error, Hashable, CustomStringConvertible {
   case unknownSetting(String, known: [String])
   case invalidSetting(String, expected: String)
   /// These objects of the bundle already exist, and the add-on did not create them.
-  case namesTaken([ObjectAddress])
+  case nameConflict([ObjectAddress])
   case beingDeleted(ObjectAddress)
-  case newerVersionEnabled(Int, offered: Int)
-  case unreadableRecord(place: String)
+  case newerVersionEnabled(Int, available: Int)
+  case unreadableRecord(location: String)
 
   public var description: String {
     switch self {
@@ -24,16 +24,16 @@ public enum AddOnError: Error, Hashable, CustomStringConvertible {
       "unknown setting \"\(name)\"; available settings: \(Self.list(known))"
     case .invalidSetting(let assignment, let expected):
       "--set \(assignment): the value must be \(expected)"
-    case .namesTaken(let objects):
+    case .nameConflict(let objects):
       "existing objects have the same names as objects of the add-on; delete or rename them: "
         + Self.list(objects.map(\.description))
     case .beingDeleted(let object):
       "\(object) is being deleted; try again after the deletion completes"
-    case .newerVersionEnabled(let version, let offered):
-      "version \(version) of the add-on is enabled, but this binary has version \(offered); "
+    case .newerVersionEnabled(let version, let available):
+      "version \(version) of the add-on is enabled, but this binary has version \(available); "
         + "use a newer Keelson version, or disable the add-on first"
-    case .unreadableRecord(let place):
-      "cannot read the add-on state in \(place): it is invalid or from a newer Keelson version"
+    case .unreadableRecord(let location):
+      "cannot read the add-on state in \(location): it is invalid or from a newer Keelson version"
     }
   }
 

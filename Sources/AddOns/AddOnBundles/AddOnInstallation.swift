@@ -21,14 +21,14 @@ public struct AddOnInstallation: Hashable, Sendable {
     let fields = try JSONValue(record: text, format: Self.format, at: file)
     guard let port = fields["port"]?.int64.flatMap({ UInt16(exactly: $0) }),
       let password = fields["password"]?.string
-    else { throw .unreadableRecord(place: file) }
+    else { throw .unreadableRecord(location: file) }
     self.init(port: port, password: password)
-    choices = fields["choices"]?.textsByName ?? [:]
+    choices = fields["choices"]?.stringMap ?? [:]
   }
 
   public var encoded: Bytes {
     let fields: JSONValue = [
-      "format": Self.format, "choices": JSONValue(textsByName: choices),
+      "format": Self.format, "choices": JSONValue(stringMap: choices),
       "port": .number(JSONNumber(Int64(port))), "password": .string(password),
     ]
     return Bytes(fields.text(.indented) + "\n")

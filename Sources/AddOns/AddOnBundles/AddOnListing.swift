@@ -8,20 +8,20 @@ public struct AddOnListing: Sendable {
 
   public init() {}
 
-  /// Adds an add-on. `trouble` says what is wrong with an enabled one.
-  public mutating func add(_ addOn: AddOn, record: AddOnRecord?, trouble: String?) {
+  /// Adds an add-on. `failure` says what is wrong with an enabled one.
+  public mutating func add(_ addOn: AddOn, record: AddOnRecord?, failure: String?) {
     let state = record?.state ?? .disabled
-    let health = state != .enabled ? "-" : trouble == nil ? "healthy" : "unhealthy"
+    let health = state != .enabled ? "-" : failure == nil ? "healthy" : "unhealthy"
     let version = record?.version ?? addOn.version
     overview.append([addOn.name, "\(version)", state.rawValue, health, addOn.summary])
     settings += addOn.settings.map {
       [$0.name, record?.choices[$0.name] ?? $0.defaultValue, $0.help]
     }
-    if trouble != nil || state == .enabling || state == .disabling { isHealthy = false }
+    if failure != nil || state == .enabling || state == .disabling { isHealthy = false }
     guard let record else { return }
-    let place = record.host.isEmpty ? "" : " on \(record.host)"
-    for note in [trouble, Self.advice(on: record, of: addOn)].compactMap(\.self) {
-      notes.append("\(addOn.name)\(place): \(note)")
+    let hostSuffix = record.host.isEmpty ? "" : " on \(record.host)"
+    for note in [failure, Self.advice(on: record, of: addOn)].compactMap(\.self) {
+      notes.append("\(addOn.name)\(hostSuffix): \(note)")
     }
   }
 

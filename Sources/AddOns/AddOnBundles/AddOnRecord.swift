@@ -33,17 +33,17 @@ public struct AddOnRecord: Hashable, Sendable {
 
   /// Reads the record of the named add-on, and throws if the ConfigMap is something else.
   public init(_ name: String, configMap: JSONValue) throws(AddOnError) {
-    let place = Self.address(of: name).description
+    let location = Self.address(of: name).description
     let text = Bytes(configMap["data"]?["record"]?.string ?? "")
-    let fields = try JSONValue(record: text, format: Self.format, at: place)
+    let fields = try JSONValue(record: text, format: Self.format, at: location)
     guard let version = fields["version"]?.int64, let host = fields["host"]?.string,
       let state = fields["state"]?.string.flatMap(State.init), let listed = fields["objects"]?.array
-    else { throw .unreadableRecord(place: place) }
+    else { throw .unreadableRecord(location: location) }
     self.name = name
     self.version = Int(version)
     self.state = state
     self.host = host
-    choices = fields["choices"]?.textsByName ?? [:]
+    choices = fields["choices"]?.stringMap ?? [:]
     objects = listed.compactMap(ObjectAddress.init(of:))
     healthPath = fields["healthPath"]?.string
   }
@@ -56,7 +56,7 @@ public struct AddOnRecord: Hashable, Sendable {
     let fields: JSONValue = [
       "format": Self.format, "version": .number(JSONNumber(Int64(version))),
       "state": .string(state.rawValue), "host": .string(host),
-      "choices": JSONValue(textsByName: choices), "objects": .array(objects.map { $0.object() }),
+      "choices": JSONValue(stringMap: choices), "objects": .array(objects.map { $0.object() }),
       "healthPath": healthPath.map(JSONValue.string) ?? .null,
     ]
     return Self.address(of: name).object(["data": ["record": .string(fields.text())]])

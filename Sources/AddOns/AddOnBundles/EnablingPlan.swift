@@ -6,7 +6,7 @@ public struct EnablingPlan: Sendable {
   /// These objects are applied in order. They carry the add-on's label.
   public private(set) var applied: [(address: ObjectAddress, object: JSONValue)] = []
   /// Somebody else has made these namespaces and definitions, which are used as they are.
-  public private(set) var borrowed: [ObjectAddress] = []
+  public private(set) var reused: [ObjectAddress] = []
   /// An earlier version or other settings had these objects, and the bundle has them no more.
   public let pruned: [ObjectAddress]
   fileprivate let version: Int
@@ -18,26 +18,26 @@ public struct EnablingPlan: Sendable {
     _ addOn: AddOn, bundle: AddOnBundle, record: AddOnRecord, live: [ObjectAddress: JSONValue]
   ) throws(AddOnError) {
     guard record.version <= addOn.version || record.state == .disabled else {
-      throw .newerVersionEnabled(record.version, offered: addOn.version)
+      throw .newerVersionEnabled(record.version, available: addOn.version)
     }
     version = addOn.version
     healthPath = bundle.process?.healthPath
-    let wanted = bundle.addresses
-    pruned = record.objects.filter { !wanted.contains(where: $0.isSameObject) }
-    var taken: [ObjectAddress] = []
-    for (address, object) in zip(wanted, bundle.objects) {
+    let desired = bundle.addresses
+    pruned = record.objects.filter { !desired.contains(where: $0.isSameObject) }
+    var conflicts: [ObjectAddress] = []
+    for (address, object) in zip(desired, bundle.objects) {
       guard live[address]?["metadata"]?["deletionTimestamp"]?.string == nil else {
         throw .beingDeleted(address)
       }
       if live[address]?.belongs(to: addOn.name) ?? true {
         applied.append((address, object.labelled(for: addOn.name)))
       } else if address.holdsObjects {
-        borrowed.append(address)
+        reused.append(address)
       } else {
-        taken.append(address)
+        conflicts.append(address)
       }
     }
-    guard taken.isEmpty else { throw .namesTaken(taken) }
+    guard conflicts.isEmpty else { throw .nameConflict(conflicts) }
   }
 }
 
@@ -50,15 +50,15 @@ extension AddOnRecord {
     objects = plan.pruned + plan.applied.map(\.address)
   }
 
-  /// Notes that a plan was carried out, though the objects in `kept` could not be pruned. Choices
+  /// Notes that a plan was carried out, though the objects in `retained` could not be pruned. Choices
   /// are remembered only now, when the API has accepted what follows from them.
   public mutating func finish(
-    _ plan: EnablingPlan, keeping kept: [ObjectAddress], choices: [String: String]
+    _ plan: EnablingPlan, keeping retained: [ObjectAddress], choices: [String: String]
   ) {
     self.choices = choices
     state = .enabled
     healthPath = plan.healthPath
-    objects = kept + plan.applied.map(\.address)
+    objects = retained + plan.applied.map(\.address)
   }
 }
 

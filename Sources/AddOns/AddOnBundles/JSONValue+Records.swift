@@ -2,22 +2,22 @@ import Base
 import JSON
 
 extension JSONValue {
-  /// Parses a record that has to be of this format. `place` names it in the error.
-  init(record text: Bytes, format: JSONValue, at place: String) throws(AddOnError) {
+  /// Parses a record that has to be of this format. `location` names it in the error.
+  init(record text: Bytes, format: JSONValue, at location: String) throws(AddOnError) {
     do {
       try self.init(parsing: text)
     } catch {
-      throw .unreadableRecord(place: place)
+      throw .unreadableRecord(location: location)
     }
-    guard self["format"] == format else { throw .unreadableRecord(place: place) }
+    guard self["format"] == format else { throw .unreadableRecord(location: location) }
   }
 
-  init(textsByName texts: [String: String]) {
+  init(stringMap texts: [String: String]) {
     self = .object(JSONObject(texts.sorted(by: <).map { .init(name: $0, value: .string($1)) }))
   }
 
   /// The members of an object whose values are texts.
-  var textsByName: [String: String] {
+  var stringMap: [String: String] {
     (object?.members ?? []).reduce(into: [:]) { $0[$1.name] = $1.value.string }
   }
 }

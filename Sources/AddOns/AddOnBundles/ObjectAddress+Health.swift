@@ -4,13 +4,13 @@ public import KubeClientCore
 extension ObjectAddress {
   /// Says why the object at this address does not do its work, or returns nil if it does.
   /// `object` is nil where it does not exist.
-  public func trouble(of object: JSONValue?) -> String? {
+  public func unhealthyReason(of object: JSONValue?) -> String? {
     guard let object else { return "\(self) is missing" }
     guard object["metadata"]?["deletionTimestamp"]?.string == nil else {
       return "\(self) is being deleted"
     }
     switch kind {
-    case "Deployment", "StatefulSet": return trouble(ofWorkload: object)
+    case "Deployment", "StatefulSet": return unhealthyReason(ofWorkload: object)
     case "CustomResourceDefinition":
       let conditions = object["status"]?["conditions"]?.array ?? []
       let isServed = conditions.contains { $0["type"] == "Established" && $0["status"] == "True" }
@@ -19,19 +19,19 @@ extension ObjectAddress {
     }
   }
 
-  private func trouble(ofWorkload object: JSONValue) -> String? {
+  private func unhealthyReason(ofWorkload object: JSONValue) -> String? {
     func status(_ field: String) -> Int64 { object["status"]?[field]?.int64 ?? 0 }
     guard status("observedGeneration") >= object["metadata"]?["generation"]?.int64 ?? 0,
       status("updatedReplicas") == status("replicas")
     else { return "\(self) is rolling out" }
-    let (ready, wanted) = (status("readyReplicas"), object["spec"]?["replicas"]?.int64 ?? 1)
-    return ready >= max(1, wanted) ? nil : "\(self) has \(ready) of \(wanted) pods ready"
+    let (ready, desired) = (status("readyReplicas"), object["spec"]?["replicas"]?.int64 ?? 1)
+    return ready >= max(1, desired) ? nil : "\(self) has \(ready) of \(desired) pods ready"
   }
 }
 
 extension JSONValue {
   /// Says what holds this pod up, or returns nil if its status names nothing.
-  public var podObstacle: String? {
+  public var podWaitingReason: String? {
     let containers = self["status"]?["containerStatuses"]?.array ?? []
     let conditions = self["status"]?["conditions"]?.array ?? []
     let causes =

@@ -13,7 +13,7 @@ extension JSONValue {
 
   /// Tells whether this object is a reason to keep its namespace. Those that the cluster makes by
   /// itself are not, and for one that has an owner only the owner counts.
-  public func keepsNamespace(asKind kind: String) -> Bool {
+  public func blocksNamespaceRemoval(asKind kind: String) -> Bool {
     let name = self["metadata"]?["name"]?.string
     switch (kind, name) {
     case ("Event", _), ("Endpoints", _), ("Lease", _): return false

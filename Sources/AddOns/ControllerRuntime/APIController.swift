@@ -18,7 +18,7 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
   private let logger: Logger
   private var next: (timer: LoopTimer, time: Instant)?
   /// Reconciling pauses for as long as it has taken, however fast the objects change.
-  private var pausesUntil = Machine.now()
+  private var pausedUntil = Machine.now()
 
   public init(_ decisions: Decisions, client: APIClient, logger: Logger) {
     host = ControllerHost(decisions, seed: Machine.randomWord())
@@ -32,16 +32,16 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
     _modify { yield &host.decisions }
   }
 
-  public var cache: ObjectCache { host.cache }
+  public var cache: ControllerCache { host.cache }
 
   /// Whether all collections have been listed.
   public var hasListed: Bool { host.hasListed }
 
   public func start() {
     for collection in decisions.collections {
-      spawn { client, shell in
-        for await event in client.follow(collection.path) {
-          shell.value.take(event, of: collection)
+      spawn { client, bound in
+        for await event in client.watchCollection(collection.path) {
+          bound.value.handle(event, of: collection)
         }
       }
     }
@@ -54,24 +54,24 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
   }
 
   /// Stores the response to a write in the cache, so that the next decision sees it.
-  public func take(written object: JSONValue) { host.take(written: object) }
+  public func recordWrite(result object: JSONValue) { host.recordWrite(result: object) }
 
-  private func take(_ event: CollectionChange, of collection: FollowedCollection) {
+  private func handle(_ event: CollectionChange, of collection: FollowedCollection) {
     if case .interrupted(let failure) = event {
       if collection.isOptional, failure.status == 404 || failure.status == 403 {
-        if !cache.hasListed(collection) { take(.listed([]), of: collection) }
+        if !cache.hasListed(collection) { handle(.listed([]), of: collection) }
         if failure.status == 404 { return }
       }
       return logger.warn("watch failed", ["path": collection.path, "error": failure])
     }
-    host.take(event, of: collection)
+    host.handle(event, of: collection)
     schedule()
   }
 
   private func schedule() {
     let now = Machine.now()
     guard let due = host.nextDue(now: now) else { return }
-    let time = max(due, now, pausesUntil)
+    let time = max(due, now, pausedUntil)
     if let next {
       guard time < next.time else { return }
       client.loop.cancel(next.timer)
@@ -81,10 +81,10 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
 
   private func reconcile() {
     next = nil
-    let began = Machine.now()
-    let effects = host.reconcile(at: Moment(instant: began, wall: Machine.wallTime()))
+    let startTime = Machine.now()
+    let effects = host.reconcile(at: Moment(instant: startTime, wall: Machine.wallTime()))
     let now = Machine.now()
-    pausesUntil = now + (now - began)
+    pausedUntil = now + (now - startTime)
     for effect in effects {
       switch effect {
       case .write(let writes, let subject, let key): send(writes, for: subject, of: key)
@@ -96,19 +96,21 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
   }
 
   private func send(_ writes: [APIWrite], for subject: String, of key: WorkKey) {
-    spawn { client, shell in
+    spawn { client, bound in
       do throws(APIFailure) {
         for write in writes {
-          if let object = try await client.perform(write) { shell.value.take(written: object) }
+          if let object = try await client.perform(write) {
+            bound.value.recordWrite(result: object)
+          }
         }
-        shell.value.end(subject, of: key, failure: nil)
+        bound.value.planEnded(subject, of: key, failure: nil)
       } catch {
-        shell.value.end(subject, of: key, failure: error)
+        bound.value.planEnded(subject, of: key, failure: error)
       }
     }
   }
 
-  private func end(_ subject: String, of key: WorkKey, failure: APIFailure?) {
+  private func planEnded(_ subject: String, of key: WorkKey, failure: APIFailure?) {
     if let failure {
       // A conflict only says that the cache was behind.
       let level: LogLevel = failure.status == 409 ? .debug : .warn
@@ -120,17 +122,17 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
   }
 
   private func send(_ query: APIQuery, of key: WorkKey) {
-    spawn { client, shell in
-      let response = await client.answer(query)
-      shell.value.host.take(response, to: query, of: key)
-      shell.value.schedule()
+    spawn { client, bound in
+      let response = await client.fetch(query)
+      bound.value.host.handle(response, to: query, of: key)
+      bound.value.schedule()
     }
   }
 
   private func spawn(
     _ work: @escaping @Sendable (APIClient, LoopBound<APIController>) async -> Void
   ) {
-    let shell = LoopBound(self, on: client.loop)
-    Task(executorPreference: client.loop) { [client] in await work(client, shell) }
+    let bound = LoopBound(self, on: client.loop)
+    Task(executorPreference: client.loop) { [client] in await work(client, bound) }
   }
 }

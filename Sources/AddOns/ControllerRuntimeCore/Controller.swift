@@ -14,24 +14,25 @@ public protocol Controller {
 
   /// Returns the keys to reconcile after an object was added, changed or removed. The cache
   /// includes the change. The default is `everything`, which is also reconciled once at the start.
-  func keys(old: StoredObject?, new: StoredObject?, in cache: ObjectCache) -> [WorkKey]
+  func keys(old: StoredObject?, new: StoredObject?, in cache: ControllerCache) -> [WorkKey]
 
   /// Called after a change, after a response, and at the `wakeTime` of the key's last step.
-  mutating func reconcile(_ key: WorkKey, in cache: ObjectCache, now: WallTime) -> ControllerStep
+  mutating func reconcile(_ key: WorkKey, in cache: ControllerCache, now: WallTime)
+    -> ControllerStep
 
   /// Receives the response to a query of a key's step. A status other than 2xx is a failure.
-  mutating func take(_ response: Result<Bytes, APIFailure>, to query: APIQuery, of key: WorkKey)
+  mutating func handle(_ response: Result<Bytes, APIFailure>, to query: APIQuery, of key: WorkKey)
 
   /// Receives the result of a plan. The failure is nil if all its writes succeeded.
   mutating func planEnded(for subject: String, of key: WorkKey, failure: APIFailure?)
 }
 
 extension Controller {
-  public func keys(old: StoredObject?, new: StoredObject?, in cache: ObjectCache) -> [WorkKey] {
+  public func keys(old: StoredObject?, new: StoredObject?, in cache: ControllerCache) -> [WorkKey] {
     [.everything]
   }
 
-  public func take(_ response: Result<Bytes, APIFailure>, to query: APIQuery, of key: WorkKey) {}
+  public func handle(_ response: Result<Bytes, APIFailure>, to query: APIQuery, of key: WorkKey) {}
 
   public func planEnded(for subject: String, of key: WorkKey, failure: APIFailure?) {}
 }
@@ -42,7 +43,7 @@ public struct ControllerStep: Equatable, Sendable {
   /// until one fails. The plans of different subjects run concurrently.
   public var plans: [String: [APIWrite]] = [:]
   /// A query is not sent again while its response is outstanding.
-  public var questions: [APIQuery] = []
+  public var queries: [APIQuery] = []
   /// The key is reconciled again at this time at the latest.
   public private(set) var wakeTime: WallTime?
 

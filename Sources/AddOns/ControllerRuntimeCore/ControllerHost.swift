@@ -17,7 +17,7 @@ public struct ControllerHost<Decisions: Controller> {
   }
 
   public var decisions: Decisions
-  public private(set) var cache = ObjectCache()
+  public private(set) var cache = ControllerCache()
   private var queue = WorkQueue<WorkKey>(informers: 0) { $0.namespace }
   private var schedule = PlanSchedule()
   private var openQueries: Set<APIQuery> = []
@@ -33,7 +33,7 @@ public struct ControllerHost<Decisions: Controller> {
 
   public mutating func add(_ key: WorkKey) { queue.add(key) }
 
-  public mutating func take(_ event: CollectionChange, of collection: FollowedCollection) {
+  public mutating func handle(_ event: CollectionChange, of collection: FollowedCollection) {
     let wasListed = hasListed
     var changes = cache.apply(event, to: collection)
     guard hasListed else { return }
@@ -47,13 +47,13 @@ public struct ControllerHost<Decisions: Controller> {
     if case .listed = event { queue.add(.everything) }
   }
 
-  public mutating func take(written object: JSONValue) { cache.take(written: object) }
+  public mutating func recordWrite(result object: JSONValue) { cache.recordWrite(result: object) }
 
-  public mutating func take(
+  public mutating func handle(
     _ response: Result<Bytes, APIFailure>, to query: APIQuery, of key: WorkKey
   ) {
     openQueries.remove(query)
-    decisions.take(response, to: query, of: key)
+    decisions.handle(response, to: query, of: key)
     queue.add(key)
   }
 
@@ -78,8 +78,8 @@ public struct ControllerHost<Decisions: Controller> {
     queue.runTimers(now.instant)
     var effects: [Effect] = []
     for _ in 0..<64 {
-      if let key = schedule.takeWaitingKey() { queue.add(key) }
-      guard let key = queue.take() else { break }
+      if let key = schedule.popWaitingKey() { queue.add(key) }
+      guard let key = queue.dequeue() else { break }
       effects += reconcile(key, at: now)
     }
     return effects
@@ -93,9 +93,10 @@ public struct ControllerHost<Decisions: Controller> {
     let wait = step.wakeTime.map {
       Duration.milliseconds(min(max($0.milliseconds - now.wall.milliseconds, 1), 60_000))
     }
-    let lookAgain = [wait, retryTime.map { $0 - now.instant }].compactMap(\.self).min()
-    queue.finish(key, .done(lookAgain: lookAgain), needs: [], now: now.instant, random: &random)
+    let requeueAfter = [wait, retryTime.map { $0 - now.instant }].compactMap(\.self).min()
+    queue.finish(
+      key, .done(requeueAfter: requeueAfter), requirements: [], now: now.instant, random: &random)
     return started.map { .write(plans[$0, default: []], subject: $0, key: key) }
-      + step.questions.filter { openQueries.insert($0).inserted }.map { .query($0, key: key) }
+      + step.queries.filter { openQueries.insert($0).inserted }.map { .query($0, key: key) }
   }
 }

@@ -24,12 +24,12 @@ struct PlanSchedule: Sendable {
   static let runningMax = 16
 
   /// Returns the subjects whose plans start, and when the first backoff among the others ends.
-  mutating func start(_ wanted: Set<String>, of key: WorkKey, now: Instant) -> (
+  mutating func start(_ requested: Set<String>, of key: WorkKey, now: Instant) -> (
     started: [String], retryTime: Instant?
   ) {
-    var states = (subjects[key] ?? [:]).filter { $1.isRunning || wanted.contains($0) }
+    var states = (subjects[key] ?? [:]).filter { $1.isRunning || requested.contains($0) }
     var started: [String] = []
-    for subject in wanted.sorted() where states[subject]?.retryTime ?? now <= now {
+    for subject in requested.sorted() where states[subject]?.retryTime ?? now <= now {
       if states[subject]?.isRunning == true {
         states[subject]?.isOutdated = true
       } else if runningCount < Self.runningMax {
@@ -63,7 +63,7 @@ struct PlanSchedule: Sendable {
   var hasWaitingKey: Bool { runningCount < Self.runningMax && !waitingKeys.isEmpty }
 
   /// Returns a key whose plans were dropped, if another plan can start now.
-  mutating func takeWaitingKey() -> WorkKey? {
+  mutating func popWaitingKey() -> WorkKey? {
     guard hasWaitingKey, let key = waiting.popFirst() else { return nil }
     waitingKeys.remove(key)
     return key

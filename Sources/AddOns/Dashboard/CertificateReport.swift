@@ -6,7 +6,7 @@ import Linux
 /// Lists certificates of this host with their lifetimes. It opens no file of a key.
 public enum CertificateReport: Sendable {
   /// Every `.crt` file in this folder and below it is read.
-  case folder(String)
+  case directory(String)
   /// These files are read.
   case files([String])
 
@@ -16,18 +16,18 @@ public enum CertificateReport: Sendable {
   func json(_ check: Check) throws(Errno) -> JSONValue {
     let rows: [JSONValue] =
       switch self {
-      case .folder(let path): try Self.rows(below: path, prefix: "", check)
+      case .directory(let path): try Self.rows(below: path, prefix: "", check)
       case .files(let paths): paths.flatMap { Self.rows(ofFile: $0, named: $0, check) }
       }
     return ["host": .string(try Machine.hostName()), "certificates": .array(rows)]
   }
 
-  private static func rows(below folder: String, prefix: String, _ check: Check) throws(Errno)
+  private static func rows(below directory: String, prefix: String, _ check: Check) throws(Errno)
     -> [JSONValue]
   {
     var found: [JSONValue] = []
-    for entry in try Files.list(folder).sorted() {
-      let path = "\(folder)/\(entry)"
+    for entry in try Files.list(directory).sorted() {
+      let path = "\(directory)/\(entry)"
       if entry.hasSuffix(".crt") {
         found += rows(ofFile: path, named: prefix + entry.dropLast(".crt".count), check)
       } else if Files.exists(path + "/.") {

@@ -12,7 +12,7 @@ public import StoreClient
 /// The page reads and changes objects by the Kubernetes API. These routes add what that API lacks.
 public struct DashboardServer: DashboardService {
   private let sessions: Sessions
-  private let members: MemberReport
+  private let members: MemberStatusCache
   private let certificates: CertificateReport
   private let certificateCheck: CertificateReport.Check
   private let status: StatusReport?
@@ -35,7 +35,7 @@ public struct DashboardServer: DashboardService {
   ) {
     keys = KeyReport(store: store)
     sessions = Sessions(store: store)
-    members = MemberReport(store: store, connect: connect)
+    members = MemberStatusCache(store: store, connect: connect)
     self.certificates = certificates
     self.certificateCheck = certificateCheck
     self.status = status.map(StatusReport.init)
@@ -44,16 +44,16 @@ public struct DashboardServer: DashboardService {
 
   public func authenticate(_ request: APIRequest) async throws(APIStatus) -> APIRequest {
     do {
-      return try await sessions.credentials(of: request).lent(to: request)
+      return try await sessions.credentials(of: request).applied(to: request)
     } catch {
       throw Self.status(of: error)
     }
   }
 
-  public func answer(_ asked: DashboardRequest) async -> APIResponse {
+  public func handle(_ context: DashboardRequest) async -> APIResponse {
     var response: APIResponse
     do {
-      response = try await route(asked)
+      response = try await route(context)
     } catch {
       response = Self.status(of: error).response
     }
@@ -61,23 +61,23 @@ public struct DashboardServer: DashboardService {
     return response
   }
 
-  private func route(_ asked: DashboardRequest) async throws -> APIResponse {
-    let path = asked.target.path
-    switch (asked.request.method, path) {
-    case ("POST", "/page/api/links"): return try await sessions.makeLink(asked)
-    case ("POST", "/page/api/session"): return try await sessions.signIn(asked.request)
-    case ("DELETE", "/page/api/session"): return try await sessions.signOut(asked.request)
-    case ("GET", "/page/api/user"): return APIResponse(json: try UserReport.json(for: asked))
-    case ("GET", "/page/api/why"): return APIResponse(json: try await why.json(for: asked))
-    case ("GET", "/page/api/keys"): return APIResponse(json: try await keys.json(for: asked))
+  private func route(_ context: DashboardRequest) async throws -> APIResponse {
+    let path = context.target.path
+    switch (context.request.method, path) {
+    case ("POST", "/page/api/links"): return try await sessions.createLink(context)
+    case ("POST", "/page/api/session"): return try await sessions.signIn(context.request)
+    case ("DELETE", "/page/api/session"): return try await sessions.signOut(context.request)
+    case ("GET", "/page/api/user"): return APIResponse(json: try UserReport.json(for: context))
+    case ("GET", "/page/api/why"): return APIResponse(json: try await why.json(for: context))
+    case ("GET", "/page/api/keys"): return APIResponse(json: try await keys.json(for: context))
     case ("GET", "/page/api/store"):
-      try asked.check(AccessAttributes(verb: "get", .path(path)))
+      try context.check(AccessAttributes(verb: "get", .path(path)))
       return APIResponse(json: try await members.json())
     case ("GET", "/page/api/certificates"):
-      try asked.check(AccessAttributes(verb: "get", .path(path)))
+      try context.check(AccessAttributes(verb: "get", .path(path)))
       return APIResponse(json: try certificates.json(certificateCheck))
     case ("GET", "/page/api/status"):
-      try asked.check(AccessAttributes(verb: "get", .path(path)))
+      try context.check(AccessAttributes(verb: "get", .path(path)))
       guard let status else {
         throw APIStatus(404, "NotFound", "the cluster status requires the flag --cluster-dir")
       }

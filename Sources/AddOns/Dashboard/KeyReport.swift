@@ -15,19 +15,19 @@ struct KeyReport: Sendable {
   private static let pageSize: Int64 = 100
 
   /// Returns the value of `?key=`, or one page of the keys with `?prefix=` that follow `?after=`.
-  func json(for asked: DashboardRequest) async throws -> JSONValue {
+  func json(for context: DashboardRequest) async throws -> JSONValue {
     // The keys hold objects of every kind, so a rule for the path alone would bypass RBAC.
-    try asked.check(AccessAttributes(verb: "list", .resource(.init(group: "*", plural: "*"))))
-    let path = asked.target["key"] ?? asked.target["prefix"] ?? ""
+    try context.check(AccessAttributes(verb: "list", .resource(.init(group: "*", plural: "*"))))
+    let path = context.target["key"] ?? context.target["prefix"] ?? ""
     guard Self.roots.contains(where: { path.hasPrefix(bytes: $0) }) else {
       throw APIStatus(
         400, "BadRequest",
         "the key must start with one of \(Self.roots.joined(separator: ", ")); use 'keelson store get' for other keys"
       )
     }
-    if asked.target["key"] != nil { return try await entry(path) }
+    if context.target["key"] != nil { return try await entry(path) }
     var request = RangeRequest()
-    request.key = max(Bytes(path), asked.target["after"].map { Bytes($0 + "\0") } ?? Bytes())
+    request.key = max(Bytes(path), context.target["after"].map { Bytes($0 + "\0") } ?? Bytes())
     request.rangeEnd = Bytes(Array(path.utf8) + [0xFF])
     (request.limit, request.keysOnly) = (Self.pageSize, true)
     let page = try await store.range(request)

@@ -27,23 +27,23 @@ struct Sessions: Sendable {
   }
 
   /// Every authenticated user may have a link, since it gives no more than that user has.
-  func makeLink(_ asked: DashboardRequest) async throws -> APIResponse {
-    guard asked.user != .anonymous else {
+  func createLink(_ context: DashboardRequest) async throws -> APIResponse {
+    guard context.user != .anonymous else {
       throw Self.unauthorized("authentication is required to create a sign-in link")
     }
-    guard !asked.request.hasPageKey else {
+    guard !context.request.hasPageKey else {
       throw APIStatus(
         403, "Forbidden", "a dashboard session cannot create sign-in links; run 'keelson dashboard'"
       )
     }
     // The secret begins with its owner, for whom the session counts too.
-    let owner = try await quota.admit(asked.user)
+    let owner = try await quota.admit(context.user)
     let secret = owner + Self.newSecret()
     try await links.put(
-      DashboardCredentials(of: asked.request), under: secret, owner: owner, for: Self.linkSeconds)
+      DashboardCredentials(of: context.request), under: secret, owner: owner, for: Self.linkSeconds)
     // A browser sends the fragment to no server, so the secret stands in no request line.
     return APIResponse(json: [
-      "path": .string("/page/#link=\(secret)"), "user": .string(asked.user.name),
+      "path": .string("/page/#link=\(secret)"), "user": .string(context.user.name),
       "seconds": .number(JSONNumber(Self.linkSeconds)),
     ])
   }

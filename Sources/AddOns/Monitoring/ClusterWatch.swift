@@ -7,13 +7,13 @@ import MonitoringCore
 
 /// Follows the cluster's objects, and finds the targets anew on a worker thread after they change.
 final class ClusterWatch {
-  private var copies: [String: CollectionCopy] = [:]
+  private var copies: [String: CollectionCache] = [:]
   private var watches: [String: Task<Void, Never>] = [:]
-  private var toldProblems: Set<DiscoveryProblem> = []
-  private var lastComplaint: Instant?
+  private var reportedProblems: Set<DiscoveryProblem> = []
+  private var lastWarning: Instant?
   private var isDiscovering = false
   private var hasChanged = false
-  private var onDiscovery: ((Discovery) -> Void)?
+  private var onDiscovery: ((TargetDiscovery) -> Void)?
   private let settings: MonitorSettings
   private let worker: WorkerPool
   private let client: APIClient
@@ -21,9 +21,9 @@ final class ClusterWatch {
   private let logger: Logger
 
   /// Changes are gathered for this long, since a rollout brings hundreds a second.
-  private static let pause = Duration.milliseconds(500)
+  private static let debounceDelay = Duration.milliseconds(500)
   /// All watches fail together and again and again, so the log hears of them only this often.
-  private static let complaintInterval = Duration.seconds(60)
+  private static let warningInterval = Duration.seconds(60)
   /// One discovery makes this many Events at most. The log has all problems.
   private static let eventsMax = 100
 
@@ -37,7 +37,7 @@ final class ClusterWatch {
     self.logger = logger
   }
 
-  func start(onDiscovery: @escaping (Discovery) -> Void) {
+  func start(onDiscovery: @escaping (TargetDiscovery) -> Void) {
     self.onDiscovery = onDiscovery
     follow(Set(ClusterObjects.Collection.allCases.map(\.rawValue)))
   }
@@ -60,47 +60,48 @@ final class ClusterWatch {
     let owner = LoopBound(self, on: loop)
     for path in paths where watches[path] == nil {
       watches[path] = Task(executorPreference: loop) { [client, loop] in
-        for await change in client.follow(path) {
-          loop.submit { owner.value.take(change, at: path) }
+        for await change in client.watchCollection(path) {
+          loop.submit { owner.value.handle(change, at: path) }
         }
       }
     }
   }
 
-  private func take(_ change: CollectionChange, at path: String) {
+  private func handle(_ change: CollectionChange, at path: String) {
     guard watches[path] != nil else { return }
-    if case .interrupted(let failure) = change { return complain(of: failure, at: path) }
-    copies[path, default: CollectionCopy()].apply(change)
+    if case .interrupted(let failure) = change { return logFailure(of: failure, at: path) }
+    copies[path, default: CollectionCache()].apply(change)
     hasChanged = true
-    discoverSoon()
+    scheduleDiscovery()
   }
 
-  private func complain(of failure: APIFailure, at path: String) {
-    if let lastComplaint, loop.now - lastComplaint < Self.complaintInterval { return }
-    lastComplaint = loop.now
+  private func logFailure(of failure: APIFailure, at path: String) {
+    if let lastWarning, loop.now - lastWarning < Self.warningInterval { return }
+    lastWarning = loop.now
     logger.warn(
       "failed to watch the API server for scrape targets; keeping the current targets",
       ["path": path, "reason": failure])
   }
 
-  private func discoverSoon() {
+  private func scheduleDiscovery() {
     guard hasChanged, !isDiscovering else { return }
     isDiscovering = true
-    _ = loop.schedule(after: Self.pause) { [self, settings] in
+    _ = loop.schedule(after: Self.debounceDelay) { [self, settings] in
       hasChanged = false
       compute(
-        { Discovery($0, interval: settings.interval, nodePages: settings.nodePages) }, then: adopt)
+        { TargetDiscovery($0, interval: settings.interval, nodePages: settings.nodePages) },
+        then: apply)
     }
   }
 
-  private func adopt(_ discovery: Discovery) {
+  private func apply(_ discovery: TargetDiscovery) {
     guard let onDiscovery else { return }
     onDiscovery(discovery)
-    follow(discovery.wantedPaths)
-    report(discovery.problems.filter { !toldProblems.contains($0) })
-    toldProblems = Set(discovery.problems)
+    follow(discovery.watchedPaths)
+    report(discovery.problems.filter { !reportedProblems.contains($0) })
+    reportedProblems = Set(discovery.problems)
     isDiscovering = false
-    discoverSoon()
+    scheduleDiscovery()
   }
 
   /// Logs the problems, and records them as Events.

@@ -41,7 +41,7 @@ public final class Monitor {
     let fixed = settings.staticTargets + [own] + statusTargets(settings, loop: loop)
     pool.scrape(fixed)
     guard let client else { return }
-    if settings.requiresToken { port.tokens = TokenCheck(client: client, loop: loop) }
+    if settings.requiresToken { port.tokens = TokenReviewer(client: client, loop: loop) }
     let cluster = try ClusterWatch(settings, client: client, loop: loop, logger: logger)
     let state = builtInTarget(
       job: "kube-state-metrics", every: settings.interval, cluster.renderState)
@@ -52,7 +52,7 @@ public final class Monitor {
     pool.onProblem = { [weak cluster] in cluster?.report([$0]) }
     self.cluster = cluster
     ruler = try RulerHost(
-      folder: settings.folder, externalURL: externalURL, storage: storage, client: client,
+      directory: settings.directory, externalURL: externalURL, storage: storage, client: client,
       loop: loop, logger: logger)
     ruler?.serve(on: port)
   }
@@ -71,9 +71,9 @@ public final class Monitor {
 
   private func serveTargets() {
     let pages = { [pool] in TargetEndpoints(pool.scrapers, parameters: $0) }
-    port.pages["/api/v1/targets"] = { pages($0).targets }
-    port.pages["/api/v1/metadata"] = { pages($0).metadata }
-    port.pages["/api/v1/targets/metadata"] = { parameters in
+    port.handlers["/api/v1/targets"] = { pages($0).targets }
+    port.handlers["/api/v1/metadata"] = { pages($0).metadata }
+    port.handlers["/api/v1/targets/metadata"] = { parameters in
       let selector = parameters.first { $0.0 == "match_target" }?.1 ?? ""
       let matchers = selector.isEmpty ? [] : try Query.matchers(ofSelector: selector)
       return pages(parameters).metadata(ofTargets: matchers)
@@ -84,9 +84,9 @@ public final class Monitor {
     let status = StatusEndpoints(
       start: Machine.wallTime(), interval: settings.interval, retention: settings.limits.retention,
       bytesMax: settings.limits.bytesMax, externalURL: externalURL)
-    port.pages["/api/v1/status/config"] = { _ in status.configuration }
-    port.pages["/api/v1/status/flags"] = { _ in status.flags }
-    port.pages["/api/v1/status/runtimeinfo"] = { _ in status.runtime }
+    port.handlers["/api/v1/status/config"] = { _ in status.configuration }
+    port.handlers["/api/v1/status/flags"] = { _ in status.flags }
+    port.handlers["/api/v1/status/runtimeinfo"] = { _ in status.runtime }
   }
 
   /// Each check starts a process and queries all hosts, so the interval has a minimum.
@@ -100,7 +100,7 @@ public final class Monitor {
         do {
           outcome = .success(ScrapeResponse(try await check()))
         } catch {
-          outcome = .failure(.noPage(reason: "\(error)"))
+          outcome = .failure(.requestFailed(reason: "\(error)"))
         }
         loop.submit { completion.value(outcome) }
       }

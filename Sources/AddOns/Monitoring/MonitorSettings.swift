@@ -5,10 +5,10 @@ public import MonitoringCore
 /// The settings of one monitor.
 public struct MonitorSettings: Sendable {
   /// The samples lie in this folder, which is made if it is missing.
-  public let folder: String
+  public let directory: String
   /// Targets that name no interval get this one.
   public let interval: Duration
-  public var limits = StorageLimits()
+  public var limits = SeriesStorageLimits()
   public var addresses: [SocketAddress] = []
   /// Clients of these ranges are served, beside those on the loopback and on the cluster's nodes.
   public var allowedClients: [IPRange] = []
@@ -22,25 +22,25 @@ public struct MonitorSettings: Sendable {
   /// Returns the metrics of `keelson status`, which are scraped as the job `keelson-status`.
   public var clusterStatus: (@Sendable () async throws -> Bytes)?
 
-  public init(folder: String, interval: Duration) {
-    self.folder = folder
+  public init(directory: String, interval: Duration) {
+    self.directory = directory
     self.interval = interval
   }
 }
 
 /// The reason why a monitor cannot start.
 public enum MonitorError: Error, CustomStringConvertible {
-  case folder(String, Errno)
-  case folderInUse(String)
-  case storage(folder: String, StorageError)
+  case directory(String, Errno)
+  case directoryInUse(String)
+  case storage(directory: String, StorageError)
   case cannotListen(SocketAddress, Errno)
 
   public var description: String {
     switch self {
-    case .folder(let path, let errno): "cannot store samples in \(path): \(errno)"
-    case .folderInUse(let path):
+    case .directory(let path, let errno): "cannot store samples in \(path): \(errno)"
+    case .directoryInUse(let path):
       "another monitor process is using \(path); stop it, or choose another directory"
-    case .storage(let folder, let error): "\(folder)/\(error)"
+    case .storage(let directory, let error): "\(directory)/\(error)"
     case .cannotListen(let address, let errno): "cannot listen on \(address): \(errno)"
     }
   }

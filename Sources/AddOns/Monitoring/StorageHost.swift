@@ -20,39 +20,39 @@ final class StorageHost {
   init(_ settings: MonitorSettings, registry: MetricsRegistry, loop: EventLoop, logger: Logger)
     throws
   {
-    let lock = try Self.lock(settings.folder)
+    let lock = try Self.lock(settings.directory)
     let host = CoreHost(SeriesStore(StorageRecovery(), limits: settings.limits), on: loop)
-    disk = try DiskThread(root: settings.folder, loop: loop) { host.take(.performed($1)) }
+    disk = try DiskThread(root: settings.directory, loop: loop) { host.enqueue(.performed($1)) }
     encoder = try WorkerPool(threads: 1)
     self.lock = lock
     self.host = host
     self.loop = loop
     self.logger = logger
     try recover(settings)
-    let figures = StorageMetrics(registry)
-    host.onStep = { [unowned host] _ in figures.update(from: host.core) }
-    host.carryOut { [unowned self] in perform($0) }
-    host.take(.tick)
+    let metrics = StorageMetrics(registry)
+    host.onStep = { [unowned host] _ in metrics.update(from: host.core) }
+    host.setEffectHandler { [unowned self] in perform($0) }
+    host.enqueue(.tick)
   }
 
-  private static func lock(_ folder: String) throws(MonitorError) -> FileDescriptor {
+  private static func lock(_ directory: String) throws(MonitorError) -> FileDescriptor {
     do {
-      try Files.makeFolders(folder)
-      let file = try Files.open(folder + "/lock", [.write, .create])
+      try Files.makeDirectories(directory)
+      let file = try Files.open(directory + "/lock", [.write, .create])
       if try file.tryLock() { return file }
     } catch {
-      throw .folder(folder, error)
+      throw .directory(directory, error)
     }
-    throw .folderInUse(folder)
+    throw .directoryInUse(directory)
   }
 
   private func recover(_ settings: MonitorSettings) throws(MonitorError) {
     do {
       let found = try StorageRecovery(reading: disk)
-      for note in found.notes { perform(.tell(note)) }
+      for message in found.notes { perform(.log(message)) }
       host.core = SeriesStore(found, limits: settings.limits)
     } catch {
-      throw .storage(folder: settings.folder, error)
+      throw .storage(directory: settings.directory, error)
     }
   }
 
@@ -70,7 +70,7 @@ final class StorageHost {
   func close() {
     var hasStepped = false
     host.onStep = { _ in hasStepped = true }
-    loop.submitLocally { [host] in host.take(.tick) }
+    loop.submitLocally { [host] in host.enqueue(.tick) }
     if !loop.run(atMost: Self.closeTimeMax, until: { hasStepped && host.core.isDurable }) {
       logger.warn(
         "timed out writing metrics to disk during shutdown; the most recent samples may be lost")
@@ -83,12 +83,13 @@ final class StorageHost {
     switch effect {
     case .perform(let operations): disk.submit(operations, token: DiskToken(0))
     case .wake(let instant): host.wake(at: instant)
-    case .tell(let note): logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
+    case .log(let message):
+      logger.log(message.isWarning ? .warn : .info, message.text, pairs: message.fields)
     case .encode(let head):
       loop.offload(to: encoder) {
         head.encoded()
       } completion: { [host] in
-        host.take(.encoded($0))
+        host.enqueue(.encoded($0))
       }
     }
   }

@@ -1,25 +1,25 @@
 /// A PromQL expression whose syntax and types are right. It means what it does in Prometheus 2.42.
 ///
 /// Times count milliseconds since 1970 and lie within `QueryLimits.times`. An evaluation throws an
-/// `EvaluationError`, or whatever the source throws.
+/// `QueryEvaluationError`, or whatever the source throws.
 public struct Query: Sendable {
   public let text: String
-  private let expression: Expression
+  private let expression: QueryExpression
 
   public init(_ text: String) throws(ParseError) {
-    var parser = try Parser(text)
+    var parser = try QueryParser(text)
     self.text = text
     expression = try parser.parseQuery()
   }
 
-  public var type: ValueType { expression.type }
+  public var type: QueryValueType { expression.type }
 
   /// This is the query in Prometheus' layout, without comments and needless parentheses.
   public var formatted: String { expression.layout.lines.joined(separator: "\n") }
 
   /// Reads a selector such as `up{job="api"}`, which has neither a range nor an offset.
   public static func matchers(ofSelector text: String) throws(ParseError) -> [LabelMatcher] {
-    var parser = try Parser(text)
+    var parser = try QueryParser(text)
     return try parser.parseSelector()
   }
 
@@ -27,7 +27,7 @@ public struct Query: Sendable {
   public func evaluate(
     at time: Int64, over source: some SeriesSource, limits: QueryLimits = QueryLimits()
   ) throws -> QueryResult {
-    let steps = Steps(from: time, through: time, by: 1)
+    let steps = EvaluationSteps(from: time, through: time, by: 1)
     let evaluator = Evaluator(source: source, span: time...time, limits: limits)
     switch type {
     case .string: return .string(expression.string)
@@ -42,7 +42,7 @@ public struct Query: Sendable {
     in span: ClosedRange<Int64>, step: Int64, over source: some SeriesSource,
     limits: QueryLimits = QueryLimits()
   ) throws -> [TimeSeries] {
-    let steps = Steps(from: span.lowerBound, through: span.upperBound, by: step)
+    let steps = EvaluationSteps(from: span.lowerBound, through: span.upperBound, by: step)
     let evaluator = Evaluator(source: source, span: span, limits: limits)
     return try evaluator.series(of: expression, at: steps).sortedByLabels()
   }
@@ -58,7 +58,7 @@ public enum QueryResult: Sendable {
 }
 
 /// The types of expressions. The raw values are their names in messages.
-public enum ValueType: String, Sendable {
+public enum QueryValueType: String, Sendable {
   case scalar, string
   case vector = "instant vector"
   case matrix = "range vector"

@@ -17,13 +17,13 @@ extension [TimeSeries] {
   /// Groups the series by a key. Groups and their members keep the order in which they come.
   func grouped(by key: (Labels) -> Labels) -> [(key: Labels, members: [TimeSeries])] {
     var groups: [(key: Labels, members: [TimeSeries])] = []
-    var places: [Labels: Int] = [:]
+    var indexByKey: [Labels: Int] = [:]
     for series in self {
       let key = key(series.labels)
-      if let place = places[key] {
-        groups[place].members.append(series)
+      if let index = indexByKey[key] {
+        groups[index].members.append(series)
       } else {
-        places[key] = groups.count
+        indexByKey[key] = groups.count
         groups.append((key, [series]))
       }
     }
@@ -32,7 +32,9 @@ extension [TimeSeries] {
 
   /// Drops the empty series and joins those with equal labels. Throws `collision` if two of these
   /// have a sample at the same time.
-  func merged(or collision: EvaluationError = .sameLabels) throws(EvaluationError) -> [TimeSeries] {
+  func merged(or collision: QueryEvaluationError = .sameLabels) throws(QueryEvaluationError)
+    -> [TimeSeries]
+  {
     var result: [TimeSeries] = []
     for (labels, members) in filter({ !$0.samples.isEmpty }).grouped(by: { $0 }) {
       var samples = members[0].samples
@@ -48,14 +50,15 @@ extension [TimeSeries] {
   }
 
   /// Drops the metrics' names. Here Prometheus refuses equal labels even at different times.
-  func withoutNames() throws(EvaluationError) -> [TimeSeries] {
+  func withoutNames() throws(QueryEvaluationError) -> [TimeSeries] {
     let result = map { TimeSeries(labels: $0.labels.withoutName, samples: $0.samples) }
     guard Set(result.map(\.labels)).count == count else { throw .sameLabels }
     return result
   }
 
   /// Replaces each sample's value, and drops the sample where `transform` returns nil.
-  func mapValues(keepsName: Bool = false, _ transform: (Sample) -> Double?) throws(EvaluationError)
+  func mapValues(keepsName: Bool = false, _ transform: (Sample) -> Double?)
+    throws(QueryEvaluationError)
     -> [TimeSeries]
   {
     try map { series in

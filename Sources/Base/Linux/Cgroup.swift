@@ -24,7 +24,7 @@ public struct CgroupHierarchy: Hashable, Sendable {
 
   /// The folder of this process' own group for a controller, v1 before v2; nil where the host does
   /// not offer it.
-  public func ownFolder(controller: String) -> String? {
+  public func ownDirectory(controller: String) -> String? {
     if let mount = controllerMounts[controller], let group = ownGroups[controller] {
       return mount + (group == "/" ? "" : group)
     }
@@ -35,21 +35,22 @@ public struct CgroupHierarchy: Hashable, Sendable {
   }
 
   /// Why a v2 controller does not reach a group.
-  public struct Undelegated: Error, Hashable, Sendable {
+  public struct DelegationFailure: Error, Hashable, Sendable {
     public let controller: String
     /// The file that does not name it.
     public let path: String
     public let cause: Errno
   }
 
-  /// Enables v2 controllers at each level from the mount's root to `folder`, because a cgroup has
+  /// Enables v2 controllers at each level from the mount's root to `directory`, because a cgroup has
   /// only those in its parent's cgroup.subtree_control (cgroups(7)). Returns those that failed.
-  public func delegate(_ controllers: [String], below folder: String) -> [Undelegated] {
-    guard let root = unifiedMount, folder == root || folder.hasPrefix(bytes: root + "/") else {
+  public func delegate(_ controllers: [String], below directory: String) -> [DelegationFailure] {
+    guard let root = unifiedMount, directory == root || directory.hasPrefix(bytes: root + "/")
+    else {
       return []
     }
     var levels = [root]
-    for name in folder.dropFirst(root.count).split(byte: "/") {
+    for name in directory.dropFirst(root.count).split(byte: "/") {
       levels.append("\(levels[levels.count - 1])/\(name)")
     }
     return controllers.compactMap { controller in
@@ -60,7 +61,7 @@ public struct CgroupHierarchy: Hashable, Sendable {
           if enabled.contains(Substring(controller)) { continue }
           try enable(controller, in: level)
         } catch {
-          return Undelegated(controller: controller, path: path, cause: error)
+          return DelegationFailure(controller: controller, path: path, cause: error)
         }
       }
       return nil
@@ -80,7 +81,7 @@ public struct CgroupHierarchy: Hashable, Sendable {
         guard error == .busy, cgroup == unifiedMount, attemptsLeft > 0 else { throw error }
       }
       attemptsLeft -= 1
-      try Files.makeFolders(cgroup + "/init", mode: 0o755)
+      try Files.makeDirectories(cgroup + "/init", mode: 0o755)
       let target = try Files.open(cgroup + "/init/cgroup.procs", .write)
       for pid in try Files.read(cgroup + "/cgroup.procs").text.split(byte: "\n") {
         // The process may have exited. If it remains, the next attempt fails.

@@ -12,7 +12,7 @@ public struct ContainerEntry: Sendable {
   public var programs: [String] = []
   public var arguments: [String] = []
   public var environment: [String] = []
-  public var folder = "/"
+  public var directory = "/"
   public var user: UInt32 = 0
   public var group: UInt32 = 0
   public var otherGroups: [UInt32] = []
@@ -24,7 +24,7 @@ public struct ContainerEntry: Sendable {
   public var oomScoreAdjustment = 0
   public var cgroupFiles: [String] = []
   /// The container has a user namespace other than the caller's.
-  public var joinsUsers = false
+  public var joinsUserNamespace = false
 
   public init() {}
 
@@ -33,12 +33,12 @@ public struct ContainerEntry: Sendable {
   public func start(
     beside process: borrowing ProcessDescriptor, output: borrowing FileDescriptor
   ) throws(Errno) -> Process {
-    let texts = programs + arguments + environment + cgroupFiles + [folder]
+    let texts = programs + arguments + environment + cgroupFiles + [directory]
     guard !arguments.isEmpty, !texts.contains(where: { $0.utf8.contains(0) }) else {
       throw .invalid
     }
     let entry = clinux_entry(
-      process: process.rawValue, joins_users: joinsUsers ? 1 : 0, output: output.rawValue,
+      process: process.rawValue, joins_users: joinsUserNamespace ? 1 : 0, output: output.rawValue,
       uid: user, gid: group, group_count: otherGroups.count, capabilities: capabilities,
       no_new_privileges: forbidsNewPrivileges ? 1 : 0, filter_bytes: seccompFilter.count)
     let outcome = unsafe CStrings(cgroupFiles).withPointers { cgroupFiles in
@@ -46,7 +46,7 @@ public struct ContainerEntry: Sendable {
         unsafe CStrings(arguments).withPointers { arguments in
           unsafe CStrings(environment).withPointers { environment in
             unsafe clinux_enter(
-              entry, otherGroups, seccompFilter.array, String(oomScoreAdjustment), folder,
+              entry, otherGroups, seccompFilter.array, String(oomScoreAdjustment), directory,
               cgroupFiles, programs, arguments, environment)
           }
         }

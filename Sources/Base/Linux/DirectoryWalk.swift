@@ -10,7 +10,7 @@ public enum DirectoryWalk {
   /// One name in a folder. It is valid only during its visit.
   public struct Entry {
     public let status: FileStatus
-    fileprivate let folder: Int32
+    fileprivate let directory: Int32
     /// Ends with a zero.
     fileprivate let name: [CChar]
 
@@ -18,7 +18,7 @@ public enum DirectoryWalk {
     public func share(with group: UInt32, adding bits: UInt32) throws(Errno) {
       let withoutLinks: UInt64 = 0x04
       let file = FileDescriptor(
-        owning: try check(unsafe clinux_open_path(folder, name, withoutLinks)))
+        owning: try check(unsafe clinux_open_path(directory, name, withoutLinks)))
       // The name may have been given to another file since `status` was taken.
       let mode = try file.status().mode
       _ = try check(clinux_set_group(file.rawValue, group))
@@ -34,12 +34,14 @@ public enum DirectoryWalk {
     var path: String { text(ofCString: rawPath) }
 
     func remove() throws(Errno) {
-      _ = try check(unsafe clinux_unlink(folder, name, status.kind == .folder ? 1 : 0))
+      _ = try check(unsafe clinux_unlink(directory, name, status.kind == .directory ? 1 : 0))
     }
 
     fileprivate var isMountPoint: Bool { unsafe clinux_is_mount_point(rawPath) == 1 }
 
-    private var rawPath: [CChar] { Array("/proc/self/fd/\(folder)/".utf8CString.dropLast()) + name }
+    private var rawPath: [CChar] {
+      Array("/proc/self/fd/\(directory)/".utf8CString.dropLast()) + name
+    }
   }
 
   /// A folder on the way down from the root.
@@ -48,10 +50,10 @@ public enum DirectoryWalk {
     let status: FileStatus
     var unvisited: [[CChar]] = []
 
-    init(_ folder: borrowing FileDescriptor, name: [CChar]) throws(Errno) {
+    init(_ directory: borrowing FileDescriptor, name: [CChar]) throws(Errno) {
       self.name = name
-      status = try folder.status()
-      let descriptor = folder.rawValue
+      status = try directory.status()
+      let descriptor = directory.rawValue
       // Safety: the closure runs only during the call, and its context is the array.
       let outcome = unsafe withUnsafeMutablePointer(to: &unvisited) { list in
         unsafe clinux_list(descriptor, ".", list) { context, name in
@@ -69,35 +71,35 @@ public enum DirectoryWalk {
   /// Visits everything below `root`, each folder after its contents. A file that vanishes meanwhile
   /// is passed over. Throws `.wouldBlock` where a folder was moved while the walk was in it.
   public static func visit(_ root: String, _ body: (Entry) throws(Errno) -> Void) throws(Errno) {
-    let options: OpenOptions = [.read, .folder, .noFollow]
-    var folder = try Files.open(root, options)
-    var level = try Level(folder, name: [])
+    let options: OpenOptions = [.read, .directory, .noFollow]
+    var directory = try Files.open(root, options)
+    var level = try Level(directory, name: [])
     var above: [Level] = []
     while true {
       do throws(Errno) {
         if let name = level.unvisited.popLast() {
           var status = clinux_status()
-          _ = try check(unsafe clinux_status(folder.rawValue, name, 0, &status))
-          let entry = Entry(status: FileStatus(status), folder: folder.rawValue, name: name)
-          guard entry.status.kind == .folder, !entry.isMountPoint else {
+          _ = try check(unsafe clinux_status(directory.rawValue, name, 0, &status))
+          let entry = Entry(status: FileStatus(status), directory: directory.rawValue, name: name)
+          guard entry.status.kind == .directory, !entry.isMountPoint else {
             try body(entry)
             continue
           }
           let inner = FileDescriptor(
-            owning: try check(unsafe clinux_open(folder.rawValue, name, options.rawValue, 0)))
+            owning: try check(unsafe clinux_open(directory.rawValue, name, options.rawValue, 0)))
           let next = try Level(inner, name: name)
           above.append(level)
           level = next
-          folder = inner
+          directory = inner
         } else {
           guard let outer = above.popLast() else { return }
           // Climbing by ".." keeps one descriptor open, however deep the tree is.
-          folder = try Files.open("..", in: folder, options)
-          let found = try folder.status()
+          directory = try Files.open("..", in: directory, options)
+          let found = try directory.status()
           guard (found.device, found.inode) == (outer.status.device, outer.status.inode) else {
             throw .wouldBlock
           }
-          let entry = Entry(status: level.status, folder: folder.rawValue, name: level.name)
+          let entry = Entry(status: level.status, directory: directory.rawValue, name: level.name)
           level = outer
           try body(entry)
         }

@@ -9,7 +9,7 @@ public struct DirectoryWatch: ~Copyable {
 
   public struct Change: Hashable, Sendable {
     /// Nil where the kernel dropped changes: anything may have changed.
-    public let folder: Token?
+    public let directory: Token?
     public let name: String
   }
 
@@ -24,11 +24,11 @@ public struct DirectoryWatch: ~Copyable {
 
   /// The same folder again gives the same token. `writes`: every write is told, and names that are
   /// made.
-  public func add(_ folder: String, writes: Bool = false) throws(Errno) -> Token {
+  public func add(_ directory: String, writes: Bool = false) throws(Errno) -> Token {
     // Safety: the pointer is read during the call only.
     Token(
       number: try check(
-        unsafe folder.withCString {
+        unsafe directory.withCString {
           unsafe writes
             ? clinux_inotify_watch_writes(descriptor.rawValue, $0)
             : clinux_inotify_watch(descriptor.rawValue, $0)
@@ -40,7 +40,7 @@ public struct DirectoryWatch: ~Copyable {
   }
 
   /// The changes that wait, in their order.
-  public func take() throws(Errno) -> [Change] {
+  public func readChanges() throws(Errno) -> [Change] {
     var changes: [Change] = []
     // Safety: the callback runs during the call only, on this thread, and copies the name.
     _ = try check(
@@ -49,7 +49,7 @@ public struct DirectoryWatch: ~Copyable {
           guard let context = unsafe context, let name = unsafe name else { return }
           let list = unsafe context.assumingMemoryBound(to: [Change].self)
           let token = watch < 0 ? nil : Token(number: watch)
-          unsafe list.pointee.append(Change(folder: token, name: unsafe String(cString: name)))
+          unsafe list.pointee.append(Change(directory: token, name: unsafe String(cString: name)))
         }
       })
     return changes

@@ -80,7 +80,7 @@ public struct EventDescriptor: ~Copyable, Sendable {
   }
 
   /// Resets the counter; where it blocks, waits until it is raised.
-  public func take() {
+  public func consume() {
     _ = clinux_eventfd_take(descriptor.rawValue)
   }
 }
@@ -100,7 +100,7 @@ public struct TimerDescriptor: ~Copyable {
     _ = try check(clinux_timerfd_arm(descriptor.rawValue, nanoseconds.map { max($0, 1) } ?? 0))
   }
 
-  public func take() {
+  public func consume() {
     _ = clinux_eventfd_take(descriptor.rawValue)
   }
 }
@@ -162,7 +162,7 @@ public struct SignalDescriptor: ~Copyable {
   public var rawValue: Int32 { descriptor.rawValue }
 
   /// The next pending signal.
-  public func take() throws(Errno) -> Signal? {
+  public func next() throws(Errno) -> Signal? {
     let outcome = clinux_signalfd_take(descriptor.rawValue)
     if -outcome == Errno.wouldBlock.rawValue { return nil }
     return Signal(number: try check(outcome))

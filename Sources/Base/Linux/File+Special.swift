@@ -26,7 +26,7 @@ extension Files {
 
   /// Tells the file system that the folders which will be made in this one are unrelated, so that
   /// it places them apart (the attribute `T` of chattr(1)). It is a hint, and only ext4 takes it.
-  public static func spreadFolders(in path: String) {
+  public static func spreadDirectories(in path: String) {
     unsafe clinux_spread_folders(path)
   }
 
@@ -54,10 +54,10 @@ extension Files {
   /// Finds a path whose links somebody else may have made. The answer only names the file
   /// (`O_PATH`): open or mount its `procPath` to use it.
   public static func locate(
-    _ path: String, in folder: borrowing FileDescriptor, _ confinement: Confinement
+    _ path: String, in directory: borrowing FileDescriptor, _ confinement: Confinement
   ) throws(Errno) -> FileDescriptor {
     FileDescriptor(
-      owning: try check(unsafe clinux_open_path(folder.rawValue, path, confinement.rawValue)))
+      owning: try check(unsafe clinux_open_path(directory.rawValue, path, confinement.rawValue)))
   }
 }
 

@@ -16,8 +16,8 @@ extension Files {
 
   /// Makes all that was written to the folder's file system durable, syncfs(2). For thousands of
   /// files this is much cheaper than a sync of each.
-  public static func syncFileSystem(of folder: String) throws(Errno) {
-    let opened = try open(folder, [.read, .folder])
+  public static func syncFileSystem(of directory: String) throws(Errno) {
+    let opened = try open(directory, [.read, .directory])
     _ = try check(clinux_sync_file_system(opened.rawValue))
   }
 }

@@ -16,7 +16,7 @@ public struct OpenOptions: OptionSet, Sendable {
   public static let append = OpenOptions(rawValue: 16)
   /// With `create`: fails where the file exists.
   public static let exclusive = OpenOptions(rawValue: 32)
-  public static let folder = OpenOptions(rawValue: 64)
+  public static let directory = OpenOptions(rawValue: 64)
   public static let nonblocking = OpenOptions(rawValue: 128)
   public static let noFollow = OpenOptions(rawValue: 256)
 }
@@ -26,7 +26,7 @@ public struct FileStatus: Hashable, Sendable {
   /// The kinds of file, by their bits in a mode (inode(7)).
   public enum Kind: UInt32, Sendable {
     case file = 0o100000
-    case folder = 0o040000
+    case directory = 0o040000
     case link = 0o120000
     case socket = 0o140000
     case characterDevice = 0o020000
@@ -76,7 +76,7 @@ public struct FileSystemSpace: Hashable, Sendable {
   public let fileSystem: UInt64
 }
 
-/// Files by path. A path is relative to `folder` where one is given, else to the working directory.
+/// Files by path. A path is relative to `directory` where one is given, else to the working directory.
 public enum Files {
   public static func open(
     _ path: String, _ options: OpenOptions, mode: UInt32 = 0o600
@@ -87,10 +87,10 @@ public enum Files {
   }
 
   public static func open(
-    _ path: String, in folder: borrowing FileDescriptor, _ options: OpenOptions,
+    _ path: String, in directory: borrowing FileDescriptor, _ options: OpenOptions,
     mode: UInt32 = 0o600
   ) throws(Errno) -> FileDescriptor {
-    let outcome = unsafe clinux_open(folder.rawValue, path, options.rawValue, mode)
+    let outcome = unsafe clinux_open(directory.rawValue, path, options.rawValue, mode)
     return FileDescriptor(owning: try check(outcome))
   }
 
@@ -103,15 +103,15 @@ public enum Files {
   /// beside it, synced, renamed over it, folder synced.
   public static func replace(_ path: String, with bytes: Bytes, mode: UInt32 = 0o600) throws(Errno)
   {
-    let draft = path + ".new"
-    let file = try open(draft, [.write, .create, .truncate], mode: mode)
+    let temporaryPath = path + ".new"
+    let file = try open(temporaryPath, [.write, .create, .truncate], mode: mode)
     // Otherwise the umask would decide whether other users can read the file.
-    if mode & 0o077 != 0 { try setMode(draft, mode) }
+    if mode & 0o077 != 0 { try setMode(temporaryPath, mode) }
     try file.write(bytes)
     try file.sync()
     try file.close()
-    try rename(draft, to: path)
-    try syncFolder(folder(of: path))
+    try rename(temporaryPath, to: path)
+    try syncDirectory(directory(of: path))
   }
 
   public static func rename(_ source: String, to target: String) throws(Errno) {
@@ -120,19 +120,19 @@ public enum Files {
 
   /// Both below one folder.
   public static func rename(
-    _ source: String, to target: String, in folder: borrowing FileDescriptor
+    _ source: String, to target: String, in directory: borrowing FileDescriptor
   ) throws(Errno) {
-    _ = try check(unsafe clinux_rename(folder.rawValue, source, target))
+    _ = try check(unsafe clinux_rename(directory.rawValue, source, target))
   }
 
-  public static func remove(_ path: String, in folder: borrowing FileDescriptor) throws(Errno) {
-    _ = try check(unsafe clinux_unlink(folder.rawValue, path, 0))
+  public static func remove(_ path: String, in directory: borrowing FileDescriptor) throws(Errno) {
+    _ = try check(unsafe clinux_unlink(directory.rawValue, path, 0))
   }
 
-  public static func makeFolder(
-    _ path: String, in folder: borrowing FileDescriptor, mode: UInt32 = 0o700
+  public static func makeDirectory(
+    _ path: String, in directory: borrowing FileDescriptor, mode: UInt32 = 0o700
   ) throws(Errno) {
-    _ = try check(unsafe clinux_mkdir(folder.rawValue, path, mode))
+    _ = try check(unsafe clinux_mkdir(directory.rawValue, path, mode))
   }
 
   public static func remove(_ path: String) throws(Errno) {
@@ -140,7 +140,7 @@ public enum Files {
   }
 
   /// The folder must be empty.
-  public static func removeFolder(_ path: String) throws(Errno) {
+  public static func removeDirectory(_ path: String) throws(Errno) {
     _ = try check(unsafe clinux_unlink(clinux_at_cwd, path, 1))
   }
 
@@ -148,30 +148,32 @@ public enum Files {
   /// is no error.
   public static func removeTree(_ path: String) throws(Errno) {
     do {
-      guard try status(path, followLinks: false).kind == .folder else { return try remove(path) }
+      guard try status(path, followLinks: false).kind == .directory else { return try remove(path) }
       for name in try list(path) { try removeTree(path + "/" + name) }
-      try removeFolder(path)
+      try removeDirectory(path)
     } catch {
       guard error == .notFound else { throw error }
     }
   }
 
-  public static func makeFolder(_ path: String, mode: UInt32 = 0o700) throws(Errno) {
+  public static func makeDirectory(_ path: String, mode: UInt32 = 0o700) throws(Errno) {
     _ = try check(unsafe clinux_mkdir(clinux_at_cwd, path, mode))
   }
 
   /// Creates the directory and its parents. It is no error if they exist.
-  public static func makeFolders(_ path: String, mode: UInt32 = 0o700) throws(Errno) {
+  public static func makeDirectories(_ path: String, mode: UInt32 = 0o700) throws(Errno) {
     do {
-      try makeFolder(path, mode: mode)
+      try makeDirectory(path, mode: mode)
     } catch .exists {
-      guard try status(path).kind == .folder else { throw .notFolder }
+      guard try status(path).kind == .directory else { throw .notDirectory }
     } catch .notFound {
-      let parent = folder(of: path)
+      let parent = directory(of: path)
       guard parent != path else { throw .notFound }
-      try makeFolders(parent, mode: mode)
+      try makeDirectories(parent, mode: mode)
       // The directory exists now if `path` ends in a slash, or if another process created it.
-      do { try makeFolder(path, mode: mode) } catch { guard error == .exists else { throw error } }
+      do { try makeDirectory(path, mode: mode) } catch {
+        guard error == .exists else { throw error }
+      }
     }
   }
 
@@ -181,10 +183,10 @@ public enum Files {
   }
 
   /// Names in a folder below another, sorted.
-  public static func list(_ path: String, in folder: borrowing FileDescriptor) throws(Errno)
+  public static func list(_ path: String, in directory: borrowing FileDescriptor) throws(Errno)
     -> [String]
   {
-    try names(folder.rawValue, path)
+    try names(directory.rawValue, path)
   }
 
   public static func status(_ path: String, followLinks: Bool = true) throws(Errno) -> FileStatus {
@@ -228,21 +230,21 @@ public enum Files {
   }
 
   /// Names made, renamed or removed in the folder are durable when this returns.
-  public static func syncFolder(_ path: String) throws(Errno) {
-    try open(path, [.read, .folder]).sync()
+  public static func syncDirectory(_ path: String) throws(Errno) {
+    try open(path, [.read, .directory]).sync()
   }
 
   /// The folder part of a path: `.` where it has none.
-  public static func folder(of path: String) -> String {
-    guard let directory = path.split(atLast: "/")?.before else { return "." }
-    return directory.isEmpty ? "/" : String(directory)
+  public static func directory(of path: String) -> String {
+    guard let parent = path.split(atLast: "/")?.before else { return "." }
+    return parent.isEmpty ? "/" : String(parent)
   }
 
-  private static func names(_ folder: Int32, _ path: String) throws(Errno) -> [String] {
+  private static func names(_ directory: Int32, _ path: String) throws(Errno) -> [String] {
     var names: [String] = []
     // Safety: `visit` runs only during the call, and the context is the local array.
     let outcome = unsafe withUnsafeMutablePointer(to: &names) { list in
-      unsafe clinux_list(folder, path, list) { context, name in
+      unsafe clinux_list(directory, path, list) { context, name in
         guard let context = unsafe context, let name = unsafe name else { return }
         let list = unsafe context.assumingMemoryBound(to: [String].self)
         unsafe list.pointee.append(String(cString: name))

@@ -54,11 +54,11 @@ public struct FileDescriptor: ~Copyable, Sendable {
       var done: Int64 = 0
       while done < count {
         // Safety: writes behind what was read, at most up to `count` bytes in all.
-        let got = unsafe clinux_pread(
+        let bytesRead = unsafe clinux_pread(
           number, pointer?.advanced(by: Int(done)), count - Int(done), Int64(offset) + done)
-        if got < 0 { return got }
-        if got == 0 { break }
-        done += got
+        if bytesRead < 0 { return bytesRead }
+        if bytesRead == 0 { break }
+        done += bytesRead
       }
       return done
     }

@@ -19,10 +19,10 @@ internal import CLinux
       unsafe start = nil
       return
     }
-    var place: UnsafeMutableRawPointer?
+    var address: UnsafeMutableRawPointer?
     // Safety: the call sets the place of a mapping of `count` bytes, which outlives the descriptor.
-    let outcome = unsafe clinux_map(descriptor.rawValue, count, &place)
-    unsafe start = UnsafeRawPointer(place)
+    let outcome = unsafe clinux_map(descriptor.rawValue, count, &address)
+    unsafe start = UnsafeRawPointer(address)
     _ = try check(outcome)
   }
 

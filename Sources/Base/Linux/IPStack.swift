@@ -3,17 +3,17 @@ public import Base
 /// The switches of IPv4 and IPv6 in the calling thread's network namespace; see the kernel's
 /// "IP Sysctl".
 public enum IPStack {
-  private static let ipv6Folder = "/proc/sys/net/ipv6/conf"
+  private static let ipv6Directory = "/proc/sys/net/ipv6/conf"
 
   /// The families that the kernel has. It may have been started without IPv6.
-  public static var families: [IPFamily] { Files.exists(ipv6Folder) ? [.v4, .v6] : [.v4] }
+  public static var families: [IPFamily] { Files.exists(ipv6Directory) ? [.v4, .v6] : [.v4] }
 
   /// Makes the host a router, and tells whether it was none before.
   @discardableResult
-  public static func forward(_ family: IPFamily) throws(Errno) -> Bool {
+  public static func enableForwarding(_ family: IPFamily) throws(Errno) -> Bool {
     let path = family == .v4 ? "/proc/sys/net/ipv4/ip_forward" : ipv6Path("forwarding", of: "all")
     guard try Files.read(path) == "0\n" else { return false }
-    if family == .v6 { try keepHearingRouters() }
+    if family == .v6 { try keepAcceptingRouterAdvertisements() }
     try Files.open(path, .write).write("1")
     return true
   }
@@ -32,8 +32,8 @@ public enum IPStack {
 
   /// By default a router ignores the advertisements of other routers. A host that has its default
   /// route from them would lose it the moment that it begins to forward.
-  private static func keepHearingRouters() throws(Errno) {
-    for link in try Files.list(ipv6Folder) where !["all", "default", "lo"].contains(link) {
+  private static func keepAcceptingRouterAdvertisements() throws(Errno) {
+    for link in try Files.list(ipv6Directory) where !["all", "default", "lo"].contains(link) {
       do throws(Errno) {
         guard try Files.read(ipv6Path("accept_ra", of: link)) == "1\n",
           try Files.read(ipv6Path("forwarding", of: link)) == "0\n"
@@ -51,6 +51,6 @@ public enum IPStack {
   }
 
   private static func ipv6Path(_ name: String, of link: String) -> String {
-    "\(ipv6Folder)/\(link)/\(name)"
+    "\(ipv6Directory)/\(link)/\(name)"
   }
 }

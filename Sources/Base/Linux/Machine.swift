@@ -27,7 +27,7 @@ public enum Machine {
 
   /// The kernel's random name of this boot, proc_sys_kernel(5): another one after each start of the
   /// machine.
-  public static func bootName() throws(Errno) -> String {
+  public static func bootID() throws(Errno) -> String {
     let text = try Files.read("/proc/sys/kernel/random/boot_id").text
     return String(text.split(byte: "\n").first ?? "")
   }
@@ -101,7 +101,7 @@ public enum Machine {
   /// holes between what is kept, and each thread fills a heap of its own. Smaller blocks stay with
   /// the heap: a mapping costs some 0.25 us for each page that is touched, which writes of 100 kB
   /// at a time would feel.
-  public static func boundHeap() {
+  public static func limitHeapRetention() {
     // Other allocators, such as AddressSanitizer's, refuse these settings and work without them.
     _ = clinux_heap_bound(1 << 20, 2)
   }
@@ -109,18 +109,20 @@ public enum Machine {
   /// Uses freed blocks below `blockBytes` again, and lets `freeBytes` stay at the end of the heap.
   /// glibc gives all above 128 KiB back, so a process that fills and frees larger buffers all the
   /// time would get new pages for each.
-  public static func keepHeap(blockBytes: Int32, freeBytes: Int32) {
-    // As in `boundHeap`, a refusal is harmless.
+  public static func retainFreedMemory(blockBytes: Int32, freeBytes: Int32) {
+    // As in `limitHeapRetention`, a refusal is harmless.
     _ = clinux_heap_keep(blockBytes, freeBytes)
   }
 
   /// The processor's own instruction for CRC-32C; nil where it has none.
-  @unsafe public static var checksumStep: CRC32C.Step? { unsafe clinux_crc32c_instruction() }
+  @unsafe public static var hardwareChecksumStep: CRC32C.Step? {
+    unsafe clinux_crc32c_instruction()
+  }
 
   /// Lets the processor compute checksums if it can; to be called before threads start.
-  public static func speedUpChecksums() {
+  public static func enableHardwareChecksums() {
     // Safety: no other thread reads it yet.
-    unsafe CRC32C.quickerStep = checksumStep
+    unsafe CRC32C.acceleratedStep = hardwareChecksumStep
   }
 
   /// The signal that this process gets when the thread that started it ends.

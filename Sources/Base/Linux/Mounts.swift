@@ -13,9 +13,9 @@ public enum Mounts {
     }
 
     public static let readOnly = Flags(rawValue: 1)
-    public static let noSetUser = Flags(rawValue: 2)
+    public static let noSetUID = Flags(rawValue: 2)
     public static let noDevices = Flags(rawValue: 4)
-    public static let noPrograms = Flags(rawValue: 8)
+    public static let noExec = Flags(rawValue: 8)
     public static let remount = Flags(rawValue: 32)
     public static let bind = Flags(rawValue: 1 << 12)
     public static let recursive = Flags(rawValue: 1 << 14)
@@ -50,7 +50,7 @@ public enum Mounts {
   public static func removeTree(_ path: String) throws(Errno) {
     do throws(Errno) {
       try detach(path)
-      guard try Files.status(path, followLinks: false).kind == .folder else {
+      guard try Files.status(path, followLinks: false).kind == .directory else {
         return try Files.remove(path)
       }
       try DirectoryWalk.visit(path) { entry throws(Errno) in
@@ -60,7 +60,7 @@ public enum Mounts {
           try removeTree(entry.path)
         }
       }
-      try Files.removeFolder(path)
+      try Files.removeDirectory(path)
     } catch {
       guard error == .notFound else { throw error }
     }

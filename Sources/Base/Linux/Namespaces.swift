@@ -17,32 +17,33 @@ public enum Namespaces {
       }
     }
 
-    fileprivate var ownPath: String { "/proc/thread-self/ns/" + rawValue }
+    fileprivate var currentThreadPath: String { "/proc/thread-self/ns/" + rawValue }
   }
 
-  private static let usersFlag: Int32 = 0x1000_0000
+  private static let userNamespaceFlag: Int32 = 0x1000_0000
 
   /// Makes a namespace and pins it to a file; `Mounts.detach` lets it go. It belongs to the user
   /// namespace that is pinned at `users`, or else to the caller's.
-  public static func make(_ kind: Kind, at path: String, ownedBy users: String? = nil) throws(Errno)
+  public static func create(_ kind: Kind, at path: String, ownedBy users: String? = nil)
+    throws(Errno)
   {
     if let users {
       let owner = try Files.open(users, .read)
       defer { extendLifetime(owner) }
-      return try inChild(kind.flag, users: owner.rawValue) { child throws(Errno) in
+      return try withChildProcess(kind.flag, users: owner.rawValue) { child throws(Errno) in
         try pin("\(child)/ns/\(kind.rawValue)", at: path)
       }
     }
-    let home = try Files.open(kind.ownPath, .read)
+    let original = try Files.open(kind.currentThreadPath, .read)
     _ = try check(clinux_namespace_make(kind.flag))
-    defer { goBack(to: home, kind) }
-    try pin(kind.ownPath, at: path)
+    defer { restore(to: original, kind) }
+    try pin(kind.currentThreadPath, at: path)
   }
 
   /// Makes and pins a user namespace whose users and groups, from 0 on, are the host's `hostIDs`.
-  public static func makeUsers(at path: String, hostIDs: Range<UInt32>) throws(Errno) {
+  public static func createUserNamespace(at path: String, hostIDs: Range<UInt32>) throws(Errno) {
     let map = Bytes("0 \(hostIDs.lowerBound) \(hostIDs.count)\n")
-    try inChild(usersFlag, users: -1) { child throws(Errno) in
+    try withChildProcess(userNamespaceFlag, users: -1) { child throws(Errno) in
       try Files.open(child + "/uid_map", .write).write(map)
       try Files.open(child + "/gid_map", .write).write(map)
       try pin(child + "/ns/user", at: path)
@@ -53,9 +54,9 @@ public enum Namespaces {
   public static func within<Value: ~Copyable>(
     _ kind: Kind, at path: String, _ body: () throws(Errno) -> Value
   ) throws(Errno) -> Value {
-    let home = try Files.open(kind.ownPath, .read)
+    let original = try Files.open(kind.currentThreadPath, .read)
     try enter(Files.open(path, .read), kind)
-    defer { goBack(to: home, kind) }
+    defer { restore(to: original, kind) }
     return try body()
   }
 
@@ -84,8 +85,8 @@ public enum Namespaces {
   }
 
   /// A thread that stayed behind would do all its later work in a stranger's namespace.
-  private static func goBack(to home: borrowing FileDescriptor, _ kind: Kind) {
-    let outcome = clinux_namespace_enter(home.rawValue, kind.flag)
+  private static func restore(to original: borrowing FileDescriptor, _ kind: Kind) {
+    let outcome = clinux_namespace_enter(original.rawValue, kind.flag)
     precondition(outcome == 0, "a thread can return to its own namespace")
   }
 
@@ -96,7 +97,7 @@ public enum Namespaces {
 
   /// A process with threads can neither make nor enter a user namespace, so a child does it. `body`
   /// gets the child's folder under /proc.
-  private static func inChild(
+  private static func withChildProcess(
     _ flag: Int32, users: Int32, _ body: (String) throws(Errno) -> Void
   ) throws(Errno) {
     let child = Process(pid: try check(clinux_namespace_hold(users, flag)))

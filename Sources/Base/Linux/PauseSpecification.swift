@@ -9,7 +9,7 @@ public struct PauseSpecification: Sendable {
   public var uts: String?
   public var users: String?
   /// A descriptor of the caller that it keeps open as its number 0.
-  public var kept: Int32?
+  public var inheritedDescriptor: Int32?
 
   public init() {}
 
@@ -21,7 +21,8 @@ public struct PauseSpecification: Sendable {
       if let path { opened.append(try Files.open(path, .read).release()) } else { opened += [-1] }
     }
     let pause = clinux_pause(
-      network: opened[0], ipc: opened[1], uts: opened[2], users: opened[3], kept: kept ?? -1)
+      network: opened[0], ipc: opened[1], uts: opened[2], users: opened[3],
+      kept: inheritedDescriptor ?? -1)
     // Safety: the call fills the gate and keeps no pointer.
     return try check(unsafe clinux_pause_gated(pause, &gate))
   }

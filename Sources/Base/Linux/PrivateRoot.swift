@@ -22,7 +22,7 @@ public struct PrivateRoot {
     self.staging = staging
     _ = try check(clinux_namespace_make(Self.mountNamespaceFlag))
     try Mounts.mount("", at: "/", [.makeSlave, .recursive])
-    try cover("")
+    try mountTmpfs("")
     try Files.open(staging + Self.marker, [.read, .create]).close()
     for path in Self.systemDirectories where Files.exists(path) { try bind(path, [.recursive]) }
     // /etc/resolv.conf often links to a file in /run. The mounts below it belong to pods.
@@ -32,7 +32,7 @@ public struct PrivateRoot {
   /// Adds a file or a directory, without the mounts below it.
   public func add(_ path: String, isWritable: Bool) throws(Errno) {
     try bind(path, [])
-    let flags: Mounts.Flags = [.remount, .bind, .noSetUser, .noDevices, .noPrograms]
+    let flags: Mounts.Flags = [.remount, .bind, .noSetUID, .noDevices, .noExec]
     try Mounts.mount("", at: staging + path, isWritable ? flags : flags.union(.readOnly))
   }
 
@@ -51,7 +51,7 @@ public struct PrivateRoot {
   }
 
   private func bind(_ path: String, _ flags: Mounts.Flags) throws(Errno) {
-    try makeMountPoint(path, isDirectory: try Files.status(path).kind == .folder)
+    try makeMountPoint(path, isDirectory: try Files.status(path).kind == .directory)
     try Mounts.mount(path, at: staging + path, flags.union(.bind))
   }
 
@@ -61,19 +61,19 @@ public struct PrivateRoot {
     for name in path.split(byte: "/").dropLast() {
       parent += "/" + name
       if !Files.exists(staging + parent) {
-        try Files.makeFolder(staging + parent)
+        try Files.makeDirectory(staging + parent)
         try Files.setMode(staging + parent, 0o755)
       } else if try Files.status(staging + parent).mode & 0o001 == 0 {
-        try cover(parent)
+        try mountTmpfs(parent)
       }
     }
     guard !Files.exists(staging + path) else { return }
-    if isDirectory { return try Files.makeFolder(staging + path) }
+    if isDirectory { return try Files.makeDirectory(staging + path) }
     try Files.open(staging + path, [.read, .create]).close()
   }
 
-  private func cover(_ path: String) throws(Errno) {
+  private func mountTmpfs(_ path: String) throws(Errno) {
     try Mounts.mount(
-      "keelson", at: staging + path, type: "tmpfs", [.noSetUser, .noDevices], options: "mode=755")
+      "keelson", at: staging + path, type: "tmpfs", [.noSetUID, .noDevices], options: "mode=755")
   }
 }

@@ -17,23 +17,23 @@ public enum Privileges {
   }
 
   /// Whether the process has all of the capabilities above.
-  public static var areComplete: Bool {
+  public static var hasAllCapabilities: Bool {
     let lines = ((try? Files.read("/proc/self/status").text) ?? "").split(byte: "\n")
     let text = lines.compactMap { $0.removingPrefix("CapEff:\t") }.first ?? ""
-    let wanted = mask(of: Capability.allCases)
-    return (UInt64(text, radix: 16) ?? 0) & wanted == wanted
+    let requiredMask = mask(of: Capability.allCases)
+    return (UInt64(text, radix: 16) ?? 0) & requiredMask == requiredMask
   }
 
   /// Makes `id` the user and the group of a process that has one thread, and sets `no_new_privs`.
   /// The process keeps the capabilities until it calls `release`.
-  public static func become(_ id: UInt32, groups: [UInt32], keeping capabilities: [Capability])
+  public static func switchUser(_ id: UInt32, groups: [UInt32], keeping capabilities: [Capability])
     throws(Errno)
   {
     // Safety: the call reads the given number of groups, and keeps no pointer.
     _ = try check(unsafe clinux_become_user(id, groups, groups.count, mask(of: capabilities)))
   }
 
-  /// Drops the capabilities that `become` has kept, in all threads. Otherwise it does nothing.
+  /// Drops the capabilities that `switchUser` has kept, in all threads. Otherwise it does nothing.
   public static func release() {
     precondition(clinux_release_privileges() == 0, "a process can always drop its saved user ID")
   }

@@ -7,7 +7,7 @@ internal import CLinux
 extension Process {
   /// A child of the calling thread that has ended; it is told again until it is reaped. Orphans are
   /// children of a subreaper's main thread.
-  public static func firstEnded() -> (process: Process, exit: ProcessExit)? {
+  public static func peekExitedChild() -> (process: Process, exit: ProcessExit)? {
     var status: Int32 = 0
     let pid = unsafe clinux_peek_child(&status)
     return pid > 0 ? (Process(pid: pid), ProcessExit(status: status)) : nil

@@ -4,7 +4,7 @@ internal import CLinux
 extension Process {
   /// Makes this process run another program, execv(3), and returns only if that fails. The first
   /// argument is the program's path. Children, the environment and blocked signals stay.
-  public static func become(_ arguments: [String]) -> Errno {
+  public static func exec(_ arguments: [String]) -> Errno {
     precondition(!arguments.isEmpty, "a command line names a program")
     // Safety: the kernel copies the texts during the call.
     let outcome = unsafe CStrings(arguments).withPointers {
@@ -28,9 +28,10 @@ extension ProcessDescriptor {
       if -outcome == Errno.badDescriptor.rawValue { continue }
       let socket = Socket(owning: try check(outcome))
       guard clinux_is_listening(socket.rawValue) == 1 else { continue }
-      let own = try socket.localAddress()
-      let isSameHost = own.host == address.host || own.host.isWildcard && address.host.isWildcard
-      if isSameHost, own.port == address.port { return socket }
+      let localAddress = try socket.localAddress()
+      let isSameHost =
+        localAddress.host == address.host || localAddress.host.isWildcard && address.host.isWildcard
+      if isSameHost, localAddress.port == address.port { return socket }
     }
     return nil
   }

@@ -32,7 +32,7 @@ public struct ProcessSpecification: Sendable {
   /// `NAME=value` each; nil gives the parent's.
   public var environment: [String]?
   /// The working directory; nil keeps the parent's.
-  public var folder: String?
+  public var directory: String?
   /// The child's descriptors 0, 1, 2, ... as numbers of this process; nil is /dev/null. At most 64;
   /// every other descriptor is closed in the child.
   public var descriptors: [Int32?] = [nil, nil, nil]
@@ -41,7 +41,7 @@ public struct ProcessSpecification: Sendable {
   /// setpgid: the child leads a process group of its own.
   public var newGroup = false
   /// With `newSession`: the terminal that is descriptor 0 becomes the controlling one.
-  public var takesTerminal = false
+  public var setsControllingTerminal = false
   /// Sent to the child when the *thread* that started it ends (prctl PR_SET_PDEATHSIG).
   public var deathSignal: Signal?
   /// `cgroup.procs` files that the child enters before it runs.
@@ -60,7 +60,7 @@ extension ProcessSpecification {
   fileprivate func withSpawn(
     _ body: (UnsafePointer<clinux_spawn>) -> Int32
   ) throws(Errno) -> Int32 {
-    let texts = arguments + (environment ?? []) + cgroupFiles + [path, folder ?? ""]
+    let texts = arguments + (environment ?? []) + cgroupFiles + [path, directory ?? ""]
     guard !texts.contains(where: { $0.utf8.contains(0) }) else { throw .invalid }
     let argumentTexts = CStrings(arguments)
     let environmentTexts = environment.map(CStrings.init)
@@ -69,18 +69,18 @@ extension ProcessSpecification {
     var spawn = unsafe clinux_spawn()
     unsafe spawn.new_session = newSession ? 1 : 0
     unsafe spawn.new_group = newGroup ? 1 : 0
-    unsafe spawn.takes_terminal = takesTerminal ? 1 : 0
+    unsafe spawn.takes_terminal = setsControllingTerminal ? 1 : 0
     unsafe spawn.death_signal = deathSignal?.number ?? 0
     unsafe spawn.uid = user.map { Int64($0) } ?? -1
     unsafe spawn.gid = group.map { Int64($0) } ?? -1
     // Safety: every pointer outlives the call, which copies or execs before it returns.
     let outcome = unsafe path.withCString { path in
-      unsafe withOptionalCString(folder) { folder in
+      unsafe withOptionalCString(directory) { directory in
         unsafe numbers.withUnsafeBufferPointer { numbers in
           unsafe argumentTexts.withPointers { argumentPointers in
             unsafe cgroupTexts.withPointers { cgroupPointers in
               unsafe spawn.path = path
-              unsafe spawn.folder = folder
+              unsafe spawn.folder = directory
               unsafe spawn.descriptors = numbers.baseAddress
               unsafe spawn.descriptor_count = Int32(numbers.count)
               unsafe spawn.arguments = UnsafePointer(argumentPointers)
@@ -104,7 +104,7 @@ extension ProcessSpecification {
 }
 
 /// A child that exists and waits before its first step, so that its pid can be made durable first.
-/// Where this value ends without `open`, also by a crash of this process, the child ends too,
+/// Where this value ends without `resume`, also by a crash of this process, the child ends too,
 /// without having run anything; it still has to be reaped.
 public struct GatedProcess: ~Copyable {
   public let pid: Int32
@@ -128,7 +128,7 @@ public struct GatedProcess: ~Copyable {
   }
 
   /// Lets the child go; throws what failed in it before exec, after reaping it.
-  public consuming func open() throws(Errno) -> Process {
+  public consuming func resume() throws(Errno) -> Process {
     var gate = gate
     let pid = pid
     discard self
@@ -186,8 +186,8 @@ public struct Process: Sendable, Hashable {
   /// The file that a command's name stands for: itself where it has a `/`, else searched in `path`.
   public static func find(_ command: String, path: String) -> String? {
     if command.contains(byte: "/") { return Files.exists(command) ? command : nil }
-    for folder in path.split(byte: ":") {
-      let candidate = folder + "/" + command
+    for directory in path.split(byte: ":") {
+      let candidate = directory + "/" + command
       guard let status = try? Files.status(candidate) else { continue }
       if status.kind == .file && status.mode & 0o111 != 0 { return candidate }
     }

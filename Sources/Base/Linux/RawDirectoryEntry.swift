@@ -63,9 +63,9 @@ public struct RawDirectoryEntry {
 
   /// Removes the file, or the directory and all its contents.
   public func remove() throws(Errno) {
-    let isDirectory = try status()?.kind == .folder
+    let isDirectory = try status()?.kind == .directory
     if isDirectory {
-      let opened = try open([.read, .folder])
+      let opened = try open([.read, .directory])
       try DirectoryWalk.visit(opened.procPath + "/.") { entry throws(Errno) in try entry.remove() }
       try opened.close()
     }

@@ -17,10 +17,10 @@ internal import CLinux
     let descriptor = try Files.open(path, [.read, .write])
     guard try descriptor.status().size >= count else { throw .invalid }
     self.count = count
-    var place: UnsafeMutableRawPointer?
+    var address: UnsafeMutableRawPointer?
     // Safety: the call sets the place of a mapping of `count` bytes, which outlives the descriptor.
-    let outcome = unsafe clinux_map_shared(descriptor.rawValue, count, &place)
-    unsafe start = place
+    let outcome = unsafe clinux_map_shared(descriptor.rawValue, count, &address)
+    unsafe start = address
     _ = try check(outcome)
   }
 

@@ -18,8 +18,8 @@ extension Socket {
 
   /// An address holds 107 bytes, so the path's folder is named by a descriptor.
   private static func open(_ path: String, by call: (String) -> Int32) throws(Errno) -> Socket {
-    let folder = try Files.open(Files.folder(of: path), [.read, .folder])
-    let outcome = call("\(folder.procPath)/\(path.split(byte: "/").last ?? "")")
+    let directory = try Files.open(Files.directory(of: path), [.read, .directory])
+    let outcome = call("\(directory.procPath)/\(path.split(byte: "/").last ?? "")")
     return Socket(owning: try check(outcome))
   }
 

@@ -17,7 +17,7 @@ public struct Socket: ~Copyable {
   /// A listening socket. Port 0 lets the kernel choose: see `localAddress`.
   ///
   /// A wildcard address, `0.0.0.0` or `::`, stands for both families, as in Go's servers: clients
-  /// of the other family come with their own addresses. `.own` keeps to the address' family.
+  /// of the other family come with their own addresses. `.addressFamilyOnly` keeps to the address' family.
   /// With `bindsFreely` the host need not have the address yet (IP_FREEBIND).
   public static func listen(
     on address: SocketAddress, families: ListeningFamilies = .both, backlog: Int32 = 1024,
@@ -100,9 +100,9 @@ public struct Socket: ~Copyable {
   /// How far the peer's host has taken what was sent.
   public func outputQueue() throws(Errno) -> OutputQueue {
     var unacknowledged: Int32 = 0
-    var waiting: Int32 = 0
-    _ = try check(unsafe clinux_output_queue(rawValue, &unacknowledged, &waiting))
-    return OutputQueue(unacknowledged: Int(unacknowledged), waiting: Int(waiting))
+    var unsent: Int32 = 0
+    _ = try check(unsafe clinux_output_queue(rawValue, &unacknowledged, &unsent))
+    return OutputQueue(unacknowledged: Int(unacknowledged), unsent: Int(unsent))
   }
 
   /// Sends FIN: the peer reads an end behind what was written.
@@ -139,11 +139,11 @@ public struct OutputQueue: Hashable, Sendable {
   /// All of it: what the peer's host has not confirmed.
   public let unacknowledged: Int
   /// The part that was not sent yet, as the peer or the line has no room.
-  public let waiting: Int
+  public let unsent: Int
 
-  public init(unacknowledged: Int, waiting: Int) {
+  public init(unacknowledged: Int, unsent: Int) {
     self.unacknowledged = unacknowledged
-    self.waiting = waiting
+    self.unsent = unsent
   }
 }
 
@@ -152,7 +152,7 @@ public enum ListeningFamilies: Hashable, Sendable {
   /// Clients over IPv4 and IPv6.
   case both
   /// Those of the address' own family.
-  case own
+  case addressFamilyOnly
 }
 
 /// A connection as a listener hands it out.
@@ -160,5 +160,5 @@ public struct AcceptedSocket: ~Copyable {
   public var socket: Socket
   public let peer: SocketAddress
 
-  public consuming func take() -> Socket { socket }
+  public consuming func takeSocket() -> Socket { socket }
 }

@@ -93,7 +93,7 @@ public struct SocketAddress: Hashable, Sendable {
     let isShared = others.contains {
       $0.port == port && port != 0 && $0.host.isV4 != host.isV4
     }
-    return isShared ? .own : .both
+    return isShared ? .addressFamilyOnly : .both
   }
 
   var system: clinux_address {

@@ -32,7 +32,7 @@ public struct NetlinkMessage: Equatable, Sendable {
     /// An error repeats only the header of its request.
     static let capped = Flags(rawValue: 0x100)
     /// An error, or the end of a dump, has attributes.
-    static let explained = Flags(rawValue: 0x200)
+    static let hasExtendedAck = Flags(rawValue: 0x200)
   }
 
   private static let headerBytes = 16
@@ -78,7 +78,7 @@ public struct NetlinkMessage: Equatable, Sendable {
   }
 
   /// Tells how a request ended, if this is the message that ends it: 0, or an errno.
-  public func verdict() throws(NetlinkError) -> Int32? {
+  public func statusCode() throws(NetlinkError) -> Int32? {
     guard type == Self.errorType || type == Self.doneType else { return nil }
     let code = try payload.number(Int32.self)
     return code < 0 ? 0 &- code : 0
@@ -87,7 +87,7 @@ public struct NetlinkMessage: Equatable, Sendable {
   /// Reads the words that the kernel has added to a verdict (`NLMSGERR_ATTR_MSG`), if there are
   /// any.
   public func explanation() throws(NetlinkError) -> String? {
-    guard flags.contains(.explained), try verdict() != nil else { return nil }
+    guard flags.contains(.hasExtendedAck), try statusCode() != nil else { return nil }
     var start = 4
     if type == Self.errorType {
       start +=

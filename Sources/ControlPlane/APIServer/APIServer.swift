@@ -24,14 +24,14 @@ public final class APIServer {
   private let host: CoreHost<APICore>
   private let usage: AgentUsage
   private let agents: HTTPClient?
-  private let outside: OutsideCaller
+  private let externalCaller: OutboundCaller
   private let frontProxy: FrontProxy
   private let auditLog: AuditLog?
-  private var caller: StoreCaller?
-  private var desk: RequestDesk?
-  private var answers: GzipResponses?
-  private var upstreams: Upstreams?
-  private var page: DashboardRequests?
+  private var storeCaller: StoreCaller?
+  private var dispatcher: RequestDispatcher?
+  private var responses: GzipResponses?
+  private var upstreams: UpstreamProxy?
+  private var dashboard: DashboardRequests?
   private var history: HistoryService?
   private var issuerChecks: RepeatingTimer?
   private var onReady: (() -> Void)?
@@ -39,18 +39,18 @@ public final class APIServer {
   /// Where it listens, with the port that the kernel chose if 0 was asked for.
   public private(set) var address: SocketAddress
 
-  private enum Bounds {
+  private enum Limits {
     /// From being told to end to ending, whoever still waits for an answer.
-    static let stop = Duration.seconds(10)
-    /// For clients that have just connected to ask. One that has rested for `pause` is not about
+    static let shutdownTimeout = Duration.seconds(10)
+    /// For clients that have just connected to ask. One that has rested for `idleThreshold` is not about
     /// to.
-    static let lastRequests = Duration.seconds(2)
-    static let pause = Duration.milliseconds(250)
+    static let requestGracePeriod = Duration.seconds(2)
+    static let idleThreshold = Duration.milliseconds(250)
     /// For connections to take their last bytes.
-    static let flush = Duration.seconds(2)
-    static let flushStep = Duration.milliseconds(10)
+    static let flushTimeout = Duration.seconds(2)
+    static let pollInterval = Duration.milliseconds(10)
     /// Of one connection: a thousand clients that do not read hold a quarter of a GiB.
-    static let unsent = TCPConnection.Marks(low: 64 << 10, high: 256 << 10)
+    static let writeBufferMarks = TCPConnection.Watermarks(low: 64 << 10, high: 256 << 10)
   }
 
   /// Listens at once; requests are answered once the view of the store is filled. Until then a
@@ -71,33 +71,39 @@ public final class APIServer {
     let host = CoreHost(APICore(configuration.coreWithKeys), on: loop)
     self.host = host
     metrics.requests.customResource = { host.core.resource(for: $0) }
-    let toAgents = configuration.agents.map { ChannelSettings(tls: $0, workers: workers) }
-    agents = toAgents.map { HTTPClient(loop: loop, settings: $0) }
-    usage = AgentUsage(settings: toAgents, loop: loop, logger: logger) {
-      host.take(.answered($0, .usage($1)))
+    let agentSettings = configuration.agents.map { ChannelSettings(tls: $0, workers: workers) }
+    agents = agentSettings.map { HTTPClient(loop: loop, settings: $0) }
+    usage = AgentUsage(settings: agentSettings, loop: loop, logger: logger) {
+      host.enqueue(.shellResponded($0, .usage($1)))
     }
-    outside = OutsideCaller(workers: workers, loop: loop)
+    externalCaller = OutboundCaller(workers: workers, loop: loop)
     frontProxy = FrontProxy(configuration.frontProxy, workers: workers, loop: loop)
     address = configuration.address
     // With one connection, the store sends the events of both watches together.
-    let caller = StoreCaller(client: client, logger: logger) { [weak self] event in
-      if self?.history?.take(event) != true { host.take(.store(event)) }
+    let storeCaller = StoreCaller(client: client, logger: logger) { [weak self] event in
+      if self?.history?.handle(event) != true { host.enqueue(.store(event)) }
     }
-    self.caller = caller
-    host.onStep = { [weak self] in self?.stepped(in: $0) }
-    host.carryOut { [weak self] in self?.perform($0) }
-    let desk = RequestDesk(loop: loop, logger: logger, metrics: metrics.requests) {
+    self.storeCaller = storeCaller
+    host.onStep = { [weak self] in self?.handleStep(in: $0) }
+    host.setEffectHandler { [weak self] in self?.perform($0) }
+    let dispatcher = RequestDispatcher(loop: loop, logger: logger, metrics: metrics.requests) {
       [weak self] event in
       self?.receive(event)
     }
-    self.desk = desk
-    answers = GzipResponses(desk: desk, workers: workers, loop: loop) { host.take($0) }
-    upstreams = Upstreams(
-      desk: desk, agentTLS: configuration.agents, workers: workers, loop: loop, logger: logger)
-    page = DashboardRequests(configuration.page, desk: desk, loop: loop) { host.take($0) }
+    self.dispatcher = dispatcher
+    responses = GzipResponses(dispatcher: dispatcher, workers: workers, loop: loop) {
+      host.enqueue($0)
+    }
+    upstreams = UpstreamProxy(
+      dispatcher: dispatcher, agentTLS: configuration.agents, workers: workers, loop: loop,
+      logger: logger)
+    dashboard = DashboardRequests(configuration.dashboard, dispatcher: dispatcher, loop: loop) {
+      host.enqueue($0)
+    }
     history = try configuration.history.map { history throws(Errno) in
       try HistoryService(
-        history, store: caller, desk: desk, metrics: metrics.registry, loop: loop, logger: logger)
+        history, store: storeCaller, dispatcher: dispatcher, metrics: metrics.registry, loop: loop,
+        logger: logger)
     }
     if host.core.issuerProblems != nil {
       issuerChecks = loop.scheduleRepeating(every: .seconds(5)) {
@@ -105,32 +111,32 @@ public final class APIServer {
       }
     }
     var settings = ChannelSettings(tls: configuration.tls, workers: workers)
-    settings.marks = Bounds.unsent
+    settings.watermarks = Limits.writeBufferMarks
     if let pid = configuration.predecessor {
-      let hosts = [address.host] + configuration.furtherHosts
-      try succeed(try Predecessor(pid: pid), at: hosts, settings)
+      let hosts = [address.host] + configuration.additionalHosts
+      try takeOver(try Predecessor(pid: pid), at: hosts, settings)
       return
     }
-    address = try desk.listen(on: configuration.address, settings)
-    for host in configuration.furtherHosts {
-      _ = try desk.listen(on: SocketAddress(host, port: address.port), settings)
+    address = try dispatcher.listen(on: configuration.address, settings)
+    for host in configuration.additionalHosts {
+      _ = try dispatcher.listen(on: SocketAddress(host, port: address.port), settings)
     }
     Privileges.release()
   }
 
   /// Takes the predecessor's sockets now, so that a wrong pid is an error of the start.
-  private func succeed(
+  private func takeOver(
     _ predecessor: Predecessor, at hosts: [SocketHost], _ settings: ChannelSettings
   ) throws(Errno) {
     var isInherited = false
     var sockets: [WaitingSocket] = []
     for host in hosts {
-      let place = SocketAddress(host, port: address.port)
-      if let socket = try predecessor.socket(at: place) {
+      let listenAddress = SocketAddress(host, port: address.port)
+      if let socket = try predecessor.socket(at: listenAddress) {
         isInherited = true
         sockets.append(WaitingSocket(socket, host: host))
       } else {
-        sockets.append(WaitingSocket(try Socket.listen(on: place), host: host))
+        sockets.append(WaitingSocket(try Socket.listen(on: listenAddress), host: host))
       }
     }
     guard isInherited else { throw .addressUnavailable }
@@ -139,9 +145,9 @@ public final class APIServer {
       do throws(Errno) {
         for waiting in sockets {
           guard let socket = waiting.socket.take() else { continue }
-          try self?.desk?.accept(from: socket, at: waiting.host, settings)
+          try self?.dispatcher?.accept(from: socket, at: waiting.host, settings)
         }
-        try predecessor.dismiss()
+        try predecessor.terminate()
         logger.info("took over the listening sockets; stopping the previous API server")
       } catch {
         logger.warn(
@@ -154,7 +160,7 @@ public final class APIServer {
   /// Begins to fill the view.
   public func start() {
     host.core.crashContext.reportCrashes()
-    host.take(.start)
+    host.enqueue(.start)
   }
 
   /// Takes no further connections, ends watches, lets requests have their answers; then `body`
@@ -163,21 +169,21 @@ public final class APIServer {
     guard onStopped == nil else { return }
     onStopped = body
     onReady = nil
-    desk?.stopAccepting()
+    dispatcher?.stopAccepting()
     history?.prepareToStop()
-    drain(by: Machine.now() + Bounds.lastRequests)
-    loop.schedule(after: Bounds.stop) { [weak self] in self?.finish() }
+    drain(by: Machine.now() + Limits.requestGracePeriod)
+    loop.schedule(after: Limits.shutdownTimeout) { [weak self] in self?.finish() }
   }
 
   /// Clients that are about to ask still get their answers.
   private func drain(by limit: Instant) {
-    if desk?.expectsRequests(within: Bounds.pause) == true, Machine.now() < limit {
-      loop.schedule(after: Bounds.flushStep) { [weak self] in self?.drain(by: limit) }
+    if dispatcher?.expectsRequests(within: Limits.idleThreshold) == true, Machine.now() < limit {
+      loop.schedule(after: Limits.pollInterval) { [weak self] in self?.drain(by: limit) }
       return
     }
-    desk?.drain()
+    dispatcher?.drain()
     upstreams?.stop()
-    host.take(.stop)
+    host.enqueue(.stop)
   }
 
   /// The view holds every API object: requests can be answered.
@@ -185,91 +191,95 @@ public final class APIServer {
 
   // MARK: - Events
 
-  private func stepped(in time: Duration) {
+  private func handleStep(in time: Duration) {
     metrics.stepSeconds.observe(time)
     if onReady != nil, isReady { onReady.take()?() }
   }
 
   /// Hands what the desk tells to the one that is answering the request.
   private func receive(_ event: APICore.Event) {
-    if case .closed(let id) = event { history?.clientLeft(id) }
-    if page?.take(event) == true { return }
-    if upstreams?.take(event) != true, answers?.take(event) != true { host.take(event) }
+    if case .closed(let id) = event { history?.clientDisconnected(id) }
+    if dashboard?.handle(event) == true { return }
+    if upstreams?.handle(event) != true, responses?.handle(event) != true { host.enqueue(event) }
   }
 
   // MARK: - Effects
 
   private func perform(_ effect: APICore.Effect) {
     switch effect {
-    case .store(let effect): caller?.perform(effect)
-    case .respond(let id, let response): answers?.respond(id, response)
-    case .head(let id, let status, let fields): answers?.head(id, status, fields)
-    case .body(let id, let bytes, let isLast): answers?.body(id, bytes, isLast: isLast)
-    case .abort(let id): answers?.abort(id)
-    case .ask(let id, let question): answer(question, of: id)
-    case .handOver(let id, let fields): desk?.handOver(id, adding: fields)
+    case .store(let effect): storeCaller?.perform(effect)
+    case .respond(let id, let response): responses?.respond(id, response)
+    case .head(let id, let status, let fields): responses?.head(id, status, fields)
+    case .body(let id, let bytes, let isLast): responses?.body(id, bytes, isLast: isLast)
+    case .abort(let id): responses?.abort(id)
+    case .callShell(let id, let query): handleQuery(query, of: id)
+    case .handOver(let id, let fields): dispatcher?.handOver(id, adding: fields)
     case .audit(let events): auditLog?.append(events)
     case .forward(let id, let request): upstreams?.open(id, request)
     case .proxy(let id, let request): upstreams?.open(id, request)
     case .delegate(let id, let call): upstreams?.open(id, call, through: frontProxy)
-    case .page(let id, let request): page?.open(id, request)
+    case .page(let id, let request): dashboard?.open(id, request)
     case .history(let id, let request):
       if let history { return history.open(id, request) }
       let reason = "it is disabled on this API server; see 'keelson help history'"
-      desk?.respond(id, HistoryRequest.unavailable(reason).response)
-    case .makeObjects(let page):
+      dispatcher?.respond(id, HistoryRequest.unavailable(reason).response)
+    case .decodeObjects(let page):
       loop.offload(to: workers) {
         page.objects()
       } completion: { [host] objects in
-        host.take(.made(objects))
+        host.enqueue(.objectsDecoded(objects))
       }
     case .wake(let due): host.wake(at: due)
-    case .note(let note):
+    case .log(let note):
       logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
-    case .stopped: answers?.whenIdle { [weak self] in self?.finish() }
+    case .stopped: responses?.whenIdle { [weak self] in self?.finish() }
     }
   }
 
-  private func answer(_ question: ShellRequest, of id: RequestID) {
-    switch question {
-    case .verify(let token): ask(.verify(token), of: id)
-    case .sign(let claims): ask(.sign(claims), of: id)
+  private func handleQuery(_ query: ShellRequest, of id: RequestID) {
+    switch query {
+    case .verify(let token): performTokenOperation(.verify(token), of: id)
+    case .sign(let claims): performTokenOperation(.sign(claims), of: id)
     case .check(let token, let keys):
-      work(for: id) { .verified(claims: WebKey.claims(of: token, signedByOneOf: keys)) }
+      runOnWorker(for: id) { .verified(claims: WebKey.claims(of: token, signedByOneOf: keys)) }
     case .read(let path):
-      work(for: id) {
+      runOnWorker(for: id) {
         do throws(Errno) {
-          return .called([.answered(APIResponse(.ok, body: try Files.read(path)))])
+          return .called([.responded(APIResponse(.ok, body: try Files.read(path)))])
         } catch {
           return .failed("cannot read \(path): \(error)")
         }
       }
-    case .usage(let agents): usage.ask(agents, for: id)
-    case .call(let calls): outside.make(calls) { [host] in host.take(.answered(id, .called($0))) }
+    case .usage(let agents): usage.requestUsage(agents, for: id)
+    case .call(let calls):
+      externalCaller.sendAll(calls) { [host] in host.enqueue(.shellResponded(id, .called($0))) }
     case .callAgents(let calls):
-      AgentCalls.make(calls, by: agents) { [host] in host.take(.answered(id, .called($0))) }
+      AgentCalls.sendAll(calls, by: agents) { [host] in
+        host.enqueue(.shellResponded(id, .called($0)))
+      }
     case .callExtensions(let calls):
-      frontProxy.make(calls) { [host] in host.take(.answered(id, .called($0))) }
+      frontProxy.sendAll(calls) { [host] in host.enqueue(.shellResponded(id, .called($0))) }
     case .metrics:
       metrics.unreadableKeys.set(host.core.unreadableKeyCount)
-      let page = metrics.page(revision: host.core.revision, watches: host.core.watchCount)
-      host.take(.answered(id, .metrics(Bytes(page + host.core.flowControlPage))))
+      let metricsText = metrics.render(revision: host.core.revision, watches: host.core.watchCount)
+      host.enqueue(.shellResponded(id, .metrics(Bytes(metricsText + host.core.flowControlMetrics))))
     }
   }
 
   /// Signs or verifies a token off the event loop, because each signature takes 0.1 ms.
-  private func ask(_ question: TokenOperation, of id: RequestID) {
+  private func performTokenOperation(_ operation: TokenOperation, of id: RequestID) {
     guard let tokens else {
-      return host.take(.answered(id, .failed("this API server has no service account keys")))
+      return host.enqueue(
+        .shellResponded(id, .failed("this API server has no service account keys")))
     }
-    work(for: id) { tokens.answer(question) }
+    runOnWorker(for: id) { tokens.perform(operation) }
   }
 
-  private func work(for id: RequestID, _ body: @escaping @Sendable () -> ShellResponse) {
+  private func runOnWorker(for id: RequestID, _ body: @escaping @Sendable () -> ShellResponse) {
     loop.offload(to: workers) {
       body()
-    } completion: { [host] answer in
-      host.take(.answered(id, answer))
+    } completion: { [host] response in
+      host.enqueue(.shellResponded(id, response))
     }
   }
 
@@ -277,28 +287,28 @@ public final class APIServer {
 
   private func finish() {
     issuerChecks?.cancel()
-    guard let caller else { return }
+    guard let storeCaller else { return }
     host.close()
-    page?.close()
+    dashboard?.close()
     history?.close()
     usage.close()
     agents?.close()
-    outside.close()
+    externalCaller.close()
     frontProxy.close()
-    caller.close()
-    self.caller = nil
-    desk?.close()
-    awaitFlush(until: Machine.now() + Bounds.flush)
+    storeCaller.close()
+    self.storeCaller = nil
+    dispatcher?.close()
+    awaitFlush(until: Machine.now() + Limits.flushTimeout)
   }
 
   /// Waits until the last responses, audit events and changes are written, or until `limit`.
   private func awaitFlush(until limit: Instant) {
     let isWriting = auditLog?.isIdle == false || history?.isIdle == false
-    guard desk?.connectionCount != 0 || isWriting, Machine.now() < limit else {
+    guard dispatcher?.connectionCount != 0 || isWriting, Machine.now() < limit else {
       onStopped?()
       onStopped = nil
       return
     }
-    loop.schedule(after: Bounds.flushStep) { [weak self] in self?.awaitFlush(until: limit) }
+    loop.schedule(after: Limits.pollInterval) { [weak self] in self?.awaitFlush(until: limit) }
   }
 }

@@ -9,7 +9,7 @@ public struct APIServerConfiguration: Sendable {
   /// Where it listens; port 0 takes a free one.
   public var address: SocketAddress
   /// It listens at the same port of these too.
-  public var furtherHosts: [SocketHost] = []
+  public var additionalHosts: [SocketHost] = []
   /// The pid of an API server on this host whose listening sockets this one takes over.
   public var predecessor: Int32?
   /// The server's certificate, and the authority that vouches for clients.
@@ -23,7 +23,7 @@ public struct APIServerConfiguration: Sendable {
   /// The events of the core's audit policy go here.
   public var auditLog: AuditFile?
   /// This answers the paths below `/page`. Without it, they are not found.
-  public var page: (any DashboardService)?
+  public var dashboard: (any DashboardService)?
   /// Nil if the cluster history is disabled.
   public var history: HistoryConfiguration?
 
@@ -67,7 +67,7 @@ public struct TokenKeys: Sendable {
   }
 
   /// Carries out one of the core's questions; on any thread.
-  func answer(_ token: TokenOperation) -> ShellResponse {
+  func perform(_ token: TokenOperation) -> ShellResponse {
     switch token {
     case .verify(let token):
       return .verified(claims: try? verifier.claims(of: token))

@@ -25,7 +25,7 @@ final class APIServerMetrics {
   }
 
   /// With the core's figures of this moment.
-  func page(revision: Int64, watches: Int) -> String {
+  func render(revision: Int64, watches: Int) -> String {
     self.revision.set(revision)
     self.watches.set(watches)
     return registry.render()

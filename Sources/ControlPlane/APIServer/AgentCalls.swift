@@ -10,20 +10,20 @@ import Transport
 final class AgentCalls {
   private let requests: [AgentRequest]
   private let client: HTTPClient
-  private let completion: ([OutsideCall.Outcome]) -> Void
+  private let completion: ([OutboundCall.Outcome]) -> Void
   private let deadline = Machine.now() + .seconds(15)
-  private var outcomes: [OutsideCall.Outcome]
+  private var outcomes: [OutboundCall.Outcome]
   private var nextIndex = 0
-  private var openCount = 0
+  private var inFlightCount = 0
 
-  private static let openCountMax = 32
+  private static let inFlightCountMax = 32
   private static let timeout = Duration.seconds(5)
 
   /// Calls `completion` once, with an outcome for each request in their order. `client` is nil for
   /// an API server that has no certificate for agents.
-  static func make(
+  static func sendAll(
     _ requests: [AgentRequest], by client: HTTPClient?,
-    completion: @escaping ([OutsideCall.Outcome]) -> Void
+    completion: @escaping ([OutboundCall.Outcome]) -> Void
   ) {
     guard let client else {
       return completion(
@@ -34,7 +34,7 @@ final class AgentCalls {
 
   private init(
     _ requests: [AgentRequest], client: HTTPClient,
-    completion: @escaping ([OutsideCall.Outcome]) -> Void
+    completion: @escaping ([OutboundCall.Outcome]) -> Void
   ) {
     self.requests = requests
     self.client = client
@@ -43,11 +43,13 @@ final class AgentCalls {
   }
 
   private func advance() {
-    while openCount < Self.openCountMax, nextIndex < requests.count, Machine.now() < deadline {
+    while inFlightCount < Self.inFlightCountMax, nextIndex < requests.count,
+      Machine.now() < deadline
+    {
       send(at: nextIndex)
       nextIndex += 1
     }
-    if openCount == 0 { completion(outcomes) }
+    if inFlightCount == 0 { completion(outcomes) }
   }
 
   private func send(at index: Int) {
@@ -56,14 +58,14 @@ final class AgentCalls {
     let server = HTTPClient.Server(
       Endpoint(host: agent.address, port: port), named: agent.node)
     let request = HTTPClient.Request(Bytes(agent.method), agent.target)
-    openCount += 1
+    inFlightCount += 1
     client.send(request, to: server, timeout: Self.timeout) { [self] outcome in
       outcomes[index] =
         switch outcome {
-        case .success(let answer): .answered(APIResponse(answer.status, body: answer.body))
+        case .success(let response): .responded(APIResponse(response.status, body: response.body))
         case .failure(let error): .failed(error.description)
         }
-      openCount -= 1
+      inFlightCount -= 1
       advance()
     }
   }

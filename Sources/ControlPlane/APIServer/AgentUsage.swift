@@ -7,42 +7,44 @@ import Linux
 import Objects
 import Transport
 
-/// Runs a `UsageSurvey` on connections to the agents' ports. On the loop's thread only.
+/// Runs a `UsageCollector` on connections to the agents' ports. On the loop's thread only.
 final class AgentUsage {
-  private let host: CoreHost<UsageSurvey>
+  private let host: CoreHost<UsageCollector>
   /// Nil where this API server has no certificate for agents.
   private let settings: ChannelSettings?
   private let loop: EventLoop
   private let logger: Logger
   /// A connection for each node that was lately asked: a handshake costs far more than an answer.
-  private var links: [String: (agent: AgentRequest, client: HTTPClient)] = [:]
+  private var connections: [String: (agent: AgentRequest, client: HTTPClient)] = [:]
 
   /// A kept connection that stays silent so long is followed by one new one.
   private static let timeout = Duration.seconds(5)
 
   init(
     settings: ChannelSettings?, loop: EventLoop, logger: Logger,
-    answer: @escaping (RequestID, [String: NodeUsage]) -> Void
+    respond: @escaping (RequestID, [String: NodeUsage]) -> Void
   ) {
     self.settings = settings
     self.loop = loop
     self.logger = logger
-    host = CoreHost(UsageSurvey(), on: loop)
-    host.carryOut { [weak self] effect in
+    host = CoreHost(UsageCollector(), on: loop)
+    host.setEffectHandler { [weak self] effect in
       switch effect {
       case .fetch(let agent): self?.fetch(agent)
-      case .answer(let id, let usage): answer(id, usage)
-      case .hangUp(let node): self?.hangUp(node)
+      case .respond(let id, let usage): respond(id, usage)
+      case .disconnect(let node): self?.disconnect(node)
       case .wake(let due): self?.host.wake(at: due)
       }
     }
   }
 
-  func ask(_ agents: [AgentRequest], for id: RequestID) { host.take(.wanted(id, agents)) }
+  func requestUsage(_ agents: [AgentRequest], for id: RequestID) {
+    host.enqueue(.requested(id, agents))
+  }
 
   func close() {
     host.close()
-    for node in links.keys { hangUp(node) }
+    for node in connections.keys { disconnect(node) }
   }
 
   private func fetch(_ agent: AgentRequest) {
@@ -53,13 +55,13 @@ final class AgentUsage {
     guard SocketHost(agent.address) != nil, let port = UInt16(exactly: agent.port) else {
       return fail(node, "the node has no IP address")
     }
-    if links[node]?.agent != agent {
-      hangUp(node)
-      links[node] = (agent, HTTPClient(loop: loop, settings: settings))
+    if connections[node]?.agent != agent {
+      disconnect(node)
+      connections[node] = (agent, HTTPClient(loop: loop, settings: settings))
     }
     let server = HTTPClient.Server(Endpoint(host: agent.address, port: port), named: node)
     let request = HTTPClient.Request(Bytes(agent.method), agent.target)
-    links[node]?.client.enqueue(request, toAnyOf: [server], timeout: Self.timeout) {
+    connections[node]?.client.enqueue(request, toAnyOf: [server], timeout: Self.timeout) {
       [weak self] outcome in
       switch outcome {
       case .success(let response): self?.received(response, from: node)
@@ -77,16 +79,17 @@ final class AgentUsage {
       guard let usage = NodeUsage(try JSONValue(parsing: response.body)) else {
         return fail(node, "the response does not contain resource usage")
       }
-      host.take(.fetched(node: node, .measured(usage)))
+      host.enqueue(.fetched(node: node, .measured(usage)))
     } catch {
       fail(node, "the response is not valid JSON: \(error)")
     }
   }
 
-  private func fail(_ node: String, _ reason: String, as outcome: UsageSurvey.Outcome = .failed) {
+  private func fail(_ node: String, _ reason: String, as outcome: UsageCollector.Outcome = .failed)
+  {
     logger.warn("failed to fetch node metrics", ["node": node, "reason": reason])
-    host.take(.fetched(node: node, outcome))
+    host.enqueue(.fetched(node: node, outcome))
   }
 
-  private func hangUp(_ node: String) { links.removeValue(forKey: node)?.client.close() }
+  private func disconnect(_ node: String) { connections.removeValue(forKey: node)?.client.close() }
 }

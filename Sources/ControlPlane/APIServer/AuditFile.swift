@@ -17,11 +17,11 @@ public struct AuditFile: Sendable {
     self.path = path
     self.rotation = rotation
     guard path != Self.standardOutput else { return }
-    try Files.makeFolders(folder)
+    try Files.makeDirectories(directory)
     try open().close()
   }
 
-  private var folder: String { Files.folder(of: path) }
+  private var directory: String { Files.directory(of: path) }
   private var name: String { String(path.split(byte: "/").last ?? "") }
 
   /// Appends whole lines, and sets the file aside whenever the next one does not fit.
@@ -51,7 +51,7 @@ public struct AuditFile: Sendable {
         throw error
       }
       rest = rest.dropFirst(fitting.count)
-      if !rest.isEmpty { try setAside() }
+      if !rest.isEmpty { try rotate() }
       try file.close()
     }
   }
@@ -65,19 +65,19 @@ public struct AuditFile: Sendable {
     do throws(Errno) {
       return try open()
     } catch .accessDenied where (try? Files.status(path).kind) == .file {
-      try setAside()
+      try rotate()
       return try open()
     }
   }
 
-  private func setAside() throws(Errno) {
+  private func rotate() throws(Errno) {
     var time = Machine.wallTime()
-    while Files.exists("\(folder)/\(AuditRotation.backup(of: name, at: time))") {
+    while Files.exists("\(directory)/\(AuditRotation.backup(of: name, at: time))") {
       time = WallTime(milliseconds: time.milliseconds + 1)
     }
-    try Files.rename(path, to: "\(folder)/\(AuditRotation.backup(of: name, at: time))")
-    for old in rotation.expired(of: name, among: try Files.list(folder), at: time) {
-      try Files.removeTree("\(folder)/\(old)")
+    try Files.rename(path, to: "\(directory)/\(AuditRotation.backup(of: name, at: time))")
+    for old in rotation.expired(of: name, among: try Files.list(directory), at: time) {
+      try Files.removeTree("\(directory)/\(old)")
     }
   }
 }

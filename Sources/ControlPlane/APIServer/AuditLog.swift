@@ -14,8 +14,8 @@ final class AuditLog {
   private let writer: WorkerPool
   private let loop: EventLoop
   private let logger: Logger
-  private let made: Counter
-  private let lost: Counter
+  private let eventCounter: Counter
+  private let droppedCounter: Counter
   private var backlog: [AuditEvent] = []
   private var backlogBytes = 0
   private var isWriting = false
@@ -30,9 +30,9 @@ final class AuditLog {
     self.loop = loop
     self.logger = logger
     writer = try WorkerPool(threads: 1)
-    made = registry.counter(
+    eventCounter = registry.counter(
       "apiserver_audit_event_total", help: "Number of audit events generated.")
-    lost = registry.counter(
+    droppedCounter = registry.counter(
       "apiserver_audit_error_total", help: "Number of audit events that could not be written.",
       labels: ["plugin": "log"])
   }
@@ -41,11 +41,11 @@ final class AuditLog {
   var isIdle: Bool { !isWriting }
 
   func append(_ events: [AuditEvent]) {
-    made.increment(by: UInt64(events.count))
+    eventCounter.increment(by: UInt64(events.count))
     for event in events {
       guard backlogBytes < Self.backlogBytesMax else {
         hasOverflowed = true
-        lose(1, "the write buffer is full because the disk is too slow")
+        recordDropped(1, "the write buffer is full because the disk is too slow")
         continue
       }
       backlog.append(event)
@@ -63,14 +63,14 @@ final class AuditLog {
       return nil
     } completion: { [self] failure in
       isWriting = false
-      if let failure { lose(batch.count, "\(failure)") } else { isFailing = hasOverflowed }
+      if let failure { recordDropped(batch.count, "\(failure)") } else { isFailing = hasOverflowed }
       if !isFailing { ProcessProblems.set([], of: "audit") }
       write()
     }
   }
 
-  private func lose(_ count: Int, _ reason: String) {
-    lost.increment(by: UInt64(count))
+  private func recordDropped(_ count: Int, _ reason: String) {
+    droppedCounter.increment(by: UInt64(count))
     if !isFailing {
       logger.warn(
         "failed to write to the audit log; audit events are being dropped", ["reason": reason])

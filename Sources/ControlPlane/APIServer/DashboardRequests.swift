@@ -8,7 +8,7 @@ public protocol DashboardService: Sendable {
   func authenticate(_ request: APIRequest) async throws(APIStatus) -> APIRequest
 
   /// Answers a request for a path below `/page`.
-  func answer(_ request: DashboardRequest) async -> APIResponse
+  func handle(_ request: DashboardRequest) async -> APIResponse
 }
 
 /// Runs the page's work for requests in tasks, and brings the results back to the loop.
@@ -22,7 +22,7 @@ final class DashboardRequests {
   private static let tasksMax = 1024
 
   private let service: (any DashboardService)?
-  private let desk: RequestDesk
+  private let dispatcher: RequestDispatcher
   private let loop: EventLoop
   private let deliver: (APICore.Event) -> Void
   /// The clients of these requests still wait. A task outlasts a client that has gone.
@@ -31,27 +31,27 @@ final class DashboardRequests {
 
   /// `deliver` hands an event to the core. Without a service, the page's paths are not found.
   init(
-    _ service: (any DashboardService)?, desk: RequestDesk, loop: EventLoop,
+    _ service: (any DashboardService)?, dispatcher: RequestDispatcher, loop: EventLoop,
     deliver: @escaping (APICore.Event) -> Void
   ) {
     self.service = service
-    self.desk = desk
+    self.dispatcher = dispatcher
     self.loop = loop
     self.deliver = deliver
   }
 
   /// Returns false for an event that is not the page's.
-  func take(_ event: APICore.Event) -> Bool {
+  func handle(_ event: APICore.Event) -> Bool {
     if case .closed(let id) = event { return !waiting.isEmpty && waiting.remove(id) != nil }
     guard case .request(let id, let request) = event, request.hasPageKey else { return false }
     run(for: id) { service async throws(APIStatus) -> APIRequest in
       try await service.authenticate(request)
-    } then: { [desk, deliver] result in
+    } then: { [dispatcher, deliver] result in
       switch result {
       case .success(let authenticated): deliver(.request(id, authenticated))
       case .failure(let status):
-        deliver(.turnedAway(request, status.response))
-        desk.respond(id, status.response)
+        deliver(.rejected(request, status.response))
+        dispatcher.respond(id, status.response)
       }
     }
     return true
@@ -60,11 +60,11 @@ final class DashboardRequests {
   /// Answers a request that the core has handed over.
   func open(_ id: RequestID, _ request: DashboardRequest) {
     run(for: id) { service async throws(APIStatus) -> APIResponse in
-      await service.answer(request)
-    } then: { [desk] result in
+      await service.handle(request)
+    } then: { [dispatcher] result in
       switch result {
-      case .success(let response): desk.respond(id, response)
-      case .failure(let status): desk.respond(id, status.response)
+      case .success(let response): dispatcher.respond(id, response)
+      case .failure(let status): dispatcher.respond(id, status.response)
       }
     }
   }

@@ -12,17 +12,17 @@ final class FrontProxy {
   private let workers: WorkerPool
   private let loop: EventLoop
   /// The oldest comes first. The client keeps the connections of the checks.
-  private var clients: [(trust: Trust, client: HTTPClient)] = []
+  private var clients: [(trust: TrustSettings, client: HTTPClient)] = []
 
   private static let clientCountMax = 64
 
-  private struct Trust: Hashable {
-    let authorities: Bytes
+  private struct TrustSettings: Hashable {
+    let caBundle: Bytes
     let verifiesServer: Bool
   }
 
   /// No call can be made, for this reason.
-  struct Obstacle: Error {
+  struct SetupError: Error {
     let text: String
   }
 
@@ -34,68 +34,71 @@ final class FrontProxy {
 
   /// Begins a call whose answer is read as it arrives, however long it lasts.
   func stream(
-    _ asked: ExtensionCall, handler: @escaping (HTTPStreamEvent) -> Void
-  ) throws(Obstacle) -> HTTPConnection {
-    let call = asked.call
+    _ extensionCall: ExtensionCall, handler: @escaping (HTTPStreamEvent) -> Void
+  ) throws(SetupError) -> HTTPConnection {
+    let call = extensionCall.call
     var fields = call.fields
     fields.append("host", Bytes(call.host))
     let server = HTTPClient.Server(try Self.endpoint(of: call), named: call.host)
-    return try client(for: asked).stream(
+    return try client(for: extensionCall).stream(
       .init(Bytes(call.method), call.target, fields: fields, body: call.body), to: server,
       headTimeout: call.timeout, handler: handler)
   }
 
   /// Makes at least one call, side by side. `completion` gets the outcomes in their order.
-  func make(_ calls: [ExtensionCall], completion: @escaping ([OutsideCall.Outcome]) -> Void) {
-    var outcomes = [OutsideCall.Outcome?](repeating: nil, count: calls.count)
-    func take(_ outcome: OutsideCall.Outcome, at index: Int) {
+  func sendAll(_ calls: [ExtensionCall], completion: @escaping ([OutboundCall.Outcome]) -> Void) {
+    var outcomes = [OutboundCall.Outcome?](repeating: nil, count: calls.count)
+    func record(_ outcome: OutboundCall.Outcome, at index: Int) {
       outcomes[index] = outcome
       if !outcomes.contains(nil) { completion(outcomes.compactMap { $0 }) }
     }
-    for (index, asked) in calls.enumerated() {
-      let call = asked.call
+    for (index, extensionCall) in calls.enumerated() {
+      let call = extensionCall.call
       let request = HTTPClient.Request(Bytes(call.method), call.target, fields: call.fields)
-      do throws(Obstacle) {
+      do throws(SetupError) {
         let server = HTTPClient.Server(try Self.endpoint(of: call), named: call.host)
-        try client(for: asked).send(request, to: server, timeout: call.timeout) { outcome in
+        try client(for: extensionCall).send(request, to: server, timeout: call.timeout) { outcome in
           switch outcome {
-          case .success(let answer):
-            take(.answered(APIResponse(answer.status, answer.fields, body: answer.body)), at: index)
+          case .success(let response):
+            record(
+              .responded(APIResponse(response.status, response.fields, body: response.body)),
+              at: index)
           case .failure(let error):
-            take(.failed(OutsideCaller.text(error, host: call.host)), at: index)
+            record(.failed(OutboundCaller.errorMessage(error, host: call.host)), at: index)
           }
         }
       } catch {
-        take(.failed(error.text), at: index)
+        record(.failed(error.text), at: index)
       }
     }
   }
 
   func close() {
-    for side in clients { side.client.close() }
+    for entry in clients { entry.client.close() }
     clients = []
   }
 
-  private static func endpoint(of call: OutsideCall) throws(Obstacle) -> Endpoint {
+  private static func endpoint(of call: OutboundCall) throws(SetupError) -> Endpoint {
     guard let port = UInt16(exactly: call.port) else {
-      throw Obstacle(text: "invalid port \(call.port)")
+      throw SetupError(text: "invalid port \(call.port)")
     }
     return Endpoint(host: call.address ?? call.host, port: port)
   }
 
-  private func client(for asked: ExtensionCall) throws(Obstacle) -> HTTPClient {
-    let trust = Trust(authorities: asked.call.authorities, verifiesServer: asked.verifiesServer)
+  private func client(for extensionCall: ExtensionCall) throws(SetupError) -> HTTPClient {
+    let trust = TrustSettings(
+      caBundle: extensionCall.call.caBundle, verifiesServer: extensionCall.verifiesServer)
     if let known = clients.first(where: { $0.trust == trust }) { return known.client }
     guard let credentials else {
-      throw Obstacle(text: "this API server was started without --proxy-client-cert-file")
+      throw SetupError(text: "this API server was started without --proxy-client-cert-file")
     }
     var tls = TLSSettings.client(credentials, trustedFile: nil, protocols: ["http/1.1"])
-    if trust.verifiesServer { tls.trustedPEM = trust.authorities } else { tls.verification = .none }
+    if trust.verifiesServer { tls.trustedPEM = trust.caBundle } else { tls.verification = .none }
     var settings = ChannelSettings(workers: workers)
     do throws(CryptoError) {
       settings.tls = try TLSContext(tls)
     } catch {
-      throw Obstacle(text: "cannot load caBundle or --proxy-client-cert-file: \(error)")
+      throw SetupError(text: "cannot load caBundle or --proxy-client-cert-file: \(error)")
     }
     if clients.count == Self.clientCountMax { clients.removeFirst().client.close() }
     let client = HTTPClient(loop: loop, settings: settings)

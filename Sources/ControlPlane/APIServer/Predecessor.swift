@@ -18,7 +18,7 @@ final class Predecessor {
   }
 
   /// Has it answer what it has begun, and end.
-  func dismiss() throws(Errno) {
+  func terminate() throws(Errno) {
     try process.signal(.terminate)
   }
 }

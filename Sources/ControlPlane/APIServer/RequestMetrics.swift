@@ -20,7 +20,7 @@ final class RequestMetrics {
   var customResource: (RequestInfo.ResourceRequest) -> Resource? = { _ in nil }
 
   /// Of one request, as it is when its answer ends.
-  struct Facts {
+  struct Sample {
     let method: String
     let info: RequestInfo?
     let status: StatusCode
@@ -102,51 +102,51 @@ final class RequestMetrics {
       help: "Gauge of all active long-running apiserver requests: watches, logs and streams.")
   }
 
-  func arrived(_ method: String) { count(method, 1) }
+  func recordArrival(_ method: String) { adjustInFlight(method, 1) }
 
   /// From now on it is one of those that last.
-  func streaming(_ facts: Facts) {
-    count(facts.method, -1)
+  func recordStreaming(_ sample: Sample) {
+    adjustInFlight(sample.method, -1)
     longRunningCount += 1
     longRunning.set(longRunningCount)
   }
 
   /// The answer is whole, or the client is gone.
-  func answered(_ facts: Facts) {
-    if facts.isStreaming {
+  func recordFinished(_ sample: Sample) {
+    if sample.isStreaming {
       longRunningCount -= 1
       longRunning.set(longRunningCount)
     } else {
-      count(facts.method, -1)
+      adjustInFlight(sample.method, -1)
     }
-    let series = series(facts)
-    counter(series, facts.status.rawValue).increment()
+    let series = series(sample)
+    counter(series, sample.status.rawValue).increment()
     // What lasts as long as the client likes would say nothing.
-    guard !facts.isStreaming else { return }
-    let elapsed = Machine.now() - facts.arrived
+    guard !sample.isStreaming else { return }
+    let elapsed = Machine.now() - sample.arrived
     duration(series).observe(elapsed)
     indicator(series).observe(elapsed)
   }
 
-  private func count(_ method: String, _ change: Int) {
+  private func adjustInFlight(_ method: String, _ change: Int) {
     let kind = method == "GET" || method == "HEAD" ? 0 : 1
     inFlightCounts[kind] += change
     inFlight[kind].set(inFlightCounts[kind])
   }
 
-  private func series(_ facts: Facts) -> Series {
-    let request = facts.info?.resource
+  private func series(_ sample: Sample) -> Series {
+    let request = sample.info?.resource
     let resource = request.flatMap(name)
     let subresource = resource == nil ? "" : request?.subresource ?? ""
     let key = Key(
-      verb: facts.info?.verb, resource: resource,
+      verb: sample.info?.verb, resource: resource,
       subresource: subresource.isEmpty || Self.subresources.contains(subresource)
         ? subresource : "",
-      scope: request.map { Scope($0, verb: facts.info?.verb) })
+      scope: request.map { Scope($0, verb: sample.info?.verb) })
     if let known = series[key] { return known }
-    let made = Series(key, request)
-    series[key] = made
-    return made
+    let created = Series(key, request)
+    series[key] = created
+    return created
   }
 
   private func name(of request: RequestInfo.ResourceRequest) -> ResourceName? {

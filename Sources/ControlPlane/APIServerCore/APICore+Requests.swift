@@ -10,9 +10,9 @@ import ReconcilerRuntimeCore
 extension APICore {
   /// Txns of one request that may be refused because something else changed meanwhile. Each refusal
   /// means that somebody else's write was taken, so that the store as a whole goes on.
-  private static let refusalsMax = 100
+  private static let conflictsMax = 100
 
-  mutating func begin(_ id: RequestID, _ request: APIRequest) {
+  mutating func startRequest(_ id: RequestID, _ request: APIRequest) {
     guard let info = request.info else {
       return respond(id, APIStatus.noSuchPath.response)
     }
@@ -24,15 +24,15 @@ extension APICore {
     advance(Exchange(id: id, request: request, info: info, arrived: now))
   }
 
-  mutating func forget(_ id: RequestID) {
+  mutating func removeRequest(_ id: RequestID) {
     exchanges[id] = nil
     if !waiting.isEmpty { waiting[id] = nil }
-    if !lingering.isEmpty { lingering[id] = nil }
+    if !waitDeadlines.isEmpty { waitDeadlines[id] = nil }
   }
 
   mutating func respond(_ id: RequestID, _ response: APIResponse) {
     let warnings = exchanges[id]?.warnings ?? []
-    forget(id)
+    removeRequest(id)
     finish(id, response, warnings)
   }
 
@@ -52,11 +52,11 @@ extension APICore {
   }
 
   /// The exchange has been taken out of the table.
-  private mutating func advance(_ taken: consuming Exchange) {
-    var exchange = taken
+  private mutating func advance(_ removed: consuming Exchange) {
+    var exchange = removed
     let id = exchange.id
     crashContext.set(exchange.request.method, exchange.info.target.path)
-    let verdict: Verdict
+    let verdict: HandlerAction
     do throws(APIStatus) {
       guard let decided = try decide(&exchange) else {
         exchanges[id] = exchange
@@ -75,55 +75,55 @@ extension APICore {
       return finish(id, response, exchange.warnings)
     }
     exchanges[id] = exchange
-    carryOut(verdict, id)
+    perform(verdict, id)
   }
 
   /// Returns nil for a request that waits for a seat, or for a slice of the server's time.
-  private mutating func decide(_ exchange: inout Exchange) throws(APIStatus) -> Verdict? {
-    let serving = Serving(
+  private mutating func decide(_ exchange: inout Exchange) throws(APIStatus) -> HandlerAction? {
+    let serving = ServerContext(
       view: cache.view, revision: cache.revision, isReady: isReady,
       settings: configuration.settings, now: now.wall,
       instant: now.instant, access: access, tokens: tokens, issuerKeys: issuerKeys,
       labels: cache.labels, extensions: extensions, unreadable: cache.unreadable)
-    defer { audit?.note(exchange, access) }
+    defer { audit?.update(exchange, access) }
     if exchange.user == nil {
-      if let verdict = try Authentication.verdict(&exchange, serving) { return verdict }
+      if let verdict = try RequestAuthentication.verdict(&exchange, serving) { return verdict }
     }
-    guard hasSeatAndTime(&exchange) else { return nil }
+    guard acquireSeatAndSlice(&exchange) else { return nil }
     var context = PlanContext(now: now.wall, random: PRNG(seed: random.next()))
     return try RequestHandling.verdict(&exchange, serving, &context)
   }
 
-  private mutating func carryOut(_ verdict: Verdict, _ id: RequestID) {
-    if verdict.givesSeatBack { flows.release(id) }
+  private mutating func perform(_ verdict: HandlerAction, _ id: RequestID) {
+    if verdict.releasesSeat { flows.release(id) }
     switch verdict {
     case .respond(let response): respond(id, response)
     case .refresh:
-      wantFreshness.append(id)
-      readFreshness()
+      awaitingFreshness.append(id)
+      requestStoreRevision()
     case .wait(let revision): wait(id, for: revision)
-    case .linger(let revision, let until):
+    case .waitUntil(let revision, let until):
       waiting[id] = revision
-      lingering[id] = until
-    case .commit(let commit): if takeTurn(id, commit) { send(commit, id) }
+      waitDeadlines[id] = until
+    case .commit(let commit): if acquireWriteSlot(id, commit) { send(commit, id) }
     case .read(let request): call(.range(request), for: .read(id))
-    case .ask(let question):
-      exchanges[id]?.asked = question
-      exchanges[id]?.answer = nil
-      emit(.ask(id, question))
+    case .callShell(let shellRequest):
+      exchanges[id]?.pendingShellRequest = shellRequest
+      exchanges[id]?.lastResult = nil
+      emit(.callShell(id, shellRequest))
     case .awaitKeys: issuerKeys?.wait(id)
-    case .select(let selection): goOn(selecting: selection, id)
-    case .watch(let plan) where cache.isPastUnread && !hub.canBegin(plan, in: cache):
-      wantPast.append(id)
+    case .select(let selection): requeue(selecting: selection, id)
+    case .watch(let plan) where cache.isBackfilling && !hub.canStart(plan, in: cache):
+      awaitingBackfill.append(id)
     case .watch(var plan):
       plan.warnings = exchanges[id]?.warnings ?? []
-      forget(id)
+      removeRequest(id)
       emit(hub.open(id, plan, in: cache, now: now))
       // A server that stops has told its watches so already.
       if isStopping { emit(hub.stop()) }
     case .list(var stream):
       stream.warnings = exchanges[id]?.warnings ?? []
-      forget(id)
+      removeRequest(id)
       lists.open(id, stream, flows.claim(of: id))
       sendSlice(of: id)
     case .forward(let request):
@@ -145,20 +145,22 @@ extension APICore {
   private mutating func wait(_ id: RequestID, for revision: Int64) {
     guard revision > cache.revision else { return advance(id) }
     waiting[id] = revision
-    cache.want(revision)
+    cache.requestRevision(revision)
   }
 
   /// The shell has answered what was asked for a request.
-  mutating func answered(_ id: RequestID, _ answer: ShellResponse) {
-    if let errand = errands.removeValue(forKey: id) { return answered(errand, answer) }
-    guard let asked = exchanges[id]?.asked else { return }
-    if case .verify(let token) = asked, case .verified(let claims?) = answer {
+  mutating func handleResponse(_ id: RequestID, _ result: ShellResponse) {
+    if let internalRequest = internalRequests.removeValue(forKey: id) {
+      return handleResponse(internalRequest, result)
+    }
+    guard let pending = exchanges[id]?.pendingShellRequest else { return }
+    if case .verify(let token) = pending, case .verified(let claims?) = result {
       tokens.put(token, claims: claims, now: now.instant)
     }
-    if case .check(let token, let keys) = asked, case .verified(let claims?) = answer {
+    if case .check(let token, let keys) = pending, case .verified(let claims?) = result {
       issuerKeys?.put(token, claims: claims, signedByOneOf: keys)
     }
-    exchanges[id]?.answer = .shell(answer)
+    exchanges[id]?.lastResult = .shell(result)
     advance(id)
   }
 
@@ -168,41 +170,41 @@ extension APICore {
   static let probe = RangeRequest(key: "/registry/health", limit: 1)
 
   /// One linearizable read serves every request that came before it: at most one is under way.
-  private mutating func readFreshness() {
-    guard !isFreshnessAsked, !wantFreshness.isEmpty else { return }
-    isFreshnessAsked = true
-    call(.range(Self.probe), for: .freshness(wantFreshness))
-    wantFreshness.removeAll()
+  private mutating func requestStoreRevision() {
+    guard !isFreshnessReadInFlight, !awaitingFreshness.isEmpty else { return }
+    isFreshnessReadInFlight = true
+    call(.range(Self.probe), for: .freshness(awaitingFreshness))
+    awaitingFreshness.removeAll()
   }
 
-  mutating func readFresh(_ ids: [RequestID], _ answer: StoreResult) {
-    isFreshnessAsked = false
-    switch answer {
+  mutating func handleStoreRevision(_ ids: [RequestID], _ result: StoreResult) {
+    isFreshnessReadInFlight = false
+    switch result {
     case .range(let response):
-      for id in ids { know(response.header?.revision ?? 0, id) }
-    case .refused(let status):
+      for id in ids { setStoreRevision(response.header?.revision ?? 0, id) }
+    case .rejected(let status):
       for id in ids where isOpen(id) { respond(id, Self.status(of: status).response) }
     case .unknown:
       // A read may be asked again; the request's own time-out ends it.
-      wantFreshness += ids.filter(isOpen)
+      awaitingFreshness += ids.filter(isOpen)
     case .txn, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
       preconditionFailure("a range is answered by a range")
     }
-    readFreshness()
+    requestStoreRevision()
   }
 
-  private mutating func know(_ revision: Int64, _ id: RequestID) {
+  private mutating func setStoreRevision(_ revision: Int64, _ id: RequestID) {
     guard var exchange = exchanges.removeValue(forKey: id) else { return }
     exchange.storeRevision = revision
     if revision <= cache.revision {
       exchange.isFresh = true
       return advance(exchange)
     }
-    if exchange.isGlancing {
-      exchange.isGlancing = false
+    if exchange.waitsBriefly {
+      exchange.waitsBriefly = false
       exchanges[id] = exchange
       waiting[id] = revision
-      glancing.append(id)
+      briefWaiters.append(id)
     } else {
       exchange.isFresh = true
       exchanges[id] = exchange
@@ -211,71 +213,71 @@ extension APICore {
   }
 
   /// Those whom the changes of this step did not help go on without them.
-  mutating func endGlances() {
-    guard !glancing.isEmpty else { return }
-    let ids = glancing
-    glancing = []
+  mutating func resumeBriefWaiters() {
+    guard !briefWaiters.isEmpty else { return }
+    let ids = briefWaiters
+    briefWaiters = []
     for id in ids where waiting.removeValue(forKey: id) != nil { advance(id) }
   }
 
-  mutating func read(_ id: RequestID, _ answer: StoreResult) {
-    switch answer {
+  mutating func handleReadResult(_ id: RequestID, _ result: StoreResult) {
+    switch result {
     case .range(let response):
-      exchanges[id]?.answer = .range(response)
+      exchanges[id]?.lastResult = .range(response)
       advance(id)
-    case .refused(.compacted):
-      exchanges[id]?.answer = .compacted
+    case .rejected(.compacted):
+      exchanges[id]?.lastResult = .compacted
       advance(id)
-    case .refused(let status): unread(id, status.text, Self.status(of: status))
+    case .rejected(let status): handleReadFailure(id, status.text, Self.status(of: status))
     case .unknown:
       let text = "the store did not respond"
-      unread(id, text, APIStatus.timeout(text))
+      handleReadFailure(id, text, APIStatus.timeout(text))
     case .txn, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
       preconditionFailure("a range is answered by a range")
     }
   }
 
-  private mutating func unread(_ id: RequestID, _ reason: String, _ status: APIStatus) {
+  private mutating func handleReadFailure(_ id: RequestID, _ reason: String, _ status: APIStatus) {
     guard let exchange = exchanges[id] else { return }
     guard exchange.probesStore else { return respond(id, status.response) }
-    exchanges[id]?.answer = .storeFailed(reason)
+    exchanges[id]?.lastResult = .storeFailed(reason)
     advance(id)
   }
 
   // MARK: - Commits
 
   /// Returns false where the request has to wait. It is asked again when its turn has come.
-  private mutating func takeTurn(_ id: RequestID, _ commit: Commit) -> Bool {
+  private mutating func acquireWriteSlot(_ id: RequestID, _ commit: PendingCommit) -> Bool {
     var contended = commit.contendedKey
     // Repeated conflicts show that many requests write the same object.
-    if contended == nil, case .respond = commit.then, exchanges[id]?.refusals ?? 0 >= 2 {
+    if contended == nil, case .respond = commit.then, exchanges[id]?.conflictCount ?? 0 >= 2 {
       contended = commit.transaction.writes.first?.key
     }
     guard let key = contended?.bytes else { return true }
-    if turns[key]?.first != id { turns[key, default: Deque()].append(id) }
-    return turns[key]?.first == id
+    if writeQueues[key]?.first != id { writeQueues[key, default: Deque()].append(id) }
+    return writeQueues[key]?.first == id
   }
 
   /// Resumes the next request of each queue whose first one has finished.
-  mutating func passTurn() {
-    guard !turns.isEmpty else { return }
-    for key in turns.filter({ $0.value.first.map(isOpen) != true }).keys.sorted() {
-      while let first = turns[key]?.first, !isOpen(first) {
-        _ = turns[key]?.popFirst()
-        if let next = turns[key]?.first { advance(next) }
+  mutating func resumeQueuedWriters() {
+    guard !writeQueues.isEmpty else { return }
+    for key in writeQueues.filter({ $0.value.first.map(isOpen) != true }).keys.sorted() {
+      while let first = writeQueues[key]?.first, !isOpen(first) {
+        _ = writeQueues[key]?.popFirst()
+        if let next = writeQueues[key]?.first { advance(next) }
       }
-      if turns[key]?.isEmpty == true { turns[key] = nil }
+      if writeQueues[key]?.isEmpty == true { writeQueues[key] = nil }
     }
   }
 
-  private mutating func send(_ commit: Commit, _ id: RequestID) {
+  private mutating func send(_ commit: PendingCommit, _ id: RequestID) {
     let needsLease = commit.transaction.writes.contains { write in
       if case .putEvent = write { true } else { false }
     }
     var lease: Int64 = 0
     if needsLease {
       guard let held = eventLease.use(now: now.instant) else {
-        wantEventLease.append((id, commit))
+        awaitingEventLease.append((id, commit))
         return
       }
       lease = held
@@ -287,17 +289,20 @@ extension APICore {
     call(.txn(request), for: .commit(id, commit, ticket))
   }
 
-  mutating func committed(_ id: RequestID, _ commit: Commit, _ answer: StoreResult) {
+  mutating func handleCommitResult(_ id: RequestID, _ commit: PendingCommit, _ result: StoreResult)
+  {
     guard let exchange = exchanges[id] else { return }
     crashContext.set(exchange.request.method, exchange.info.target.path)
-    switch answer {
+    switch result {
     case .txn(let response):
       let revision = response.header?.revision ?? 0
       guard response.succeeded else {
-        exchanges[id]?.refusals += 1
+        exchanges[id]?.conflictCount += 1
         // Every write in a namespace may change its quota: only the request timeout applies then.
-        let writesQuota = commit.transaction.written.contains { $0.key.kind == .resourceQuota }
-        guard exchange.refusals < Self.refusalsMax || writesQuota else {
+        let writesQuota = commit.transaction.writtenObjects.contains {
+          $0.key.kind == .resourceQuota
+        }
+        guard exchange.conflictCount < Self.conflictsMax || writesQuota else {
           return respond(
             id, APIStatus.timeout("too many concurrent updates to the object").response)
         }
@@ -305,12 +310,12 @@ extension APICore {
       }
       switch commit.then {
       case .respond(let make): respond(id, make(revision))
-      case .askAgain:
-        exchanges[id]?.answer = .committed(revision)
-        exchanges[id]?.refusals = 0
+      case .rerunHandler:
+        exchanges[id]?.lastResult = .committed(revision)
+        exchanges[id]?.conflictCount = 0
         wait(id, for: revision)
       }
-    case .refused(let status): respond(id, Self.status(of: status).response)
+    case .rejected(let status): respond(id, Self.status(of: status).response)
     case .unknown:
       respond(
         id,
@@ -322,18 +327,20 @@ extension APICore {
   }
 
   mutating func renewEventLease() {
-    guard !wantEventLease.isEmpty, let due = eventLease.callDue(now: now.instant) else { return }
+    guard !awaitingEventLease.isEmpty, let due = eventLease.grantRequest(now: now.instant) else {
+      return
+    }
     call(due, for: .eventLease)
   }
 
-  mutating func grantedEventLease(_ answer: StoreResult) {
-    if case .leaseGrant(let granted) = answer {
+  mutating func handleEventLeaseResult(_ result: StoreResult) {
+    if case .leaseGrant(let granted) = result {
       eventLease.granted(granted.id, now: now.instant)
     } else {
-      eventLease.notGranted(now: now.instant, random: &random)
+      eventLease.grantFailed(now: now.instant, random: &random)
     }
-    let commits = wantEventLease
-    wantEventLease = []
+    let commits = awaitingEventLease
+    awaitingEventLease = []
     for (id, commit) in commits where exchanges[id] != nil { send(commit, id) }
   }
 

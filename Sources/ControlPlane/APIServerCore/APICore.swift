@@ -27,7 +27,7 @@ public struct APICore: Core, Sendable {
     public var auditPolicy: AuditPolicy?
     public var settings: APISettings
     /// What is kept of past changes for watches.
-    var cacheLimits = ObjectCache.Limits()
+    var cacheLimits = WatchCache.Limits()
 
     public init(entropy: UInt64, settings: APISettings = APISettings()) {
       self.entropy = entropy
@@ -47,13 +47,13 @@ public struct APICore: Core, Sendable {
     case congested(RequestID)
     case writable(RequestID)
     case store(StoreEvent)
-    case answered(RequestID, ShellResponse)
+    case shellResponded(RequestID, ShellResponse)
     /// The shell tells how far it is with the answer to a request that was handed over to it.
     case relayed(RequestID, RelayProgress)
     /// The shell has answered a request that it would not read to its end.
-    indirect case turnedAway(APIRequest, APIResponse)
-    /// The answer to `makeObjects`.
-    case made(PageObjects)
+    indirect case rejected(APIRequest, APIResponse)
+    /// The answer to `decodeObjects`.
+    case objectsDecoded(PageObjects)
     case tick
     /// No further requests come; watches end, so that clients go to another API server.
     case stop
@@ -69,7 +69,7 @@ public struct APICore: Core, Sendable {
     /// The answer is not completed: its stream is reset, so that the client sees that.
     case abort(RequestID)
     /// Answered exactly once by `answered`, unless the request is closed before.
-    case ask(RequestID, ShellRequest)
+    case callShell(RequestID, ShellRequest)
     /// The next effect gives the request to the shell, which adds these fields to its answer.
     case handOver(RequestID, HeaderFields)
     /// The request is the shell's from now on.
@@ -82,11 +82,11 @@ public struct APICore: Core, Sendable {
     indirect case page(RequestID, DashboardRequest)
     /// The shell responds to the request from the cluster history.
     indirect case history(RequestID, HistoryRequest)
-    /// `objects()` is to be called on another thread, and answered by `made`.
-    case makeObjects(ListedPage)
+    /// `objects()` is to be called on another thread, and answered by `objectsDecoded`.
+    case decodeObjects(ListedPage)
     /// A `tick` is wanted, at this time at the latest; each step asks anew.
     case wake(at: Instant)
-    case note(Note)
+    case log(LogMessage)
     /// The events are appended to the audit log, in this order.
     case audit([AuditEvent])
     /// After `stop`: every request has had its answer.
@@ -94,15 +94,15 @@ public struct APICore: Core, Sendable {
   }
 
   public enum RelayProgress: Sendable {
-    case began(StatusCode)
+    case started(StatusCode)
     case ended
   }
 
   /// What one answer of the store is for.
-  enum Purpose: Sendable {
+  enum CallPurpose: Sendable {
     case list
     case freshness([RequestID])
-    case commit(RequestID, Commit, WritePipeline.Ticket)
+    case commit(RequestID, PendingCommit, WritePipeline.Ticket)
     case read(RequestID)
     case eventLease
   }
@@ -115,7 +115,7 @@ public struct APICore: Core, Sendable {
   /// The request or key that is being processed, for the log if the process crashes.
   public let crashContext = CrashContext()
   let configuration: Configuration
-  var cache: ObjectCache
+  var cache: WatchCache
   var access = AccessRules()
   var tokens = TokenCache()
   var issuerKeys: IssuerKeys?
@@ -127,13 +127,13 @@ public struct APICore: Core, Sendable {
   var audit: AuditTrail?
   var flows: FlowControl
   /// These requests got no seat in this step, and are still to be told so.
-  var unseated = Deque<RequestID>()
+  var rejectedByFlowControl = Deque<RequestID>()
   var sharing = TimeSharing()
   /// This request has just been given a slice of the server's time.
   var sliceHolder: RequestID?
-  var errands: [RequestID: InternalRequest] = [:]
-  var ownIDCount: UInt64 = 0
-  var hub = WatchHub()
+  var internalRequests: [RequestID: InternalRequest] = [:]
+  var internalIDCount: UInt64 = 0
+  var hub = APIWatchHub()
   /// Long lists on their way.
   var lists = ListStreams()
   private var stalled = StalledResponses()
@@ -141,28 +141,28 @@ public struct APICore: Core, Sendable {
   /// Requests that wait until the view has reached a revision.
   var waiting: [RequestID: Int64] = [:]
   /// Of those, the ones that wait no longer than until a time.
-  var lingering: [RequestID: Instant] = [:]
+  var waitDeadlines: [RequestID: Instant] = [:]
   /// When requests have taken too long, in the order of their arrival; some are answered already.
   private var deadlines = Deque<Deadline>()
   /// Requests for which the next linearizable read is made, while one is under way.
-  var wantFreshness: [RequestID] = []
-  var isFreshnessAsked = false
+  var awaitingFreshness: [RequestID] = []
+  var isFreshnessReadInFlight = false
   /// Requests that know the store's revision in this step, and whose view lies behind it.
-  var glancing: [RequestID] = []
+  var briefWaiters: [RequestID] = []
   /// Watches that go on from a revision whose changes are still read.
-  var wantPast: [RequestID] = []
+  var awaitingBackfill: [RequestID] = []
   /// When the past is read although nobody waits for it; nil once it is being read.
-  private var pastDue: Instant?
+  private var backfillDue: Instant?
   /// The first requests after a start go first.
-  private static let pastDelay = Duration.seconds(1)
+  private static let backfillDelay = Duration.seconds(1)
   /// Commits with an event that wait for a lease, in the order of their arrival.
-  var wantEventLease: [(RequestID, Commit)] = []
+  var awaitingEventLease: [(RequestID, PendingCommit)] = []
   var eventLease = EventLease()
   /// Queues of requests that contend for a key. The first in each commits; the others wait until
   /// it has its response.
-  var turns: [Bytes: Deque<RequestID>] = [:]
+  var writeQueues: [Bytes: Deque<RequestID>] = [:]
   var pipeline = WritePipeline()
-  var purposes: [StoreCallID: Purpose] = [:]
+  var purposes: [StoreCallID: CallPurpose] = [:]
   var random: PRNG
   /// The moment of the step under way.
   var now = Moment(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0))
@@ -172,7 +172,7 @@ public struct APICore: Core, Sendable {
 
   public init(_ configuration: Configuration) {
     self.configuration = configuration
-    cache = ObjectCache(limits: configuration.cacheLimits, crashContext: crashContext)
+    cache = WatchCache(limits: configuration.cacheLimits, crashContext: crashContext)
     random = PRNG(seed: configuration.entropy)
     issuerKeys = configuration.settings.oidc.map(IssuerKeys.init)
     audit = configuration.auditPolicy.map { AuditTrail($0, entropy: ~configuration.entropy) }
@@ -197,30 +197,30 @@ public struct APICore: Core, Sendable {
 
   public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
     now = moment
-    tokens.sweep(now.instant)
-    if events.contains(where: \.beginsTurn) {
-      sharing.beginTurn()
+    tokens.removeExpired(now.instant)
+    if events.contains(where: \.startsIteration) {
+      sharing.beginIteration()
       cache.fillLabelIndex()
     }
     defer { crashContext.clear() }
     for event in events {
-      take(event)
+      handle(event)
       crashContext.clear()
     }
-    endGlances()
+    resumeBriefWaiters()
     sweep()
     effects += outgoing
     outgoing.removeAll(keepingCapacity: true)
   }
 
-  private mutating func take(_ event: Event) {
+  private mutating func handle(_ event: Event) {
     switch event {
-    case .start: goOn(cache.beginListing())
+    case .start: perform(cache.beginListing())
     case .request(let id, let request): receive(id, request)
     case .closed(let id):
-      forget(id)
+      removeRequest(id)
       close(id)
-      ended(id)
+      finishRequest(id)
     case .congested(let id):
       stalled.begin(id, until: now.instant + configuration.stallTimeout)
       hub.congested(id)
@@ -229,20 +229,24 @@ public struct APICore: Core, Sendable {
     case .writable(let id):
       stalled.end(id)
       hub.writable(id)
-      if lists.resumes(id) { sharing.add(id, flows.claim(of: id)) }
-    case .store(.answered(let call, let answer)): answered(call, answer)
+      if lists.resume(id) { sharing.add(id, flows.claim(of: id)) }
+    case .store(.completed(let call, let result)): handleStoreResult(call, result)
     case .store(.delivered(let watch, let delivery)):
-      if watch == cache.pastWatch {
-        deliveredPast(delivery)
+      if watch == cache.backfillWatch {
+        handleBackfillDelivery(delivery)
       } else if watch == cache.watch {
         // Another one was cancelled, and its last deliveries are of no use.
-        goOn(cache.take(delivery, now: now.instant, random: &random))
+        perform(cache.handle(delivery, now: now.instant, random: &random))
       }
-    case .relayed(let id, let progress): relayed(id, progress)
-    case .turnedAway(let request, let response): turnedAway(request, response)
-    case .answered(let id, let answer):
-      if hub.holds(id) { emit(hub.answered(id, answer)) } else { answered(id, answer) }
-    case .made(let objects): if let movement = cache.take(objects) { follow(movement) }
+    case .relayed(let id, let progress): auditRelayProgress(id, progress)
+    case .rejected(let request, let response): auditRejected(request, response)
+    case .shellResponded(let id, let result):
+      if hub.contains(id) {
+        emit(hub.handleConversionResponse(id, result))
+      } else {
+        handleResponse(id, result)
+      }
+    case .objectsDecoded(let objects): if let update = cache.handle(objects) { startWatch(update) }
     case .tick: break
     case .stop:
       isStopping = true
@@ -254,8 +258,8 @@ public struct APICore: Core, Sendable {
     // The query is left out because it can contain secrets, such as the arguments of `exec`.
     crashContext.set(request.method, request.info?.target.path ?? "")
     deadlines.append(Deadline(at: now.instant + configuration.requestTimeout, id: id))
-    audit?.arrived(id, request, at: now.wall)
-    begin(id, request)
+    audit?.recordArrival(id, request, at: now.wall)
+    startRequest(id, request)
   }
 
   /// The request has no answer yet. By the key alone: the exchange itself is not copied.
@@ -270,13 +274,13 @@ public struct APICore: Core, Sendable {
 
   // MARK: - Effects
 
-  mutating func emit(_ effect: Effect) { outgoing.append(witnessed(effect)) }
+  mutating func emit(_ effect: Effect) { outgoing.append(finalizeResponse(effect)) }
 
   mutating func emit(_ effects: [Effect]) {
     for effect in effects { emit(effect) }
   }
 
-  mutating func call(_ call: StoreCall, for purpose: Purpose) {
+  mutating func call(_ call: StoreCall, for purpose: CallPurpose) {
     nextNumber += 1
     let id = StoreCallID(nextNumber)
     purposes[id] = purpose
@@ -292,12 +296,12 @@ public struct APICore: Core, Sendable {
 
   /// Ends what took too long, repeats what was refused, and asks to be woken for the rest.
   private mutating func sweep() {
-    if let pastDue, pastDue <= now.instant || !wantPast.isEmpty { beginPast() }
-    endOverdue()
-    cutOffStalled()
-    for next in cache.due(now.instant) { goOn(next) }
-    runErrands()
-    shareOut()
+    if let backfillDue, backfillDue <= now.instant || !awaitingBackfill.isEmpty { startBackfill() }
+    expireRequests()
+    abortStalled()
+    for next in cache.due(now.instant) { perform(next) }
+    startInternalRequests()
+    dispatchQueued()
     renewEventLease()
     emit(hub.tick(now, in: cache))
     while let id = hub.newlyListing.popFirst() { sharing.add(id, flows.claim(of: id)) }
@@ -314,41 +318,41 @@ public struct APICore: Core, Sendable {
   private var nextDue: Instant? {
     if hub.isDue || sharing.isDue || cache.labels.isDue { return now.instant }
     var earliest = cache.nextDue
-    func take(_ due: Instant?) {
+    func consider(_ due: Instant?) {
       if let due, earliest.map({ due < $0 }) ?? true { earliest = due }
     }
-    take(pastDue)
-    take(hub.nextDue)
-    take(eventLease.nextDue)
-    take(deadlines.first?.at)
-    take(stalled.nextDue)
-    take(flows.nextDue)
+    consider(backfillDue)
+    consider(hub.nextDue)
+    consider(eventLease.nextDeadline)
+    consider(deadlines.first?.at)
+    consider(stalled.nextDue)
+    consider(flows.nextDue)
     if !isStopping {
-      take(issuerKeys?.nextDue)
-      take(extensions.nextDue)
+      consider(issuerKeys?.nextDue)
+      consider(extensions.nextDue)
     }
-    if !lingering.isEmpty { take(lingering.values.min()) }
+    if !waitDeadlines.isEmpty { consider(waitDeadlines.values.min()) }
     return earliest
   }
 
-  private mutating func endOverdue() {
+  private mutating func expireRequests() {
     while let first = deadlines.first, !isOpen(first.id) || first.at <= now.instant {
       _ = deadlines.popFirst()
       guard isOpen(first.id) else { continue }
       respond(
         first.id, APIStatus.timeout("request did not complete within requested timeout").response)
     }
-    guard !lingering.isEmpty else { return }
-    for id in lingering.filter({ $0.value <= now.instant }).keys.sorted() {
-      lingering[id] = nil
+    guard !waitDeadlines.isEmpty else { return }
+    for id in waitDeadlines.filter({ $0.value <= now.instant }).keys.sorted() {
+      waitDeadlines[id] = nil
       waiting[id] = nil
       advance(id)
     }
   }
 
   /// Its client goes on from where it is, once it reads again.
-  private mutating func cutOffStalled() {
-    for id in stalled.takeDue(now.instant) where hub.holds(id) || lists.holds(id) {
+  private mutating func abortStalled() {
+    for id in stalled.removeExpired(now.instant) where hub.contains(id) || lists.contains(id) {
       close(id)
       emit(.abort(id))
     }
@@ -356,88 +360,88 @@ public struct APICore: Core, Sendable {
 
   // MARK: - The view
 
-  private mutating func answered(_ id: StoreCallID, _ answer: StoreResult) {
+  private mutating func handleStoreResult(_ id: StoreCallID, _ result: StoreResult) {
     guard let purpose = purposes.removeValue(forKey: id) else { return }
     switch purpose {
-    case .list: goOn(cache.take(list: answer, now: now.instant, random: &random))
-    case .freshness(let ids): readFresh(ids, answer)
+    case .list: perform(cache.handle(list: result, now: now.instant, random: &random))
+    case .freshness(let ids): handleStoreRevision(ids, result)
     case .commit(let id, let commit, let ticket):
-      pipeline.complete(ticket, with: answer)
-      committed(id, commit, answer)
-    case .read(let id): read(id, answer)
-    case .eventLease: grantedEventLease(answer)
+      pipeline.complete(ticket, with: result)
+      handleCommitResult(id, commit, result)
+    case .read(let id): handleReadResult(id, result)
+    case .eventLease: handleEventLeaseResult(result)
     }
   }
 
   /// Does what the cache needs, and tells others what it has come to.
-  private mutating func goOn(_ next: ObjectCache.Next?) {
+  private mutating func perform(_ next: WatchCache.Action?) {
     switch next {
     case .list(let request, let page):
       call(.range(request), for: .list)
-      if let page { emit(.makeObjects(page)) }
-    case .makeObjects(let page): emit(.makeObjects(page))
-    case .listed(let movement): follow(movement)
-    case .changed(let movement): moved(movement)
+      if let page { emit(.decodeObjects(page)) }
+    case .decodeObjects(let page): emit(.decodeObjects(page))
+    case .listed(let update): startWatch(update)
+    case .changed(let update): handleViewUpdate(update)
     case .requestProgress(let watch): emit(.store(.requestProgress(watch)))
     case nil: break
     }
   }
 
   /// The view was listed as a whole: from now on the store tells what changes.
-  private mutating func follow(_ movement: ObjectCache.Movement) {
+  private mutating func startWatch(_ update: WatchCache.Update) {
     let watch = watchID()
-    emit(.store(.watch(watch, cache.follow(watch))))
+    emit(.store(.watch(watch, cache.startWatch(watch))))
     // First: a watch that goes on now may need it.
-    expectPast()
-    moved(movement)
+    scheduleBackfill()
+    handleViewUpdate(update)
   }
 
-  private mutating func expectPast() {
-    if let watch = cache.pastWatch { emit(.store(.cancelWatch(watch))) }
-    cache.expectPast()
-    pastDue = now.instant + Self.pastDelay
+  private mutating func scheduleBackfill() {
+    if let watch = cache.backfillWatch { emit(.store(.cancelWatch(watch))) }
+    cache.prepareBackfill()
+    backfillDue = now.instant + Self.backfillDelay
   }
 
-  private mutating func beginPast() {
-    pastDue = nil
+  private mutating func startBackfill() {
+    backfillDue = nil
     let watch = watchID()
-    if let request = cache.beginPast(watch) { emit(.store(.watch(watch, request))) }
-    goOnWithPast()
+    if let request = cache.startBackfill(watch) { emit(.store(.watch(watch, request))) }
+    resumeAfterBackfill()
   }
 
-  private mutating func deliveredPast(_ delivery: StoreDelivery) {
-    let (old, next) = (cache.pastWatch, watchID())
-    if let request = cache.take(past: delivery, watch: next, now: now.instant) {
+  private mutating func handleBackfillDelivery(_ delivery: StoreDelivery) {
+    let (old, next) = (cache.backfillWatch, watchID())
+    if let request = cache.handle(past: delivery, watch: next, now: now.instant) {
       emit(.store(.watch(next, request)))
-    } else if let old, case .events = delivery, !cache.isPastUnread {
+    } else if let old, case .events = delivery, !cache.isBackfilling {
       emit(.store(.cancelWatch(old)))
     }
-    goOnWithPast()
+    resumeAfterBackfill()
   }
 
   /// Watches that waited for the past are told it, or that it is gone.
-  private mutating func goOnWithPast() {
-    guard !cache.isPastUnread else { return }
-    let ids = wantPast
-    wantPast = []
+  private mutating func resumeAfterBackfill() {
+    guard !cache.isBackfilling else { return }
+    let ids = awaitingBackfill
+    awaitingBackfill = []
     for id in ids where isOpen(id) { advance(id) }
   }
 
   /// The view has reached another revision: watches and waiting requests go on.
-  private mutating func moved(_ movement: ObjectCache.Movement) {
-    for entry in cache.takeNewlyUnreadable() {
+  private mutating func handleViewUpdate(_ update: WatchCache.Update) {
+    for entry in cache.drainNewlyUnreadable() {
       let fields = [["key", entry.key.text], ["reason", entry.reason]]
-      emit(.note(Note(isWarning: true, text: "unreadable key in the store", fields: fields)))
+      emit(.log(LogMessage(isWarning: true, text: "unreadable key in the store", fields: fields)))
     }
-    access.take(movement.changes)
-    flows.take(movement.changes, in: cache.view)
-    followExtensions(movement.changes)
-    emit(hub.take(movement, in: cache, now: now))
+    access.apply(update.changes)
+    flows.apply(update.changes, in: cache.view)
+    updateExtensions(update.changes)
+    emit(hub.apply(update, in: cache, now: now))
     guard !waiting.isEmpty else { return }
     let reached = waiting.filter { $0.value <= cache.revision }.keys.sorted()
     for id in reached {
       waiting[id] = nil
-      lingering[id] = nil
+      waitDeadlines[id] = nil
       advance(id)
     }
   }
@@ -446,10 +450,11 @@ public struct APICore: Core, Sendable {
 extension APICore.Event {
   /// The loop has looked at its sockets before such an event. Others may follow at once from an
   /// effect, and one slice after the other would then be sent within one turn.
-  fileprivate var beginsTurn: Bool {
+  fileprivate var startsIteration: Bool {
     switch self {
     case .tick, .request, .store: true
-    case .start, .closed, .congested, .writable, .answered, .relayed, .turnedAway, .made, .stop:
+    case .start, .closed, .congested, .writable, .shellResponded, .relayed, .rejected,
+      .objectsDecoded, .stop:
       false
     }
   }

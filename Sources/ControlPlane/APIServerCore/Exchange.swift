@@ -27,11 +27,11 @@ public struct Exchange: Sendable {
   public var storeRevision: Int64?
   /// With `.refresh`: asked again once `storeRevision` is known, and the view is waited for to the
   /// end of that step only.
-  var isGlancing = false
+  var waitsBriefly = false
   /// Txns of this request that the store refused, because what they compare had changed.
-  public var refusals = 0
+  public var conflictCount = 0
   /// What the store or the shell answered last, for the handler that asked.
-  @IndirectOptional public var answer: Answer?
+  @IndirectOptional public var lastResult: CallResult?
   /// Texts of `Warning` header fields (RFC 7234 §5.5, code 299) of the answer, whatever it is.
   public var warnings: [String] = []
   /// Admission notes these for the audit log, by their keys.
@@ -39,7 +39,7 @@ public struct Exchange: Sendable {
   /// Webhooks have been asked so far. It is nil in a cluster without webhooks and policies.
   @IndirectOptional var admission: AdmissionProgress?
   /// What the shell was asked last; `answer` may be to it.
-  var asked: ShellRequest?
+  var pendingShellRequest: ShellRequest?
   /// Asks how the store is: that it refuses, or does not answer, is an answer too.
   var probesStore = false
   /// Where a deletion of a collection stands.
@@ -86,7 +86,7 @@ public struct Exchange: Sendable {
   public var info: RequestInfo { resolved ?? origin.info }
   public var arrived: Moment { origin.arrived }
 
-  public enum Answer: Hashable, Sendable {
+  public enum CallResult: Hashable, Sendable {
     case range(RangeResponse)
     /// The revision that was to be read is gone.
     case compacted
@@ -109,14 +109,16 @@ extension Exchange {
   }
 
   /// What the shell answered; nil where it was last asked something else, or has not answered.
-  func answer(to question: ShellRequest) -> ShellResponse? {
-    guard asked == question, case .shell(let answer)? = answer else { return nil }
-    return answer
+  func shellResponse(to shellRequest: ShellRequest) -> ShellResponse? {
+    guard pendingShellRequest == shellRequest, case .shell(let shellResponse)? = lastResult else {
+      return nil
+    }
+    return shellResponse
   }
 }
 
 /// What a handler wants done with an exchange.
-public indirect enum Verdict: Sendable {
+public indirect enum HandlerAction: Sendable {
   case respond(APIResponse)
   /// Asked again once `isFresh`.
   case refresh
@@ -125,12 +127,12 @@ public indirect enum Verdict: Sendable {
   case wait(revision: Int64)
   /// Asked again once the view has reached the revision, which the store may never have, or at the
   /// time.
-  case linger(revision: Int64, until: Instant)
-  case commit(Commit)
+  case waitUntil(revision: Int64, until: Instant)
+  case commit(PendingCommit)
   /// Asked again with the answer: what the view does not hold, such as an old revision.
   case read(RangeRequest)
   /// Asked again with the shell's answer.
-  case ask(ShellRequest)
+  case callShell(ShellRequest)
   /// The handler is asked again once the OIDC issuer has been asked for its keys.
   case awaitKeys
   /// The handler is asked again with this selection, after others have had their slices of time.
@@ -152,7 +154,7 @@ public indirect enum Verdict: Sendable {
 }
 
 /// One Txn on behalf of a request.
-public struct Commit: Sendable {
+public struct PendingCommit: Sendable {
   public var transaction: ObjectTransaction
   public var then: Continuation
   /// A key that bursts of such requests all write. They commit one at a time, because otherwise
@@ -163,7 +165,7 @@ public struct Commit: Sendable {
     /// With the Txn's revision, which is the resourceVersion of what it wrote.
     case respond(@Sendable (Int64) -> APIResponse)
     /// Asked again, with `.committed`, once the view has reached the Txn's revision.
-    case askAgain
+    case rerunHandler
   }
 
   public init(_ transaction: ObjectTransaction, then: Continuation) {
@@ -188,7 +190,7 @@ public enum ShellRequest: Equatable, Sendable {
   /// How much the nodes of these agents and their pods use.
   case usage([AgentRequest])
   /// These calls are made side by side, and answered together.
-  case call([OutsideCall])
+  case call([OutboundCall])
   /// These calls are made as the front proxy, and answered like those of `call`.
   case callExtensions([ExtensionCall])
   /// These agents are asked, and their answers come like those of `call`.
@@ -203,7 +205,7 @@ public enum ShellResponse: Hashable, Sendable {
   /// By node; those whose agent did not answer are missing.
   case usage([String: NodeUsage])
   /// There is one outcome for each call, in their order.
-  case called([OutsideCall.Outcome])
+  case called([OutboundCall.Outcome])
   case failed(String)
 }
 

@@ -5,7 +5,7 @@ import ReconcilerKit
 import Registry
 
 /// What a handler may read to decide.
-struct Serving: Sendable {
+struct ServerContext: Sendable {
   /// Every API object, up to `revision`.
   let view: ClusterView
   let revision: Int64
@@ -20,7 +20,7 @@ struct Serving: Sendable {
   let tokens: TokenCache
   /// This is nil for a server that knows no OIDC issuer.
   let issuerKeys: IssuerKeys?
-  let labels: LabelIndex
+  let labels: ObjectLabelIndex
   let extensions: ExtensionAPIs
   let unreadable: UnreadableKeys
 }
@@ -51,8 +51,8 @@ enum RequestHandling {
   /// Asked again and again until it responds, see `Exchange`. What it throws is answered, once the
   /// view is fresh.
   static func verdict(
-    _ exchange: inout Exchange, _ serving: Serving, _ context: inout PlanContext
-  ) throws(APIStatus) -> Verdict {
+    _ exchange: inout Exchange, _ serving: ServerContext, _ context: inout PlanContext
+  ) throws(APIStatus) -> HandlerAction {
     if exchange.info.resource == nil, exchange.info.target.path == DelegatedStep.path {
       return try DelegatedAdmission.verdict(&exchange, serving, &context)
     }
@@ -69,8 +69,8 @@ enum RequestHandling {
       if exchange.info.target.path == "/metrics" { return try metrics(exchange) }
       return try Documents.verdict(&exchange, serving)
     }
-    if GonePodSearch.serves(resource) {
-      return try GonePodSearch.verdict(exchange, resource, serving)
+    if DeletedPodSearch.serves(resource) {
+      return try DeletedPodSearch.verdict(exchange, resource, serving)
     }
     if let verdict = try serving.unreadable.verdict(exchange, serving) { return verdict }
     if resource.resource?.kind.isCustom != false,
@@ -99,16 +99,16 @@ enum RequestHandling {
     }
     switch exchange.info.verb {
     case .get where resource.plural == "pods" && resource.subresource == "log":
-      return try PodLogs.verdict(exchange, resource, serving)
+      return try PodLogHandler.verdict(exchange, resource, serving)
     case .get, .list:
       return resource.plural == "componentstatuses"
         ? try ComponentStatuses.verdict(&exchange, serving)
-        : try Reading.verdict(&exchange, serving)
-    case .watch: return try Reading.verdict(&exchange, serving)
+        : try ReadHandler.verdict(&exchange, serving)
+    case .watch: return try ReadHandler.verdict(&exchange, serving)
     case .create, .update, .patch, .delete, .deletecollection:
       return served.kind == .customResourceDefinition
-        ? try Writing.definitionVerdict(&exchange, serving, &context)
-        : try Writing.verdict(&exchange, serving, &context)
+        ? try WriteHandler.definitionVerdict(&exchange, serving, &context)
+        : try WriteHandler.verdict(&exchange, serving, &context)
     case .post, .put, .head, .options: throw .noSuchPath
     }
   }
@@ -124,10 +124,10 @@ enum RequestHandling {
   }
 
   /// The shell has them.
-  private static func metrics(_ exchange: Exchange) throws(APIStatus) -> Verdict {
+  private static func metrics(_ exchange: Exchange) throws(APIStatus) -> HandlerAction {
     guard exchange.info.verb == .get else { throw .noSuchPath }
-    switch exchange.answer(to: .metrics) {
-    case nil: return .ask(.metrics)
+    switch exchange.shellResponse(to: .metrics) {
+    case nil: return .callShell(.metrics)
     case .metrics(let page):
       return .respond(
         APIResponse(.ok, ["content-type": "text/plain; version=0.0.4; charset=utf-8"], body: page))

@@ -2,7 +2,7 @@ import Base
 import JSON
 import Objects
 
-extension Admission {
+extension BuiltInAdmission {
   /// Copies a new pod's AppArmor annotations to the containers that have no profile of their own.
   static func copyAppArmorAnnotations(of pod: inout JSONObject) {
     guard !pod.appArmorAnnotations.isEmpty, pod["spec"]?["os"]?["name"] != "windows" else { return }

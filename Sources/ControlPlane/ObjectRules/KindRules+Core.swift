@@ -22,11 +22,11 @@ extension KindRules {
 
   private static let network: [Kind: KindRules] = [
     .service: KindRules(
-      name: NameSyntax.labelComplaints, defaults: ServiceDefaults.apply,
+      name: NameSyntax.validateLabel, defaults: ServiceDefaults.apply,
       completion: ServiceDefaults.complete, beforeUpdate: ServiceDefaults.beforeUpdate,
       newStatus: emptyBalancer,
       content: { $0.service($1) }, update: { $0.serviceUpdate($1, replacing: $2) },
-      status: { $0.balancerStatus($1) }),
+      status: { $0.loadBalancerStatus($1) }),
     .endpoints: KindRules(
       defaults: { DefaultRows.endpoints.apply(to: &$0) }, content: { $0.endpoints($1) }),
     .endpointSlice: KindRules(
@@ -36,7 +36,7 @@ extension KindRules {
     .ingress: KindRules(
       countsGenerations: true, clusterAdmission: ClusterAdmission.defaultIngressClass,
       newStatus: emptyBalancer, content: { $0.ingress($1) }, newContent: { $0.newIngress($1) },
-      status: { $0.balancerStatus($1) }),
+      status: { $0.loadBalancerStatus($1) }),
     kind("ingressclasses"): KindRules(
       countsGenerations: true, defaults: { DefaultRows.ingressClass.apply(to: &$0) },
       content: { $0.ingressClass($1) }, update: { $0.ingressClassUpdate($1, replacing: $2) }),
@@ -44,7 +44,7 @@ extension KindRules {
       countsGenerations: true, defaults: ClusterDefaults.networkPolicy,
       content: { $0.networkPolicy($1) }),
     kind("ipaddresses"): KindRules(
-      name: AddressSyntax.complaints, defaults: ClusterDefaults.parentReference,
+      name: AddressSyntax.addressErrors, defaults: ClusterDefaults.parentReference,
       content: { $0.parentReference($1) },
       update: { $0.parentReferenceUpdate($1, replacing: $2) }),
     kind("servicecidrs"): KindRules(
@@ -56,17 +56,17 @@ extension KindRules {
 
   private static let rbac: [Kind: KindRules] = [
     .role: KindRules(
-      name: NameSyntax.pathSegmentComplaints, defaults: ClusterDefaults.role,
+      name: NameSyntax.validatePathSegment, defaults: ClusterDefaults.role,
       content: { $0.role($1, isNamespaced: true) }),
     .clusterRole: KindRules(
-      name: NameSyntax.pathSegmentComplaints, defaults: ClusterDefaults.role,
+      name: NameSyntax.validatePathSegment, defaults: ClusterDefaults.role,
       content: { $0.role($1, isNamespaced: false) }),
     .roleBinding: KindRules(
-      name: NameSyntax.pathSegmentComplaints, defaults: ClusterDefaults.roleBinding,
+      name: NameSyntax.validatePathSegment, defaults: ClusterDefaults.roleBinding,
       content: { $0.roleBinding($1, isNamespaced: true) },
       update: { $0.roleBindingUpdate($1, replacing: $2) }),
     .clusterRoleBinding: KindRules(
-      name: NameSyntax.pathSegmentComplaints, defaults: ClusterDefaults.roleBinding,
+      name: NameSyntax.validatePathSegment, defaults: ClusterDefaults.roleBinding,
       content: { $0.roleBinding($1, isNamespaced: false) },
       update: { $0.roleBindingUpdate($1, replacing: $2) }),
     .certificateSigningRequest: KindRules(
@@ -106,7 +106,7 @@ extension KindRules {
       update: { $0.customResourceUpdate($1, replacing: $2) },
       status: { $0.ifObject("acceptedNames", of: $1) { $0.definitionNames($1) } }),
     kind("apiservices"): KindRules(
-      name: NameSyntax.pathSegmentComplaints,
+      name: NameSyntax.validatePathSegment,
       defaults: { DefaultRows.apiService.apply(to: &$0) },
       newStatus: ClusterDefaults.apiServiceStatus, content: { $0.apiService($1) }),
     kind("flowschemas"): KindRules(
@@ -139,7 +139,7 @@ extension KindRules {
   ]
 
   private static func kind(_ plural: String) -> Kind {
-    guard let kind = Kind.kept(plural: plural) else { preconditionFailure("no kind \(plural)") }
+    guard let kind = Kind.stored(plural: plural) else { preconditionFailure("no kind \(plural)") }
     return kind
   }
 
@@ -156,7 +156,7 @@ extension KindRules {
 enum ClusterAdmission {
   /// DefaultIngressClass: the newest of those that are marked as the default.
   static func defaultIngressClass(_ ingress: inout JSONObject, in view: ClusterView) -> Rejection? {
-    guard let kind = Kind.kept(plural: "ingressclasses"),
+    guard let kind = Kind.stored(plural: "ingressclasses"),
       ingress["spec"]?["ingressClassName"]?.string == nil,
       ingress["metadata"]?["annotations"]?[Validator.ingressClassKey]?.string == nil
     else { return nil }

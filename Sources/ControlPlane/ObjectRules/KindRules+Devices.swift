@@ -7,7 +7,7 @@ extension KindRules {
   static let devices: [Kind: KindRules] = [
     .deviceClass: KindRules(countsGenerations: true, content: { $0.deviceClass($1) }),
     .resourceSlice: KindRules(
-      countsGenerations: true, completion: dateTaints,
+      countsGenerations: true, completion: setTaintTimes,
       content: { $0.resourceSlice($1) }, update: { $0.resourceSliceUpdate($1, replacing: $2) }),
     .resourceClaim: KindRules(
       defaults: { _ = claimDefaults(&$0) },
@@ -58,7 +58,7 @@ extension KindRules {
     """)
 
   /// Gives the taints of a new slice the time of its creation.
-  private static func dateTaints(_ object: inout JSONObject) {
+  private static func setTaintTimes(_ object: inout JSONObject) {
     var slice = ResourceV1.ResourceSlice(object)
     let (now, devices) = (slice.metadata.creationTimestamp, slice.spec.devices)
     guard devices.contains(where: { !$0.taints.isEmpty }) else { return }

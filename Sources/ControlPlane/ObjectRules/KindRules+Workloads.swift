@@ -17,8 +17,9 @@ extension KindRules {
   // MARK: - What runs
 
   private static let daemonSet = KindRules(
-    countsGenerations: true, defaults: Defaults.daemonSet, admission: Admission.newDaemonSet,
-    beforeUpdate: Admission.changedDaemonSet,
+    countsGenerations: true, defaults: Defaults.daemonSet,
+    admission: BuiltInAdmission.admitNewDaemonSet,
+    beforeUpdate: BuiltInAdmission.admitDaemonSetUpdate,
     newStatus: {
       $0["status"] = [
         "currentNumberScheduled": 0, "numberMisscheduled": 0, "desiredNumberScheduled": 0,
@@ -51,7 +52,8 @@ extension KindRules {
     update: { $0.controllerRevisionUpdate($1, replacing: $2) })
 
   private static let job = KindRules(
-    countsGenerations: true, defaults: Defaults.job, completion: Admission.newJob,
+    countsGenerations: true, defaults: Defaults.job,
+    completion: BuiltInAdmission.generateJobSelector,
     newStatus: { $0["status"] = .object(JSONObject()) },
     content: { $0.job($1) }, newContent: { $0.newJob($1) },
     update: { $0.jobUpdate($1, replacing: $2) },
@@ -86,14 +88,14 @@ extension KindRules {
 
   private static let persistentVolumeClaim = KindRules(
     defaults: Defaults.persistentVolumeClaim,
-    admission: { Admission.protect(&$0, by: "kubernetes.io/pvc-protection") },
-    clusterAdmission: Admission.defaultClass,
+    admission: { BuiltInAdmission.addProtectionFinalizer(&$0, by: "kubernetes.io/pvc-protection") },
+    clusterAdmission: BuiltInAdmission.setDefaultStorageClass,
     newStatus: { $0["status"] = ["phase": "Pending"] },
     content: { $0.persistentVolumeClaim($1) }, update: { $0.claimUpdate($1, replacing: $2) })
 
   private static let persistentVolume = KindRules(
     defaults: Defaults.persistentVolume,
-    admission: { Admission.protect(&$0, by: "kubernetes.io/pv-protection") },
+    admission: { BuiltInAdmission.addProtectionFinalizer(&$0, by: "kubernetes.io/pv-protection") },
     newStatus: { volume in
       volume["status"] = [
         "phase": "Pending",
@@ -107,7 +109,7 @@ extension KindRules {
     content: { $0.storageClass($1) }, update: { $0.storageClassUpdate($1, replacing: $2) })
 
   private static let volumeAttributesClass = KindRules(
-    admission: { Admission.protect(&$0, by: "kubernetes.io/vac-protection") },
+    admission: { BuiltInAdmission.addProtectionFinalizer(&$0, by: "kubernetes.io/vac-protection") },
     content: { $0.volumeAttributesClass($1) },
     update: { $0.volumeAttributesClassUpdate($1, replacing: $2) })
 

@@ -9,7 +9,7 @@ public struct KindRules: Sendable {
   /// `metadata.generation` counts the changes of its spec.
   public var countsGenerations = false
   /// What is wrong with a name.
-  var name: @Sendable (String) -> [String] = NameSyntax.subdomainComplaints
+  var name: @Sendable (String) -> [String] = NameSyntax.validateSubdomain
   /// Sets what is absent; the same object again gives the same.
   public var defaults: @Sendable (inout JSONObject) -> Void = { _ in }
   /// Admission of a new object: adds to it, or refuses it.
@@ -48,11 +48,12 @@ public struct KindRules: Sendable {
   private static let plain = KindRules(newStatus: { $0["status"] = nil })
 
   /// A kind has its row in one of the tables.
-  private static let table = own.merging(core) { row, _ in row }.merging(workloads) { row, _ in row
+  private static let table = primary.merging(core) { row, _ in row }.merging(workloads) { row, _ in
+    row
   }
   .merging(devices) { row, _ in row }
 
-  private static let own: [Kind: KindRules] = [
+  private static let primary: [Kind: KindRules] = [
     .pod: pod, .deployment: deployment, .replicaSet: replicaSet, .namespace: namespace,
     .node: node, .lease: KindRules(content: { $0.lease($1) }),
     .event: KindRules(
@@ -61,8 +62,8 @@ public struct KindRules: Sendable {
   ]
 
   private static let pod = KindRules(
-    countsGenerations: true, defaults: Defaults.pod, admission: Admission.newPod,
-    clusterAdmission: Admission.newPodInCluster,
+    countsGenerations: true, defaults: Defaults.pod, admission: BuiltInAdmission.admitNewPod,
+    clusterAdmission: BuiltInAdmission.admitNewPodWithView,
     newStatus: { $0["status"] = .object(PodDefaults.newStatus(of: $0)) },
     content: { $0.pod($1) },
     newContent: {
@@ -94,13 +95,14 @@ public struct KindRules: Sendable {
     })
 
   private static let namespace = KindRules(
-    name: NameSyntax.labelComplaints, defaults: Defaults.namespaceLabel,
-    admission: Admission.newNamespace,
+    name: NameSyntax.validateLabel, defaults: Defaults.namespaceLabel,
+    admission: BuiltInAdmission.admitNewNamespace,
     newStatus: { $0["status"] = ["phase": "Active"] }, newContent: { $0.namespaceFinalizers($1) })
 
   private static let node = KindRules(
     defaults: { Defaults.edit("spec", of: &$0, Defaults.nodeNetworks) },
-    admission: Admission.newNode, newStatus: Defaults.nodeStatus, content: { $0.node($1) },
+    admission: BuiltInAdmission.admitNewNode, newStatus: Defaults.nodeStatus,
+    content: { $0.node($1) },
     update: { $0.nodeUpdate($1, replacing: $2) },
     status: {
       $0.quantities("capacity", of: $1)

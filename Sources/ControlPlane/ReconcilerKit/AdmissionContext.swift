@@ -11,7 +11,7 @@ public struct AdmissionContext: Sendable {
   /// elsewhere.
   public var server: Server?
   /// The view holds every object of these kinds, so a policy with such params needs no API server.
-  public var heldKinds: Set<Kind> = []
+  public var cachedKinds: Set<Kind> = []
   /// Webhooks and policies are left out, because they have seen the request in another form, such
   /// as an Eviction for a deletion.
   public var isExempt = false
@@ -19,17 +19,17 @@ public struct AdmissionContext: Sendable {
   public var notes = AdmissionNotes()
 
   public struct Server: Sendable {
-    public var answers: WebhookResponses
+    public var responses: WebhookResponses
     public var authorizer: AuthorizerQuery.Authorizer
     /// This is the resource in the version that the client speaks.
     public var resource: Kind?
     /// These are the members of the client's CreateOptions, UpdateOptions or DeleteOptions.
     public var options: JSONObject?
     /// The client deletes a collection, and so has named no object.
-    public var isOfCollection = false
+    public var isDeleteCollection = false
 
-    public init(answers: WebhookResponses, authorizer: @escaping AuthorizerQuery.Authorizer) {
-      self.answers = answers
+    public init(responses: WebhookResponses, authorizer: @escaping AuthorizerQuery.Authorizer) {
+      self.responses = responses
       self.authorizer = authorizer
     }
   }

@@ -9,7 +9,7 @@ extension ClusterView {
   /// The revision must be above every revision of the view.
   public mutating func apply(
     _ transaction: ObjectTransaction, at revision: Int64
-  ) throws(Refusal) {
+  ) throws(CompareFailure) {
     for expectation in transaction.compares {
       let object = StoreKey(expectation.key).flatMap { self[$0] }
       let isMet =
@@ -17,7 +17,7 @@ extension ClusterView {
         case .modified(let revision): object?.modRevision ?? 0 == revision
         case .created(let revision): object?.createRevision ?? 0 == revision
         }
-      guard isMet else { throw Refusal(expectation: expectation) }
+      guard isMet else { throw CompareFailure(expectation: expectation) }
     }
     for write in transaction.writes {
       let created = self[write.key]?.createRevision ?? revision
@@ -37,8 +37,8 @@ extension ClusterView {
   }
 
   /// The compare that failed.
-  public struct Refusal: Error, Hashable, Sendable {
-    public let expectation: ObjectTransaction.Expectation
+  public struct CompareFailure: Error, Hashable, Sendable {
+    public let expectation: ObjectTransaction.Precondition
   }
 
   private static func decoded(_ value: Bytes) -> JSONObject? {

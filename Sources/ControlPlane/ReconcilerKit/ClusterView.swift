@@ -16,12 +16,12 @@ public struct ClusterView: Sendable {
   @Indirect public private(set) var types = APITypes()
   /// Every collection holds all changes up to this revision. What a component's informers say; a
   /// view made of objects is complete.
-  public var reached: Int64 = .max
+  public var syncedRevision: Int64 = .max
   /// By node: when this process saw its Lease renewed last.
-  private var renewals: [String: WallTime] = [:]
+  private var leaseRenewalTimes: [String: WallTime] = [:]
   /// The names of the Nodes that are silent as far as is known without a clock: their agent's
   /// heartbeat is gone, or their kubelet has been found silent.
-  public private(set) var silentNodes: Set<String> = []
+  public private(set) var unresponsiveNodes: Set<String> = []
   /// These are the webhooks and the policies among the objects, compiled.
   @Indirect public private(set) var admission = AdmissionRules()
   /// Keys that exist but whose values cannot be read, as objects without content. They appear in no
@@ -56,7 +56,7 @@ public struct ClusterView: Sendable {
 
   /// Returns all objects of a kind, or those in one namespace.
   public func objects(_ kind: Kind, in namespace: String? = nil) -> ArraySlice<StoredObject> {
-    visiting(slice(of: kind, in: namespace))
+    counted(slice(of: kind, in: namespace))
   }
 
   public func count(of kind: Kind, in namespace: String? = nil) -> Int {
@@ -73,8 +73,8 @@ public struct ClusterView: Sendable {
     guard hasLabelIndex(kind),
       let names = indexes.byLabel.candidates(for: selector, kind, in: namespace),
       names.count * 4 < all.count
-    else { return visiting(all).filter { selector.matches($0.meta.labels) } }
-    visit(names.count)
+    else { return counted(all).filter { selector.matches($0.meta.labels) } }
+    countVisits(names.count)
     return objects(kind, in: namespace, named: names).filter { selector.matches($0.meta.labels) }
   }
 
@@ -86,7 +86,7 @@ public struct ClusterView: Sendable {
       return objects(kind, in: namespace).filter { $0.selector.matches(labels) }
     }
     let (names, tested) = indexes.bySelector.names(selecting: labels, kind, in: namespace)
-    visit(tested)
+    countVisits(tested)
     return objects(kind, in: namespace, named: names)
   }
 
@@ -98,9 +98,9 @@ public struct ClusterView: Sendable {
   private func slice(of kind: Kind, in namespace: String?) -> ArraySlice<StoredObject> {
     guard let all = byCollection[kind.collection] else { return [] }
     guard let namespace else {
-      return kind.isCustom ? all.range(below: Collection.objects(kind).prefix) : all.items[...]
+      return kind.isCustom ? all.range(withPrefix: Collection.objects(kind).prefix) : all.items[...]
     }
-    return all.range(below: Bytes("/registry/\(kind.folder)/\(namespace)/"))
+    return all.range(withPrefix: Bytes("/registry/\(kind.directory)/\(namespace)/"))
   }
 
   private func hasLabelIndex(_ kind: Kind) -> Bool { isFullyIndexed && ObjectsByLabel.covers(kind) }
@@ -109,10 +109,10 @@ public struct ClusterView: Sendable {
     isFullyIndexed ? ObjectsBySelector.covers(kind) : kind == .podDisruptionBudget
   }
 
-  private func visit(_ count: Int) { visitCount?.with { $0 += count } }
+  private func countVisits(_ count: Int) { visitCount?.with { $0 += count } }
 
-  private func visiting(_ objects: ArraySlice<StoredObject>?) -> ArraySlice<StoredObject> {
-    visit(objects?.count ?? 0)
+  private func counted(_ objects: ArraySlice<StoredObject>?) -> ArraySlice<StoredObject> {
+    countVisits(objects?.count ?? 0)
     return objects ?? []
   }
 
@@ -123,9 +123,9 @@ public struct ClusterView: Sendable {
       let parts = byCollection.keys.filter { part in
         if case .objects = part { collection == .registry } else { part.isGroup }
       }
-      return visiting(parts.sorted().flatMap { byCollection[$0]?.items ?? [] }[...])
+      return counted(parts.sorted().flatMap { byCollection[$0]?.items ?? [] }[...])
     case .group, .nodes, .candidates, .allocations, .network:
-      return visiting(byCollection[collection]?.items[...])
+      return counted(byCollection[collection]?.items[...])
     }
   }
 
@@ -146,41 +146,41 @@ public struct ClusterView: Sendable {
 
   /// The API objects that name this uid among their owners.
   public func dependents(of uid: String) -> ArraySlice<StoredObject> {
-    visiting(indexes.byOwner[uid]?.items[...])
+    counted(indexes.byOwner[uid]?.items[...])
   }
 
   /// Returns the objects of a namespaced kind that a selector matches and no owner controls.
   public func uncontrolled(
     _ kind: Kind, in namespace: String, matching selector: LabelSelector
   ) -> [StoredObject] {
-    let prefix = Bytes("/registry/\(kind.folder)/\(namespace)/")
-    let all = indexes.uncontrolledByKind[kind]?.range(below: prefix) ?? []
+    let prefix = Bytes("/registry/\(kind.directory)/\(namespace)/")
+    let all = indexes.uncontrolledByKind[kind]?.range(withPrefix: prefix) ?? []
     // Most namespaces have few of them, and an owner may match many pods.
     guard all.count > 16, hasLabelIndex(kind) else {
-      return visiting(all).filter { selector.matches($0.meta.labels) }
+      return counted(all).filter { selector.matches($0.meta.labels) }
     }
     return objects(kind, in: namespace, matching: selector).filter { $0.meta.controller == nil }
   }
 
   /// The Pods that are bound to a node; for an empty name those that are bound to none.
   public func pods(onNode node: String) -> ArraySlice<StoredObject> {
-    visiting(indexes.podsByNode[node]?.items[...])
+    counted(indexes.podsByNode[node]?.items[...])
   }
 
   /// The Pods that the Job with this uid has still to look after. Those that have ended and are
   /// counted are left out, so that a Job's work does not grow with its past.
-  public func pods(attendedBy job: String) -> ArraySlice<StoredObject> {
-    visiting(indexes.podsByJob[job]?.items[...])
+  public func pods(trackedBy job: String) -> ArraySlice<StoredObject> {
+    counted(indexes.podsByJob[job]?.items[...])
   }
 
   /// Everything under `/nodes/<node>/`.
   public func entries(ofNode node: String) -> ArraySlice<StoredObject> {
-    visiting(indexes.entriesByNode[node]?.items[...])
+    counted(indexes.entriesByNode[node]?.items[...])
   }
 
   public func members(of group: ObjectGroup) -> ArraySlice<StoredObject> {
-    precondition(isFullyIndexed || group.isOfServices, "the view does not have this group")
-    return visiting(indexes.byGroup[group]?.items[...])
+    precondition(isFullyIndexed || group.isServiceGroup, "the view does not have this group")
+    return counted(indexes.byGroup[group]?.items[...])
   }
 
   /// Returns up to `limit` members of a group that match, and looks at no more than it must.
@@ -197,7 +197,7 @@ public struct ClusterView: Sendable {
   {
     precondition(isFullyIndexed, "the view does not have this group")
     let all = indexes.byGroup[group]?.items ?? []
-    visit(min(limit, all.count))
+    countVisits(min(limit, all.count))
     return (0..<min(limit, all.count)).map { all[(offset + $0) % all.count] }
   }
 
@@ -212,7 +212,7 @@ public struct ClusterView: Sendable {
     var found: [StoredObject] = []
     for object in objects {
       guard found.count < limit else { break }
-      visit(1)
+      countVisits(1)
       if matches(object) { found.append(object) }
     }
     return found
@@ -221,24 +221,24 @@ public struct ClusterView: Sendable {
   /// The Events about objects of this name, and perhaps a few more.
   public func events(about name: String, in namespace: String) -> ArraySlice<StoredObject> {
     let first = ObjectKey(.event, namespace: namespace, name: ObjectNames.eventPrefix(of: name))
-    return byCollection[.objects(.event)]?.range(below: StoreKey.object(first).bytes) ?? []
+    return byCollection[.objects(.event)]?.range(withPrefix: StoreKey.object(first).bytes) ?? []
   }
 
   /// The records of a Service's EndpointSlices.
   public func endpointsRecords(of service: ServiceName) -> ArraySlice<StoredObject> {
-    byCollection[.network]?.range(below: NetworkKey.endpoints(service, slice: "").bytes) ?? []
+    byCollection[.network]?.range(withPrefix: NetworkKey.endpoints(service, slice: "").bytes) ?? []
   }
 
   /// When the Lease of a node was renewed last: by the clock of whoever saw it, which needs not
   /// agree with the node's; by the Lease itself where nobody watched. Nil for a node without one.
-  public func renewal(ofNode node: String) -> WallTime? {
-    if let seen = renewals[node] { return seen }
-    let lease = self[ObjectKey(.lease, namespace: Self.nodeLeases, name: node)]
+  public func lastLeaseRenewal(ofNode node: String) -> WallTime? {
+    if let seen = leaseRenewalTimes[node] { return seen }
+    let lease = self[ObjectKey(.lease, namespace: Self.nodeLeaseNamespace, name: node)]
     return lease.flatMap { CoordinationV1.Lease($0).spec.renewTime }
   }
 
   /// The namespace in which every node has a Lease of its own name.
-  public static let nodeLeases = "kube-node-lease"
+  public static let nodeLeaseNamespace = "kube-node-lease"
 
   // MARK: - Following the store
 
@@ -247,14 +247,14 @@ public struct ClusterView: Sendable {
   public mutating func put(_ object: StoredObject, at time: WallTime? = nil) -> StoredObject? {
     let bytes = object.keyBytes
     let old = objects.updateValue(object, forKey: object.key)
-    if let time { noteRenewal(object, replacing: old, at: time) }
+    if let time { recordLeaseRenewal(object, replacing: old, at: time) }
     byCollection[object.key.collection, default: SortedObjects()].put(object)
     switch object.key {
     case .object(let key):
       putIntoIndexes(object, bytes, key, replacing: old)
       indexLabels(from: old, to: object, key)
-      admission.follow(key, object)
-      if key.kind == .customResourceDefinition { types.follow(key.name, object) }
+      admission.update(key, object)
+      if key.kind == .customResourceDefinition { types.update(key.name, object) }
     case .desiredPod(let node, _), .grant(let node, _), .actualPod(let node, _),
       .actualNode(let node), .actualProxy(let node), .actualBalancer(let node),
       .desiredIngress(let node, _), .actualIngress(let node), .heartbeat(let node),
@@ -263,27 +263,31 @@ public struct ClusterView: Sendable {
     case .candidate, .policy, .balancer, .allocation, .record, .drain: break
     }
     indexGroups(from: old, to: object)
-    noteSilence(after: object.key)
+    updateUnresponsiveNodes(after: object.key)
     return old
   }
 
   /// Every Lease of a node counts as renewed at `time`: who has not watched until now cannot blame
   /// a node for what it did not hear.
-  public mutating func restartRenewals(at time: WallTime) {
-    renewals = renewals.mapValues { _ in time }
+  public mutating func resetLeaseRenewals(at time: WallTime) {
+    leaseRenewalTimes = leaseRenewalTimes.mapValues { _ in time }
   }
 
-  private mutating func noteSilence(after change: StoreKey) {
+  private mutating func updateUnresponsiveNodes(after change: StoreKey) {
     let name: String
     switch change {
     case .heartbeat(let node), .actualNode(let node): name = node
     case .object(let key) where key.kind == .node: name = key.name
     default: return
     }
-    if isSilent(name) { silentNodes.insert(name) } else { silentNodes.remove(name) }
+    if isUnresponsive(name) {
+      unresponsiveNodes.insert(name)
+    } else {
+      unresponsiveNodes.remove(name)
+    }
   }
 
-  private func isSilent(_ name: String) -> Bool {
+  private func isUnresponsive(_ name: String) -> Bool {
     guard let node = self[ObjectKey(.node, name: name)], self[.heartbeat(name)] == nil else {
       return false
     }
@@ -291,46 +295,53 @@ public struct ClusterView: Sendable {
     return CoreV1.Node(node).status.conditions["Ready"]?.status == "Unknown"
   }
 
-  private mutating func noteRenewal(
+  private mutating func recordLeaseRenewal(
     _ object: StoredObject, replacing old: StoredObject?, at time: WallTime
   ) {
-    guard case .object(let key) = object.key, key.kind == .lease, key.namespace == Self.nodeLeases
+    guard case .object(let key) = object.key, key.kind == .lease,
+      key.namespace == Self.nodeLeaseNamespace
     else { return }
     let renewed = object.json["spec"]?["renewTime"]
-    if renewed != nil, renewed != old?.json["spec"]?["renewTime"] { renewals[key.name] = time }
+    if renewed != nil, renewed != old?.json["spec"]?["renewTime"] {
+      leaseRenewalTimes[key.name] = time
+    }
   }
 
   private mutating func putIntoIndexes(
     _ object: StoredObject, _ bytes: Bytes, _ key: ObjectKey, replacing old: StoredObject?
   ) {
-    let ties = object.ties
-    let before = old?.ties
-    if let before, indexes.byUID[before.uid] === old { indexes.byUID[before.uid] = nil }
-    if !ties.uid.isEmpty { indexes.byUID[ties.uid] = object }
-    if let owners = before?.owners, !owners.elementsEqual(ties.owners, by: { $0.uid == $1.uid }) {
+    let relations = object.indexFields
+    let oldRelations = old?.indexFields
+    if let oldRelations, indexes.byUID[oldRelations.uid] === old {
+      indexes.byUID[oldRelations.uid] = nil
+    }
+    if !relations.uid.isEmpty { indexes.byUID[relations.uid] = object }
+    if let owners = oldRelations?.owners,
+      !owners.elementsEqual(relations.owners, by: { $0.uid == $1.uid })
+    {
       for owner in owners { Self.remove(bytes, from: &indexes.byOwner, owner.uid) }
     }
-    for owner in ties.owners {
+    for owner in relations.owners {
       indexes.byOwner[owner.uid, default: SortedObjects()].put(object)
     }
     if key.kind.isNamespaced {
-      if !ties.isControlled {
+      if !relations.isControlled {
         indexes.uncontrolledByKind[key.kind, default: SortedObjects()].put(object)
-      } else if before?.isControlled == false {
+      } else if oldRelations?.isControlled == false {
         indexes.uncontrolledByKind[key.kind]?.remove(bytes)
       }
     }
     guard key.kind == .pod else { return }
-    if let job = before?.attendingJob, job != ties.attendingJob {
+    if let job = oldRelations?.trackingJob, job != relations.trackingJob {
       Self.remove(bytes, from: &indexes.podsByJob, job)
     }
-    if let job = ties.attendingJob {
+    if let job = relations.trackingJob {
       indexes.podsByJob[job, default: SortedObjects()].put(object)
     }
-    if let before, before.node != ties.node {
-      Self.remove(bytes, from: &indexes.podsByNode, before.node)
+    if let oldRelations, oldRelations.node != relations.node {
+      Self.remove(bytes, from: &indexes.podsByNode, oldRelations.node)
     }
-    indexes.podsByNode[ties.node, default: SortedObjects()].put(object)
+    indexes.podsByNode[relations.node, default: SortedObjects()].put(object)
   }
 
   private mutating func indexLabels(
@@ -361,17 +372,19 @@ public struct ClusterView: Sendable {
     switch key {
     case .object(let key):
       indexLabels(from: old, to: nil, key)
-      admission.follow(key, nil)
-      if key.kind == .customResourceDefinition { types.follow(key.name, nil) }
-      let ties = old.ties
-      if key.kind == .lease, key.namespace == Self.nodeLeases { renewals[key.name] = nil }
-      if key.kind.isNamespaced, !ties.isControlled {
+      admission.update(key, nil)
+      if key.kind == .customResourceDefinition { types.update(key.name, nil) }
+      let relations = old.indexFields
+      if key.kind == .lease, key.namespace == Self.nodeLeaseNamespace {
+        leaseRenewalTimes[key.name] = nil
+      }
+      if key.kind.isNamespaced, !relations.isControlled {
         indexes.uncontrolledByKind[key.kind]?.remove(bytes)
       }
-      if indexes.byUID[ties.uid] === old { indexes.byUID[ties.uid] = nil }
-      for owner in ties.owners { Self.remove(bytes, from: &indexes.byOwner, owner.uid) }
-      if let job = ties.attendingJob { Self.remove(bytes, from: &indexes.podsByJob, job) }
-      if key.kind == .pod { Self.remove(bytes, from: &indexes.podsByNode, ties.node) }
+      if indexes.byUID[relations.uid] === old { indexes.byUID[relations.uid] = nil }
+      for owner in relations.owners { Self.remove(bytes, from: &indexes.byOwner, owner.uid) }
+      if let job = relations.trackingJob { Self.remove(bytes, from: &indexes.podsByJob, job) }
+      if key.kind == .pod { Self.remove(bytes, from: &indexes.podsByNode, relations.node) }
     case .desiredPod(let node, _), .grant(let node, _), .actualPod(let node, _),
       .actualNode(let node), .actualProxy(let node), .actualBalancer(let node),
       .desiredIngress(let node, _), .actualIngress(let node), .heartbeat(let node),
@@ -380,7 +393,7 @@ public struct ClusterView: Sendable {
     case .candidate, .policy, .balancer, .allocation, .record, .drain: break
     }
     indexGroups(from: old, to: nil)
-    noteSilence(after: key)
+    updateUnresponsiveNodes(after: key)
     return old
   }
 

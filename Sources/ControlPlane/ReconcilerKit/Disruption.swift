@@ -13,7 +13,7 @@ public struct Disruption: Hashable, Sendable {
   }
 
   /// Writes the condition into a pod's status, in place of an earlier one.
-  public func mark(_ pod: inout JSONObject, at now: WallTime) {
+  public func setCondition(_ pod: inout JSONObject, at now: WallTime) {
     let condition: JSONValue = [
       "type": "DisruptionTarget", "status": "True", "lastProbeTime": nil,
       "lastTransitionTime": .string(now.rfc3339), "reason": .string(reason),

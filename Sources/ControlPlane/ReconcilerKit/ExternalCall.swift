@@ -11,7 +11,7 @@ public struct ExternalCall: Hashable, Sendable {
   public let arguments: [String]
   public let input: JSONValue
   /// The program is killed this long after the plan was made.
-  public let patience: Duration
+  public let timeout: Duration
 
   public enum Outcome: Hashable, Sendable {
     case done(output: Bytes)
@@ -19,10 +19,10 @@ public struct ExternalCall: Hashable, Sendable {
     case failed(reason: String)
   }
 
-  public init(program: String, arguments: [String], input: JSONValue, patience: Duration) {
+  public init(program: String, arguments: [String], input: JSONValue, timeout: Duration) {
     self.program = program
     self.arguments = arguments
     self.input = input
-    self.patience = patience
+    self.timeout = timeout
   }
 }

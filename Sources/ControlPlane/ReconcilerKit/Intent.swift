@@ -23,7 +23,7 @@ public enum Intent: Hashable, Sendable {
   case put(StoreKey, JSONObject, from: StoredObject?)
   /// Makes such a key exist, without a value. Nothing is compared, so steps that mark the
   /// same key do not refuse each other.
-  case mark(StoreKey)
+  case putMarker(StoreKey)
   /// Writes an encoded record under `/network/`; `from` is nil where it must not exist yet.
   case putRecord(NetworkKey, Bytes, from: StoredObject?)
   /// Removes a key that is not an API object, or whose value is unreadable.
@@ -36,7 +36,7 @@ public enum Intent: Hashable, Sendable {
     case .update(let old, _), .updateStatus(let old, _), .updateSubresource(let old, _, _),
       .bind(let old, _), .delete(let old, _):
       old.objectKey?.kind
-    case .put, .mark, .putRecord, .remove: nil
+    case .put, .putMarker, .putRecord, .remove: nil
     }
   }
 
@@ -56,13 +56,13 @@ public enum Intent: Hashable, Sendable {
 /// meta/v1 DeleteOptions.
 public struct DeleteOptions: Hashable, Sendable {
   /// Seconds from SIGTERM to SIGKILL for pods; nil takes the pod's own.
-  public var graceSeconds: Int64?
+  public var gracePeriodSeconds: Int64?
   /// Nil: as the object's finalizers say already, else in the background.
   public var propagation: Propagation?
   /// Becomes a pod's condition in the same write. Users cannot send it.
   public var disruption: Disruption?
   /// A reconciler's own finalizer, which goes in the same write. Users cannot ask for this.
-  public var droppedFinalizer: String?
+  public var finalizerToRemove: String?
 
   public enum Propagation: String, Sendable {
     /// Dependents go after the object.
@@ -73,8 +73,8 @@ public struct DeleteOptions: Hashable, Sendable {
     case orphan = "Orphan"
   }
 
-  public init(graceSeconds: Int64? = nil, propagation: Propagation? = nil) {
-    self.graceSeconds = graceSeconds
+  public init(gracePeriodSeconds: Int64? = nil, propagation: Propagation? = nil) {
+    self.gracePeriodSeconds = gracePeriodSeconds
     self.propagation = propagation
   }
 }

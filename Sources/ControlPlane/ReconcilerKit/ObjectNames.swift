@@ -22,8 +22,8 @@ public enum ObjectNames {
     let digits = Array((Hex.digits(high) + Hex.digits(low)).utf8)
     var text: [UInt8] = []
     text.reserveCapacity(36)
-    for (place, digit) in digits.enumerated() {
-      if [8, 12, 16, 20].contains(place) { text.append(UInt8(ascii: "-")) }
+    for (index, digit) in digits.enumerated() {
+      if [8, 12, 16, 20].contains(index) { text.append(UInt8(ascii: "-")) }
       text.append(digit)
     }
     return String(decoding: text, as: UTF8.self)

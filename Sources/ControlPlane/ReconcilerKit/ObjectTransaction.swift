@@ -6,12 +6,12 @@ import Schemas
 /// What the store is asked to do in one Txn, before a component adds its fence.
 public struct ObjectTransaction: Hashable, Sendable {
   /// All must hold; no two are alike.
-  public var compares: [Expectation]
+  public var compares: [Precondition]
   /// Empty where everything is as the step wants it: then nothing is to be sent.
   public var writes: [Write]
   /// The API objects among the writes, for who answers with them: as the writes leave them, and one
   /// that goes as it was at its end.
-  public private(set) var written: [Written] = []
+  public private(set) var writtenObjects: [WrittenObject] = []
   /// The writes that can be rebased. Each also has its entries in `compares` and `writes`.
   public var sharedUpdates: [SharedUpdate] = []
 
@@ -30,14 +30,14 @@ public struct ObjectTransaction: Hashable, Sendable {
     set { notes.auditAnnotations = newValue }
   }
 
-  public struct Written: Hashable, Sendable {
+  public struct WrittenObject: Hashable, Sendable {
     public let key: ObjectKey
     public let json: JSONObject
     /// The same as text.
     public let value: Bytes
   }
 
-  public struct Expectation: Hashable, Sendable {
+  public struct Precondition: Hashable, Sendable {
     public var key: Bytes
     public var revision: Revision
 
@@ -72,38 +72,39 @@ public struct ObjectTransaction: Hashable, Sendable {
     }
   }
 
-  public init(compares: [Expectation] = [], writes: [Write] = []) {
+  public init(compares: [Precondition] = [], writes: [Write] = []) {
     self.compares = compares
     self.writes = writes
   }
 
   /// Adds a compare unless it is there already.
-  public mutating func expect(_ expectation: Expectation) {
-    if !compares.contains(expectation) { compares.append(expectation) }
+  public mutating func addCompare(_ compare: Precondition) {
+    if !compares.contains(compare) { compares.append(compare) }
   }
 
   public mutating func put(_ key: ObjectKey, _ json: JSONObject) {
     let json = key.kind.custom?.stored(json) ?? json
-    let (store, value) = (StoreKey.object(key), json.bytes)
+    let (storeKey, value) = (StoreKey.object(key), json.bytes)
     // What happened is told for an hour after it was told last.
     writes.append(
-      key.kind == .event ? .putEvent(key: store, value: value) : .put(key: store, value: value))
-    written.append(Written(key: key, json: json, value: value))
+      key.kind == .event
+        ? .putEvent(key: storeKey, value: value) : .put(key: storeKey, value: value))
+    writtenObjects.append(WrittenObject(key: key, json: json, value: value))
   }
 
   /// Stores other content for an object that is put: what a webhook has converted it to.
-  public mutating func store(_ json: JSONObject, at key: ObjectKey) {
-    for place in writes.indices where writes[place].key == .object(key) {
-      writes[place] = .put(key: .object(key), value: json.bytes)
+  public mutating func replaceStoredValue(_ json: JSONObject, at key: ObjectKey) {
+    for index in writes.indices where writes[index].key == .object(key) {
+      writes[index] = .put(key: .object(key), value: json.bytes)
     }
   }
 
-  public mutating func remove(_ key: ObjectKey, last json: JSONObject) {
+  public mutating func remove(_ key: ObjectKey, finalState json: JSONObject) {
     writes.append(.delete(key: .object(key)))
-    written.append(Written(key: key, json: json, value: json.bytes))
+    writtenObjects.append(WrittenObject(key: key, json: json, value: json.bytes))
   }
 
-  public mutating func expect(_ key: StoreKey, modRevision: Int64) {
-    expect(Expectation(key: key.bytes, modRevision: modRevision))
+  public mutating func addCompare(_ key: StoreKey, modRevision: Int64) {
+    addCompare(Precondition(key: key.bytes, modRevision: modRevision))
   }
 }

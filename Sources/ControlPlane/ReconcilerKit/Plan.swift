@@ -7,14 +7,14 @@ public struct Plan: Equatable, Sendable {
   public var steps: [Step]
   public var order: Order
   /// Plan the key again after this time; nil where only a change can matter.
-  public var lookAgain: Duration?
+  public var requeueAfter: Duration?
   /// Plan the key again once every collection of the view has reached this revision: for decisions
   /// that rest on something not being there, such as the last of an owner's dependents.
-  public var awaits: Int64?
+  public var awaitedRevision: Int64?
   /// Plan the key again once this is answered, with the answer in `PlanContext.usage`.
-  public var asks: UsageRequest?
-  /// Plan the key again once this has run, with the outcome in `PlanContext.errandOutcome`.
-  public var errand: ExternalCall?
+  public var usageRequest: UsageRequest?
+  /// Plan the key again once this has run, with the outcome in `PlanContext.externalCallOutcome`.
+  public var externalCall: ExternalCall?
 
   public enum Order: Hashable, Sendable {
     /// A step waits until the one before it is committed.
@@ -23,10 +23,10 @@ public struct Plan: Equatable, Sendable {
     case independent
   }
 
-  public init(_ steps: [Step] = [], order: Order = .sequential, lookAgain: Duration? = nil) {
+  public init(_ steps: [Step] = [], order: Order = .sequential, requeueAfter: Duration? = nil) {
     self.steps = steps
     self.order = order
-    self.lookAgain = lookAgain
+    self.requeueAfter = requeueAfter
   }
 
   public static let nothing = Plan()
@@ -34,21 +34,21 @@ public struct Plan: Equatable, Sendable {
   /// Nothing to write before the view has reached a revision.
   public static func waiting(for revision: Int64) -> Plan {
     var plan = Plan()
-    plan.awaits = revision
+    plan.awaitedRevision = revision
     return plan
   }
 
   /// Nothing to write before it is known how much some pods use.
-  public static func asking(_ question: UsageRequest) -> Plan {
+  public static func requestingUsage(_ request: UsageRequest) -> Plan {
     var plan = Plan()
-    plan.asks = question
+    plan.usageRequest = request
     return plan
   }
 
   /// Nothing to write before an errand has run. A key has one errand under way at most.
-  public static func running(_ errand: ExternalCall) -> Plan {
+  public static func running(_ externalCall: ExternalCall) -> Plan {
     var plan = Plan()
-    plan.errand = errand
+    plan.externalCall = externalCall
     return plan
   }
 }
@@ -61,12 +61,12 @@ public struct Step: Hashable, Sendable {
   /// What else must still be so when the store applies the step, beside what the intents replace.
   public var guards: [Guard]
   /// Recorded in the same Txn, so that it is told exactly when the state changes.
-  @IndirectOptional public var event: EventNote?
+  @IndirectOptional public var event: PlannedEvent?
   /// An API server has made this of the intents about API objects, see `DelegatedStep`. Reconcilers
   /// leave it nil.
-  @IndirectOptional public var admitted: ObjectTransaction?
+  @IndirectOptional public var admittedTransaction: ObjectTransaction?
 
-  public init(_ intents: [Intent], guards: [Guard] = [], event: EventNote? = nil) {
+  public init(_ intents: [Intent], guards: [Guard] = [], event: PlannedEvent? = nil) {
     self.intents = intents
     self.guards = guards
     self.event = event
@@ -76,9 +76,9 @@ public struct Step: Hashable, Sendable {
 /// A key that must still be as the decision read it.
 public struct Guard: Hashable, Sendable {
   public let key: StoreKey
-  public let revision: ObjectTransaction.Expectation.Revision
+  public let revision: ObjectTransaction.Precondition.Revision
 
-  public init(key: StoreKey, revision: ObjectTransaction.Expectation.Revision) {
+  public init(key: StoreKey, revision: ObjectTransaction.Precondition.Revision) {
     self.key = key
     self.revision = revision
   }
@@ -102,7 +102,7 @@ public struct Guard: Hashable, Sendable {
 }
 
 /// What `kubectl describe` and `kubectl get events` tell of an object (core/v1 Event).
-public struct EventNote: Hashable, Sendable {
+public struct PlannedEvent: Hashable, Sendable {
   public var regarding: StoredObject
   public var type: EventType
   /// One word, CamelCase: `Scheduled`, `FailedScheduling`, `SuccessfulCreate`.

@@ -23,7 +23,7 @@ public enum PlantedBug: String, PlantableBug {
   /// A canary gets its pods without waiting for the weights of its Service.
   case podsBeforeWeights = "pods-before-weights"
   /// A StatefulSet starts a pod before its predecessor is ready.
-  case ordinalOutOfTurn = "ordinal-out-of-turn"
+  case ordinalOutOfOrder = "ordinal-out-of-turn"
   /// A DaemonSet replaces pods without regard to `maxUnavailable`.
   case daemonsReplacedAtOnce = "daemons-replaced-at-once"
   /// A Job does not count pending pods against its parallelism.

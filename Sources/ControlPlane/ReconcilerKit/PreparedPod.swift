@@ -4,24 +4,24 @@ import Objects
 /// A new pod after defaults, admission and validation. A controller's next pod usually differs from
 /// it only in its generated name, so the registry copies the result instead of repeating the work.
 public struct PreparedPod: Sendable {
-  private let sent: JSONObject
+  private let submitted: JSONObject
   private var prepared: JSONObject
 
-  public init(sent: JSONObject, prepared: JSONObject) {
-    (self.sent, self.prepared) = (sent, prepared)
+  public init(submitted: JSONObject, prepared: JSONObject) {
+    (self.submitted, self.prepared) = (submitted, prepared)
   }
 
   /// Returns the prepared form of another pod, still with this one's uid. Returns nil unless the
   /// other pod is a replica of this one.
   public mutating func replica(for pod: JSONObject) -> JSONObject? {
-    let (meta, own) = (CoreV1.Pod(pod).metadata, CoreV1.Pod(sent).metadata)
+    let (meta, own) = (CoreV1.Pod(pod).metadata, CoreV1.Pod(submitted).metadata)
     var renamed = pod
     renamed.edit("metadata") { $0["name"] = .string(own.name) }
     // Without a controller, each pod gets a token volume with a name of its own.
-    guard Self.differInSuffix(meta.name, own.name), renamed == sent,
+    guard Self.differInSuffix(meta.name, own.name), renamed == submitted,
       meta.ownerReferences.contains(where: { $0.controller == true })
     else { return nil }
-    keepTexts()
+    cacheEncodings()
     var replica = prepared
     replica.edit("metadata") { $0["name"] = .string(meta.name) }
     return replica
@@ -40,7 +40,7 @@ public struct PreparedPod: Sendable {
   }
 
   /// Encodes the large parts once for all replicas.
-  private mutating func keepTexts() {
+  private mutating func cacheEncodings() {
     prepared.edit("spec") { $0 = $0.withText }
     prepared.edit("metadata") { meta in
       guard let entries = meta["managedFields"]?.array else { return }

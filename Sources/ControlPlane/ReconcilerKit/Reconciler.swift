@@ -23,19 +23,19 @@ public protocol Reconciler: Sendable {
   var collections: [Collection] { get }
   /// The keys to plan after an object came, changed or went. `new` is nil for one that went; both
   /// views of the object are given, because either may name whom it concerns. `view` is after it.
-  func keys(
+  func affectedKeys(
     old: StoredObject?, new: StoredObject?, in view: ClusterView
   ) -> [WorkKey]
   /// Returns the keys to plan while an object is unreadable. Most reconcilers have none.
-  func keys(unreadable key: ObjectKey, in view: ClusterView) -> [WorkKey]
+  func affectedKeys(unreadable key: ObjectKey, in view: ClusterView) -> [WorkKey]
   /// Returns an index for a host that will show it every change of `collections` from now on, and
   /// hand it in as `PlanContext.index`. Most reconcilers have none.
-  func index(of view: ClusterView) -> (any ViewIndex)?
+  func makeIndex(of view: ClusterView) -> (any ViewIndex)?
   /// What to write so that `key` is as it should be; `.nothing` where it is.
   func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan
   /// What to write when the registry refused a step of the key's plan: so that users see why
   /// nothing comes of it. The key is planned again after a while.
-  func explain(
+  func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan
 }
@@ -48,12 +48,12 @@ extension Reconciler {
 
   public var fieldManager: String { "kube-controller-manager" }
 
-  public func keys(unreadable key: ObjectKey, in view: ClusterView) -> [WorkKey] { [] }
+  public func affectedKeys(unreadable key: ObjectKey, in view: ClusterView) -> [WorkKey] { [] }
 
-  public func index(of view: ClusterView) -> (any ViewIndex)? { nil }
+  public func makeIndex(of view: ClusterView) -> (any ViewIndex)? { nil }
 
   /// Most have nowhere to say it.
-  public func explain(
+  public func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan { .nothing }
 }
@@ -83,19 +83,19 @@ public struct PlanContext: Sendable {
   public var random: PRNG
   /// Whose fields what is written becomes; nil: nobody keeps account of it.
   @IndirectOptional public var manager: FieldManager?
-  /// The answer to the key's last `Plan.asks`. It is handed in until a plan has been carried out.
+  /// The answer to the key's last `Plan.usageRequest`. It is handed in until a plan has been carried out.
   @IndirectOptional public var usage: UsageResponse?
-  /// The outcome of the key's last `Plan.errand`, which is handed in for just as long.
-  @IndirectOptional public var errandOutcome: ExternalCall.Outcome?
+  /// The outcome of the key's last `Plan.externalCall`, which is handed in for just as long.
+  @IndirectOptional public var externalCallOutcome: ExternalCall.Outcome?
   /// A plan may leave a value here for the next plan of its key. It is kept only if the plan is
   /// carried out, and it is lost with the lead, so a reconciler must be safe without it.
-  public var memory: (any Sendable)?
+  public var savedState: (any Sendable)?
   /// The reconciler's index, if its host keeps one. It is kept whatever becomes of the plan.
   public var index: (any ViewIndex)?
   /// The registry shows this to webhooks and policies.
   @Indirect public var admission = AdmissionContext()
   /// The registry keeps the last pod that it has created for this plan.
-  @IndirectOptional public var lastPod: PreparedPod?
+  @IndirectOptional public var lastPreparedPod: PreparedPod?
   public var plantedBug: PlantedBug?
 
   public init(now: WallTime, random: PRNG) {

@@ -31,7 +31,7 @@ public indirect enum Rejection: Error, Hashable, Sendable {
 }
 
 extension Rejection {
-  public static let modified = """
+  public static let modifiedMessage = """
     the object has been modified; please apply your changes to the latest version and try again
     """
 
@@ -72,9 +72,9 @@ extension Rejection {
     case .badRequest(let text), .failed(let text): return text
     case .denied(let denial): return denial.message
     case .awaitsWebhooks(let calls):
-      return "no response yet from \(calls.map(\.occasion.webhook).joined(separator: ", "))"
+      return "no response yet from \(calls.map(\.invocation.webhook).joined(separator: ", "))"
     case .awaitsConversion(let call): return "not yet converted to \(call.version.apiVersion)"
-    case .needsAPIServer(let what): return "only an API server can evaluate \(what)"
+    case .needsAPIServer(let subject): return "only an API server can evaluate \(subject)"
     case .forbidden(let kind, let name, let reason):
       return "\(Self.resource(kind)) \"\(name)\" is forbidden: \(reason)"
     case .namespaceTerminating(let kind, let name, let namespace):

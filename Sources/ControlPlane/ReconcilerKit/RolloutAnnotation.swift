@@ -8,7 +8,7 @@ public enum RolloutAnnotation: String, CaseIterable, Sendable {
   case canarySeconds = "keelson.dev/canary-seconds"
 
   /// Returns how to fix an invalid or misplaced annotation, or nil if it is valid.
-  public func advice(on value: String, in kind: Kind) -> String? {
+  public func validationMessage(on value: String, in kind: Kind) -> String? {
     guard kind == .deployment else { return "set it in the top-level metadata of a Deployment" }
     if self == .canarySeconds {
       return Int64(value) ?? -1 >= 0 ? nil : "the value must be a non-negative integer"

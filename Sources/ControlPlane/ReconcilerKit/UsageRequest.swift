@@ -18,7 +18,7 @@ public struct UsageRequest: Hashable, Sendable {
 
 /// The answer to a `UsageRequest`.
 public struct UsageResponse: Hashable, Sendable {
-  public let question: UsageRequest
+  public let request: UsageRequest
   public let outcome: Outcome
   public let received: WallTime
 
@@ -30,8 +30,8 @@ public struct UsageResponse: Hashable, Sendable {
     case failed(reason: String)
   }
 
-  public init(to question: UsageRequest, _ outcome: Outcome, received: WallTime) {
-    self.question = question
+  public init(to request: UsageRequest, _ outcome: Outcome, received: WallTime) {
+    self.request = request
     self.outcome = outcome
     self.received = received
   }

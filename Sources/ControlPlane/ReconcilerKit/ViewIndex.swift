@@ -6,5 +6,5 @@ public import Objects
 /// An index only saves work. A plan that is made with a new one must be just as right.
 public protocol ViewIndex: Sendable {
   /// Takes note of an object that came, changed or went. The view has the change already.
-  mutating func follow(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+  mutating func update(old: StoredObject?, new: StoredObject?, in view: ClusterView)
 }

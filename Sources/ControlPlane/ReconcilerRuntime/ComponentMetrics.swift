@@ -8,38 +8,38 @@ import Synchronization
 /// (component-base metrics/prometheus/workqueue, leaderelection).
 public final class ComponentMetrics: Sendable {
   private let registry = MetricsRegistry()
-  private let latest: Mutex<Latest>
+  private let latest: Mutex<Snapshot>
   let stepSeconds: Histogram
 
-  private struct Latest: Sendable {
+  private struct Snapshot: Sendable {
     var status: ComponentStatus
     var now = Instant(nanoseconds: 0)
   }
 
   public init(_ status: ComponentStatus) {
-    latest = Mutex(Latest(status: status))
+    latest = Mutex(Snapshot(status: status))
     stepSeconds = registry.histogram(
       "keelson_component_step_seconds", help: "Duration of one event loop iteration, in seconds.")
     registry.addProcessMetrics()
-    addStore()
-    for (place, reconciler) in status.reconcilers.enumerated() {
-      addQueue(place, reconciler)
-      addCommits(place, reconciler.name)
+    addStoreMetrics()
+    for (index, reconciler) in status.reconcilers.enumerated() {
+      addQueueMetrics(index, reconciler)
+      addCommitMetrics(index, reconciler.name)
     }
-    for (place, informer) in status.informers.enumerated() {
-      addInformer(place, informer.collection.prefix.text)
+    for (index, informer) in status.informers.enumerated() {
+      addInformerMetrics(index, informer.collection.prefix.text)
     }
   }
 
   /// Any thread.
-  public func page(_ status: ComponentStatus, now: Instant) -> String {
-    latest.withLock { $0 = Latest(status: status, now: now) }
+  public func render(_ status: ComponentStatus, now: Instant) -> String {
+    latest.withLock { $0 = Snapshot(status: status, now: now) }
     return registry.render()
   }
 
-  private func read(_ value: (Latest) -> Double) -> Double { latest.withLock { value($0) } }
+  private func read(_ value: (Snapshot) -> Double) -> Double { latest.withLock { value($0) } }
 
-  private func addStore() {
+  private func addStoreMetrics() {
     registry.computedGauge(
       "keelson_store_revision", help: "Latest revision seen in a response from the store."
     ) { [unowned self] in read { Double($0.status.storeRevision) } }
@@ -53,33 +53,33 @@ public final class ComponentMetrics: Sendable {
     ) { [unowned self] in read { Double($0.status.quarantinedKeys) } }
   }
 
-  private func addQueue(_ place: Int, _ reconciler: ReconcilerStatus) {
+  private func addQueueMetrics(_ index: Int, _ reconciler: ReconcilerStatus) {
     let labels: MetricsRegistry.Labels = ["name": reconciler.name]
     registry.computedGauge(
       "workqueue_depth", help: "Current depth of workqueue", labels: labels
-    ) { [unowned self] in read { Double($0.status.reconcilers[place].depth) } }
+    ) { [unowned self] in read { Double($0.status.reconcilers[index].queueDepth) } }
     registry.computedCounter(
       "workqueue_adds_total", help: "Total number of adds handled by workqueue", labels: labels
-    ) { [unowned self] in read { Double($0.status.reconcilers[place].tally.adds) } }
+    ) { [unowned self] in read { Double($0.status.reconcilers[index].counters.adds) } }
     registry.computedCounter(
       "workqueue_retries_total", help: "Total number of retries handled by workqueue",
       labels: labels
-    ) { [unowned self] in read { Double($0.status.reconcilers[place].tally.retries) } }
+    ) { [unowned self] in read { Double($0.status.reconcilers[index].counters.retries) } }
     registry.computedGauge(
       "keelson_reconciler_acting",
       help: "1 if this replica of the reconciler is active, 0 if it is on standby", labels: labels
-    ) { [unowned self] in read { $0.status.reconcilers[place].isActing ? 1 : 0 } }
+    ) { [unowned self] in read { $0.status.reconcilers[index].isActive ? 1 : 0 } }
     guard reconciler.electsLeader else { return }
     registry.computedGauge(
       "leader_election_master_status",
       help: "Gauge of if the reporting system is master of the relevant lease, "
         + "0 indicates backup, 1 indicates master.", labels: labels
-    ) { [unowned self] in read { $0.status.reconcilers[place].isLeading ? 1 : 0 } }
+    ) { [unowned self] in read { $0.status.reconcilers[index].isLeading ? 1 : 0 } }
   }
 
-  private func addCommits(_ place: Int, _ name: String) {
-    typealias Tally = ReconcilerStatus.Tally
-    let counters: [(name: String, help: String, value: @Sendable (Tally) -> UInt64)] = [
+  private func addCommitMetrics(_ index: Int, _ name: String) {
+    typealias Counters = ReconcilerStatus.Counters
+    let counters: [(name: String, help: String, value: @Sendable (Counters) -> UInt64)] = [
       ("keelson_plans_total", "Number of reconciliations", { $0.plans }),
       ("keelson_commits_total", "Transactions committed by the store", { $0.commits }),
       (
@@ -88,11 +88,11 @@ public final class ComponentMetrics: Sendable {
       ),
       (
         "keelson_commit_fence_refusals_total", "Transactions rejected after leadership was lost",
-        { $0.fenceRefusals }
+        { $0.fenceFailures }
       ),
       (
         "keelson_commit_refusals_total", "Transactions that the store rejected with an error",
-        { $0.refusals }
+        { $0.storeErrors }
       ),
       (
         "keelson_commit_unknown_outcomes_total",
@@ -104,25 +104,25 @@ public final class ComponentMetrics: Sendable {
     for counter in counters {
       registry.computedCounter(counter.name, help: counter.help, labels: ["name": name]) {
         [unowned self] in
-        read { Double(counter.value($0.status.reconcilers[place].tally)) }
+        read { Double(counter.value($0.status.reconcilers[index].counters)) }
       }
     }
   }
 
-  private func addInformer(_ place: Int, _ collection: String) {
+  private func addInformerMetrics(_ index: Int, _ collection: String) {
     let labels: MetricsRegistry.Labels = ["collection": collection]
     registry.computedGauge(
       "keelson_informer_revision", help: "Store revision up to which the informer is synced",
       labels: labels
-    ) { [unowned self] in read { Double($0.status.informers[place].revision) } }
+    ) { [unowned self] in read { Double($0.status.informers[index].revision) } }
     registry.computedGauge(
       "keelson_informer_lag_revisions",
       help: "Latest store revision known to this process minus the revision of this informer",
       labels: labels
     ) { [unowned self] in
       read { latest in
-        let informer = latest.status.informers[place]
-        return informer.isFollowed ? Double(latest.status.storeRevision - informer.revision) : 0
+        let informer = latest.status.informers[index]
+        return informer.isWatched ? Double(latest.status.storeRevision - informer.revision) : 0
       }
     }
     registry.computedGauge(
@@ -130,16 +130,16 @@ public final class ComponentMetrics: Sendable {
       labels: labels
     ) { [unowned self] in
       read { latest in
-        guard let heard = latest.status.informers[place].lastHeard else { return .nan }
-        return Double((latest.now - heard).nanoseconds) / 1e9
+        guard let lastMessage = latest.status.informers[index].lastMessageTime else { return .nan }
+        return Double((latest.now - lastMessage).nanoseconds) / 1e9
       }
     }
     registry.computedGauge(
       "keelson_informer_objects", help: "Number of objects in the informer's cache", labels: labels
-    ) { [unowned self] in read { Double($0.status.informers[place].objects) } }
+    ) { [unowned self] in read { Double($0.status.informers[index].objects) } }
     registry.computedCounter(
       "keelson_informer_lists_total", help: "Full list requests, including the one at startup",
       labels: labels
-    ) { [unowned self] in read { Double($0.status.informers[place].lists) } }
+    ) { [unowned self] in read { Double($0.status.informers[index].lists) } }
   }
 }

@@ -15,7 +15,7 @@ public final class ComponentProcess {
   private let leaseFile: LeaseFile?
   private let usage: UsageClient?
   private let delegation: DelegationClient?
-  private let runErrand: RunExternalCall
+  private let runExternalCall: RunExternalCall
   private var onStopped: (() -> Void)?
   public let metrics: ComponentMetrics
 
@@ -30,15 +30,15 @@ public final class ComponentProcess {
   public init(
     _ configuration: ControlComponent.Configuration, client: StoreClient, loop: EventLoop,
     logger: Logger, leaseFile: LeaseFile? = nil, usage: UsageClient? = nil,
-    delegation: DelegationClient? = nil, runErrand: @escaping RunExternalCall
+    delegation: DelegationClient? = nil, runExternalCall: @escaping RunExternalCall
   ) {
     self.logger = logger
     self.leaseFile = leaseFile
     self.usage = usage
-    self.runErrand = runErrand
+    self.runExternalCall = runExternalCall
     self.delegation = delegation
     var configuration = configuration
-    configuration.formerLease = leaseFile?.former
+    configuration.previousLease = leaseFile?.previousLease
     let crashContext = CrashContext()
     configuration.crashContext = crashContext
     crashContext.reportCrashes(appendingTo: leaseFile?.crashLog.path)
@@ -55,45 +55,45 @@ public final class ComponentProcess {
     let host = CoreHost(ControlComponent(configuration), on: loop)
     self.host = host
     metrics = ComponentMetrics(host.core.status)
-    caller = StoreCaller(client: client, logger: logger) { host.take(.store($0)) }
+    caller = StoreCaller(client: client, logger: logger) { host.enqueue(.store($0)) }
     host.onStep = { [stepSeconds = metrics.stepSeconds] in stepSeconds.observe($0) }
-    host.carryOut { [weak self] in self?.perform($0) }
+    host.setEffectHandler { [weak self] in self?.perform($0) }
   }
 
   public var status: ComponentStatus { host.core.status }
 
   /// The page for Prometheus, of this moment.
-  public var metricsPage: String { metrics.page(status, now: Machine.now()) }
+  public var metricsPage: String { metrics.render(status, now: Machine.now()) }
 
   /// The reasons for which the component is not ready.
-  public var obstacles: [String] {
-    let unlisted = status.informers.filter { !$0.isReady }
-    return unlisted.map { "the informer for \($0.collection.prefix.text) has not synced yet" }
+  public var notReadyReasons: [String] {
+    let unsynced = status.informers.filter { !$0.isReady }
+    return unsynced.map { "the informer for \($0.collection.prefix.text) has not synced yet" }
   }
 
   /// Begins to list, to stand for election and to act.
   public func start() {
-    host.take(.start)
+    host.enqueue(.start)
   }
 
   /// Withdraws the candidates; then nothing is asked of the store any more and `body` runs, at the
   /// latest after a request's timeout.
   public func stop(then body: @escaping () -> Void) {
     onStopped = body
-    host.take(.stop)
+    host.enqueue(.stop)
   }
 
   private func perform(_ effect: ControlComponent.Effect) {
     switch effect {
     case .store(let effect): caller.perform(effect)
     case .saveLease(let lease): save(lease: lease)
-    case .askUsage(let ticket, let question): ask(question, ticket)
-    case .runErrand(let ticket, let errand):
-      runErrand(errand) { [host] in host.take(.errandEnded(ticket, $0)) }
+    case .requestUsage(let ticket, let request): requestUsage(request, ticket)
+    case .runExternalCall(let ticket, let call):
+      runExternalCall(call) { [host] in host.enqueue(.externalCallFinished(ticket, $0)) }
     case .delegate(let ticket, let step): delegate(step, ticket)
     case .wake(let due): host.wake(at: due)
-    case .note(let note):
-      logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
+    case .note(let entry):
+      logger.log(entry.isWarning ? .warn : .info, entry.text, pairs: entry.fields)
     case .stopped:
       host.close()
       caller.close()
@@ -103,25 +103,25 @@ public final class ComponentProcess {
     }
   }
 
-  private func ask(_ question: UsageRequest, _ ticket: PlanTicket) {
+  private func requestUsage(_ request: UsageRequest, _ ticket: PlanTicket) {
     guard let usage else {
       let reason = "no API server is configured; start the controller manager with --master"
-      return host.take(.usage(ticket, .failed(reason: reason)))
+      return host.enqueue(.usage(ticket, .failed(reason: reason)))
     }
-    usage.ask(question) { [host] in host.take(.usage(ticket, $0)) }
+    usage.fetchUsage(request) { [host] in host.enqueue(.usage(ticket, $0)) }
   }
 
   private func delegate(_ step: DelegatedStep, _ ticket: DelegationTicket) {
     guard let delegation else {
       let reason = "a webhook or an admission policy requires an API server; set --master"
-      return host.take(.admitted(ticket, .rejected(.failed(reason))))
+      return host.enqueue(.admitted(ticket, .rejected(.failed(reason))))
     }
-    delegation.ask(step) { [host] in host.take(.admitted(ticket, $0)) }
+    delegation.admit(step) { [host] in host.enqueue(.admitted(ticket, $0)) }
   }
 
   private func save(lease: Int64) {
     do throws(Errno) {
-      try leaseFile?.remember(lease)
+      try leaseFile?.save(lease)
     } catch {
       logger.warn(
         "failed to save the leader election lease ID; "

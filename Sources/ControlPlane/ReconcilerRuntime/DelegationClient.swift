@@ -24,7 +24,7 @@ public final class DelegationClient {
 
   /// `completion` runs once, never within this call. A server that fails passes the step on to the
   /// next one, which is safe because none of them writes.
-  public func ask(_ step: DelegatedStep, completion: @escaping (DelegatedStep.Outcome) -> Void) {
+  public func admit(_ step: DelegatedStep, completion: @escaping (DelegatedStep.Outcome) -> Void) {
     var request = HTTPClient.Request("POST", DelegatedStep.path)
     request.fields = ["content-type": "application/json", "user-agent": "keelson"]
     request.body = step.body

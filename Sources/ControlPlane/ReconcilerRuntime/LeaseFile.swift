@@ -9,7 +9,7 @@ public import Linux
 public final class LeaseFile {
   private let file: FileDescriptor
   /// What the last holder left; nil for none.
-  public let former: Int64?
+  public let previousLease: Int64?
   /// The crash log of the processes that hold this file.
   let crashLog: CrashLog
 
@@ -18,7 +18,7 @@ public final class LeaseFile {
     let file = try Files.open(path, [.read, .write, .create], mode: 0o600)
     guard try file.tryLock() else { return nil }
     // Positive numbers of 63 bits, as the store gives them.
-    former = try Int64(file.read(Self.digits, at: 0).text, radix: 16)
+    previousLease = try Int64(file.read(Self.digits, at: 0).text, radix: 16)
     self.file = file
     crashLog = CrashLog(path: path + ".crashes")
   }
@@ -26,7 +26,7 @@ public final class LeaseFile {
   private static let digits = 16
 
   /// The file need not outlive the host: its leases do not.
-  func remember(_ lease: Int64) throws(Errno) {
+  func save(_ lease: Int64) throws(Errno) {
     let text = String(lease, radix: 16)
     // Always as long as before: no half of it can be read.
     let padding = String(repeating: "0", count: max(0, Self.digits - text.utf8.count))

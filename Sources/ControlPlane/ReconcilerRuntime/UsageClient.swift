@@ -25,22 +25,22 @@ public final class UsageClient {
   }
 
   /// `completion` runs once, never within this call.
-  func ask(_ question: UsageRequest, completion: @escaping (UsageResponse.Outcome) -> Void) {
-    waiting.append((question, completion))
+  func fetchUsage(_ query: UsageRequest, completion: @escaping (UsageResponse.Outcome) -> Void) {
+    waiting.append((query, completion))
     sendNext()
   }
 
   private func sendNext() {
-    guard let client = idle.last, let (question, completion) = waiting.popFirst() else { return }
+    guard let client = idle.last, let (query, completion) = waiting.popFirst() else { return }
     idle.removeLast()
     let usage =
-      "/apis/metrics.k8s.io/v1beta1/namespaces/\(question.namespace)/pods"
-      + "?labelSelector=\(PercentEncoding.encoded(question.selector.description))"
-    fetch(([usage] + question.paths)[...], by: client, into: [:]) { [self] documents in
+      "/apis/metrics.k8s.io/v1beta1/namespaces/\(query.namespace)/pods"
+      + "?labelSelector=\(PercentEncoding.encoded(query.selector.description))"
+    fetch(([usage] + query.paths)[...], by: client, into: [:]) { [self] documents in
       idle.append(client)
       sendNext()
       let list = documents[usage]
-      guard list?["items"]?.array != nil || !question.paths.isEmpty else {
+      guard list?["items"]?.array != nil || !query.paths.isEmpty else {
         return completion(.failed(reason: list?["message"]?.string ?? "the response has no items"))
       }
       completion(

@@ -22,13 +22,13 @@ public struct ReconcilerStatus: Equatable, Sendable {
   /// Leads its election; false for one that elects nobody.
   public var isLeading: Bool
   /// Plans and writes.
-  public var isActing: Bool
+  public var isActive: Bool
   /// Keys that wait to be planned.
-  public var depth: Int
-  public var tally: Tally
+  public var queueDepth: Int
+  public var counters: Counters
 
   /// What happened since the start.
-  public struct Tally: Equatable, Sendable {
+  public struct Counters: Equatable, Sendable {
     /// Keys queued.
     public var adds: UInt64 = 0
     /// Plans that failed and are tried again later.
@@ -39,9 +39,9 @@ public struct ReconcilerStatus: Equatable, Sendable {
     /// Txns refused because something compared had changed.
     public var conflicts: UInt64 = 0
     /// Txns refused because another leads, or nobody.
-    public var fenceRefusals: UInt64 = 0
+    public var fenceFailures: UInt64 = 0
     /// Txns that the store refused with a status, such as no space.
-    public var refusals: UInt64 = 0
+    public var storeErrors: UInt64 = 0
     /// Txns whose outcome nobody knows.
     public var unknownOutcomes: UInt64 = 0
     /// Steps that the registry refused: admission, validation.
@@ -52,15 +52,15 @@ public struct ReconcilerStatus: Equatable, Sendable {
 public struct InformerStatus: Equatable, Sendable {
   public var collection: Collection
   /// False while a cold standby leaves the collection out.
-  public var isFollowed: Bool
-  public var isListed: Bool
+  public var isWatched: Bool
+  public var hasSynced: Bool
   /// Everything up to it is in the view.
   public var revision: Int64
   /// When the store last said anything of the collection.
-  public var lastHeard: Instant?
+  public var lastMessageTime: Instant?
   /// Full lists since the start: one, and one for each compaction that was met.
   public var lists: UInt64
   public var objects: Int
 
-  public var isReady: Bool { isListed || !isFollowed }
+  public var isReady: Bool { hasSynced || !isWatched }
 }

@@ -6,16 +6,16 @@ import ReconcilerKit
 import Registry
 
 /// A transaction under way.
-struct Commit: Hashable, Sendable {
+struct InFlightCommit: Hashable, Sendable {
   let reconciler: Int
   let term: UInt64
   let key: WorkKey
   /// What it compares of the election; nil without a leader.
   let fence: Fence?
   /// By operation: the informer of what it writes, where one follows it.
-  let written: [Int?]
+  let writtenInformers: [Int?]
   /// The keys that it compares.
-  let compared: [Bytes]
+  let comparedKeys: [Bytes]
   let ticket: WritePipeline.Ticket
   let sentAt: Instant
 }
@@ -29,7 +29,7 @@ struct Fence: Hashable, Sendable {
 /// Plans, and their way into the store.
 extension ControlComponent {
   /// Etcd's bounds of one request (server/embed: max-txn-ops, max-request-bytes).
-  enum Bounds {
+  enum Limits {
     static let operationsMax = 128
     static let requestBytesMax = 1_572_864
     /// Limits the plans in one step, so that renewals and responses do not wait.
@@ -57,22 +57,22 @@ extension ControlComponent {
   }
 
   mutating func runPlans() {
-    var left = Bounds.plansPerStepMax
-    for index in hosted.indices {
-      let unsent = hosted[index].takeUnsent()
+    var remaining = Limits.plansPerStepMax
+    for index in runners.indices {
+      let unsent = runners[index].drainUnsent()
       guard !unsent.isEmpty else { continue }
       for key in unsent { send(index, key) }
-      hosted[index].unsent = unsent.filter { hosted[index][run: $0]?.steps.isEmpty == false }
+      runners[index].unsent = unsent.filter { runners[index][run: $0]?.steps.isEmpty == false }
     }
     // The reconcilers take turns, and each round is completed, so that none waits for another.
     var isIdle = false
-    while left > 0 && !isIdle {
+    while remaining > 0 && !isIdle {
       isIdle = true
-      for index in hosted.indices {
-        guard let key = hosted[index].takeKey(commitsMax: configuration.commitsMax) else {
+      for index in runners.indices {
+        guard let key = runners[index].dequeueKey(commitsMax: configuration.commitsMax) else {
           continue
         }
-        left -= 1 + plan(index, key) / Bounds.writesPerPlan
+        remaining -= 1 + plan(index, key) / Limits.writesPerPlan
         isIdle = false
       }
     }
@@ -81,55 +81,55 @@ extension ControlComponent {
   /// Plans a key, starts to send the plan, and returns its number of writes.
   private mutating func plan(_ index: Int, _ key: WorkKey) -> Int {
     var context = PlanContext(now: now.wall, random: random.fork())
-    context.manager = hosted[index].fieldManager
-    if let recollection = hosted[index].recollections[key] {
-      context.memory = recollection.memory
-      context.usage = recollection.answer
-      context.errandOutcome = recollection.errandOutcome
+    context.manager = runners[index].fieldManager
+    if let keyState = runners[index].keyStates[key] {
+      context.savedState = keyState.savedState
+      context.usage = keyState.usageResponse
+      context.externalCallOutcome = keyState.externalCallOutcome
     }
     context.plantedBug = configuration.plantedBug
-    view.reached = hosted[index].informers.map { informers[$0].revision }.min() ?? 0
+    view.syncedRevision = runners[index].informers.map { informers[$0].revision }.min() ?? 0
     // The index is moved, so that the plan changes it in place.
-    context.index = hosted[index].viewIndex.take()
+    context.index = runners[index].viewIndex.take()
     visitCount.with { $0 = 0 }
     let plan = reconcile(index, key, context: &context)
-    hosted[index].viewIndex = context.index.take()
-    hosted[index].tally.plans += 1
-    if let question = plan.asks { ask(question, for: key, of: index) }
-    if let errand = plan.errand { begin(errand, for: key, of: index) }
+    runners[index].viewIndex = context.index.take()
+    runners[index].counters.plans += 1
+    if let usageRequest = plan.usageRequest { requestUsage(usageRequest, for: key, of: index) }
+    if let externalCall = plan.externalCall { startExternalCall(externalCall, for: key, of: index) }
     var run = PlanRun(plan, context: context)
-    run.pause = Bounds.pause(afterVisiting: visitCount.with { $0 })
-    if let awaited = plan.awaits, awaited > view.reached {
-      run.isPlannedAgain = true
-      for informer in hosted[index].informers where informers[informer].revision < awaited {
-        run.need(informer, awaited)
-        want(informer, awaited)
+    run.pause = Limits.pause(afterVisiting: visitCount.with { $0 })
+    if let awaited = plan.awaitedRevision, awaited > view.syncedRevision {
+      run.shouldRequeue = true
+      for informer in runners[index].informers where informers[informer].revision < awaited {
+        run.awaitRevision(informer, awaited)
+        requestCatchUp(informer, awaited)
       }
     }
-    hosted[index][run: key] = run
+    runners[index][run: key] = run
     send(index, key)
-    if hosted[index][run: key]?.steps.isEmpty == false { hosted[index].unsent.append(key) }
+    if runners[index][run: key]?.steps.isEmpty == false { runners[index].unsent.append(key) }
     return plan.steps.count
   }
 
   private mutating func reconcile(_ index: Int, _ key: WorkKey, context: inout PlanContext) -> Plan
   {
-    if isQuarantined(key, in: index) { return Plan(lookAgain: Quarantine.retryDelay) }
+    if isQuarantined(key, in: index) { return Plan(requeueAfter: Quarantine.retryDelay) }
     // The reconciler would clean up as if the object had been deleted.
     if case .key(let key) = key, view.isUnreadable(key) { return .nothing }
     beginProcessing(key, in: index)
-    return hosted[index].reconciler.reconcile(key, in: view, context: &context)
+    return runners[index].reconciler.reconcile(key, in: view, context: &context)
   }
 
   /// Sends what may be sent of a plan; ends it where nothing is left.
   private mutating func send(_ index: Int, _ key: WorkKey) {
-    while hosted[index].inFlight < configuration.commitsMax, var run = hosted[index][run: key],
+    while runners[index].inFlight < configuration.commitsMax, var run = runners[index][run: key],
       run.maySend, let step = run.steps.first
     {
       var lease: Int64 = 0
       if step.event != nil {
-        guard let ready = eventLease.use(now: now.instant) else { return needEventLease() }
-        lease = ready
+        guard let leaseID = eventLease.use(now: now.instant) else { return requestEventLease() }
+        lease = leaseID
       }
       run.steps.removeFirst()
       if case .bind(let pod, _)? = step.intents.first {
@@ -138,54 +138,54 @@ extension ControlComponent {
         beginProcessing(key, in: index)
       }
       do throws(Rejection) {
-        let transaction = try lower(step, &run, of: index)
-        hosted[index][run: key] = run
+        let transaction = try buildTransaction(step, &run, of: index)
+        runners[index][run: key] = run
         if !transaction.writes.isEmpty { commit(index, key, transaction, eventLease: lease) }
       } catch {
         if case .needsAPIServer = error {
-          hosted[index][run: key] = run
+          runners[index][run: key] = run
           delegate(step, for: key, of: index)
         } else {
           reject(error, in: &run, of: index)
-          hosted[index][run: key] = run
+          runners[index][run: key] = run
         }
       }
     }
-    if explainRejection(index, key) { return send(index, key) }
+    if reportRejection(index, key) { return send(index, key) }
     finishIfDone(index, key)
   }
 
   mutating func reject(_ rejection: Rejection, in run: inout PlanRun, of index: Int) {
-    hosted[index].tally.rejections += 1
+    runners[index].counters.rejections += 1
     // One of many alike is enough for people to read.
     if !run.hasFailed {
-      note("write rejected", [["reconciler", hosted[index].name], ["reason", "\(rejection)"]])
+      log("write rejected", [["reconciler", runners[index].name], ["reason", "\(rejection)"]])
     }
     run.fail(with: rejection)
   }
 
   /// Asks the reconciler what to write about a step that was refused; false where there is nothing.
-  private mutating func explainRejection(_ index: Int, _ key: WorkKey) -> Bool {
-    guard var run = hosted[index][run: key], let rejection = run.takeRejection() else {
+  private mutating func reportRejection(_ index: Int, _ key: WorkKey) -> Bool {
+    guard var run = runners[index][run: key], let rejection = run.nextUnreportedRejection() else {
       return false
     }
-    view.reached = hosted[index].informers.map { informers[$0].revision }.min() ?? 0
+    view.syncedRevision = runners[index].informers.map { informers[$0].revision }.min() ?? 0
     beginProcessing(key, in: index)
-    let plan = hosted[index].reconciler.explain(
+    let plan = runners[index].reconciler.reportRejection(
       rejection, of: key, in: view, context: &run.context)
-    run.explain(with: plan)
-    hosted[index][run: key] = run
-    if !plan.steps.isEmpty { hosted[index].unsent.append(key) }
+    run.reportRejection(with: plan)
+    runners[index][run: key] = run
+    if !plan.steps.isEmpty { runners[index].unsent.append(key) }
     return !plan.steps.isEmpty
   }
 
-  private func lower(
+  private func buildTransaction(
     _ step: Step, _ run: inout PlanRun, of index: Int
   ) throws(Rejection) -> ObjectTransaction {
-    let registry = hosted[index].registry
+    let registry = runners[index].registry
     // Nobody reads a reconciler's warnings, and a long plan would gather them.
     run.context.admission = AdmissionContext()
-    run.context.admission.heldKinds = view.paramKinds.filter { kind in
+    run.context.admission.cachedKinds = view.paramKinds.filter { kind in
       informerOfCollection[.objects(kind)].map { informers[$0].isListed } ?? false
     }
     var transaction = try registry.transaction(for: step, in: view, context: &run.context)
@@ -207,31 +207,31 @@ extension ControlComponent {
     var request = request(index, transaction, fence: fence, eventLease: eventLease)
     let operations = max(request.compare.count, request.success.count)
     let bytes = request.encodedLength
-    guard operations <= Bounds.operationsMax, bytes <= Bounds.requestBytesMax else {
-      note(
+    guard operations <= Limits.operationsMax, bytes <= Limits.requestBytesMax else {
+      log(
         "write too large for one transaction",
         [
-          ["reconciler", hosted[index].name], ["operations", "\(operations)"],
+          ["reconciler", runners[index].name], ["operations", "\(operations)"],
           ["bytes", "\(bytes)"],
         ])
       if case .key(let key) = key, let object = view.source(of: key) {
         warn(
           about: object, "TransactionTooLarge",
-          "The \(hosted[index].name) reconciler needs over \(Bounds.operationsMax) operations or "
-            + "\(Bounds.requestBytesMax) bytes in one transaction. Split the object or make it smaller."
+          "The \(runners[index].name) reconciler needs over \(Limits.operationsMax) operations or "
+            + "\(Limits.requestBytesMax) bytes in one transaction. Split the object or make it smaller."
         )
       }
-      hosted[index].tally.rejections += 1
-      hosted[index][run: key]?.fail()
+      runners[index].counters.rejections += 1
+      runners[index][run: key]?.fail()
       return
     }
-    hosted[index].inFlight += 1
-    hosted[index][run: key]?.inFlight += 1
+    runners[index].inFlight += 1
+    runners[index][run: key]?.inFlight += 1
     let ticket = pipeline.rebase(&request, of: transaction, in: view)
-    let commit = Commit(
-      reconciler: index, term: hosted[index].term, key: key, fence: fence,
-      written: transaction.writes.map { informerOfCollection[$0.key.collection] },
-      compared: transaction.compares.map(\.key), ticket: ticket, sentAt: now.instant)
+    let commit = InFlightCommit(
+      reconciler: index, term: runners[index].term, key: key, fence: fence,
+      writtenInformers: transaction.writes.map { informerOfCollection[$0.key.collection] },
+      comparedKeys: transaction.compares.map(\.key), ticket: ticket, sentAt: now.instant)
     call(.txn(request), for: .commit(commit))
   }
 
@@ -240,19 +240,19 @@ extension ControlComponent {
   ) -> TxnRequest {
     var request = TxnRequest()
     if let fence {
-      request.compare = compares(of: fence, hosted[index].name)
-      request.failure = [ElectionKeys(hosted[index].name).readCandidates]
+      request.compare = compares(of: fence, runners[index].name)
+      request.failure = [ElectionKeys(runners[index].name).readCandidates]
     }
     let plain = transaction.request(eventLease: eventLease)
     request.compare += plain.compare
     request.success = plain.success
-    request.client = hosted[index].client
+    request.client = runners[index].client
     return request
   }
 
   private func fence(of index: Int) -> Fence? {
-    guard let candidacy = hosted[index].candidacy else { return nil }
-    guard let created = candidacy.fence, let lease = session.id else {
+    guard let election = runners[index].election else { return nil }
+    guard let created = election.fence, let lease = session.id else {
       preconditionFailure("who writes leads")
     }
     return Fence(lease: lease, created: created)
@@ -267,113 +267,116 @@ extension ControlComponent {
 
   // MARK: - Answers
 
-  mutating func committed(_ commit: Commit, _ answer: StoreResult) {
-    pipeline.complete(commit.ticket, with: answer)
+  mutating func handleCommitResult(_ commit: InFlightCommit, _ result: StoreResult) {
+    pipeline.complete(commit.ticket, with: result)
     let index = commit.reconciler
-    let isFenced = isRefusedByFence(commit, answer)
-    count(answer, isFenced: isFenced, for: index)
+    let isFenced = isRejectedByFence(commit, result)
+    updateCounters(result, isFenced: isFenced, for: index)
     // What an earlier term sent is settled by its fence.
-    guard commit.term == hosted[index].term, var run = hosted[index][run: commit.key] else {
+    guard commit.term == runners[index].term, var run = runners[index][run: commit.key] else {
       return
     }
-    hosted[index].inFlight -= 1
+    runners[index].inFlight -= 1
     run.inFlight -= 1
-    switch answer {
+    switch result {
     case .txn(let response) where response.succeeded:
-      noteWrites(commit, response, in: &run)
-      if hosted[index].reconciler.batchesChanges {
-        let pause = Bounds.pause(
-          afterWriteOf: now.instant - commit.sentAt, activeKeys: hosted[index].queue.count)
+      awaitWrites(commit, response, in: &run)
+      if runners[index].reconciler.batchesChanges {
+        let pause = Limits.pause(
+          afterWriteOf: now.instant - commit.sentAt, activeKeys: runners[index].queue.count)
         run.pause = max(run.pause, pause)
       }
     case .txn(let response):
-      if isFenced, let fence = commit.fence { return fenceLost(index, created: fence.created) }
+      if isFenced, let fence = commit.fence {
+        return handleFenceFailure(index, created: fence.created)
+      }
       if isStandby { lastStandbyConflict = now.instant }
       run.fail()
       // A conflict on a shared key says nothing about this plan, so it does not back off.
-      if commit.ticket.isShared { run.isPlannedAgain = true }
+      if commit.ticket.isShared { run.shouldRequeue = true }
       // Planned again with what the store has now.
       let revision = response.header?.revision ?? 0
       for informer in informers.indices where informers[informer].revision < revision {
         let prefix = informers[informer].prefix
-        guard commit.compared.contains(where: { $0.hasPrefix(prefix) }) else { continue }
-        run.need(informer, revision)
-        want(informer, revision)
+        guard commit.comparedKeys.contains(where: { $0.hasPrefix(prefix) }) else { continue }
+        run.awaitRevision(informer, revision)
+        requestCatchUp(informer, revision)
       }
-    case .refused(let status):
+    case .rejected(let status):
       if status == .leaseNotFound { eventLease.lost() }
-      note(
+      log(
         "transaction rejected by the store",
-        [["reconciler", hosted[index].name], ["status", status.text]])
-      run.giveUp()
+        [["reconciler", runners[index].name], ["status", status.text]])
+      run.abort()
     case .unknown, .range, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
-      if let fence = commit.fence { return giveUp(index, created: fence.created) }
-      run.giveUp()
+      if let fence = commit.fence { return stepDown(index, created: fence.created) }
+      run.abort()
     }
-    hosted[index][run: commit.key] = run
+    runners[index][run: commit.key] = run
     send(index, commit.key)
   }
 
-  private mutating func count(_ answer: StoreResult, isFenced: Bool, for index: Int) {
-    switch answer {
-    case .txn(let response) where response.succeeded: hosted[index].tally.commits += 1
-    case .txn where isFenced: hosted[index].tally.fenceRefusals += 1
-    case .txn: hosted[index].tally.conflicts += 1
-    case .refused: hosted[index].tally.refusals += 1
+  private mutating func updateCounters(_ result: StoreResult, isFenced: Bool, for index: Int) {
+    switch result {
+    case .txn(let response) where response.succeeded: runners[index].counters.commits += 1
+    case .txn where isFenced: runners[index].counters.fenceFailures += 1
+    case .txn: runners[index].counters.conflicts += 1
+    case .rejected: runners[index].counters.storeErrors += 1
     case .unknown, .range, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
-      hosted[index].tally.unknownOutcomes += 1
+      runners[index].counters.unknownOutcomes += 1
     }
   }
 
-  private func isRefusedByFence(_ commit: Commit, _ answer: StoreResult) -> Bool {
-    guard case .txn(let response) = answer, !response.succeeded, let fence = commit.fence else {
+  private func isRejectedByFence(_ commit: InFlightCommit, _ result: StoreResult) -> Bool {
+    guard case .txn(let response) = result, !response.succeeded, let fence = commit.fence else {
       return false
     }
-    let election = ElectionKeys(hosted[commit.reconciler].name)
+    let election = ElectionKeys(runners[commit.reconciler].name)
     return !election.fenceHeld(in: response, lease: fence.lease, created: fence.created)
   }
 
   /// The key is planned again only when the informers have seen these writes.
-  private func noteWrites(_ commit: Commit, _ response: TxnResponse, in run: inout PlanRun) {
+  private func awaitWrites(_ commit: InFlightCommit, _ response: TxnResponse, in run: inout PlanRun)
+  {
     if configuration.plantedBug.is(.planBeforeOwnCommit) { return }
     let revision = response.header?.revision ?? 0
-    for (place, informer) in commit.written.enumerated() {
+    for (position, informer) in commit.writtenInformers.enumerated() {
       guard let informer, informers[informer].revision < revision else { continue }
       // A deletion that found nothing brings no event.
-      if place < response.responses.count,
-        case .deleteRange(let deletion)? = response.responses[place].response,
+      if position < response.responses.count,
+        case .deleteRange(let deletion)? = response.responses[position].response,
         deletion.deleted == 0
       {
         continue
       }
-      run.need(informer, revision)
+      run.awaitRevision(informer, revision)
     }
   }
 
   private mutating func finishIfDone(_ index: Int, _ key: WorkKey) {
-    guard let run = hosted[index][run: key], run.isFinished else { return }
+    guard let run = runners[index][run: key], run.isFinished else { return }
     beginProcessing(key, in: index)
-    hosted[index][run: key] = nil
-    if !run.hasFailed { hosted[index].remember(run.context, for: key) }
+    runners[index][run: key] = nil
+    if !run.hasFailed { runners[index].saveState(run.context, for: key) }
     // By now an informer may be there.
-    let needs = run.needs.filter { informers[$0.informer].revision < $0.revision }
-    if run.isPlannedAgain { hosted[index].queue.add(key) }
-    hosted[index].queue.finish(
-      key, run.hasFailed ? .failed : .done(lookAgain: run.lookAgain), needs: needs,
+    let needs = run.awaitedRevisions.filter { informers[$0.informer].revision < $0.revision }
+    if run.shouldRequeue { runners[index].queue.add(key) }
+    runners[index].queue.finish(
+      key, run.hasFailed ? .failed : .done(requeueAfter: run.requeueAfter), requirements: needs,
       pause: run.pause,
       now: now.instant, random: &random)
   }
 
   // MARK: - Events' lease
 
-  mutating func needEventLease() {
+  mutating func requestEventLease() {
     needsEventLease = true
-    if let grant = eventLease.callDue(now: now.instant) { call(grant, for: .eventLease) }
+    if let grant = eventLease.grantRequest(now: now.instant) { call(grant, for: .eventLease) }
   }
 
-  mutating func eventLeaseGranted(_ answer: StoreResult) {
-    guard case .leaseGrant(let response) = answer, response.id != 0 else {
-      return eventLease.notGranted(now: now.instant, random: &random)
+  mutating func handleEventLeaseGrant(_ result: StoreResult) {
+    guard case .leaseGrant(let response) = result, response.id != 0 else {
+      return eventLease.grantFailed(now: now.instant, random: &random)
     }
     eventLease.granted(response.id, now: now.instant)
     needsEventLease = false

@@ -55,14 +55,14 @@ extension ControlComponent {
       var json = JSONObject()
       json["failure"] = .string("the node's status report is invalid: \(reason)")
       if view[key]?.json != json {
-        note("ignoring an invalid status report from a node", fields)
+        log("ignoring an invalid status report from a node", fields)
         warn(
           about: ObjectKey(.node, name: node), "InvalidNodeReport",
           "Ignoring the invalid status report in store key \(value.key.text): \(reason)")
       }
       return StoredObject(value, at: key, json: json)
     }
-    note("unreadable key in the store", fields)
+    log("unreadable key in the store", fields)
     let empty = StoredObject(value, at: key, json: JSONObject())
     // Reconcilers derive these keys from API objects, and so overwrite them.
     if case .desiredPod = key { return empty }

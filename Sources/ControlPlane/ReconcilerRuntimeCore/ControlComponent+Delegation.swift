@@ -13,31 +13,33 @@ public struct DelegationTicket: Hashable, Sendable {
 /// it. It comes back as the plan's next step, and is then committed like any other.
 extension ControlComponent {
   mutating func delegate(_ step: Step, for key: WorkKey, of index: Int) {
-    hosted[index].inFlight += 1
-    hosted[index][run: key]?.inFlight += 1
-    let ticket = DelegationTicket(reconciler: index, term: hosted[index].term, key: key, step: step)
+    runners[index].inFlight += 1
+    runners[index][run: key]?.inFlight += 1
+    let ticket = DelegationTicket(
+      reconciler: index, term: runners[index].term, key: key, step: step)
     let delegated = DelegatedStep(
-      step, of: hosted[index].registry, manager: hosted[index][run: key]?.context.manager)
+      step, of: runners[index].registry, manager: runners[index][run: key]?.context.manager)
     emit(.delegate(ticket, delegated))
   }
 
-  mutating func answered(_ ticket: DelegationTicket, _ outcome: DelegatedStep.Outcome) {
+  mutating func handleAdmissionResult(_ ticket: DelegationTicket, _ outcome: DelegatedStep.Outcome)
+  {
     let (index, key) = (ticket.reconciler, ticket.key)
-    guard ticket.term == hosted[index].term, var run = hosted[index][run: key] else { return }
-    hosted[index].inFlight -= 1
+    guard ticket.term == runners[index].term, var run = runners[index][run: key] else { return }
+    runners[index].inFlight -= 1
     run.inFlight -= 1
     switch outcome {
     case .admitted(let transaction):
       var step = ticket.step
-      step.admitted = transaction
+      step.admittedTransaction = transaction
       run.steps.insert(step, at: run.steps.startIndex)
     case .outdated:
-      hosted[index].tally.conflicts += 1
+      runners[index].counters.conflicts += 1
       run.fail()
     case .rejected(let rejection): reject(rejection, in: &run, of: index)
     }
-    hosted[index][run: key] = run
+    runners[index][run: key] = run
     // The end of this step of the component sends what is left, or ends the plan.
-    if !hosted[index].unsent.contains(key) { hosted[index].unsent.append(key) }
+    if !runners[index].unsent.contains(key) { runners[index].unsent.append(key) }
   }
 }

@@ -7,7 +7,7 @@ import ReconcilerKit
 /// The lease of the process and the candidates under it.
 extension ControlComponent {
   mutating func runElectionTimers() {
-    guard hosted.contains(where: \.electsLeader) else { return }
+    guard runners.contains(where: \.electsLeader) else { return }
     if let due = session.callDue(now: now.instant) {
       switch due {
       case .leaseKeepAlive(let id): call(due, for: .leaseKeepAlive(id))
@@ -15,42 +15,42 @@ extension ControlComponent {
       case .range, .txn, .leaseRevoke: preconditionFailure("a lease is granted and renewed")
       }
     }
-    for index in hosted.indices {
-      guard let at = hosted[index].candidacy?.nextDue, at <= now.instant else { continue }
-      switch hosted[index].candidacy {
+    for index in runners.indices {
+      guard let at = runners[index].election?.nextDeadline, at <= now.instant else { continue }
+      switch runners[index].election {
       case .waiting: campaign(index)
-      case .reading(let created, _): readFreshness(index, created: created)
+      case .reading(let created, _): readStoreRevision(index, created: created)
       case .resigning(let created, _): resign(index, created: created)
-      case .campaigning, .standing, .catchingUp, .acting, nil: break
+      case .campaigning, .standby, .catchingUp, .active, nil: break
       }
     }
   }
 
   // MARK: - Lease
 
-  mutating func sessionGranted(_ answer: StoreResult) {
-    guard case .leaseGrant(let response) = answer, response.id != 0 else {
+  mutating func handleSessionGrant(_ result: StoreResult) {
+    guard case .leaseGrant(let response) = result, response.id != 0 else {
       session.notGranted(now: now.instant, random: &random)
       return
     }
     session.granted(response.id, now: now.instant)
     emit(.saveLease(response.id))
-    for index in hosted.indices where hosted[index].electsLeader { campaign(index) }
+    for index in runners.indices where runners[index].electsLeader { campaign(index) }
   }
 
-  mutating func sessionRenewed(_ lease: Int64, _ answer: StoreResult) {
-    var left: Int64?
-    if case .leaseKeepAlive(let seconds) = answer { left = seconds }
-    if answer == .refused(.leaseNotFound) { left = 0 }
-    if !session.renewed(lease, seconds: left, now: now.instant) { sessionLost() }
+  mutating func handleSessionRenewal(_ lease: Int64, _ result: StoreResult) {
+    var remainingSeconds: Int64?
+    if case .leaseKeepAlive(let seconds) = result { remainingSeconds = seconds }
+    if result == .rejected(.leaseNotFound) { remainingSeconds = 0 }
+    if !session.renewed(lease, seconds: remainingSeconds, now: now.instant) { handleSessionLoss() }
   }
 
   /// The candidates went with the lease.
-  private mutating func sessionLost() {
-    note("lease lost; rejoining leader election", [])
-    for index in hosted.indices where hosted[index].electsLeader {
-      hosted[index].ceaseActing()
-      hosted[index].candidacy = .waiting(until: nil)
+  private mutating func handleSessionLoss() {
+    log("lease lost; rejoining leader election", [])
+    for index in runners.indices where runners[index].electsLeader {
+      runners[index].deactivate()
+      runners[index].election = .waiting(until: nil)
     }
   }
 
@@ -58,76 +58,77 @@ extension ControlComponent {
 
   mutating func campaign(_ index: Int) {
     guard let lease = session.id else {
-      hosted[index].candidacy = .waiting(until: nil)
+      runners[index].election = .waiting(until: nil)
       return
     }
-    hosted[index].candidacy = .campaigning
-    let txn = ElectionKeys(hosted[index].name).campaign(
+    runners[index].election = .campaigning
+    let txn = ElectionKeys(runners[index].name).campaign(
       identity: configuration.identity, lease: lease)
     call(.txn(txn), for: .campaign(index, lease: lease))
   }
 
-  mutating func campaigned(_ index: Int, lease: Int64, _ answer: StoreResult) {
-    guard lease == session.id, hosted[index].candidacy == .campaigning else { return }
-    switch answer {
+  mutating func handleCampaignResult(_ index: Int, lease: Int64, _ result: StoreResult) {
+    guard lease == session.id, runners[index].election == .campaigning else { return }
+    switch result {
     case .txn(let response) where response.succeeded:
-      stand(index, created: response.header?.revision ?? 0)
+      enterStandby(index, created: response.header?.revision ?? 0)
     case .txn(let response):
       // An earlier attempt, whose outcome was unknown, had made the key.
       guard case .range(let range)? = response.responses.first?.response,
         let found = range.kvs.first, found.lease == lease
-      else { return tryAgain(index) }
-      stand(index, created: found.createRevision)
-    case .refused(.leaseNotFound):
+      else { return scheduleCampaignRetry(index) }
+      enterStandby(index, created: found.createRevision)
+    case .rejected(.leaseNotFound):
       session.lost()
-      sessionLost()
-    case .refused, .unknown, .range, .leaseGrant, .leaseKeepAlive, .leaseRevoke: tryAgain(index)
+      handleSessionLoss()
+    case .rejected, .unknown, .range, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
+      scheduleCampaignRetry(index)
     }
   }
 
-  private mutating func tryAgain(_ index: Int) {
-    hosted[index].candidacy = .waiting(until: soon())
+  private mutating func scheduleCampaignRetry(_ index: Int) {
+    runners[index].election = .waiting(until: nextRetryTime())
   }
 
-  private mutating func soon() -> Instant {
+  private mutating func nextRetryTime() -> Instant {
     now.instant + Backoff.ofCalls.delay(afterFailures: 1, random: &random)
   }
 
-  private mutating func stand(_ index: Int, created: Int64) {
-    hosted[index].candidacy = .standing(created)
-    judge(index)
+  private mutating func enterStandby(_ index: Int, created: Int64) {
+    runners[index].election = .standby(created)
+    evaluateElection(index)
   }
 
   // MARK: - Who leads
 
-  mutating func judgeElections() {
-    for index in hosted.indices { judge(index) }
+  mutating func evaluateElections() {
+    for index in runners.indices { evaluateElection(index) }
   }
 
   /// Compares the own key with the candidates that the informer knows. It knows all that are older
   /// than the own key once it has reached that key's creation.
-  private mutating func judge(_ index: Int) {
+  private mutating func evaluateElection(_ index: Int) {
     guard let candidates = informerOfCollection[.candidates], let lease = session.id,
-      let candidacy = hosted[index].candidacy
+      let election = runners[index].election
     else { return }
     let created: Int64
-    switch candidacy {
+    switch election {
     case .waiting, .campaigning: return
-    case .standing(let own), .reading(let own, _), .catchingUp(let own, _), .acting(let own),
+    case .standby(let own), .reading(let own, _), .catchingUp(let own, _), .active(let own),
       .resigning(let own, _):
       created = own
     }
     guard informers[candidates].revision >= created else { return }
-    let name = hosted[index].name
+    let name = runners[index].name
     let own = view[.candidate(component: name, lease: lease)]
     guard own?.createRevision == created else {
-      hosted[index].ceaseActing()
+      runners[index].deactivate()
       return campaign(index)
     }
-    guard case .standing = candidacy, isOldest(created, of: name) else { return }
-    note("elected leader", warning: false, [["reconciler", name], ["created", "\(created)"]])
-    if isDormant { endDormancy() }
-    readFreshness(index, created: created)
+    guard case .standby = election, isOldest(created, of: name) else { return }
+    log("elected leader", warning: false, [["reconciler", name], ["created", "\(created)"]])
+    if isInColdStandby { leaveColdStandby() }
+    readStoreRevision(index, created: created)
   }
 
   private func isOldest(_ created: Int64, of name: String) -> Bool {
@@ -143,65 +144,65 @@ extension ControlComponent {
 
   /// Tells how far the store was after the election was won: what an earlier leader wrote is at or
   /// below it.
-  private mutating func readFreshness(_ index: Int, created: Int64) {
+  private mutating func readStoreRevision(_ index: Int, created: Int64) {
     if configuration.plantedBug.is(.staleAfterWinning) {
-      hosted[index].candidacy = .catchingUp(created, until: 0)
-      return beginIfFresh(index)
+      runners[index].election = .catchingUp(created, until: 0)
+      return activateIfSynced(index)
     }
-    hosted[index].candidacy = .reading(created, again: nil)
-    var request = RangeRequest(prefix: ElectionKeys(hosted[index].name).prefix)
+    runners[index].election = .reading(created, retryAt: nil)
+    var request = RangeRequest(prefix: ElectionKeys(runners[index].name).prefix)
     request.countOnly = true
-    call(.range(request), for: .freshness(index, created: created))
+    call(.range(request), for: .storeRevision(index, created: created))
   }
 
-  mutating func fresh(_ index: Int, created: Int64, _ answer: StoreResult) {
-    guard hosted[index].candidacy == .reading(created, again: nil) else { return }
-    guard case .range(let response) = answer, let revision = response.header?.revision else {
-      hosted[index].candidacy = .reading(created, again: soon())
+  mutating func handleStoreRevision(_ index: Int, created: Int64, _ result: StoreResult) {
+    guard runners[index].election == .reading(created, retryAt: nil) else { return }
+    guard case .range(let response) = result, let revision = response.header?.revision else {
+      runners[index].election = .reading(created, retryAt: nextRetryTime())
       return
     }
-    hosted[index].candidacy = .catchingUp(created, until: revision)
-    for informer in hosted[index].informers { want(informer, revision) }
-    beginIfFresh(index)
+    runners[index].election = .catchingUp(created, until: revision)
+    for informer in runners[index].informers { requestCatchUp(informer, revision) }
+    activateIfSynced(index)
   }
 
   // MARK: - Giving up
 
   /// A write's outcome is unknown. With the key of this creation gone, the write was carried out
   /// before or is refused for ever; only then another key is made.
-  mutating func giveUp(_ index: Int, created: Int64) {
-    note(
+  mutating func stepDown(_ index: Int, created: Int64) {
+    log(
       "the store did not confirm a write; rejoining leader election",
-      [["reconciler", hosted[index].name]])
-    hosted[index].ceaseActing()
+      [["reconciler", runners[index].name]])
+    runners[index].deactivate()
     resign(index, created: created)
   }
 
   private mutating func resign(_ index: Int, created: Int64) {
     guard let lease = session.id else {
-      hosted[index].candidacy = .waiting(until: nil)
+      runners[index].election = .waiting(until: nil)
       return
     }
-    hosted[index].candidacy = .resigning(created, again: nil)
+    runners[index].election = .resigning(created, retryAt: nil)
     call(
-      .txn(ElectionKeys(hosted[index].name).resignation(lease: lease, created: created)),
+      .txn(ElectionKeys(runners[index].name).resignation(lease: lease, created: created)),
       for: .resignation(index, created: created))
   }
 
-  mutating func resigned(_ index: Int, created: Int64, _ answer: StoreResult) {
-    guard hosted[index].candidacy == .resigning(created, again: nil) else { return }
-    switch answer {
+  mutating func handleResignResult(_ index: Int, created: Int64, _ result: StoreResult) {
+    guard runners[index].election == .resigning(created, retryAt: nil) else { return }
+    switch result {
     case .txn: campaign(index)
-    case .refused, .unknown, .range, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
-      hosted[index].candidacy = .resigning(created, again: soon())
+    case .rejected, .unknown, .range, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
+      runners[index].election = .resigning(created, retryAt: nextRetryTime())
     }
   }
 
   /// The store refused the fence: another leads, or the key is gone.
-  mutating func fenceLost(_ index: Int, created: Int64) {
-    note("write rejected: no longer the leader", [["reconciler", hosted[index].name]])
-    hosted[index].ceaseActing()
-    hosted[index].candidacy = .standing(created)
-    judge(index)
+  mutating func handleFenceFailure(_ index: Int, created: Int64) {
+    log("write rejected: no longer the leader", [["reconciler", runners[index].name]])
+    runners[index].deactivate()
+    runners[index].election = .standby(created)
+    evaluateElection(index)
   }
 }

@@ -11,7 +11,7 @@ import Schemas
 /// until it has listed, so no reconciler takes the group for empty before: `view.reached` says so.
 extension ControlComponent {
   /// A definition has come, changed or gone.
-  mutating func followGroup(ofDefinition name: String) {
+  mutating func updateGroupInformer(ofDefinition name: String) {
     guard let group = APITypes.group(ofDefinition: name) else { return }
     switch (informerOfCollection[.group(group)], view.types.hasDefinitions(in: group)) {
     case (nil, true): addInformer(of: .group(group))
@@ -21,35 +21,35 @@ extension ControlComponent {
   }
 
   private mutating func addInformer(of collection: Collection) {
-    let reading = hosted.indices.filter {
-      hosted[$0].reconciler.collections.contains(.customObjects)
+    let groupReaders = runners.indices.filter {
+      runners[$0].reconciler.collections.contains(.customObjects)
     }
-    guard !reading.isEmpty else { return }
+    guard !groupReaders.isEmpty else { return }
     let index = freeInformers.popLast() ?? informers.count
     if index == informers.count {
       collections.append(collection)
       informers.append(Informer(collection.prefix))
-      readers.append(reading)
-      for reader in hosted.indices { hosted[reader].queue.addInformer() }
+      readers.append(groupReaders)
+      for reader in runners.indices { runners[reader].queue.addInformer() }
     } else {
       (collections[index], informers[index]) = (collection, Informer(collection.prefix))
     }
     informerOfCollection[collection] = index
-    for reader in reading { hosted[reader].informers.append(index) }
-    goOn(index, informers[index].beginListing())
+    for reader in groupReaders { runners[reader].informers.append(index) }
+    performInformerAction(index, informers[index].startListing())
   }
 
   private mutating func removeInformer(_ index: Int) {
     if let watch = informers[index].watch { emit(.store(.cancelWatch(watch))) }
-    purposes = purposes.filter { $0.value != .list(index) }
+    pendingCalls = pendingCalls.filter { $0.value != .list(index) }
     for object in Array(view.objects(in: collections[index])) { _ = view.remove(object.key) }
     view.unreadable = view.unreadable.filter { $0.key.collection != collections[index] }
     informerOfCollection[collections[index]] = nil
     informers[index].retire()
     freeInformers.append(index)
-    for reader in hosted.indices {
-      hosted[reader].informers.removeAll { $0 == index }
-      hosted[reader].queue.advance(informer: index, to: informers[index].revision)
+    for reader in runners.indices {
+      runners[reader].informers.removeAll { $0 == index }
+      runners[reader].queue.advance(informer: index, to: informers[index].revision)
     }
   }
 }

@@ -27,16 +27,16 @@ extension ControlComponent {
 
   /// A standby sees the same faults as the leader, so its warnings expire unless it takes over.
   mutating func sendWarnings() {
-    guard !warnings.isEmpty, !isStandby, hosted.contains(where: \.isActing) else { return }
+    guard !warnings.isEmpty, !isStandby, runners.contains(where: \.isActive) else { return }
     while let warning = warnings.first {
-      guard let lease = eventLease.use(now: now.instant) else { return needEventLease() }
+      guard let lease = eventLease.use(now: now.instant) else { return requestEventLease() }
       warnings.removeFirst()
       guard warning.expiry >= now.instant else { continue }
       let object =
         view[warning.object]
         ?? StoredObject(
           key: .object(warning.object), json: JSONObject(), createRevision: 0, modRevision: 0)
-      let event = EventNote(
+      let event = PlannedEvent(
         regarding: object, type: .warning, reason: warning.reason, message: warning.message)
       var context = PlanContext(now: now.wall, random: random.fork())
       do throws(Rejection) {
@@ -45,7 +45,7 @@ extension ControlComponent {
         if transaction.writes.isEmpty { continue }
         call(.txn(transaction.request(eventLease: lease)), for: .warning)
       } catch {
-        note("failed to record an Event", [["reason", "\(error)"]])
+        log("failed to record an Event", [["reason", "\(error)"]])
       }
     }
   }

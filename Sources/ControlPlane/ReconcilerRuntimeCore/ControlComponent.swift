@@ -24,7 +24,7 @@ public struct ControlComponent: Core, Sendable {
     public var leaseSeconds: Int64 = 10
     /// What a process that is known to be dead stood under, and that nobody else ever will: ended
     /// at the start, so that others need not wait until it lapses.
-    public var formerLease: Int64?
+    public var previousLease: Int64?
     /// transactions under way at once of one reconciler, for plans whose steps are independent.
     public var commitsMax = 64
     /// How much later than the leader's process a standby plans what elects nobody: long enough
@@ -55,7 +55,7 @@ public struct ControlComponent: Core, Sendable {
     case start
     case store(StoreEvent)
     case usage(PlanTicket, UsageResponse.Outcome)
-    case errandEnded(PlanTicket, ExternalCall.Outcome)
+    case externalCallFinished(PlanTicket, ExternalCall.Outcome)
     case admitted(DelegationTicket, DelegatedStep.Outcome)
     case tick
     /// The process is asked to end: candidates are withdrawn, so that a standby acts at once.
@@ -67,55 +67,55 @@ public struct ControlComponent: Core, Sendable {
     /// Keep the lease for the next process in this one's place, before anybody stands under it.
     case saveLease(Int64)
     /// Answered exactly once, by `usage`.
-    case askUsage(PlanTicket, UsageRequest)
+    case requestUsage(PlanTicket, UsageRequest)
     /// Answered exactly once, by `errandEnded`.
-    case runErrand(PlanTicket, ExternalCall)
+    case runExternalCall(PlanTicket, ExternalCall)
     /// An API server is to admit the step. This is answered exactly once, by `admitted`.
     case delegate(DelegationTicket, DelegatedStep)
     /// A `tick` is wanted, at this time at the latest.
     case wake(at: Instant)
-    case note(Note)
+    case note(LogMessage)
     /// After `stop`: nothing is left to do.
     case stopped
   }
 
   /// What one answer of the store is for.
-  enum Purpose: Hashable, Sendable {
+  enum CallPurpose: Hashable, Sendable {
     case list(Int)
     case leaseGrant
     case leaseKeepAlive(Int64)
     case leaseRevoke
-    case formerLease
+    case previousLease
     case campaign(Int, lease: Int64)
-    case freshness(Int, created: Int64)
+    case storeRevision(Int, created: Int64)
     case resignation(Int, created: Int64)
-    case commit(Commit)
+    case commit(InFlightCommit)
     case eventLease
     case warning
   }
 
-  enum Life: Hashable, Sendable {
-    case fresh, running, stopping, stopped
+  enum Lifecycle: Hashable, Sendable {
+    case notStarted, running, stopping, stopped
   }
 
   let configuration: Configuration
-  var life = Life.fresh
+  var lifecycle = Lifecycle.notStarted
   var view = ClusterView()
   /// The objects that the current plan has looked at.
   let visitCount = Guarded(0)
   /// Whether the process is a cold standby that has not won an election yet.
-  var isDormant: Bool
-  var held = HeldEvents()
+  var isInColdStandby: Bool
+  var bufferedEvents = StandbyEventBuffer()
   /// When a write of this process last conflicted with another one while it was a standby.
   var lastStandbyConflict: Instant?
   /// The subtrees that the view's objects share.
-  var subtrees = SharedSubtrees.ofObjects
+  var subtrees = SharedSubtrees.forAPIObjects
   /// The collections that reconcilers or admission read; `informers` has one for each, in order.
   /// Those of custom groups come last, and follow the definitions.
   var collections: [Collection]
   var informers: [Informer]
   /// In the order of the configuration.
-  var hosted: [Hosted]
+  var runners: [ReconcilerRunner]
   /// By informer: the reconcilers that read it.
   var readers: [[Int]]
   var informerOfCollection: [Collection: Int]
@@ -128,14 +128,14 @@ public struct ControlComponent: Core, Sendable {
   var warnings: [PendingWarning] = []
   /// A step waits for a lease for its event.
   var needsEventLease = false
-  var purposes: [StoreCallID: Purpose] = [:]
+  var pendingCalls: [StoreCallID: CallPurpose] = [:]
   var random: PRNG
   /// The moment of the step under way.
   var now = Moment(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0))
   var storeRevision: Int64 = 0
-  private var nextNumber: UInt64 = 0
+  private var lastID: UInt64 = 0
   private var wakeAt: Instant?
-  private var outgoing: [Effect] = []
+  private var pendingEffects: [Effect] = []
 
   /// Two reconcilers of one name are a programmer error.
   public init(_ configuration: Configuration) {
@@ -143,7 +143,7 @@ public struct ControlComponent: Core, Sendable {
     precondition(
       Set(reconcilers.map(\.name)).count == reconcilers.count, "a reconciler's name is its own")
     self.configuration = configuration
-    isDormant = configuration.isColdStandby && reconcilers.contains(where: \.electsLeader)
+    isInColdStandby = configuration.isColdStandby && reconcilers.contains(where: \.electsLeader)
     session = SessionLease(seconds: configuration.leaseSeconds)
     quarantine = Quarantine(after: configuration.crashes)
     random = PRNG(seed: configuration.entropy)
@@ -162,17 +162,17 @@ public struct ControlComponent: Core, Sendable {
     readers = sorted.map { collection in
       reconcilers.indices.filter { reconcilers[$0].collections.contains(collection) }
     }
-    hosted = reconcilers.map { reconciler in
+    runners = reconcilers.map { reconciler in
       var read = Set(reconciler.collections + admission)
       if reconciler.electsLeader { read.insert(.candidates) }
       registry.writer = reconciler.eventSource
-      return Hosted(
+      return ReconcilerRunner(
         reconciler, registry: registry,
         informers: sorted.indices.filter { read.contains(sorted[$0]) },
         informerCount: sorted.count)
     }
     view.visitCount = visitCount
-    for index in hosted.indices { hosted[index].registry.plantedBug = configuration.plantedBug }
+    for index in runners.indices { runners[index].registry.plantedBug = configuration.plantedBug }
   }
 
   // MARK: - Steps
@@ -185,36 +185,38 @@ public struct ControlComponent: Core, Sendable {
   ) {
     now = moment
     for event in events {
-      take(event)
+      handle(event)
       configuration.crashContext?.clear()
     }
-    if life == .running {
-      if !mayHoldEvents { applyHeldEvents() }
+    if lifecycle == .running {
+      if !mayBufferEvents { applyBufferedEvents() }
       runTimers()
       runPlans()
       configuration.crashContext?.clear()
       sendWarnings()
     }
-    askForWake()
-    effects += outgoing
-    outgoing.removeAll(keepingCapacity: true)
+    scheduleWakeup()
+    effects += pendingEffects
+    pendingEffects.removeAll(keepingCapacity: true)
   }
 
-  private mutating func take(_ event: Event) {
-    switch (life, event) {
-    case (.fresh, .start): start()
-    case (.running, .store(.answered(let id, let answer))),
-      (.stopping, .store(.answered(let id, let answer))):
-      answered(id, answer)
-    case (.running, .store(.delivered(let id, let delivery))): delivered(id, delivery)
-    case (.running, .usage(let ticket, let outcome)): answered(ticket, outcome)
-    case (.running, .errandEnded(let ticket, let outcome)): errandEnded(ticket, outcome)
-    case (.running, .admitted(let ticket, let outcome)): answered(ticket, outcome)
+  private mutating func handle(_ event: Event) {
+    switch (lifecycle, event) {
+    case (.notStarted, .start): start()
+    case (.running, .store(.completed(let id, let result))),
+      (.stopping, .store(.completed(let id, let result))):
+      handleStoreResult(id, result)
+    case (.running, .store(.delivered(let id, let delivery))): handleWatchDelivery(id, delivery)
+    case (.running, .usage(let ticket, let outcome)): handleUsageResponse(ticket, outcome)
+    case (.running, .externalCallFinished(let ticket, let outcome)):
+      handleExternalCallOutcome(ticket, outcome)
+    case (.running, .admitted(let ticket, let outcome)): handleAdmissionResult(ticket, outcome)
     case (.running, .stop): stop()
-    case (.fresh, .stop), (.stopping, .stop): finishStop()
+    case (.notStarted, .stop), (.stopping, .stop): finishStop()
     // The step's end asks for the next wake, if anything is still awaited.
     case (.running, .tick): wakeAt = nil
-    case (_, .tick), (_, .start), (_, .usage), (_, .errandEnded), (_, .admitted), (.fresh, .store),
+    case (_, .tick), (_, .start), (_, .usage), (_, .externalCallFinished), (_, .admitted),
+      (.notStarted, .store),
       (.stopping, .store),
       (.stopped, .store),
       (.stopped, .stop):
@@ -223,43 +225,46 @@ public struct ControlComponent: Core, Sendable {
   }
 
   private mutating func start() {
-    life = .running
+    lifecycle = .running
     // What the dead process had under way is carried out before that or refused by its fence.
-    if let lease = configuration.formerLease { call(.leaseRevoke(id: lease), for: .formerLease) }
-    for index in informers.indices where isFollowed(collections[index]) {
-      goOn(index, informers[index].beginListing())
+    if let lease = configuration.previousLease {
+      call(.leaseRevoke(id: lease), for: .previousLease)
+    }
+    for index in informers.indices where isWatched(collections[index]) {
+      performInformerAction(index, informers[index].startListing())
     }
   }
 
-  private mutating func answered(_ id: StoreCallID, _ answer: StoreResult) {
-    guard let purpose = purposes.removeValue(forKey: id) else { return }
-    noteRevision(of: answer)
-    if life == .stopping {
+  private mutating func handleStoreResult(_ id: StoreCallID, _ result: StoreResult) {
+    guard let purpose = pendingCalls.removeValue(forKey: id) else { return }
+    recordRevision(of: result)
+    if lifecycle == .stopping {
       if purpose == .leaseRevoke { finishStop() }
       return
     }
     switch purpose {
-    case .list(let index): listed(index, answer)
-    case .leaseGrant: sessionGranted(answer)
-    case .leaseKeepAlive(let lease): sessionRenewed(lease, answer)
+    case .list(let index): handleListResult(index, result)
+    case .leaseGrant: handleSessionGrant(result)
+    case .leaseKeepAlive(let lease): handleSessionRenewal(lease, result)
     // Gone, or gone already; where nobody answers, it lapses.
-    case .leaseRevoke, .formerLease: break
-    case .campaign(let index, let lease): campaigned(index, lease: lease, answer)
-    case .freshness(let index, let created): fresh(index, created: created, answer)
-    case .resignation(let index, let created): resigned(index, created: created, answer)
-    case .commit(let commit): committed(commit, answer)
-    case .eventLease: eventLeaseGranted(answer)
+    case .leaseRevoke, .previousLease: break
+    case .campaign(let index, let lease): handleCampaignResult(index, lease: lease, result)
+    case .storeRevision(let index, let created):
+      handleStoreRevision(index, created: created, result)
+    case .resignation(let index, let created): handleResignResult(index, created: created, result)
+    case .commit(let commit): handleCommitResult(commit, result)
+    case .eventLease: handleEventLeaseGrant(result)
     case .warning: break
     }
   }
 
-  private mutating func noteRevision(of answer: StoreResult) {
+  private mutating func recordRevision(of result: StoreResult) {
     let header: ResponseHeader? =
-      switch answer {
+      switch result {
       case .range(let response): response.header
       case .txn(let response): response.header
       case .leaseGrant(let response): response.header
-      case .leaseKeepAlive, .leaseRevoke, .refused, .unknown: nil
+      case .leaseKeepAlive, .leaseRevoke, .rejected, .unknown: nil
       }
     storeRevision = max(storeRevision, header?.revision ?? 0)
   }
@@ -270,8 +275,8 @@ public struct ControlComponent: Core, Sendable {
   /// carried out before that or refused by its fence.
   private mutating func stop() {
     for watch in informers.compactMap(\.watch) { emit(.store(.cancelWatch(watch))) }
-    for index in hosted.indices { hosted[index].retire() }
-    life = .stopping
+    for index in runners.indices { runners[index].shutDown() }
+    lifecycle = .stopping
     if let lease = session.id {
       call(.leaseRevoke(id: lease), for: .leaseRevoke)
     } else {
@@ -280,54 +285,56 @@ public struct ControlComponent: Core, Sendable {
   }
 
   private mutating func finishStop() {
-    life = .stopped
+    lifecycle = .stopped
     emit(.stopped)
   }
 
   // MARK: - Effects
 
-  mutating func emit(_ effect: Effect) { outgoing.append(effect) }
+  mutating func emit(_ effect: Effect) { pendingEffects.append(effect) }
 
-  mutating func call(_ call: StoreCall, for purpose: Purpose) {
-    nextNumber += 1
-    let id = StoreCallID(nextNumber)
-    purposes[id] = purpose
+  mutating func call(_ call: StoreCall, for purpose: CallPurpose) {
+    lastID += 1
+    let id = StoreCallID(lastID)
+    pendingCalls[id] = purpose
     emit(.store(.call(id, call)))
   }
 
-  mutating func watchID() -> StoreWatchID {
-    nextNumber += 1
-    return StoreWatchID(nextNumber)
+  mutating func nextWatchID() -> StoreWatchID {
+    lastID += 1
+    return StoreWatchID(lastID)
   }
 
-  mutating func note(_ text: String, warning: Bool = true, _ fields: [[String]]) {
-    emit(.note(Note(isWarning: warning, text: text, fields: fields)))
+  mutating func log(_ text: String, warning: Bool = true, _ fields: [[String]]) {
+    emit(.note(LogMessage(isWarning: warning, text: text, fields: fields)))
   }
 
   // MARK: - Time
 
   private mutating func runTimers() {
-    for index in informers.indices { goOn(index, informers[index].due(now: now.instant)) }
+    for index in informers.indices {
+      performInformerAction(index, informers[index].dueAction(now: now.instant))
+    }
     runElectionTimers()
-    if needsEventLease, let grant = eventLease.callDue(now: now.instant) {
+    if needsEventLease, let grant = eventLease.grantRequest(now: now.instant) {
       call(grant, for: .eventLease)
     }
-    for index in hosted.indices { hosted[index].queue.runTimers(now.instant) }
+    for index in runners.indices { runners[index].queue.runTimers(now.instant) }
   }
 
   /// The earliest time at which something is due, where no earlier wake was asked for.
-  private mutating func askForWake() {
-    guard life == .running else { return }
+  private mutating func scheduleWakeup() {
+    guard lifecycle == .running else { return }
     var due: [Instant] = informers.compactMap(\.nextDue)
-    for index in hosted.indices {
-      if let at = hosted[index].candidacy?.nextDue { due.append(at) }
-      if let at = hosted[index].queue.nextDue { due.append(at) }
+    for index in runners.indices {
+      if let at = runners[index].election?.nextDeadline { due.append(at) }
+      if let at = runners[index].queue.nextDue { due.append(at) }
       // Keys that this step left for the next one.
-      if hosted[index].mayPlan(commitsMax: configuration.commitsMax) { due.append(now.instant) }
+      if runners[index].mayPlan(commitsMax: configuration.commitsMax) { due.append(now.instant) }
     }
-    if hosted.contains(where: \.electsLeader), let at = session.nextDue { due.append(at) }
-    if !held.isEmpty { due.append(held.releaseTime) }
-    if needsEventLease, let at = eventLease.nextDue { due.append(at) }
+    if runners.contains(where: \.electsLeader), let at = session.nextDue { due.append(at) }
+    if !bufferedEvents.isEmpty { due.append(bufferedEvents.flushTime) }
+    if needsEventLease, let at = eventLease.nextDeadline { due.append(at) }
     if let wakeAt, wakeAt <= now.instant { self.wakeAt = nil }
     guard let earliest = due.min() else { return }
     if let wakeAt, wakeAt <= earliest { return }
@@ -339,12 +346,12 @@ public struct ControlComponent: Core, Sendable {
 
   public var status: ComponentStatus {
     ComponentStatus(
-      reconcilers: hosted.map(\.status),
+      reconcilers: runners.map(\.status),
       informers: zip(collections, informers).filter { !$0.0.isGroup }.map { collection, informer in
         InformerStatus(
-          collection: collection, isFollowed: isFollowed(collection), isListed: informer.isListed,
+          collection: collection, isWatched: isWatched(collection), hasSynced: informer.isListed,
           revision: informer.revision,
-          lastHeard: informer.lastHeard, lists: informer.listCount,
+          lastMessageTime: informer.lastResponseAt, lists: informer.listCount,
           objects: view.objects(in: collection).count)
       },
       lease: session.id, storeRevision: storeRevision, unreadableKeys: view.unreadable.count,

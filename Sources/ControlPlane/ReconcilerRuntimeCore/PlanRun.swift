@@ -8,7 +8,7 @@ struct PlanRun: Sendable {
   /// Not sent yet.
   var steps: ArraySlice<Step>
   private(set) var order: Plan.Order
-  let lookAgain: Duration?
+  let requeueAfter: Duration?
   var context: PlanContext
   /// The minimum time between the end of this plan and the next one of its key.
   var pause = Duration.zero
@@ -16,16 +16,16 @@ struct PlanRun: Sendable {
   var hasFailed = false
   /// The registry refused a step, and the reconciler is still to say so.
   private var rejection: Rejection?
-  private var isExplained = false
+  private var isRejectionReported = false
   /// The plan awaits a revision: once its needs are met, the key is planned once more.
-  var isPlannedAgain = false
+  var shouldRequeue = false
   /// What the informers must have seen before the key is planned again; one per informer.
-  private(set) var needs: [WorkQueue<WorkKey>.Need] = []
+  private(set) var awaitedRevisions: [WorkQueue<WorkKey>.RequiredRevision] = []
 
   init(_ plan: Plan, context: PlanContext) {
     steps = plan.steps[...]
     order = plan.order
-    lookAgain = plan.lookAgain
+    requeueAfter = plan.requeueAfter
     self.context = context
   }
 
@@ -39,11 +39,12 @@ struct PlanRun: Sendable {
     }
   }
 
-  mutating func need(_ informer: Int, _ revision: Int64) {
-    if let place = needs.firstIndex(where: { $0.informer == informer }) {
-      needs[place].revision = max(needs[place].revision, revision)
+  mutating func awaitRevision(_ informer: Int, _ revision: Int64) {
+    if let index = awaitedRevisions.firstIndex(where: { $0.informer == informer }) {
+      awaitedRevisions[index].revision = max(awaitedRevisions[index].revision, revision)
     } else {
-      needs.append(WorkQueue<WorkKey>.Need(informer: informer, revision: revision))
+      awaitedRevisions.append(
+        WorkQueue<WorkKey>.RequiredRevision(informer: informer, revision: revision))
     }
   }
 
@@ -60,22 +61,22 @@ struct PlanRun: Sendable {
   }
 
   /// The first rejection, once and when nothing else is left to do.
-  mutating func takeRejection() -> Rejection? {
-    guard isFinished, !isExplained, let rejection else { return nil }
-    isExplained = true
+  mutating func nextUnreportedRejection() -> Rejection? {
+    guard isFinished, !isRejectionReported, let rejection else { return nil }
+    isRejectionReported = true
     return rejection
   }
 
   /// What says why comes after all else.
-  mutating func explain(with plan: Plan) {
+  mutating func reportRejection(with plan: Plan) {
     steps = plan.steps[...]
     order = plan.order
   }
 
   /// The store takes nothing now: the rest would fare no better.
-  mutating func giveUp() {
+  mutating func abort() {
     hasFailed = true
-    isExplained = true
+    isRejectionReported = true
     steps = []
   }
 }

@@ -45,14 +45,14 @@ extension ControlComponent {
   /// Attributes a crash from now on to this reconciler and key.
   mutating func beginProcessing(_ key: WorkKey, in index: Int) {
     guard let crashContext = configuration.crashContext else { return }
-    view.reader = (hosted[index].name, crashContext)
+    view.reader = (runners[index].name, crashContext)
     view.beginProcessing(key)
   }
 
   /// Returns whether the reconciler must skip the key, and reports it the first time.
   mutating func isQuarantined(_ key: WorkKey, in index: Int) -> Bool {
     guard !quarantine.entries.isEmpty else { return false }
-    let subject = Quarantine.Subject(reconciler: hosted[index].name, key: key)
+    let subject = Quarantine.Subject(reconciler: runners[index].name, key: key)
     guard let entry = quarantine.entries[subject], entry.revision == view.revision(of: key) else {
       return false
     }
@@ -62,7 +62,7 @@ extension ControlComponent {
       return false
     }
     quarantine.entries[subject]?.since = now.instant
-    note(
+    log(
       "skipping a store key that crashed a reconciler twice",
       [["reconciler", subject.reconciler], ["key", key.text]])
     var object = ObjectKey(.namespace, name: "kube-system")
@@ -78,10 +78,10 @@ extension ControlComponent {
   /// Returns the view without the objects that are quarantined for a reconciler.
   mutating func viewWithoutQuarantined(for index: Int) -> ClusterView {
     var rest = view
-    hosted[index].withheld = []
+    runners[index].withheldKeys = []
     let keys = quarantine.entries.keys.map(\.key).sorted { $0.text < $1.text }
     for case .key(let key) in keys where view[key] != nil && isQuarantined(.key(key), in: index) {
-      hosted[index].withheld.insert(key)
+      runners[index].withheldKeys.insert(key)
       _ = rest.remove(key)
     }
     return rest

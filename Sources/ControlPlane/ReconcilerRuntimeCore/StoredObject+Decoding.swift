@@ -20,8 +20,8 @@ extension StoredObject {
   public convenience init(
     decoding kv: KeyValue, keepsText: Bool = false
   ) throws(UndecodableObject) {
-    var alone = SharedSubtrees(below: [])
-    try self.init(decoding: kv, keepsText: keepsText, sharing: &alone)
+    var unshared = SharedSubtrees(below: [])
+    try self.init(decoding: kv, keepsText: keepsText, sharing: &unshared)
   }
 
   /// As `init(decoding:)`; what `subtrees` has of the value already is held once. Objects of the
@@ -31,26 +31,26 @@ extension StoredObject {
     sharing subtrees: inout SharedSubtrees
   ) throws(UndecodableObject) {
     guard let key = StoreKey(kv.key) else { throw .unknownKey }
-    let isTextAlone = Self.isTextAlone(key, kv.value, kinds)
-    let keepsValue = keepsText || isTextAlone || key.collection == .network
+    let isTextOnly = Self.isTextOnly(key, kv.value, kinds)
+    let keepsValue = keepsText || isTextOnly || key.collection == .network
     self.init(
       key: key, json: try Self.json(of: kv, at: key, &subtrees), createRevision: kv.createRevision,
       modRevision: kv.modRevision, lease: kv.lease,
-      value: keepsValue ? Bytes(kv.value.array) : nil, keepsTree: !isTextAlone)
+      value: keepsValue ? Bytes(kv.value.array) : nil, retainsTree: !isTextOnly)
   }
 
   /// Makes an object of a key and its value without parsing the JSON yet: that happens when its
   /// content is first asked for, so that a long list costs little. Text that `JSONOutline` does not
   /// take is parsed at once, so that an error is thrown here. The object keeps its text.
-  public static func listed(
+  public static func decodingLazily(
     _ kv: KeyValue, asText kinds: Set<Kind> = [], sharing subtrees: Guarded<SharedSubtrees>
   ) throws(UndecodableObject) -> StoredObject {
     guard let key = StoreKey(kv.key) else { throw .unknownKey }
     let unread = StoredObject(
-      key: key, unread: Bytes(kv.value.array), createRevision: kv.createRevision,
+      key: key, unparsed: Bytes(kv.value.array), createRevision: kv.createRevision,
       modRevision: kv.modRevision, lease: kv.lease,
-      keepsTree: !isTextAlone(key, kv.value, kinds), sharing: subtrees)
-    if let unread, !unread.ties.uid.isEmpty { return unread }
+      retainsTree: !isTextOnly(key, kv.value, kinds), sharing: subtrees)
+    if let unread, !unread.indexFields.uid.isEmpty { return unread }
     return try subtrees.with { subtrees throws(UndecodableObject) in
       try StoredObject(decoding: kv, keepsText: true, asText: kinds, sharing: &subtrees)
     }
@@ -59,7 +59,7 @@ extension StoredObject {
   /// A long text is mostly one long string of the tree's, and slow to read again.
   private static let textBytesMax = 2048
 
-  private static func isTextAlone(_ key: StoreKey, _ value: Bytes, _ kinds: Set<Kind>) -> Bool {
+  private static func isTextOnly(_ key: StoreKey, _ value: Bytes, _ kinds: Set<Kind>) -> Bool {
     guard case .object(let object) = key else { return false }
     // A definition's tree is ten times its text, and `APITypes` keeps what is asked of it.
     return (value.count <= textBytesMax || object.kind == .customResourceDefinition)
@@ -100,7 +100,7 @@ extension StoredObject {
 
 extension SharedSubtrees {
   /// The parts of API objects that the pods of one owner, or successive versions, have in common.
-  public static var ofObjects: SharedSubtrees {
+  public static var forAPIObjects: SharedSubtrees {
     SharedSubtrees(below: [
       "affinity", "conditions", "containers", "fieldsV1", "initContainers", "labels",
       "ownerReferences", "securityContext", "selector", "state", "tolerations",

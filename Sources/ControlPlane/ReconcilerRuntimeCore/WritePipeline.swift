@@ -106,10 +106,10 @@ public struct WritePipeline: Sendable {
   }
 
   /// Records the store's response to a transaction.
-  public mutating func complete(_ ticket: Ticket, with answer: StoreResult) {
+  public mutating func complete(_ ticket: Ticket, with result: StoreResult) {
     for position in ticket.positions {
       guard var chain = chains[position.key], chain.id == position.chain else { continue }
-      guard case .txn(let response) = answer, response.succeeded else {
+      guard case .txn(let response) = result, response.succeeded else {
         chains[position.key] = nil
         continue
       }

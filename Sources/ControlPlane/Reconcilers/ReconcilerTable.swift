@@ -11,7 +11,7 @@ public enum ReconcilerTable {
   ///
   /// `apiServers`: what the cluster is told of them. `hasDNS`: the nodes run name servers.
   public static func controllerManager(
-    of kinds: [Kind] = Kind.all, apiServers: APIServerFacts = APIServerFacts(),
+    of kinds: [Kind] = Kind.all, apiServers: APIServerInfo = APIServerInfo(),
     hasDNS: Bool = false, serviceRanges: ServiceRanges = ServiceRanges(),
     autoscaling: AutoscalerSettings = AutoscalerSettings(),
     signers: CertificateSigners = CertificateSigners(),
@@ -51,7 +51,7 @@ public enum ReconcilerTable {
       NetworkPolicyReconciler(),
       NodeLeases(),
       NodeLifecycle(),
-      PodGarbage(),
+      PodGarbageCollector(),
       PodStatusReconciler(),
       PolicyStatusReconciler(),
       QuotaReconciler(kinds: kinds),

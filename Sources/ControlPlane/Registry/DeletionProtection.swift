@@ -17,7 +17,7 @@ public enum DeletionProtection {
     case .namespace:
       (Kind.all + view.types.customKinds).filter(\.isNamespaced).map { ($0, key.name) }
     case .customResourceDefinition:
-      (view.types[definition: key.name]?.kept).map { [($0, nil)] } ?? []
+      (view.types[definition: key.name]?.storageKind).map { [($0, nil)] } ?? []
     default: []
     }
   }
@@ -32,10 +32,11 @@ public enum DeletionProtection {
       guard let found = view.objects(kind, in: namespace).first(where: isProtected) else {
         continue
       }
-      let place = namespace == nil && kind.isNamespaced ? " in \(found.meta.namespace)" : ""
+      let location = namespace == nil && kind.isNamespaced ? " in \(found.meta.namespace)" : ""
       throw .forbidden(
         key.kind, name: key.name,
-        reason: "this would delete \(kind.plural)/\(found.meta.name)\(place), which is \(advice)")
+        reason: "this would delete \(kind.plural)/\(found.meta.name)\(location), which is \(advice)"
+      )
     }
   }
 

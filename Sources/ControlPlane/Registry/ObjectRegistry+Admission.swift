@@ -7,7 +7,7 @@ public import ReconcilerKit
 /// Shows the registry's writes to webhooks and policies.
 extension ObjectRegistry {
   /// One write of one object, as its steps of admission know it.
-  struct Attempt {
+  struct WriteAttempt {
     let operation: AdmissionRequest.Operation
     let kind: Kind
     var old: StoredObject?
@@ -20,20 +20,20 @@ extension ObjectRegistry {
   /// two edits. Returns whether they have changed it.
   @discardableResult
   func mutate(
-    _ object: inout JSONObject, _ attempt: Attempt, in view: ClusterView,
-    _ context: AdmissionContext, notes: inout AdmissionNotes, settle: AdmissionChain.Edit,
+    _ object: inout JSONObject, _ attempt: WriteAttempt, in view: ClusterView,
+    _ context: AdmissionContext, notes: inout AdmissionNotes, applyDefaults: AdmissionChain.Edit,
     readmit: AdmissionChain.Edit = { _ in }
   ) throws(Rejection) -> Bool {
     // Patches rely on the members that Go always writes, such as an empty `status`.
     guard view.admission.mutates,
-      var chain = chain(attempt, object.inWrittenForm(of: attempt.kind), in: view, context)
+      var chain = chain(attempt, object.inSerializedForm(of: attempt.kind), in: view, context)
     else { return false }
     let before = chain.request.object
     let mutated = try chain.mutate(
       notes: &notes,
-      settle: { patched throws(Rejection) in
-        try settle(&patched)
-        patched = patched.inWrittenForm(of: attempt.kind).atVersion(of: attempt.old)
+      applyDefaults: { patched throws(Rejection) in
+        try applyDefaults(&patched)
+        patched = patched.inSerializedForm(of: attempt.kind).atVersion(of: attempt.old)
       }, readmit: readmit)
     guard let mutated, mutated != before else { return false }
     object = mutated.atVersion(of: nil)
@@ -41,11 +41,12 @@ extension ObjectRegistry {
   }
 
   /// Asks Pod Security, policies and validating webhooks about the object as it is to be stored.
-  func judge(
-    _ object: JSONObject, _ attempt: Attempt, in view: ClusterView, _ context: AdmissionContext,
+  func validate(
+    _ object: JSONObject, _ attempt: WriteAttempt, in view: ClusterView,
+    _ context: AdmissionContext,
     notes: inout AdmissionNotes
   ) throws(Rejection) {
-    try PodSecurity.judge(object, attempt, in: view, notes: &notes)
+    try PodSecurity.validate(object, attempt, in: view, notes: &notes)
     try NamespaceConsent.check(object, attempt, in: view)
     if attempt.kind == .ingress, let warning = IngressAnnotations.warning(for: object, in: view) {
       notes.warnings.append(warning)
@@ -53,7 +54,7 @@ extension ObjectRegistry {
     if attempt.kind.isIngressOrGatewayClass, let warning = IngressClasses.warning(for: object) {
       notes.warnings.append(warning)
     }
-    try chain(attempt, object, in: view, context)?.judge(notes: &notes)
+    try chain(attempt, object, in: view, context)?.validate(notes: &notes)
   }
 
   /// Shows a reconciler's binding as the Binding that a client would post. Returns the node that
@@ -71,7 +72,7 @@ extension ObjectRegistry {
       ],
       "target": ["kind": "Node", "name": .string(node)],
     ]
-    let attempt = Attempt(operation: .create, kind: .pod, subresource: "binding")
+    let attempt = WriteAttempt(operation: .create, kind: .pod, subresource: "binding")
     var chain = chain(attempt, binding.object, as: .binding, in: view, context)
     guard let admitted = try chain?.admitDocument(notes: &notes) else { return node }
     guard let name = admitted["target"]?["name"]?.string, !name.isEmpty else {
@@ -86,7 +87,8 @@ extension ObjectRegistry {
     _ context: AdmissionContext, _ notes: inout AdmissionNotes
   ) throws(Rejection) {
     guard !view.admission.isEmpty else { return }
-    var attempt = Attempt(operation: .delete, kind: Self.objectKey(of: object).kind, old: object)
+    var attempt = WriteAttempt(
+      operation: .delete, kind: Self.objectKey(of: object).kind, old: object)
     attempt.options = options.json
     var chain = chain(attempt, nil, in: view, context)
     _ = try chain?.admitDocument(notes: &notes)
@@ -94,7 +96,8 @@ extension ObjectRegistry {
 
   /// Returns nil if nobody has to be asked. `object` is nil for a deletion.
   func chain(
-    _ attempt: Attempt, _ object: JSONObject?, as documentKind: Kind? = nil, in view: ClusterView,
+    _ attempt: WriteAttempt, _ object: JSONObject?, as documentKind: Kind? = nil,
+    in view: ClusterView,
     _ context: AdmissionContext
   ) -> AdmissionChain? {
     guard !view.admission.isEmpty, !context.isExempt else { return nil }
@@ -104,15 +107,15 @@ extension ObjectRegistry {
       attempt.operation, context.server?.resource ?? Self.resource(attempt.kind, of: named))
     (request.subresource, request.documentKind) = (attempt.subresource, documentKind)
     let name = named["metadata"]?["name"]?.string ?? ""
-    if context.server?.isOfCollection != true { request.name = name }
+    if context.server?.isDeleteCollection != true { request.name = name }
     request.namespace =
       attempt.kind == .namespace ? name : named["metadata"]?["namespace"]?.string ?? ""
     request.user = context.user ?? Self.user(of: writer)
     request.options = context.server?.options ?? attempt.options
     request.isDryRun = request.options["dryRun"] != nil
-    (request.object, request.old) = (object?.atVersion(of: attempt.old), old)
+    (request.object, request.oldObject) = (object?.atVersion(of: attempt.old), old)
     var chain = AdmissionChain(request, in: view, server: context.server)
-    chain?.heldKinds = context.heldKinds
+    chain?.cachedKinds = context.cachedKinds
     return chain
   }
 
@@ -151,7 +154,7 @@ extension DeleteOptions {
   /// These are the members of meta/v1 DeleteOptions that say the same.
   public var json: JSONObject {
     var json = JSONObject()
-    json["gracePeriodSeconds"] = graceSeconds.map(JSONValue.number)
+    json["gracePeriodSeconds"] = gracePeriodSeconds.map(JSONValue.number)
     json["propagationPolicy"] = propagation.map { .string($0.rawValue) }
     return json
   }
@@ -160,5 +163,5 @@ extension DeleteOptions {
 extension AdmissionContext {
   /// A client's request is shown to admission even if it changes nothing, as in Kubernetes. A
   /// reconciler would not have sent it.
-  var admitsIdleWrites: Bool { server?.options != nil && !isExempt }
+  var admitsNoOpWrites: Bool { server?.options != nil && !isExempt }
 }

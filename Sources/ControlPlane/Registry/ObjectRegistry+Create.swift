@@ -12,40 +12,40 @@ extension ObjectRegistry {
     _ kind: Kind, _ json: JSONObject, in view: ClusterView, context: inout PlanContext,
     into transaction: inout ObjectTransaction
   ) throws(Rejection) {
-    let attempt = Attempt(operation: .create, kind: kind)
+    let attempt = WriteAttempt(operation: .create, kind: kind)
     let admission = context.admission
     let isReplicable = kind == .pod && !view.admission.mutates
     var object: JSONObject
-    if isReplicable, let replica = context.lastPod?.replica(for: json) {
+    if isReplicable, let replica = context.lastPreparedPod?.replica(for: json) {
       object = replica
       object.edit("metadata") { $0["uid"] = .string(ObjectNames.uid(&context.random)) }
       try admitNamespace(of: kind, object, in: view, into: &transaction)
     } else {
       object = try prepared(new: json, of: kind, in: view, &context, &transaction)
-      if isReplicable { context.lastPod = PreparedPod(sent: json, prepared: object) }
+      if isReplicable { context.lastPreparedPod = PreparedPod(submitted: json, prepared: object) }
     }
     let key = Self.key(of: kind, object)
     if json["metadata"]?["resourceVersion"]?.string?.isEmpty == false {
       // In Kubernetes the storage layer rejects this, after admission.
-      try judge(object, attempt, in: view, admission, notes: &transaction.notes)
+      try validate(object, attempt, in: view, admission, notes: &transaction.notes)
       throw .failed("resourceVersion should not be set on objects to be created")
     }
     if let other = view[key] {
-      if admission.admitsIdleWrites {
-        try judge(object, attempt, in: view, admission, notes: &transaction.notes)
+      if admission.admitsNoOpWrites {
+        try validate(object, attempt, in: view, admission, notes: &transaction.notes)
       }
       throw other.meta.isBeingDeleted
         ? .beingDeleted(kind, name: key.name) : .alreadyExists(kind, name: key.name)
     }
     let allocations = try allocate(for: key, &object, in: view, &context, &transaction)
-    try judge(object, attempt, in: view, admission, notes: &transaction.notes)
-    transaction.expect(.object(key), modRevision: 0)
+    try validate(object, attempt, in: view, admission, notes: &transaction.notes)
+    transaction.addCompare(.object(key), modRevision: 0)
     transaction.put(key, object)
     transaction.writes += allocations
     if kind == .pod {
       try ServiceAccountAdmission.checkSecrets(of: object, replacing: nil, in: view)
     }
-    try Self.keepBounds(of: kind, object, replacing: nil, in: view, into: &transaction)
+    try Self.enforceLimits(of: kind, object, replacing: nil, in: view, into: &transaction)
   }
 
   /// Returns a new object after defaults, mutating admission and validation.
@@ -54,27 +54,27 @@ extension ObjectRegistry {
     _ transaction: inout ObjectTransaction
   ) throws(Rejection) -> JSONObject {
     let rules = KindRules[kind]
-    let attempt = Attempt(operation: .create, kind: kind)
+    let attempt = WriteAttempt(operation: .create, kind: kind)
     let admission = context.admission
     var object = try Self.withSystemFields(json, of: kind, rules, in: view, &context)
     try admitNamespace(of: kind, object, in: view, into: &transaction)
     Self.setDefaults(ofNew: &object, kind, rules)
-    Self.keepAccount(context, from: nil, to: &object, of: kind)
+    Self.updateManagedFields(context, from: nil, to: &object, of: kind)
     try admit(new: &object, kind, rules, in: view, &context.random)
     let sent = object
     try mutate(&object, attempt, in: view, admission, notes: &transaction.notes) {
       patched throws(Rejection) in
-      try Self.keepSystemFields(ofNew: sent, in: &patched)
+      try Self.restoreSystemFields(ofNew: sent, in: &patched)
       Self.setDefaults(ofNew: &patched, kind, rules)
     } readmit: { patched throws(Rejection) in
       try admit(new: &patched, kind, rules, in: view, &context.random)
     }
     if (json["metadata"]?["name"]?.string ?? "").isEmpty {
-      Self.followPrefix(in: &object, since: sent, kind, in: view, &context.random)
+      Self.regenerateName(in: &object, since: sent, kind, in: view, &context.random)
     }
     rules.completion(&object)
     rules.newStatus(&object)
-    object = object.inWrittenForm(of: kind)
+    object = object.inSerializedForm(of: kind)
     let apiVersion = context.manager?.apiVersion
     let errors = Validation.errors(inNew: object, of: kind, rules, sentAs: apiVersion)
     guard errors.isEmpty else {
@@ -97,7 +97,7 @@ extension ObjectRegistry {
       {
         meta["name"] = .string(freeName(kind, base, of: meta, in: view, &context.random))
       }
-      for name in absentAtFirst { meta[name] = nil }
+      for name in clearedOnCreate { meta[name] = nil }
       meta["uid"] = .string(ObjectNames.uid(&context.random))
       meta["creationTimestamp"] = .string(context.now.rfc3339)
       meta["generation"] = rules.countsGenerations ? 1 : nil
@@ -105,12 +105,12 @@ extension ObjectRegistry {
     return object
   }
 
-  private static let absentAtFirst = [
+  private static let clearedOnCreate = [
     "resourceVersion", "deletionTimestamp", "deletionGracePeriodSeconds", "selfLink",
   ]
 
   /// A webhook may rename a new object, but it may not move it or choose its system fields.
-  private static func keepSystemFields(
+  private static func restoreSystemFields(
     ofNew sent: JSONObject, in object: inout JSONObject
   ) throws(Rejection) {
     let before = sent["metadata"]
@@ -119,14 +119,14 @@ extension ObjectRegistry {
         "the namespace of the provided object does not match the namespace sent on the request")
     }
     object.edit("metadata") { meta in
-      for name in absentAtFirst + ["namespace", "uid", "creationTimestamp", "generation"] {
+      for name in clearedOnCreate + ["namespace", "uid", "creationTimestamp", "generation"] {
         meta[name] = before?[name]
       }
     }
   }
 
   /// Draws the generated name anew if a webhook has changed `generateName` and not the name.
-  private static func followPrefix(
+  private static func regenerateName(
     in object: inout JSONObject, since sent: JSONObject, _ kind: Kind, in view: ClusterView,
     _ random: inout PRNG
   ) {
@@ -142,7 +142,7 @@ extension ObjectRegistry {
   {
     rules.defaults(&object)
     // Not before: a list that is given and empty gets no default.
-    object = EmptyFields.dropped(from: object, of: kind)
+    object = EmptyFields.removed(from: object, of: kind)
   }
 
   /// Runs the mutating admission that is built in. It bears being run twice.
@@ -161,27 +161,27 @@ extension ObjectRegistry {
 
   /// What validating plugins refuse, and what they count: LimitRanger, PersistentVolumeClaimResize,
   /// ResourceQuota.
-  static func keepBounds(
+  static func enforceLimits(
     of kind: Kind, _ object: JSONObject, replacing old: JSONObject?, in view: ClusterView,
     into transaction: inout ObjectTransaction
   ) throws(Rejection) {
-    guard kind.isNamespaced, old == nil || QuotaAdmission.mindsChanges(of: kind) else { return }
+    guard kind.isNamespaced, old == nil || QuotaAdmission.chargesUpdates(of: kind) else { return }
     if let old, object["spec"] == old["spec"] { return }
     let name = object["metadata"]?["name"]?.string ?? ""
-    if let complaint = LimitRanges.complaint(about: object, of: kind, in: view) {
-      throw .forbidden(kind, name: name, reason: complaint)
+    if let reason = LimitRanges.violation(about: object, of: kind, in: view) {
+      throw .forbidden(kind, name: name, reason: reason)
     }
     if kind == .persistentVolumeClaim, let old,
-      let complaint = ClaimGrowth.complaint(object, replacing: old, in: view)
+      let reason = ClaimResizeAdmission.rejectionReason(object, replacing: old, in: view)
     {
-      throw .forbidden(kind, name: name, reason: complaint)
+      throw .forbidden(kind, name: name, reason: reason)
     }
     let admission = QuotaAdmission(kind: kind, object: object, old: old, view: view)
     try admission.charge(into: &transaction)
   }
 
   /// Names drawn until one is free (apiserver registry.Store.Create).
-  private static let drawsMax = 8
+  private static let nameAttemptsMax = 8
 
   /// A generated name that nothing in the view has; the last drawn one where all are taken.
   private static func freeName(
@@ -191,7 +191,7 @@ extension ObjectRegistry {
     let namespace = kind.isNamespaced ? meta["namespace"]?.string ?? "" : ""
     var name = ObjectNames.generated(base, &random)
     guard kind.isNamespaced != namespace.isEmpty else { return name }
-    for _ in 1..<drawsMax
+    for _ in 1..<nameAttemptsMax
     where view[ObjectKey(kind, namespace: namespace, name: name)] != nil {
       name = ObjectNames.generated(base, &random)
     }
@@ -230,7 +230,7 @@ extension ObjectRegistry {
       throw .namespaceTerminating(
         kind, name: object["metadata"]?["name"]?.string ?? "", namespace: name)
     }
-    transaction.expect(namespace.key, modRevision: namespace.modRevision)
+    transaction.addCompare(namespace.key, modRevision: namespace.modRevision)
   }
 
   static func isTerminating(_ namespace: StoredObject) -> Bool {

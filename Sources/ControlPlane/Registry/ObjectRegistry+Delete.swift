@@ -26,36 +26,39 @@ extension ObjectRegistry {
     }
     var object = old.json
     Self.markDeletion(of: old, in: &object, options, now: context.now)
-    if !old.meta.isBeingDeleted { options.disruption?.mark(&object, at: context.now) }
-    let holders = Self.finalizers(of: old, options).filter { $0 != options.droppedFinalizer }
+    if !old.meta.isBeingDeleted { options.disruption?.setCondition(&object, at: context.now) }
+    let remainingFinalizers = Self.finalizers(of: old, options).filter {
+      $0 != options.finalizerToRemove
+    }
     object.edit("metadata") { meta in
-      if holders != old.meta.finalizers {
-        meta["finalizers"] = holders.isEmpty ? nil : .strings(holders)
+      if remainingFinalizers != old.meta.finalizers {
+        meta["finalizers"] = remainingFinalizers.isEmpty ? nil : .strings(remainingFinalizers)
       }
     }
     if key.kind == .namespace {
       object.edit("status") { $0["phase"] = "Terminating" }
     }
     if key.kind == .customResourceDefinition, !old.meta.isBeingDeleted {
-      DefinitionLife.markDeletion(of: &object, at: context.now)
+      CRDLifecycle.markDeletion(of: &object, at: context.now)
     }
-    let graceLeft = object["metadata"]?["deletionGracePeriodSeconds"]?.int64 ?? 0
-    var isHeld = object["metadata"]?["finalizers"]?.array?.isEmpty == false || graceLeft > 0
+    let remainingGrace = object["metadata"]?["deletionGracePeriodSeconds"]?.int64 ?? 0
+    var isRetained =
+      object["metadata"]?["finalizers"]?.array?.isEmpty == false || remainingGrace > 0
     if key.kind == .namespace {
-      isHeld = isHeld || !(object["spec"]?["finalizers"]?.array ?? []).isEmpty
+      isRetained = isRetained || !(object["spec"]?["finalizers"]?.array ?? []).isEmpty
     }
-    if plantedBug.is(.droppedFinalizer) { isHeld = graceLeft > 0 }
-    let isIdle = isHeld && object == old.json
-    if !isIdle || context.admission.admitsIdleWrites {
+    if plantedBug.is(.droppedFinalizer) { isRetained = remainingGrace > 0 }
+    let isNoOp = isRetained && object == old.json
+    if !isNoOp || context.admission.admitsNoOpWrites {
       try admitDeletion(of: old, options, in: view, context.admission, &transaction.notes)
     }
-    if isIdle { return }
-    transaction.expect(old.key, modRevision: old.modRevision)
-    if isHeld {
+    if isNoOp { return }
+    transaction.addCompare(old.key, modRevision: old.modRevision)
+    if isRetained {
       transaction.put(key, object)
     } else {
       // What has no grace goes as it is; a pod's end says when it was to be.
-      transaction.remove(key, last: key.kind == .pod ? object : old.json)
+      transaction.remove(key, finalState: key.kind == .pod ? object : old.json)
       release(old.json, at: key, into: &transaction)
     }
   }
@@ -66,13 +69,13 @@ extension ObjectRegistry {
   private static func markDeletion(
     of old: StoredObject, in object: inout JSONObject, _ options: DeleteOptions, now: WallTime
   ) {
-    let wanted = graceSeconds(of: old, options)
+    let requested = graceSeconds(of: old, options)
     guard let deletion = old.meta.deletionTime else {
       object.edit("metadata") { meta in
-        meta["deletionTimestamp"] = .string(now.adding(seconds: wanted).rfc3339)
+        meta["deletionTimestamp"] = .string(now.adding(seconds: requested).rfc3339)
         // Kubernetes has separate code for these two kinds, which sets only the timestamp.
         if [.namespace, .customResourceDefinition].contains(old.objectKey?.kind) { return }
-        meta["deletionGracePeriodSeconds"] = .number(wanted)
+        meta["deletionGracePeriodSeconds"] = .number(requested)
         if old.meta.generation > 0 {
           let next = old.meta.generation.addingReportingOverflow(1).partialValue
           meta["generation"] = .number(next)
@@ -82,24 +85,24 @@ extension ObjectRegistry {
     }
     let before = min(max(old.meta.deletionGraceSeconds ?? 0, 0), graceSecondsMax)
     // Without a word about the grace the first DELETE's stays.
-    let isForced = options.graceSeconds != nil || wanted == 0
-    guard isForced, wanted < before else { return }
-    let earlier = deletion.adding(seconds: -before).adding(seconds: wanted)
+    let isForced = options.gracePeriodSeconds != nil || requested == 0
+    guard isForced, requested < before else { return }
+    let earlier = deletion.adding(seconds: -before).adding(seconds: requested)
     object.edit("metadata") { meta in
       meta["deletionTimestamp"] = .string(earlier.rfc3339)
-      meta["deletionGracePeriodSeconds"] = .number(wanted)
+      meta["deletionGracePeriodSeconds"] = .number(requested)
     }
   }
 
   /// Only pods have grace (pod strategy CheckGracefulDelete): none for one that runs nowhere,
   /// because it is not bound or has ended.
   private static func graceSeconds(of old: StoredObject, _ options: DeleteOptions) -> Int64 {
-    guard old.objectKey?.kind == .pod, let pod = old.pod, !pod.node.isEmpty, !pod.hasEnded
+    guard old.objectKey?.kind == .pod, let pod = old.pod, !pod.node.isEmpty, !pod.isTerminal
     else { return 0 }
-    let wanted =
-      options.graceSeconds ?? old.json["spec"]?["terminationGracePeriodSeconds"]?.int64 ?? 30
+    let requested =
+      options.gracePeriodSeconds ?? old.json["spec"]?["terminationGracePeriodSeconds"]?.int64 ?? 30
     // A negative grace means the shortest one, as in Kubernetes.
-    return wanted < 0 ? 1 : min(wanted, graceSecondsMax)
+    return requested < 0 ? 1 : min(requested, graceSecondsMax)
   }
 
   /// Ten years: deletion timestamps stay within what dates can say.

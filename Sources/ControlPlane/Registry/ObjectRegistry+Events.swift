@@ -11,10 +11,10 @@ extension ObjectRegistry {
   /// Adds the Event that tells of the step. In a namespace that is absent or on its way out nothing
   /// is told, because nothing new may come into it; the change itself must not wait for that.
   func record(
-    _ note: EventNote, in view: ClusterView, context: inout PlanContext,
+    _ planned: PlannedEvent, in view: ClusterView, context: inout PlanContext,
     into transaction: inout ObjectTransaction
   ) {
-    let regarding = Self.objectKey(of: view.types.typed(note.regarding))
+    let regarding = Self.objectKey(of: view.types.typed(planned.regarding))
     let namespaceName = regarding.namespace.isEmpty ? "default" : regarding.namespace
     guard let namespace = view[ObjectKey(.namespace, name: namespaceName)],
       !Self.isTerminating(namespace)
@@ -25,9 +25,9 @@ extension ObjectRegistry {
     var involved: JSONObject = JSONObject([
       .init(name: "kind", value: .string(regarding.kind.name)),
       .init(name: "name", value: .string(regarding.name)),
-      .init(name: "uid", value: .string(note.regarding.meta.uid)),
+      .init(name: "uid", value: .string(planned.regarding.meta.uid)),
       .init(name: "apiVersion", value: .string(regarding.kind.apiVersion)),
-      .init(name: "resourceVersion", value: .string(String(note.regarding.modRevision))),
+      .init(name: "resourceVersion", value: .string(String(planned.regarding.modRevision))),
     ])
     if !regarding.namespace.isEmpty { involved["namespace"] = .string(regarding.namespace) }
     let event: JSONValue = [
@@ -36,19 +36,19 @@ extension ObjectRegistry {
         "name": .string(name), "namespace": .string(namespaceName),
         "uid": .string(ObjectNames.uid(&context.random)), "creationTimestamp": now,
       ],
-      "involvedObject": .object(involved), "reason": .string(note.reason),
-      "message": .string(Self.cut(note.message)), "source": ["component": .string(writer)],
+      "involvedObject": .object(involved), "reason": .string(planned.reason),
+      "message": .string(Self.truncated(planned.message)), "source": ["component": .string(writer)],
       "firstTimestamp": now, "lastTimestamp": now, "count": 1,
-      "type": .string(note.type.rawValue), "eventTime": nil,
+      "type": .string(planned.type.rawValue), "eventTime": nil,
       "reportingComponent": .string(writer), "reportingInstance": "",
     ]
-    transaction.expect(namespace.key, modRevision: namespace.modRevision)
-    transaction.expect(key, modRevision: 0)
+    transaction.addCompare(namespace.key, modRevision: namespace.modRevision)
+    transaction.addCompare(key, modRevision: 0)
     transaction.writes.append(.putEvent(key: key, value: event.object?.bytes ?? Bytes()))
   }
 
   /// Whole characters only.
-  fileprivate static func cut(_ message: String) -> String {
+  fileprivate static func truncated(_ message: String) -> String {
     guard message.utf8.count > messageBytesMax else { return message }
     var text = ""
     var bytes = 0
@@ -61,20 +61,20 @@ extension ObjectRegistry {
   }
 }
 
-extension EventNote {
+extension PlannedEvent {
   /// Tells whether recording the note would add anything. A reconciler that follows Events can so
   /// say once why something waits, without a write to the object itself.
-  /// With `inAnyWords`, an Event of the same reason is enough.
-  public func isNews(in view: ClusterView, inAnyWords: Bool = false) -> Bool {
+  /// With `ignoringMessage`, an Event of the same reason is enough.
+  public func isUnrecorded(in view: ClusterView, ignoringMessage: Bool = false) -> Bool {
     let key = ObjectRegistry.objectKey(of: regarding)
     let name = key.namespace.isEmpty ? "default" : key.namespace
     guard let namespace = view[ObjectKey(.namespace, name: name)],
       !ObjectRegistry.isTerminating(namespace)
     else { return false }
-    let text = ObjectRegistry.cut(message)
+    let text = ObjectRegistry.truncated(message)
     return !view.events(about: key.name, in: name).lazy.map(\.json).contains {
       $0["involvedObject"]?["uid"]?.string == regarding.meta.uid && $0["reason"]?.string == reason
-        && (inAnyWords || $0["message"]?.string == text)
+        && (ignoringMessage || $0["message"]?.string == text)
     }
   }
 }

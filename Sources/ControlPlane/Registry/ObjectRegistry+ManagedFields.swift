@@ -6,7 +6,7 @@ import Schemas
 
 extension ObjectRegistry {
   /// What is applied through a subresource brings its account with it.
-  static func takeAccount(
+  static func copyManagedFields(
     _ context: PlanContext, from applied: JSONObject, into object: inout JSONObject
   ) {
     guard context.manager?.operation == .apply else { return }
@@ -18,7 +18,7 @@ extension ObjectRegistry {
   ///
   /// An applied object comes with its account; one that is no different keeps the old one, times
   /// and all, so that nothing is written.
-  static func keepAccount(
+  static func updateManagedFields(
     _ context: PlanContext, from old: JSONObject?, to new: inout JSONObject, of kind: Kind,
     subresource: String? = nil
   ) {
@@ -30,14 +30,14 @@ extension ObjectRegistry {
     case .update:
       ManagedFields.record(manager, from: old, to: &new, of: kind, at: context.now)
     case .apply:
-      if let old { keepAccountIfUnchanged(of: old, in: &new) }
+      if let old { restoreManagedFieldsIfUnchanged(of: old, in: &new) }
     }
   }
 
   /// An object that differs from the old one only in its account's times becomes the old one.
-  static func keepAccountIfUnchanged(of old: JSONObject, in new: inout JSONObject) {
+  static func restoreManagedFieldsIfUnchanged(of old: JSONObject, in new: inout JSONObject) {
     guard let before = old["metadata"]?["managedFields"],
-      ManagedFields.isSame(before, new["metadata"]?["managedFields"])
+      ManagedFields.isEquivalent(before, new["metadata"]?["managedFields"])
     else { return }
     var same = new
     same.edit("metadata") { $0["managedFields"] = before }

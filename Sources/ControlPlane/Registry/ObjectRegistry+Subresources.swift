@@ -15,21 +15,21 @@ extension ObjectRegistry {
     let (subresource, old, json) = (change.subresource, change.old, change.json)
     let key = Self.objectKey(of: old)
     try Self.checkIdentity(of: json, replacing: old, key)
-    let current = old.json.inWrittenForm(of: key.kind)
+    let current = old.json.inSerializedForm(of: key.kind)
     var object = Self.with(subresource, of: json, current, key.kind, at: context.now)
-    Self.takeAccount(context, from: json, into: &object)
-    Self.keepAccount(context, from: current, to: &object, of: key.kind)
+    Self.copyManagedFields(context, from: json, into: &object)
+    Self.updateManagedFields(context, from: current, to: &object, of: key.kind)
     let admission = context.admission
-    guard admission.admitsIdleWrites || object != current else { return }
-    let attempt = Attempt(
+    guard admission.admitsNoOpWrites || object != current else { return }
+    let attempt = WriteAttempt(
       operation: .update, kind: key.kind, old: old, subresource: subresource.rawValue)
-    let account = object["metadata"]?["managedFields"]
+    let managedFields = object["metadata"]?["managedFields"]
     try mutate(&object, attempt, in: view, admission, notes: &transaction.notes) { patched in
       patched = Self.with(subresource, of: patched, current, key.kind, at: context.now)
-      patched.edit("metadata") { $0["managedFields"] = account }
+      patched.edit("metadata") { $0["managedFields"] = managedFields }
     }
     guard object != current else {
-      return try judge(object, attempt, in: view, admission, notes: &transaction.notes)
+      return try validate(object, attempt, in: view, admission, notes: &transaction.notes)
     }
     if key.kind == .pod, object["spec"] != current["spec"] {
       let next = old.meta.generation.addingReportingOverflow(1).partialValue
@@ -41,14 +41,14 @@ extension ObjectRegistry {
     if subresource == .ephemeralContainers {
       try ServiceAccountAdmission.checkSecrets(of: object, replacing: current, in: view)
     }
-    try judge(object, attempt, in: view, admission, notes: &transaction.notes)
-    transaction.expect(old.key, modRevision: old.modRevision)
-    if Self.isLeaving(object, key.kind) {
-      transaction.remove(key, last: object)
+    try validate(object, attempt, in: view, admission, notes: &transaction.notes)
+    transaction.addCompare(old.key, modRevision: old.modRevision)
+    if Self.isReadyForRemoval(object, key.kind) {
+      transaction.remove(key, finalState: object)
     } else {
       transaction.put(key, object)
       if subresource == .resize {
-        try Self.keepBounds(
+        try Self.enforceLimits(
           of: key.kind, object, replacing: current, in: view, into: &transaction)
       }
     }
@@ -75,19 +75,19 @@ extension ObjectRegistry {
       object.edit("spec") { spec in
         spec["resources"] = json["spec"]?["resources"]
         for list in ["containers", "initContainers"] {
-          takeResources(of: json["spec"]?[list]?.array ?? [], into: &spec, list)
+          copyResources(of: json["spec"]?[list]?.array ?? [], into: &spec, list)
         }
       }
       Defaults.pod(&object)
     case .approval:
       object.edit("status") { $0["conditions"] = json["status"]?["conditions"] }
-      SigningRequest.dateConditions(of: &object, after: current, at: now)
+      SigningRequest.fillConditionTimes(of: &object, after: current, at: now)
     }
     if subresource == .finalize || subresource == .approval {
-      SubresourceMetadata.take(from: json, into: &object)
+      SubresourceMetadata.copy(from: json, into: &object)
       if kind == .namespace { Defaults.namespaceLabel(&object) }
     }
-    return object.inWrittenForm(of: kind)
+    return object.inSerializedForm(of: kind)
   }
 
   /// What is wanted of a part of an object.
@@ -99,14 +99,14 @@ extension ObjectRegistry {
 
   /// Takes the containers by position, with their names. Validation then rejects a list whose
   /// containers were added, removed or reordered.
-  private static func takeResources(
-    of wanted: [JSONValue], into spec: inout JSONObject, _ list: String
+  private static func copyResources(
+    of requested: [JSONValue], into spec: inout JSONObject, _ list: String
   ) {
     let containers = spec[list]?.array ?? []
-    guard containers.count == wanted.count else { return spec[list] = .array(wanted) }
+    guard containers.count == requested.count else { return spec[list] = .array(requested) }
     guard !containers.isEmpty else { return }
     spec[list] = .array(
-      zip(containers, wanted).map { container, other in
+      zip(containers, requested).map { container, other in
         var object = container.object ?? JSONObject()
         for field in ["name", "resources", "resizePolicy"] { object[field] = other[field] }
         return .object(object)

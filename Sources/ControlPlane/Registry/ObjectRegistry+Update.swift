@@ -18,57 +18,57 @@ extension ObjectRegistry {
       key.kind.hasStatus ? json.without("status") : json, replacing: current, of: key.kind)
     try Self.checkIdentity(of: json, replacing: old, key)
     let rules = KindRules[key.kind]
-    let attempt = Attempt(operation: .update, kind: key.kind, old: old)
+    let attempt = WriteAttempt(operation: .update, kind: key.kind, old: old)
     let admission = context.admission
     // What was written before a default came has it from now on, and loses empty fields that were
     // kept once: that is no change of its own.
     var before = current
     rules.defaults(&before)
-    before = before.inWrittenForm(of: key.kind)
+    before = before.inSerializedForm(of: key.kind)
     // An older release kept texts as they were written: their one spelling is no change either.
-    var wanted = Self.withDefaults(json, replacing: current, key.kind, rules)
+    var desired = Self.withDefaults(json, replacing: current, key.kind, rules)
     if let type = Schema.kubernetes.type(of: key.kind),
-      case let spelled = type.withOneSpelling(before),
-      spelled != before
+      case let normalized = type.canonicalized(before),
+      normalized != before
     {
-      (before, wanted) = (spelled, type.withOneSpelling(wanted))
+      (before, desired) = (normalized, type.canonicalized(desired))
     }
-    Self.keepAccount(context, from: before, to: &wanted, of: key.kind)
-    if key.kind == .pod { Admission.changedPod(&wanted) }
-    var object = Self.prepared(wanted, replacing: before, of: old, rules)
-    guard admission.admitsIdleWrites || object != before else {
+    Self.updateManagedFields(context, from: before, to: &desired, of: key.kind)
+    if key.kind == .pod { BuiltInAdmission.admitPodUpdate(&desired) }
+    var object = Self.prepared(desired, replacing: before, of: old, rules)
+    guard admission.admitsNoOpWrites || object != before else {
       return Self.migrate(old, in: view, into: &transaction)
     }
-    let isMutated = try mutate(&wanted, attempt, in: view, admission, notes: &transaction.notes) {
+    let isMutated = try mutate(&desired, attempt, in: view, admission, notes: &transaction.notes) {
       patched throws(Rejection) in
       try Self.checkIdentity(of: patched, replacing: old, key)
       patched = Self.withDefaults(patched, replacing: current, key.kind, rules)
-      if key.kind == .pod { Admission.changedPod(&patched) }
+      if key.kind == .pod { BuiltInAdmission.admitPodUpdate(&patched) }
     }
     if isMutated {
-      object = Self.prepared(wanted, replacing: before, of: old, rules)
-      Self.keepAccountIfUnchanged(of: before, in: &object)
+      object = Self.prepared(desired, replacing: before, of: old, rules)
+      Self.restoreManagedFieldsIfUnchanged(of: before, in: &object)
     }
-    if admission.admitsIdleWrites || isMutated, object == before {
-      try judge(object, attempt, in: view, admission, notes: &transaction.notes)
+    if admission.admitsNoOpWrites || isMutated, object == before {
+      try validate(object, attempt, in: view, admission, notes: &transaction.notes)
       return Self.migrate(old, in: view, into: &transaction)
     }
     before = before.withEqualQuantities(of: object, kind: key.kind)
     var errors = Validation.errors(in: object, replacing: before, of: key.kind, rules)
     errors += key.kind.custom?.errors(in: object, replacing: before, &transaction.notes) ?? []
     guard errors.isEmpty else { throw .invalid(key.kind, name: key.name, errors) }
-    transaction.expect(old.key, modRevision: old.modRevision)
-    if Self.isLeaving(object, key.kind) {
-      try judge(object, attempt, in: view, admission, notes: &transaction.notes)
-      transaction.remove(key, last: object)
+    transaction.addCompare(old.key, modRevision: old.modRevision)
+    if Self.isReadyForRemoval(object, key.kind) {
+      try validate(object, attempt, in: view, admission, notes: &transaction.notes)
+      transaction.remove(key, finalState: object)
       release(before, at: key, into: &transaction)
     } else {
       let allocations = try allocate(
         for: key, &object, replacing: before, in: view, &context, &transaction)
-      try judge(object, attempt, in: view, admission, notes: &transaction.notes)
+      try validate(object, attempt, in: view, admission, notes: &transaction.notes)
       transaction.put(key, object)
       transaction.writes += allocations
-      try Self.keepBounds(
+      try Self.enforceLimits(
         of: key.kind, object, replacing: before, in: view, into: &transaction)
     }
   }
@@ -81,23 +81,25 @@ extension ObjectRegistry {
     object["apiVersion"] = current["apiVersion"]
     object["kind"] = current["kind"]
     if kind.hasStatus { object["status"] = current["status"] }
-    keepSystemFields(of: current, in: &object)
+    restoreSystemFields(of: current, in: &object)
     rules.defaults(&object)
-    return object.inWrittenForm(of: kind)
+    return object.inSerializedForm(of: kind)
   }
 
   /// Returns what is kept of an update's object, with its generation. `before` is the old object
   /// with its defaults.
   private static func prepared(
-    _ wanted: JSONObject, replacing before: JSONObject, of old: StoredObject, _ rules: KindRules
+    _ desired: JSONObject, replacing before: JSONObject, of old: StoredObject, _ rules: KindRules
   ) -> JSONObject {
-    var object = wanted
-    keepReadOnlyFields(of: before, objectKey(of: old).kind, in: &object)
+    var object = desired
+    restoreReadOnlyFields(of: before, objectKey(of: old).kind, in: &object)
     rules.beforeUpdate(&object, before)
     guard rules.countsGenerations else { return object }
     // Of kinds without a spec all but the metadata counts.
-    let apart = objectKey(of: old).kind.hasStatus ? "status" : "metadata"
-    let (new, former) = (object.without("metadata", apart), before.without("metadata", apart))
+    let ignoredField = objectKey(of: old).kind.hasStatus ? "status" : "metadata"
+    let (new, former) = (
+      object.without("metadata", ignoredField), before.without("metadata", ignoredField)
+    )
     let changed =
       new != former && new != former.withEqualQuantities(of: new, kind: objectKey(of: old).kind)
       || objectKey(of: old).kind == .deployment
@@ -128,23 +130,24 @@ extension ObjectRegistry {
     let key = Self.objectKey(of: old)
     precondition(key.kind.hasStatus, "\(key.kind.name) has no status")
     let rules = KindRules[key.kind]
-    let attempt = Attempt(operation: .update, kind: key.kind, old: old, subresource: "status")
+    let attempt = WriteAttempt(operation: .update, kind: key.kind, old: old, subresource: "status")
     let admission = context.admission
-    let current = old.json.inWrittenForm(of: key.kind)
+    let current = old.json.inSerializedForm(of: key.kind)
     var object = Self.withStatus(of: json, current, key.kind, at: context.now)
     let isApplied = context.manager?.operation == .apply
-    guard isApplied || admission.admitsIdleWrites || object != current else { return }
+    guard isApplied || admission.admitsNoOpWrites || object != current else { return }
     try Self.checkIdentity(of: json, replacing: old, key)
-    Self.takeAccount(context, from: json, into: &object)
-    Self.keepAccount(context, from: current, to: &object, of: key.kind, subresource: "status")
-    let account = object["metadata"]?["managedFields"]
+    Self.copyManagedFields(context, from: json, into: &object)
+    Self.updateManagedFields(
+      context, from: current, to: &object, of: key.kind, subresource: "status")
+    let managedFields = object["metadata"]?["managedFields"]
     let isMutated = try mutate(&object, attempt, in: view, admission, notes: &transaction.notes) {
       patched in
       rules.defaults(&patched)
       patched = Self.withStatus(of: patched, current, key.kind, at: context.now)
-      patched.edit("metadata") { $0["managedFields"] = account }
+      patched.edit("metadata") { $0["managedFields"] = managedFields }
     }
-    if isMutated { Self.keepAccountIfUnchanged(of: current, in: &object) }
+    if isMutated { Self.restoreManagedFieldsIfUnchanged(of: current, in: &object) }
     var errors =
       object == current
       ? [] : Validation.errors(inStatusOf: object, replacing: current, of: key.kind, rules)
@@ -152,11 +155,11 @@ extension ObjectRegistry {
       key.kind.custom?.errors(in: object, replacing: current, statusOnly: true, &transaction.notes)
       ?? []
     guard errors.isEmpty else { throw .invalid(key.kind, name: key.name, errors) }
-    try judge(object, attempt, in: view, admission, notes: &transaction.notes)
+    try validate(object, attempt, in: view, admission, notes: &transaction.notes)
     guard object != current else { return }
-    transaction.expect(old.key, modRevision: old.modRevision)
-    if Self.isLeaving(object, key.kind), !Self.isLeaving(current, key.kind) {
-      transaction.remove(key, last: object)
+    transaction.addCompare(old.key, modRevision: old.modRevision)
+    if Self.isReadyForRemoval(object, key.kind), !Self.isReadyForRemoval(current, key.kind) {
+      transaction.remove(key, finalState: object)
       release(current, at: key, into: &transaction)
     } else {
       transaction.put(key, object)
@@ -170,25 +173,25 @@ extension ObjectRegistry {
     var object = current
     object["status"] = json["status"]
     if kind == .certificateSigningRequest {
-      SigningRequest.keepApproval(of: current, in: &object)
-      SigningRequest.dateConditions(of: &object, after: current, at: now)
+      SigningRequest.preserveApproval(of: current, in: &object)
+      SigningRequest.fillConditionTimes(of: &object, after: current, at: now)
     }
-    SubresourceMetadata.take(
-      from: json, into: &object, keeping: SubresourceMetadata.keptByStatus(of: kind))
+    SubresourceMetadata.copy(
+      from: json, into: &object, keeping: SubresourceMetadata.preservedByStatus(of: kind))
     if kind == .namespace { Defaults.namespaceLabel(&object) }
     if let custom = kind.custom { object = custom.version.normalized(object) }
-    return object.inWrittenForm(of: kind, changed: ["metadata", "status"])
+    return object.inSerializedForm(of: kind, changed: ["metadata", "status"])
   }
 
   /// Puts an unbound pod on a node (core/v1 Binding).
   func bind(
-    _ pod: StoredObject, to wanted: String, in view: ClusterView, context: PlanContext,
+    _ pod: StoredObject, to targetNode: String, in view: ClusterView, context: PlanContext,
     into transaction: inout ObjectTransaction
   ) throws(Rejection) {
     let key = Self.objectKey(of: pod)
-    precondition(key.kind == .pod && !wanted.isEmpty, "pods are bound to nodes")
+    precondition(key.kind == .pod && !targetNode.isEmpty, "pods are bound to nodes")
     let node = try admitBinding(
-      of: pod, to: wanted, in: view, context.admission, &transaction.notes)
+      of: pod, to: targetNode, in: view, context.admission, &transaction.notes)
     if let bound = pod.pod?.node, !bound.isEmpty {
       throw .conflict(
         .binding, name: key.name, reason: "pod \(key.name) is already assigned to node \"\(bound)\""
@@ -220,7 +223,7 @@ extension ObjectRegistry {
       status["conditions"] = .array(conditions)
       status["nominatedNodeName"] = nil
     }
-    transaction.expect(pod.key, modRevision: pod.modRevision)
+    transaction.addCompare(pod.key, modRevision: pod.modRevision)
     transaction.put(key, object)
   }
 
@@ -251,12 +254,12 @@ extension ObjectRegistry {
     if let version = meta?["resourceVersion"]?.string, !version.isEmpty,
       version != String(old.modRevision)
     {
-      throw .conflict(key.kind, name: key.name, reason: Rejection.modified)
+      throw .conflict(key.kind, name: key.name, reason: Rejection.modifiedMessage)
     }
   }
 
   /// What no update changes, whatever it says (PATCH of a deletionTimestamp is ignored).
-  private static func keepSystemFields(of old: JSONObject, in object: inout JSONObject) {
+  private static func restoreSystemFields(of old: JSONObject, in object: inout JSONObject) {
     let before = old["metadata"]
     object.edit("metadata") { meta in
       for name in [
@@ -271,7 +274,7 @@ extension ObjectRegistry {
 
   /// A namespace's own finalizers go only while it is on its way out. Kubernetes has a subresource
   /// for it (namespaces/finalize), which only the namespace controller calls.
-  private static func keepReadOnlyFields(
+  private static func restoreReadOnlyFields(
     of old: JSONObject, _ kind: Kind, in object: inout JSONObject
   ) {
     guard kind == .namespace, old["metadata"]?["deletionTimestamp"]?.string == nil else { return }
@@ -279,7 +282,7 @@ extension ObjectRegistry {
   }
 
   /// On its way out, without grace left and held by nobody.
-  static func isLeaving(_ object: JSONObject, _ kind: Kind) -> Bool {
+  static func isReadyForRemoval(_ object: JSONObject, _ kind: Kind) -> Bool {
     let meta = object["metadata"]
     guard meta?["deletionTimestamp"]?.string != nil,
       (meta?["deletionGracePeriodSeconds"]?.int64 ?? 0) <= 0,

@@ -54,24 +54,24 @@ public struct ObjectRegistry: Sendable {
     precondition(
       plantedBug.is(.twoPodsInOneTxn) || Self.isLegal(step),
       "a step writes one object of a collection")
-    var transaction = step.admitted ?? ObjectTransaction()
+    var transaction = step.admittedTransaction ?? ObjectTransaction()
     defer { context.admission.notes.add(transaction.notes) }
-    for intent in step.intents where step.admitted == nil || intent.objectKind == nil {
-      let intent = try Self.defined(intent, in: view, into: &transaction)
-      try lower(intent, in: view, context: &context, into: &transaction)
+    for intent in step.intents where step.admittedTransaction == nil || intent.objectKind == nil {
+      let intent = try Self.resolvingDefinition(intent, in: view, into: &transaction)
+      try addWrites(intent, in: view, context: &context, into: &transaction)
     }
     if let event = step.event, step.intents.isEmpty || !transaction.writes.isEmpty {
       record(event, in: view, context: &context, into: &transaction)
     }
     for guarded in step.guards {
-      transaction.expect(.init(key: guarded.key.bytes, revision: guarded.revision))
+      transaction.addCompare(.init(key: guarded.key.bytes, revision: guarded.revision))
     }
     try WriteCheck.check(
       transaction, in: view, changesSpec: step.intents.contains { $0.changesSpec })
     return transaction
   }
 
-  private func lower(
+  private func addWrites(
     _ intent: Intent, in view: ClusterView, context: inout PlanContext,
     into transaction: inout ObjectTransaction
   ) throws(Rejection) {
@@ -92,21 +92,21 @@ public struct ObjectRegistry: Sendable {
     case .put(let key, let json, let old):
       precondition(key.isWrittenDirectly, "API objects are created and updated")
       if let old, old.json == json { return }
-      transaction.expect(key, modRevision: old?.modRevision ?? 0)
+      transaction.addCompare(key, modRevision: old?.modRevision ?? 0)
       transaction.writes.append(.put(key: key, value: json.isEmpty ? Bytes() : json.bytes))
       if case .grant = key, !json.isEmpty {
         transaction.sharedUpdates.append(
           SharedUpdate(key: key, old: old?.json ?? JSONObject(), new: json))
       }
-    case .mark(let key):
+    case .putMarker(let key):
       precondition(key.isWrittenDirectly, "API objects have values")
       transaction.writes.append(.put(key: key, value: Bytes()))
     case .putRecord(let key, let value, let old):
-      transaction.expect(.record(key), modRevision: old?.modRevision ?? 0)
+      transaction.addCompare(.record(key), modRevision: old?.modRevision ?? 0)
       transaction.writes.append(.put(key: .record(key), value: value))
     case .remove(let old):
       precondition(old.key.isWrittenDirectly || old.json.isEmpty, "readable objects are deleted")
-      transaction.expect(old.key, modRevision: old.modRevision)
+      transaction.addCompare(old.key, modRevision: old.modRevision)
       transaction.writes.append(.delete(key: old.key))
     }
   }
@@ -121,7 +121,7 @@ public struct ObjectRegistry: Sendable {
       case .update(let old, _), .updateStatus(let old, _), .updateSubresource(let old, _, _),
         .bind(let old, _), .delete(let old, _):
         old.objectKey.map { kinds.insert($0.kind).inserted } ?? false
-      case .put(let key, _, _), .mark(let key): keys.insert(key).inserted
+      case .put(let key, _, _), .putMarker(let key): keys.insert(key).inserted
       case .putRecord(let key, _, _): keys.insert(.record(key)).inserted
       case .remove(let old): keys.insert(old.key).inserted
       }

@@ -84,9 +84,9 @@ enum ServiceAccountAdmission {
     in spec: inout JSONObject, controller: String?, _ random: inout PRNG
   ) {
     let volumes = spec["volumes"]?.array ?? []
-    let known = volumes.compactMap { $0["name"]?.string }.first { $0.hasPrefix(volumePrefix) }
-    var name = known ?? ObjectNames.generated(volumePrefix, &random)
-    if known == nil, let controller {
+    let existing = volumes.compactMap { $0["name"]?.string }.first { $0.hasPrefix(volumePrefix) }
+    var name = existing ?? ObjectNames.generated(volumePrefix, &random)
+    if existing == nil, let controller {
       // With one name, the pods of a controller have identical containers, which caches hold once.
       var seeded = PRNG(seed: UInt64(CRC32C.checksum(Bytes(controller))))
       name = ObjectNames.generated(volumePrefix, &seeded)
@@ -94,20 +94,20 @@ enum ServiceAccountAdmission {
     var isMounted = false
     for list in ["initContainers", "containers"] {
       guard var containers = spec[list]?.array else { continue }
-      for place in containers.indices {
-        guard var container = containers[place].object else { continue }
+      for index in containers.indices {
+        guard var container = containers[index].object else { continue }
         let mounts = container["volumeMounts"]?.array ?? []
         guard !mounts.contains(where: { $0["mountPath"]?.string == mountPath }) else { continue }
         container["volumeMounts"] = .array(
           mounts + [
             ["name": .string(name), "readOnly": true, "mountPath": .string(mountPath)]
           ])
-        containers[place] = .object(container)
+        containers[index] = .object(container)
         isMounted = true
       }
       spec[list] = .array(containers)
     }
-    if isMounted, known == nil { spec["volumes"] = .array(volumes + [volume(name)]) }
+    if isMounted, existing == nil { spec["volumes"] = .array(volumes + [volume(name)]) }
   }
 
   private static func volume(_ name: String) -> JSONValue {

@@ -27,13 +27,13 @@ public enum WriteCheck {
       switch write {
       case .put(let key, let value), .putEvent(let key, let value):
         try checkKey(key)
-        let json = transaction.written.first { $0.value == value }?.json
+        let json = transaction.writtenObjects.first { $0.value == value }?.json
         if let json, JSONValue.object(json).isPlainlyReadable(depthMax: depthMax) { continue }
         try checkSyntax(of: value, at: key, in: view)
       case .delete: break
       }
     }
-    for written in transaction.written {
+    for written in transaction.writtenObjects {
       let key = StoreKey.object(written.key)
       guard key.bytes.count <= keyBytesMax || view[key] != nil else {
         let error = FieldError(

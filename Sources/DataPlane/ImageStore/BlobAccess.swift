@@ -33,7 +33,7 @@ struct BlobAccess {
     if Files.exists(stem + ".public") || Files.exists(stem + "." + repository) { return true }
     let fingerprints = route.secret.map { [$0.fingerprint] } ?? []
     return try directory.catalog().images.contains { image in
-      (image.repository == route.name.repository || image.admits(fingerprints: fingerprints))
+      (image.repository == route.name.repository || image.allowsAccess(fingerprints: fingerprints))
         && image.contents.contains(digest)
     }
   }

@@ -19,14 +19,14 @@ final class BlobDraft {
   }
 
   /// Goes on behind what an earlier attempt has left in the file.
-  func resume() throws { try file.forEachPart(count) }
+  func resume() throws { try file.forEachChunk(addToHash) }
 
-  func append(_ part: Bytes) throws(Errno) {
-    try file.write(part, at: UInt64(sizeBytes))
-    count(part)
+  func append(_ chunk: Bytes) throws(Errno) {
+    try file.write(chunk, at: UInt64(sizeBytes))
+    addToHash(chunk)
   }
 
-  func empty() throws(Errno) {
+  func reset() throws(Errno) {
     try file.truncate(to: 0)
     (sizeBytes, hash) = (0, Digest(.sha256))
   }
@@ -41,8 +41,8 @@ final class BlobDraft {
     try Files.rename(path, to: target)
   }
 
-  private func count(_ part: Bytes) {
-    hash.update(part)
-    sizeBytes += Int64(part.count)
+  private func addToHash(_ chunk: Bytes) {
+    hash.update(chunk)
+    sizeBytes += Int64(chunk.count)
   }
 }

@@ -6,11 +6,11 @@ import Linux
 // Files are read, unpacked and hashed part by part, so that memory does not grow with a layer.
 
 extension FileDescriptor {
-  static let partBytes = 64 << 10
+  static let chunkBytes = 64 << 10
 
   /// Hands over all bytes from here to the end.
-  func forEachPart(_ body: (Bytes) throws -> Void) throws {
-    while case let part = try read(Self.partBytes), !part.isEmpty { try body(part) }
+  func forEachChunk(_ body: (Bytes) throws -> Void) throws {
+    while case let chunk = try read(Self.chunkBytes), !chunk.isEmpty { try body(chunk) }
   }
 
   func compression() throws(Errno) -> Compression? {
@@ -21,19 +21,19 @@ extension FileDescriptor {
   func readTar(_ handle: (TarReader.Event) throws -> Void) throws -> ContentDigest {
     let hash = Digest(.sha256)
     var reader = TarReader()
-    func receive(_ part: Bytes) throws {
+    func receive(_ chunk: Bytes) throws {
       var events: [TarReader.Event] = []
-      hash.update(part)
-      try reader.receive(part, into: &events)
+      hash.update(chunk)
+      try reader.receive(chunk, into: &events)
       for event in events { try handle(event) }
     }
     if let name = try compression()?.rawValue {
       let program = try HostProgram(name, package: name)
-      if let complaint = try program.run(["-dc"], input: rawValue, output: receive) {
-        throw ImageError.malformed("the compressed tar archive", reason: complaint)
+      if let failure = try program.run(["-dc"], input: rawValue, output: receive) {
+        throw ImageError.malformed("the compressed tar archive", reason: failure)
       }
     } else {
-      try forEachPart(receive)
+      try forEachChunk(receive)
     }
     try reader.finish()
     return ContentDigest(sha256: hash.finish())

@@ -6,12 +6,12 @@ import Linux
 struct HostProgram {
   let path: String
 
-  static let usualFolders = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+  static let defaultSearchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
   /// Finds it by name or path. `package` is the Debian package to suggest where it is missing.
   init(_ name: String, package: String? = nil) throws(ImageError) {
-    let folders = (Machine.environmentValue("PATH") ?? "") + ":" + Self.usualFolders
-    guard let found = Process.find(name, path: folders) else {
+    let directories = (Machine.environmentValue("PATH") ?? "") + ":" + Self.defaultSearchPath
+    guard let found = Process.find(name, path: directories) else {
       let advice = package.map { "; install it with 'apt-get install \($0)'" } ?? ""
       throw .host(action: "find \(name)", reason: "program not found" + advice)
     }
@@ -30,7 +30,7 @@ struct HostProgram {
     specification.descriptors = [input, results.writer.rawValue, errors.writer.rawValue]
     let process = try Process.spawn(specification)
     do {
-      try results.takeReader().forEachPart(output)
+      try results.takeReader().forEachChunk(output)
     } catch {
       try process.signal(.kill)
       _ = try process.wait()
@@ -38,14 +38,15 @@ struct HostProgram {
     }
     let code = try process.wait().shellCode
     if code == 0 { return nil }
-    let words = try errors.takeReader().read(512).utf8?.split(whereSeparator: \.isWhitespace) ?? []
-    return "\(path) exited with code \(code): " + words.joined(separator: " ")
+    let messageParts =
+      try errors.takeReader().read(512).utf8?.split(whereSeparator: \.isWhitespace) ?? []
+    return "\(path) exited with code \(code): " + messageParts.joined(separator: " ")
   }
 
   /// The lines that it prints; none where it fails.
   func lines(_ arguments: String...) throws -> [Substring] {
     var output = ByteBuffer()
-    let complaint = try run(arguments) { output.write($0) }
-    return complaint == nil ? output.take().utf8?.split(byte: "\n") ?? [] : []
+    let failure = try run(arguments) { output.write($0) }
+    return failure == nil ? output.take().utf8?.split(byte: "\n") ?? [] : []
   }
 }

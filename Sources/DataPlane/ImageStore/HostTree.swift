@@ -7,7 +7,7 @@ struct HostTree {
   private var nodes: [TarPath: Node] = [:]
 
   private enum Node {
-    case folder(mode: UInt32)
+    case directory(mode: UInt32)
     case link(to: String)
     case text(String)
     case copy(of: String, mode: UInt32)
@@ -15,29 +15,29 @@ struct HostTree {
 
   static let busybox = "busybox"
   /// These are links into `usr`, as on the host, so that either spelling of a path works.
-  private static let merged = ["bin", "sbin", "lib", "lib64"]
-  private static let authorities = "/etc/ssl/certs/ca-certificates.crt"
+  private static let mergedUsrDirectories = ["bin", "sbin", "lib", "lib64"]
+  private static let caBundlePath = "/etc/ssl/certs/ca-certificates.crt"
   private static let accounts = [("root", 0), ("www-data", 33), ("nobody", 65534)]
 
   /// Begins with what programs take for granted.
   init() {
-    for name in Self.merged {
-      put(.folder(mode: 0o755), at: "usr/" + name)
+    for name in Self.mergedUsrDirectories {
+      insert(.directory(mode: 0o755), at: "usr/" + name)
       nodes[TarPath(name)] = .link(to: "usr/" + name)
     }
     for path in ["dev", "proc", "root", "run", "sys", "var/lib", "var/log"] {
-      put(.folder(mode: 0o755), at: path)
+      insert(.directory(mode: 0o755), at: path)
     }
-    put(.folder(mode: 0o1777), at: "tmp")
-    put(.link(to: "../run"), at: "var/run")
+    insert(.directory(mode: 0o1777), at: "tmp")
+    insert(.link(to: "../run"), at: "var/run")
     // One folder for all programs lets each be found by the path that it has on the host.
-    put(.link(to: "bin"), at: "usr/sbin")
+    insert(.link(to: "bin"), at: "usr/sbin")
     let users = Self.accounts.map { "\($0):x:\($1):\($1)::\($1 == 0 ? "/root" : "/"):/bin/sh\n" }
-    put(.text(users.joined()), at: "etc/passwd")
-    put(.text("root:x:0:\nwww-data:x:33:\nnogroup:x:65534:\n"), at: "etc/group")
-    put(.text("hosts: files dns\n"), at: "etc/nsswitch.conf")
-    if Files.exists(Self.authorities) {
-      put(.copy(of: Self.authorities, mode: 0o644), at: Self.authorities)
+    insert(.text(users.joined()), at: "etc/passwd")
+    insert(.text("root:x:0:\nwww-data:x:33:\nnogroup:x:65534:\n"), at: "etc/group")
+    insert(.text("hosts: files dns\n"), at: "etc/nsswitch.conf")
+    if Files.exists(Self.caBundlePath) {
+      insert(.copy(of: Self.caBundlePath, mode: 0o644), at: Self.caBundlePath)
     }
   }
 
@@ -48,26 +48,26 @@ struct HostTree {
         action: "add \(program.path) to the image", reason: "not an executable file")
     }
     let name = TarPath(program.path).name.text
-    put(.copy(of: program.path, mode: 0o755), at: "usr/bin/" + name)
+    insert(.copy(of: program.path, mode: 0o755), at: "usr/bin/" + name)
     for library in try Self.libraries(of: program) + Self.loader(of: program) {
-      put(.copy(of: library, mode: 0o755), at: library)
+      insert(.copy(of: library, mode: 0o755), at: library)
     }
     guard name == Self.busybox else { return }
     for applet in try program.lines("--list") where nodes[TarPath("usr/bin/" + applet)] == nil {
-      put(.link(to: name), at: "usr/bin/" + applet)
+      insert(.link(to: name), at: "usr/bin/" + applet)
     }
   }
 
   func write(to output: TarOutput) throws {
     for (path, node) in nodes.sorted(by: { $0.key.parts.lexicographicallyPrecedes($1.key.parts) }) {
       switch node {
-      case .folder(let mode): try output.write(TarWriter.folder(path, mode: mode))
+      case .directory(let mode): try output.write(TarWriter.directory(path, mode: mode))
       case .link(let target): try output.write(TarWriter.link(path, to: target))
       case .text(let text): try output.add(path.description, contents: Bytes(text))
       case .copy(let source, let mode): try output.add(path.description, copyOf: source, mode: mode)
       }
     }
-    try output.write(TarWriter.ending)
+    try output.write(TarWriter.endOfArchive)
   }
 
   /// Returns the dynamic loader, if any. `ldd` omits it for a program that needs no library.
@@ -87,19 +87,21 @@ struct HostTree {
   /// Returns the shared libraries that `ldd` lists. A static program or a script has none.
   private static func libraries(of program: HostProgram) throws -> [String] {
     try HostProgram("ldd", package: "libc-bin").lines(program.path).compactMap { line in
-      let words = line.split(whereSeparator: \.isWhitespace)
+      let fields = line.split(whereSeparator: \.isWhitespace)
       guard !line.hasSuffix("not found") else {
         throw ImageError.host(
-          action: "add \(program.path) to the image", reason: "the library \(words[0]) is missing")
+          action: "add \(program.path) to the image", reason: "the library \(fields[0]) is missing")
       }
-      return words.first { $0.hasPrefix(bytes: "/") }.map(String.init)
+      return fields.first { $0.hasPrefix(bytes: "/") }.map(String.init)
     }
   }
 
-  private mutating func put(_ node: Node, at text: String) {
+  private mutating func insert(_ node: Node, at text: String) {
     var path = TarPath(text)
-    if let top = path.parts.first, Self.merged.contains(top.text) { path = TarPath("usr/" + text) }
+    if let top = path.parts.first, Self.mergedUsrDirectories.contains(top.text) {
+      path = TarPath("usr/" + text)
+    }
     nodes[path] = node
-    if nodes[path.parent] == nil { put(.folder(mode: 0o755), at: path.parent.description) }
+    if nodes[path.parent] == nil { insert(.directory(mode: 0o755), at: path.parent.description) }
   }
 }

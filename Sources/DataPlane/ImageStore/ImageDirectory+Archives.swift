@@ -8,8 +8,8 @@ extension ImageDirectory {
   public func load(
     _ file: String?, as name: ImageReference?, observer: @escaping LayerProgress.Observer
   ) throws(ImageError) -> [StoredImage] {
-    try working(to: "load the archive") { workspace in
-      let archive = try LoadedArchive(Self.seekable(file, in: workspace), into: workspace)
+    try withWorkspace(to: "load the archive") { workspace in
+      let archive = try LoadedArchive(Self.seekablePath(file, in: workspace), into: workspace)
       let entries = try archive.entries()
       guard name == nil || Set(entries.map(\.content)).count == 1 else {
         throw LoadedArchive.failure(
@@ -20,25 +20,26 @@ extension ImageDirectory {
           throw LoadedArchive.failure(
             "it contains an image without a name; specify one with --name")
         }
-        return try ImageIntake(workspace: workspace, observer: observer)
+        return try ImageInstaller(workspace: workspace, observer: observer)
           .add(archive.manifest(of: entry.content), as: name)
       }
     }
   }
 
   /// A pipe is copied to a file, since its first bytes must be read twice.
-  private static func seekable(_ file: String?, in workspace: Workspace) throws -> String {
+  private static func seekablePath(_ file: String?, in workspace: Workspace) throws -> String {
     let kind = try file.map { try Files.status($0).kind }
     if let file, kind == .file { return file }
-    if kind == .folder {
+    if kind == .directory {
       throw LoadedArchive.failure("it is a directory; create a tar file from it first")
     }
-    let path = workspace.freshPath()
+    let path = workspace.uniquePath()
     let copy = try Files.open(path, [.write, .create])
     if let file {
-      try Files.open(file, .read).forEachPart { try copy.write($0) }
+      try Files.open(file, .read).forEachChunk { try copy.write($0) }
     } else {
-      while case let part = try StandardStream.input.read(FileDescriptor.partBytes), !part.isEmpty {
+      while case let part = try StandardStream.input.read(FileDescriptor.chunkBytes), !part.isEmpty
+      {
         try copy.write(part)
       }
     }
@@ -49,31 +50,32 @@ extension ImageDirectory {
   public func save(
     _ names: [ImageReference], to write: @escaping (Bytes) throws(ImageError) -> Void
   ) throws(ImageError) {
-    try working(to: "read the images") { workspace in
+    try withWorkspace(to: "read the images") { workspace in
       let images = try names.map { try prepare($0, workspace) }
       let output = TarOutput(write: write)
       for file in ArchiveIndex.files(for: images) {
         try output.add(file.path, contents: file.contents)
       }
       for path in ["blobs", "blobs/sha256"] {
-        try write(TarWriter.folder(TarPath(path), mode: 0o755))
+        try write(TarWriter.directory(TarPath(path), mode: 0o755))
       }
       let parts = images.flatMap { [$0.blob, $0.manifest.configuration] + $0.manifest.layers }
       var written: Set<Descriptor> = []
       for part in parts where written.insert(part).inserted {
         try output.add(ArchiveIndex.path(of: part), copyOf: blob(part.digest))
       }
-      try write(TarWriter.ending)
+      try write(TarWriter.endOfArchive)
     }
   }
 
-  private func prepare(_ name: ImageReference, _ workspace: Workspace) throws -> ArchiveIndex.Saved
+  private func prepare(_ name: ImageReference, _ workspace: Workspace) throws
+    -> ArchiveIndex.ExportedImage
   {
     guard let image = try catalog().image(named: name) else {
       throw ImageError.unknownImage(name.description)
     }
     try workspace.claim(image.contents)
-    let text = try document(image.manifest)
+    let text = try readDocument(image.manifest)
     guard case .manifest(let manifest) = try ImageManifest.read(text, for: .host) else {
       throw ImageError.malformed(blob(image.manifest), reason: "it is not an image manifest")
     }

@@ -10,19 +10,19 @@ extension ImageDirectory {
     _ name: ImageReference, fromHost programs: [String]
   ) throws(ImageError) -> StoredImage {
     precondition(!programs.isEmpty, "an image is built of at least one program")
-    return try working(to: "build the image") { workspace in
+    return try withWorkspace(to: "build the image") { workspace in
       var tree = HostTree()
       for program in programs { try tree.add(HostProgram(program)) }
-      let draft = try BlobDraft(workspace.freshPath())
+      let draft = try BlobDraft(workspace.uniquePath())
       try tree.write(to: TarOutput(write: draft.append))
       let layer = try workspace.store(draft)
       let first = TarPath(programs[0]).name.text
       let configuration = ImageConfiguration(
         diffID: layer.digest, command: [first == HostTree.busybox ? "sh" : first],
-        environment: ["PATH=" + HostProgram.usualFolders])
+        environment: ["PATH=" + HostProgram.defaultSearchPath])
       let manifest = try workspace.storeManifest(
         configuration: workspace.store(configuration.encoded), layers: [layer])
-      return try ImageIntake(workspace: workspace).add(manifest, as: name)
+      return try ImageInstaller(workspace: workspace).add(manifest, as: name)
     }
   }
 }

@@ -15,13 +15,13 @@ extension ImageDirectory {
     while true {
       let registry = RegistrySession(plan.route, settings: settings)
       do throws(ImageError) {
-        return try working(to: "store the image") { workspace in
-          if let image = try confirmCached(name, at: registry, workspace) { return image }
-          return try ImageIntake(workspace: workspace, registry: registry, observer: observer)
+        return try withWorkspace(to: "store the image") { workspace in
+          if let image = try revalidateCachedImage(name, at: registry, workspace) { return image }
+          return try ImageInstaller(workspace: workspace, registry: registry, observer: observer)
             .add(resolve(name, at: registry, workspace), as: name)
         }
       } catch {
-        try plan.failed(error)
+        try plan.handleFailure(error)
       }
     }
   }
@@ -31,28 +31,28 @@ extension ImageDirectory {
   private func resolve(
     _ name: ImageReference, at registry: RegistrySession, _ workspace: Workspace
   ) throws -> Descriptor {
-    let draft = try BlobDraft(workspace.freshPath())
-    let stated = try registry.fetch(
+    let draft = try BlobDraft(workspace.uniquePath())
+    let reportedDigest = try registry.fetch(
       .manifest(name.version), into: draft, bytesMax: Int64(Descriptor.documentBytesMax))
-    let top = try workspace.store(draft)
-    try BlobAccess(to: top.digest, in: self, on: registry.route).recordDownload()
+    let topLevel = try workspace.store(draft)
+    try BlobAccess(to: topLevel.digest, in: self, on: registry.route).recordDownload()
     // This comes first since a manifest of schema 1 never has the digest that is stated for it.
-    _ = try ImageManifest.read(document(top.digest), for: .host)
-    if let stated, stated != top.digest {
-      throw ImageError.wrongDigest(expected: stated, actual: top.digest)
+    _ = try ImageManifest.read(readDocument(topLevel.digest), for: .host)
+    if let reportedDigest, reportedDigest != topLevel.digest {
+      throw ImageError.wrongDigest(expected: reportedDigest, actual: topLevel.digest)
     }
-    return top
+    return topLevel
   }
 
   /// Returns the cached image if a HEAD request confirms that the name still has its digest. Docker
   /// Hub counts only GET requests toward its rate limit.
-  private func confirmCached(
+  private func revalidateCachedImage(
     _ name: ImageReference, at registry: RegistrySession, _ workspace: Workspace
   ) throws -> StoredImage? {
     guard let image = try catalog().image(named: name), !image.isImported,
       try registry.digest(of: name.version) == image.digest,
       // Only a GET request proves that other credentials have access to a private image.
-      image.admits(fingerprints: registry.secretShown.map { [$0.fingerprint] } ?? [])
+      image.allowsAccess(fingerprints: registry.usedSecret.map { [$0.fingerprint] } ?? [])
     else { return nil }
     try workspace.claim(image.contents)
     // A full pull restores files that are missing, and an image that was removed meanwhile.

@@ -12,14 +12,14 @@ extension ImageDirectory {
     guard try !catalog().images.isEmpty else { throw .unknownImage(name) }
     try trying(to: "remove \(name)") {
       try updateCatalog { try $0.remove(name, holders: holders().mapValues(describe)) }
-      try sweep()
+      try removeUnreferencedFiles()
     }
   }
 
   /// Removes the files that interrupted pulls and builds have left.
   public func removeLeftovers() throws(ImageError) {
     guard Files.exists(work) else { return }
-    try trying(to: "remove temporary files") { try sweep() }
+    try trying(to: "remove temporary files") { try removeUnreferencedFiles() }
   }
 
   /// Removes temporary files and, if the disk is too full, the least recently used images.
@@ -29,38 +29,38 @@ extension ImageDirectory {
   ) throws(ImageError) -> [StoredImage] {
     guard Files.exists(work) else { return [] }
     return try trying(to: "garbage collect images") {
-      let isTooFull = try isUrgent || policy.starts(atUsedPercent: diskUsePercent())
+      let isTooFull = try isUrgent || policy.shouldStart(atUsedPercent: diskUsePercent())
       _ = try locked(holders)
-      try sweep(sparing: isTooFull ? nil : Self.leftoverAgeMax)
+      try removeUnreferencedFiles(olderThan: isTooFull ? nil : Self.leftoverAgeMax)
       var evicted: [StoredImage] = []
-      while isTooFull, try isUrgent || policy.continues(atUsedPercent: diskUsePercent()),
+      while isTooFull, try isUrgent || policy.shouldContinue(atUsedPercent: diskUsePercent()),
         let image = try updateCatalog({
           try $0.evict(idleTimes: idleTimes(of: $0.images), policy: policy)
         })
       {
         evicted.append(image)
-        try sweep()
+        try removeUnreferencedFiles()
       }
       return evicted
     }
   }
 
   /// Removes all that neither the catalog nor a living workspace needs, unless it is younger than
-  /// `youth`.
-  func sweep(sparing youth: Duration? = nil) throws {
+  /// `minimumAge`.
+  func removeUnreferencedFiles(olderThan minimumAge: Duration? = nil) throws {
     let abandoned = try locked {
       var (needed, abandoned) = try readWorkspaces()
       needed.formUnion(try catalog().images.flatMap(\.contents).map(\.hex))
       // An image directory from an earlier release has no `directories` and no `metadata`.
-      for place in [partial, blobs, layers, directories, metadata] where Files.exists(place) {
+      for parent in [partial, blobs, layers, directories, metadata] where Files.exists(parent) {
         // Names in `partial` may have a suffix after the digest; see `BlobAccess`.
-        for name in try Files.list(place) where !needed.contains(String(name.prefix(64))) {
-          let path = place + "/" + name
-          if let youth, try age(of: path) < youth { continue }
-          if place == layers || place == metadata {
-            let aside = Workspace.freshPath(in: work)
-            try Files.rename(path, to: aside)
-            abandoned.append(aside)
+        for name in try Files.list(parent) where !needed.contains(String(name.prefix(64))) {
+          let path = parent + "/" + name
+          if let minimumAge, try age(of: path) < minimumAge { continue }
+          if parent == layers || parent == metadata {
+            let trashPath = Workspace.uniquePath(in: work)
+            try Files.rename(path, to: trashPath)
+            abandoned.append(trashPath)
           } else {
             try Files.remove(path)
           }
@@ -70,8 +70,8 @@ extension ImageDirectory {
     }
     // A layer must have lost its name for good before it loses its files. Removing them takes
     // long, and so it is done without the lock.
-    for place in [layers, metadata] where !abandoned.isEmpty && Files.exists(place) {
-      try Files.syncFolder(place)
+    for parent in [layers, metadata] where !abandoned.isEmpty && Files.exists(parent) {
+      try Files.syncDirectory(parent)
     }
     for path in abandoned { try Mounts.removeTree(path) }
   }
@@ -80,7 +80,7 @@ extension ImageDirectory {
     var found = (claims: Set<String>(), abandoned: [String]())
     for path in try Files.list(work).map({ work + "/" + $0 }) {
       do throws(Errno) {
-        if try Files.open(path, [.read, .folder]).tryLock(exclusive: false) {
+        if try Files.open(path, [.read, .directory]).tryLock(exclusive: false) {
           found.abandoned.append(path)
         } else if let claims = try Files.read(path + "/" + Workspace.claimsName).utf8 {
           found.claims.formUnion(claims.split(byte: "\n").map(String.init))

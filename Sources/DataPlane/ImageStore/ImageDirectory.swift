@@ -69,7 +69,8 @@ public struct ImageDirectory: Sendable {
           guard error == .exists else { throw error }
         }
         try markUsed(image.id)
-        var local = try ImageConfiguration(document(image.id)).describe(image, layerPath: layer)
+        var local = try ImageConfiguration(readDocument(image.id)).localImage(
+          image, layerPath: layer)
         if Files.exists(metadataLayer(image.id)) { local.layers.append(metadataLayer(image.id)) }
         return local
       }
@@ -82,15 +83,15 @@ public struct ImageDirectory: Sendable {
   }
 
   /// Reads a blob that is small enough to be a manifest or a configuration.
-  func document(_ digest: ContentDigest) throws(Errno) -> Bytes {
+  func readDocument(_ digest: ContentDigest) throws(Errno) -> Bytes {
     let file = try Files.open(blob(digest), .read)
     return try file.read(min(Int(file.status().size), Descriptor.documentBytesMax), at: 0)
   }
 
   /// Only the owner may enter, since layers hold devices and programs that change the user.
-  func make() throws(Errno) {
+  func createDirectories() throws(Errno) {
     for directory in [path, blobs, layers, directories, metadata, partial, holds, work] {
-      try Files.makeFolders(directory)
+      try Files.makeDirectories(directory)
     }
   }
 
@@ -117,14 +118,14 @@ public struct ImageDirectory: Sendable {
   /// has its room already, and the room of the old catalog goes to a new spare file.
   private func write(_ catalog: Bytes) throws(Errno) {
     let spare = catalogFile + ".spare"
-    try Files.syncFolder(blobs)
-    try Files.syncFolder(layers)
+    try Files.syncDirectory(blobs)
+    try Files.syncDirectory(layers)
     let file = try Files.open(spare, [.write, .create])
     try file.write(catalog)
     try file.truncate(to: UInt64(catalog.count))
     try file.sync()
     try Files.rename(spare, to: catalogFile)
-    try Files.syncFolder(path)
+    try Files.syncDirectory(path)
     do throws(Errno) {
       try Files.open(spare, [.write, .create]).write(catalog)
     } catch {
@@ -139,7 +140,7 @@ public struct ImageDirectory: Sendable {
     } catch let error as ImageError {
       throw error
     } catch let error as Errno where error.isDiskFull {
-      throw .diskFull(folder: path)
+      throw .diskFull(directory: path)
     } catch {
       throw .host(action: "\(action) in \(path)", reason: "\(error)")
     }

@@ -7,17 +7,17 @@ public import Linux
 /// Provides a node's images. It is used on the loop's thread and works on threads of its own;
 /// callbacks run on the loop, never within the call.
 public final class ImageService {
-  private let folder: ImageDirectory
+  private let directory: ImageDirectory
   private let registriesFile: String
   private let cluster: TLSSettings?
   private let network: String?
   private let loop: EventLoop
   private let logger: Logger
   /// An image that is here never waits behind a pull.
-  private let lookups: WorkerPool
-  private let pullers: WorkerPool
+  private let lookupPool: WorkerPool
+  private let pullPool: WorkerPool
   /// It has one thread, so a collection is over only when all earlier ones are.
-  private let collector: WorkerPool
+  private let garbageCollectionPool: WorkerPool
   /// Requests that differ at most in the spelling of the name, or in policy, share one pull.
   private var pulls: [Pull: [Client]] = [:]
   public var collectionPolicy = ImageCollectionPolicy()
@@ -44,23 +44,23 @@ public final class ImageService {
   /// that is pinned at `network`, or else from the caller's. `cluster` is the node's access to the
   /// API, which opens the cluster's own registry too.
   public init(
-    folder: String, registriesFile: String, cluster: TLSSettings? = nil, network: String? = nil,
+    directory: String, registriesFile: String, cluster: TLSSettings? = nil, network: String? = nil,
     loop: EventLoop, logger: Logger
   ) throws(Errno) {
-    self.folder = ImageDirectory(try Self.absolute(folder))
+    self.directory = ImageDirectory(try Self.absolute(directory))
     self.registriesFile = registriesFile
     self.cluster = cluster
     self.network = network
     self.loop = loop
     self.logger = logger
-    collector = try WorkerPool(threads: 1)
-    lookups = try WorkerPool(threads: 2)
-    pullers = try WorkerPool(threads: Self.parallelPullsMax)
+    garbageCollectionPool = try WorkerPool(threads: 1)
+    lookupPool = try WorkerPool(threads: 2)
+    pullPool = try WorkerPool(threads: Self.parallelPullsMax)
   }
 
   /// Finds or pulls an image, which then stays as long as the path `holder` exists. `progress`
   /// hears of a pull when it begins, and then once a second.
-  public func provide(
+  public func ensureImage(
     _ request: ImageRequest, holder: String, progress: @escaping (PullProgress) -> Void,
     completion: @escaping (ImageOutcome) -> Void
   ) {
@@ -73,12 +73,12 @@ public final class ImageService {
     }
     hold(for: client) { catalog in
       guard request.policy != .always, let image = catalog.image(named: name) else { return nil }
-      let shown = PullSecrets(request.secrets).all.map(\.fingerprint)
-      return image.admits(fingerprints: shown) ? image : nil
+      let fingerprints = PullSecrets(request.secrets).all.map(\.fingerprint)
+      return image.allowsAccess(fingerprints: fingerprints) ? image : nil
     } then: { [self] image in
       if let image { return completion(.present(image)) }
       if request.policy == .never { return completion(.absent) }
-      join(Pull(name: name, secrets: request.secrets), client)
+      joinPull(Pull(name: name, secrets: request.secrets), client)
     }
   }
 
@@ -95,8 +95,8 @@ public final class ImageService {
   }
 
   private func collectGarbage(isUrgent: Bool, completion: @escaping () -> Void) {
-    offload(to: collector) { [folder, collectionPolicy] in
-      try folder.collectGarbage(isUrgent: isUrgent, policy: collectionPolicy)
+    offload(to: garbageCollectionPool) { [directory, collectionPolicy] in
+      try directory.collectGarbage(isUrgent: isUrgent, policy: collectionPolicy)
     } completion: { [self] outcome in
       defer { completion() }
       switch outcome {
@@ -113,7 +113,7 @@ public final class ImageService {
   /// The images for a node's status, the largest first.
   public func list() -> [(names: [String], sizeBytes: Int64)] {
     do {
-      return try folder.catalog().images.sorted { $0.sizeBytes > $1.sizeBytes }
+      return try directory.catalog().images.sorted { $0.sizeBytes > $1.sizeBytes }
         .map { ($0.names, $0.sizeBytes) }
     } catch {
       logger.warn("failed to list images", ["error": error])
@@ -127,22 +127,22 @@ public final class ImageService {
     pulls = [:]
   }
 
-  private func join(_ pull: Pull, _ client: Client) {
-    if pulls[pull] == nil { begin(pull) }
+  private func joinPull(_ pull: Pull, _ client: Client) {
+    if pulls[pull] == nil { startPull(pull) }
     pulls[pull, default: []].append(client)
     client.progress(PullProgress([]))
   }
 
-  private func begin(_ pull: Pull) {
+  private func startPull(_ pull: Pull) {
     let layers = Guarded<[LayerProgress]>([])
     let timer = loop.scheduleRepeating(every: Self.progressInterval) { [self] in
       let progress = layers.with { PullProgress($0) }
       guard progress.totalBytes > 0 else { return }
       for client in pulls[pull] ?? [] { client.progress(progress) }
     }
-    offload(to: pullers) { [folder, registriesFile, cluster, network, credentials] in
+    offload(to: pullPool) { [directory, registriesFile, cluster, network, credentials] in
       let work = {
-        try folder.pull(
+        try directory.pull(
           pull.name, settings: .read(registriesFile, cluster: cluster),
           secrets: PullSecrets(pull.secrets), provided: credentials(pull.name)
         ) { latest in layers.with { $0 = latest } }
@@ -176,8 +176,8 @@ public final class ImageService {
     for client: Client, _ choose: @escaping @Sendable (ImageCatalog) -> StoredImage?,
     then: @escaping (LocalImage?) -> Void
   ) {
-    offload(to: lookups) { [folder, holder = client.holder] in
-      try folder.hold(for: Self.absolute(holder), choose)
+    offload(to: lookupPool) { [directory, holder = client.holder] in
+      try directory.hold(for: Self.absolute(holder), choose)
     } completion: { outcome in
       switch outcome {
       case .success(let image): then(image)

@@ -7,7 +7,7 @@ func inParallel(
   _ indices: Range<Int>, threads: Int, _ body: @escaping @Sendable (Int) throws -> Void
 ) throws {
   let state = Guarded((waiting: indices, failure: (any Error)?.none))
-  let ended = try EventDescriptor(blocking: true, semaphore: true)
+  let finished = try EventDescriptor(blocking: true, semaphore: true)
   let work: @Sendable () -> Void = {
     while let index = state.with({ $0.failure == nil ? $0.waiting.popFirst() : nil }) {
       do {
@@ -16,7 +16,7 @@ func inParallel(
         state.with { $0.failure = $0.failure ?? error }
       }
     }
-    ended.signal()
+    finished.signal()
   }
   var running = 1
   while running < min(threads, indices.count) {
@@ -28,6 +28,6 @@ func inParallel(
     }
   }
   work()
-  for _ in 0..<running { ended.take() }
+  for _ in 0..<running { finished.consume() }
   if let failure = state.with({ $0.failure }) { throw failure }
 }

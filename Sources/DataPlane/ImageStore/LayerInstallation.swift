@@ -8,16 +8,16 @@ struct LayerInstallation: Sendable {
   private let workspace: Workspace
   private let catalog: ImageCatalog
   /// The temporary path of each layer.
-  private let drafts: [String]
+  private let temporaryPaths: [String]
 
-  private var store: ImageDirectory { workspace.folder }
+  private var store: ImageDirectory { workspace.directory }
 
   /// The workspace must have claimed the contents of the image.
   init(of image: StoredImage, in workspace: Workspace) throws {
     self.image = image
     self.workspace = workspace
-    catalog = try workspace.folder.catalog()
-    drafts = image.layers.map { _ in workspace.freshPath() }
+    catalog = try workspace.directory.catalog()
+    temporaryPaths = image.layers.map { _ in workspace.uniquePath() }
   }
 
   /// Unpacks a layer whose blob is stored. Different layers can be unpacked concurrently.
@@ -26,22 +26,22 @@ struct LayerInstallation: Sendable {
     let isPresent = Files.exists(store.layer(diffID))
     // A layer that an earlier release unpacked has no list of directories.
     let isComplete = isPresent && Files.exists(store.directoriesFile(diffID))
-    if isComplete, catalog.knows(blob, toUnpackTo: diffID) { return }
-    let unpacker = try LayerUnpacker(creating: drafts[index], writesContents: !isPresent)
+    if isComplete, catalog.isVerified(blob, toUnpackTo: diffID) { return }
+    let unpacker = try LayerUnpacker(creating: temporaryPaths[index], writesContents: !isPresent)
     let actual = try Files.open(store.blob(blob), .read).readTar(unpacker.handle)
     guard actual == diffID else { throw ImageError.wrongDiffID(expected: diffID, actual: actual) }
     let directories = try unpacker.finish()
-    try Files.open(directoriesDraft(index), [.write, .create]).write(directories.encoded)
-    if isPresent { try Mounts.removeTree(drafts[index]) }
+    try Files.open(temporaryDirectoriesFile(index), [.write, .create]).write(directories.encoded)
+    if isPresent { try Mounts.removeTree(temporaryPaths[index]) }
   }
 
   /// Creates the metadata layer if the image needs one, and makes everything durable and visible.
   func commit() throws {
-    let layers = zip(drafts, image.diffIDs.map(store.layer)).map(Move.init)
-    let lists = drafts.indices.map {
-      Move(source: directoriesDraft($0), target: store.directoriesFile(image.diffIDs[$0]))
+    let layers = zip(temporaryPaths, image.diffIDs.map(store.layer)).map(Move.init)
+    let lists = temporaryPaths.indices.map {
+      Move(source: temporaryDirectoriesFile($0), target: store.directoriesFile(image.diffIDs[$0]))
     }
-    let metadata = Move(source: workspace.freshPath(), target: store.metadataLayer(image.id))
+    let metadata = Move(source: workspace.uniquePath(), target: store.metadataLayer(image.id))
     if !Files.exists(metadata.target) {
       try Self.makeMetadataLayer(
         at: metadata.source, layers: layers.map(\.currentPath), lists: lists.map(\.currentPath))
@@ -54,7 +54,7 @@ struct LayerInstallation: Sendable {
         try Files.rename(move.source, to: move.target)
       }
     }
-    try Files.syncFolder(store.metadata)
+    try Files.syncDirectory(store.metadata)
   }
 
   private struct Move {
@@ -64,7 +64,9 @@ struct LayerInstallation: Sendable {
     var currentPath: String { Files.exists(target) ? target : source }
   }
 
-  private func directoriesDraft(_ index: Int) -> String { drafts[index] + ".directories" }
+  private func temporaryDirectoriesFile(_ index: Int) -> String {
+    temporaryPaths[index] + ".directories"
+  }
 
   private static func makeMetadataLayer(at path: String, layers: [String], lists: [String]) throws {
     let directories = try lists.map { try LayerDirectories(decoding: Files.read($0), file: $0) }

@@ -34,29 +34,29 @@ final class LayerTree {
   private static let linksMax = 40
 
   init(_ path: String) throws(Errno) {
-    root = try Files.open(path, [.read, .folder])
+    root = try Files.open(path, [.read, .directory])
   }
 
   /// Opens a directory, or returns nil if a component is missing or is not a directory itself.
-  func existing(_ path: TarPath) throws(Errno) -> Directory? {
+  func openIfExists(_ path: TarPath) throws(Errno) -> Directory? {
     do throws(Errno) {
       return try open(path)
     } catch {
-      guard [.notFound, .notFolder, Self.symbolicLinkFound].contains(error) else { throw error }
+      guard [.notFound, .notDirectory, Self.symbolicLinkFound].contains(error) else { throw error }
       return nil
     }
   }
 
   /// Opens a directory, following symbolic links. Without `create`, a missing one is an error.
   func resolve(_ path: TarPath, create: Create? = nil) throws -> Directory {
-    if let found = try existing(path) { return found }
+    if let found = try openIfExists(path) { return found }
     var (current, links) = (try open(.root), 0)
     var pending = Array(path.parts.reversed())
     while let name = pending.popLast() {
       if name == "." { continue }
       let next = name == ".." ? current.path.parent : current.path.appending(name)
       let target: Bytes? = try current.with(name) { entry in
-        let kind = name == ".." ? .folder : try entry.status()?.kind
+        let kind = name == ".." ? .directory : try entry.status()?.kind
         if kind == .link { return try entry.linkTarget() }
         if kind == nil || kind == .characterDevice { try create?(entry, next, kind != nil) }
         return nil
@@ -73,18 +73,18 @@ final class LayerTree {
     return current
   }
 
-  func lookUp(_ path: TarPath, followsLinks: Bool) throws -> MetadataLayerPlan.Found {
+  func lookUp(_ path: TarPath, followsLinks: Bool) throws -> MetadataLayerPlan.LookupResult {
     let directory: Directory
     do {
       directory = try followsLinks ? resolve(path) : open(path)
     } catch let error as Errno {
       if error == .notFound { return .nothing }
-      guard error == .notFolder || error == Self.symbolicLinkFound else { throw error }
+      guard error == .notDirectory || error == Self.symbolicLinkFound else { throw error }
       return .other
     }
     guard let status = try directory.with(".", { try $0.status() }) else { return .nothing }
     var entry = TarEntry(
-      path: directory.path, kind: .folder, mode: status.mode, user: status.owner,
+      path: directory.path, kind: .directory, mode: status.mode, user: status.owner,
       group: status.group)
     entry.modified = .nanoseconds(status.modifiedNanoseconds)
     return .directory(entry)

@@ -26,7 +26,7 @@ final class LayerUnpacker {
 
   /// Without `writesContents`, all regular files are left empty.
   init(creating path: String, writesContents: Bool) throws(Errno) {
-    try Files.makeFolder(path)
+    try Files.makeDirectory(path)
     try Files.setMode(path, 0o755)
     tree = try LayerTree(path)
     self.writesContents = writesContents
@@ -36,7 +36,7 @@ final class LayerUnpacker {
     switch event {
     case .begin(let entry):
       let change = try LayerChange(entry)
-      try Self.reporting(entry.path) { try apply(change) }
+      try Self.addingPathToErrors(entry.path) { try apply(change) }
     case .contents(let part):
       if writesContents { try file?.write(part, at: fileOffset) }
       fileOffset += UInt64(part.count)
@@ -47,7 +47,7 @@ final class LayerUnpacker {
       file = nil
       fileOffset = 0
       guard let (entry, parent) = current.take() else { return }
-      try Self.reporting(entry.path) {
+      try Self.addingPathToErrors(entry.path) {
         try parent.with(entry.path.name) { try Self.setMetadata(of: $0, to: entry) }
       }
     }
@@ -57,13 +57,13 @@ final class LayerUnpacker {
   func finish() throws -> LayerDirectories {
     for (path, time) in times {
       // A later entry may have replaced the directory.
-      try tree.existing(path)?.with(".") { try $0.setTimes(time) }
+      try tree.openIfExists(path)?.with(".") { try $0.setTimes(time) }
     }
     return LayerDirectories(properties)
   }
 
   /// Adds the path of the entry to a system error.
-  private static func reporting(_ path: TarPath, _ body: () throws -> Void) throws {
+  private static func addingPathToErrors(_ path: TarPath, _ body: () throws -> Void) throws {
     do {
       try body()
     } catch let error as Errno where !error.isDiskFull {
@@ -87,11 +87,11 @@ final class LayerUnpacker {
     case .whiteout(let path):
       guard try !isReplaced(path.parent) else { return }
       // A whiteout hides only the files of lower layers, never an entry of its own layer.
-      try directory(path.parent).with(path.name) { place in
-        let existing = try place.status()?.kind
-        if existing == .folder { try makeOpaque(place, path: path) }
+      try directory(path.parent).with(path.name) { destination in
+        let existing = try destination.status()?.kind
+        if existing == .directory { try makeOpaque(destination, path: path) }
         guard existing == nil else { return }
-        try place.makeNode(.characterDevice)
+        try destination.makeNode(.characterDevice)
         properties[path.parent]?.hasWhiteouts = true
       }
     }
@@ -103,17 +103,17 @@ final class LayerUnpacker {
     try tree.lookUp(path, followsLinks: false) == .other
   }
 
-  private func create(_ entry: TarEntry, at place: RawDirectoryEntry, path: TarPath) throws {
-    let existing = try place.status()?.kind
-    let isMerged = existing == .folder && entry.kind == .folder
+  private func create(_ entry: TarEntry, at destination: RawDirectoryEntry, path: TarPath) throws {
+    let existing = try destination.status()?.kind
+    let isMerged = existing == .directory && entry.kind == .directory
     if existing != nil, !isMerged {
-      try place.remove()
+      try destination.remove()
       cached = nil
     }
     switch entry.kind {
-    case .file: file = try place.open([.write, .create, .exclusive])
-    case .folder:
-      if !isMerged { try makeDirectory(place, path: path, isOpaque: existing != nil) }
+    case .file: file = try destination.open([.write, .create, .exclusive])
+    case .directory:
+      if !isMerged { try makeDirectory(destination, path: path, isOpaque: existing != nil) }
       try countDirectory(bytes: entry.attributes.reduce(0) { $0 + $1.key.count + $1.value.count })
       properties[path]?.isImplicit = false
       // The copies do not keep the whole PAX header in memory.
@@ -121,24 +121,26 @@ final class LayerUnpacker {
         properties[path]?.attributes[Bytes(name.array)] = Bytes(value.array)
       }
       times[path] = entry.modified
-    case .symbolicLink(let target): try place.makeSymbolicLink(to: target)
+    case .symbolicLink(let target): try destination.makeSymbolicLink(to: target)
     case .hardLink(let target):
-      try tree.resolve(target.parent).with(target.name) { try place.makeHardLink(to: $0) }
+      try tree.resolve(target.parent).with(target.name) { try destination.makeHardLink(to: $0) }
     case .characterDevice(let major, let minor):
-      try place.makeNode(.characterDevice, major: major, minor: minor)
+      try destination.makeNode(.characterDevice, major: major, minor: minor)
     case .blockDevice(let major, let minor):
-      try place.makeNode(.blockDevice, major: major, minor: minor)
-    case .fifo: try place.makeNode(.fifo)
+      try destination.makeNode(.blockDevice, major: major, minor: minor)
+    case .fifo: try destination.makeNode(.fifo)
     }
   }
 
   /// The owner is set first, because changing it clears the set-user-ID bit and capabilities. As in
   /// containerd, the entry of a hard link overrides the metadata of its target.
-  private static func setMetadata(of place: RawDirectoryEntry, to entry: TarEntry) throws(Errno) {
-    try place.setOwner(user: entry.user, group: entry.group)
+  private static func setMetadata(of destination: RawDirectoryEntry, to entry: TarEntry)
+    throws(Errno)
+  {
+    try destination.setOwner(user: entry.user, group: entry.group)
     for (name, value) in entry.attributes {
       do throws(Errno) {
-        try place.setAttribute(name, to: value)
+        try destination.setAttribute(name, to: value)
       } catch {
         // Linux rejects attributes of other systems, and user attributes on links and devices.
         let isMisplaced = error == .notPermitted && name.hasPrefix("user.")
@@ -146,17 +148,17 @@ final class LayerUnpacker {
       }
     }
     // The target of a hard link can be a symbolic link too.
-    if try place.status()?.kind != .link { try place.setMode(entry.mode) }
-    if entry.kind != .folder { try place.setTimes(entry.modified) }
+    if try destination.status()?.kind != .link { try destination.setMode(entry.mode) }
+    if entry.kind != .directory { try destination.setTimes(entry.modified) }
   }
 
   /// Opens a directory, and creates the components for which the tar had no entry so far.
   private func directory(_ path: TarPath) throws -> LayerTree.Directory {
     if let cached, cached.path == path { return cached.directory }
-    let found = try tree.resolve(path) { [self] place, path, isWhiteout in
-      if isWhiteout { try place.remove() }
-      try makeDirectory(place, path: path, isOpaque: isWhiteout)
-      try place.setMode(0o755)
+    let found = try tree.resolve(path) { [self] destination, path, isWhiteout in
+      if isWhiteout { try destination.remove() }
+      try makeDirectory(destination, path: path, isOpaque: isWhiteout)
+      try destination.setMode(0o755)
       properties[path]?.isImplicit = true
     }
     cached = (path, found)
@@ -164,15 +166,16 @@ final class LayerUnpacker {
   }
 
   /// A directory that replaces a whiteout or a file must be opaque to keep lower layers hidden.
-  private func makeDirectory(_ place: RawDirectoryEntry, path: TarPath, isOpaque: Bool) throws {
+  private func makeDirectory(_ destination: RawDirectoryEntry, path: TarPath, isOpaque: Bool) throws
+  {
     try countDirectory(bytes: 128 + path.bytes.count)
-    try place.makeDirectory()
+    try destination.makeDirectory()
     (properties[path], times[path]) = (LayerDirectories.Properties(), nil)
-    if isOpaque { try makeOpaque(place, path: path) }
+    if isOpaque { try makeOpaque(destination, path: path) }
   }
 
-  private func makeOpaque(_ place: RawDirectoryEntry, path: TarPath) throws(Errno) {
-    try place.setAttribute("trusted.overlay.opaque", to: "y")
+  private func makeOpaque(_ destination: RawDirectoryEntry, path: TarPath) throws(Errno) {
+    try destination.setAttribute("trusted.overlay.opaque", to: "y")
     properties[path]?.isOpaque = true
   }
 

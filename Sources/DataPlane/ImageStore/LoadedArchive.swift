@@ -16,12 +16,12 @@ struct LoadedArchive {
       switch event {
       case .begin(let entry):
         switch entry.kind {
-        case .file: current = (entry.path, try BlobDraft(workspace.freshPath()))
+        case .file: current = (entry.path, try BlobDraft(workspace.uniquePath()))
         case .symbolicLink(let target):
           links[entry.path] = TarPath(
             bytes: Bytes(joining: [entry.path.parent.bytes, "/", target]))
         case .hardLink(let target): links[entry.path] = target
-        case .folder, .characterDevice, .blockDevice, .fifo: break
+        case .directory, .characterDevice, .blockDevice, .fifo: break
         }
       case .contents(let part): try current?.draft.append(part)
       case .hole:
@@ -55,7 +55,7 @@ struct LoadedArchive {
   }
 
   private func document(_ name: String) throws -> Bytes? {
-    try files[TarPath(name)].map { try workspace.folder.document($0.digest) }
+    try files[TarPath(name)].map { try workspace.directory.readDocument($0.digest) }
   }
 
   private func file(_ name: String) throws -> Descriptor {

@@ -74,7 +74,7 @@ public final class RegistryConnections: Sendable {
     do {
       return try Self.send(message, over: connection)
     } catch {
-      guard case .cutShort = error else { throw error }
+      guard case .truncated = error else { throw error }
       return nil
     }
   }
@@ -96,7 +96,7 @@ public final class RegistryConnections: Sendable {
       trustedFile = server?.trustedFile
     case .file(let path): (server, trustedFile) = (nil, path)
     }
-    if let known = contexts.with({ $0[server] }) { return known }
+    if let cached = contexts.with({ $0[server] }) { return cached }
     var tls = TLSSettings.client(trustedFile: trustedFile, protocols: ["http/1.1"])
     tls.includesSystemRoots = server?.includesSystemRoots ?? true
     if server?.skipsVerification == true { tls.verification = .none }

@@ -31,7 +31,7 @@ final class RegistrySession: Sendable {
   }
 
   /// The pod's secret, if the registry has required authentication.
-  var secretShown: RegistryCredential? { authorization.with { $0 } == nil ? nil : route.secret }
+  var usedSecret: RegistryCredential? { authorization.with { $0 } == nil ? nil : route.secret }
 
   /// Appends the missing content to the draft, and stops once the draft exceeds `bytesMax`.
   /// Returns the digest that the server specifies, if any.
@@ -52,7 +52,8 @@ final class RegistrySession: Sendable {
     do {
       return try run(.manifest(version), into: nil) { _ in false }
     } catch {
-      guard let refusal = error as? ImageError, RegistryFetch.retriesWithGet(after: refusal) else {
+      guard let imageError = error as? ImageError, RegistryFetch.retriesWithGet(after: imageError)
+      else {
         throw error
       }
       return nil
@@ -93,20 +94,20 @@ final class RegistrySession: Sendable {
         }
         let accepted = fetch.authorization
         authorization.with { $0 = accepted ?? $0 }
-        if offset == 0 { try draft?.empty() }
+        if offset == 0 { try draft?.reset() }
         while let part = try response.connection.read(), try store(part) {}
         return .done(fields["docker-content-digest"]?.utf8.flatMap { ContentDigest($0) })
       }
     } catch HTTPClientError.rejectedByProxy(let status) {
       let status = status.rawValue
-      failure = (.proxyRefused(subject: subject, status: status), (502...504).contains(status))
+      failure = (.rejectedByProxy(subject: subject, status: status), (502...504).contains(status))
     } catch let error as HTTPClientError {
       let stalled = ImageError.stalled(subject: subject, for: settings.stallTimeout)
-      let broken = ImageError.connection(subject: subject, reason: error.description)
-      failure = (error == .timedOut ? stalled : broken, error.isTemporary)
-    } catch ImageError.refused(_, let status, let detail) {
+      let connectionError = ImageError.connection(subject: subject, reason: error.description)
+      failure = (error == .timedOut ? stalled : connectionError, error.isTemporary)
+    } catch ImageError.rejected(_, let status, let detail) {
       // The response to a plain HTTP request may come from the proxy itself.
-      throw ImageError.refused(subject: subject, status: status, detail: detail)
+      throw ImageError.rejected(subject: subject, status: status, detail: detail)
     }
     return .next(
       after: try fetch.connectionFailed(
@@ -125,10 +126,11 @@ extension HTTPClientError {
   /// Whether the server accepted the connection and then closed it without a TLS error.
   fileprivate var isTemporary: Bool {
     switch self {
-    case .cutShort(.tls(let error)), .unreachable(.closed(_, .tls(let error))): error == .truncated
+    case .truncated(.tls(let error)), .unreachable(.closed(_, .tls(let error))): error == .truncated
     case .unreachable(.closed(_, .connection(let errno))): errno == .connectionReset
-    case .cutShort: true
-    case .unreachable, .unsupportedScheme, .broken, .bodyTooLarge, .timedOut, .invalidProxy,
+    case .truncated: true
+    case .unreachable, .unsupportedScheme, .invalidResponse, .bodyTooLarge, .timedOut,
+      .invalidProxy,
       .rejectedByProxy:
       false
     }

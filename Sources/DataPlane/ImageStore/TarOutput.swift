@@ -15,7 +15,7 @@ struct TarOutput {
     let file = try Files.open(source, .read)
     let frame = TarWriter.file(TarPath(path), sizeBytes: Int64(try file.status().size), mode: mode)
     try write(frame.header)
-    try file.forEachPart(write)
+    try file.forEachChunk(write)
     try write(frame.padding)
   }
 }

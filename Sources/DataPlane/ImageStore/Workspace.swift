@@ -7,32 +7,32 @@ import Linux
 ///
 /// The folder is locked while its owner lives; a sweep removes one that is not.
 final class Workspace: Sendable {
-  let folder: ImageDirectory
+  let directory: ImageDirectory
   private let path: String
   private let lock: FileDescriptor
 
   static let claimsName = "claims"
 
   /// The caller holds the folder's lock, so that no sweep sees the workspace before it is locked.
-  fileprivate init(in folder: ImageDirectory) throws(Errno) {
-    let path = Self.freshPath(in: folder.work)
-    try Files.makeFolder(path)
-    let lock = try Files.open(path, [.read, .folder])
+  fileprivate init(in directory: ImageDirectory) throws(Errno) {
+    let path = Self.uniquePath(in: directory.work)
+    try Files.makeDirectory(path)
+    let lock = try Files.open(path, [.read, .directory])
     try lock.lock()
-    self.folder = folder
+    self.directory = directory
     self.path = path
     self.lock = lock
   }
 
-  static func freshPath(in folder: String) -> String {
-    folder + "/" + Hex.digits(Machine.randomWord())
+  static func uniquePath(in directory: String) -> String {
+    directory + "/" + Hex.digits(Machine.randomWord())
   }
 
-  func freshPath() -> String { Self.freshPath(in: path) }
+  func uniquePath() -> String { Self.uniquePath(in: path) }
 
   /// Claim a digest before looking whether it is there.
   func claim(_ digests: [ContentDigest]) throws {
-    try folder.locked {
+    try directory.locked {
       let file = try Files.open(path + "/" + Self.claimsName, [.write, .create, .append])
       try file.write(Bytes(digests.map { $0.hex + "\n" }.joined()))
     }
@@ -42,22 +42,24 @@ final class Workspace: Sendable {
   func store(_ draft: BlobDraft) throws -> Descriptor {
     let blob = draft.finish()
     try claim([blob.digest])
-    if !Files.exists(folder.blob(blob.digest)) { try draft.publish(as: folder.blob(blob.digest)) }
+    if !Files.exists(directory.blob(blob.digest)) {
+      try draft.publish(as: directory.blob(blob.digest))
+    }
     return blob
   }
 
   func store(_ bytes: Bytes) throws -> Descriptor {
-    let draft = try BlobDraft(freshPath())
+    let draft = try BlobDraft(uniquePath())
     try draft.append(bytes)
     return try store(draft)
   }
 
   /// Stores an OCI manifest for blobs that are here.
   func storeManifest(configuration: Descriptor, layers: [Descriptor]) throws -> Descriptor {
-    let packed = try layers.map {
-      ($0, try Files.open(folder.blob($0.digest), .read).compression())
+    let compressedLayers = try layers.map {
+      ($0, try Files.open(directory.blob($0.digest), .read).compression())
     }
-    return try store(ImageManifest.encode(configuration: configuration, layers: packed))
+    return try store(ImageManifest.encode(configuration: configuration, layers: compressedLayers))
   }
 
   fileprivate func remove() throws(Errno) { try Mounts.removeTree(path) }
@@ -65,7 +67,7 @@ final class Workspace: Sendable {
 
 extension ImageDirectory {
   /// Runs `body` with a workspace, which is gone afterwards.
-  func working<Value>(
+  func withWorkspace<Value>(
     to action: String, _ body: (Workspace) throws -> Value
   ) throws(ImageError) -> Value {
     guard Machine.userID == 0 else {
@@ -73,12 +75,12 @@ extension ImageDirectory {
         action: action, reason: "must run as root to set the owners of the files in image layers")
     }
     return try trying(to: action) {
-      try make()
+      try createDirectories()
       let workspace = try locked { try Workspace(in: self) }
       let outcome = Result { try trying(to: action) { try body(workspace) } }
       try workspace.remove()
       // The store and the pods need the room more than the next attempt needs its head start.
-      if case .failure(ImageError.diskFull) = outcome { try sweep() }
+      if case .failure(ImageError.diskFull) = outcome { try removeUnreferencedFiles() }
       return try outcome.get()
     }
   }

@@ -32,7 +32,7 @@ public struct ImageCatalog: Equatable, Sendable {
 
   /// Whether a packed layer was found to hold this tar. A configuration's word is not enough, or
   /// an image could take another's layer by naming its diff_id.
-  public func knows(_ layer: ContentDigest, toUnpackTo diffID: ContentDigest) -> Bool {
+  public func isVerified(_ layer: ContentDigest, toUnpackTo diffID: ContentDigest) -> Bool {
     images.contains { zip($0.layers, $0.diffIDs).contains { $0 == (layer, diffID) } }
   }
 
@@ -40,24 +40,25 @@ public struct ImageCatalog: Equatable, Sendable {
   public mutating func add(_ image: StoredImage) {
     for index in images.indices { images[index].tags.removeAll(where: image.tags.contains) }
     guard let index = index(of: image) else { return images.append(image) }
-    var known = images[index]
-    known.tags = (known.tags + image.tags).sorted()
-    known.isImported = known.isImported || image.isImported
+    var existing = images[index]
+    existing.tags = (existing.tags + image.tags).sorted()
+    existing.isImported = existing.isImported || image.isImported
     if image.fingerprints.isEmpty {
-      known.fingerprints = []
-    } else if !known.admits(fingerprints: image.fingerprints) {
-      known.fingerprints = (known.fingerprints + image.fingerprints).suffix(Self.fingerprintsMax)
+      existing.fingerprints = []
+    } else if !existing.allowsAccess(fingerprints: image.fingerprints) {
+      existing.fingerprints = (existing.fingerprints + image.fingerprints).suffix(
+        Self.fingerprintsMax)
     }
-    images[index] = known
+    images[index] = existing
   }
 
   /// Removes what a user names: a tag, and with the last tag its image; or whole images, by digest
   /// or by at least twelve digits of their id. `holders` names a user for each id in use.
   public mutating func remove(_ text: String, holders: [ContentDigest: String]) throws(ImageError) {
-    var doomed = images.filter {
+    var imagesToRemove = images.filter {
       $0.id.description == text || (text.hasPrefix($0.id.short) && $0.id.hex.hasPrefix(text))
     }
-    if doomed.isEmpty {
+    if imagesToRemove.isEmpty {
       let name = try ImageReference(text).description
       guard let index = images.firstIndex(where: { $0.names.contains(name) }) else {
         throw .unknownImage(name)
@@ -65,12 +66,12 @@ public struct ImageCatalog: Equatable, Sendable {
       if images[index].tags.count > 1, images[index].tags.contains(name) {
         return images[index].tags.removeAll { $0 == name }
       }
-      doomed = [images[index]]
+      imagesToRemove = [images[index]]
     }
-    if let holder = doomed.compactMap({ holders[$0.id] }).first {
+    if let holder = imagesToRemove.compactMap({ holders[$0.id] }).first {
       throw .inUse(text, holder: holder)
     }
-    images.removeAll(where: doomed.contains)
+    images.removeAll(where: imagesToRemove.contains)
   }
 
   /// Removes the least recently used image, and returns nil if none can be removed. `idleTimes` has

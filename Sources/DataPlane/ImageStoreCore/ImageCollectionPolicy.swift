@@ -9,9 +9,9 @@ public struct ImageCollectionPolicy: Equatable, Sendable {
 
   public init() {}
 
-  public func starts(atUsedPercent used: Double) -> Bool {
+  public func shouldStart(atUsedPercent used: Double) -> Bool {
     highPercent < 100 && used >= Double(highPercent)
   }
 
-  public func continues(atUsedPercent used: Double) -> Bool { used > Double(lowPercent) }
+  public func shouldContinue(atUsedPercent used: Double) -> Bool { used > Double(lowPercent) }
 }

@@ -4,22 +4,22 @@ public enum ImageError: Error, Equatable, Sendable {
   case settings(file: String, reason: String)
   /// A document or an archive breaks its format.
   case malformed(String, reason: String)
-  case wrongPlatform(wanted: Platform, offered: [Platform])
+  case wrongPlatform(expected: Platform, available: [Platform])
   case wrongDigest(expected: ContentDigest, actual: ContentDigest)
   case wrongSize(ContentDigest, expectedBytes: Int64)
   /// The tar within a layer is not the one that the image's configuration names.
   case wrongDiffID(expected: ContentDigest, actual: ContentDigest)
   /// A server answered with an error; `detail` holds its own words.
-  case refused(subject: String, status: UInt16, detail: String)
+  case rejected(subject: String, status: UInt16, detail: String)
   case connection(subject: String, reason: String)
   case stalled(subject: String, for: Duration)
   /// An HTTP proxy did not forward a request.
-  case proxyRefused(subject: String, status: UInt16)
+  case rejectedByProxy(subject: String, status: UInt16)
   /// The failure of each endpoint that was tried, and of each credential provider that failed.
   case endpoints([EndpointFailure], providerErrors: [String])
   /// This host failed, so that another registry would not help.
   case host(action: String, reason: String)
-  case diskFull(folder: String)
+  case diskFull(directory: String)
   case unknownImage(String)
   case inUse(String, holder: String)
 
@@ -43,9 +43,9 @@ extension ImageError: CustomStringConvertible {
     case .invalidName(let name, let reason): "invalid reference format in \"\(name)\": \(reason)"
     case .settings(let file, let reason): "\(file): \(reason)"
     case .malformed(let subject, let reason): "\(subject) cannot be used: \(reason)"
-    case .wrongPlatform(let wanted, let offered):
-      "no match for platform \(wanted): the image is for "
-        + (offered.isEmpty ? "none" : offered.map(\.description).joined(separator: ", "))
+    case .wrongPlatform(let platform, let available):
+      "no match for platform \(platform): the image is for "
+        + (available.isEmpty ? "none" : available.map(\.description).joined(separator: ", "))
     case .wrongDigest(let expected, let actual):
       "digest mismatch: expected \(expected), got \(actual)"
     case .wrongSize(let digest, let expected):
@@ -53,12 +53,12 @@ extension ImageError: CustomStringConvertible {
     case .wrongDiffID(let expected, let actual):
       "diff_id mismatch: the unpacked layer has digest \(actual), but the image configuration "
         + "specifies \(expected)"
-    case .refused(let subject, let status, let detail):
-      "\(subject): \(Self.meaning(of: status)) (\(status)\(detail.isEmpty ? "" : " " + detail))"
+    case .rejected(let subject, let status, let detail):
+      "\(subject): \(Self.explanation(of: status)) (\(status)\(detail.isEmpty ? "" : " " + detail))"
     case .connection(let subject, let reason): "\(subject): \(reason)"
-    case .stalled(let subject, let silence):
-      "\(subject): download stalled, no data received for \(silence)"
-    case .proxyRefused(let subject, let status):
+    case .stalled(let subject, let timeout):
+      "\(subject): download stalled, no data received for \(timeout)"
+    case .rejectedByProxy(let subject, let status):
       "\(subject): the proxy responded with status \(status); "
         + ([401, 407].contains(status)
           ? "check the user name and password in the proxy URL"
@@ -67,8 +67,8 @@ extension ImageError: CustomStringConvertible {
       (providerErrors + failures.map { "\($0.endpoint): \($0.error.text)" })
         .joined(separator: "; then ")
     case .host(let action, let reason): "cannot \(action): \(reason)"
-    case .diskFull(let folder):
-      "no space left on device in \(folder): free some space, for example by removing "
+    case .diskFull(let directory):
+      "no space left on device in \(directory): free some space, for example by removing "
         + "unused images with 'keelson image rm'"
     case .unknownImage(let name):
       "image \(name) not found: run 'keelson image list' to see the local images"
@@ -76,7 +76,7 @@ extension ImageError: CustomStringConvertible {
     }
   }
 
-  private static func meaning(of status: UInt16) -> String {
+  private static func explanation(of status: UInt16) -> String {
     switch status {
     case 401, 403: "pull access denied, check the image's name and the pull secret"
     case 404: "not found"

@@ -24,8 +24,8 @@ public struct ImageReference: Hashable, Sendable, CustomStringConvertible {
 
   /// Reads `[registry/]path[:tag][@digest]`. A digest overrules the tag.
   public init(_ text: String) throws(ImageError) {
-    func require(_ holds: Bool, _ reason: String) throws(ImageError) {
-      if !holds { throw .invalidName(text, reason: reason) }
+    func require(_ condition: Bool, _ reason: String) throws(ImageError) {
+      if !condition { throw .invalidName(text, reason: reason) }
     }
     try require(
       text.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F },
@@ -90,8 +90,8 @@ public struct ImageReference: Hashable, Sendable, CustomStringConvertible {
     guard part.first?.isAlphanumeric == true, part.last?.isAlphanumeric == true else {
       return false
     }
-    return part.split(whereSeparator: \.isAlphanumeric).allSatisfy { joint in
-      [".", "_", "__"].contains(joint) || joint.allSatisfy { $0 == "-" }
+    return part.split(whereSeparator: \.isAlphanumeric).allSatisfy { separator in
+      [".", "_", "__"].contains(separator) || separator.allSatisfy { $0 == "-" }
     }
   }
 

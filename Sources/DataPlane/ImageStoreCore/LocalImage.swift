@@ -14,7 +14,7 @@ public struct LocalImage: Hashable, Sendable {
   /// Each variable is written `NAME=value`.
   public var environment: [String] = []
   /// These three are empty where the image does not name them.
-  public var workingFolder = ""
+  public var workingDirectory = ""
   public var user = ""
   public var stopSignal = ""
   /// Folders that stay writable even where the root is read-only.

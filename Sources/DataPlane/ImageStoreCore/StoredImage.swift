@@ -27,8 +27,8 @@ public struct StoredImage: Equatable, Sendable {
   public var contents: [ContentDigest] { [manifest, id] + layers + diffIDs }
 
   /// Whether a pod that has these secrets gets the image without asking the registry.
-  public func admits(fingerprints shown: [String]) -> Bool {
-    fingerprints.isEmpty || shown.contains(where: fingerprints.contains)
+  public func allowsAccess(fingerprints candidates: [String]) -> Bool {
+    fingerprints.isEmpty || candidates.contains(where: fingerprints.contains)
   }
 }
 
@@ -50,19 +50,20 @@ extension StoredImage {
       let size = value["size"]?.int64, size >= 0
     else { return nil }
     self.init(
-      repository: repository, digest: digest, tags: value.texts("tags"), manifest: manifest, id: id,
-      layers: value.texts("layers").compactMap { ContentDigest($0) },
-      diffIDs: value.texts("diffIDs").compactMap { ContentDigest($0) }, sizeBytes: size,
-      isImported: value["imported"]?.bool == true, fingerprints: value.texts("fingerprints"))
+      repository: repository, digest: digest, tags: value.strings("tags"), manifest: manifest,
+      id: id,
+      layers: value.strings("layers").compactMap { ContentDigest($0) },
+      diffIDs: value.strings("diffIDs").compactMap { ContentDigest($0) }, sizeBytes: size,
+      isImported: value["imported"]?.bool == true, fingerprints: value.strings("fingerprints"))
   }
 
   var json: JSONValue {
     [
       "repository": .string(repository), "digest": .string(digest.description),
-      "tags": JSONValue(texts: tags), "manifest": .string(manifest.description),
-      "id": .string(id.description), "layers": JSONValue(texts: layers),
-      "diffIDs": JSONValue(texts: diffIDs), "size": .number(JSONNumber(sizeBytes)),
-      "imported": .bool(isImported), "fingerprints": JSONValue(texts: fingerprints),
+      "tags": JSONValue(strings: tags), "manifest": .string(manifest.description),
+      "id": .string(id.description), "layers": JSONValue(strings: layers),
+      "diffIDs": JSONValue(strings: diffIDs), "size": .number(JSONNumber(sizeBytes)),
+      "imported": .bool(isImported), "fingerprints": JSONValue(strings: fingerprints),
     ]
   }
 }

@@ -20,7 +20,7 @@ struct RateBudget: Sendable {
   }
 
   /// Takes a token, or returns false if the namespace has none.
-  mutating func take(for namespace: String, at now: Instant) -> Bool {
+  mutating func tryAcquire(for namespace: String, at now: Instant) -> Bool {
     let known = fullAt[namespace]
     let start = max(known ?? now, now)
     guard start - now <= burst else { return false }

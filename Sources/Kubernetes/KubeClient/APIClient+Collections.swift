@@ -12,8 +12,8 @@ extension APIClient {
     var objects: [JSONValue] = []
     var target = paged
     while true {
-      let answer = try await send("GET", target)
-      let page = try JSONValue(answer: answer.body, status: Int(answer.status.rawValue))
+      let response = try await send("GET", target)
+      let page = try JSONValue(response: response.body, status: Int(response.status.rawValue))
       objects += page["items"]?.array ?? []
       guard let next = page["metadata"]?["continue"]?.string, !next.isEmpty else { return objects }
       // The token is Base64 for URLs.
@@ -23,10 +23,12 @@ extension APIClient {
 
   /// Tells a collection's objects and then each change, until the stream is dropped, its task is
   /// cancelled, or `limit` has passed. A request that fails is told, and tried again.
-  public func follow(_ path: String, for limit: Duration? = nil) -> AsyncStream<CollectionChange> {
+  public func watchCollection(_ path: String, for limit: Duration? = nil) -> AsyncStream<
+    CollectionChange
+  > {
     let (stream, continuation) = AsyncStream.makeStream(of: CollectionChange.self)
     let watch = LoopBound(on: loop) { [route, loop] in
-      CollectionWatch(path, route: route, loop: loop, telling: continuation)
+      CollectionWatch(path, route: route, loop: loop, sendingTo: continuation)
     }
     loop.submit { watch.value.start(for: limit) }
     continuation.onTermination = { [loop] _ in loop.submit { watch.value.stop() } }
@@ -37,20 +39,20 @@ extension APIClient {
   ///
   /// Returns nil after `limit`, or when the task is cancelled. Fails if the server refuses the
   /// request, or has never answered.
-  public func wait(for path: String, within limit: Duration, until holds: ([JSONValue]) -> Bool)
+  public func wait(for path: String, within limit: Duration, until condition: ([JSONValue]) -> Bool)
     async throws(APIFailure) -> [JSONValue]?
   {
-    var copy = CollectionCopy()
-    var hasAnswered = false
-    for await change in follow(path, for: limit) {
+    var cache = CollectionCache()
+    var hasResponded = false
+    for await change in watchCollection(path, for: limit) {
       if case .interrupted(let failure) = change {
-        guard hasAnswered, !failure.isRefusal else { throw failure }
+        guard hasResponded, !failure.isPermanent else { throw failure }
         continue
       }
-      hasAnswered = true
-      copy.apply(change)
-      let objects = copy.objects
-      if holds(objects) { return objects }
+      hasResponded = true
+      cache.apply(change)
+      let objects = cache.objects
+      if condition(objects) { return objects }
     }
     return nil
   }

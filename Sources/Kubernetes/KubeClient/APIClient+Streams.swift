@@ -95,16 +95,16 @@ extension APIClient {
   > {
     let (snapshots, output) = AsyncThrowingStream.makeStream(
       of: [[JSONValue]].self, bufferingPolicy: .bufferingNewest(1))
-    let copies = LoopBound(on: loop) { [String: CollectionCopy]() }
+    let caches = LoopBound(on: loop) { [String: CollectionCache]() }
     let watches = paths.map { path in
       Task(executorPreference: loop) {
-        for await change in follow(path, for: limit) {
+        for await change in watchCollection(path, for: limit) {
           if case .interrupted(let failure) = change {
-            if copies.value[path] == nil || failure.isRefusal { output.finish(throwing: failure) }
+            if caches.value[path] == nil || failure.isPermanent { output.finish(throwing: failure) }
             continue
           }
-          copies.value[path, default: CollectionCopy()].apply(change)
-          let objects = paths.compactMap { copies.value[$0]?.objects }
+          caches.value[path, default: CollectionCache()].apply(change)
+          let objects = paths.compactMap { caches.value[$0]?.objects }
           if objects.count == paths.count { output.yield(objects) }
         }
         output.finish()

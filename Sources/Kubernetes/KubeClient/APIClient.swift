@@ -11,7 +11,7 @@ public import Transport
 /// Paths are the API's own, such as `/api/v1/namespaces/default/pods`, and may have a query.
 /// Certificates that the kubeconfig names as files are read again when they are renewed.
 public struct APIClient: Sendable {
-  let route: APIRoute
+  let route: APITransport
   public let loop: EventLoop
   /// Replaces the default User-Agent, except in watches.
   public var userAgent: String?
@@ -25,8 +25,8 @@ public struct APIClient: Sendable {
   {
     do {
       let text = try Files.read(path)
-      route = try APIRoute(
-        KubeconfigContext(name, in: text, folder: Files.folder(of: path)),
+      route = try APITransport(
+        KubeconfigContext(name, in: text, directory: Files.directory(of: path)),
         bodyBytesMax: bodyBytesMax, loop: loop)
     } catch {
       throw APIFailure("cannot use kubeconfig \(path): \(error)")
@@ -98,14 +98,14 @@ public struct APIClient: Sendable {
     }
   }
 
-  public func answer(_ question: APIQuery) async -> Result<Bytes, APIFailure> {
+  public func fetch(_ query: APIQuery) async -> Result<Bytes, APIFailure> {
     do {
-      let answer = try await send("GET", question.path, timeout: question.timeout)
-      let status = Int(answer.status.rawValue)
+      let fetch = try await send("GET", query.path, timeout: query.timeout)
+      let status = Int(fetch.status.rawValue)
       guard (200..<300).contains(status) else {
-        return .failure(APIFailure(status: status, body: answer.body))
+        return .failure(APIFailure(status: status, body: fetch.body))
       }
-      return .success(answer.body)
+      return .success(fetch.body)
     } catch {
       return .failure(error)
     }
@@ -116,13 +116,13 @@ public struct APIClient: Sendable {
   public func call(_ method: Bytes, _ path: String, sending body: JSONValue, as type: String)
     async throws(APIFailure) -> JSONValue
   {
-    let answer = try await send(method, path, contentType: type, body: Bytes(body.text()))
-    return try JSONValue(answer: answer.body, status: Int(answer.status.rawValue))
+    let response = try await send(method, path, contentType: type, body: Bytes(body.text()))
+    return try JSONValue(response: response.body, status: Int(response.status.rawValue))
   }
 
   private func callIfFound(_ method: Bytes, _ path: String) async throws(APIFailure) -> JSONValue? {
-    let answer = try await send(method, path)
-    guard answer.status.rawValue != 404 else { return .none }
-    return try JSONValue(answer: answer.body, status: Int(answer.status.rawValue))
+    let response = try await send(method, path)
+    guard response.status.rawValue != 404 else { return .none }
+    return try JSONValue(response: response.body, status: Int(response.status.rawValue))
   }
 }

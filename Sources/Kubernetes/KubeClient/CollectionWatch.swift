@@ -8,7 +8,7 @@ import Transport
 /// Makes the requests of a `CollectionFollower`, on the loop's thread.
 final class CollectionWatch {
   private var follower: CollectionFollower
-  private let route: APIRoute
+  private let route: APITransport
   private let loop: EventLoop
   private let output: AsyncStream<CollectionChange>.Continuation
   private var random = PRNG(seed: Machine.randomWord())
@@ -17,11 +17,11 @@ final class CollectionWatch {
   private var timer: LoopTimer?
   private var deadline: LoopTimer?
 
-  private static let patience = Duration.seconds(15)
+  private static let timeout = Duration.seconds(15)
 
   init(
-    _ path: String, route: APIRoute, loop: EventLoop,
-    telling output: AsyncStream<CollectionChange>.Continuation
+    _ path: String, route: APITransport, loop: EventLoop,
+    sendingTo output: AsyncStream<CollectionChange>.Continuation
   ) {
     follower = CollectionFollower(path: path)
     self.route = route
@@ -35,17 +35,17 @@ final class CollectionWatch {
   }
 
   func stop() {
-    hangUp()
+    cancelRequest()
     if let deadline = deadline.take() { loop.cancel(deadline) }
   }
 
   private func request() {
-    let longest = Duration.seconds(CollectionFollower.watchSeconds) + Self.patience
-    timer = loop.schedule(after: longest) { [self] in take(.failed(.timedOut)) }
-    stream = route.stream(follower.target, headTimeout: Self.patience, handler: take)
+    let maximumDuration = Duration.seconds(CollectionFollower.watchSeconds) + Self.timeout
+    timer = loop.schedule(after: maximumDuration) { [self] in handle(.failed(.timedOut)) }
+    stream = route.stream(follower.target, headTimeout: Self.timeout, handler: handle)
   }
 
-  private func take(_ event: HTTPStreamEvent) {
+  private func handle(_ event: HTTPStreamEvent) {
     var changes: [CollectionChange] = []
     do throws(APIFailure) {
       switch event {
@@ -64,12 +64,12 @@ final class CollectionWatch {
     for change in changes { output.yield(change) }
   }
 
-  private func request(after pause: Duration) {
-    hangUp()
-    timer = loop.schedule(after: pause) { [self] in request() }
+  private func request(after delay: Duration) {
+    cancelRequest()
+    timer = loop.schedule(after: delay) { [self] in request() }
   }
 
-  private func hangUp() {
+  private func cancelRequest() {
     stream.take()?.cancel()
     if let timer = timer.take() { loop.cancel(timer) }
   }

@@ -8,7 +8,7 @@ public struct APIFailure: Error, Equatable, Sendable, CustomStringConvertible {
   public let description: String
 
   /// Tells whether asking again would only get the same answer.
-  public var isRefusal: Bool { [400, 401, 403, 404].contains(status) }
+  public var isPermanent: Bool { [400, 401, 403, 404].contains(status) }
 
   public init(_ description: String, status: Int? = nil) {
     self.status = status

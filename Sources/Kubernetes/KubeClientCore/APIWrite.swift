@@ -36,11 +36,11 @@ public struct APIWrite: Equatable, Sendable, CustomStringConvertible {
       method: "PATCH", path: address.path, body: patch, contentType: "application/merge-patch+json")
   }
 
-  /// Replaces the whole status. Fails with 409 if the object is no longer as it was `seen`.
-  public static func status(_ address: ObjectAddress, _ status: JSONValue, seen: JSONValue)
+  /// Replaces the whole status. Fails with 409 if the object is no longer as it was `observed`.
+  public static func status(_ address: ObjectAddress, _ status: JSONValue, observed: JSONValue)
     -> APIWrite
   {
-    var object = seen.object ?? JSONObject()
+    var object = observed.object ?? JSONObject()
     object["status"] = status
     return APIWrite(method: "PUT", path: address.path + "/status", body: .object(object))
   }

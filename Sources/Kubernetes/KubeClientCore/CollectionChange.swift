@@ -13,7 +13,7 @@ public enum CollectionChange: Equatable, Sendable {
 }
 
 /// A client's copy of a collection.
-public struct CollectionCopy: Sendable {
+public struct CollectionCache: Sendable {
   private var byName: [String: JSONValue] = [:]
 
   public init() {}

@@ -54,7 +54,7 @@ public struct CollectionFollower: Sendable {
   /// Takes the end of the answer. If this fails, the shell calls `fail`.
   public mutating func end(into changes: inout [CollectionChange]) throws(APIFailure) {
     if !isWatching {
-      let list = try JSONValue(answer: unread.take(), status: status)
+      let list = try JSONValue(response: unread.take(), status: status)
       guard let items = list["items"], let listed = Self.version(of: list) else {
         throw APIFailure(
           "cannot watch \(path): the API server's response is not a list of objects", status: 400)
@@ -74,7 +74,7 @@ public struct CollectionFollower: Sendable {
   }
 
   private mutating func read(event line: Bytes) throws(APIFailure) -> CollectionChange? {
-    let event = try JSONValue(answer: line, status: status)
+    let event = try JSONValue(response: line, status: status)
     let object = event["object"] ?? .null
     guard event["type"] != "ERROR" else {
       throw APIFailure(status: Int(object["code"]?.int64 ?? 500), body: Bytes(object.text()))

@@ -50,7 +50,7 @@ extension JSONValue {
   /// Applies a merge patch (RFC 7386), which leaves out what is null.
   public func merging(_ patch: JSONValue) -> JSONValue { JSONMergePatch.apply(patch, to: self) }
 
-  public static func whole(_ number: (some BinaryInteger)?) -> JSONValue {
+  public static func integer(_ number: (some BinaryInteger)?) -> JSONValue {
     number.map { .number(JSONNumber(Int64($0))) } ?? .null
   }
 

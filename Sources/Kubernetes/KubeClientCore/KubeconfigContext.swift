@@ -20,10 +20,10 @@ public struct KubeconfigContext: Equatable, Sendable {
     case text(Bytes)
   }
 
-  /// Reads the context `name`, or else the current one. Relative paths begin at `folder`.
+  /// Reads the context `name`, or else the current one. Relative paths begin at `directory`.
   ///
   /// Fails if an entry is missing, or asks for a way of connecting that only kubectl has.
-  public init(_ name: String?, in text: Bytes, folder: String) throws(APIFailure) {
+  public init(_ name: String?, in text: Bytes, directory: String) throws(APIFailure) {
     let config: JSONValue
     do {
       config = try YAMLDocument.documents(in: text).first?.value ?? .null
@@ -36,14 +36,14 @@ public struct KubeconfigContext: Equatable, Sendable {
     let context = try Self.entry("context", name, in: config)
     let cluster = try Self.entry("cluster", context["cluster"]?.string ?? "", in: config)
     let user = try Self.entry("user", context["user"]?.string ?? "", in: config)
-    try Self.refuse(["insecure-skip-tls-verify", "proxy-url"], in: cluster)
-    try Self.refuse(["exec", "auth-provider", "username", "tokenFile", "as"], in: user)
+    try Self.rejectUnsupported(["insecure-skip-tls-verify", "proxy-url"], in: cluster)
+    try Self.rejectUnsupported(["exec", "auth-provider", "username", "tokenFile", "as"], in: user)
     server = try Self.server(cluster["server"]?.string ?? "")
     serverName = cluster["tls-server-name"]?.string ?? server.host
     namespace = context["namespace"]?.string ?? "default"
-    authority = try Self.pem("certificate-authority", in: cluster, folder: folder)
-    certificate = try Self.pem("client-certificate", in: user, folder: folder)
-    key = try Self.pem("client-key", in: user, folder: folder)
+    authority = try Self.pem("certificate-authority", in: cluster, directory: directory)
+    certificate = try Self.pem("client-certificate", in: user, directory: directory)
+    key = try Self.pem("client-key", in: user, directory: directory)
     token = user["token"]?.string?.filter { !$0.isWhitespace }
     guard (certificate == nil) == (key == nil) else {
       throw APIFailure("client-certificate and client-key must be set together")
@@ -58,7 +58,8 @@ public struct KubeconfigContext: Equatable, Sendable {
     return entry
   }
 
-  private static func refuse(_ fields: [String], in entry: JSONValue) throws(APIFailure) {
+  private static func rejectUnsupported(_ fields: [String], in entry: JSONValue) throws(APIFailure)
+  {
     let unset: [JSONValue] = [.null, false, ""]
     guard let field = fields.first(where: { !unset.contains(entry[$0] ?? .null) }) else { return }
     throw APIFailure(
@@ -67,13 +68,13 @@ public struct KubeconfigContext: Equatable, Sendable {
   }
 
   private static func server(_ text: String) throws(APIFailure) -> URL {
-    let refusal = APIFailure("the server \"\(text)\" is not of the form https://HOST:PORT")
-    guard let url = try? URL(text) else { throw refusal }
-    guard url.scheme == "https", url.target == "/" else { throw refusal }
+    let invalidURL = APIFailure("the server \"\(text)\" is not of the form https://HOST:PORT")
+    guard let url = try? URL(text) else { throw invalidURL }
+    guard url.scheme == "https", url.target == "/" else { throw invalidURL }
     return url
   }
 
-  private static func pem(_ field: String, in entry: JSONValue, folder: String)
+  private static func pem(_ field: String, in entry: JSONValue, directory: String)
     throws(APIFailure) -> PEM?
   {
     if let data = entry[field + "-data"]?.string, !data.isEmpty {
@@ -83,6 +84,6 @@ public struct KubeconfigContext: Equatable, Sendable {
       return .text(text)
     }
     guard let path = entry[field]?.string, !path.isEmpty else { return nil }
-    return .file(path.hasPrefix(bytes: "/") ? path : "\(folder)/\(path)")
+    return .file(path.hasPrefix(bytes: "/") ? path : "\(directory)/\(path)")
   }
 }

@@ -3,24 +3,24 @@ import Base
 /// A value that is made when somebody first asks for it, and then kept.
 public final class Deferred<Value: Sendable>: Sendable {
   private enum State {
-    case unmade(@Sendable () -> Value)
-    case made(Value)
+    case pending(@Sendable () -> Value)
+    case computed(Value)
   }
 
   private let state: Guarded<State>
 
-  /// `make` runs at most once, and must not ask for this value.
-  public init(_ make: @escaping @Sendable () -> Value) {
-    state = Guarded(.unmade(make))
+  /// `compute` runs at most once, and must not ask for this value.
+  public init(_ compute: @escaping @Sendable () -> Value) {
+    state = Guarded(.pending(compute))
   }
 
   public var value: Value {
     state.with { state in
       switch state {
-      case .made(let value): return value
-      case .unmade(let make):
-        let value = make()
-        state = .made(value)
+      case .computed(let value): return value
+      case .pending(let compute):
+        let value = compute()
+        state = .computed(value)
         return value
       }
     }

@@ -11,8 +11,8 @@ public enum IntOrString: Hashable, Sendable {
     switch json {
     case .string(let text): self = .string(text)
     case .number(let number):
-      guard let whole = number.int64.flatMap(Int32.init(exactly:)) else { return nil }
-      self = .int(whole)
+      guard let integer = number.int64.flatMap(Int32.init(exactly:)) else { return nil }
+      self = .int(integer)
     case .null, .bool, .array, .object, nil: return nil
     }
   }

@@ -6,14 +6,14 @@ extension JSONObject {
   public mutating func edit<Result, Failure: Error>(
     _ name: String, _ body: (inout JSONObject) throws(Failure) -> Result
   ) throws(Failure) -> Result {
-    var nested = takeObject(name)
+    var nested = extractObject(name)
     defer { self[name] = .object(nested) }
     return try body(&nested)
   }
 
   /// Moves a member out and leaves null in its place, so that changing it copies nothing.
   @inline(never)
-  private mutating func takeObject(_ name: String) -> JSONObject {
+  private mutating func extractObject(_ name: String) -> JSONObject {
     defer { self[name] = .null }
     return self[name]?.object ?? JSONObject()
   }

@@ -6,22 +6,22 @@ final class ObjectContent: Sendable {
   /// Nil where the text alone is held.
   let tree: JSONObject?
   let meta: ObjectMeta
-  let pod: PodFacts?
-  let node: NodeFacts?
+  let pod: PodSummary?
+  let node: NodeSummary?
 
   init(_ json: JSONObject, at key: StoreKey, keepsTree: Bool) {
     tree = keepsTree ? json : nil
     meta = ObjectMeta(of: json)
     switch key {
     case .object(let object):
-      pod = object.kind == .pod ? PodFacts(json) : nil
-      node = object.kind == .node ? NodeFacts(json) : nil
+      pod = object.kind == .pod ? PodSummary(json) : nil
+      node = object.kind == .node ? NodeSummary(json) : nil
     case .desiredPod, .actualPod:
-      pod = PodFacts(json)
+      pod = PodSummary(json)
       node = nil
     case .actualNode:
       pod = nil
-      node = NodeFacts(json)
+      node = NodeSummary(json)
     case .grant, .heartbeat, .candidate, .policy, .balancer, .allocation, .actualProxy,
       .actualBalancer, .desiredIngress, .actualIngress, .desiredVolume, .actualVolume,
       .record, .drain:

@@ -70,7 +70,7 @@ public struct Quantity: Sendable {
   public var isNegative: Bool { nanos < 0 }
 
   /// No part of a unit is left over.
-  public var isWhole: Bool { nanos % Self.nanosPerUnit == 0 }
+  public var isInteger: Bool { nanos % Self.nanosPerUnit == 0 }
 
   /// Parts of a thousandth rounded away from zero, as Kubernetes stores what pods ask for.
   public var roundedToMilli: Quantity {
@@ -95,8 +95,8 @@ public struct Quantity: Sendable {
   }
 
   private func rounded(by divisor: Int128) -> Int64 {
-    let whole = nanos / divisor + (nanos % divisor).signum()
-    return Int64(clamping: whole)
+    let quotient = nanos / divisor + (nanos % divisor).signum()
+    return Int64(clamping: quotient)
   }
 }
 
@@ -119,7 +119,7 @@ extension Quantity: CustomStringConvertible {
   public var description: String {
     guard nanos != 0 else { return "0" }
     let sign = nanos < 0 ? "-" : ""
-    let isBinary = format == .binarySI && isWhole && nanos.magnitude >= 1024 * 1_000_000_000
+    let isBinary = format == .binarySI && isInteger && nanos.magnitude >= 1024 * 1_000_000_000
     return sign + (isBinary ? binaryText : decimalText)
   }
 

@@ -5,7 +5,7 @@ import Base
 public final class Resource: Sendable {
   public let kind: Kind
   /// Keelson stores this kind.
-  public let isKept: Bool
+  public let isStored: Bool
   public let singular: String
   /// `deploy`
   public let shortNames: [String]
@@ -44,7 +44,7 @@ public final class Resource: Sendable {
     custom kind: Kind, _ aliases: Aliases, storageVersionHash: String, subresources: [Subresource]
   ) {
     self.kind = kind
-    isKept = true
+    isStored = true
     singular = aliases.singular
     shortNames = aliases.shortNames
     categories = aliases.categories
@@ -53,25 +53,25 @@ public final class Resource: Sendable {
     self.subresources = subresources
   }
 
-  fileprivate init(_ words: [ArraySlice<UInt8>], _ subresources: [Subresource]) {
-    var isKept = false
-    var texts: [String: String] = [:]
-    for word in words.dropFirst(4) {
-      let (name, value) = SchemaReader.option(word)
-      if name == "kept" { isKept = true } else { texts[name] = value }
+  fileprivate init(_ columns: [ArraySlice<UInt8>], _ subresources: [Subresource]) {
+    var isStored = false
+    var options: [String: String] = [:]
+    for column in columns.dropFirst(4) {
+      let (name, value) = SchemaReader.option(column)
+      if name == "kept" { isStored = true } else { options[name] = value }
     }
-    let version = SchemaReader.string(words[1]).split(byte: "/")
+    let version = SchemaReader.string(columns[1]).split(byte: "/")
     kind = Kind(
       group: version.count == 2 ? String(version[0]) : "",
       version: String(version[version.count - 1]),
-      name: SchemaReader.string(words[2]), plural: SchemaReader.string(words[0]),
-      isNamespaced: SchemaReader.string(words[3]) == "namespaced")
-    self.isKept = isKept
-    singular = texts["singular"] ?? ""
-    shortNames = SchemaReader.texts(texts["short"] ?? "")
-    categories = SchemaReader.texts(texts["categories"] ?? "")
-    verbs = SchemaReader.texts(texts["verbs"] ?? "")
-    storageVersionHash = texts["hash"] ?? ""
+      name: SchemaReader.string(columns[2]), plural: SchemaReader.string(columns[0]),
+      isNamespaced: SchemaReader.string(columns[3]) == "namespaced")
+    self.isStored = isStored
+    singular = options["singular"] ?? ""
+    shortNames = SchemaReader.commaSeparated(options["short"] ?? "")
+    categories = SchemaReader.commaSeparated(options["categories"] ?? "")
+    verbs = SchemaReader.commaSeparated(options["verbs"] ?? "")
+    storageVersionHash = options["hash"] ?? ""
     self.subresources = subresources
   }
 }
@@ -102,7 +102,7 @@ public struct ResourceTable: Sendable {
     let parts = text.lowercased().split(byte: ".", omittingEmptySubsequences: false)
     guard let name = parts.first, !name.isEmpty else { return nil }
     let named = resources.filter { $0.isNamed(String(name)) }
-    guard parts.count > 1 else { return named.first { $0.isKept } ?? named.first }
+    guard parts.count > 1 else { return named.first { $0.isStored } ?? named.first }
     let group = parts.dropFirst().joined(separator: ".")
     if let exact = named.first(where: { $0.kind.group == group }) { return exact }
     let version = String(parts[1])
@@ -132,21 +132,21 @@ extension Resource {
 extension ResourceTable {
   fileprivate init(reading text: ArraySlice<UInt8>) {
     var resources: [Resource] = []
-    var head: [ArraySlice<UInt8>] = []
+    var resourceLine: [ArraySlice<UInt8>] = []
     var subresources: [Resource.Subresource] = []
-    for words in SchemaReader.words(text) {
-      if words[0].isEmpty {
-        let name = SchemaReader.string(words[1])
-        let kind = SchemaReader.string(words[2])
-        let verbs = SchemaReader.texts(SchemaReader.string(words[3]))
+    for columns in SchemaReader.words(text) {
+      if columns[0].isEmpty {
+        let name = SchemaReader.string(columns[1])
+        let kind = SchemaReader.string(columns[2])
+        let verbs = SchemaReader.commaSeparated(SchemaReader.string(columns[3]))
         subresources.append(Resource.Subresource(name: name, kind: kind, verbs: verbs))
       } else {
-        if !head.isEmpty { resources.append(Resource(head, subresources)) }
-        head = words
+        if !resourceLine.isEmpty { resources.append(Resource(resourceLine, subresources)) }
+        resourceLine = columns
         subresources = []
       }
     }
-    resources.append(Resource(head, subresources))
+    resources.append(Resource(resourceLine, subresources))
     self.init(resources)
   }
 
@@ -159,10 +159,10 @@ extension ResourceTable {
 
 extension Resource {
   /// The version that objects of the collection are kept in; nil where Keelson keeps none.
-  public var keptKind: Kind? {
-    if isKept { return kind }
-    guard let kept = Kind.kept(plural: kind.plural), kept == kind else { return nil }
-    return kept
+  public var storedKind: Kind? {
+    if isStored { return kind }
+    guard let stored = Kind.stored(plural: kind.plural), stored == kind else { return nil }
+    return stored
   }
 }
 

@@ -43,7 +43,7 @@ public struct ResourceAmounts: Hashable, Sendable {
   }
 
   /// The larger one of each.
-  public mutating func raise(to other: ResourceAmounts) {
+  public mutating func formMaximum(with other: ResourceAmounts) {
     combine(with: other) { max($0, $1) }
   }
 

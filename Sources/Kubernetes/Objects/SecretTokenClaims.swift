@@ -30,12 +30,12 @@ public struct SecretTokenClaims: Equatable, Sendable {
   }
 
   public var bytes: Bytes {
-    let own = [
+    let accountClaims = [
       "namespace": namespace, "secret.name": secret, "service-account.name": account,
       "service-account.uid": accountUID,
     ]
     var claims = StringMap(["iss": Self.issuer])
-    for (name, value) in own.sorted(by: <) { claims[Self.prefix + name] = value }
+    for (name, value) in accountClaims.sorted(by: <) { claims[Self.prefix + name] = value }
     claims["sub"] = "system:serviceaccount:\(namespace):\(account)"
     return claims.json.bytes
   }

@@ -80,8 +80,8 @@ extension StoreKey {
     switch self {
     case .object(let key):
       key.namespace.isEmpty
-        ? Bytes(path: "registry", key.kind.folder, key.name)
-        : Bytes(path: "registry", key.kind.folder, key.namespace, key.name)
+        ? Bytes(path: "registry", key.kind.directory, key.name)
+        : Bytes(path: "registry", key.kind.directory, key.namespace, key.name)
     case .desiredPod(let node, let uid): Bytes(path: "nodes", node, "desired/pods", uid)
     case .grant(let node, let key): Bytes("/nodes/\(node)/grants\(key.text)")
     case .actualPod(let node, let uid): Bytes(path: "nodes", node, "actual/pods", uid)
@@ -150,7 +150,7 @@ extension StoreKey {
         ObjectKey(kind, namespace: isNamespaced ? parts[2] : "", name: parts[parts.count - 1]))
       return
     }
-    guard let kind = Kind.kept(plural: parts[0]), parts.count == (kind.isNamespaced ? 3 : 2),
+    guard let kind = Kind.stored(plural: parts[0]), parts.count == (kind.isNamespaced ? 3 : 2),
       parts.allSatisfy({ !$0.isEmpty }), let name = parts.last
     else { return nil }
     self = .object(ObjectKey(kind, namespace: kind.isNamespaced ? parts[1] : "", name: name))
@@ -218,7 +218,7 @@ extension Collection: Comparable {
     switch self {
     case .registry, .customObjects: Bytes("/registry/")
     case .group(let group): Bytes("/registry/\(group)/")
-    case .objects(let kind): Bytes("/registry/\(kind.folder)/")
+    case .objects(let kind): Bytes("/registry/\(kind.directory)/")
     case .nodes: Bytes("/nodes/")
     case .candidates: Bytes("/election/")
     case .allocations: Bytes("/allocations/")

@@ -17,32 +17,33 @@ public final class StoredObject: Sendable {
   private let state: State
 
   private enum State: Sendable {
-    case read(ObjectContent)
-    case unread(UnreadText)
+    case parsed(ObjectContent)
+    case unparsed(LazyObjectText)
   }
 
   /// `keepsTree`: false only where `value` is the text that `json` was read from. The object then
   /// holds that text alone, a fourth of the memory, and each look at `json` reads it again.
   public init(
     key: StoreKey, json: JSONObject, createRevision: Int64, modRevision: Int64, lease: Int64 = 0,
-    value: Bytes? = nil, keepsTree: Bool = true
+    value: Bytes? = nil, retainsTree: Bool = true
   ) {
-    precondition(keepsTree || value != nil, "an object has its tree or its text")
+    precondition(retainsTree || value != nil, "an object has its tree or its text")
     (self.key, keyBytes) = (key, key.bytes)
     self.value = value
     self.createRevision = createRevision
     self.modRevision = modRevision
     self.lease = lease
-    state = .read(ObjectContent(json, at: key, keepsTree: keepsTree))
+    state = .parsed(ObjectContent(json, at: key, keepsTree: retainsTree))
   }
 
   /// An object whose text is read when somebody first asks for more than its ties; nil if the
   /// text is to be read at once, since it may be none of an object's.
   public init?(
-    key: StoreKey, unread value: Bytes, createRevision: Int64, modRevision: Int64, lease: Int64,
-    keepsTree: Bool, sharing subtrees: Guarded<SharedSubtrees>
+    key: StoreKey, unparsed value: Bytes, createRevision: Int64, modRevision: Int64, lease: Int64,
+    retainsTree: Bool, sharing subtrees: Guarded<SharedSubtrees>
   ) {
-    guard let text = UnreadText(value, at: key, keepsTree: keepsTree, sharing: subtrees) else {
+    guard let text = LazyObjectText(value, at: key, retainsTree: retainsTree, sharing: subtrees)
+    else {
       return nil
     }
     (self.key, keyBytes) = (key, key.bytes)
@@ -50,27 +51,27 @@ public final class StoredObject: Sendable {
     self.createRevision = createRevision
     self.modRevision = modRevision
     self.lease = lease
-    state = .unread(text)
+    state = .unparsed(text)
   }
 
   private var content: ObjectContent {
     switch state {
-    case .read(let content): content
-    case .unread(let text): text.content
+    case .parsed(let content): content
+    case .unparsed(let text): text.content
     }
   }
 
   public var meta: ObjectMeta { content.meta }
   /// For a Pod, and for what a node reports of one.
-  public var pod: PodFacts? { content.pod }
+  public var pod: PodSummary? { content.pod }
   /// For a Node, and for what a node reports of itself.
-  public var node: NodeFacts? { content.node }
+  public var node: NodeSummary? { content.node }
 
   /// The object's uid, owners and node. Unlike `meta`, this never parses the whole text.
-  public var ties: ObjectTies {
+  public var indexFields: ObjectIndexFields {
     switch state {
-    case .read(let content): ObjectTies(content.meta, pod: content.pod)
-    case .unread(let text): text.ties
+    case .parsed(let content): ObjectIndexFields(content.meta, pod: content.pod)
+    case .unparsed(let text): text.indexFields
     }
   }
 

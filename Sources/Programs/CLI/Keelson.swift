@@ -8,8 +8,8 @@ import NodeAgent
 /// The `keelson` program. Every component and every client tool is a subcommand.
 public enum Keelson {
   public static func main() {
-    Machine.boundHeap()
-    Machine.speedUpChecksums()
+    Machine.limitHeapRetention()
+    Machine.enableHardwareChecksums()
     Machine.exit(run(arguments: ProcessArguments.texts))
   }
 
@@ -24,7 +24,7 @@ public enum Keelson {
     do {
       arguments = try UnprivilegedStart.perform(ifRequestedBy: arguments)
     } catch {
-      complain("cannot drop privileges: \(error)")
+      printError("cannot drop privileges: \(error)")
       return 1
     }
 
@@ -36,7 +36,7 @@ public enum Keelson {
     do {
       return sidecar.run(try SidecarDefaults.arguments(of: sidecar, Array(arguments.dropFirst())))
     } catch {
-      complain("\(sidecar.name): \((error as? CommandError)?.message ?? "\(error)")")
+      printError("\(sidecar.name): \((error as? CommandError)?.message ?? "\(error)")")
       return 1
     }
   }
@@ -47,7 +47,7 @@ public enum Keelson {
   ]
 
   private static func isDaemon(_ arguments: [String]) -> Bool {
-    let daemons = [.supervise, .keeper] + components
+    let daemons = [.supervise, .hostAgent] + components
     return arguments.starts(with: ["store", "serve"])
       || daemons.contains { $0.name == arguments.first }
   }
@@ -70,7 +70,7 @@ public enum Keelson {
   /// Each command is declared in its own file, and is listed in `CommandGroup`.
   static let commands = CommandTable(
     program: "keelson", summary: Help.productSummary,
-    rows: listedCommands.rows + CommandGroup.internalCommands + [.recorded, .complete],
+    rows: listedCommands.rows + CommandGroup.internalCommands + [.recordPID, .complete],
     substitutes: CommandGroup.substitutes)
 
   /// The commands that help and shell completion offer.

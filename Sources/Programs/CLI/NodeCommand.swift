@@ -25,15 +25,15 @@ extension Command {
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
-      onLoop { loop in
+      runOnEventLoop { loop in
         let shutdown = NodeShutdown(
-          id: Hex.digits(Machine.randomWord()), boot: try HostIdentity.boot(),
+          id: Hex.digits(Machine.randomWord()), boot: try HostIdentity.bootID(),
           graceSeconds: try values.graceSeconds("grace-period"),
           criticalGraceSeconds: try values.graceSeconds("critical-grace-period"))
         let files = try values.shutdownFiles()
-        try files.announce(shutdown)
-        try await follow(files, within: shutdown.timeMax, on: loop)
-        say(
+        try files.request(shutdown)
+        try await waitForShutdown(files, within: shutdown.timeMax, on: loop)
+        printOutput(
           "All pods have stopped and their status is updated. The node rejects new pods "
             + "until you reboot or run 'keelson node resume'.")
         return 0
@@ -47,9 +47,9 @@ extension Command {
     nodeFlags("resume")
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
-      onLoop { _ in
-        try values.shutdownFiles().withdraw()
-        say("The shutdown is canceled. The node accepts pods again.")
+      runOnEventLoop { _ in
+        try values.shutdownFiles().cancel()
+        printOutput("The shutdown is canceled. The node accepts pods again.")
         return 0
       }
     }
@@ -63,15 +63,17 @@ extension Command {
   }
 
   /// Waits for the active shutdown request, so that concurrent callers both see it complete.
-  private static func follow(_ files: ShutdownFiles, within timeMax: Duration, on loop: EventLoop)
+  private static func waitForShutdown(
+    _ files: ShutdownFiles, within timeMax: Duration, on loop: EventLoop
+  )
     async throws
   {
-    let patience = Duration.seconds(15)
+    let responseTimeout = Duration.seconds(15)
     let stages: [(goal: [NodeShutdown.Progress], limit: Duration, failure: String)] = [
-      ([.stopping, .stopped, .reported], patience, "the node agent is not responding"),
+      ([.stopping, .stopped, .reported], responseTimeout, "the node agent is not responding"),
       ([.stopped, .reported], timeMax, "timed out waiting for pods to stop"),
       (
-        [.reported], patience,
+        [.reported], responseTimeout,
         "all pods have stopped, but their status has not been written to the store"
       ),
     ]
@@ -79,8 +81,8 @@ extension Command {
       let advice =
         "see the node agent's log; the shutdown stays in effect until you reboot or run "
         + "'keelson node resume'"
-      try await loop.awaiting(within: limit, { CommandError(failure, advice: advice) }) {
-        guard let shutdown = try files.announcement() else {
+      try await loop.pollUntil(within: limit, { CommandError(failure, advice: advice) }) {
+        guard let shutdown = try files.activeRequest() else {
           throw CommandError("the node shutdown was canceled before it completed")
         }
         return try files.progress(of: shutdown).flatMap(goal.firstIndex)
@@ -91,17 +93,17 @@ extension Command {
 
 extension FlagValues {
   fileprivate func shutdownFiles() throws(BadFlag) -> ShutdownFiles {
-    let folder = NodeDirectory(text("dir"))
-    guard isGiven("dir"), folder.isUsed else {
+    let directory = NodeDirectory(text("dir"))
+    guard isGiven("dir"), directory.isUsed else {
       let example = ClusterDirectory.defaultPath + "/nodes/n1"
       throw BadFlag("--dir must be set to the data directory of a node agent, such as \(example)")
     }
-    return ShutdownFiles(folder)
+    return ShutdownFiles(directory)
   }
 
   fileprivate func graceSeconds(_ name: String) throws(BadFlag) -> Int {
     let seconds = Int(duration(name).components.seconds)
-    guard (0...DisruptionTerms.graceSecondsLimit).contains(seconds) else {
+    guard (0...DisruptionSettings.graceSecondsLimit).contains(seconds) else {
       throw BadFlag("--\(name): expected a duration from 0s to 24h")
     }
     return seconds

@@ -9,6 +9,8 @@ extension Command {
   ) {
     SimulationCommand.flags(command: "keelson simulate")
   } run: { flags, arguments in
-    runCommand(flags, arguments, SimulationCommand(say: { say($0) }, complain: complain).run)
+    runCommand(
+      flags, arguments,
+      SimulationCommand(printLine: { printOutput($0) }, printError: printError).run)
   }
 }

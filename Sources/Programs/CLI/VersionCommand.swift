@@ -20,16 +20,16 @@ extension Command {
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
       guard !values.boolean("store-format") else {
-        say("\(StoreConfiguration.newestFormat)")
+        printOutput("\(StoreConfiguration.newestFormat)")
         return 0
       }
       // Scripts and older releases parse standard output, so the details go to standard error.
-      say("keelson \(ProductVersion.text)")
+      printOutput("keelson \(ProductVersion.text)")
       if values.boolean("short") { return 0 }
-      if !buildCommit.isEmpty { complain("commit \(buildCommit)") }
+      if !buildCommit.isEmpty { printError("commit \(buildCommit)") }
       if values.boolean("client") { return 0 }
       if values.isGiven("dir"), !Files.exists(clusterPath(values)) {
-        complain(
+        printError(
           "Warning: the cluster directory \(clusterPath(values)) does not exist; "
             + "check --dir and KEELSON_DIR")
       }
@@ -44,11 +44,11 @@ extension Command {
         [$0.name, $0.version, $0.commit]
       }
       guard !rows.isEmpty else { return }
-      complain(
+      printError(
         "\nRunning in \(path):\n"
           + TextTable.indented.text([["COMPONENT", "VERSION", "COMMIT"]] + rows).dropLast())
     } catch {
-      complain(
+      printError(
         "Warning: cannot list the running components of the cluster in \(path): "
           + ((error as? CommandError)?.message ?? "\(error)")
       )

@@ -9,7 +9,7 @@ enum Simulate {
   static func main() {
     let flags = SimulationCommand.flags(command: "simulate")
     let command = SimulationCommand(
-      say: { write($0, to: .output) }, complain: { write($0, to: .error) })
+      printLine: { write($0, to: .output) }, printError: { write($0, to: .error) })
     do throws(FlagError) {
       Machine.exit(
         command.run(try flags.parse(Array(CommandLine.arguments.dropFirst()), environment: [:])))

@@ -5,7 +5,7 @@ import StoreServer
 @main
 enum StoreMemberProgram {
   static func main() throws {
-    Machine.speedUpChecksums()
+    Machine.enableHardwareChecksums()
     let arguments = Array(CommandLine.arguments.dropFirst())
     let configuration = try EtcdOptions.configuration(arguments, environment: [:])
     // No supervisor probes this program, so any unused signal will do.

@@ -33,7 +33,7 @@ public struct CertificateIdentity: Hashable, Sendable {
   /// On the curve P-256: a handshake costs less than with RSA and all clients know it.
   public static func generate() throws(CryptoError) -> PrivateKey {
     guard let pointer = unsafe copenssl_make_p256_key() else {
-      throw .library(reason: takeLibraryReason())
+      throw .library(reason: popOpenSSLError())
     }
     return unsafe PrivateKey(owning: pointer)
   }
@@ -43,7 +43,7 @@ public struct CertificateIdentity: Hashable, Sendable {
     let memory = try MemoryBIO(pem)
     var isEncrypted: Int32 = 0
     guard let pointer = unsafe copenssl_read_key(memory.pointer, &isEncrypted) else {
-      let reason = takeLibraryReason()
+      let reason = popOpenSSLError()
       if isEncrypted != 0 { throw .encryptedKey(path: path) }
       throw path.isEmpty
         ? .notPEM(reason: reason) : .file(path: path, .privateKey, reason: reason)
@@ -56,7 +56,7 @@ public struct CertificateIdentity: Hashable, Sendable {
     let memory = try MemoryBIO()
     let written = unsafe PEM_write_bio_PKCS8PrivateKey(
       memory.pointer, pointer, nil, nil, 0, nil, nil)
-    guard written == 1 else { throw .library(reason: takeLibraryReason()) }
+    guard written == 1 else { throw .library(reason: popOpenSSLError()) }
     return memory.contents
   }
 }
@@ -79,7 +79,7 @@ public struct CertificateIdentity: Hashable, Sendable {
   public convenience init(pem: Bytes) throws(CryptoError) {
     let memory = try MemoryBIO(pem)
     guard let pointer = unsafe copenssl_read_certificate(memory.pointer) else {
-      throw .notPEM(reason: takeLibraryReason())
+      throw .notPEM(reason: popOpenSSLError())
     }
     unsafe self.init(owning: pointer)
   }
@@ -92,7 +92,7 @@ public struct CertificateIdentity: Hashable, Sendable {
       .count - 1
     return try (0..<max(count, 1)).map { _ throws(CryptoError) in
       guard let pointer = unsafe copenssl_read_certificate(memory.pointer) else {
-        throw .notPEM(reason: takeLibraryReason())
+        throw .notPEM(reason: popOpenSSLError())
       }
       return unsafe Certificate(owning: pointer)
     }
@@ -101,7 +101,7 @@ public struct CertificateIdentity: Hashable, Sendable {
   public func pem() throws(CryptoError) -> Bytes {
     let memory = try MemoryBIO()
     guard unsafe PEM_write_bio_X509(memory.pointer, pointer) == 1 else {
-      throw .library(reason: takeLibraryReason())
+      throw .library(reason: popOpenSSLError())
     }
     return memory.contents
   }
@@ -118,8 +118,8 @@ public struct CertificateIdentity: Hashable, Sendable {
 
   /// Nil where the subject has no CN, or text with a zero byte, which is only there to deceive.
   public var identity: CertificateIdentity? {
-    guard let commonName = texts(NID_commonName)?.last,
-      let organizations = texts(NID_organizationName)
+    guard let commonName = values(NID_commonName)?.last,
+      let organizations = values(NID_organizationName)
     else { return nil }
     return CertificateIdentity(commonName: commonName, organizations: organizations)
   }
@@ -132,17 +132,17 @@ public struct CertificateIdentity: Hashable, Sendable {
     return result == 1 ? Hex.encode(Bytes(digest)) : ""
   }
 
-  private func texts(_ kind: Int32) -> [String]? {
+  private func values(_ kind: Int32) -> [String]? {
     guard let subject = unsafe X509_get_subject_name(pointer) else { return nil }
-    var texts: [String] = []
+    var values: [String] = []
     var position: Int32 = -1
     while true {
       position = unsafe X509_NAME_get_index_by_NID(subject, kind, position)
-      if position < 0 { return texts }
+      if position < 0 { return values }
       guard let entry = unsafe X509_NAME_get_entry(subject, position),
         let text = unsafe text(of: X509_NAME_ENTRY_get_data(entry))
       else { return nil }
-      texts.append(text)
+      values.append(text)
     }
   }
 
@@ -165,7 +165,7 @@ public struct CertificateIdentity: Hashable, Sendable {
 
   init() throws(CryptoError) {
     guard let pointer = unsafe BIO_new(BIO_s_mem()) else {
-      throw .library(reason: takeLibraryReason())
+      throw .library(reason: popOpenSSLError())
     }
     unsafe self.pointer = pointer
   }
@@ -176,7 +176,7 @@ public struct CertificateIdentity: Hashable, Sendable {
     let written = unsafe bytes.withUnsafeBytes {
       unsafe BIO_write(pointer, $0.baseAddress, Int32(clamping: $0.count))
     }
-    guard written == bytes.count else { throw .library(reason: takeLibraryReason()) }
+    guard written == bytes.count else { throw .library(reason: popOpenSSLError()) }
   }
 
   deinit {

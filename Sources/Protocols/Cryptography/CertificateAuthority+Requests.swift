@@ -3,7 +3,7 @@ internal import COpenSSL
 
 extension CertificateAuthority {
   /// All that a certificate for somebody else's key says.
-  public struct Grant: Sendable {
+  public struct IssueOptions: Sendable {
     /// Each type is an object identifier, such as `2.5.4.3`.
     public var subject: [(type: String, text: String)] = []
     /// GeneralNames in DER (RFC 5280 section 4.2.1.6); empty for none.
@@ -36,27 +36,29 @@ extension CertificateAuthority {
 
   /// Certifies the key of a PKCS #10 request in DER, which must be signed with that key. Nothing
   /// else is taken from the request.
-  public func issue(_ grant: Grant, forKeyOf request: Bytes) throws(CryptoError) -> Certificate {
-    guard let pointer = unsafe X509_new() else { throw .library(reason: takeLibraryReason()) }
+  public func issue(_ options: IssueOptions, forKeyOf request: Bytes) throws(CryptoError)
+    -> Certificate
+  {
+    guard let pointer = unsafe X509_new() else { throw .library(reason: popOpenSSLError()) }
     let leaf = unsafe Certificate(owning: pointer)
     try Self.setKey(of: leaf, from: request)
     let (start, end) = (
-      grant.validity.lowerBound, min(grant.validity.upperBound, certificate.notAfter)
+      options.validity.lowerBound, min(options.validity.upperBound, certificate.notAfter)
     )
     guard start < end else { throw .invalidProfile(reason: "the signer's certificate has expired") }
     guard unsafe X509_set_version(pointer, 2) == 1,
       unsafe copenssl_set_validity(pointer, start.milliseconds / 1000, end.milliseconds / 1000) == 1
-    else { throw .library(reason: takeLibraryReason()) }
-    for (type, text) in grant.subject {
+    else { throw .library(reason: popOpenSSLError()) }
+    for (type, text) in options.subject {
       // A named string type is exempt from the bound of 64 characters, which nodes' names exceed.
       let added = unsafe X509_NAME_add_entry_by_txt(
         X509_get_subject_name(pointer), type, V_ASN1_UTF8STRING, Array(text.utf8),
         Int32(clamping: text.utf8.count), -1, 0)
-      guard added == 1 else { throw .invalidProfile(reason: "\(type): \(takeLibraryReason())") }
+      guard added == 1 else { throw .invalidProfile(reason: "\(type): \(popOpenSSLError())") }
     }
     try Self.setSerialNumber(leaf)
     try Self.setIssuer(leaf, certificate)
-    for (kind, text) in grant.extensions { try Self.extend(leaf, certificate, kind, text) }
+    for (kind, text) in options.extensions { try Self.extend(leaf, certificate, kind, text) }
     try Self.sign(leaf, with: key)
     return leaf
   }
@@ -64,21 +66,21 @@ extension CertificateAuthority {
   private static func setKey(of leaf: Certificate, from der: Bytes) throws(CryptoError) {
     let memory = try MemoryBIO(der)
     guard let request = unsafe d2i_X509_REQ_bio(memory.pointer, nil) else {
-      throw .invalidProfile(reason: "cannot parse the certificate request: \(takeLibraryReason())")
+      throw .invalidProfile(reason: "cannot parse the certificate request: \(popOpenSSLError())")
     }
     defer { unsafe X509_REQ_free(request) }
     guard let key = unsafe X509_REQ_get0_pubkey(request), unsafe X509_REQ_verify(request, key) == 1
     else {
       throw .invalidProfile(
-        reason: "the certificate request has an invalid signature: \(takeLibraryReason())")
+        reason: "the certificate request has an invalid signature: \(popOpenSSLError())")
     }
     guard unsafe X509_set_pubkey(leaf.pointer, key) == 1 else {
-      throw .library(reason: takeLibraryReason())
+      throw .library(reason: popOpenSSLError())
     }
   }
 }
 
-extension CertificateAuthority.Grant {
+extension CertificateAuthority.IssueOptions {
   /// The texts are those of x509v3_config(5).
   fileprivate var extensions: [(kind: Int32, text: String)] {
     var extensions: [(Int32, String)] = []

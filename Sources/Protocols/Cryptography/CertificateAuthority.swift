@@ -55,7 +55,7 @@ public struct CertificateAuthority: Sendable {
   }
 
   /// A new authority with a self-signed certificate that may sign end certificates only.
-  public static func make(
+  public static func create(
     commonName: String, now: WallTime, validity: Duration
   ) throws(CryptoError) -> CertificateAuthority {
     let profile = CertificateProfile(
@@ -108,17 +108,17 @@ public struct CertificateAuthority: Sendable {
     _ profile: CertificateProfile, key: OpaquePointer
   ) throws(CryptoError) -> Certificate {
     // Safety: the certificate owns what OpenSSL gave, and every call below borrows it.
-    guard let pointer = unsafe X509_new() else { throw .library(reason: takeLibraryReason()) }
+    guard let pointer = unsafe X509_new() else { throw .library(reason: popOpenSSLError()) }
     let certificate = unsafe Certificate(owning: pointer)
     // X.509 version 3 is written as 2 (RFC 5280 section 4.1.2.1).
     guard unsafe X509_set_version(pointer, 2) == 1,
       unsafe X509_set_pubkey(pointer, key) == 1,
       unsafe copenssl_set_validity(
         pointer, profile.notBefore.milliseconds / 1000, profile.notAfter.milliseconds / 1000) == 1
-    else { throw .library(reason: takeLibraryReason()) }
+    else { throw .library(reason: popOpenSSLError()) }
     try setSerialNumber(certificate)
     guard let subject = unsafe X509_get_subject_name(pointer) else {
-      throw .library(reason: takeLibraryReason())
+      throw .library(reason: popOpenSSLError())
     }
     for organization in profile.organizations { try unsafe addName(subject, "O", organization) }
     try unsafe addName(subject, "CN", profile.commonName)
@@ -127,12 +127,12 @@ public struct CertificateAuthority: Sendable {
 
   /// 128 random bits, positive (RFC 5280 section 4.1.2.2).
   static func setSerialNumber(_ certificate: Certificate) throws(CryptoError) {
-    guard let number = unsafe BN_new() else { throw .library(reason: takeLibraryReason()) }
+    guard let number = unsafe BN_new() else { throw .library(reason: popOpenSSLError()) }
     defer { unsafe BN_free(number) }
     // The top bit is set, so that the number is never zero.
     guard unsafe BN_rand(number, 127, 0, 0) == 1,
       unsafe BN_to_ASN1_INTEGER(number, X509_get_serialNumber(certificate.pointer)) != nil
-    else { throw .library(reason: takeLibraryReason()) }
+    else { throw .library(reason: popOpenSSLError()) }
   }
 
   private static func addName(
@@ -145,25 +145,25 @@ public struct CertificateAuthority: Sendable {
     let added = unsafe X509_NAME_add_entry_by_txt(
       subject, field, MBSTRING_UTF8, bytes, Int32(clamping: bytes.count), -1, 0)
     // X.520 bounds CN and O to 64 characters.
-    guard added == 1 else { throw .invalidProfile(reason: "\(field): \(takeLibraryReason())") }
+    guard added == 1 else { throw .invalidProfile(reason: "\(field): \(popOpenSSLError())") }
   }
 
   static func setIssuer(_ leaf: Certificate, _ issuer: Certificate) throws(CryptoError) {
     guard unsafe X509_set_issuer_name(leaf.pointer, X509_get_subject_name(issuer.pointer)) == 1
-    else { throw .library(reason: takeLibraryReason()) }
+    else { throw .library(reason: popOpenSSLError()) }
   }
 
   static func extend(
     _ leaf: Certificate, _ issuer: Certificate, _ kind: Int32, _ text: String
   ) throws(CryptoError) {
     guard unsafe copenssl_add_extension(leaf.pointer, issuer.pointer, kind, text) == 1 else {
-      throw .invalidProfile(reason: "\(text): \(takeLibraryReason())")
+      throw .invalidProfile(reason: "\(text): \(popOpenSSLError())")
     }
   }
 
   static func sign(_ leaf: Certificate, with key: PrivateKey) throws(CryptoError) {
     guard unsafe copenssl_sign(leaf.pointer, key.pointer) > 0 else {
-      throw .library(reason: takeLibraryReason())
+      throw .library(reason: popOpenSSLError())
     }
   }
 }

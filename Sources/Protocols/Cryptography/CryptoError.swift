@@ -36,7 +36,7 @@ public enum TLSError: Error, Hashable, Sendable {
 }
 
 /// Takes the oldest reason from the thread's queue of OpenSSL errors, and empties it.
-func takeLibraryReason() -> String {
+func popOpenSSLError() -> String {
   let code = ERR_get_error()
   defer { ERR_clear_error() }
   guard code != 0 else { return "unknown error" }

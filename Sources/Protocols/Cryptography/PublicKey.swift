@@ -22,7 +22,7 @@ internal import COpenSSL
       unsafe self.init(owning: pointer)
       return
     }
-    let reason = takeLibraryReason()
+    let reason = popOpenSSLError()
     if let certificate = try? Certificate(pem: pem),
       let pointer = unsafe X509_get_pubkey(certificate.pointer)
     {
@@ -54,7 +54,7 @@ internal import COpenSSL
       var start = buffer.baseAddress
       return unsafe d2i_PUBKEY(nil, &start, buffer.count)
     }
-    guard let pointer = unsafe pointer else { throw .library(reason: takeLibraryReason()) }
+    guard let pointer = unsafe pointer else { throw .library(reason: popOpenSSLError()) }
     unsafe self.init(owning: pointer)
   }
 
@@ -66,7 +66,7 @@ internal import COpenSSL
   public func pem() throws(CryptoError) -> Bytes {
     let memory = try MemoryBIO()
     guard unsafe PEM_write_bio_PUBKEY(memory.pointer, pointer) == 1 else {
-      throw .library(reason: takeLibraryReason())
+      throw .library(reason: popOpenSSLError())
     }
     return memory.contents
   }
@@ -77,7 +77,7 @@ internal import COpenSSL
   private static func subjectInfo(of pointer: OpaquePointer) throws(CryptoError) -> Bytes {
     var start: UnsafeMutablePointer<UInt8>?
     let count = unsafe i2d_PUBKEY(pointer, &start)
-    guard count > 0, let start = unsafe start else { throw .library(reason: takeLibraryReason()) }
+    guard count > 0, let start = unsafe start else { throw .library(reason: popOpenSSLError()) }
     defer { unsafe copenssl_free(start) }
     // Safety: OpenSSL answers how many bytes it allocated; they are copied at once.
     return unsafe Bytes(Array(UnsafeBufferPointer(start: start, count: Int(count))))

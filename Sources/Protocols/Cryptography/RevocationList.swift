@@ -19,7 +19,7 @@ internal import COpenSSL
     ERR_clear_error()
     defer { ERR_clear_error() }
     guard let file = unsafe BIO_new_file(path, "rb") else {
-      throw .invalidPolicy(reason: "revocation list \(path): \(takeLibraryReason())")
+      throw .invalidPolicy(reason: "revocation list \(path): \(popOpenSSLError())")
     }
     defer { unsafe BIO_free(file) }
     var lists: [RevocationList] = []

@@ -33,10 +33,10 @@ public struct SignatureAlgorithm: Hashable, Sendable {
     var output = [UInt8](repeating: 0, count: Int(EVP_MAX_MD_SIZE))
     var count = 0
     // Safety: each array is borrowed for the call, and its count is given with it.
-    let made = unsafe EVP_Q_mac(
+    let result = unsafe EVP_Q_mac(
       nil, "HMAC", nil, digestName ?? "", nil, secret.array, secret.count, message.array,
       message.count, &output, Int(EVP_MAX_MD_SIZE), &count)
-    precondition(unsafe made != nil, "OpenSSL lacks HMAC")
+    precondition(unsafe result != nil, "OpenSSL lacks HMAC")
     return Bytes(Array(output[..<count]))
   }
 

@@ -44,7 +44,7 @@ public struct SymmetricKey: EncryptionKey {
     let salt = SecureRandom.bytes(Self.saltBytes)
     var tag = [UInt8](repeating: 0, count: Self.tagBytes)
     guard let body = crypt(plain, salt: salt, context: context, tag: &tag, isSealing: true) else {
-      preconditionFailure("OpenSSL lacks AES-GCM: \(takeLibraryReason())")
+      preconditionFailure("OpenSSL lacks AES-GCM: \(popOpenSSLError())")
     }
     return Bytes(joining: [salt, body, Bytes(tag)])
   }
@@ -62,10 +62,10 @@ public struct SymmetricKey: EncryptionKey {
   private func derive(from input: Bytes) -> [UInt8] {
     var key = [UInt8](repeating: 0, count: Self.byteCount)
     // Safety: each array is borrowed for the call, and its count is given with it.
-    let made = unsafe EVP_Q_mac(
+    let result = unsafe EVP_Q_mac(
       nil, "HMAC", nil, "SHA256", nil, secret, secret.count, input.array, input.count, &key,
       Self.byteCount, nil)
-    precondition(unsafe made != nil, "OpenSSL lacks HMAC-SHA256")
+    precondition(unsafe result != nil, "OpenSSL lacks HMAC-SHA256")
     return key
   }
 

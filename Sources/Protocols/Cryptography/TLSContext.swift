@@ -103,19 +103,20 @@ public struct TLSSettings: Hashable, Sendable {
 /// they cannot be used, sessions go on with what was read last.
 public final class TLSContext: Sendable {
   public let settings: TLSSettings
-  private let loaded: Mutex<Loaded>
+  private let loaded: Mutex<LoadedContext>
   /// The deny list as last read. The list is nil if the file is invalid.
-  private let denied = Mutex<(stamp: Stamp?, list: DenyList?, version: Int)>((nil, DenyList(), 0))
+  private let denied = Mutex<(stamp: FileStamp?, list: DenyList?, version: Int)>(
+    (nil, DenyList(), 0))
 
-  private struct Loaded: Sendable {
+  private struct LoadedContext: Sendable {
     var context: ContextHandle
     /// What the files looked like when they were read, or last tried.
-    var stamps: [Stamp?]
+    var stamps: [FileStamp?]
     var reloadFailure: CryptoError?
     var reloadCount = 0
   }
 
-  private struct Stamp: Hashable, Sendable {
+  private struct FileStamp: Hashable, Sendable {
     let device: UInt64
     let inode: UInt64
     let size: UInt64
@@ -136,21 +137,21 @@ public final class TLSContext: Sendable {
 
   /// Reads the files, which a renewal may replace at the same time. It renames the key first and
   /// the pending certificate second, so a new key matches one of the two certificates.
-  private static func load(_ settings: TLSSettings) throws(CryptoError) -> Loaded {
+  private static func load(_ settings: TLSSettings) throws(CryptoError) -> LoadedContext {
     let before = stamps(of: settings)
     do {
-      return Loaded(context: try ContextHandle(settings), stamps: before)
+      return LoadedContext(context: try ContextHandle(settings), stamps: before)
     } catch {
       if case .keyMismatch = error, let pending = settings.credentials?.pending {
         var renewed = settings
         renewed.credentials = pending
         if let context = try? ContextHandle(renewed) {
-          return Loaded(context: context, stamps: before)
+          return LoadedContext(context: context, stamps: before)
         }
       }
       let after = stamps(of: settings)
       guard after != before else { throw error }
-      return Loaded(context: try ContextHandle(settings), stamps: after)
+      return LoadedContext(context: try ContextHandle(settings), stamps: after)
     }
   }
 
@@ -201,17 +202,17 @@ public final class TLSContext: Sendable {
     }
   }
 
-  private static func stamps(of settings: TLSSettings) -> [Stamp?] {
+  private static func stamps(of settings: TLSSettings) -> [FileStamp?] {
     [
       settings.credentials?.certificateFile, settings.credentials?.privateKeyFile,
       settings.trustedFile,
     ].map { $0.flatMap(stamp(of:)) }
   }
 
-  private static func stamp(of path: String) -> Stamp? {
+  private static func stamp(of path: String) -> FileStamp? {
     var stamp = copenssl_stamp()
     guard unsafe copenssl_file_stamp(path, &stamp) == 1 else { return nil }
-    return Stamp(
+    return FileStamp(
       device: stamp.device, inode: stamp.inode, size: stamp.size,
       modifiedNanoseconds: stamp.modified_nanoseconds)
   }
@@ -231,11 +232,11 @@ public final class TLSContext: Sendable {
       case .server: unsafe TLS_server_method()
       }
     guard let pointer = unsafe SSL_CTX_new(method) else {
-      throw .library(reason: takeLibraryReason())
+      throw .library(reason: popOpenSSLError())
     }
     unsafe self.pointer = pointer
     unsafe protocols =
-      settings.role == .server ? ContextHandle.offer(settings.protocols) : nil
+      settings.role == .server ? ContextHandle.allocateProtocolList(settings.protocols) : nil
     unsafe copenssl_require_tls12(pointer)
     try unsafe settings.policy.configure(context: pointer)
     unsafe copenssl_set_usual_options(pointer)
@@ -254,7 +255,7 @@ public final class TLSContext: Sendable {
     let certificate = credentials.certificateFile
     let key = credentials.privateKeyFile
     guard unsafe SSL_CTX_use_certificate_chain_file(pointer, certificate) == 1 else {
-      throw .file(path: certificate, .certificate, reason: takeLibraryReason())
+      throw .file(path: certificate, .certificate, reason: popOpenSSLError())
     }
     var isEncrypted: Int32 = 0
     let keyLoaded = unsafe copenssl_use_key_file(pointer, key, &isEncrypted)
@@ -263,7 +264,7 @@ public final class TLSContext: Sendable {
       throw .encryptedKey(path: key)
     }
     guard keyLoaded == 1, unsafe SSL_CTX_check_private_key(pointer) == 1 else {
-      let reason = takeLibraryReason()
+      let reason = popOpenSSLError()
       if reason.contains("mismatch") { throw .keyMismatch(certificate: certificate, key: key) }
       throw .file(path: key, .privateKey, reason: reason)
     }
@@ -288,7 +289,7 @@ public final class TLSContext: Sendable {
     if settings.trustedFile == nil || settings.includesSystemRoots { try trustSystemRoots() }
     guard let file = settings.trustedFile else { return }
     guard unsafe SSL_CTX_load_verify_locations(pointer, file, nil) == 1 else {
-      throw .file(path: file, .trustedCertificates, reason: takeLibraryReason())
+      throw .file(path: file, .trustedCertificates, reason: popOpenSSLError())
     }
     guard settings.role == .server, let names = unsafe SSL_load_client_CA_file(file) else { return }
     // Tells a client which of its certificates can help.
@@ -321,18 +322,18 @@ public final class TLSContext: Sendable {
       } else {
         unsafe SSL_CTX_set_default_verify_paths(pointer)
       }
-    guard status == 1 else { throw .library(reason: takeLibraryReason()) }
+    guard status == 1 else { throw .library(reason: popOpenSSLError()) }
   }
 
   private func trust(pem: Bytes) throws(CryptoError) {
-    for authority in try Certificate.all(inPEM: pem) {
-      guard unsafe X509_STORE_add_cert(SSL_CTX_get_cert_store(pointer), authority.pointer) == 1
-      else { throw .library(reason: takeLibraryReason()) }
+    for caCertificate in try Certificate.all(inPEM: pem) {
+      guard unsafe X509_STORE_add_cert(SSL_CTX_get_cert_store(pointer), caCertificate.pointer) == 1
+      else { throw .library(reason: popOpenSSLError()) }
     }
   }
 
   /// The list behind its length, in memory that the context refers to; see COpenSSL.h.
-  private static func offer(_ protocols: [String]) -> UnsafeMutableRawPointer? {
+  private static func allocateProtocolList(_ protocols: [String]) -> UnsafeMutableRawPointer? {
     let list = TLSSession.protocolList(protocols)
     guard !list.isEmpty else { return nil }
     let memory = unsafe copenssl_allocate(list.count + 2)

@@ -37,7 +37,7 @@ public struct TLSPolicy: Hashable, Sendable {
     ]
     if !legacy.isEmpty { results.append(Int(unsafe SSL_CTX_set_cipher_list(context, legacy))) }
     if !modern.isEmpty { results.append(Int(unsafe SSL_CTX_set_ciphersuites(context, modern))) }
-    guard !results.contains(0) else { throw .invalidPolicy(reason: takeLibraryReason()) }
+    guard !results.contains(0) else { throw .invalidPolicy(reason: popOpenSSLError()) }
     if let revocationFile { _ = try RevocationList.all(inFile: revocationFile) }
   }
 

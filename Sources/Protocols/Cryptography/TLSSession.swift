@@ -15,11 +15,11 @@ internal import COpenSSL
   /// Ciphertext for the peer, owned by `ssl`.
   private let outgoing: OpaquePointer
   private let context: ContextHandle
-  private let verifies: Bool
+  private let verifiesPeer: Bool
   private let isServer: Bool
   private let policy: TLSPolicy
   /// Received ciphertext may have made the buffer for it large.
-  private var largeInput = false
+  private var hasLargeInputBuffer = false
 
   public enum State: Hashable, Sendable {
     case handshaking, open
@@ -35,14 +35,14 @@ internal import COpenSSL
     /// Plaintext that is encrypted before its ciphertext is fetched.
     static let sliceBytes = 64 << 10
     /// What an idle session may keep in each direction. Connections are many, and mostly idle.
-    static let keptBytes = 8 << 10
+    static let retainedBytes = 8 << 10
   }
 
   init(
     _ context: ContextHandle, _ settings: TLSSettings, serverName: String?
   ) throws(CryptoError) {
     guard let ssl = unsafe SSL_new(context.pointer) else {
-      throw .library(reason: takeLibraryReason())
+      throw .library(reason: popOpenSSLError())
     }
     guard let incoming = unsafe BIO_new(BIO_s_mem()), let outgoing = unsafe BIO_new(BIO_s_mem())
     else { preconditionFailure("out of memory for a TLS session") }
@@ -51,7 +51,7 @@ internal import COpenSSL
     unsafe self.incoming = incoming
     unsafe self.outgoing = outgoing
     self.context = context
-    verifies = settings.verification != .none
+    verifiesPeer = settings.verification != .none
     policy = settings.policy
     isServer = settings.role == .server
     switch settings.role {
@@ -72,7 +72,7 @@ internal import COpenSSL
     let list = TLSSession.protocolList(settings.protocols)
     // Answers 0 for success, unlike its neighbours.
     if !list.isEmpty, unsafe SSL_set_alpn_protos(ssl, list, UInt32(list.count)) != 0 {
-      throw .library(reason: takeLibraryReason())
+      throw .library(reason: popOpenSSLError())
     }
     guard let serverName else { return }
     guard !serverName.isEmpty, !serverName.utf8.contains(0) else {
@@ -80,10 +80,10 @@ internal import COpenSSL
     }
     // An address is compared with the certificate's addresses and never sent as a name (RFC 6066).
     if unsafe copenssl_expect_address(ssl, serverName) == 1 { return }
-    forgetErrors()
+    clearErrorQueue()
     guard unsafe copenssl_expect_host(ssl, serverName) == 1,
       unsafe copenssl_set_server_name(ssl, serverName) == 1
-    else { throw .invalidProfile(reason: "\(serverName): \(takeLibraryReason())") }
+    else { throw .invalidProfile(reason: "\(serverName): \(popOpenSSLError())") }
   }
 
   /// ALPN's wire format (RFC 7301 section 3.1): names behind their lengths.
@@ -104,7 +104,7 @@ internal import COpenSSL
       unsafe BIO_write(incoming, $0.baseAddress, Int32($0.count))
     }
     precondition(written == ciphertext.count, "out of memory for TLS data")
-    if ciphertext.count > Bounds.keptBytes / 2 { largeInput = true }
+    if ciphertext.count > Bounds.retainedBytes / 2 { hasLargeInputBuffer = true }
   }
 
   /// Ciphertext that waits to be sent.
@@ -117,16 +117,16 @@ internal import COpenSSL
 
   /// Moves the waiting ciphertext behind what `buffer` holds.
   public func takeOutput(into buffer: inout ByteBuffer) {
-    takeOutput(into: &buffer, keeping: Bounds.keptBytes)
+    takeOutput(into: &buffer, retaining: Bounds.retainedBytes)
   }
 
-  private func takeOutput(into buffer: inout ByteBuffer, keeping keptBytes: Int) {
+  private func takeOutput(into buffer: inout ByteBuffer, retaining retainedBytes: Int) {
     var start: UnsafePointer<CChar>?
     let count = unsafe copenssl_memory(outgoing, &start)
     guard count > 0 else { return }
     // Safety: OpenSSL answers how many bytes lie there; they are copied before it is emptied.
     unsafe buffer.write(unsafe: UnsafeRawBufferPointer(start: start, count: count))
-    unsafe copenssl_empty(outgoing, keptBytes)
+    unsafe copenssl_empty(outgoing, retainedBytes)
   }
 
   // MARK: - Handshake
@@ -135,7 +135,7 @@ internal import COpenSSL
   /// afterwards in any case, also an alert behind an error. Costs about a millisecond of CPU.
   public func handshake() throws(TLSError) -> Bool {
     guard state == .handshaking else { return true }
-    forgetErrors()
+    clearErrorQueue()
     let outcome = unsafe SSL_do_handshake(ssl)
     if outcome == 1 {
       try unsafe policy.checkPeer(of: ssl)
@@ -149,8 +149,8 @@ internal import COpenSSL
 
   private func handshakeError() -> TLSError {
     let code = unsafe SSL_get_verify_result(ssl)
-    let text = takeLibraryReason()
-    if code != X509_V_OK, verifies {
+    let text = popOpenSSLError()
+    if code != X509_V_OK, verifiesPeer {
       return .certificateRejected(
         code: code, reason: unsafe String(cString: X509_verify_cert_error_string(code)))
     }
@@ -171,7 +171,7 @@ internal import COpenSSL
 
   /// Who the peer is: from its certificate, where that was verified.
   public var peer: CertificateIdentity? {
-    guard verifies, state != .handshaking, unsafe SSL_get_verify_result(ssl) == X509_V_OK,
+    guard verifiesPeer, state != .handshaking, unsafe SSL_get_verify_result(ssl) == X509_V_OK,
       let pointer = unsafe SSL_get1_peer_certificate(ssl)
     else { return nil }
     let certificate = unsafe Certificate(owning: pointer)
@@ -199,14 +199,14 @@ internal import COpenSSL
     defer { releaseInput() }
     var moved = 0
     while moved < count {
-      let got = readRecord(into: &buffer)
-      if got > 0 {
-        moved += Int(got)
+      let readCount = readRecord(into: &buffer)
+      if readCount > 0 {
+        moved += Int(readCount)
         // To ask again would cost as much as the record did, and tell what is known.
         if unsafe SSL_pending(ssl) == 0 && copenssl_pending(incoming) == 0 { return false }
         continue
       }
-      switch unsafe SSL_get_error(ssl, got) {
+      switch unsafe SSL_get_error(ssl, readCount) {
       case SSL_ERROR_WANT_READ, SSL_ERROR_WANT_WRITE: return false
       case SSL_ERROR_ZERO_RETURN:
         state = .closed
@@ -219,23 +219,23 @@ internal import COpenSSL
 
   /// A burst's storage is not kept.
   private func releaseInput() {
-    guard largeInput, unsafe copenssl_pending(incoming) == 0 else { return }
-    largeInput = false
-    unsafe copenssl_empty(incoming, Bounds.keptBytes)
+    guard hasLargeInputBuffer, unsafe copenssl_pending(incoming) == 0 else { return }
+    hasLargeInputBuffer = false
+    unsafe copenssl_empty(incoming, Bounds.retainedBytes)
   }
 
   /// What SSL_read answers; more than 0: so many bytes were moved.
   private func readRecord(into buffer: inout ByteBuffer) -> Int32 {
-    forgetErrors()
+    clearErrorQueue()
     // Safety: OpenSSL writes at most the room's length and answers how many; no other is read.
     return unsafe withUnsafeTemporaryAllocation(
       byteCount: Bounds.recordBytes, alignment: 16
-    ) { room in
-      let got = unsafe SSL_read(ssl, room.baseAddress, Int32(room.count))
-      if got > 0 {
-        unsafe buffer.write(unsafe: UnsafeRawBufferPointer(rebasing: room[..<Int(got)]))
+    ) { scratch in
+      let readCount = unsafe SSL_read(ssl, scratch.baseAddress, Int32(scratch.count))
+      if readCount > 0 {
+        unsafe buffer.write(unsafe: UnsafeRawBufferPointer(rebasing: scratch[..<Int(readCount)]))
       }
-      return got
+      return readCount
     }
   }
 
@@ -244,7 +244,7 @@ internal import COpenSSL
     precondition(state != .handshaking, "a session carries bytes once it is open")
     var offset = 0
     while offset < plaintext.count {
-      forgetErrors()
+      clearErrorQueue()
       // Safety: OpenSSL reads within the buffer's bounds during the call.
       let count = min(plaintext.count - offset, 1 << 30)
       let written = unsafe SSL_write(ssl, plaintext.baseAddress?.advanced(by: offset), Int32(count))
@@ -272,7 +272,7 @@ internal import COpenSSL
     if rest.count > Bounds.recordBytes { buffer.reserve(rest.count + rest.count >> 7) }
     while rest.count > Bounds.sliceBytes {
       try write(rest.prefix(Bounds.sliceBytes))
-      takeOutput(into: &buffer, keeping: .max)
+      takeOutput(into: &buffer, retaining: .max)
       rest = rest.dropFirst(Bounds.sliceBytes)
     }
     try write(rest)
@@ -282,18 +282,18 @@ internal import COpenSSL
   /// Says that this side sends no more (close_notify).
   public func close() {
     guard state != .handshaking else { return }
-    forgetErrors()
+    clearErrorQueue()
     _ = unsafe SSL_shutdown(ssl)
   }
 
   /// Tells what the end of the transport means: an error where the peer had not said goodbye.
-  public func transportEnded() throws(TLSError) {
+  public func checkCleanShutdown() throws(TLSError) {
     guard state == .closed else { throw .truncated }
   }
 }
 
 /// Errors that an earlier call has left would be taken for the next one's. To clear what is empty
 /// costs more than to look.
-private func forgetErrors() {
+private func clearErrorQueue() {
   if ERR_peek_error() != 0 { ERR_clear_error() }
 }

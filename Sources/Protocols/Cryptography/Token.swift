@@ -20,21 +20,21 @@ public struct TokenSigner: Sendable {
   public let keyID: String
   private let key: PrivateKey
   /// The first part of every token, with its dot.
-  private let head: String
+  private let encodedHeader: String
 
   /// Throws for a key that is not on P-256.
   public init(_ key: PrivateKey) throws(CryptoError) {
-    let half = try PublicKey(of: key)
-    guard half.isP256 else { throw .invalidProfile(reason: "only P-256 keys can sign tokens") }
-    keyID = try half.tokenKeyID()
+    let publicKey = try PublicKey(of: key)
+    guard publicKey.isP256 else { throw .invalidProfile(reason: "only P-256 keys can sign tokens") }
+    keyID = try publicKey.tokenKeyID()
     self.key = key
     let header: JSONValue = ["alg": "ES256", "kid": .string(keyID)]
-    head = Base64.encodeURL(Bytes(header.text())) + "."
+    encodedHeader = Base64.encodeURL(Bytes(header.text())) + "."
   }
 
   /// A token with these claims, which are the text of a JSON object (RFC 7519 section 4).
   public func token(claims: Bytes) throws(CryptoError) -> String {
-    let signed = head + Base64.encodeURL(claims)
+    let signed = encodedHeader + Base64.encodeURL(claims)
     return try signed + "." + Base64.encodeURL(ES256.signature(of: Bytes(signed), by: key))
   }
 }
@@ -71,7 +71,7 @@ public struct TokenVerifier: Sendable {
     let candidates = keys.filter { id.isEmpty || $0.id == id }
     guard !candidates.isEmpty else { throw .unknownKey(id) }
     let signed = Bytes("\(parts[0]).\(parts[1])")
-    guard candidates.contains(where: { ES256.isGood(signature, of: signed, by: $0.key) }) else {
+    guard candidates.contains(where: { ES256.isValid(signature, of: signed, by: $0.key) }) else {
       throw .badSignature
     }
     return claims
@@ -114,7 +114,7 @@ private enum ES256 {
     let found = unsafe output.withUnsafeMutableBufferPointer { target in
       unsafe copenssl_p256_point(key.pointer, target.baseAddress)
     }
-    guard found == 1 else { throw .library(reason: takeLibraryReason()) }
+    guard found == 1 else { throw .library(reason: popOpenSSLError()) }
     return Bytes(output)
   }
 
@@ -126,22 +126,22 @@ private enum ES256 {
         unsafe copenssl_sign_es256(key.pointer, input.baseAddress, input.count, target.baseAddress)
       }
     }
-    guard signed == 1 else { throw .library(reason: takeLibraryReason()) }
+    guard signed == 1 else { throw .library(reason: popOpenSSLError()) }
     return Bytes(output)
   }
 
-  static func isGood(_ signature: Bytes, of bytes: Bytes, by key: PublicKey) -> Bool {
+  static func isValid(_ signature: Bytes, of bytes: Bytes, by key: PublicKey) -> Bool {
     guard signature.count == count else { return false }
     let parts = signature.array
     // Safety: OpenSSL reads the borrowed bytes, of the signature 64, during the call.
-    let isGood = unsafe bytes.withUnsafeBytes { input in
+    let isValid = unsafe bytes.withUnsafeBytes { input in
       unsafe parts.withUnsafeBufferPointer { parts in
         unsafe copenssl_check_es256(
           key.pointer, input.baseAddress, input.count, parts.baseAddress) == 1
       }
     }
     // A bad signature leaves its reason in the thread's queue.
-    if !isGood { ERR_clear_error() }
-    return isGood
+    if !isValid { ERR_clear_error() }
+    return isValid
   }
 }

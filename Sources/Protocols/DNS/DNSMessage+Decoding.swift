@@ -37,12 +37,12 @@ extension DNSMessage {
     for _ in 0..<authorities { answer.authorities.append(try reader.record()) }
     for _ in 0..<additionals {
       let record = try reader.record()
-      if record.type == .opt { try takeEDNS(record) } else { answer.additionals.append(record) }
+      if record.type == .opt { try decodeEDNS(record) } else { answer.additionals.append(record) }
     }
   }
 
   /// EDNS keeps its fields where other records have their class and TTL (RFC 6891 §6.1.3).
-  private mutating func takeEDNS(_ record: ResourceRecord) throws(DNSError) {
+  private mutating func decodeEDNS(_ record: ResourceRecord) throws(DNSError) {
     guard edns == nil, record.name == .root else { throw .badEDNS }
     edns = EDNS(wantsSignatures: record.ttlSeconds & 0x8000 != 0)
     edns?.payloadBytes = record.recordClass
@@ -72,9 +72,9 @@ private struct MessageReader {
     let ttlSeconds = try UInt32(number()) << 16 | UInt32(number())
     let length = Int(try number())
     let (end, layout) = (offset + length, owner.type.nameLayout)
-    var data = RecordData(type: owner.type, head: try take(layout.headOctets))
+    var data = RecordData(type: owner.type, head: try readBytes(layout.headOctets))
     for _ in 0..<layout.nameCount { data.names.append(try name()) }
-    data.tail = try take(end - offset)
+    data.tail = try readBytes(end - offset)
     var record = ResourceRecord(owner.name, ttlSeconds: ttlSeconds, data)
     record.recordClass = owner.recordClass
     return record
@@ -84,14 +84,14 @@ private struct MessageReader {
   private mutating func name() throws(DNSError) -> DomainName {
     var octets: [UInt8] = []
     octets.reserveCapacity(64)
-    var behindFirstPointer: Int?
+    var offsetAfterFirstPointer: Int?
     var pointerCount = 0
     while true {
       let start = offset
       let first = Int(try octet())
       switch first {
       case 0:
-        offset = behindFirstPointer ?? offset
+        offset = offsetAfterFirstPointer ?? offset
         return DomainName(octets: octets)
       case 1...DomainName.labelOctetsMax:
         octets.append(UInt8(first))
@@ -103,7 +103,7 @@ private struct MessageReader {
         guard target < start, pointerCount <= Self.pointersMax else {
           throw .badPointer(offset: start)
         }
-        behindFirstPointer = behindFirstPointer ?? offset
+        offsetAfterFirstPointer = offsetAfterFirstPointer ?? offset
         offset = target
       default: throw .badLabel(offset: start)
       }
@@ -117,7 +117,7 @@ private struct MessageReader {
   }
 
   /// Copies, so that a cached record does not keep its whole message in memory.
-  private mutating func take(_ count: Int) throws(DNSError) -> Bytes {
+  private mutating func readBytes(_ count: Int) throws(DNSError) -> Bytes {
     guard count >= 0, offset + count <= bytes.count else { throw .endsEarly }
     offset += count
     return Bytes(bytes[(offset - count)..<offset].array)

@@ -14,12 +14,12 @@ extension DNSMessage {
     writer.octets.reserveCapacity(256)
     writer.octets += repeatElement(0, count: Self.headerBytes)
     if let question { writer.write(question.name, question.type, question.recordClass) }
-    let records = writer.fit(answer.records)
+    let records = writer.writeUntilFull(answer.records)
     let needsAuthorities = records == 0 || answer.authorities.contains { $0.type != .ns }
-    var authorities = needsAuthorities ? writer.fit(answer.authorities) : 0
+    var authorities = needsAuthorities ? writer.writeUntilFull(answer.authorities) : 0
     let flags = writer.isFull ? flags.union(.truncated) : flags
-    if !needsAuthorities { authorities = writer.fitAllOrNone(answer.authorities) }
-    var additionals = writer.fitAllOrNone(answer.additionals)
+    if !needsAuthorities { authorities = writer.writeAllOrNone(answer.authorities) }
+    var additionals = writer.writeAllOrNone(answer.additionals)
     if let edns {
       writer.write(.root, .opt, edns.payloadBytes)
       writer.write((answer.code.number >> 4) << 8 | UInt16(edns.version))
@@ -40,14 +40,14 @@ private struct MessageWriter {
   var isFull = false
   /// The endings of the names that were written, for later names to point at. They are compared
   /// with their case, which compression would otherwise change.
-  var endings: [(octets: ArraySlice<UInt8>, offset: UInt16)] = []
+  var suffixes: [(octets: ArraySlice<UInt8>, offset: UInt16)] = []
 
   /// Bounds the search. The endings that recur are among the first.
-  private static let endingsMax = 64
+  private static let suffixesMax = 64
   private static let pointerMax = 0x3FFF
 
   /// Writes records until one does not fit, and returns their number.
-  mutating func fit(_ records: [ResourceRecord]) -> UInt16 {
+  mutating func writeUntilFull(_ records: [ResourceRecord]) -> UInt16 {
     var count: UInt16 = 0
     for record in records where !isFull {
       let start = octets.count
@@ -59,9 +59,9 @@ private struct MessageWriter {
   }
 
   /// Writes the records if all of them fit, and returns the number that it wrote.
-  mutating func fitAllOrNone(_ records: [ResourceRecord]) -> UInt16 {
+  mutating func writeAllOrNone(_ records: [ResourceRecord]) -> UInt16 {
     let start = octets.count
-    let count = fit(records)
+    let count = writeUntilFull(records)
     guard isFull else { return count }
     octets.removeSubrange(start...)
     return 0
@@ -87,13 +87,13 @@ private struct MessageWriter {
 
   private mutating func write(_ name: DomainName, compressed: Bool) {
     for start in name.labelStarts {
-      let ending = name.octets[start...]
-      if let known = endings.first(where: { $0.octets == ending }) {
+      let suffix = name.octets[start...]
+      if let known = suffixes.first(where: { $0.octets == suffix }) {
         if compressed { return write(0xC000 | known.offset) }
-      } else if endings.count < Self.endingsMax, octets.count <= Self.pointerMax {
-        endings.append((ending, UInt16(octets.count)))
+      } else if suffixes.count < Self.suffixesMax, octets.count <= Self.pointerMax {
+        suffixes.append((suffix, UInt16(octets.count)))
       }
-      octets += ending.prefix(1 + Int(name.octets[start]))
+      octets += suffix.prefix(1 + Int(name.octets[start]))
     }
     octets.append(0)
   }

@@ -17,7 +17,7 @@ extension DomainName {
   private func reversedRange(of family: IPFamily, in domain: DomainName, labelBits: Int, radix: Int)
     -> IPRange?
   {
-    guard let labels = stem(in: domain)?.labels else { return nil }
+    guard let labels = relativeName(in: domain)?.labels else { return nil }
     let length = labels.count * labelBits
     guard length <= family.addressBits else { return nil }
     var prefix: UInt128 = 0

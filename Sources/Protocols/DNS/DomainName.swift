@@ -43,7 +43,7 @@ public struct DomainName: Hashable, Sendable, CustomStringConvertible {
   public var description: String { labels.joined(separator: ".") + "." }
 
   /// Returns the labels in front of `domain`, or nil if the name lies outside of it.
-  public func stem(in domain: DomainName) -> DomainName? {
+  public func relativeName(in domain: DomainName) -> DomainName? {
     let cut = octets.count - domain.octets.count
     guard cut == octets.count || labelStarts.contains(cut), folded[cut...] == domain.folded[...]
     else { return nil }

@@ -62,9 +62,9 @@ extension ResolverConfiguration {
   public init(parsing text: String) {
     self.init()
     for line in text.split(whereSeparator: \.isNewline) {
-      let words = line.prefix { $0 != "#" && $0 != ";" }.split(whereSeparator: \.isWhitespace)
-      let values = words.dropFirst().map(String.init)
-      switch words.first {
+      let fields = line.prefix { $0 != "#" && $0 != ";" }.split(whereSeparator: \.isWhitespace)
+      let values = fields.dropFirst().map(String.init)
+      switch fields.first {
       case "nameserver": servers += values.prefix(1)
       case "options": options += values
       case "search", "domain":

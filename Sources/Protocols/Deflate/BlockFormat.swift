@@ -5,7 +5,7 @@ enum BlockFormat {
   }
 
   /// A symbol that stands for `base` plus the number in the bits that follow it.
-  struct Span {
+  struct SymbolRange {
     let base: Int
     let extraBits: Int
   }
@@ -25,9 +25,9 @@ enum BlockFormat {
 
   // The tables of §3.2.5 are regular: each extra bit serves four lengths, or two distances.
 
-  static func lengths(ofSymbol symbol: Int) -> Span {
-    if symbol == literalSymbolCount - 1 { return Span(base: matchBytesMax, extraBits: 0) }
-    return span(symbol - firstLengthSymbol, groupBits: 2, least: 3)
+  static func lengths(ofSymbol symbol: Int) -> SymbolRange {
+    if symbol == literalSymbolCount - 1 { return SymbolRange(base: matchBytesMax, extraBits: 0) }
+    return symbolRange(symbol - firstLengthSymbol, groupBits: 2, minimum: 3)
   }
 
   static func symbol(ofLength length: Int) -> Int {
@@ -35,13 +35,16 @@ enum BlockFormat {
     return firstLengthSymbol + index(length - 3, groupBits: 2)
   }
 
-  static func distances(ofSymbol symbol: Int) -> Span { span(symbol, groupBits: 1, least: 1) }
+  static func distances(ofSymbol symbol: Int) -> SymbolRange {
+    symbolRange(symbol, groupBits: 1, minimum: 1)
+  }
 
   static func symbol(ofDistance distance: Int) -> Int { index(distance - 1, groupBits: 1) }
 
-  private static func span(_ index: Int, groupBits: Int, least: Int) -> Span {
+  private static func symbolRange(_ index: Int, groupBits: Int, minimum: Int) -> SymbolRange {
     let extraBits = max(0, index >> groupBits - 1)
-    return Span(base: least + (index - extraBits << groupBits) << extraBits, extraBits: extraBits)
+    return SymbolRange(
+      base: minimum + (index - extraBits << groupBits) << extraBits, extraBits: extraBits)
   }
 
   private static func index(_ value: Int, groupBits: Int) -> Int {

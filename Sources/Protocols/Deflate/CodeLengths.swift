@@ -9,25 +9,27 @@ struct CodeLengths {
   private static let manyZeros = 18
 
   /// Says how many lengths a symbol stands for.
-  private static func repeats(_ symbol: Int) -> BlockFormat.Span {
+  private static func repeatRange(_ symbol: Int) -> BlockFormat.SymbolRange {
     switch symbol {
-    case repeatLast: BlockFormat.Span(base: 3, extraBits: 2)
-    case fewZeros: BlockFormat.Span(base: 3, extraBits: 3)
-    case manyZeros: BlockFormat.Span(base: 11, extraBits: 7)
-    default: BlockFormat.Span(base: 1, extraBits: 0)
+    case repeatLast: BlockFormat.SymbolRange(base: 3, extraBits: 2)
+    case fewZeros: BlockFormat.SymbolRange(base: 3, extraBits: 3)
+    case manyZeros: BlockFormat.SymbolRange(base: 11, extraBits: 7)
+    default: BlockFormat.SymbolRange(base: 1, extraBits: 0)
     }
   }
 
-  static func read(from input: inout BitReader) throws(InflateError) -> CodeLengths {
+  static func read(from input: inout DeflateBitReader) throws(InflateError) -> CodeLengths {
     let literalCount = try BlockFormat.firstLengthSymbol + input.read(5)
     let count = try literalCount + 1 + input.read(5)
-    var own = [Int](repeating: 0, count: order.count)
-    for symbol in order.prefix(try 4 + input.read(4)) { own[symbol] = try input.read(3) }
-    let code = try PrefixDecoder(checking: own)
+    var headerCodeLengths = [Int](repeating: 0, count: order.count)
+    for symbol in order.prefix(try 4 + input.read(4)) {
+      headerCodeLengths[symbol] = try input.read(3)
+    }
+    let code = try PrefixDecoder(checking: headerCodeLengths)
     var lengths: [Int] = []
     while lengths.count < count {
       let symbol = try code.read(from: &input)
-      let span = repeats(symbol)
+      let span = repeatRange(symbol)
       let run = try span.base + input.read(span.extraBits)
       let length: Int? = symbol == repeatLast ? lengths.last : (symbol < repeatLast ? symbol : 0)
       guard let length, lengths.count + run <= count else { throw .badCode }
@@ -37,7 +39,7 @@ struct CodeLengths {
       literals: Array(lengths[..<literalCount]), distances: Array(lengths[literalCount...]))
   }
 
-  func write(to output: inout BitWriter) {
+  func write(to output: inout DeflateBitWriter) {
     let runs = runs
     var counts = [Int](repeating: 0, count: Self.order.count)
     for run in runs { counts[run.symbol] += 1 }
@@ -47,7 +49,7 @@ struct CodeLengths {
     output.write(Self.order.count - 4, bits: 4)
     for symbol in Self.order { output.write(code.lengths[symbol], bits: 3) }
     for run in runs {
-      let span = Self.repeats(run.symbol)
+      let span = Self.repeatRange(run.symbol)
       code.write(run.symbol, to: &output)
       output.write(run.count - span.base, bits: span.extraBits)
     }

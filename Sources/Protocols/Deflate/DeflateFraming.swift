@@ -43,7 +43,7 @@ public enum DeflateFraming: Hashable, Sendable {
   }
 
   /// Reads a header and returns the dictionary that the stream begins with, if any.
-  func readHeader(_ input: inout BitReader) throws(InflateError) -> [UInt8] {
+  func readHeader(_ input: inout DeflateBitReader) throws(InflateError) -> [UInt8] {
     switch self {
     case .raw: return []
     case .zlib:
@@ -51,7 +51,7 @@ public enum DeflateFraming: Hashable, Sendable {
       guard method & 15 == Self.deflateMethod, method >> 4 <= 7, (method << 8 | flags) % 31 == 0
       else { throw .badHeader }
       guard flags & Self.zlibHasDictionary != 0 else { return [] }
-      guard try input.readBytes(4) == dictionaryID[...] else { throw .otherDictionary }
+      guard try input.readBytes(4) == dictionaryID[...] else { throw .dictionaryMismatch }
       return dictionary
     case .gzip:
       try Self.skipGzipHeader(&input)
@@ -59,7 +59,7 @@ public enum DeflateFraming: Hashable, Sendable {
     }
   }
 
-  private static func skipGzipHeader(_ input: inout BitReader) throws(InflateError) {
+  private static func skipGzipHeader(_ input: inout DeflateBitReader) throws(InflateError) {
     guard try input.read(16) == gzipMagic, try input.read(8) == deflateMethod else {
       throw .badHeader
     }

@@ -22,16 +22,16 @@ public struct Deflater: Sendable {
     hasEnded = isLast
     let bytes = window + part.array
     checksum.add(bytes[window.count...])
-    var output = BitWriter()
+    var output = DeflateBitWriter()
     output.write(bytes: header[...])
     header = []
     var finder = MatchFinder(bytes, knownCount: window.count)
-    for start in stride(from: window.count, to: bytes.count, by: Block.bytesMax) {
-      let range = start..<min(start + Block.bytesMax, bytes.count)
-      Block(bytes[range], spelledAs: finder.tokens(of: range)).write(to: &output)
+    for start in stride(from: window.count, to: bytes.count, by: DeflateBlock.bytesMax) {
+      let range = start..<min(start + DeflateBlock.bytesMax, bytes.count)
+      DeflateBlock(bytes[range], tokens: finder.tokens(of: range)).write(to: &output)
     }
     // An empty stored block ends at a border between bytes, so no bit stays behind.
-    Block.writeStored([], isLast: isLast, to: &output)
+    DeflateBlock.writeStored([], isLast: isLast, to: &output)
     if isLast { output.write(bytes: checksum.trailer[...]) }
     window = Array(bytes.suffix(BlockFormat.windowBytes))
     return Bytes(output.bytes)

@@ -1,7 +1,7 @@
 /// The ways in which compressed bytes cannot be read.
 public enum InflateError: Error, Hashable, Sendable, CustomStringConvertible {
   case badHeader
-  case otherDictionary
+  case dictionaryMismatch
   case badBlock
   case badCode
   case distanceTooFar
@@ -13,7 +13,7 @@ public enum InflateError: Error, Hashable, Sendable, CustomStringConvertible {
   public var description: String {
     switch self {
     case .badHeader: "the compression header is invalid"
-    case .otherDictionary: "the compressed data requires a different dictionary"
+    case .dictionaryMismatch: "the compressed data requires a different dictionary"
     case .badBlock: "a compressed block has an invalid type or length"
     case .badCode: "a compressed block has an invalid Huffman code"
     case .distanceTooFar: "the compressed data refers to a position before its start"

@@ -8,7 +8,7 @@ public import Base
 public struct Inflater: Sendable {
   private let framing: DeflateFraming
   private var state = State.header
-  private var input = BitReader()
+  private var input = DeflateBitReader()
   /// Earlier output that matches may refer to, and behind it the output of the present step.
   private var window: [UInt8] = []
   private var checksum: StreamChecksum
@@ -25,7 +25,7 @@ public struct Inflater: Sendable {
   }
 
   /// Bounds a gzip header, whose texts have no length.
-  private static let heldBytesMax = 128 << 10
+  private static let bufferedBytesMax = 128 << 10
 
   private static let fixedCodes = State.coded(
     literals: PrefixDecoder(PrefixCode(lengths: BlockFormat.fixedLiteralLengths)),
@@ -61,10 +61,10 @@ public struct Inflater: Sendable {
     var output: [UInt8] = []
     do throws(InflateError) {
       while !isAtEnd || input.remainingBytes > 0 {
-        try step(into: &output, room: bytesMax - output.count)
+        try step(into: &output, outputLimit: bytesMax - output.count)
         input.commit()
       }
-    } catch .truncated where input.heldBytes <= Self.heldBytesMax {
+    } catch .truncated where input.uncommittedBytes <= Self.bufferedBytesMax {
       // The rest comes with the next call.
     } catch {
       let failure = error == .truncated ? .badHeader : error
@@ -74,7 +74,7 @@ public struct Inflater: Sendable {
     return Bytes(output)
   }
 
-  private mutating func step(into output: inout [UInt8], room: Int) throws(InflateError) {
+  private mutating func step(into output: inout [UInt8], outputLimit: Int) throws(InflateError) {
     let start = window.count
     switch state {
     case .header:
@@ -84,15 +84,17 @@ public struct Inflater: Sendable {
     case .blockHead: state = try readBlockHead()
     case .stored(let remaining):
       let count = min(remaining, max(1, input.remainingBytes))
-      guard count <= room else { throw input.remainingBytes == 0 ? .truncated : .outputTooLarge }
+      guard count <= outputLimit else {
+        throw input.remainingBytes == 0 ? .truncated : .outputTooLarge
+      }
       window += try input.readBytes(count)
-      deliver(from: start, into: &output)
-      state = count == remaining ? behindBlock : .stored(remaining: remaining - count)
+      emitOutput(from: start, into: &output)
+      state = count == remaining ? stateAfterBlock : .stored(remaining: remaining - count)
     case .coded(let literals, let distances):
       // Symbols count that were read before the input ran out.
-      defer { deliver(from: start, into: &output) }
-      try readSymbols(literals: literals, distances: distances, room: room)
-      state = behindBlock
+      defer { emitOutput(from: start, into: &output) }
+      try readSymbols(literals: literals, distances: distances, outputLimit: outputLimit)
+      state = stateAfterBlock
     case .trailer:
       let expected = checksum.trailer
       guard try input.readBytes(expected.count) == expected[...] else { throw .checksumMismatch }
@@ -104,9 +106,9 @@ public struct Inflater: Sendable {
     }
   }
 
-  private var behindBlock: State { isLastBlock ? .trailer : .blockHead }
+  private var stateAfterBlock: State { isLastBlock ? .trailer : .blockHead }
 
-  private mutating func deliver(from start: Int, into output: inout [UInt8]) {
+  private mutating func emitOutput(from start: Int, into output: inout [UInt8]) {
     checksum.add(window[start...])
     output += window[start...]
     if window.count > 2 * BlockFormat.windowBytes {
@@ -133,7 +135,7 @@ public struct Inflater: Sendable {
   }
 
   private mutating func readSymbols(
-    literals: PrefixDecoder, distances: PrefixDecoder, room: Int
+    literals: PrefixDecoder, distances: PrefixDecoder, outputLimit: Int
   ) throws(InflateError) {
     let start = window.count
     while true {
@@ -141,7 +143,7 @@ public struct Inflater: Sendable {
       let symbol = try literals.read(from: &input)
       if symbol == BlockFormat.endOfBlock { return }
       if symbol < BlockFormat.endOfBlock {
-        guard window.count - start < room else { throw .outputTooLarge }
+        guard window.count - start < outputLimit else { throw .outputTooLarge }
         window.append(UInt8(symbol))
         continue
       }
@@ -151,13 +153,13 @@ public struct Inflater: Sendable {
       guard distanceSymbol < BlockFormat.distanceSymbolCount else { throw .badCode }
       let distance = try read(BlockFormat.distances(ofSymbol: distanceSymbol))
       guard distance <= window.count else { throw .distanceTooFar }
-      guard window.count - start + length <= room else { throw .outputTooLarge }
+      guard window.count - start + length <= outputLimit else { throw .outputTooLarge }
       // Byte by byte, as a match may reach into what it writes.
       for _ in 0..<length { window.append(window[window.count - distance]) }
     }
   }
 
-  private mutating func read(_ span: BlockFormat.Span) throws(InflateError) -> Int {
+  private mutating func read(_ span: BlockFormat.SymbolRange) throws(InflateError) -> Int {
     try span.base + input.read(span.extraBits)
   }
 }

@@ -5,20 +5,22 @@ struct PrefixCode: Sendable {
   /// Bits of each symbol; 0 for a symbol that does not occur.
   let lengths: [Int]
   /// The bits of each symbol, the first one lowest.
-  let words: [Int]
+  let codeWords: [Int]
 
   init(lengths: [Int]) {
-    var words = [Int](repeating: 0, count: lengths.count)
+    var codeWords = [Int](repeating: 0, count: lengths.count)
     var next = 0
     for length in 1...BlockFormat.codeBitsMax {
       for symbol in lengths.indices where lengths[symbol] == length {
-        words[symbol] = (0..<length).reduce(0) { reversed, bit in reversed << 1 | next >> bit & 1 }
+        codeWords[symbol] = (0..<length).reduce(0) { reversed, bit in
+          reversed << 1 | next >> bit & 1
+        }
         next += 1
       }
       next <<= 1
     }
     self.lengths = lengths
-    self.words = words
+    self.codeWords = codeWords
   }
 
   /// Makes a code that is short for symbols that occur so often.
@@ -62,7 +64,7 @@ struct PrefixCode: Sendable {
   /// Counts the bits that symbols take which occur so often.
   func bits(for counts: [Int]) -> Int { zip(counts, lengths).reduce(0) { $0 + $1.0 * $1.1 } }
 
-  func write(_ symbol: Int, to output: inout BitWriter) {
-    output.write(words[symbol], bits: lengths[symbol])
+  func write(_ symbol: Int, to output: inout DeflateBitWriter) {
+    output.write(codeWords[symbol], bits: lengths[symbol])
   }
 }

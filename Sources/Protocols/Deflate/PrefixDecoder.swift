@@ -11,7 +11,7 @@ struct PrefixDecoder: Sendable {
     for (symbol, length) in code.lengths.enumerated() where length > 0 {
       symbols[length].append(symbol)
       guard length <= Self.tableBits else { continue }
-      for index in stride(from: code.words[symbol], to: table.count, by: 1 << length) {
+      for index in stride(from: code.codeWords[symbol], to: table.count, by: 1 << length) {
         table[index] = (Int16(symbol), Int16(length))
       }
     }
@@ -19,13 +19,15 @@ struct PrefixDecoder: Sendable {
 
   /// Takes lengths that a peer sent, which may ask for more words than there are.
   init(checking lengths: [Int]) throws(InflateError) {
-    let whole = 1 << BlockFormat.codeBitsMax
-    guard lengths.reduce(0, { $1 == 0 ? $0 : $0 + whole >> $1 }) <= whole else { throw .badCode }
+    let codeSpace = 1 << BlockFormat.codeBitsMax
+    guard lengths.reduce(0, { $1 == 0 ? $0 : $0 + codeSpace >> $1 }) <= codeSpace else {
+      throw .badCode
+    }
     self.init(PrefixCode(lengths: lengths))
   }
 
-  func read(from input: inout BitReader) throws(InflateError) -> Int {
-    let entry = table[input.ahead & (1 << Self.tableBits - 1)]
+  func read(from input: inout DeflateBitReader) throws(InflateError) -> Int {
+    let entry = table[input.lookahead & (1 << Self.tableBits - 1)]
     if entry.length > 0 {
       try input.skip(Int(entry.length))
       return Int(entry.symbol)

@@ -15,26 +15,26 @@ public enum PercentEncoding {
 
   /// Returns nil where the bytes are no percent-encoding of UTF-8.
   public static func decoded(_ bytes: ArraySlice<UInt8>, plusIsSpace: Bool) -> String? {
-    var place = bytes.startIndex
-    while place < bytes.endIndex, isPlain(bytes[place], plusIsSpace) { place += 1 }
-    if place == bytes.endIndex { return String(decoding: bytes, as: UTF8.self) }
+    var position = bytes.startIndex
+    while position < bytes.endIndex, isPlain(bytes[position], plusIsSpace) { position += 1 }
+    if position == bytes.endIndex { return String(decoding: bytes, as: UTF8.self) }
     var decoded: [UInt8] = []
     decoded.reserveCapacity(bytes.count)
-    place = bytes.startIndex
-    while place < bytes.endIndex {
-      switch bytes[place] {
+    position = bytes.startIndex
+    while position < bytes.endIndex {
+      switch bytes[position] {
       case UInt8(ascii: "%"):
-        guard place + 2 < bytes.endIndex, let high = hexDigit(bytes[place + 1]),
-          let low = hexDigit(bytes[place + 2])
+        guard position + 2 < bytes.endIndex, let high = hexDigit(bytes[position + 1]),
+          let low = hexDigit(bytes[position + 2])
         else { return nil }
         decoded.append(high << 4 | low)
-        place += 3
+        position += 3
       case UInt8(ascii: "+") where plusIsSpace:
         decoded.append(UInt8(ascii: " "))
-        place += 1
+        position += 1
       default:
-        decoded.append(bytes[place])
-        place += 1
+        decoded.append(bytes[position])
+        position += 1
       }
     }
     return String(validating: decoded, as: UTF8.self)

@@ -88,9 +88,9 @@ public struct URL: Hashable, Sendable {
       guard address.contains(":"), address.allSatisfy({ $0.isHexDigit || ":.".contains($0) }) else {
         throw .badHost
       }
-      let behind = authority[authority.index(after: close)...]
-      guard behind.isEmpty || behind.first == ":" else { throw .badHost }
-      port = behind.isEmpty ? nil : behind.dropFirst()
+      let afterHost = authority[authority.index(after: close)...]
+      guard afterHost.isEmpty || afterHost.first == ":" else { throw .badHost }
+      port = afterHost.isEmpty ? nil : afterHost.dropFirst()
     } else if let colon = authority.firstIndex(of: ":") {
       host = authority[..<colon]
       port = authority[authority.index(after: colon)...]

@@ -13,11 +13,11 @@ extension JSONValue {
     var escaped = ByteBuffer()
     // These characters stand nowhere in JSON but within its strings.
     var rest = text.take().array[...]
-    while let place = rest.firstIndex(where: { Self.mayNeedGoEscape($0) }) {
-      escaped.write(Array(rest[..<place]))
-      let (escape, length) = Self.goEscape(rest[place...])
+    while let position = rest.firstIndex(where: { Self.mayNeedGoEscape($0) }) {
+      escaped.write(Array(rest[..<position]))
+      let (escape, length) = Self.goEscape(rest[position...])
       escaped.write(escape)
-      rest = rest[(place + length)...]
+      rest = rest[(position + length)...]
     }
     escaped.write(Array(rest))
     return escaped.take().text
@@ -26,7 +26,7 @@ extension JSONValue {
   private var inGoOrder: JSONValue {
     switch self {
     case .null, .bool, .string: self
-    case .number(let number): .number(number.asGoKeepsIt)
+    case .number(let number): .number(number.goNormalized)
     case .array(let elements): .array(elements.map(\.inGoOrder))
     case .object(let object):
       .object(

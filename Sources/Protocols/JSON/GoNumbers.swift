@@ -18,41 +18,41 @@ enum GoNumber {
     guard narrow.isFinite else { return narrow > 0 ? ".inf" : narrow < 0 ? "-.inf" : ".nan" }
     let decimal = Decimal(narrow.magnitude.description)
     let magnitude =
-      (-3...6).contains(decimal.pointPlace)
+      (-3...6).contains(decimal.pointPosition)
       ? decimal.plain : decimal.scientific(exponentDigitsMin: 2)
     return (narrow.sign == .minus ? "-" : "") + magnitude
   }
 
-  /// The shortest digits that mean a number: 0.DIGITS times ten to the power of `pointPlace`.
+  /// The shortest digits that mean a number: 0.DIGITS times ten to the power of `pointPosition`.
   private struct Decimal {
     let digits: String
-    let pointPlace: Int
+    let pointPosition: Int
 
     /// `text` is what Swift prints for a finite number that is not negative.
     init(_ text: String) {
       let parts = text.split(byte: "e", omittingEmptySubsequences: false)
       let exponent = parts.count > 1 ? Int(parts[1]) ?? 0 : 0
       let mantissa = parts[0].split(byte: ".", omittingEmptySubsequences: false)
-      let whole = mantissa[0]
+      let integerPart = mantissa[0]
       let fraction = mantissa.count > 1 ? mantissa[1] : ""
-      let all = whole + fraction
+      let all = integerPart + fraction
       let leading = all.prefix { $0 == "0" }.count
       var significant = all.dropFirst(leading)
       while significant.last == "0" { significant.removeLast() }
       digits = significant.isEmpty ? "0" : String(significant)
-      pointPlace = significant.isEmpty ? 1 : whole.count - leading + exponent
+      pointPosition = significant.isEmpty ? 1 : integerPart.count - leading + exponent
     }
 
     var plain: String {
-      if pointPlace <= 0 { return "0." + String(repeating: "0", count: -pointPlace) + digits }
-      guard digits.count > pointPlace else {
-        return digits + String(repeating: "0", count: pointPlace - digits.count)
+      if pointPosition <= 0 { return "0." + String(repeating: "0", count: -pointPosition) + digits }
+      guard digits.count > pointPosition else {
+        return digits + String(repeating: "0", count: pointPosition - digits.count)
       }
-      return digits.prefix(pointPlace) + "." + digits.dropFirst(pointPlace)
+      return digits.prefix(pointPosition) + "." + digits.dropFirst(pointPosition)
     }
 
     func scientific(exponentDigitsMin: Int) -> String {
-      let exponent = pointPlace - 1
+      let exponent = pointPosition - 1
       let power = String(exponent.magnitude)
       let padding = String(repeating: "0", count: max(0, exponentDigitsMin - power.count))
       let fraction = digits.count > 1 ? "." + digits.dropFirst() : ""
@@ -71,7 +71,7 @@ extension JSONNumber {
 
   /// As Go decodes a number into an untyped value and writes it again: whole ones of 64 bits as
   /// they are, all others as float64.
-  var asGoKeepsIt: JSONNumber {
+  var goNormalized: JSONNumber {
     int64 == nil ? double.flatMap(JSONNumber.init(go:)) ?? self : self
   }
 }

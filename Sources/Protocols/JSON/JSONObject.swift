@@ -25,23 +25,23 @@ public struct JSONObject: Sendable {
 
   private enum Detail: Sendable {
     /// The positions of the members by name. Names come from peers, so a search must not be linear.
-    case places([Bytes: Int])
-    /// The object's content. `own` is empty until the object is modified.
+    case positions([Bytes: Int])
+    /// The object's content. `storedMembers` is empty until the object is modified.
     case encoded(EncodedObject)
   }
 
-  private var own: [Member]
+  private var storedMembers: [Member]
   private var detail: Detail?
 
   /// Objects with more members than this are searched by hash.
-  private static let searchedMax = 32
+  private static let linearSearchMax = 32
 
   public init() {
-    own = []
+    storedMembers = []
   }
 
   init(_ encoded: EncodedObject) {
-    own = []
+    storedMembers = []
     detail = .encoded(encoded)
   }
 
@@ -52,7 +52,7 @@ public struct JSONObject: Sendable {
   }
 
   public var members: [Member] {
-    if case .encoded(let encoded) = detail { encoded.object.own } else { own }
+    if case .encoded(let encoded) = detail { encoded.object.storedMembers } else { storedMembers }
   }
 
   var encoded: EncodedObject? {
@@ -72,13 +72,13 @@ public struct JSONObject: Sendable {
   public subscript(name: String) -> JSONValue? {
     @inline(never) get {
       if case .encoded(let encoded) = detail { return encoded.object[name] }
-      return place(of: name).map { own[$0].value }
+      return indexOfMember(of: name).map { storedMembers[$0].value }
     }
     set {
       decode()
-      switch (place(of: name), newValue) {
-      case (let place?, let value?): own[place].value = value
-      case (let place?, nil): remove(at: place)
+      switch (indexOfMember(of: name), newValue) {
+      case (let position?, let value?): storedMembers[position].value = value
+      case (let position?, nil): remove(at: position)
       case (nil, let value?): insert(Member(name: name, value: value))
       case (nil, nil): break
       }
@@ -88,7 +88,7 @@ public struct JSONObject: Sendable {
   /// Appends the member. Returns false, and changes nothing, if its name exists already.
   public mutating func append(_ member: Member) -> Bool {
     decode()
-    guard place(of: member.name) == nil else { return false }
+    guard indexOfMember(of: member.name) == nil else { return false }
     insert(member)
     return true
   }
@@ -102,12 +102,12 @@ public struct JSONObject: Sendable {
   /// Removes a member in constant time. In a large object, the last member takes its position.
   mutating func removeUnordered(_ name: String) {
     decode()
-    guard detail != nil, let place = place(of: name) else { return self[name] = nil }
-    let last = own.removeLast()
-    if place < own.count { own[place] = last }
-    editPlaces { places in
-      places[Bytes(last.name)] = place
-      places[Bytes(name)] = nil
+    guard detail != nil, let position = indexOfMember(of: name) else { return self[name] = nil }
+    let last = storedMembers.removeLast()
+    if position < storedMembers.count { storedMembers[position] = last }
+    editPositions { positions in
+      positions[Bytes(last.name)] = position
+      positions[Bytes(name)] = nil
     }
   }
 
@@ -116,39 +116,44 @@ public struct JSONObject: Sendable {
   }
 
   private mutating func insert(_ member: Member) {
-    let place = own.count
-    own.append(member)
+    let position = storedMembers.count
+    storedMembers.append(member)
     if detail != nil {
-      editPlaces { $0[Bytes(member.name)] = place }
-    } else if own.count > Self.searchedMax {
+      editPositions { $0[Bytes(member.name)] = position }
+    } else if storedMembers.count > Self.linearSearchMax {
       indexAll()
     }
   }
 
-  private mutating func remove(at place: Int) {
-    let name = own.remove(at: place).name
-    editPlaces { places in
-      places[Bytes(name)] = nil
-      places = places.mapValues { $0 > place ? $0 - 1 : $0 }
+  private mutating func remove(at position: Int) {
+    let name = storedMembers.remove(at: position).name
+    editPositions { positions in
+      positions[Bytes(name)] = nil
+      positions = positions.mapValues { $0 > position ? $0 - 1 : $0 }
     }
   }
 
   /// Edits the positions in place, if the object has them.
-  private mutating func editPlaces(_ edit: (inout [Bytes: Int]) -> Void) {
-    guard case .places(var places) = detail else { return }
+  private mutating func editPositions(_ edit: (inout [Bytes: Int]) -> Void) {
+    guard case .positions(var positions) = detail else { return }
     detail = nil
-    edit(&places)
-    detail = .places(places)
+    edit(&positions)
+    detail = .positions(positions)
   }
 
   private mutating func indexAll() {
-    detail = .places(Dictionary(own.indices.map { (Bytes(own[$0].name), $0) }) { _, last in last })
+    detail = .positions(
+      Dictionary(storedMembers.indices.map { (Bytes(storedMembers[$0].name), $0) }) { _, last in
+        last
+      })
   }
 
-  private func place(of name: String) -> Int? {
-    if case .places(let places) = detail { return places[Bytes(name)] }
-    let members = own.span
-    for place in members.indices where members[place].name.hasBytes(of: name) { return place }
+  private func indexOfMember(of name: String) -> Int? {
+    if case .positions(let positions) = detail { return positions[Bytes(name)] }
+    let members = storedMembers.span
+    for indexOfMember in members.indices where members[indexOfMember].name.hasBytes(of: name) {
+      return indexOfMember
+    }
     return nil
   }
 }
@@ -156,8 +161,8 @@ public struct JSONObject: Sendable {
 extension JSONObject {
   /// Makes an object of members whose names are known to differ.
   public init(distinct members: [Member]) {
-    own = members
-    if members.count > Self.searchedMax { indexAll() }
+    storedMembers = members
+    if members.count > Self.linearSearchMax { indexAll() }
   }
 }
 
@@ -172,10 +177,12 @@ extension JSONObject: Hashable {
     guard members.count == others.count else { return false }
     // Two versions of an object share most of their storage.
     if members.span.isIdentical(to: others.span) { return true }
-    for (place, member) in members.enumerated() {
-      let other = others[place]
-      let isAtSamePlace = other.name.hasBytes(of: member.name)
-      guard (isAtSamePlace ? other.value : right[member.name]) == member.value else { return false }
+    for (position, member) in members.enumerated() {
+      let other = others[position]
+      let isAtSamePosition = other.name.hasBytes(of: member.name)
+      guard (isAtSamePosition ? other.value : right[member.name]) == member.value else {
+        return false
+      }
     }
     return true
   }

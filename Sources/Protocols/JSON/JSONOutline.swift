@@ -23,17 +23,17 @@ public struct JSONOutline: Sendable {
   /// Nil for a text of any other form, broken ones among them: `JSONValue(parsing:)` reads it, or
   /// says what is wrong.
   public init?(_ text: Bytes) {
-    var walk = OutlineWalk(text.array, recordsMembers: true)
-    guard walk.isPlainObject() else { return nil }
+    var scanner = OutlineScanner(text.array, recordsMembers: true)
+    guard scanner.isPlainObject() else { return nil }
     self.text = text
-    members = walk.members
+    members = scanner.members
   }
 
   /// Returns whether the text has an outline and no white space. `JSONStyle.compact` then writes
   /// its value as the same bytes.
   static func isCompactObject(_ text: Bytes) -> Bool {
-    var walk = OutlineWalk(text.array, recordsMembers: false)
-    return walk.isPlainObject() && !walk.hasSpace
+    var scanner = OutlineScanner(text.array, recordsMembers: false)
+    return scanner.isPlainObject() && !scanner.hasSpace
   }
 
   /// The text of a member's member; nil where there is none.
@@ -44,9 +44,9 @@ public struct JSONOutline: Sendable {
 
 /// Goes over a text once. Each step begins at a value's first byte and ends behind its last one; it
 /// is false where the text has another form.
-private struct OutlineWalk {
+private struct OutlineScanner {
   private let text: [UInt8]
-  private var place = 0
+  private var position = 0
   /// Names of the members read so far, for each object that has not ended yet. A name that comes
   /// twice in one object is found by them.
   private var names: [Range<Int>] = []
@@ -63,16 +63,16 @@ private struct OutlineWalk {
 
   mutating func isPlainObject() -> Bool {
     skipSpace()
-    guard place < text.count, text[place] == UInt8(ascii: "{"), object(depth: 1) else {
+    guard position < text.count, text[position] == UInt8(ascii: "{"), object(depth: 1) else {
       return false
     }
     skipSpace()
-    return place == text.count
+    return position == text.count
   }
 
   private mutating func value(depth: Int) -> Bool {
-    guard place < text.count else { return false }
-    switch text[place] {
+    guard position < text.count else { return false }
+    switch text[position] {
     case UInt8(ascii: "\""): return string()
     case UInt8(ascii: "{"): return depth < JSONOutline.depthMax && object(depth: depth + 1)
     case UInt8(ascii: "["): return depth < JSONOutline.depthMax && array(depth: depth + 1)
@@ -84,37 +84,39 @@ private struct OutlineWalk {
   }
 
   private mutating func object(depth: Int) -> Bool {
-    place += 1
+    position += 1
     skipSpace()
-    if take(UInt8(ascii: "}")) { return true }
+    if consume(UInt8(ascii: "}")) { return true }
     let first = names.count
     // One bit for each name so far. Most names set a new bit, and need no comparison.
     var seen: UInt64 = 0
     while true {
-      let start = place + 1
-      guard place < text.count, text[place] == UInt8(ascii: "\""), string() else { return false }
-      let name = start..<place - 1
-      let bit: UInt64 = 1 &<< UInt64(truncatingIfNeeded: name.count &* 7 &+ Int(text[place - 2]))
+      let start = position + 1
+      guard position < text.count, text[position] == UInt8(ascii: "\""), string() else {
+        return false
+      }
+      let name = start..<position - 1
+      let bit: UInt64 = 1 &<< UInt64(truncatingIfNeeded: name.count &* 7 &+ Int(text[position - 2]))
       guard names.count - first < JSONOutline.membersMax,
         seen & bit == 0 || isNew(name, from: first)
       else { return false }
       seen |= bit
       names.append(name)
       skipSpace()
-      guard take(UInt8(ascii: ":")) else { return false }
+      guard consume(UInt8(ascii: ":")) else { return false }
       skipSpace()
-      let begin = place
+      let valueStart = position
       guard value(depth: depth) else { return false }
       if depth == 2, recordsMembers {
         members.append(
-          JSONOutline.Member(outer: names[first - 1], inner: name, value: begin..<place))
+          JSONOutline.Member(outer: names[first - 1], inner: name, value: valueStart..<position))
       }
       skipSpace()
-      if take(UInt8(ascii: "}")) {
+      if consume(UInt8(ascii: "}")) {
         names.removeLast(names.count - first)
         return true
       }
-      guard take(UInt8(ascii: ",")) else { return false }
+      guard consume(UInt8(ascii: ",")) else { return false }
       skipSpace()
     }
   }
@@ -140,34 +142,34 @@ private struct OutlineWalk {
   }
 
   private mutating func array(depth: Int) -> Bool {
-    place += 1
+    position += 1
     skipSpace()
-    if take(UInt8(ascii: "]")) { return true }
+    if consume(UInt8(ascii: "]")) { return true }
     while true {
       guard value(depth: depth) else { return false }
       skipSpace()
-      if take(UInt8(ascii: "]")) { return true }
-      guard take(UInt8(ascii: ",")) else { return false }
+      if consume(UInt8(ascii: "]")) { return true }
+      guard consume(UInt8(ascii: ",")) else { return false }
       skipSpace()
     }
   }
 
   private mutating func string() -> Bool {
-    place += 1
+    position += 1
     while true {
-      place = text.plainTextEnd(from: place)
-      guard place < text.count else { return false }
-      switch text[place] {
+      position = text.plainTextEnd(from: position)
+      guard position < text.count else { return false }
+      switch text[position] {
       case UInt8(ascii: "\""):
-        place += 1
+        position += 1
         return true
       case UInt8(ascii: "\\"):
-        guard place + 1 < text.count else { return false }
-        switch text[place + 1] {
+        guard position + 1 < text.count else { return false }
+        switch text[position + 1] {
         // Not a slash, which needs no escape.
         case UInt8(ascii: "\""), UInt8(ascii: "\\"), UInt8(ascii: "b"), UInt8(ascii: "f"),
           UInt8(ascii: "n"), UInt8(ascii: "r"), UInt8(ascii: "t"):
-          place += 2
+          position += 2
         default: return false
         }
       default: return false
@@ -176,38 +178,39 @@ private struct OutlineWalk {
   }
 
   private mutating func number() -> Bool {
-    _ = take(UInt8(ascii: "-"))
-    let first = place
-    while place < text.count, (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(text[place]) {
-      place += 1
+    _ = consume(UInt8(ascii: "-"))
+    let first = position
+    while position < text.count, (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(text[position]) {
+      position += 1
     }
-    let isWhole = place == text.count || !".eE".utf8.contains(text[place])
-    return isWhole && (place == first + 1 || place > first && text[first] != UInt8(ascii: "0"))
+    let isInteger = position == text.count || !".eE".utf8.contains(text[position])
+    return isInteger
+      && (position == first + 1 || position > first && text[first] != UInt8(ascii: "0"))
   }
 
   private mutating func word(_ word: String) -> Bool {
-    let start = place
-    place = min(text.count, start + word.utf8.count)
-    return text[start..<place].elementsEqual(word.utf8)
+    let start = position
+    position = min(text.count, start + word.utf8.count)
+    return text[start..<position].elementsEqual(word.utf8)
   }
 
   @inline(__always)
   private mutating func skipSpace() {
-    if place < text.count, text[place] <= 0x20 { skipMoreSpace() }
+    if position < text.count, text[position] <= 0x20 { skipMoreSpace() }
   }
 
   private mutating func skipMoreSpace() {
-    while place < text.count {
-      switch text[place] {
-      case 0x20, 0x09, 0x0A, 0x0D: (place, hasSpace) = (place + 1, true)
+    while position < text.count {
+      switch text[position] {
+      case 0x20, 0x09, 0x0A, 0x0D: (position, hasSpace) = (position + 1, true)
       default: return
       }
     }
   }
 
-  private mutating func take(_ byte: UInt8) -> Bool {
-    guard place < text.count, text[place] == byte else { return false }
-    place += 1
+  private mutating func consume(_ byte: UInt8) -> Bool {
+    guard position < text.count, text[position] == byte else { return false }
+    position += 1
     return true
   }
 }

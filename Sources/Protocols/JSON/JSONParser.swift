@@ -3,14 +3,14 @@ public import Base
 /// Bounds and choices of a parser.
 public struct JSONOptions: Hashable, Sendable {
   public enum DuplicateMembers: Hashable, Sendable {
-    case refused
+    case rejected
     /// The last one counts, at the first one's place, as in Go's encoding/json.
     case lastWins
   }
 
   /// Bytes that are no UTF-8, and halves of surrogate pairs, within strings.
-  public enum BrokenText: Hashable, Sendable {
-    case refused
+  public enum InvalidUnicodePolicy: Hashable, Sendable {
+    case rejected
     /// U+FFFD for each byte and for each half, as in Go's encoding/json.
     case replaced
   }
@@ -20,18 +20,18 @@ public struct JSONOptions: Hashable, Sendable {
   /// Bytes of the whole text.
   public var bytesMax: Int
   public var duplicateMembers: DuplicateMembers
-  public var brokenText: BrokenText
+  public var invalidUnicode: InvalidUnicodePolicy
   /// Whether strings that exceed `String.combiningMarksMax` are refused.
   public var limitsCombiningMarks: Bool
 
   public init(
-    depthMax: Int = 256, bytesMax: Int = 64 << 20, duplicateMembers: DuplicateMembers = .refused,
-    brokenText: BrokenText = .refused, limitsCombiningMarks: Bool = false
+    depthMax: Int = 256, bytesMax: Int = 64 << 20, duplicateMembers: DuplicateMembers = .rejected,
+    invalidUnicode: InvalidUnicodePolicy = .rejected, limitsCombiningMarks: Bool = false
   ) {
     self.depthMax = depthMax
     self.bytesMax = bytesMax
     self.duplicateMembers = duplicateMembers
-    self.brokenText = brokenText
+    self.invalidUnicode = invalidUnicode
     self.limitsCombiningMarks = limitsCombiningMarks
   }
 }
@@ -52,7 +52,7 @@ extension JSONValue {
     var parser = JSONParser(
       text: text.array,
       options: JSONOptions(
-        duplicateMembers: .lastWins, brokenText: .replaced, limitsCombiningMarks: true))
+        duplicateMembers: .lastWins, invalidUnicode: .replaced, limitsCombiningMarks: true))
     self = try parser.parseDocument()
     duplicates += parser.duplicates
   }
@@ -63,7 +63,7 @@ extension JSONValue {
     parser.subtrees = subtrees
     // Not held twice: a change would copy it.
     subtrees = SharedSubtrees(below: [])
-    defer { if let kept = parser.subtrees { subtrees = kept } }
+    defer { if let updated = parser.subtrees { subtrees = updated } }
     self = try parser.parseDocument()
   }
 }
@@ -107,8 +107,8 @@ struct JSONParser {
   private mutating func parseValue(depth: Int) throws(JSONError) -> JSONValue {
     guard offset < text.count else { throw failure(.unexpectedEnd, at: offset) }
     switch text[offset] {
-    case UInt8(ascii: "{"): return .object(try parseObject(depth: try deeper(depth)))
-    case UInt8(ascii: "["): return .array(try parseArray(depth: try deeper(depth)))
+    case UInt8(ascii: "{"): return .object(try parseObject(depth: try incrementDepth(depth)))
+    case UInt8(ascii: "["): return .array(try parseArray(depth: try incrementDepth(depth)))
     case UInt8(ascii: "\""): return .string(try parseString())
     case UInt8(ascii: "t"): return try parseWord("true", as: true)
     case UInt8(ascii: "f"): return try parseWord("false", as: false)
@@ -118,7 +118,7 @@ struct JSONParser {
     }
   }
 
-  private func deeper(_ depth: Int) throws(JSONError) -> Int {
+  private func incrementDepth(_ depth: Int) throws(JSONError) -> Int {
     if depth >= options.depthMax { throw failure(.tooDeep(limit: options.depthMax), at: offset) }
     return depth + 1
   }
@@ -126,9 +126,9 @@ struct JSONParser {
   private mutating func parseObject(depth: Int) throws(JSONError) -> JSONObject {
     offset += 1
     skipSpace()
-    if take(UInt8(ascii: "}")) { return JSONObject() }
+    if consume(UInt8(ascii: "}")) { return JSONObject() }
     let first = members.count
-    var places = MemberPlaces()
+    var positions = MemberIndex()
     while true {
       let start = offset
       guard start < text.count else { throw failure(.unexpectedEnd, at: start) }
@@ -141,24 +141,24 @@ struct JSONParser {
       skipSpace()
       let known = duplicates.count
       let value = try parseMember(name, depth: depth)
-      for place in known..<duplicates.count {
-        let (name, inner) = (name.truncated(), duplicates[place].truncated())
-        duplicates[place] =
+      for position in known..<duplicates.count {
+        let (name, inner) = (name.truncated(), duplicates[position].truncated())
+        duplicates[position] =
           inner.utf8.first == UInt8(ascii: "[") ? name + inner : "\(name).\(inner)"
       }
-      if let twin = places.place(of: name, in: members[first...]) {
+      if let duplicateIndex = positions.position(of: name, in: members[first...]) {
         switch options.duplicateMembers {
-        case .refused: throw failure(.duplicateMember(name), at: start)
+        case .rejected: throw failure(.duplicateMember(name), at: start)
         case .lastWins:
-          members[twin].value = value
+          members[duplicateIndex].value = value
           if duplicates.count < Self.duplicatesMax { duplicates.append(name) }
         }
       } else {
         members.append(JSONObject.Member(name: name, value: value))
       }
       skipSpace()
-      if take(UInt8(ascii: "}")) {
-        return JSONObject(distinct: Self.takeLast(members.count - first, of: &members))
+      if consume(UInt8(ascii: "}")) {
+        return JSONObject(distinct: Self.removeSuffix(members.count - first, of: &members))
       }
       try expect(UInt8(ascii: ","))
       skipSpace()
@@ -170,19 +170,19 @@ struct JSONParser {
   ) throws(JSONError) -> [JSONValue] {
     offset += 1
     skipSpace()
-    if take(UInt8(ascii: "]")) { return [] }
+    if consume(UInt8(ascii: "]")) { return [] }
     let first = elements.count
     while true {
       let known = duplicates.count
       elements.append(isShared ? try parseShared(depth: depth) : try parseValue(depth: depth))
-      for place in known..<duplicates.count {
-        let inner = duplicates[place]
-        let joint = inner.utf8.first == UInt8(ascii: "[") ? "" : "."
-        duplicates[place] = "[\(elements.count - first - 1)]\(joint)\(inner)"
+      for position in known..<duplicates.count {
+        let inner = duplicates[position]
+        let separator = inner.utf8.first == UInt8(ascii: "[") ? "" : "."
+        duplicates[position] = "[\(elements.count - first - 1)]\(separator)\(inner)"
       }
       skipSpace()
-      if take(UInt8(ascii: "]")) {
-        return Self.takeLast(elements.count - first, of: &elements)
+      if consume(UInt8(ascii: "]")) {
+        return Self.removeSuffix(elements.count - first, of: &elements)
       }
       try expect(UInt8(ascii: ","))
       skipSpace()
@@ -191,13 +191,13 @@ struct JSONParser {
 
   /// In an array of just their size: a slice of a whole array would become that array, with all the
   /// room that it has.
-  private static func takeLast<Element>(_ count: Int, of read: inout [Element]) -> [Element] {
-    var own: [Element] = []
-    own.reserveCapacity(count)
+  private static func removeSuffix<Element>(_ count: Int, of stack: inout [Element]) -> [Element] {
+    var suffix: [Element] = []
+    suffix.reserveCapacity(count)
     // Moving the elements avoids a retain and a release for each.
-    for _ in 0..<count { own.append(read.removeLast()) }
-    own.reverse()
-    return own
+    for _ in 0..<count { suffix.append(stack.removeLast()) }
+    suffix.reverse()
+    return suffix
   }
 
   private mutating func parseWord(
@@ -216,7 +216,7 @@ struct JSONParser {
       return try parseValue(depth: depth)
     }
     guard text[offset] == UInt8(ascii: "[") else { return try parseShared(depth: depth) }
-    return .array(try parseArray(depth: try deeper(depth), isShared: true))
+    return .array(try parseArray(depth: try incrementDepth(depth), isShared: true))
   }
 
   private mutating func parseShared(depth: Int) throws(JSONError) -> JSONValue {
@@ -235,14 +235,14 @@ struct JSONParser {
       return .object(JSONObject(known))
     }
     // A slice would keep the whole document in memory.
-    let own = Bytes(Array(text[span]))
+    let copy = Bytes(Array(text[span]))
     isInSubtree = true
     defer { isInSubtree = false }
     let encoded: EncodedObject
-    if let compact = EncodedObject(compact: own) {
+    if let compact = EncodedObject(compact: copy) {
       encoded = compact
     } else {
-      encoded = EncodedObject(own, parsed: try parseObject(depth: try deeper(depth)))
+      encoded = EncodedObject(copy, parsed: try parseObject(depth: try incrementDepth(depth)))
     }
     offset = span.upperBound
     subtrees?.insert(encoded)
@@ -255,21 +255,23 @@ struct JSONParser {
     let text = text.span
     let end = min(text.count, offset + SharedSubtrees.bytes.upperBound)
     var open = 0
-    var place = offset
-    while place < end {
-      let byte = text[place]
-      place += 1
+    var position = offset
+    while position < end {
+      let byte = text[position]
+      position += 1
       if byte == UInt8(ascii: "\"") {
-        while place < end, text[place] != UInt8(ascii: "\"") {
-          place += text[place] == UInt8(ascii: "\\") ? 2 : 1
+        while position < end, text[position] != UInt8(ascii: "\"") {
+          position += text[position] == UInt8(ascii: "\\") ? 2 : 1
         }
-        place += 1
+        position += 1
       } else if byte == UInt8(ascii: "{") || byte == UInt8(ascii: "[") {
         open += 1
         if depth + open > options.depthMax { return nil }
       } else if byte == UInt8(ascii: "}") || byte == UInt8(ascii: "]") {
         open -= 1
-        if open == 0 { return SharedSubtrees.bytes.contains(place - offset) ? offset..<place : nil }
+        if open == 0 {
+          return SharedSubtrees.bytes.contains(position - offset) ? offset..<position : nil
+        }
       }
     }
     return nil
@@ -279,18 +281,18 @@ struct JSONParser {
 
   private mutating func parseNumber() throws(JSONError) -> JSONValue {
     let start = offset
-    _ = take(UInt8(ascii: "-"))
-    if !take(UInt8(ascii: "0")) { try takeDigits(of: start) }
-    if take(UInt8(ascii: ".")) { try takeDigits(of: start) }
-    if take(UInt8(ascii: "e")) || take(UInt8(ascii: "E")) {
-      if !take(UInt8(ascii: "+")) { _ = take(UInt8(ascii: "-")) }
-      try takeDigits(of: start)
+    _ = consume(UInt8(ascii: "-"))
+    if !consume(UInt8(ascii: "0")) { try consumeDigits(of: start) }
+    if consume(UInt8(ascii: ".")) { try consumeDigits(of: start) }
+    if consume(UInt8(ascii: "e")) || consume(UInt8(ascii: "E")) {
+      if !consume(UInt8(ascii: "+")) { _ = consume(UInt8(ascii: "-")) }
+      try consumeDigits(of: start)
     }
     if offset < text.count, isDigit(text[offset]) { throw failure(.invalidNumber, at: start) }
     return .number(JSONNumber(checked: String(decoding: text[start..<offset], as: UTF8.self)))
   }
 
-  private mutating func takeDigits(of start: Int) throws(JSONError) {
+  private mutating func consumeDigits(of start: Int) throws(JSONError) {
     let first = offset
     while offset < text.count, isDigit(text[offset]) { offset += 1 }
     if offset == first { throw failure(.invalidNumber, at: start) }
@@ -304,14 +306,14 @@ struct JSONParser {
 
   private mutating func parseString() throws(JSONError) -> String {
     let start = offset + 1
-    let place = text.unescapedTextEnd(from: start)
-    if place < text.count, text[place] == UInt8(ascii: "\"") {
-      offset = place + 1
-      return try decode(text[start..<place])
+    let position = text.unescapedTextEnd(from: start)
+    if position < text.count, text[position] == UInt8(ascii: "\"") {
+      offset = position + 1
+      return try decode(text[start..<position])
     }
-    offset = place
-    guard place < text.count else { throw failure(.unexpectedEnd, at: place) }
-    if text[place] < 0x20 { throw failure(.controlCharacter(text[place]), at: place) }
+    offset = position
+    guard position < text.count else { throw failure(.unexpectedEnd, at: position) }
+    if text[position] < 0x20 { throw failure(.controlCharacter(text[position]), at: position) }
     return try parseEscapedString(from: start)
   }
 
@@ -359,7 +361,7 @@ struct JSONParser {
     let first = try parseHexDigits()
     if let scalar = Unicode.Scalar(first) { return scalar }
     let end = offset
-    if first < 0xDC00, take(UInt8(ascii: "\\")), take(UInt8(ascii: "u")) {
+    if first < 0xDC00, consume(UInt8(ascii: "\\")), consume(UInt8(ascii: "u")) {
       let second = try parseHexDigits()
       if (0xDC00...0xDFFF).contains(second),
         let scalar = Unicode.Scalar(0x10000 + (first - 0xD800) << 10 + (second - 0xDC00))
@@ -367,7 +369,7 @@ struct JSONParser {
         return scalar
       }
     }
-    guard options.brokenText == .replaced else { throw failure(.loneSurrogate, at: start) }
+    guard options.invalidUnicode == .replaced else { throw failure(.loneSurrogate, at: start) }
     // What follows the half stands for itself.
     offset = end
     return "\u{FFFD}"
@@ -394,10 +396,10 @@ struct JSONParser {
     _ bytes: ArraySlice<UInt8>, from start: Int? = nil
   ) throws(JSONError) -> String {
     let valid = subtrees == nil ? String(utf8: bytes) : subtrees?.text(of: bytes)
-    guard valid != nil || options.brokenText == .replaced else {
+    guard valid != nil || options.invalidUnicode == .replaced else {
       throw failure(.invalidUTF8, at: start ?? bytes.startIndex)
     }
-    let string = valid ?? Self.mended(bytes)
+    let string = valid ?? Self.replacingInvalidUTF8(bytes)
     if options.limitsCombiningMarks, string.hasTooManyCombiningMarks {
       throw failure(.tooManyCombiningMarks, at: start ?? bytes.startIndex)
     }
@@ -406,7 +408,7 @@ struct JSONParser {
 
   /// One U+FFFD for each byte that begins no character, as Go reads texts; Swift would make one of
   /// several.
-  static func mended(_ bytes: ArraySlice<UInt8>) -> String {
+  static func replacingInvalidUTF8(_ bytes: ArraySlice<UInt8>) -> String {
     var text: [UInt8] = []
     text.reserveCapacity(bytes.count)
     var rest = bytes
@@ -434,22 +436,22 @@ struct JSONParser {
     }
   }
 
-  private mutating func take(_ byte: UInt8) -> Bool {
+  private mutating func consume(_ byte: UInt8) -> Bool {
     guard offset < text.count, text[offset] == byte else { return false }
     offset += 1
     return true
   }
 
   private mutating func expect(_ byte: UInt8) throws(JSONError) {
-    if take(byte) { return }
+    if consume(byte) { return }
     guard offset < text.count else { throw failure(.unexpectedEnd, at: offset) }
     throw failure(.unexpectedByte(text[offset]), at: offset)
   }
 
-  private func failure(_ reason: JSONError.Reason, at place: Int) -> JSONError {
+  private func failure(_ reason: JSONError.Reason, at position: Int) -> JSONError {
     var line = 1
     var column = 1
-    for byte in text[..<min(place, text.count)] {
+    for byte in text[..<min(position, text.count)] {
       if byte == 0x0A {
         line += 1
         column = 1

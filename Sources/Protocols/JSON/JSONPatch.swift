@@ -66,13 +66,13 @@ public enum JSONPatchError: Error, Hashable, Sendable {
 
 /// Why one operation does not fit the value.
 public enum JSONPatchFailure: Error, Hashable, Sendable {
-  case nothingThere(JSONPointer)
+  case pathNotFound(JSONPointer)
   /// The array has no such place.
-  case noPlace(JSONPointer)
+  case invalidIndex(JSONPointer)
   case testFailed(JSONPointer)
   /// A value cannot move into itself.
   case movedIntoItself(JSONPointer)
-  case copiesTooMuch
+  case copyLimitExceeded
   /// The result would be nested deeper than a parser accepts.
   case tooDeep
 }
@@ -89,13 +89,13 @@ private struct PatchBudget {
   {
     let size = JSONSize(of: value)
     if isCopy { bytes -= size.bytes }
-    guard bytes >= 0 else { throw .copiesTooMuch }
+    guard bytes >= 0 else { throw .copyLimitExceeded }
     guard path.tokens.count + size.depth <= JSONOptions().depthMax else { throw .tooDeep }
   }
 
   mutating func shift(_ count: Int) throws(JSONPatchFailure) {
     shifts -= count
-    guard shifts >= 0 else { throw .copiesTooMuch }
+    guard shifts >= 0 else { throw .copyLimitExceeded }
   }
 }
 
@@ -135,20 +135,20 @@ extension JSONPatch.Operation {
       try budget.admit(value, at: path, isCopy: false)
       try target.edit(.replace(value), at: path, &budget)
     case .move(let source, let path):
-      guard let value = target[source] else { throw .nothingThere(source) }
+      guard let value = target[source] else { throw .pathNotFound(source) }
       if source == path { return }
       if source.isPrefix(of: path) { throw .movedIntoItself(path) }
       if path.tokens.count > source.tokens.count { try budget.admit(value, at: path, isCopy: true) }
       try target.edit(.remove, at: source, &budget)
       try target.edit(.add(value), at: path, &budget)
     case .copy(let source, let path):
-      guard let value = target[source] else { throw .nothingThere(source) }
+      guard let value = target[source] else { throw .pathNotFound(source) }
       try budget.admit(value, at: path, isCopy: true)
       try target.edit(.add(value), at: path, &budget)
     case .test(let path, let value):
       let isMember = target[JSONPointer(path.tokens.dropLast())]?.object != nil
       let found = target[path]
-      guard found != nil || isMember else { throw .nothingThere(path) }
+      guard found != nil || isMember else { throw .pathNotFound(path) }
       if !(found ?? .null).isSame(as: value) { throw .testFailed(path) }
     }
   }
@@ -180,7 +180,7 @@ extension JSONValue {
     guard pointer.tokens.isEmpty else { return try descend(edit, pointer, depth: 0, &budget) }
     switch edit {
     case .add(let value), .replace(let value): self = value
-    case .remove: throw .nothingThere(pointer)
+    case .remove: throw .pathNotFound(pointer)
     }
   }
 
@@ -195,7 +195,7 @@ extension JSONValue {
       if isLast {
         try object.edit(edit, member: token, at: pointer, &budget)
       } else {
-        guard var inner = object[token] else { throw .nothingThere(pointer) }
+        guard var inner = object[token] else { throw .pathNotFound(pointer) }
         object[token] = .null
         try inner.descend(edit, pointer, depth: depth + 1, &budget)
         object[token] = inner
@@ -204,19 +204,19 @@ extension JSONValue {
     } else if var elements = self.array {
       self = .null
       if isLast {
-        try elements.edit(edit, place: token, at: pointer, &budget)
+        try elements.edit(edit, position: token, at: pointer, &budget)
       } else {
-        guard let place = JSONPointer.place(token, count: elements.count) else {
-          throw .nothingThere(pointer)
+        guard let position = JSONPointer.arrayIndex(token, count: elements.count) else {
+          throw .pathNotFound(pointer)
         }
-        var inner = elements[place]
-        elements[place] = .null
+        var inner = elements[position]
+        elements[position] = .null
         try inner.descend(edit, pointer, depth: depth + 1, &budget)
-        elements[place] = inner
+        elements[position] = inner
       }
       self = .array(elements)
     } else {
-      throw .nothingThere(pointer)
+      throw .pathNotFound(pointer)
     }
   }
 }
@@ -235,7 +235,7 @@ extension JSONObject {
     switch edit {
     case .add(let value), .replace(let value): self[member] = value
     case .remove:
-      guard self[member] != nil else { throw .nothingThere(pointer) }
+      guard self[member] != nil else { throw .pathNotFound(pointer) }
       if budget.keepsOrder { self[member] = nil } else { removeUnordered(member) }
     }
   }
@@ -243,17 +243,19 @@ extension JSONObject {
 
 extension [JSONValue] {
   fileprivate mutating func edit(
-    _ edit: Edit, place token: String, at pointer: JSONPointer, _ budget: inout PatchBudget
+    _ edit: Edit, position token: String, at pointer: JSONPointer, _ budget: inout PatchBudget
   ) throws(JSONPatchFailure) {
     if case .add(let value) = edit {
-      let place = token == "-" ? count : JSONPointer.place(token, count: count + 1)
-      guard let place else { throw .noPlace(pointer) }
-      try budget.shift(count - place)
-      return insert(value, at: place)
+      let position = token == "-" ? count : JSONPointer.arrayIndex(token, count: count + 1)
+      guard let position else { throw .invalidIndex(pointer) }
+      try budget.shift(count - position)
+      return insert(value, at: position)
     }
-    guard let place = JSONPointer.place(token, count: count) else { throw .nothingThere(pointer) }
-    if case .replace(let value) = edit { return self[place] = value }
-    try budget.shift(count - place)
-    remove(at: place)
+    guard let position = JSONPointer.arrayIndex(token, count: count) else {
+      throw .pathNotFound(pointer)
+    }
+    if case .replace(let value) = edit { return self[position] = value }
+    try budget.shift(count - position)
+    remove(at: position)
   }
 }

@@ -60,7 +60,7 @@ extension JSONValue {
         switch value {
         case .object(let object): object[token]
         case .array(let elements):
-          JSONPointer.place(token, count: elements.count).map { elements[$0] }
+          JSONPointer.arrayIndex(token, count: elements.count).map { elements[$0] }
         case .null, .bool, .number, .string: nil
         }
       guard let inner else { return nil }
@@ -73,7 +73,7 @@ extension JSONValue {
 extension JSONPointer {
   /// Reads a place in an array of `count` elements: digits without a leading zero (RFC 6901 section
   /// 4). As in Kubernetes, -1 is the last place.
-  static func place(_ token: String, count: Int) -> Int? {
+  static func arrayIndex(_ token: String, count: Int) -> Int? {
     guard let number = Int(token), String(number) == token, (-count..<count).contains(number) else {
       return nil
     }

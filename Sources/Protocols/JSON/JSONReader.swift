@@ -86,7 +86,8 @@ public struct JSONReader<Failure: JSONReaderError>: Sendable {
   @inlinable public func integer<Number: FixedWidthInteger>(
     in range: ClosedRange<Number> = Number.min...Number.max
   ) throws(Failure) -> Number {
-    guard let whole = value.int64, let number = Number(exactly: whole), range.contains(number)
+    guard let wideValue = value.int64, let number = Number(exactly: wideValue),
+      range.contains(number)
     else { throw expected("an integer from \(range.lowerBound) to \(range.upperBound)") }
     return number
   }

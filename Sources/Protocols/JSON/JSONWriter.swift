@@ -39,8 +39,8 @@ extension JSONValue {
     case .string(let text): buffer.write(jsonString: text)
     case .array(let elements):
       buffer.write(UInt8(ascii: "["))
-      for (place, element) in elements.enumerated() {
-        buffer.separate(place, level)
+      for (position, element) in elements.enumerated() {
+        buffer.writeSeparator(position, level)
         element.write(into: &buffer, level: level.map { $0 + 1 })
       }
       if !elements.isEmpty { buffer.breakLine(level) }
@@ -48,8 +48,8 @@ extension JSONValue {
     case .object(let object):
       if level == nil, let text = object.compactText { return buffer.write(text) }
       buffer.write(UInt8(ascii: "{"))
-      for (place, member) in object.members.enumerated() {
-        buffer.separate(place, level)
+      for (position, member) in object.members.enumerated() {
+        buffer.writeSeparator(position, level)
         buffer.write(jsonString: member.name)
         buffer.write(UInt8(ascii: ":"))
         if level != nil { buffer.write(UInt8(ascii: " ")) }
@@ -73,8 +73,8 @@ extension ByteBuffer {
     let bytes = text.utf8.span
     // A loop without an early exit is compiled to vector instructions.
     var escapes: UInt8 = 0
-    for place in bytes.indices {
-      let byte = bytes[place]
+    for position in bytes.indices {
+      let byte = bytes[position]
       escapes |= byte < 0x20 || byte == UInt8(ascii: "\"") || byte == UInt8(ascii: "\\") ? 1 : 0
     }
     return escapes == 0
@@ -104,9 +104,9 @@ extension ByteBuffer {
     value < 10 ? UInt8(ascii: "0") + value : UInt8(ascii: "a") + value - 10
   }
 
-  /// What stands before the element at `place`.
-  fileprivate mutating func separate(_ place: Int, _ level: Int?) {
-    if place > 0 { write(UInt8(ascii: ",")) }
+  /// What stands before the element at `position`.
+  fileprivate mutating func writeSeparator(_ position: Int, _ level: Int?) {
+    if position > 0 { write(UInt8(ascii: ",")) }
     breakLine(level.map { $0 + 1 })
   }
 

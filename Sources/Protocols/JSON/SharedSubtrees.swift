@@ -22,12 +22,12 @@ public struct SharedSubtrees: Sendable {
   /// Unused entries are removed when this many more bytes have been added.
   private var bytesUntilSweep = Self.slackBytes
   /// Nil if nothing is shared.
-  private var texts: SharedTexts?
+  private var texts: InternedStrings?
 
   /// Shares the subtrees below members with these names, at any depth.
   public init(below names: [String]) {
     self.names = names
-    texts = names.isEmpty ? nil : SharedTexts()
+    texts = names.isEmpty ? nil : InternedStrings()
   }
 
   /// The number of subtrees in the table.
@@ -35,7 +35,7 @@ public struct SharedSubtrees: Sendable {
 
   /// Returns nil for invalid UTF-8.
   mutating func text(of bytes: ArraySlice<UInt8>) -> String? {
-    guard SharedTexts.bytes.contains(bytes.count), texts != nil else {
+    guard InternedStrings.bytes.contains(bytes.count), texts != nil else {
       return String(utf8: bytes)
     }
     return texts?.text(of: bytes)

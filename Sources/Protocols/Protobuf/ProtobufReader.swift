@@ -93,7 +93,7 @@ public struct ProtobufReader: Sendable {
     guard field.wireType == 1 else { throw unexpected(field) }
     guard end - offset >= 8 else { throw .truncated(offset: offset) }
     var bits: UInt64 = 0
-    for place in (0..<8).reversed() { bits = bits << 8 | UInt64(bytes[offset + place]) }
+    for byteIndex in (0..<8).reversed() { bits = bits << 8 | UInt64(bytes[offset + byteIndex]) }
     offset += 8
     return bits
   }

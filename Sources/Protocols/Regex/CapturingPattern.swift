@@ -5,12 +5,12 @@ import Base
 /// In a template `$1`, `${1}`, `$name` and `${name}` stand for a group, `$0` for the whole match
 /// and `$$` for a dollar sign. A group that does not exist or took no part gives the empty text.
 public struct CapturingPattern: Sendable {
-  private let program: Program
+  private let program: RegexProgram
   private let groupNames: [String]
 
   private static let groupsMax = 100
 
-  private struct Offsets: GroupNotes {
+  private struct Offsets: CaptureStorage {
     private var slots: [Int?] = []
 
     mutating func save(_ offset: Int, in slot: Int) {
@@ -28,7 +28,7 @@ public struct CapturingPattern: Sendable {
   /// Throws for wrong syntax, and beyond the limits that `PatternError.Kind` names.
   public init(_ text: String) throws(PatternError) {
     var parser = PatternParser(text, isCapturing: true)
-    program = try Program(try parser.parse(), of: text)
+    program = try RegexProgram(try parser.parse(), of: text)
     groupNames = parser.groupNames
     guard groupNames.count <= Self.groupsMax else { throw PatternError(kind: .size, part: text) }
   }
@@ -39,14 +39,14 @@ public struct CapturingPattern: Sendable {
   /// Fills the template from the first match in `text`. Returns nil if nothing matches.
   public func expand(_ template: String, in text: String) -> String? {
     let bytes = Bytes(text)
-    var search = Search<Offsets>(program, in: bytes)
-    return search.find(from: 0, wantsAny: false).map { fill(template, from: $0, in: bytes) }
+    var search = RegexSearch<Offsets>(program, in: bytes)
+    return search.find(from: 0, acceptsAnyMatch: false).map { fill(template, from: $0, in: bytes) }
   }
 
   /// Returns `text` with the filled template in the place of each match.
   public func replacingMatches(in text: String, with template: String) -> String {
     let bytes = Bytes(text)
-    var search = Search<Offsets>(program, in: bytes)
+    var search = RegexSearch<Offsets>(program, in: bytes)
     var (result, end) = ("", 0)
     for match in search.findAll(limit: .max) {
       result += bytes[end..<match.range.lowerBound].text + fill(template, from: match, in: bytes)
@@ -55,11 +55,12 @@ public struct CapturingPattern: Sendable {
     return result + bytes.dropFirst(end).text
   }
 
-  private func fill(_ template: String, from match: Search<Offsets>.Match, in text: Bytes) -> String
+  private func fill(_ template: String, from match: RegexSearch<Offsets>.Match, in text: Bytes)
+    -> String
   {
     var (result, rest) = ("", template[...])
     while let character = rest.popFirst() {
-      if character == "$", let name = Self.takeName(from: &rest) {
+      if character == "$", let name = Self.consumeName(from: &rest) {
         if let range = range(named: name, in: match) { result += text[range].text }
       } else {
         if character == "$", rest.first == "$" { rest.removeFirst() }
@@ -70,16 +71,16 @@ public struct CapturingPattern: Sendable {
   }
 
   /// Takes `name` or `{name}`, or nothing.
-  private static func takeName(from rest: inout Substring) -> String? {
+  private static func consumeName(from rest: inout Substring) -> String? {
     let hasBraces = rest.first == "{"
     let name = rest.dropFirst(hasBraces ? 1 : 0).prefix { $0.isLetter || $0.isNumber || $0 == "_" }
-    var behind = rest[name.endIndex...]
-    guard !name.isEmpty, !hasBraces || behind.popFirst() == "}" else { return nil }
-    rest = behind
+    var remainder = rest[name.endIndex...]
+    guard !name.isEmpty, !hasBraces || remainder.popFirst() == "}" else { return nil }
+    rest = remainder
     return String(name)
   }
 
-  private func range(named name: String, in match: Search<Offsets>.Match) -> Range<Int>? {
+  private func range(named name: String, in match: RegexSearch<Offsets>.Match) -> Range<Int>? {
     guard let number = Int(name), String(number) == name else {
       return groupNames.firstIndex(of: name).flatMap(match.notes.range)
     }

@@ -11,8 +11,8 @@ enum CaseFolding {
     let lower = scalar | 0x20
     guard (0x61...0x7A).contains(lower) else { return [scalar] }
     // The Kelvin sign and the long s.
-    let further: [UInt32] = lower == 0x6B ? [0x212A] : lower == 0x73 ? [0x17F] : []
-    return [lower, lower - 0x20] + further
+    let nonASCIIVariants: [UInt32] = lower == 0x6B ? [0x212A] : lower == 0x73 ? [0x17F] : []
+    return [lower, lower - 0x20] + nonASCIIVariants
   }
 
   /// No scalar behind Adlam's has a case.
@@ -26,12 +26,12 @@ enum CaseFolding {
   }()
 
   private static func fold(_ value: UInt32) -> UInt32 {
-    func only(_ text: String) -> Unicode.Scalar? {
+    func singleScalar(_ text: String) -> Unicode.Scalar? {
       text.unicodeScalars.count == 1 ? text.unicodeScalars.first : nil
     }
     // The dotless i is an I only in Turkish.
     guard let scalar = Unicode.Scalar(value), value != 0x131 else { return value }
-    let upper = only(scalar.properties.uppercaseMapping) ?? scalar
-    return (only(upper.properties.lowercaseMapping) ?? upper).value
+    let upper = singleScalar(scalar.properties.uppercaseMapping) ?? scalar
+    return (singleScalar(upper.properties.lowercaseMapping) ?? upper).value
   }
 }

@@ -35,10 +35,10 @@ final class CharacterClass: Sendable {
     } else {
       // Each character of a pattern is a class, so the usual ones must be quick to make.
       for part in parts {
-        let own = part.ranges.reduce(UInt128(0)) {
+        let partBits = part.ranges.reduce(UInt128(0)) {
           $0 | (UInt128.max << $1.lowerBound & ~(UInt128.max << ($1.upperBound + 1)))
         }
-        bits |= part.isNegated ? ~own : own
+        bits |= part.isNegated ? ~partBits : partBits
       }
     }
     ascii = isNegated ? ~bits : bits

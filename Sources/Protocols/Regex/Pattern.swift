@@ -6,12 +6,12 @@ public import Base
 /// are. Texts are UTF-8, and a byte that is none counts as U+FFFD. Of several matches that begin at
 /// one place, the one that Perl would choose counts.
 public struct Pattern: Sendable {
-  private let program: Program
+  private let program: RegexProgram
 
   /// Throws for wrong syntax, and beyond the limits that `PatternError.Kind` names.
   public init(_ text: String) throws(PatternError) {
     var parser = PatternParser(text)
-    program = try Program(try parser.parse(), of: text)
+    program = try RegexProgram(try parser.parse(), of: text)
   }
 
   /// The number of its instructions. A search takes at most so many steps for each character.
@@ -26,17 +26,17 @@ public struct Pattern: Sendable {
   /// Like `matches(in:)`, and subtracts its steps from `budget`. If that becomes negative, the
   /// search gives up and its result has no meaning.
   public func matches(in text: Bytes, budget: inout Int) -> Bool {
-    var search = Search<NoNotes>(program, in: text)
+    var search = RegexSearch<NoCaptures>(program, in: text)
     // Preparing a search clears one word for each instruction.
     search.budget = budget - size / 16
     defer { budget = search.budget }
-    return search.find(from: 0, wantsAny: true) != nil
+    return search.find(from: 0, acceptsAnyMatch: true) != nil
   }
 
   /// Returns the offsets of the first `limit` matches that do not overlap. As in Go, an empty match
   /// right behind another one does not count. Each match is a search of its own.
   public func ranges(in text: Bytes, limit: Int = .max) -> [Range<Int>] {
-    var search = Search<NoNotes>(program, in: text)
+    var search = RegexSearch<NoCaptures>(program, in: text)
     return search.findAll(limit: limit).map { $0.range }
   }
 }

@@ -1,29 +1,31 @@
 /// Reads the parts of a pattern that match one character.
 extension PatternParser {
-  private static let anything = CharacterClass([], isNegated: true)
-  private static let allButNewline = CharacterClass([.init(ranges: [10...10])], isNegated: true)
+  private static let anyCharacter = CharacterClass([], isNegated: true)
+  private static let anyExceptNewline = CharacterClass([.init(ranges: [10...10])], isNegated: true)
   private static let controls: [Unicode.Scalar: UInt32] = [
     "a": 7, "t": 9, "n": 10, "v": 11, "f": 12, "r": 13,
   ]
 
-  mutating func character() throws(PatternError) -> Expression {
-    if take(".") { return .character(flags.dotTakesNewline ? Self.anything : Self.allButNewline) }
+  mutating func character() throws(PatternError) -> RegexExpression {
+    if consume(".") {
+      return .character(flags.dotMatchesNewline ? Self.anyCharacter : Self.anyExceptNewline)
+    }
     if next == "[" { return try brackets() }
     guard let part = try namedClass() else { return literal(try scalar()) }
     return .character(CharacterClass([part], ignoresCase: flags.ignoresCase))
   }
 
-  func literal(_ value: UInt32) -> Expression {
+  func literal(_ value: UInt32) -> RegexExpression {
     .character(CharacterClass([.init(ranges: [value...value])], ignoresCase: flags.ignoresCase))
   }
 
-  private mutating func brackets() throws(PatternError) -> Expression {
+  private mutating func brackets() throws(PatternError) -> RegexExpression {
     let start = position
     position += 1
-    let isNegated = take("^")
+    let isNegated = consume("^")
     var parts: [CharacterClass.Part] = []
     // A bracket in the first place is a character.
-    while parts.isEmpty || !take("]") {
+    while parts.isEmpty || !consume("]") {
       guard next != nil else { throw failure(.missingBracket, from: start) }
       if let part = try posixClass() {
         parts.append(part)
@@ -51,7 +53,7 @@ extension PatternParser {
   /// Reads `[:alpha:]` or `[:^alpha:]`.
   private mutating func posixClass() throws(PatternError) -> CharacterClass.Part? {
     let start = position
-    guard take("[:"),
+    guard consume("[:"),
       let end = (position..<scalars.count).dropLast().first(where: {
         scalars[$0] == ":" && scalars[$0 + 1] == "]"
       })
@@ -59,7 +61,7 @@ extension PatternParser {
       position = start
       return nil
     }
-    let isNegated = take("^")
+    let isNegated = consume("^")
     let ranges = CharacterClass.posix[text(position..<end)]
     position = end + 2
     guard let ranges else { throw failure(.characterRange, from: start) }
@@ -69,7 +71,7 @@ extension PatternParser {
   /// Reads `\d`, `\pL`, `\p{Lu}`, `\p{Greek}` and their like.
   private mutating func namedClass() throws(PatternError) -> CharacterClass.Part? {
     let start = position
-    guard take("\\"), let letter = take(), "dswpDSWP".unicodeScalars.contains(letter) else {
+    guard consume("\\"), let letter = consume(), "dswpDSWP".unicodeScalars.contains(letter) else {
       position = start
       return nil
     }
@@ -77,12 +79,12 @@ extension PatternParser {
     if let ranges = CharacterClass.perl[Unicode.Scalar(UInt8(letter.value | 0x20))] {
       return .init(ranges: ranges, isNegated: isNegated)
     }
-    var name = take().map(String.init) ?? ""
+    var name = consume().map(String.init) ?? ""
     if name == "{" {
-      if take("^") { isNegated.toggle() }
+      if consume("^") { isNegated.toggle() }
       let letters = scalars[position...].prefix { $0 != "}" }
       position += letters.count
-      name = take("}") ? text(letters.indices) : ""
+      name = consume("}") ? text(letters.indices) : ""
     }
     if name == "Any" { return .init(isNegated: !isNegated) }
     if GeneralCategory.exists(name) { return .init(category: name, isNegated: isNegated) }
@@ -93,8 +95,8 @@ extension PatternParser {
   /// Reads a character that stands for itself, or an escape of one.
   private mutating func scalar() throws(PatternError) -> UInt32 {
     let start = position
-    guard take("\\") else { return take()?.value ?? 0 }
-    guard let letter = take() else { throw failure(.trailingBackslash, from: position) }
+    guard consume("\\") else { return consume()?.value ?? 0 }
+    guard let letter = consume() else { throw failure(.trailingBackslash, from: position) }
     var value = Self.controls[letter]
     switch letter {
     case "0"..."7":
@@ -102,9 +104,9 @@ extension PatternParser {
       // One digit alone would be a reference to a group.
       value = digits(radix: 8, count: letter == "0" ? 1...3 : 2...3)
       position = max(position, start + 2)
-    case "x" where take("{"):
+    case "x" where consume("{"):
       let number = digits(radix: 16, count: 1...16)
-      value = take("}") ? number : nil
+      value = consume("}") ? number : nil
     case "x": value = digits(radix: 16, count: 2...2)
     case "8"..."9", "a"..."z", "A"..."Z": break
     default: value = letter.isASCII ? letter.value : nil

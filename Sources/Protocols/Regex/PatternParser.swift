@@ -12,14 +12,14 @@ struct PatternParser {
   /// `(?i)`, `(?m)`, `(?s)` and `(?U)` set these until the end of their group.
   struct Flags {
     var ignoresCase = false
-    var hasLines = false
-    var dotTakesNewline = false
+    var isMultiline = false
+    var dotMatchesNewline = false
     var isLazy = false
   }
 
   /// An expression, with the largest product of the counts that are nested in it.
-  private struct Counted {
-    var expression: Expression
+  private struct CountedExpression {
+    var expression: RegexExpression
     var count = 1
   }
 
@@ -32,23 +32,23 @@ struct PatternParser {
     scalars = Array(text.unicodeScalars)
   }
 
-  mutating func parse() throws(PatternError) -> Expression {
+  mutating func parse() throws(PatternError) -> RegexExpression {
     guard scalars.count <= Self.lengthMax else { throw failure(.size, from: 0, to: 20) }
-    let whole = try choice()
+    let root = try choice()
     guard next == nil else { throw failure(.unexpectedParenthesis, from: 0, to: scalars.count) }
-    return whole.expression
+    return root.expression
   }
 
   // MARK: - Reading
 
   var next: Unicode.Scalar? { position < scalars.count ? scalars[position] : nil }
 
-  mutating func take() -> Unicode.Scalar? {
+  mutating func consume() -> Unicode.Scalar? {
     defer { position = min(position + 1, scalars.count) }
     return next
   }
 
-  mutating func take(_ text: String) -> Bool {
+  mutating func consume(_ text: String) -> Bool {
     guard scalars[position...].starts(with: text.unicodeScalars) else { return false }
     position += text.unicodeScalars.count
     return true
@@ -62,57 +62,60 @@ struct PatternParser {
 
   // MARK: - Structure
 
-  private mutating func choice() throws(PatternError) -> Counted {
+  private mutating func choice() throws(PatternError) -> CountedExpression {
     var options = [try sequence()]
-    while take("|") { options.append(try sequence()) }
-    return options.count == 1 ? options[0] : Self.join(options, Expression.choice)
+    while consume("|") { options.append(try sequence()) }
+    return options.count == 1 ? options[0] : Self.join(options, RegexExpression.choice)
   }
 
-  private static func join(_ parts: [Counted], _ make: ([Expression]) -> Expression) -> Counted {
-    Counted(expression: make(parts.map(\.expression)), count: parts.map(\.count).max() ?? 1)
+  private static func join(
+    _ parts: [CountedExpression], _ make: ([RegexExpression]) -> RegexExpression
+  ) -> CountedExpression {
+    CountedExpression(
+      expression: make(parts.map(\.expression)), count: parts.map(\.count).max() ?? 1)
   }
 
-  private mutating func sequence() throws(PatternError) -> Counted {
-    var parts: [Counted] = []
+  private mutating func sequence() throws(PatternError) -> CountedExpression {
+    var parts: [CountedExpression] = []
     var lastOperator: Int?
     while let scalar = next, scalar != "|", scalar != ")" {
       let start = position
-      guard let (least, most) = try counts() else {
+      guard let (least, most) = try repetitionBounds() else {
         parts += try atoms()
         lastOperator = nil
         continue
       }
-      let isLazy = take("?") != flags.isLazy
+      let isLazy = consume("?") != flags.isLazy
       if let lastOperator { throw failure(.nestedRepetition, from: lastOperator) }
       guard let body = parts.popLast() else { throw failure(.missingArgument, from: start) }
       let count = body.count * max(1, most ?? least)
       guard count <= Self.countMax else { throw failure(.repeatCount, from: start) }
       parts.append(
-        Counted(
-          expression: .repetition(body.expression, least: least, most: most, isLazy: isLazy),
+        CountedExpression(
+          expression: .repetition(body.expression, minCount: least, maxCount: most, isLazy: isLazy),
           count: count))
       try checkDepth(of: parts[parts.count - 1].expression)
       lastOperator = start
     }
-    return Self.join(parts, Expression.sequence)
+    return Self.join(parts, RegexExpression.sequence)
   }
 
   /// Flags between two operators, as in `a*(?i)*`, nest repetitions without any group.
-  private func checkDepth(of expression: Expression) throws(PatternError) {
+  private func checkDepth(of expression: RegexExpression) throws(PatternError) {
     var (inner, levels) = (expression, 0)
     while case .repetition(let body, _, _, _) = inner { (inner, levels) = (body, levels + 1) }
     guard levels <= 4 else { throw failure(.depth, from: 0, to: scalars.count) }
   }
 
   /// Reads a repetition's operator. A brace that begins none is an ordinary character.
-  private mutating func counts() throws(PatternError) -> (least: Int, most: Int?)? {
-    if take("*") { return (0, nil) }
-    if take("+") { return (1, nil) }
-    if take("?") { return (0, 1) }
+  private mutating func repetitionBounds() throws(PatternError) -> (least: Int, most: Int?)? {
+    if consume("*") { return (0, nil) }
+    if consume("+") { return (1, nil) }
+    if consume("?") { return (0, 1) }
     let start = position
-    if take("{"), let least = number() {
-      let most = take(",") ? number() : least
-      if take("}") {
+    if consume("{"), let least = number() {
+      let most = consume(",") ? number() : least
+      if consume("}") {
         guard max(least, most ?? 0) <= Self.countMax, least <= most ?? least else {
           throw failure(.repeatCount, from: start)
         }
@@ -132,32 +135,33 @@ struct PatternParser {
   }
 
   /// Reads what an operator may follow. Flags give nothing, and a quotation gives each character.
-  private mutating func atoms() throws(PatternError) -> [Counted] {
+  private mutating func atoms() throws(PatternError) -> [CountedExpression] {
     if next == "(" { return try group().map { [$0] } ?? [] }
-    if take("\\Q") {
-      var quoted: [Counted] = []
-      while !take("\\E"), let scalar = take() {
-        quoted.append(Counted(expression: literal(scalar.value)))
+    if consume("\\Q") {
+      var quoted: [CountedExpression] = []
+      while !consume("\\E"), let scalar = consume() {
+        quoted.append(CountedExpression(expression: literal(scalar.value)))
       }
       return quoted
     }
     let assertions: [(String, Assertion)] = [
-      ("^", flags.hasLines ? .lineStart : .textStart), ("$", flags.hasLines ? .lineEnd : .textEnd),
+      ("^", flags.isMultiline ? .lineStart : .textStart),
+      ("$", flags.isMultiline ? .lineEnd : .textEnd),
       ("\\A", .textStart), ("\\z", .textEnd), ("\\b", .wordBoundary), ("\\B", .noWordBoundary),
     ]
-    for (text, assertion) in assertions where take(text) {
-      return [Counted(expression: .assertion(assertion))]
+    for (text, assertion) in assertions where consume(text) {
+      return [CountedExpression(expression: .assertion(assertion))]
     }
-    return [Counted(expression: try character())]
+    return [CountedExpression(expression: try character())]
   }
 
-  private mutating func group() throws(PatternError) -> Counted? {
+  private mutating func group() throws(PatternError) -> CountedExpression? {
     let (start, outer) = (position, flags)
     position += 1
     let group = groupNames.count
-    if take("?P<") || take("?<") {
+    if consume("?P<") || consume("?<") {
       groupNames.append(try captureName(from: start))
-    } else if !take("?") {
+    } else if !consume("?") {
       groupNames.append("")
     } else if try !readFlags(from: start) {
       return nil
@@ -166,7 +170,7 @@ struct PatternParser {
     depth += 1
     guard depth <= Self.depthMax else { throw failure(.depth, from: 0, to: scalars.count) }
     var body = try choice()
-    guard take(")") else { throw failure(.missingParenthesis, from: 0, to: scalars.count) }
+    guard consume(")") else { throw failure(.missingParenthesis, from: 0, to: scalars.count) }
     depth -= 1
     flags = outer
     if captures { body.expression = .capture(body.expression, group: group) }
@@ -179,18 +183,18 @@ struct PatternParser {
     let isWord = name.allSatisfy { scalar in
       CharacterClass.word.contains { $0.contains(scalar.value) }
     }
-    guard take(">"), !name.isEmpty, isWord else { throw failure(.namedCapture, from: start) }
+    guard consume(">"), !name.isEmpty, isWord else { throw failure(.namedCapture, from: start) }
     return text(name.indices)
   }
 
   /// Tells whether a group follows the flags, as in `(?i:a)`.
   private mutating func readFlags(from start: Int) throws(PatternError) -> Bool {
     var (isOn, isComplete) = (true, true)
-    while let scalar = take() {
+    while let scalar = consume() {
       switch scalar {
       case "i": flags.ignoresCase = isOn
-      case "m": flags.hasLines = isOn
-      case "s": flags.dotTakesNewline = isOn
+      case "m": flags.isMultiline = isOn
+      case "s": flags.dotMatchesNewline = isOn
       case "U": flags.isLazy = isOn
       case "-" where isOn: isOn = false
       case ":" where isComplete, ")" where isComplete: return scalar == ":"

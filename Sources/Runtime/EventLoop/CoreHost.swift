@@ -13,48 +13,48 @@ internal import Linux
 ///
 /// What runs for each event and step is inlinable: in another module it is then made for the core's
 /// own types, which halves its cost.
-public final class CoreHost<Hosted: Core & ~Copyable> {
+public final class CoreHost<HostedCore: Core & ~Copyable> {
   /// The core between its steps: for questions, such as how far it is, and for what a shell lends
   /// it, such as a file in the place of memory.
-  public var core: Hosted {
-    @inlinable _read { yield hosted }
-    @inlinable _modify { yield &hosted }
+  public var core: HostedCore {
+    @inlinable _read { yield storedCore }
+    @inlinable _modify { yield &storedCore }
   }
   /// Hears how long each step took.
   public var onStep: ((Duration) -> Void)?
 
   @usableFromInline let loop: EventLoop
-  @usableFromInline var hosted: Hosted
-  @usableFromInline var perform: ((Hosted.Effect) -> Void)?
-  @usableFromInline var events: [Hosted.Event] = []
-  @usableFromInline var effects: [Hosted.Effect] = []
-  @usableFromInline var isStepPlanned = false
+  @usableFromInline var storedCore: HostedCore
+  @usableFromInline var perform: ((HostedCore.Effect) -> Void)?
+  @usableFromInline var events: [HostedCore.Event] = []
+  @usableFromInline var effects: [HostedCore.Effect] = []
+  @usableFromInline var isStepScheduled = false
   @usableFromInline var isClosed = false
   private var timer: (timer: LoopTimer, due: Instant)?
 
   /// Events, or effects, of one step whose room is kept for the next one.
-  @inlinable static var keptRoom: Int { 1_024 }
+  @inlinable static var retainedCapacity: Int { 1_024 }
 
-  public init(_ core: consuming Hosted, on loop: EventLoop) {
+  public init(_ core: consuming HostedCore, on loop: EventLoop) {
     loop.preconditionOnLoop()
-    hosted = core
+    storedCore = core
     self.loop = loop
   }
 
   /// Names who carries the effects out; it must be there before the first event.
-  public func carryOut(by perform: @escaping (Hosted.Effect) -> Void) {
+  public func setEffectHandler(_ perform: @escaping (HostedCore.Effect) -> Void) {
     self.perform = perform
   }
 
   /// Hands in what happened. The core is stepped at the end of this turn, once for all of it.
   @inlinable
-  public func take(_ event: Hosted.Event) {
+  public func enqueue(_ event: HostedCore.Event) {
     loop.preconditionOnLoop()
     guard !isClosed else { return }
     events.append(event)
-    guard !isStepPlanned else { return }
-    isStepPlanned = true
-    loop.atTurnEnd { [self] in step() }
+    guard !isStepScheduled else { return }
+    isStepScheduled = true
+    loop.atIterationEnd { [self] in step() }
   }
 
   /// Sees to it that the core gets a tick at `due`; an earlier one that was asked for stands.
@@ -65,11 +65,11 @@ public final class CoreHost<Hosted: Core & ~Copyable> {
       guard due < timer.due else { return }
       loop.cancel(timer.timer)
     }
-    let set = loop.schedule(after: max(.zero, due - Machine.now())) { [weak self] in
+    let newTimer = loop.schedule(after: max(.zero, due - Machine.now())) { [weak self] in
       self?.timer = nil
-      self?.take(.tick)
+      self?.enqueue(.tick)
     }
-    timer = (set, due)
+    timer = (newTimer, due)
   }
 
   /// Steps the core no more; effects of the step under way are still carried out.
@@ -83,23 +83,23 @@ public final class CoreHost<Hosted: Core & ~Copyable> {
 
   @inlinable
   func step() {
-    isStepPlanned = false
+    isStepScheduled = false
     guard !events.isEmpty, let perform else {
       return precondition(events.isEmpty, "nobody carries out what the core decides")
     }
     // Taken out: what an effect causes at once is gathered for the next step.
-    var (taken, carried) = ([Hosted.Event](), [Hosted.Effect]())
-    swap(&taken, &events)
-    swap(&carried, &effects)
-    let begun = moment
-    hosted.step(taken, at: begun, into: &carried)
-    if let onStep { onStep(elapsed(since: begun.instant)) }
-    for effect in carried { perform(effect) }
+    var (batch, stepEffects) = ([HostedCore.Event](), [HostedCore.Effect]())
+    swap(&batch, &events)
+    swap(&stepEffects, &effects)
+    let startedAt = moment
+    storedCore.step(batch, at: startedAt, into: &stepEffects)
+    if let onStep { onStep(elapsed(since: startedAt.instant)) }
+    for effect in stepEffects { perform(effect) }
     // Their room is used again, unless one step in many has made them large.
-    taken.removeAll(keepingCapacity: taken.count <= Self.keptRoom)
-    carried.removeAll(keepingCapacity: carried.count <= Self.keptRoom)
-    if events.isEmpty { swap(&taken, &events) }
-    if effects.isEmpty { swap(&carried, &effects) }
+    batch.removeAll(keepingCapacity: batch.count <= Self.retainedCapacity)
+    stepEffects.removeAll(keepingCapacity: stepEffects.count <= Self.retainedCapacity)
+    if events.isEmpty { swap(&batch, &events) }
+    if effects.isEmpty { swap(&stepEffects, &effects) }
   }
 
   @usableFromInline var moment: Moment {

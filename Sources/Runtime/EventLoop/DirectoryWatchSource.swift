@@ -18,12 +18,12 @@ public final class DirectoryWatchSource: EventSource {
   /// Names one folder.
   public enum Token: Hashable, Sendable {
     case watched(DirectoryWatch.Token)
-    case polled(folder: String)
+    case polled(directory: String)
   }
 
   public struct Change: Hashable, Sendable {
     /// Nil where nobody knows: anything may have changed.
-    public let folder: Token?
+    public let directory: Token?
     public let name: String
   }
 
@@ -53,21 +53,21 @@ public final class DirectoryWatchSource: EventSource {
   private func poll() {
     guard polling == nil else { return }
     polling = loop.scheduleRepeating(every: Self.pollingInterval) { [self] in
-      handler([Change(folder: nil, name: "")])
+      handler([Change(directory: nil, name: "")])
     }
   }
 
   /// The same folder again gives the same token. `writes`: every write is told, and names that are
   /// made.
-  public func add(_ folder: String, writes: Bool = false) throws(Errno) -> Token {
+  public func add(_ directory: String, writes: Bool = false) throws(Errno) -> Token {
     do throws(Errno) {
-      if let token = try watch?.add(folder, writes: writes) { return .watched(token) }
+      if let token = try watch?.add(directory, writes: writes) { return .watched(token) }
     } catch {
       // What inotify_add_watch(2) says where the user has no watch left.
       guard error == .noSpace else { throw error }
       poll()
     }
-    return .polled(folder: folder)
+    return .polled(directory: directory)
   }
 
   public func remove(_ token: Token) throws(Errno) {
@@ -82,8 +82,8 @@ public final class DirectoryWatchSource: EventSource {
 
   public func ready(_ readiness: Epoll.Readiness) {
     do throws(Errno) {
-      let changes = try watch?.take() ?? []
-      handler(changes.map { Change(folder: $0.folder.map(Token.watched), name: $0.name) })
+      let changes = try watch?.readChanges() ?? []
+      handler(changes.map { Change(directory: $0.directory.map(Token.watched), name: $0.name) })
     } catch {
       preconditionFailure("inotify: \(error)")
     }

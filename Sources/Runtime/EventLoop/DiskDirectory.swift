@@ -5,8 +5,8 @@ internal import Linux
 struct DiskDirectory: ~Copyable {
   private let root: FileDescriptor
   /// Few: a log's segments, a checkpoint in the making.
-  private var open: [FilePath: OpenFile] = [:]
-  private var uses: UInt64 = 0
+  private var openFiles: [FilePath: OpenFile] = [:]
+  private var useCount: UInt64 = 0
 
   private enum Bounds {
     static let openFiles = 64
@@ -22,46 +22,47 @@ struct DiskDirectory: ~Copyable {
   }
 
   init(root path: String) throws(Errno) {
-    root = try Files.open(path, [.read, .folder])
+    root = try Files.open(path, [.read, .directory])
   }
 
   mutating func perform(_ operation: DiskOperation) throws(DiskError) {
     switch operation {
-    case .makeFolder(let path): try makeFolder(path)
+    case .makeDirectory(let path): try createDirectory(path)
     case .create(let path, let size): try create(path, size: size)
     case .write(let path, let offset, let bytes):
-      let file = try opened(path)
-      try mapping(path) { () throws(Errno) in try file.descriptor.write(bytes, at: offset) }
+      let file = try openFile(path)
+      try translatingErrors(path) { () throws(Errno) in try file.descriptor.write(bytes, at: offset)
+      }
     case .sync(let path):
-      let file = try opened(path)
-      try mapping(path) { () throws(Errno) in try file.descriptor.syncData() }
-    case .syncFolder(let path): try syncFolder(path)
+      let file = try openFile(path)
+      try translatingErrors(path) { () throws(Errno) in try file.descriptor.syncData() }
+    case .syncDirectory(let path): try syncDirectory(path)
     case .rename(let source, let target):
       // What is open under the target's name is another file from now on.
-      open[target] = nil
-      let file = open.removeValue(forKey: source)
-      try mapping(source) { () throws(Errno) in
+      openFiles[target] = nil
+      let file = openFiles.removeValue(forKey: source)
+      try translatingErrors(source) { () throws(Errno) in
         try Files.rename(source.text, to: target.text, in: root)
       }
-      open[target] = file
+      openFiles[target] = file
     case .remove(let path):
-      open[path] = nil
-      try mapping(path) { () throws(Errno) in try Files.remove(path.text, in: root) }
+      openFiles[path] = nil
+      try translatingErrors(path) { () throws(Errno) in try Files.remove(path.text, in: root) }
     }
   }
 
-  func list(_ folder: FilePath?) throws(DiskError) -> [String] {
+  func list(_ directory: FilePath?) throws(DiskError) -> [String] {
     do {
-      return try Files.list(folder?.text ?? ".", in: root)
+      return try Files.list(directory?.text ?? ".", in: root)
     } catch .notFound {
       return []
     } catch {
-      throw DiskDirectory.translate(error, folder ?? ".")
+      throw DiskDirectory.translate(error, directory ?? ".")
     }
   }
 
   mutating func size(_ path: FilePath) throws(DiskError) -> UInt64 {
-    let file = try opened(path)
+    let file = try openFile(path)
     do {
       return try file.descriptor.status().size
     } catch {
@@ -70,7 +71,7 @@ struct DiskDirectory: ~Copyable {
   }
 
   mutating func read(_ path: FilePath, offset: UInt64, count: Int) throws(DiskError) -> Bytes {
-    let file = try opened(path)
+    let file = try openFile(path)
     do {
       return try file.descriptor.read(count, at: offset)
     } catch {
@@ -78,12 +79,12 @@ struct DiskDirectory: ~Copyable {
     }
   }
 
-  private func makeFolder(_ path: FilePath) throws(DiskError) {
+  private func createDirectory(_ path: FilePath) throws(DiskError) {
     var partial = ""
     for part in path.text.split(byte: "/") {
       partial += partial.isEmpty ? String(part) : "/" + part
       do {
-        try Files.makeFolder(partial, in: root)
+        try Files.makeDirectory(partial, in: root)
       } catch .exists {
         continue
       } catch {
@@ -93,7 +94,7 @@ struct DiskDirectory: ~Copyable {
   }
 
   private mutating func create(_ path: FilePath, size: Int) throws(DiskError) {
-    open[path] = nil
+    openFiles[path] = nil
     do {
       let descriptor = try Files.open(path.text, in: root, [.read, .write, .create, .truncate])
       // Zeros and not only fallocate: unwritten extents cost a journal entry at each later sync.
@@ -105,46 +106,46 @@ struct DiskDirectory: ~Copyable {
         offset += part.count
       }
       if size > 0 { try descriptor.syncData() }
-      keep(OpenFile(descriptor), as: path)
+      cache(OpenFile(descriptor), as: path)
     } catch {
       throw DiskDirectory.translate(error, path)
     }
   }
 
-  private func syncFolder(_ path: FilePath?) throws(DiskError) {
-    try mapping(path ?? ".") { () throws(Errno) in
+  private func syncDirectory(_ path: FilePath?) throws(DiskError) {
+    try translatingErrors(path ?? ".") { () throws(Errno) in
       guard let path else { return try root.sync() }
-      try Files.open(path.text, in: root, [.read, .folder]).sync()
+      try Files.open(path.text, in: root, [.read, .directory]).sync()
     }
   }
 
-  private mutating func opened(_ path: FilePath) throws(DiskError) -> OpenFile {
-    uses += 1
-    if let file = open[path] {
-      file.lastUse = uses
+  private mutating func openFile(_ path: FilePath) throws(DiskError) -> OpenFile {
+    useCount += 1
+    if let file = openFiles[path] {
+      file.lastUse = useCount
       return file
     }
     do {
       let file = OpenFile(try Files.open(path.text, in: root, [.read, .write]))
-      keep(file, as: path)
+      cache(file, as: path)
       return file
     } catch {
       throw DiskDirectory.translate(error, path)
     }
   }
 
-  private mutating func keep(_ file: OpenFile, as path: FilePath) {
-    if open.count >= Bounds.openFiles,
-      let oldest = open.min(by: { $0.value.lastUse < $1.value.lastUse })
+  private mutating func cache(_ file: OpenFile, as path: FilePath) {
+    if openFiles.count >= Bounds.openFiles,
+      let oldest = openFiles.min(by: { $0.value.lastUse < $1.value.lastUse })
     {
-      open[oldest.key] = nil
+      openFiles[oldest.key] = nil
     }
-    uses += 1
-    file.lastUse = uses
-    open[path] = file
+    useCount += 1
+    file.lastUse = useCount
+    openFiles[path] = file
   }
 
-  private func mapping(
+  private func translatingErrors(
     _ path: FilePath, _ body: () throws(Errno) -> Void
   ) throws(DiskError) {
     do {

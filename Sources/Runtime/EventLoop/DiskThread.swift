@@ -5,10 +5,10 @@ internal import Synchronization
 /// The disk seam on a real file system: a thread that runs submissions one after the other and
 /// answers on the loop.
 public final class DiskThread: Disk, @unchecked Sendable {
-  // Safety: `queue` and `folder` are under their locks, `available` is safe on every thread, and
+  // Safety: `queue` and `directory` are under their locks, `available` is safe on every thread, and
   // `completion` is reached on the loop only.
   private let loop: EventLoop
-  private let folder: Mutex<DiskDirectory>
+  private let directory: Mutex<DiskDirectory>
   private let queue = Mutex(Queue())
   private let available: EventDescriptor
   private let writeNanoseconds = Atomic<Int64>(0)
@@ -32,7 +32,7 @@ public final class DiskThread: Disk, @unchecked Sendable {
   ) throws(Errno) {
     self.loop = loop
     self.completion = LoopBound(completion, on: loop)
-    folder = Mutex(try DiskDirectory(root: root))
+    directory = Mutex(try DiskDirectory(root: root))
     available = try EventDescriptor(blocking: true)
     try Thread.start(name: "disk") { [self] in serve() }
   }
@@ -55,11 +55,11 @@ public final class DiskThread: Disk, @unchecked Sendable {
 
   private func serve() {
     while true {
-      available.take()
+      available.consume()
       let (submissions, isClosed) = queue.withLock { queue in
-        var taken: [Submission] = []
-        swap(&taken, &queue.waiting)
-        return (taken, queue.isClosed)
+        var batch: [Submission] = []
+        swap(&batch, &queue.waiting)
+        return (batch, queue.isClosed)
       }
       for submission in submissions {
         let error = outcome(of: submission.operations)
@@ -80,14 +80,14 @@ public final class DiskThread: Disk, @unchecked Sendable {
   }
 
   public func perform(_ operations: [DiskOperation]) throws(DiskError) {
-    try locked { (folder: inout DiskDirectory) throws(DiskError) in
+    try locked { (directory: inout DiskDirectory) throws(DiskError) in
       for operation in operations {
         guard case .write = operation else {
-          try folder.perform(operation)
+          try directory.perform(operation)
           continue
         }
         let start = Machine.now()
-        try folder.perform(operation)
+        try directory.perform(operation)
         writeNanoseconds.wrappingAdd((Machine.now() - start).nanoseconds, ordering: .relaxed)
       }
     }
@@ -99,25 +99,25 @@ public final class DiskThread: Disk, @unchecked Sendable {
   }
 
   public func list(_ path: FilePath?) throws(DiskError) -> [String] {
-    try locked { (folder: inout DiskDirectory) throws(DiskError) in try folder.list(path) }
+    try locked { (directory: inout DiskDirectory) throws(DiskError) in try directory.list(path) }
   }
 
   public func size(_ file: FilePath) throws(DiskError) -> UInt64 {
-    try locked { (folder: inout DiskDirectory) throws(DiskError) in try folder.size(file) }
+    try locked { (directory: inout DiskDirectory) throws(DiskError) in try directory.size(file) }
   }
 
   public func read(_ file: FilePath, offset: UInt64, count: Int) throws(DiskError) -> Bytes {
-    try locked { (folder: inout DiskDirectory) throws(DiskError) in
-      try folder.read(file, offset: offset, count: count)
+    try locked { (directory: inout DiskDirectory) throws(DiskError) in
+      try directory.read(file, offset: offset, count: count)
     }
   }
 
   private func locked<Value: Sendable>(
     _ body: (inout DiskDirectory) throws(DiskError) -> Value
   ) throws(DiskError) -> Value {
-    let result: Result<Value, DiskError> = folder.withLock { folder in
+    let result: Result<Value, DiskError> = directory.withLock { directory in
       do throws(DiskError) {
-        return .success(try body(&folder))
+        return .success(try body(&directory))
       } catch {
         return .failure(error)
       }

@@ -26,7 +26,7 @@ extension EventLoop: SerialExecutor, TaskExecutor {
   public func runBlocking<Value>(
     _ body: sending @escaping () async throws -> Value
   ) throws -> Value {
-    let outcome = Outcome<Value>()
+    let outcome = ResultBox<Value>()
     // Safety: `body` was sent here and runs in one task only.
     nonisolated(unsafe) let sent = body
     let task = Task(executorPreference: self) {
@@ -44,7 +44,7 @@ extension EventLoop: SerialExecutor, TaskExecutor {
 }
 
 /// Safety: written and read on the loop's thread only.
-private final class Outcome<Value>: @unchecked Sendable {
+private final class ResultBox<Value>: @unchecked Sendable {
   nonisolated(unsafe) var result: Result<Value, any Error>?
 }
 
@@ -54,7 +54,7 @@ public final class LoopBound<Value>: @unchecked Sendable {
   // anywhere, so a value must not care where it ends.
   private let loop: EventLoop
   private var stored: Value?
-  private var make: (() -> Value)?
+  private var factory: (() -> Value)?
 
   public init(_ value: Value, on loop: EventLoop) {
     loop.preconditionOnLoop()
@@ -63,31 +63,31 @@ public final class LoopBound<Value>: @unchecked Sendable {
   }
 
   /// From any thread: the value is made on the loop when it is first reached for.
-  public init(on loop: EventLoop, _ make: sending @escaping () -> Value) {
+  public init(on loop: EventLoop, _ factory: sending @escaping () -> Value) {
     self.loop = loop
-    self.make = make
+    self.factory = factory
   }
 
   public var value: Value {
     get {
       loop.preconditionOnLoop()
       if let stored { return stored }
-      guard let make else { preconditionFailure("a value is given or made") }
-      let made = make()
-      stored = made
-      self.make = nil
-      return made
+      guard let factory else { preconditionFailure("a value is given or made") }
+      let created = factory()
+      stored = created
+      self.factory = nil
+      return created
     }
     _modify {
       loop.preconditionOnLoop()
       if stored == nil {
-        stored = make?()
-        make = nil
+        stored = factory?()
+        factory = nil
       }
       // Taken out, so that a collection in it is changed in place.
-      guard var taken = stored.take() else { preconditionFailure("reached for while it changes") }
-      defer { stored = taken }
-      yield &taken
+      guard var current = stored.take() else { preconditionFailure("reached for while it changes") }
+      defer { stored = current }
+      yield &current
     }
   }
 }

@@ -40,9 +40,9 @@ struct TimerQueue {
     let slot = Slot(number: nextNumber, deadline: deadline, body: LoopWork(run: body))
     nextNumber += 1
     let timer: LoopTimer
-    if let place = freeSlots.popLast() {
-      slots[place] = slot
-      timer = LoopTimer(number: slot.number, slot: place)
+    if let freeSlot = freeSlots.popLast() {
+      slots[freeSlot] = slot
+      timer = LoopTimer(number: slot.number, slot: freeSlot)
     } else {
       slots.append(slot)
       timer = LoopTimer(number: slot.number, slot: slots.count - 1)
@@ -52,16 +52,16 @@ struct TimerQueue {
   }
 
   mutating func remove(_ timer: LoopTimer) -> Bool {
-    guard isSet(timer) else { return false }
-    _ = take(timer)
+    guard isScheduled(timer) else { return false }
+    _ = releaseSlot(timer)
     // Cancelled entries stay in the heap; a heap that is mostly dead is built anew.
     if heap.count > 64 && heap.count > 4 * count { rebuild() }
     return true
   }
 
-  private func isSet(_ timer: LoopTimer) -> Bool { slots[timer.slot].number == timer.number }
+  private func isScheduled(_ timer: LoopTimer) -> Bool { slots[timer.slot].number == timer.number }
 
-  private mutating func take(_ timer: LoopTimer) -> LoopWork? {
+  private mutating func releaseSlot(_ timer: LoopTimer) -> LoopWork? {
     let body = slots[timer.slot].body
     slots[timer.slot].number = 0
     slots[timer.slot].body = nil
@@ -73,7 +73,7 @@ struct TimerQueue {
   var nextDeadline: Instant? {
     mutating get {
       while let first = heap.first {
-        if isSet(first.timer) { return first.deadline }
+        if isScheduled(first.timer) { return first.deadline }
         _ = heap.popFirst()
       }
       return nil
@@ -84,13 +84,13 @@ struct TimerQueue {
     guard let deadline = nextDeadline, deadline <= now, let entry = heap.popFirst() else {
       return nil
     }
-    return take(entry.timer)
+    return releaseSlot(entry.timer)
   }
 
   private mutating func rebuild() {
     var fresh = Heap<Entry>()
-    for (place, slot) in slots.enumerated() where slot.number != 0 {
-      let timer = LoopTimer(number: slot.number, slot: place)
+    for (freeSlot, slot) in slots.enumerated() where slot.number != 0 {
+      let timer = LoopTimer(number: slot.number, slot: freeSlot)
       fresh.insert(Entry(deadline: slot.deadline, timer: timer))
     }
     heap = fresh

@@ -34,14 +34,14 @@ struct LoopWork {
   var timers = TimerQueue()
   private var localWork: [Work] = []
   private var runningWork: [Work] = []
-  private var turnEndHooks: [LoopWork] = []
-  private var turnEndWork: [LoopWork] = []
+  private var iterationEndHooks: [LoopWork] = []
+  private var iterationEndWork: [LoopWork] = []
   private var isStopping = false
 
   /// Monotonic time at the beginning of this turn: cheap, up to one turn old.
   public private(set) var now: Instant
   /// Turns since the loop was made.
-  public private(set) var turnCount: UInt64 = 0
+  public private(set) var iterationCount: UInt64 = 0
 
   /// Connections read into this and copy out what came.
   let readBuffer: UnsafeMutableRawBufferPointer
@@ -65,7 +65,7 @@ struct LoopWork {
   private enum Bounds {
     static let readBytes = 64 << 10
     /// Rounds of work that work itself has submitted, before descriptors get their turn again.
-    static let roundsPerTurn = 16
+    static let roundsPerIteration = 16
   }
 
   public init() throws(Errno) {
@@ -132,7 +132,7 @@ struct LoopWork {
   public func run(until isDone: () -> Bool) {
     owner.store(Machine.threadToken, ordering: .relaxed)
     isStopping = false
-    while !isStopping && !isDone() { turn() }
+    while !isStopping && !isDone() { runIteration() }
   }
 
   /// Serves turns until `isDone`; false where `limit` passed before.
@@ -149,8 +149,8 @@ struct LoopWork {
     submit { [self] in isStopping = true }
   }
 
-  private func turn() {
-    turnCount &+= 1
+  private func runIteration() {
+    iterationCount &+= 1
     ready.removeAll(keepingCapacity: true)
     do {
       try epoll.wait(milliseconds: waitMilliseconds(), into: &ready)
@@ -162,21 +162,21 @@ struct LoopWork {
     runTimers()
     runSubmitted()
     // Hooks may add work for the turn's end, such as the flush of a connection.
-    for hook in turnEndHooks { hook.run() }
-    runTurnEndWork()
+    for hook in iterationEndHooks { hook.run() }
+    runIterationEndWork()
   }
 
   /// What such work adds stands behind it and runs too.
-  private func runTurnEndWork() {
+  private func runIterationEndWork() {
     var done = 0
-    var count = turnEndWork.count
+    var count = iterationEndWork.count
     while done < count {
-      let item = turnEndWork[done]
+      let item = iterationEndWork[done]
       item.run()
       done += 1
-      if done == count { count = turnEndWork.count }
+      if done == count { count = iterationEndWork.count }
     }
-    turnEndWork.removeAll(keepingCapacity: true)
+    iterationEndWork.removeAll(keepingCapacity: true)
   }
 
   private func dispatch(_ data: UInt64, _ readiness: Epoll.Readiness) {
@@ -191,7 +191,7 @@ struct LoopWork {
 
   private func waitMilliseconds() -> Int32 {
     // Turn-end work may come from outside a turn: from set-up before `run`.
-    if !localWork.isEmpty || !turnEndWork.isEmpty || isStopping { return 0 }
+    if !localWork.isEmpty || !iterationEndWork.isEmpty || isStopping { return 0 }
     guard let deadline = timers.nextDeadline else { return -1 }
     let remaining = (deadline - Machine.now()).nanoseconds
     // Rounded up: a turn before the deadline would only wait again.
@@ -203,8 +203,8 @@ struct LoopWork {
   }
 
   private func runSubmitted() {
-    for _ in 0..<Bounds.roundsPerTurn {
-      takeMailbox()
+    for _ in 0..<Bounds.roundsPerIteration {
+      drainMailbox()
       if localWork.isEmpty { return }
       swap(&localWork, &runningWork)
       for work in runningWork {
@@ -219,14 +219,14 @@ struct LoopWork {
     }
   }
 
-  private func takeMailbox() {
+  private func drainMailbox() {
     // Safety: what the mailbox held now belongs to this thread alone.
-    nonisolated(unsafe) var taken: [Work] = []
+    nonisolated(unsafe) var drained: [Work] = []
     mailbox.withLock { box in
-      unsafe swap(&taken, &box.work)
+      unsafe swap(&drained, &box.work)
       box.isWoken = false
     }
-    unsafe localWork.append(contentsOf: taken)
+    unsafe localWork.append(contentsOf: drained)
   }
 
   // MARK: - Descriptors
@@ -272,16 +272,16 @@ struct LoopWork {
 
   // MARK: - The end of a turn
 
-  /// Runs at the end of every turn, in the order in which hooks were added, before `atTurnEnd`
+  /// Runs at the end of every turn, in the order in which hooks were added, before `atIterationEnd`
   /// work.
-  public func onTurnEnd(_ hook: @escaping () -> Void) {
+  public func onEveryIterationEnd(_ hook: @escaping () -> Void) {
     preconditionOnLoop()
-    turnEndHooks.append(LoopWork(run: hook))
+    iterationEndHooks.append(LoopWork(run: hook))
   }
 
   /// Runs once, at the end of this turn; work added by such work runs in the same turn.
-  public func atTurnEnd(_ work: @escaping () -> Void) {
+  public func atIterationEnd(_ work: @escaping () -> Void) {
     preconditionOnLoop()
-    turnEndWork.append(LoopWork(run: work))
+    iterationEndWork.append(LoopWork(run: work))
   }
 }

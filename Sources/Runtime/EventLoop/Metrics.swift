@@ -219,7 +219,7 @@ public final class MetricsRegistry: Sendable {
   private static func number(_ value: Double) -> String {
     if value.isNaN { return "NaN" }
     if value.isInfinite { return value < 0 ? "-Inf" : "+Inf" }
-    if let whole = Int64(exactly: value), abs(value) < 1e15 { return String(whole) }
+    if let integer = Int64(exactly: value), abs(value) < 1e15 { return String(integer) }
     return value.description
   }
 

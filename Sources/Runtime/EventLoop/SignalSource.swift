@@ -23,7 +23,7 @@ public final class SignalSource: EventSource {
 
   public func ready(_ readiness: Epoll.Readiness) {
     do {
-      while let signal = try descriptor.take() { handler(signal) }
+      while let signal = try descriptor.next() { handler(signal) }
     } catch {
       preconditionFailure("signalfd: \(error)")
     }

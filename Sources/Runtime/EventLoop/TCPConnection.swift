@@ -38,25 +38,25 @@ public final class TCPConnection: EventSource {
   private var isFlushScheduled = false
   private var isReadingPaused = false
   private var hasPeerClosed = false
-  private var outputEnd = OutputEnd.notWanted
+  private var shutdownState = ShutdownState.notRequested
   private var timer: LoopTimer?
   /// Bytes that the kernel has taken, since the connection began.
-  private var takenCount: UInt64 = 0
+  private var sentCount: UInt64 = 0
   /// Of a connection that is being closed.
-  private var reader: ReaderWatch?
-  private var isDeliveredSince: Instant?
+  private var closeMonitor: PeerProgressMonitor?
+  private var deliveredAt: Instant?
   private var delegate: (any TCPConnectionDelegate)?
 
   public let peerAddress: SocketAddress
   /// Unsent output is above the high mark and has not fallen to the low mark yet.
   public private(set) var isCongested = false
-  public let marks: Marks
+  public let watermarks: Watermarks
   /// When the peer ends or breaks the connection, input that the kernel still holds is delivered
   /// before `closed`, even while reading is paused: a peer's last words are not lost.
-  public var deliversRest = false
+  public var drainsInputOnClose = false
 
   /// Bounds of unsent output, in bytes.
-  public struct Marks: Hashable, Sendable {
+  public struct Watermarks: Hashable, Sendable {
     public var low: Int
     public var high: Int
 
@@ -66,7 +66,7 @@ public final class TCPConnection: EventSource {
       self.high = high
     }
 
-    public static let standard = Marks(low: 256 << 10, high: 1 << 20)
+    public static let standard = Watermarks(low: 256 << 10, high: 1 << 20)
   }
 
   private enum State {
@@ -80,30 +80,30 @@ public final class TCPConnection: EventSource {
     case closed
   }
 
-  private enum OutputEnd {
-    case notWanted, wanted, sent
+  private enum ShutdownState {
+    case notRequested, requested, sent
   }
 
   private enum Bounds {
     /// Reads in one turn: a fast sender leaves the others their share.
-    static let readsPerTurn = 4
+    static let readsPerIteration = 4
     /// How long a peer that has everything, and says nothing, may take to end its side.
     static let linger = Duration.seconds(1)
     /// How long one that still sends is listened to, though nobody wants it.
     static let lingerMax = Duration.seconds(60)
     /// How often a connection that is being closed is looked after.
-    static let closingLook = Duration.seconds(1)
+    static let closeCheckInterval = Duration.seconds(1)
   }
 
   /// Takes over an accepted socket.
   public init(
     _ socket: consuming Socket, peer: SocketAddress, loop: EventLoop,
-    delegate: any TCPConnectionDelegate, marks: Marks = .standard
+    delegate: any TCPConnectionDelegate, watermarks: Watermarks = .standard
   ) throws(Errno) {
     self.loop = loop
     self.socket = socket
     self.delegate = delegate
-    self.marks = marks
+    self.watermarks = watermarks
     peerAddress = peer
     state = .open
     interest = .readable
@@ -113,21 +113,21 @@ public final class TCPConnection: EventSource {
   /// Begins to connect; `connected` or `closed` tells the outcome.
   public convenience init(
     to address: SocketAddress, timeout: Duration, loop: EventLoop,
-    delegate: any TCPConnectionDelegate, marks: Marks = .standard
+    delegate: any TCPConnectionDelegate, watermarks: Watermarks = .standard
   ) throws(Errno) {
     try self.init(
       connecting: Socket.connect(to: address), to: address, timeout: timeout, loop: loop,
-      delegate: delegate, marks: marks)
+      delegate: delegate, watermarks: watermarks)
   }
 
   /// Takes a socket whose connection is in progress.
   public init(
     connecting socket: consuming Socket, to address: SocketAddress, timeout: Duration,
-    loop: EventLoop, delegate: any TCPConnectionDelegate, marks: Marks = .standard
+    loop: EventLoop, delegate: any TCPConnectionDelegate, watermarks: Watermarks = .standard
   ) throws(Errno) {
     self.loop = loop
     self.delegate = delegate
-    self.marks = marks
+    self.watermarks = watermarks
     peerAddress = address
     self.socket = socket
     state = .connecting
@@ -147,8 +147,8 @@ public final class TCPConnection: EventSource {
   public var unsentCount: Int { output.count }
 
   /// How far the peer's host has taken the output; asks the kernel.
-  public func progress() throws(Errno) -> ReaderWatch.Progress {
-    ReaderWatch.Progress(takenByKernel: takenCount, try socket.outputQueue())
+  public func progress() throws(Errno) -> PeerProgressMonitor.Progress {
+    PeerProgressMonitor.Progress(acceptedByKernel: sentCount, try socket.outputQueue())
   }
 
   public func localAddress() throws(Errno) -> SocketAddress { try socket.localAddress() }
@@ -188,38 +188,38 @@ public final class TCPConnection: EventSource {
       return write(bytes)
     }
     do {
-      let taken = try unsafe bytes.withUnsafeBytes(sendSome).get() ?? 0
-      takenCount += UInt64(taken)
-      guard taken < bytes.count else { return }
-      output.append(bytes.dropFirst(taken))
+      let sent = try unsafe bytes.withUnsafeBytes(sendSome).get() ?? 0
+      sentCount += UInt64(sent)
+      guard sent < bytes.count else { return }
+      output.append(bytes.dropFirst(sent))
       setInterest(.writable, true)
-      if unsentCount > marks.high { setCongested(true) }
+      if unsentCount > watermarks.high { setCongested(true) }
     } catch {
       end(.failed(error))
     }
   }
 
   /// Sends the stream's end behind what is unsent, and goes on reading.
-  public func endOutput() {
+  public func shutdownOutput() {
     loop.preconditionOnLoop()
     guard acceptsOutput else { return }
-    outputEnd = .wanted
-    loop.atTurnEnd { [self] in flush() }
+    shutdownState = .requested
+    loop.atIterationEnd { [self] in flush() }
   }
 
   private var acceptsOutput: Bool {
     switch state {
-    case .connecting, .open: outputEnd == .notWanted
+    case .connecting, .open: shutdownState == .notRequested
     case .flushing, .lingering, .closed: false
     }
   }
 
   private func outputGrew() {
-    if !isCongested && unsentCount > marks.high { setCongested(true) }
+    if !isCongested && unsentCount > watermarks.high { setCongested(true) }
     // While the kernel's buffer is full, writability continues the output.
     guard case .open = state, !interest.contains(.writable), !isFlushScheduled else { return }
     isFlushScheduled = true
-    loop.atTurnEnd { [self] in
+    loop.atIterationEnd { [self] in
       isFlushScheduled = false
       flush()
     }
@@ -232,17 +232,17 @@ public final class TCPConnection: EventSource {
     }
     while !output.isEmpty {
       do {
-        guard let taken = try unsafe output.withFirst(sendSome).get() else { break }
-        output.taken(taken)
-        takenCount += UInt64(taken)
+        guard let sent = try unsafe output.withFirstChunk(sendSome).get() else { break }
+        output.consume(sent)
+        sentCount += UInt64(sent)
       } catch {
         return end(.failed(error))
       }
     }
     setInterest(.writable, unsentCount > 0)
-    if isCongested && unsentCount <= marks.low { setCongested(false) }
-    if case .flushing = state, unsentCount == 0 { beginLinger() }
-    if outputEnd == .wanted, isOpen, unsentCount == 0 { sendEnd() }
+    if isCongested && unsentCount <= watermarks.low { setCongested(false) }
+    if case .flushing = state, unsentCount == 0 { startLinger() }
+    if shutdownState == .requested, isOpen, unsentCount == 0 { sendEnd() }
   }
 
   /// How many of these bytes the kernel has taken; nil while it takes none.
@@ -308,7 +308,7 @@ public final class TCPConnection: EventSource {
       read()
     } else if readiness.contains(.hungUp) {
       // Both directions are gone, and nobody wants to read: epoll would report it for ever.
-      return end(outputEnd == .sent ? .peer : .failed(.connectionReset))
+      return end(shutdownState == .sent ? .peer : .failed(.connectionReset))
     }
     if readiness.contains(.writable) { flush() }
   }
@@ -329,7 +329,7 @@ public final class TCPConnection: EventSource {
   }
 
   private func read() {
-    for _ in 0..<Bounds.readsPerTurn {
+    for _ in 0..<Bounds.readsPerIteration {
       guard interest.contains(.readable), !isClosed else { return }
       let count: Int?
       do {
@@ -339,19 +339,19 @@ public final class TCPConnection: EventSource {
         return end(.failed(error))
       }
       guard let count else { return }
-      if count == 0 { return readEnd() }
+      if count == 0 { return handleEndOfInput() }
       if case .open = state {
         let bytes = unsafe Bytes(Array(loop.readBuffer[..<count]))
         delegate?.received(bytes, on: self)
       } else {
         // Who sends reads, too, as far as one can tell.
-        noteClosingSign()
+        recordPeerActivity()
       }
       if unsafe count < loop.readBuffer.count { return }
     }
   }
 
-  private func readEnd() {
+  private func handleEndOfInput() {
     hasPeerClosed = true
     setInterest(.readable, false)
     switch state {
@@ -371,40 +371,40 @@ public final class TCPConnection: EventSource {
     case .connecting: end(.local)
     case .open:
       state = .flushing
-      reader = ReaderWatch(at: loop.now)
-      scheduleClosingLook()
+      closeMonitor = PeerProgressMonitor(at: loop.now)
+      scheduleCloseCheck()
       updateReadInterest()
-      loop.atTurnEnd { [self] in flush() }
+      loop.atIterationEnd { [self] in flush() }
     case .flushing, .lingering, .closed: break
     }
   }
 
   /// Once a second from `close` to the end.
-  private func scheduleClosingLook() {
-    timer = loop.schedule(after: Bounds.closingLook) { [self] in
+  private func scheduleCloseCheck() {
+    timer = loop.schedule(after: Bounds.closeCheckInterval) { [self] in
       timer = nil
-      if mayStillClose() { scheduleClosingLook() } else { end(.local) }
+      if shouldKeepLingering() { scheduleCloseCheck() } else { end(.local) }
     }
   }
 
-  private func mayStillClose() -> Bool {
+  private func shouldKeepLingering() -> Bool {
     guard let progress = try? self.progress() else { return false }
     let now = loop.now
-    let isDelivered = progress.inFlightCount == 0 && progress.waitingCount == 0
+    let isDelivered = progress.inFlightCount == 0 && progress.unsentCount == 0
     guard case .lingering = state, isDelivered else {
-      return reader?.mayRead(progress, at: now) == true
+      return closeMonitor?.isPeerReading(progress, at: now) == true
     }
-    if let since = isDeliveredSince {
-      let isSilent = reader?.isSilent(for: Bounds.linger, at: now) == true
+    if let since = deliveredAt {
+      let isSilent = closeMonitor?.isSilent(for: Bounds.linger, at: now) == true
       return !isSilent && now - since < Bounds.lingerMax
     }
-    isDeliveredSince = now
+    deliveredAt = now
     // Its host has just taken the last of it.
-    reader?.noteSign(at: now)
+    closeMonitor?.recordActivity(at: now)
     return true
   }
 
-  private func noteClosingSign() { reader?.noteSign(at: loop.now) }
+  private func recordPeerActivity() { closeMonitor?.recordActivity(at: loop.now) }
 
   /// Closes at once; what is unsent is lost.
   public func abort() {
@@ -412,14 +412,14 @@ public final class TCPConnection: EventSource {
     end(.local)
   }
 
-  private func beginLinger() {
+  private func startLinger() {
     guard !hasPeerClosed else { return end(.peer) }
     state = .lingering
-    if outputEnd != .sent { sendEnd() }
+    if shutdownState != .sent { sendEnd() }
   }
 
   private func sendEnd() {
-    outputEnd = .sent
+    shutdownState = .sent
     do {
       try socket.shutdownWrite()
     } catch {
@@ -429,7 +429,7 @@ public final class TCPConnection: EventSource {
 
   private func end(_ reason: TCPCloseReason) {
     guard !isClosed else { return }
-    let hasRest = deliversRest && isOpen && reason != .local
+    let shouldDrain = drainsInputOnClose && isOpen && reason != .local
     state = .closed
     if let timer { loop.cancel(timer) }
     timer = nil
@@ -437,14 +437,14 @@ public final class TCPConnection: EventSource {
     output = UnsentOutput()
     // The user may be in the middle of a call to this connection.
     loop.submitLocally { [self] in
-      if hasRest { deliverRest() }
+      if shouldDrain { drainInput() }
       let last = delegate
       delegate = nil
       last?.closed(self, because: reason)
     }
   }
 
-  private func deliverRest() {
+  private func drainInput() {
     do {
       // Safety: as in `read`.
       while let count = try unsafe socket.receive(into: loop.readBuffer), count > 0 {

@@ -17,7 +17,7 @@ public final class TCPListener: EventSource {
 
   public var priority = Priority.client
   /// Called for each connection that is closed for lack of descriptors.
-  public var onRefusal: () -> Void = {}
+  public var onRejection: () -> Void = {}
 
   /// The order in which listeners stop accepting. The raw value is the number of quarters of the
   /// reserved descriptors that a listener leaves unused.
@@ -31,7 +31,7 @@ public final class TCPListener: EventSource {
     /// Descriptors reserved from clients: an eighth of the limit or this many, but at most half.
     static let reservedMin: UInt64 = 256
     /// Connections taken in one turn: a flood leaves the others their share.
-    static let acceptsPerTurn = 64
+    static let acceptsPerIteration = 64
     /// How long nothing is accepted after descriptors or memory ran out.
     static let pause = Duration.milliseconds(100)
   }
@@ -71,14 +71,14 @@ public final class TCPListener: EventSource {
 
   public func ready(_ readiness: Epoll.Readiness) {
     let descriptorsMax = descriptorsMax()
-    for _ in 0..<Bounds.acceptsPerTurn {
+    for _ in 0..<Bounds.acceptsPerIteration {
       guard isRegistered, pause == nil else { return }
       do {
         guard let accepted = try socket.accept() else { return }
         let peer = accepted.peer
-        let connection = accepted.take()
+        let connection = accepted.takeSocket()
         // The kernel assigns the lowest free number, so all lower ones are in use.
-        if connection.rawValue < descriptorsMax { accept(connection, peer) } else { onRefusal() }
+        if connection.rawValue < descriptorsMax { accept(connection, peer) } else { onRejection() }
       } catch .tooManyOpenFiles, .tooManyOpenFilesInSystem, .outOfMemory {
         // Level-triggered, so without a pause the loop would spin on what it cannot take.
         pauseAccepting()

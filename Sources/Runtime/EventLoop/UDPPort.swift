@@ -4,17 +4,17 @@ public import Linux
 /// A UDP socket on a loop. The loop holds it until `close`.
 public final class UDPPort: EventSource {
   /// A datagram with its sender, or the reason why a connected socket's peer cannot be reached.
-  public typealias Arrival = Result<(bytes: Bytes, peer: SocketAddress), Errno>
+  public typealias ReceiveResult = Result<(bytes: Bytes, peer: SocketAddress), Errno>
 
   private let loop: EventLoop
   private let socket: DatagramSocket
-  private var receive: ((Arrival) -> Void)?
+  private var receive: ((ReceiveResult) -> Void)?
 
   /// A flood leaves the loop's other sources their share.
-  private static let datagramsPerTurn = 64
+  private static let datagramsPerIteration = 64
 
   public init(
-    _ socket: consuming DatagramSocket, loop: EventLoop, receive: @escaping (Arrival) -> Void
+    _ socket: consuming DatagramSocket, loop: EventLoop, receive: @escaping (ReceiveResult) -> Void
   ) throws(Errno) {
     self.loop = loop
     self.socket = socket
@@ -35,7 +35,7 @@ public final class UDPPort: EventSource {
   }
 
   public func ready(_ readiness: Epoll.Readiness) {
-    for _ in 0..<Self.datagramsPerTurn {
+    for _ in 0..<Self.datagramsPerIteration {
       guard let receive else { return }
       do {
         // Safety: the loop's buffer is used by one source at a time, on the loop's thread.

@@ -54,8 +54,8 @@ public final class WorkerPool: @unchecked Sendable {
       try Thread.start(name: "worker") { [self] in
         while true {
           queue.withLock { $0.idleCount += 1 }
-          available.take()
-          takeWork()?()
+          available.consume()
+          dequeueWork()?()
         }
       }
     } catch {
@@ -68,14 +68,14 @@ public final class WorkerPool: @unchecked Sendable {
     }
   }
 
-  private func takeWork() -> (() -> Void)? {
+  private func dequeueWork() -> (() -> Void)? {
     // Safety: as at `Queue.work`.
-    nonisolated(unsafe) var taken: (() -> Void)?
+    nonisolated(unsafe) var next: (() -> Void)?
     queue.withLock { queue in
       queue.idleCount -= 1
-      unsafe taken = queue.work.popFirst()
+      unsafe next = queue.work.popFirst()
     }
-    return unsafe taken
+    return unsafe next
   }
 }
 
@@ -123,7 +123,7 @@ private final class ResultSlot<Value: Sendable>: Sendable {
   func take() -> Value {
     while true {
       if let result = value.with({ $0 }) { return result }
-      filled.take()
+      filled.consume()
     }
   }
 }

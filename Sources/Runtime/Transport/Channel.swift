@@ -37,7 +37,7 @@ public struct ChannelSettings: Sendable {
   public var workers: WorkerPool?
   public var connectTimeout = Duration.seconds(5)
   public var handshakeTimeout = Duration.seconds(10)
-  public var marks = TCPConnection.Marks.standard
+  public var watermarks = TCPConnection.Watermarks.standard
   /// Every peer counts as a member of these organizations alone, whatever its certificate says. The
   /// authority of such a port can then give no other role. Nil believes the certificate.
   public var peerOrganizations: [String]?
@@ -70,7 +70,7 @@ public class Channel {
   private var plaintext = ByteBuffer()
   private var isEncryptScheduled = false
   /// Ciphertext that came while a worker had the session.
-  private var waiting: [Bytes] = []
+  private var pendingCiphertext: [Bytes] = []
   private var isHandshakeRunning = false
   private var hasPeerClosed = false
   private var failure: TLSError?
@@ -104,7 +104,7 @@ public class Channel {
     session = try Channel.makeSession(settings, serverName: nil)
     do {
       connection = try TCPConnection(
-        socket, peer: peer, loop: loop, delegate: self, marks: settings.marks)
+        socket, peer: peer, loop: loop, delegate: self, watermarks: settings.watermarks)
     } catch {
       throw .system(error)
     }
@@ -126,7 +126,7 @@ public class Channel {
     do {
       connection = try TCPConnection(
         to: address, timeout: settings.connectTimeout, loop: loop, delegate: self,
-        marks: settings.marks)
+        watermarks: settings.watermarks)
     } catch {
       throw .system(error)
     }
@@ -145,7 +145,7 @@ public class Channel {
     do {
       connection = try TCPConnection(
         Socket.connect(toPath: path), peer: peerAddress, loop: loop, delegate: self,
-        marks: settings.marks)
+        watermarks: settings.watermarks)
     } catch {
       throw .system(error)
     }
@@ -189,7 +189,7 @@ public class Channel {
   public var unsentCount: Int { plaintext.count + (connection?.unsentCount ?? 0) }
 
   /// How far the peer's host has taken the output; nil where there is no connection to ask about.
-  public var progress: ReaderWatch.Progress? {
+  public var progress: PeerProgressMonitor.Progress? {
     try? connection?.progress()
   }
 
@@ -204,7 +204,7 @@ public class Channel {
   /// Leaves at the end of this turn; before `opened`, once that happened. Ignored when closing.
   public func write(_ bytes: Bytes) {
     loop.preconditionOnLoop()
-    guard takesOutput, !bytes.isEmpty else { return }
+    guard acceptsOutput, !bytes.isEmpty else { return }
     guard session != nil else {
       connection?.write(bytes)
       return
@@ -232,7 +232,7 @@ public class Channel {
   /// As `write(_: Bytes)`; empties `buffer`.
   public func write(_ buffer: inout ByteBuffer) {
     loop.preconditionOnLoop()
-    guard takesOutput, !buffer.isEmpty else { return buffer.removeAll() }
+    guard acceptsOutput, !buffer.isEmpty else { return buffer.removeAll() }
     guard session != nil else {
       connection?.write(&buffer)
       return
@@ -245,7 +245,7 @@ public class Channel {
     scheduleEncryption()
   }
 
-  private var takesOutput: Bool {
+  private var acceptsOutput: Bool {
     switch state {
     case .connecting, .handshaking, .open: true
     case .closing, .closed: false
@@ -257,7 +257,7 @@ public class Channel {
     if plaintext.count >= Bounds.plaintextBytes { return encrypt() }
     guard !isEncryptScheduled else { return }
     isEncryptScheduled = true
-    loop.atTurnEnd { [self] in
+    loop.atIterationEnd { [self] in
       isEncryptScheduled = false
       encrypt()
     }
@@ -289,7 +289,7 @@ public class Channel {
 
   /// Delivers the input that the kernel has received even if the peer resets the connection.
   public func deliverInputAfterReset() {
-    connection?.deliversRest = true
+    connection?.drainsInputOnClose = true
   }
 
   /// Delivers no more until `resumeReading`; about one read may still come.
@@ -305,24 +305,24 @@ public class Channel {
     guard let session else { return }
     while state == .open {
       var received = ByteBuffer()
-      let isMore: Bool
+      let hasMore: Bool
       do {
-        isMore = try session.read(into: &received, upTo: deliversRecords ? 1 : Bounds.readBytes)
+        hasMore = try session.read(into: &received, upTo: deliversRecords ? 1 : Bounds.readBytes)
       } catch {
         return fail(error)
       }
       // Reading can make output: an answer to a key update (RFC 8446 section 4.6.3).
       sendCiphertext()
-      if !received.isEmpty { hearReceived(received.take()) }
-      if session.state == .closed { return notePeerClosed() }
-      if !isMore { return }
+      if !received.isEmpty { didReceive(received.take()) }
+      if session.state == .closed { return handlePeerClosed() }
+      if !hasMore { return }
     }
   }
 
-  private func notePeerClosed() {
+  private func handlePeerClosed() {
     guard !hasPeerClosed, state == .open else { return }
     hasPeerClosed = true
-    hearPeerClosed()
+    peerDidClose()
   }
 
   // MARK: - Handshake
@@ -349,8 +349,8 @@ public class Channel {
 
   private func continueHandshake() {
     guard let session, state == .handshaking, !isHandshakeRunning else { return }
-    for bytes in waiting { session.receive(bytes) }
-    waiting.removeAll()
+    for bytes in pendingCiphertext { session.receive(bytes) }
+    pendingCiphertext.removeAll()
     guard let workers = settings.workers else {
       return finishHandshakeStep(Channel.step(session))
     }
@@ -378,19 +378,19 @@ public class Channel {
     switch outcome {
     case .failure(let error): fail(error)
     case .success(true):
-      if let refusal = refusalOfPeerName ?? checkDenyList(after: nil) { return fail(refusal) }
+      if let rejection = peerNameError ?? checkDenyList(after: nil) { return fail(rejection) }
       becomeOpen()
-      for bytes in waiting { session?.receive(bytes) }
-      waiting.removeAll()
+      for bytes in pendingCiphertext { session?.receive(bytes) }
+      pendingCiphertext.removeAll()
       decrypt()
       if hasPeerClosed { transportPeerClosed() }
     case .success(false):
-      if !waiting.isEmpty { return continueHandshake() }
+      if !pendingCiphertext.isEmpty { return continueHandshake() }
       if hasPeerClosed { fail(.truncated) }
     }
   }
 
-  private var refusalOfPeerName: TLSError? {
+  private var peerNameError: TLSError? {
     guard !settings.allowedPeerNames.isEmpty else { return nil }
     let name = session?.peer?.commonName ?? ""
     if settings.allowedPeerNames.contains(exactly: name) { return nil }
@@ -409,7 +409,7 @@ public class Channel {
     denyListTimer = loop.schedule(after: .seconds(1)) { [weak self] in
       guard let self else { return }
       denyListTimer = nil
-      if let refusal = checkDenyList(after: version) { end(.tls(refusal)) }
+      if let rejection = checkDenyList(after: version) { end(.tls(rejection)) }
     }
     return nil
   }
@@ -417,7 +417,7 @@ public class Channel {
   private func becomeOpen() {
     cancelTimer()
     state = .open
-    hearOpened()
+    didOpen()
     if !plaintext.isEmpty { encrypt() }
   }
 
@@ -442,7 +442,7 @@ public class Channel {
   /// Closes once the peer's host has accepted all output, or at the timeout. Unlike `close`, it
   /// waits for a peer that stops reading for more than a minute.
   func closeWhenDelivered(timeout: Duration) {
-    guard isOpen, timeout > .zero, unsentCount + (progress?.waitingCount ?? 0) > 0 else {
+    guard isOpen, timeout > .zero, unsentCount + (progress?.unsentCount ?? 0) > 0 else {
       return close()
     }
     let interval = Duration.milliseconds(250)
@@ -477,7 +477,7 @@ public class Channel {
     denyListTimer = nil
     connection?.abort()
     connection = nil
-    loop.submitLocally { [self] in hearClosed(because: reason) }
+    loop.submitLocally { [self] in didClose(because: reason) }
   }
 
   private func cancelTimer() {
@@ -487,12 +487,12 @@ public class Channel {
 
   // MARK: - What happens, as `ChannelDelegate` tells it
 
-  func hearOpened() { delegate?.opened(self) }
-  func hearReceived(_ bytes: Bytes) { delegate?.received(bytes, on: self) }
-  func hearPeerClosed() { delegate?.peerClosed(self) }
-  func hearCongestionChanged() { delegate?.congestionChanged(self) }
+  func didOpen() { delegate?.opened(self) }
+  func didReceive(_ bytes: Bytes) { delegate?.received(bytes, on: self) }
+  func peerDidClose() { delegate?.peerClosed(self) }
+  func congestionDidChange() { delegate?.congestionChanged(self) }
 
-  func hearClosed(because reason: ChannelCloseReason) {
+  func didClose(because reason: ChannelCloseReason) {
     let last = delegate
     delegate = nil
     last?.closed(self, because: reason)
@@ -514,13 +514,13 @@ extension Channel: TCPConnectionDelegate {
     hasReceived = true
     guard let session else {
       if state == .connecting { transportOpened() }
-      if state == .open { hearReceived(bytes) }
+      if state == .open { didReceive(bytes) }
       return
     }
     switch state {
-    case .connecting: waiting.append(bytes)
+    case .connecting: pendingCiphertext.append(bytes)
     case .handshaking:
-      waiting.append(bytes)
+      pendingCiphertext.append(bytes)
       continueHandshake()
     case .open:
       session.receive(bytes)
@@ -536,7 +536,7 @@ extension Channel: TCPConnectionDelegate {
   private func transportPeerClosed() {
     guard let session else {
       if state == .connecting { transportOpened() }
-      return notePeerClosed()
+      return handlePeerClosed()
     }
     switch state {
     case .connecting, .handshaking:
@@ -548,7 +548,7 @@ extension Channel: TCPConnectionDelegate {
   }
 
   public func congestionChanged(_ connection: TCPConnection) {
-    if state == .open { hearCongestionChanged() }
+    if state == .open { congestionDidChange() }
   }
 
   public func closed(_ connection: TCPConnection, because reason: TCPCloseReason) {

@@ -44,8 +44,8 @@ extension ChannelLoss: CustomStringConvertible {
     switch self {
     case .closed(let reason): reason.description
     case .reset(let code): "the stream was reset with HTTP/2 error \(code.rawValue)"
-    case .protocolBroken: "the server sent invalid HTTP/2 data"
-    case .silent: "the server did not respond to a ping"
+    case .protocolError: "the server sent invalid HTTP/2 data"
+    case .pingTimeout: "the server did not respond to a ping"
     }
   }
 }
@@ -58,10 +58,10 @@ extension HTTPClientError: CustomStringConvertible {
       scheme == "https"
         ? "cannot use an https URL because TLS is not configured for this client"
         : "unsupported URL scheme \"\(scheme)\"; use http or https"
-    case .broken(let error): "the server sent an invalid HTTP/1.1 response: \(error)"
+    case .invalidResponse(let error): "the server sent an invalid HTTP/1.1 response: \(error)"
     // A handshake in a proxy's tunnel fails in this way.
-    case .cutShort(.tls(let error)) where error != .truncated: error.description
-    case .cutShort(let reason): "the response was truncated: \(reason)"
+    case .truncated(.tls(let error)) where error != .truncated: error.description
+    case .truncated(let reason): "the response was truncated: \(reason)"
     case .bodyTooLarge(let bytesMax): "the response is larger than \(bytesMax) bytes"
     case .timedOut: "timed out waiting for a response"
     case .invalidProxy(let error): error.description

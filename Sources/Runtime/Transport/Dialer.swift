@@ -83,9 +83,9 @@ final class Dialer {
       // From the loop, so that the caller has the dialer before it hears of it.
       return loop.submitLocally { [self] in resolved(Dialer.lookUp(endpoint)) }
     }
-    let wanted = endpoint
+    let target = endpoint
     loop.offload(to: workers) {
-      Dialer.lookUp(wanted)
+      Dialer.lookUp(target)
     } completion: { [self] outcome in
       resolved(outcome)
     }
@@ -125,8 +125,8 @@ final class Dialer {
     // A slow TLS handshake is no reason for another connection.
     guard attempts.allSatisfy({ $0.channel?.isConnecting == true }) else { return }
     guard let address = addresses.popLast() else {
-      let nowhere = ResolveError.failed(host: endpoint.host, reason: "no IP address found")
-      if attempts.isEmpty { finish(.failure(firstError ?? .unresolved(nowhere))) }
+      let noAddressError = ResolveError.failed(host: endpoint.host, reason: "no IP address found")
+      if attempts.isEmpty { finish(.failure(firstError ?? .unresolved(noAddressError))) }
       return
     }
     let attempt = DialAttempt { [self] outcome in

@@ -26,29 +26,29 @@ final class Administrator {
     case done
   }
 
-  private unowned let world: World
+  private unowned let world: SimulationWorld
   private var step = Step.choose
   /// The machine whose member is being replaced.
-  private var host: Host
+  private var host: SimulatedHost
   /// The connection of the call that was made last.
   private var connection: Int?
-  private var copy: SimulatedDisk?
+  private var diskCopy: SimulatedDisk?
 
-  private static let patience = Duration.seconds(60)
+  private static let timeout = Duration.seconds(60)
 
-  init(of world: World) {
+  init(of world: SimulationWorld) {
     self.world = world
     host = world.hosts[0]
-    world.queue.plan(.administer, after: .milliseconds(1_000 + world.random.below(3_000)))
+    world.queue.schedule(.administer, after: .milliseconds(1_000 + world.random.below(3_000)))
   }
 
   /// Replaces one member whose log is damaged, and no other.
-  convenience init(of world: World, rebuilding host: Host) {
+  convenience init(of world: SimulationWorld, rebuilding host: SimulatedHost) {
     self.init(of: world)
     (self.host, step) = (host, .rebuild)
   }
 
-  func act() {
+  func advance() {
     switch step {
     case .choose: choose()
     case .rollBack(let logEnd): rollBack(to: logEnd)
@@ -66,10 +66,10 @@ final class Administrator {
     case .promote: call(.memberPromote, MemberPromoteRequest(id: host.id.value))
     case .done: return
     }
-    world.queue.plan(.administer, after: .milliseconds(50 + world.random.below(600)))
+    world.queue.schedule(.administer, after: .milliseconds(50 + world.random.below(600)))
   }
 
-  func received(_ reply: World.Reply, on connection: Int) {
+  func received(_ reply: SimulationWorld.Reply, on connection: Int) {
     guard connection == self.connection else { return }
     let status: EtcdStatus = if case .end(_, let status) = reply { status } else { .ok }
     // A refusal may tell that an earlier call, whose answer was lost, has done the work.
@@ -85,12 +85,12 @@ final class Administrator {
 
   /// Once the faults have ended, the replacement that is under way has to end too.
   func finish() {
-    let isDone = world.runUntil(world.queue.now + Self.patience) { step == .done }
+    let isDone = world.runUntil(world.queue.now + Self.timeout) { step == .done }
     guard world.violations.isEmpty else { return }
     guard isDone else {
       let members = world.hosts.map { host in
-        let figures = host.member?.figures
-        return figures.map { "\($0.role) \($0.term)/\($0.commitIndex)/\($0.lastIndex)" } ?? "down"
+        let stats = host.member?.stats
+        return stats.map { "\($0.role) \($0.term)/\($0.commitIndex)/\($0.lastIndex)" } ?? "down"
       }
       return world.violations.append(
         "m\(host.number + 1) is not replaced: stuck at \(step) with \(members)")
@@ -101,20 +101,20 @@ final class Administrator {
   private var peerURLs: [String] { host.peerURLs }
 
   private func choose() {
-    guard !world.isCalm, world.corruption == nil else { return step = .done }
+    guard !world.isFaultFree, world.corruption == nil else { return step = .done }
     host = world.hosts[world.random.below(world.hosts.count)]
     if world.random.chance(Ratio(1, in: 4)) {
       return call(.moveLeader, MoveLeaderRequest(targetID: host.id.value))
     }
     connection = nil
     // Later the newest member may not vote yet, and a lost disk would be one of two.
-    let mishap = world.counters.replacements == 0 ? world.random.below(3) : 0
-    if mishap == 1, let logEnd = host.member?.figures.lastIndex, logEnd > .zero {
-      (copy, step) = (host.disk.copy(), .rollBack(logEnd: logEnd))
+    let failureKind = world.counters.replacements == 0 ? world.random.below(3) : 0
+    if failureKind == 1, let logEnd = host.member?.stats.lastIndex, logEnd > .zero {
+      (diskCopy, step) = (host.disk.copy(), .rollBack(logEnd: logEnd))
       return
     }
-    (host.isLeaving, step) = (true, .remove)
-    if mishap == 2 {
+    (host.isBeingRemoved, step) = (true, .remove)
+    if failureKind == 2 {
       host.isVacant = true
       world.crash(host.number)
     }
@@ -123,43 +123,50 @@ final class Administrator {
   /// Waits until every peer's disk remembers more than the copy has. Before that nobody could tell,
   /// and acknowledged writes may indeed be lost.
   private func rollBack(to logEnd: LogIndex) {
-    guard let copy, !world.isCalm else { return step = .done }
-    let isRemembered = world.hosts.allSatisfy { peer in
+    guard let diskCopy, !world.isFaultFree else { return step = .done }
+    let isRecordedByPeers = world.hosts.allSatisfy { peer in
       guard peer !== host else { return true }
       return peer.member != nil && !peer.mayStop && peer.disk.queue.isEmpty
-        && PromiseLedger(on: peer.disk).promisedIndex(of: host.id) > logEnd
+        && PeerWatermarks(on: peer.disk).watermarkIndex(of: host.id) > logEnd
     }
-    guard isRemembered, host.member != nil else { return }
+    guard isRecordedByPeers, host.member != nil else { return }
     world.crash(host.number)
-    (host.disk, host.mark, host.past, host.isRolledBack) = (copy, nil, PastState(), true)
+    (host.disk, host.appliedMark, host.preRestartState, host.isRolledBack) = (
+      diskCopy, nil, PreRestartState(), true
+    )
     step = .rebuild
   }
 
   /// Does what the process of a refused member does.
   private func rebuild() {
     guard host.isVacant else { return }
-    world.give(world.hosts[world.random.below(world.hosts.count)], .replacementAsked(host.id))
+    world.deliver(
+      world.hosts[world.random.below(world.hosts.count)], .replacementRequested(host.id))
     join(isLearner: false)
   }
 
   /// Starts the successor on an empty disk, once a member that runs expects it.
   private func join(isLearner: Bool) {
-    let rosters = world.hosts.compactMap { $0.member?.listedRoster }
-    guard let roster = rosters.max(by: { $0.version < $1.version }),
-      let entry = roster.members.first(where: { $0.peerURLs == peerURLs && $0.id != host.id.value })
+    let memberLists = world.hosts.compactMap { $0.member?.reportedMemberList }
+    guard let memberList = memberLists.max(by: { $0.version < $1.version }),
+      let entry = memberList.members.first(where: {
+        $0.peerURLs == peerURLs && $0.id != host.id.value
+      })
     else { return }
     host.id = NodeID(entry.id)
     host.disk = SimulatedDisk(random: world.random.fork())
-    (host.mark, host.past) = (nil, PastState(joiningAt: Int64(world.revisionTimes.count) - 1))
-    (host.isLeaving, host.isRolledBack, host.isVacant) = (false, false, false)
+    (host.appliedMark, host.preRestartState) = (
+      nil, PreRestartState(joiningAt: Int64(world.revisionTimes.count) - 1)
+    )
+    (host.isBeingRemoved, host.isRolledBack, host.isVacant) = (false, false, false)
     host.configuration.id = host.id
     host.configuration.initialMembers = [
       MemberConfiguration.InitialMember(
         id: host.id, name: "m\(host.number + 1)", peerURLs: peerURLs)
     ]
-    host.configuration.roster = roster
+    host.configuration.memberList = memberList
     world.counters.replacements += 1
-    let isIsolated = !world.isCalm && world.random.chance(Ratio(1, in: 3))
+    let isIsolated = !world.isFaultFree && world.random.chance(Ratio(1, in: 3))
     if isIsolated { isolate(true) }
     world.start(host.number)
     step =
@@ -175,9 +182,11 @@ final class Administrator {
   }
 
   private func call(_ method: Method, _ request: some ProtobufMessage) {
-    let asked = world.openConnection(.administrator, to: world.random.below(world.hosts.count))
-    connection = asked
+    let newConnection = world.openConnection(
+      .administrator, to: world.random.below(world.hosts.count))
+    connection = newConnection
     world.sendItem(
-      .request(world.nextOrigin(on: asked), method, nil, body: request.encoded), on: asked)
+      .request(world.nextOrigin(on: newConnection), method, nil, body: request.encoded),
+      on: newConnection)
   }
 }

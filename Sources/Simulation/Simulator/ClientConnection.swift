@@ -10,7 +10,7 @@ struct ClientConnection {
     /// Asks for the hash of a member's state.
     case prober
     /// Calls a host's member as soon as it has started, which must show this revision.
-    case first(Int, owed: Int64)
+    case firstCaller(Int, minimumRevision: Int64)
     /// Changes the members.
     case administrator
     /// Reads a backup.
@@ -18,29 +18,30 @@ struct ClientConnection {
     /// One of `ScriptedCalls`.
     case script
     /// Nobody waits for the answer.
-    case nobody
+    case unowned
   }
 
   let owner: Owner
   let host: Int
-  let life: Int
+  let incarnation: Int
   /// The client's end.
   var isOpen = true
   var lastArrival = Instant(nanoseconds: 0)
   /// What the client sends arrives in order, too.
   var lastDelivery = Instant(nanoseconds: 0)
   /// Nothing passes before; then all that waited does.
-  var clearFrom = Instant(nanoseconds: 0)
+  var stalledUntil = Instant(nanoseconds: 0)
   var nextStream: UInt32 = 1
   /// The long answers that have not ended, by their streams. Looked up only.
-  var longAnswers: [UInt32: (byteCount: Int, parts: [Bytes])] = [:]
+  var streamedResponses: [UInt32: (byteCount: Int, parts: [Bytes])] = [:]
 }
 
-extension World {
+extension SimulationWorld {
   // MARK: - Connections
 
   func openConnection(_ owner: ClientConnection.Owner, to host: Int) -> Int {
-    connections.append(ClientConnection(owner: owner, host: host, life: hosts[host].life))
+    connections.append(
+      ClientConnection(owner: owner, host: host, incarnation: hosts[host].incarnation))
     return connections.count - 1
   }
 
@@ -48,10 +49,11 @@ extension World {
   func sendItem(_ item: ClientEvent, on connection: Int) {
     let link = connections[connection]
     let arrival = max(
-      max(queue.now, link.clearFrom) + .microseconds(50 + random.below(500)), link.lastDelivery)
+      max(queue.now, link.stalledUntil) + .microseconds(50 + random.below(500)), link.lastDelivery)
     connections[connection].lastDelivery = arrival
-    queue.plan(
-      .request(host: link.host, life: link.life, connection: connection, item), at: arrival)
+    queue.schedule(
+      .request(host: link.host, incarnation: link.incarnation, connection: connection, item),
+      at: arrival)
   }
 
   func nextOrigin(on connection: Int) -> RequestOrigin {
@@ -60,30 +62,30 @@ extension World {
     return RequestOrigin(connection: UInt64(connection) + 1, stream: stream)
   }
 
-  func deliverRequest(_ host: Int, _ life: Int, _ connection: Int, _ item: ClientEvent) {
-    guard hosts[host].life == life, hosts[host].member != nil else {
+  func deliverRequest(_ host: Int, _ incarnation: Int, _ connection: Int, _ item: ClientEvent) {
+    guard hosts[host].incarnation == incarnation, hosts[host].member != nil else {
       if connections[connection].isOpen {
-        queue.plan(.lost(connection: connection), after: .milliseconds(1))
+        queue.schedule(.lost(connection: connection), after: .milliseconds(1))
       }
       return
     }
-    give(hosts[host], sabotaged(item).map { .client($0) })
+    deliver(hosts[host], sabotaged(item).map { .client($0) })
   }
 
   /// What reaches the member in place of what the client sent.
   private func sabotaged(_ item: ClientEvent) -> [ClientEvent] {
-    guard let sabotage, case .request(let origin, let method, _, let body) = item else {
+    guard let misbehavior, case .request(let origin, let method, _, let body) = item else {
       return [item]
     }
     do throws(ProtobufError) {
-      switch (sabotage, method) {
+      switch (misbehavior, method) {
       case (.readsStale, .range):
         var request = try RangeRequest(decoding: body)
         request.serializable = true
         return [.request(origin, method, nil, body: request.encoded)]
       case (.writesRepeated, .put):
-        let twin = RequestOrigin(connection: origin.connection, stream: origin.stream + 1)
-        return [item, .request(twin, method, nil, body: body)]
+        let duplicate = RequestOrigin(connection: origin.connection, stream: origin.stream + 1)
+        return [item, .request(duplicate, method, nil, body: body)]
       case (.leasesShortened, .leaseGrant):
         var request = try LeaseGrantRequest(decoding: body)
         request.ttl -= 1
@@ -97,32 +99,32 @@ extension World {
   }
 
   /// Carries a member's replies to the clients whose connections are still open.
-  func reply(_ batch: ReplyBatch, from host: Host) {
+  func reply(_ batch: ReplyBatch, from host: SimulatedHost) {
     let bytes = batch.buffer.bytes
     trace.add(bytes)
     for item in batch.items {
       switch item {
       case .message(let origin, let range):
         planReply(origin, .message(stream: origin.stream, bytes[range], isLast: false))
-      case .answer(let origin, let range):
+      case .response(let origin, let range):
         planReply(origin, .message(stream: origin.stream, bytes[range], isLast: true))
-      case .longAnswer(let origin, let count):
-        connections[origin.number].longAnswers[origin.stream] = (count, [])
+      case .longResponse(let origin, let count):
+        connections[origin.number].streamedResponses[origin.stream] = (count, [])
       case .part(let origin, let range):
-        connections[origin.number].longAnswers[origin.stream]?.parts.append(bytes[range])
+        connections[origin.number].streamedResponses[origin.stream]?.parts.append(bytes[range])
       case .end(let origin, let status): planEnd(origin, status)
       }
     }
   }
 
   private func planEnd(_ origin: RequestOrigin, _ status: EtcdStatus) {
-    guard let long = connections[origin.number].longAnswers.removeValue(forKey: origin.stream)
+    guard let long = connections[origin.number].streamedResponses.removeValue(forKey: origin.stream)
     else { return planReply(origin, .end(stream: origin.stream, status)) }
-    let answer = Bytes(joining: long.parts)
-    if answer.count != long.byteCount {
-      violations.append("an answer of \(long.byteCount) bytes comes with \(answer.count)")
+    let response = Bytes(joining: long.parts)
+    if response.count != long.byteCount {
+      violations.append("an answer of \(long.byteCount) bytes comes with \(response.count)")
     }
-    planReply(origin, .message(stream: origin.stream, answer, isLast: true))
+    planReply(origin, .message(stream: origin.stream, response, isLast: true))
   }
 
   private func planReply(_ origin: RequestOrigin, _ reply: Reply) {
@@ -132,35 +134,36 @@ extension World {
       return
     }
     let arrival = max(
-      max(queue.now, connections[connection].clearFrom) + .microseconds(50 + random.below(500)),
+      max(queue.now, connections[connection].stalledUntil) + .microseconds(50 + random.below(500)),
       connections[connection].lastArrival)
     connections[connection].lastArrival = arrival
-    queue.plan(.reply(connection: connection, reply), at: arrival)
+    queue.schedule(.reply(connection: connection, reply), at: arrival)
   }
 
   func deliverReply(_ connection: Int, _ reply: Reply) {
     guard connections[connection].isOpen else { return }
     switch connections[connection].owner {
     case .client(let client):
-      if sabotage == .eventsLost, clients[client].isWatch(reply, on: connection),
+      if misbehavior == .eventsLost, clients[client].isWatch(reply, on: connection),
         random.chance(Ratio(1, in: 50))
       {
         return
       }
       clients[client].received(reply, on: connection)
     case .prober: proberReceived(connection, reply)
-    case .first(let host, let owed): firstCallerReceived(host, owed, reply)
+    case .firstCaller(let host, let minimumRevision):
+      firstCallerReceived(host, minimumRevision, reply)
     case .administrator: administrator?.received(reply, on: connection)
     case .backup: disaster?.received(reply, on: connection)
     case .script: access?.calls.received(reply, on: connection)
-    case .nobody: break
+    case .unowned: break
     }
   }
 
   /// The member's process ended: what it sent last may or may not arrive before the client knows.
   func closeFromHost(_ connection: Int) {
     guard connections[connection].isOpen else { return }
-    queue.plan(.lost(connection: connection), after: .microseconds(random.below(2_000)))
+    queue.schedule(.lost(connection: connection), after: .microseconds(random.below(2_000)))
   }
 
   func connectionLost(_ connection: Int) {
@@ -171,6 +174,6 @@ extension World {
 }
 
 extension RequestOrigin {
-  /// The place of its connection in `World.connections`.
+  /// The place of its connection in `SimulationWorld.connections`.
   fileprivate var number: Int { Int(connection) - 1 }
 }

@@ -3,31 +3,31 @@ import StoreServerCore
 
 /// Damages the files of one running member, and does what its process does to detect and repair it.
 final class Corruption {
-  private unowned let world: World
-  let victim: Host
+  private unowned let world: SimulationWorld
+  let victim: SimulatedHost
 
-  init(of world: World) {
+  init(of world: SimulationWorld) {
     self.world = world
     victim = world.hosts[world.random.below(world.hosts.count)]
-    world.queue.plan(.corrupt, after: .seconds(3))
+    world.queue.schedule(.corrupt, after: .seconds(3))
   }
 
   /// Scrubs or damages at random, so that reads and restarts often find the damage first.
-  func act() {
-    world.queue.plan(.corrupt, after: .milliseconds(100 + world.random.below(900)))
+  func advance() {
+    world.queue.schedule(.corrupt, after: .milliseconds(100 + world.random.below(900)))
     guard let files = victim.member?.storedFiles else { return }
-    if world.isCalm || world.random.chance(Ratio(1, in: 3)) {
-      world.give(
+    if world.isFaultFree || world.random.chance(Ratio(1, in: 3)) {
+      world.deliver(
         victim, files.filter { !isIntact($0) }.map { MemberEvent.verificationFailed($0.path) })
     } else if world.random.chance(Ratio(1, in: 2)) {
-      let candidates = files.filter { $0.path.folder != nil }
+      let candidates = files.filter { $0.path.directory != nil }
       damage(candidates[world.random.below(candidates.count)])
     }
   }
 
   private func damage(_ file: StoredFile) {
     world.counters.corruptions += 1
-    let isLog = file.path.folder == "wal"
+    let isLog = file.path.directory == "wal"
     // Damage to a batch before the kernel has written `log-end` back, followed by a power loss,
     // cannot be distinguished from an interrupted write.
     if isLog { victim.disk.alter("log-end") { _ in } }
@@ -58,7 +58,7 @@ final class Corruption {
   func rewriteFiles() {
     let disk = victim.disk
     while !disk.queue.isEmpty { _ = disk.runNext() }
-    if !world.isCalm, world.random.chance(Ratio(1, in: 4)) {
+    if !world.isFaultFree, world.random.chance(Ratio(1, in: 4)) {
       disk.operationsBeforeCrash = world.random.below(20)
     }
     do throws(MemberError) {
@@ -78,15 +78,16 @@ final class Corruption {
     let peers = world.hosts.filter { $0 !== victim }
     victim.repair = CheckpointRepair(
       victim.configuration, peers: peers.map(\.id), disk: victim.disk)
-    world.queue.plan(.tick(host: victim.number, life: victim.life), after: world.plan.heartbeat)
-    for peer in peers { world.planConnect(victim.number, peer.number) }
+    world.queue.schedule(
+      .tick(host: victim.number, incarnation: victim.incarnation), after: world.plan.heartbeat)
+    for peer in peers { world.scheduleConnect(victim.number, peer.number) }
   }
 
   func stepRepair(_ events: [MemberEvent]) {
     do throws(MemberError) {
       for event in events {
         guard let effects = try victim.repair?.step(event) else { return }
-        for effect in effects { world.carryOut(effect, at: victim) }
+        for effect in effects { world.perform(effect, at: victim) }
       }
       guard victim.repair?.isFinished == true else { return }
       world.counters.repairs += 1
@@ -102,7 +103,7 @@ final class Corruption {
 
   /// Waits for the last repair after the faults have ended.
   func finish() {
-    world.runUntil(world.queue.now + .seconds(20)) { victim.member?.figures.isReady == true }
+    world.runUntil(world.queue.now + .seconds(20)) { victim.member?.stats.isReady == true }
     world.runUntil(world.queue.now + .seconds(4)) { false }
   }
 }

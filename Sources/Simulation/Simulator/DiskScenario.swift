@@ -12,7 +12,7 @@ enum DiskScenario {
   case oneHung
 }
 
-extension World {
+extension SimulationWorld {
   func run(_ scenario: DiskScenario) {
     switch scenario {
     case .allSlow: runWithSlowDisks()
@@ -27,21 +27,21 @@ extension World {
     for host in hosts { host.logSyncDelay = .milliseconds(1_200) }
     write(for: .seconds(seconds + 10))
     let response = call(.leaseTimeToLive(LeaseTimeToLiveRequest(id: lease)), at: 0)
-    if case .leaseTimeToLive(let left)? = response, left.ttl >= 0 {
+    if case .leaseTimeToLive(let timeToLive)? = response, timeToLive.ttl >= 0 {
       violations.append("on slow disks, a lease of \(seconds) s still exists 10 s after its TTL")
     }
   }
 
-  private func runWithHungDisk(of hung: Host) {
+  private func runWithHungDisk(of hung: SimulatedHost) {
     setDiskHung(true, of: hung)
     write(for: .seconds(5))
     for host in hosts {
-      guard let figures = host.member?.figures else { continue }
-      let isReady = figures.isReady && figures.stall == nil
-      if isReady == (host === hung) || (host === hung && figures.role == .leader) {
+      guard let stats = host.member?.stats else { continue }
+      let isReady = stats.isReady && stats.stall == nil
+      if isReady == (host === hung) || (host === hung && stats.role == .leader) {
         violations.append(
           "5 s after the disk of m\(hung.number + 1) hung, m\(host.number + 1) is a "
-            + "\(figures.role) and \(isReady ? "ready" : "not ready")")
+            + "\(stats.role) and \(isReady ? "ready" : "not ready")")
       }
       if host !== hung { call(.put(PutRequest(key: "disk", value: "hung")), at: host.number) }
     }
@@ -55,7 +55,7 @@ extension World {
     let end = queue.now + duration
     let body = PutRequest(key: "disk", value: "v").encoded
     while queue.now < end, violations.isEmpty {
-      let connection = openConnection(.nobody, to: random.below(hosts.count))
+      let connection = openConnection(.unowned, to: random.below(hosts.count))
       sendItem(.request(nextOrigin(on: connection), .put, nil, body: body), on: connection)
       runUntil(min(end, queue.now + .milliseconds(200))) { false }
     }

@@ -19,11 +19,11 @@ struct EventQueue<Event> {
   private var freeSlots: [Int] = []
   private var insertionCount: UInt64 = 0
 
-  mutating func plan(_ event: Event, after delay: Duration) {
-    plan(event, at: now + delay)
+  mutating func schedule(_ event: Event, after delay: Duration) {
+    schedule(event, at: now + delay)
   }
 
-  mutating func plan(_ event: Event, at instant: Instant) {
+  mutating func schedule(_ event: Event, at instant: Instant) {
     let slot = freeSlots.popLast() ?? slots.count
     if slot == slots.count { slots.append(event) } else { slots[slot] = event }
     insertionCount += 1

@@ -24,7 +24,7 @@ struct FaultPlan {
   let frameLoss: Ratio
   /// How often a watch stream of a component falls behind the others of its connection, as when its
   /// window is full.
-  let streamHolds: Ratio
+  let streamDelayRate: Ratio
   let watches: [WatchCreateRequest]
   private let segmentBytes: Int
   private let checkpointLogBytes: UInt64
@@ -38,13 +38,15 @@ struct FaultPlan {
     memberCount = random.chance(Ratio(1, in: 12)) ? 1 : 3
     clientCount = 3 + random.below(3)
     faultTime = .seconds(8 + random.below(10))
-    let wanted = random.below(5)
+    let faultKindCount = random.below(5)
     var chosen: [Fault] = []
-    for _ in 0..<wanted { chosen.append(Fault.allCases[random.below(Fault.allCases.count)]) }
+    for _ in 0..<faultKindCount {
+      chosen.append(Fault.allCases[random.below(Fault.allCases.count)])
+    }
     faults = chosen
     pauseBetweenFaults = 300 + random.below(2_500)
     frameLoss = random.chance(Ratio(1, in: 2)) ? .never : Ratio(1, in: 200)
-    streamHolds = .never
+    streamDelayRate = .never
     segmentBytes = (80 << 10) + (16 << 10) * random.below(4)
     checkpointLogBytes = (8 << 10) << random.below(4)
     logTailBytes = random.chance(Ratio(1, in: 2)) ? 0 : 4 << 10
@@ -58,7 +60,7 @@ struct FaultPlan {
 
   /// The store under a control plane: larger requests, and faults that it must come back from by
   /// itself.
-  init(controlPlane random: inout PRNG, isUndisturbed: Bool) {
+  init(controlPlane random: inout PRNG, isFaultFree: Bool) {
     let kinds: [Fault] = [
       .crashAtEffect, .crashOfAll, .partition, .oneWay, .clog, .pause, .breakLink, .diskStall,
       .syncError, .slowLink,
@@ -68,12 +70,12 @@ struct FaultPlan {
     memberCount = random.chance(Ratio(1, in: 12)) ? 1 : 3
     clientCount = 0
     faultTime = .seconds(0)
-    let wanted = random.below(3)
-    let chosen = (0..<wanted).map { _ in kinds[random.below(kinds.count)] }
-    faults = isUndisturbed ? [] : chosen
+    let faultKindCount = random.below(3)
+    let chosen = (0..<faultKindCount).map { _ in kinds[random.below(kinds.count)] }
+    faults = isFaultFree ? [] : chosen
     pauseBetweenFaults = 2_000 + random.below(8_000)
-    frameLoss = random.chance(Ratio(3, in: 4)) || isUndisturbed ? .never : Ratio(1, in: 200)
-    streamHolds = isUndisturbed ? .never : Ratio(1, in: 40)
+    frameLoss = random.chance(Ratio(3, in: 4)) || isFaultFree ? .never : Ratio(1, in: 200)
+    streamDelayRate = isFaultFree ? .never : Ratio(1, in: 40)
     segmentBytes = 512 << 10
     checkpointLogBytes = (128 << 10) << random.below(4)
     logTailBytes = random.chance(Ratio(1, in: 2)) ? 0 : 64 << 10
@@ -87,7 +89,7 @@ struct FaultPlan {
   }
 
   /// Small bounds, so that segments turn, checkpoints come and peers need snapshots.
-  func shrink(_ configuration: inout MemberConfiguration) {
+  func applySmallLimits(_ configuration: inout MemberConfiguration) {
     configuration.heartbeat = heartbeat
     configuration.wal.segmentBytes = segmentBytes
     configuration.wal.batchBytesMax = scale * 8 << 10
@@ -96,27 +98,27 @@ struct FaultPlan {
     if let retention { configuration.limits.autoCompaction = .periodic(retention: retention) }
     configuration.limits.checkpointLogBytes = checkpointLogBytes
     configuration.logTailBytesMax = logTailBytes
-    configuration.logLackedBytesMax = 4 * logTailBytes
+    configuration.logCatchUpBytesMax = 4 * logTailBytes
     configuration.limits.snapshotChunkBytes = scale * 1 << 10
     configuration.limits.checkpointWriteBytes = scale * 4 << 10
-    configuration.limits.appliedBytesPerTurn = scale * 2 << 10
-    configuration.limits.readBytesPerTurn = scale * 4 << 10
-    configuration.limits.deletedKeysPerTurn = scale * 2
-    configuration.limits.compactionBytesPerTurn = scale * 2 << 10
+    configuration.limits.appliedBytesPerStep = scale * 2 << 10
+    configuration.limits.readBytesPerStep = scale * 4 << 10
+    configuration.limits.deletedKeysPerStep = scale * 2
+    configuration.limits.compactionBytesPerStep = scale * 2 << 10
     configuration.limits.hashCheckPeriod = .seconds(2 * scale)
-    configuration.limits.promisesWritePeriod = .seconds(scale)
+    configuration.limits.watermarkWritePeriod = .seconds(scale)
     if !watches.isEmpty { configuration.limits.watchProgressPeriod = .milliseconds(300) }
     configuration.keySpace.segmentBytes = scale * 4 << 10
   }
 }
 
-extension World {
+extension SimulationWorld {
   func injectFault() {
-    guard !isCalm, !plan.faults.isEmpty else { return }
+    guard !isFaultFree, !plan.faults.isEmpty else { return }
     let fault = plan.faults[random.below(plan.faults.count)]
     counters.faults += 1
     inject(fault, at: random.below(hosts.count))
-    queue.plan(.fault, after: .milliseconds(random.below(2 * plan.pauseBetweenFaults)))
+    queue.schedule(.fault, after: .milliseconds(random.below(2 * plan.pauseBetweenFaults)))
   }
 
   private func inject(_ fault: FaultPlan.Fault, at number: Int) {
@@ -140,7 +142,7 @@ extension World {
       host.disk.syncsToFail = 1
     case .slowLink:
       for peer in hosts.indices where peer != number {
-        links[number][peer].slowness = .milliseconds(random.below(120))
+        links[number][peer].extraLatency = .milliseconds(random.below(120))
       }
     case .clockJump: host.wallOffset += Int64(random.below(7_200_000)) - 3_600_000
     case .slowDisk:
@@ -170,16 +172,16 @@ extension World {
     }
   }
 
-  private func pause(_ host: Host) {
+  private func pause(_ host: SimulatedHost) {
     guard host.member != nil, !host.isPaused else { return }
     host.isPaused = true
-    queue.plan(.unpause(host: host.number), after: .milliseconds(100 + random.below(4_000)))
+    queue.schedule(.unpause(host: host.number), after: .milliseconds(100 + random.below(4_000)))
   }
 
   /// The faults end: what is down starts, what is cut is joined, what is full is emptied.
   func heal() {
-    isCalm = true
-    calmSince = queue.now
+    isFaultFree = true
+    faultFreeSince = queue.now
     for host in hosts {
       host.effectsBeforeCrash = nil
       host.disk.capacityBytes = .max
@@ -190,11 +192,11 @@ extension World {
       setDiskHung(false, of: host)
       unpause(host.number)
       for peer in hosts.indices where peer != host.number {
-        links[host.number][peer].slowness = .zero
+        links[host.number][peer].extraLatency = .zero
         links[host.number][peer].bytesPerSecond = nil
         setBlocked(false, from: host.number, to: peer)
       }
-      queue.plan(.start(host: host.number), after: .milliseconds(100))
+      queue.schedule(.start(host: host.number), after: .milliseconds(100))
     }
   }
 }

@@ -5,41 +5,42 @@ import StoreServerCore
 
 /// What a member had when its last process ended. Whoever asks it as soon as its port is open must
 /// be told no less.
-struct PastState {
+struct PreRestartState {
   /// The newest revision that an answer may have shown.
   private(set) var revision: Int64 = 0
   /// The newest one whose entries were on the member's own disk, too: a power loss takes the others
   /// from a member that has no leader to ask.
-  private(set) var kept: Int64 = 0
+  private(set) var durableRevision: Int64 = 0
   /// What the present process must show.
-  private(set) var owed: Int64 = 0
+  private(set) var minimumRevision: Int64 = 0
 
   init() {}
 
   /// The state of a member that joins a cluster at this revision, and must not serve an older one.
   init(joiningAt revision: Int64) {
-    owed = revision
+    minimumRevision = revision
   }
 
-  mutating func note(revision: Int64, figures: MemberStats) {
+  mutating func record(revision: Int64, stats: MemberStats) {
     self.revision = revision
-    if figures.durableIndex >= figures.appliedIndex { kept = max(kept, revision) }
+    if stats.durableIndex >= stats.appliedIndex { durableRevision = max(durableRevision, revision) }
   }
 
   /// A start has made durable what it found. Until it is done, that may only lie in the machine's
   /// memory, behind a process that was killed.
-  mutating func started() { kept = max(kept, owed) }
+  mutating func started() { durableRevision = max(durableRevision, minimumRevision) }
 
   mutating func ended(losingPower: Bool) {
-    owed = losingPower ? kept : max(owed, revision)
+    minimumRevision = losingPower ? durableRevision : max(minimumRevision, revision)
   }
 }
 
-extension World {
+extension SimulationWorld {
   /// Reads and watches a member that has just started.
-  func callFirst(_ number: Int) {
+  func sendFirstCalls(_ number: Int) {
     let connection = openConnection(
-      .first(number, owed: hosts[number].past.owed), to: number)
+      .firstCaller(number, minimumRevision: hosts[number].preRestartState.minimumRevision),
+      to: number)
     let range = RangeRequest(key: Bytes([0]), rangeEnd: Bytes([0]), serializable: true)
     sendItem(
       .request(nextOrigin(on: connection), .range, nil, body: range.encoded), on: connection)
@@ -49,23 +50,25 @@ extension World {
       .request(nextOrigin(on: connection), .watch, nil, body: watch.encoded), on: connection)
   }
 
-  func firstCallerReceived(_ number: Int, _ owed: Int64, _ reply: Reply) {
+  func firstCallerReceived(_ number: Int, _ minimumRevision: Int64, _ reply: Reply) {
     // An error is an honest answer, too.
     guard case .message(let stream, let bytes, _) = reply else { return }
     do {
       if stream == 1 {
         let revision = try RangeResponse(decoding: bytes).header?.revision ?? 0
-        counters.firstAnswers += 1
-        guard revision < owed else { return }
+        counters.firstResponses += 1
+        guard revision < minimumRevision else { return }
         violations.append(
-          "m\(number + 1) had revision \(owed) and answers with \(revision) after a start")
+          "m\(number + 1) had revision \(minimumRevision) and answers with \(revision) after a start"
+        )
       } else {
         let events = try WatchResponse(decoding: bytes).events
-        guard let old = events.compactMap(\.kv?.modRevision).first(where: { $0 <= owed }) else {
+        guard let old = events.compactMap(\.kv?.modRevision).first(where: { $0 <= minimumRevision })
+        else {
           return
         }
         violations.append(
-          "m\(number + 1) had revision \(owed) and tells \(old) as new after a start")
+          "m\(number + 1) had revision \(minimumRevision) and tells \(old) as new after a start")
       }
     } catch {
       violations.append("an answer that cannot be read: \(error)")

@@ -2,41 +2,41 @@ import Base
 import StoreServerCore
 
 /// One direction of what lies between two machines.
-struct Link {
+struct SimulatedLink {
   /// Counts connections; a frame of an earlier one never arrives.
   var connection = 0
   var isUp = false
   /// The end here has not been told yet that the connection broke.
-  var isBreakUnseen = false
+  var isDisconnectPending = false
   /// Nothing passes: frames wait, and the connection breaks if it lasts.
   var isBlocked = false
-  var held: [Frame] = []
+  var heldFrames: [SimulatedFrame] = []
   /// Frames of one connection arrive in order.
   var lastArrival = Instant(nanoseconds: 0)
   /// How many frames this connection has taken.
   var sentCount = 0
   /// What this direction adds to every frame.
-  var slowness = Duration.zero
+  var extraLatency = Duration.zero
   /// The bandwidth; nil if it is unlimited.
   var bytesPerSecond: Int?
 }
 
 /// Bytes under way between two members.
-struct Frame {
+struct SimulatedFrame {
   let source: Int
   let target: Int
   let connection: Int
   let bytes: Bytes
 }
 
-extension World {
+extension SimulationWorld {
   func send(_ bytes: Bytes, from source: Int, to target: Int) {
     guard hosts.indices.contains(target), target != source else { return }
     guard links[source][target].isUp else { return }
     links[source][target].sentCount += 1
     // A full queue drops what it cannot take, and that of a new connection is empty.
-    if !isCalm, links[source][target].sentCount > 8, random.chance(plan.frameLoss) { return }
-    let delay = .microseconds(100 + random.below(400)) + links[source][target].slowness
+    if !isFaultFree, links[source][target].sentCount > 8, random.chance(plan.frameLoss) { return }
+    let delay = .microseconds(100 + random.below(400)) + links[source][target].extraLatency
     var arrival = max(queue.now + delay, links[source][target].lastArrival)
     if let rate = links[source][target].bytesPerSecond {
       // The sender's queue is full.
@@ -44,26 +44,26 @@ extension World {
       arrival = arrival + .microseconds(bytes.count * 1_000_000 / rate)
     }
     links[source][target].lastArrival = arrival
-    let frame = Frame(
+    let frame = SimulatedFrame(
       source: source, target: target, connection: links[source][target].connection, bytes: bytes)
-    queue.plan(.frame(frame), at: arrival)
+    queue.schedule(.frame(frame), at: arrival)
   }
 
-  func arrive(_ frame: Frame) {
+  func deliverFrame(_ frame: SimulatedFrame) {
     let link = links[frame.source][frame.target]
     guard link.isUp, link.connection == frame.connection else { return }
     if link.isBlocked {
-      links[frame.source][frame.target].held.append(frame)
+      links[frame.source][frame.target].heldFrames.append(frame)
       return
     }
     counters.frames += 1
-    give(hosts[frame.target], .received(frame.bytes, from: hosts[frame.source].id))
+    deliver(hosts[frame.target], .received(frame.bytes, from: hosts[frame.source].id))
   }
 
   // MARK: - Connections
 
-  func planConnect(_ one: Int, _ other: Int) {
-    queue.plan(
+  func scheduleConnect(_ one: Int, _ other: Int) {
+    queue.schedule(
       .connect(min(one, other), max(one, other)), after: .milliseconds(5 + random.below(100)))
   }
 
@@ -73,27 +73,30 @@ extension World {
     }
     let isReady =
       !links[one][other].isBlocked && !links[other][one].isBlocked
-      && !links[one][other].isBreakUnseen && !links[other][one].isBreakUnseen
-    guard isReady, hosts[one].talks(to: hosts[other]), hosts[other].talks(to: hosts[one]) else {
-      for (caller, called) in [(hosts[one], hosts[other]), (hosts[other], hosts[one])] where isReady
+      && !links[one][other].isDisconnectPending && !links[other][one].isDisconnectPending
+    guard isReady, hosts[one].acceptsConnection(to: hosts[other]),
+      hosts[other].acceptsConnection(to: hosts[one])
+    else {
+      for (caller, callee) in [(hosts[one], hosts[other]), (hosts[other], hosts[one])] where isReady
       {
-        if called.member?.peers.dismissed.contains(caller.id) == true { give(caller, .dismissed) }
+        if callee.member?.peers.removed.contains(caller.id) == true { deliver(caller, .removed) }
         // The caller dials the machine under the id of a member that was there before.
-        if !caller.talks(to: called), let roster = called.member?.listedRoster {
-          give(caller, .heardOf(roster))
+        if !caller.acceptsConnection(to: callee), let memberList = callee.member?.reportedMemberList
+        {
+          deliver(caller, .memberListReceived(memberList))
         }
       }
-      planConnect(one, other)
+      scheduleConnect(one, other)
       return
     }
     for (source, target) in [(one, other), (other, one)] {
       links[source][target].connection += 1
       links[source][target].isUp = true
       links[source][target].sentCount = 0
-      links[source][target].held = []
+      links[source][target].heldFrames = []
     }
-    give(hosts[one], .connected(hosts[other].id))
-    give(hosts[other], .connected(hosts[one].id))
+    deliver(hosts[one], .connected(hosts[other].id))
+    deliver(hosts[other], .connected(hosts[one].id))
   }
 
   /// Each end notices in its own time; what was under way is lost.
@@ -101,32 +104,32 @@ extension World {
     guard links[one][other].isUp else { return }
     for (source, target) in [(one, other), (other, one)] {
       links[source][target].isUp = false
-      links[source][target].held = []
+      links[source][target].heldFrames = []
       guard hosts[source].member != nil else { continue }
-      links[source][target].isBreakUnseen = true
+      links[source][target].isDisconnectPending = true
       // A reset is seen at once, a machine that went silent after a while.
       let delay = random.chance(Ratio(3, in: 4)) ? random.below(20) : random.below(3_000)
-      queue.plan(
+      queue.schedule(
         .disconnected(
           host: source, peer: target, connection: links[source][target].connection),
         after: .milliseconds(delay))
     }
-    planConnect(one, other)
+    scheduleConnect(one, other)
   }
 
-  func noticeBreak(at host: Int, of peer: Int, _ connection: Int) {
-    guard links[host][peer].connection == connection, links[host][peer].isBreakUnseen else {
+  func detectDisconnect(at host: Int, of peer: Int, _ connection: Int) {
+    guard links[host][peer].connection == connection, links[host][peer].isDisconnectPending else {
       return
     }
-    links[host][peer].isBreakUnseen = false
-    give(hosts[host], .disconnected(hosts[peer].id))
+    links[host][peer].isDisconnectPending = false
+    deliver(hosts[host], .disconnected(hosts[peer].id))
   }
 
   func setBlocked(_ isBlocked: Bool, from source: Int, to target: Int) {
     links[source][target].isBlocked = isBlocked
     guard !isBlocked else { return }
-    let held = links[source][target].held
-    links[source][target].held = []
-    for frame in held { arrive(frame) }
+    let heldFrames = links[source][target].heldFrames
+    links[source][target].heldFrames = []
+    for frame in heldFrames { deliverFrame(frame) }
   }
 }

@@ -6,26 +6,26 @@ import StoreServerCore
 /// Runs the product's own client of the store, `ClientCore`, on simulated connections: one to each
 /// member that it turns to.
 final class SimulatedClient {
-  enum Happening {
+  enum ScheduledEvent {
     /// The answer to a wish for a connection to this host has come.
-    case dialled(host: Int)
+    case dialed(host: Int)
     case timedOut(ClientCore.Stream)
     /// What a stream held back arrives.
     case released(ClientCore.Stream)
     case tick
   }
 
-  struct Setting {
+  struct Options {
     /// The members to ask, by endpoint.
     var hosts: [Int]
     var first = 0
     var requestTimeout = Duration.seconds(5)
     /// Watch streams fall behind the others now and then, as when their window is full.
-    var fallsBehind = false
+    var streamsLag = false
   }
 
   /// A stream of the core from its opening to its end.
-  fileprivate struct Open {
+  fileprivate struct OpenStream {
     let id: ClientCore.Stream
     let host: Int
     let method: Method
@@ -34,30 +34,30 @@ final class SimulatedClient {
     var unsent: [Bytes]
     var connection: Int?
     var stream: UInt32 = 0
-    var answer: Bytes?
+    var response: Bytes?
     /// What the stream holds back, while the connection's others go on.
     var held: [Bytes]?
   }
 
   fileprivate enum Input {
-    case reply(World.Reply, connection: Int)
+    case reply(SimulationWorld.Reply, connection: Int)
     case lost(connection: Int)
-    case happening(Happening)
+    case scheduled(ScheduledEvent)
   }
 
   /// Longer than a lease: a standby may win while some of its watches are far behind.
   static let holdMillisecondsMax = 20_000
 
-  private unowned let world: World
+  private unowned let world: SimulationWorld
   private let number: Int
-  private let setting: Setting
+  private let options: Options
   private var core: ClientCore
   private var random: PRNG
   /// Nil once the process is gone: what it sent still arrives, and nobody hears the answers.
-  private var hear: ((ClientCore.Report) -> Void)?
+  private var onReport: ((ClientCore.Report) -> Void)?
   private var connections: [Int: Int] = [:]
-  private var dialling: Set<Int> = []
-  private var open: [Open] = []
+  private var dialing: Set<Int> = []
+  private var openStreams: [OpenStream] = []
   /// The first one is being handled.
   private var events: [ClientCore.Event] = []
   /// Calls that it made, repeated ones too.
@@ -65,17 +65,18 @@ final class SimulatedClient {
   /// What reached a process that stands still.
   private var inbox: [Input]?
 
-  /// `hear` is called as soon as the client's machine has the bytes.
+  /// `onReport` is called as soon as the client's machine has the bytes.
   init(
-    world: World, _ setting: Setting, random: PRNG, hear: @escaping (ClientCore.Report) -> Void
+    world: SimulationWorld, _ options: Options, random: PRNG,
+    onReport: @escaping (ClientCore.Report) -> Void
   ) {
     self.world = world
-    self.setting = setting
+    self.options = options
     self.random = random
-    self.hear = hear
+    self.onReport = onReport
     var configuration = ClientCore.Configuration(
-      endpointCount: setting.hosts.count, first: setting.first,
-      requestTimeout: setting.requestTimeout)
+      endpointCount: options.hosts.count, initialEndpoint: options.first,
+      requestTimeout: options.requestTimeout)
     configuration.plantedBug = world.clientBug
     core = ClientCore(configuration)
     number = world.clients.count
@@ -85,14 +86,14 @@ final class SimulatedClient {
   // MARK: - The process
 
   /// What an effect causes is stepped behind all effects of its step, as `CoreHost` does it.
-  func take(_ event: ClientCore.Event) {
+  func handle(_ event: ClientCore.Event) {
     events.append(event)
     guard events.count == 1 else { return }
-    while let next = events.first, hear != nil {
+    while let next = events.first, onReport != nil {
       var effects: [ClientCore.Effect] = []
       let moment = Moment(instant: world.queue.now, wall: WallTime(milliseconds: 0))
       core.step([next], at: moment, into: &effects)
-      for effect in effects where hear != nil { perform(effect) }
+      for effect in effects where onReport != nil { perform(effect) }
       events.removeFirst()
     }
     events = []
@@ -100,10 +101,10 @@ final class SimulatedClient {
 
   /// The process is gone; its machine closes the connections.
   func stop() {
-    hear = nil
+    onReport = nil
     inbox = nil
-    for one in open { close(one) }
-    open = []
+    for entry in openStreams { close(entry) }
+    openStreams = []
     for connection in connections.values { world.connections[connection].isOpen = false }
     connections = [:]
   }
@@ -114,15 +115,15 @@ final class SimulatedClient {
   func resume() {
     guard let waiting = inbox else { return }
     inbox = nil
-    for input in waiting where !input.isTimer { take(input) }
-    for input in waiting where input.isTimer { take(input) }
+    for input in waiting where !input.isTimer { handleInput(input) }
+    for input in waiting where input.isTimer { handleInput(input) }
   }
 
   /// Bytes wait on the way, in both directions, and then all arrive: what was sent before is only
   /// late, though its sender may have given it up.
   func stall(for duration: Duration) {
     for connection in connections.values {
-      world.connections[connection].clearFrom = world.queue.now + duration
+      world.connections[connection].stalledUntil = world.queue.now + duration
     }
   }
 
@@ -137,115 +138,118 @@ final class SimulatedClient {
     switch effect {
     case .call(let id, let endpoint, let method, let request, let timeout):
       callCount += 1
-      world.queue.plan(.client(number, .timedOut(id)), after: timeout)
-      begin(id, setting.hosts[endpoint], method, request, isCall: true)
+      world.queue.schedule(.client(number, .timedOut(id)), after: timeout)
+      openStream(id, options.hosts[endpoint], method, request, isCall: true)
     case .open(let id, let endpoint, let method, let first):
-      begin(id, setting.hosts[endpoint], method, first, isCall: false)
+      openStream(id, options.hosts[endpoint], method, first, isCall: false)
     case .send(let id, let message):
-      guard let place = place(of: id) else { return }
-      open[place].unsent.append(message)
-      send(place)
+      guard let position = streamIndex(of: id) else { return }
+      openStreams[position].unsent.append(message)
+      send(position)
     case .cancel(let id):
-      guard let place = place(of: id) else { return }
-      close(open.remove(at: place))
-    case .tell(let report): hear?(report)
-    case .wake(let due): world.queue.plan(.client(number, .tick), at: due)
+      guard let position = streamIndex(of: id) else { return }
+      close(openStreams.remove(at: position))
+    case .report(let report): onReport?(report)
+    case .wake(let due): world.queue.schedule(.client(number, .tick), at: due)
     }
   }
 
-  private func begin(
+  private func openStream(
     _ id: ClientCore.Stream, _ host: Int, _ method: MethodPath, _ message: Bytes, isCall: Bool
   ) {
-    open.append(
-      Open(id: id, host: host, method: Method(method), isCall: isCall, unsent: [message]))
+    openStreams.append(
+      OpenStream(id: id, host: host, method: Method(method), isCall: isCall, unsent: [message]))
     if connections[host] != nil {
-      send(open.count - 1)
-    } else if dialling.insert(host).inserted {
-      world.queue.plan(
-        .client(number, .dialled(host: host)), after: .milliseconds(1 + random.below(30)))
+      send(openStreams.count - 1)
+    } else if dialing.insert(host).inserted {
+      world.queue.schedule(
+        .client(number, .dialed(host: host)), after: .milliseconds(1 + random.below(30)))
     }
   }
 
-  private func place(of id: ClientCore.Stream) -> Int? { open.firstIndex { $0.id == id } }
-
-  private func send(_ place: Int) {
-    guard let connection = connections[open[place].host] else { return }
-    if open[place].connection == nil {
-      open[place].connection = connection
-      open[place].stream = world.nextOrigin(on: connection).stream
-    }
-    let one = open[place]
-    open[place].unsent = []
-    for message in one.unsent {
-      world.sendItem(.request(one.origin, one.method, nil, body: message), on: connection)
-    }
-    guard one.isCall, one.method.isStream else { return }
-    world.sendItem(.halfClosed(one.origin, one.method), on: connection)
+  private func streamIndex(of id: ClientCore.Stream) -> Int? {
+    openStreams.firstIndex { $0.id == id }
   }
 
-  private func close(_ one: Open) {
-    guard let connection = one.connection, world.connections[connection].isOpen else { return }
-    world.sendItem(.closed(one.origin), on: connection)
+  private func send(_ position: Int) {
+    guard let connection = connections[openStreams[position].host] else { return }
+    if openStreams[position].connection == nil {
+      openStreams[position].connection = connection
+      openStreams[position].stream = world.nextOrigin(on: connection).stream
+    }
+    let entry = openStreams[position]
+    openStreams[position].unsent = []
+    for message in entry.unsent {
+      world.sendItem(.request(entry.origin, entry.method, nil, body: message), on: connection)
+    }
+    guard entry.isCall, entry.method.isStream else { return }
+    world.sendItem(.halfClosed(entry.origin, entry.method), on: connection)
+  }
+
+  private func close(_ entry: OpenStream) {
+    guard let connection = entry.connection, world.connections[connection].isOpen else { return }
+    world.sendItem(.closed(entry.origin), on: connection)
   }
 
   // MARK: - What comes in
 
-  func received(_ reply: World.Reply, on connection: Int) {
-    take(.reply(reply, connection: connection))
+  func received(_ reply: SimulationWorld.Reply, on connection: Int) {
+    handleInput(.reply(reply, connection: connection))
   }
 
   /// Whether the reply belongs to a watch.
-  func isWatch(_ reply: World.Reply, on connection: Int) -> Bool {
-    guard case .message(let stream, _, _) = reply, let place = place(of: stream, on: connection)
+  func isWatch(_ reply: SimulationWorld.Reply, on connection: Int) -> Bool {
+    guard case .message(let stream, _, _) = reply,
+      let position = streamIndex(of: stream, on: connection)
     else { return false }
-    return !open[place].isCall
+    return !openStreams[position].isCall
   }
 
-  func lost(_ connection: Int) { take(.lost(connection: connection)) }
-  func happen(_ happening: Happening) { take(.happening(happening)) }
+  func lost(_ connection: Int) { handleInput(.lost(connection: connection)) }
+  func handleScheduled(_ scheduled: ScheduledEvent) { handleInput(.scheduled(scheduled)) }
 
-  private func take(_ input: Input) {
-    guard hear != nil else { return }
+  private func handleInput(_ input: Input) {
+    guard onReport != nil else { return }
     guard inbox == nil else {
       inbox?.append(input)
       return
     }
     switch input {
     case .reply(.message(let stream, let bytes, let isLast), let connection):
-      guard let place = place(of: stream, on: connection) else { return }
-      message(bytes, isLast: isLast, at: place)
+      guard let position = streamIndex(of: stream, on: connection) else { return }
+      handleMessage(bytes, isLast: isLast, at: position)
     case .reply(.end(let stream, let status), let connection):
-      guard let place = place(of: stream, on: connection) else { return }
-      let one = open.remove(at: place)
-      end(one, status == .ok ? nil : .status(status))
+      guard let position = streamIndex(of: stream, on: connection) else { return }
+      let entry = openStreams.remove(at: position)
+      end(entry, status == .ok ? nil : .status(status))
     case .lost(let connection): endAll(on: connection)
-    case .happening(.dialled(let host)): dialled(host)
-    case .happening(.timedOut(let id)):
-      guard let place = place(of: id) else { return }
-      let one = open.remove(at: place)
-      close(one)
-      end(one, one.connection == nil ? .notConnected(to: one.endpoint) : .deadline)
-    case .happening(.released(let id)): release(id)
-    case .happening(.tick): take(.tick)
+    case .scheduled(.dialed(let host)): finishDial(host)
+    case .scheduled(.timedOut(let id)):
+      guard let position = streamIndex(of: id) else { return }
+      let entry = openStreams.remove(at: position)
+      close(entry)
+      end(entry, entry.connection == nil ? .notConnected(to: entry.endpoint) : .deadline)
+    case .scheduled(.released(let id)): release(id)
+    case .scheduled(.tick): handle(.tick)
     }
   }
 
-  private func place(of stream: UInt32, on connection: Int) -> Int? {
-    open.firstIndex { $0.connection == connection && $0.stream == stream }
+  private func streamIndex(of stream: UInt32, on connection: Int) -> Int? {
+    openStreams.firstIndex { $0.connection == connection && $0.stream == stream }
   }
 
-  private func dialled(_ host: Int) {
-    dialling.remove(host)
+  private func finishDial(_ host: Int) {
+    dialing.remove(host)
     let isServing = world.hosts[host].servesClients
     if isServing { connections[host] = world.openConnection(.client(number), to: host) }
-    for id in open.filter({ $0.host == host && $0.connection == nil }).map(\.id) {
+    for id in openStreams.filter({ $0.host == host && $0.connection == nil }).map(\.id) {
       // What one of them causes may end another one.
-      guard let place = place(of: id) else { continue }
+      guard let position = streamIndex(of: id) else { continue }
       if isServing {
-        send(place)
+        send(position)
       } else {
-        let one = open.remove(at: place)
-        end(one, .notSent(one.failure("connection refused")))
+        let entry = openStreams.remove(at: position)
+        end(entry, .notSent(entry.failure("connection refused")))
       }
     }
   }
@@ -253,69 +257,70 @@ final class SimulatedClient {
   private func endAll(on connection: Int) {
     guard let host = connections.first(where: { $0.value == connection })?.key else { return }
     connections[host] = nil
-    for id in open.filter({ $0.connection == connection }).map(\.id) {
-      guard let place = place(of: id) else { continue }
-      let one = open.remove(at: place)
+    for id in openStreams.filter({ $0.connection == connection }).map(\.id) {
+      guard let position = streamIndex(of: id) else { continue }
+      let entry = openStreams.remove(at: position)
       // Where the member still runs, it notices as well.
-      world.sendItem(.closed(one.origin), on: connection)
-      end(one, .lost(one.failure("connection reset")))
+      world.sendItem(.closed(entry.origin), on: connection)
+      end(entry, .lost(entry.failure("connection reset")))
     }
   }
 
   /// Nil: with status OK.
-  private func end(_ one: Open, _ failure: CallFailure?) {
-    guard one.isCall else { return take(.ended(one.id, failure)) }
-    if let failure { return take(.answered(one.id, .failure(failure))) }
-    guard let answer = one.answer else {
-      world.violations.append("\(one.method) ends with OK and without an answer")
+  private func end(_ entry: OpenStream, _ failure: CallFailure?) {
+    guard entry.isCall else { return handle(.ended(entry.id, failure)) }
+    if let failure { return handle(.responded(entry.id, .failure(failure))) }
+    guard let response = entry.response else {
+      world.violations.append("\(entry.method) ends with OK and without an answer")
       return
     }
-    take(.answered(one.id, .success(answer)))
+    handle(.responded(entry.id, .success(response)))
   }
 
-  private func message(_ bytes: Bytes, isLast: Bool, at place: Int) {
-    if open[place].isCall {
-      open[place].answer = bytes
-      if isLast { end(open.remove(at: place), nil) }
+  private func handleMessage(_ bytes: Bytes, isLast: Bool, at position: Int) {
+    if openStreams[position].isCall {
+      openStreams[position].response = bytes
+      if isLast { end(openStreams.remove(at: position), nil) }
     } else {
-      arrived(bytes, at: place)
+      receiveStreamMessage(bytes, at: position)
     }
   }
 
   // MARK: - Streams that fall behind
 
   /// The next stream that tells of a key with this prefix is held for the longest time.
-  var lagsBehind: String?
+  var laggingKeyPrefix: String?
 
   /// Streams of one connection are ordered each by itself, not among each other.
-  private func arrived(_ bytes: Bytes, at place: Int) {
-    if open[place].held != nil {
-      open[place].held?.append(bytes)
-    } else if let prefix = lagsBehind, !world.isCalm, bytes.text.contains(prefix) {
-      lagsBehind = nil
-      hold(bytes, at: place, milliseconds: Self.holdMillisecondsMax)
-    } else if setting.fallsBehind, !world.isCalm, random.chance(world.plan.streamHolds) {
+  private func receiveStreamMessage(_ bytes: Bytes, at position: Int) {
+    if openStreams[position].held != nil {
+      openStreams[position].held?.append(bytes)
+    } else if let prefix = laggingKeyPrefix, !world.isFaultFree, bytes.text.contains(prefix) {
+      laggingKeyPrefix = nil
+      hold(bytes, at: position, milliseconds: Self.holdMillisecondsMax)
+    } else if options.streamsLag, !world.isFaultFree, random.chance(world.plan.streamDelayRate) {
       let longest = [200, 200, 4_000, Self.holdMillisecondsMax][random.below(4)]
-      hold(bytes, at: place, milliseconds: 1 + random.below(longest))
+      hold(bytes, at: position, milliseconds: 1 + random.below(longest))
     } else {
-      take(.received(open[place].id, bytes))
+      handle(.received(openStreams[position].id, bytes))
     }
   }
 
-  private func hold(_ bytes: Bytes, at place: Int, milliseconds: Int) {
-    open[place].held = [bytes]
-    world.queue.plan(.client(number, .released(open[place].id)), after: .milliseconds(milliseconds))
+  private func hold(_ bytes: Bytes, at position: Int, milliseconds: Int) {
+    openStreams[position].held = [bytes]
+    world.queue.schedule(
+      .client(number, .released(openStreams[position].id)), after: .milliseconds(milliseconds))
   }
 
   /// The stream goes on: what it held arrives at once.
   private func release(_ id: ClientCore.Stream) {
-    guard let place = place(of: id), let held = open[place].held else { return }
-    open[place].held = nil
-    for bytes in held { take(.received(id, bytes)) }
+    guard let position = streamIndex(of: id), let held = openStreams[position].held else { return }
+    openStreams[position].held = nil
+    for bytes in held { handle(.received(id, bytes)) }
   }
 }
 
-extension SimulatedClient.Open {
+extension SimulatedClient.OpenStream {
   fileprivate var origin: RequestOrigin {
     RequestOrigin(connection: UInt64((connection ?? 0) + 1), stream: stream)
   }
@@ -330,8 +335,8 @@ extension SimulatedClient.Open {
 extension SimulatedClient.Input {
   fileprivate var isTimer: Bool {
     switch self {
-    case .happening(.timedOut), .happening(.tick): true
-    case .happening, .reply, .lost: false
+    case .scheduled(.timedOut), .scheduled(.tick): true
+    case .scheduled, .reply, .lost: false
     }
   }
 }

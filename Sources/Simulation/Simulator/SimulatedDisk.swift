@@ -31,7 +31,7 @@ final class SimulatedDisk: Disk {
 
     func sync() {
       if isLengthDirty { setDurableLength(current.count) }
-      for sector in dirty { keep(sector) }
+      for sector in dirty { persistSector(sector) }
       dirty = []
       isLengthDirty = false
     }
@@ -39,24 +39,24 @@ final class SimulatedDisk: Disk {
     /// The kernel tells of a failed write-back once and holds the pages for written (fsyncgate):
     /// what programs see stays, and later syncs leave it out. Any subset of it is on the disk.
     func failSync(_ random: inout PRNG) {
-      keepSome(&random)
+      persistRandomSectors(&random)
       // Names and lengths are in the file system's journal, which goes on.
       if durable.count != current.count { setDurableLength(current.count) }
     }
 
     /// Any subset of the dirty sectors survives.
     func crash(_ random: inout PRNG) {
-      keepSome(&random)
+      persistRandomSectors(&random)
       current = durable
     }
 
-    private func keepSome(_ random: inout PRNG) {
+    private func persistRandomSectors(_ random: inout PRNG) {
       guard isLengthDirty || !dirty.isEmpty else { return }
       if isLengthDirty {
         setDurableLength(random.chance(Ratio(1, in: 2)) ? current.count : durable.count)
       }
-      let kept = Ratio(UInt64(random.below(5)), in: 4)
-      for sector in dirty.sorted() where random.chance(kept) { keep(sector) }
+      let survivalRate = Ratio(UInt64(random.below(5)), in: 4)
+      for sector in dirty.sorted() where random.chance(survivalRate) { persistSector(sector) }
       dirty = []
       isLengthDirty = false
     }
@@ -66,26 +66,26 @@ final class SimulatedDisk: Disk {
       durable += Array(repeating: 0, count: length - durable.count)
     }
 
-    private func keep(_ sector: Int) {
+    private func persistSector(_ sector: Int) {
       let start = sector * sectorBytes
       let end = min(start + sectorBytes, current.count, durable.count)
       if start < end { durable.replaceSubrange(start..<end, with: current[start..<end]) }
     }
   }
 
-  private enum NameChange {
+  private enum DirectoryChange {
     case set(String, Inode)
     case move(String, to: String)
     case remove(String)
   }
 
-  private struct Folder {
+  private struct Directory {
     var current: [String: Inode] = [:]
     var durable: [String: Inode] = [:]
-    var changes: [NameChange] = []
+    var changes: [DirectoryChange] = []
 
-    mutating func change(_ change: NameChange) {
-      Folder.apply(change, to: &current)
+    mutating func change(_ change: DirectoryChange) {
+      Directory.apply(change, to: &current)
       changes.append(change)
     }
 
@@ -96,13 +96,13 @@ final class SimulatedDisk: Disk {
 
     mutating func crash(_ random: inout PRNG) {
       for change in changes.prefix(random.below(changes.count + 1)) {
-        Folder.apply(change, to: &durable)
+        Directory.apply(change, to: &durable)
       }
       current = durable
       changes = []
     }
 
-    private static func apply(_ change: NameChange, to names: inout [String: Inode]) {
+    private static func apply(_ change: DirectoryChange, to names: inout [String: Inode]) {
       switch change {
       case .set(let name, let inode): names[name] = inode
       case .move(let name, let target):
@@ -118,7 +118,7 @@ final class SimulatedDisk: Disk {
     let token: DiskToken
   }
 
-  private var folders: [String: Folder] = ["": Folder()]
+  private var directories: [String: Directory] = ["": Directory()]
   private var random: PRNG
   /// What was submitted and has not run, in order.
   private(set) var queue = Deque<Submission>()
@@ -126,9 +126,9 @@ final class SimulatedDisk: Disk {
   var capacityBytes = Int.max
   /// The next syncs fail, and what they should have kept is any subset.
   var syncsToFail = 0
-  var sabotage: Simulation.Sabotage?
+  var misbehavior: Simulation.Misbehavior?
   /// What `diskSwapped` puts in place of the disk: an early state of it.
-  private var early: [String: Folder]?
+  private var earlySnapshot: [String: Directory]?
   private var crashes = 0
   /// A recovery stops after this many operations, as a crash in it would.
   var operationsBeforeCrash: Int?
@@ -146,41 +146,42 @@ final class SimulatedDisk: Disk {
   /// The process is gone and the machine restarts.
   func crash() {
     endProcess()
-    for name in folders.keys.sorted() {
+    for name in directories.keys.sorted() {
       var inodes: [Inode] = []
-      if let folder = folders[name] {
+      if let directory = directories[name] {
         inodes =
-          (folder.current.sorted { $0.key < $1.key } + folder.durable.sorted { $0.key < $1.key })
+          (directory.current.sorted { $0.key < $1.key }
+          + directory.durable.sorted { $0.key < $1.key })
           .map(\.value)
       }
       // An inode that is clean stays so: those that are met twice do not change again.
       for inode in inodes { inode.crash(&random) }
-      folders[name]?.crash(&random)
+      directories[name]?.crash(&random)
     }
-    if sabotage == .diskSwapped { swapDisks() }
+    if misbehavior == .diskSwapped { swapDisks() }
   }
 
   /// The first crash's content comes back after the third.
   private func swapDisks() {
     crashes += 1
-    if crashes == 1 { early = copy(folders) }
-    if crashes == 3, let early { folders = copy(early) }
+    if crashes == 1 { earlySnapshot = copy(directories) }
+    if crashes == 3, let earlySnapshot { directories = copy(earlySnapshot) }
   }
 
   /// Returns another disk with what programs see on this one now.
   func copy() -> SimulatedDisk {
-    let twin = SimulatedDisk(random: random.fork())
-    twin.folders = copy(folders)
-    return twin
+    let duplicate = SimulatedDisk(random: random.fork())
+    duplicate.directories = copy(directories)
+    return duplicate
   }
 
-  private func copy(_ folders: [String: Folder]) -> [String: Folder] {
-    folders.mapValues { folder in
-      var copied = Folder()
-      copied.current = folder.current.mapValues { inode in
-        let twin = Inode()
-        (twin.current, twin.durable) = (inode.current, inode.current)
-        return twin
+  private func copy(_ directories: [String: Directory]) -> [String: Directory] {
+    directories.mapValues { directory in
+      var copied = Directory()
+      copied.current = directory.current.mapValues { inode in
+        let duplicate = Inode()
+        (duplicate.current, duplicate.durable) = (inode.current, inode.current)
+        return duplicate
       }
       copied.sync()
       return copied
@@ -190,7 +191,7 @@ final class SimulatedDisk: Disk {
   // MARK: - Mapping and damage
 
   func map(_ path: FilePath) -> MemoryFile? {
-    guard let inode = folders[folder(of: path)]?.current[name(of: path)] else { return nil }
+    guard let inode = directories[directory(of: path)]?.current[name(of: path)] else { return nil }
     let mapping = inode.mapping ?? MemoryFile(inode.current)
     inode.mapping = mapping
     return mapping
@@ -198,14 +199,14 @@ final class SimulatedDisk: Disk {
 
   /// Changes a file durably, without the member's knowledge.
   func alter(_ path: FilePath, _ change: (inout [UInt8]) -> Void) {
-    guard let inode = folders[folder(of: path)]?.current[name(of: path)] else { return }
+    guard let inode = directories[directory(of: path)]?.current[name(of: path)] else { return }
     change(&inode.current)
     inode.durable = inode.current
     inode.mapping?.overwrite(with: inode.current)
   }
 
   func delete(_ path: FilePath) {
-    folders[folder(of: path)]?.change(.remove(name(of: path)))
+    directories[directory(of: path)]?.change(.remove(name(of: path)))
   }
 
   // MARK: - Submissions
@@ -234,7 +235,7 @@ final class SimulatedDisk: Disk {
 
   private func run(_ operation: DiskOperation) throws(DiskError) {
     switch operation {
-    case .makeFolder(let path): makeFolder(path)
+    case .makeDirectory(let path): createDirectory(path)
     case .create(let path, let size): try create(path, size)
     case .write(let path, let offset, let bytes):
       let inode = try inode(path)
@@ -247,53 +248,53 @@ final class SimulatedDisk: Disk {
         inode.failSync(&random)
         throw .failed(path, errno: 5)
       }
-      if sabotage != .syncsLost { inode.sync() }
-    case .syncFolder(let path):
-      folders[path?.text ?? ""]?.sync()
+      if misbehavior != .syncsLost { inode.sync() }
+    case .syncDirectory(let path):
+      directories[path?.text ?? ""]?.sync()
     case .rename(let source, let target):
       let moved = try inode(source)
-      if folder(of: source) == folder(of: target) {
+      if directory(of: source) == directory(of: target) {
         // One step of the file system's journal: both names or neither.
-        folders[folder(of: source)]?.change(.move(name(of: source), to: name(of: target)))
+        directories[directory(of: source)]?.change(.move(name(of: source), to: name(of: target)))
       } else {
-        folders[folder(of: source)]?.change(.remove(name(of: source)))
-        folders[folder(of: target)]?.change(.set(name(of: target), moved))
+        directories[directory(of: source)]?.change(.remove(name(of: source)))
+        directories[directory(of: target)]?.change(.set(name(of: target), moved))
       }
     case .remove(let path):
       _ = try inode(path)
-      folders[folder(of: path)]?.change(.remove(name(of: path)))
+      directories[directory(of: path)]?.change(.remove(name(of: path)))
     }
   }
 
-  private func makeFolder(_ path: FilePath) {
-    if let above = path.folder { makeFolder(above) }
+  private func createDirectory(_ path: FilePath) {
+    if let parent = path.directory { createDirectory(parent) }
     // A folder's own name is durable at once: an empty folder and none mean the same to everybody.
-    if folders[path.text] == nil { folders[path.text] = Folder() }
+    if directories[path.text] == nil { directories[path.text] = Directory() }
   }
 
   private func create(_ path: FilePath, _ size: Int) throws(DiskError) {
-    guard folders[folder(of: path)] != nil else { throw .notFound(path) }
+    guard directories[directory(of: path)] != nil else { throw .notFound(path) }
     try reserve(size, path)
     let inode = Inode()
     inode.current = Array(repeating: 0, count: size)
     inode.isLengthDirty = true
-    folders[folder(of: path)]?.change(.set(name(of: path), inode))
+    directories[directory(of: path)]?.change(.set(name(of: path), inode))
   }
 
   private func reserve(_ bytes: Int, _ path: FilePath) throws(DiskError) {
-    let used = folders.values.reduce(0) { sum, folder in
-      folder.current.values.reduce(sum) { $0 + $1.current.count }
+    let used = directories.values.reduce(0) { sum, directory in
+      directory.current.values.reduce(sum) { $0 + $1.current.count }
     }
     guard used + bytes <= capacityBytes else { throw .noSpace(path) }
   }
 
   // MARK: - Blocking calls, for recovery
 
-  func list(_ folder: FilePath?) throws(DiskError) -> [String] {
-    guard let found = folders[folder?.text ?? ""] else { return [] }
+  func list(_ directory: FilePath?) throws(DiskError) -> [String] {
+    guard let found = directories[directory?.text ?? ""] else { return [] }
     var names = Array(found.current.keys)
-    let prefix = folder.map { "\($0.text)/" } ?? ""
-    for other in folders.keys where other.hasPrefix(prefix) && other != folder?.text ?? "" {
+    let prefix = directory.map { "\($0.text)/" } ?? ""
+    for other in directories.keys where other.hasPrefix(prefix) && other != directory?.text ?? "" {
       let rest = other.dropFirst(prefix.count)
       if !rest.isEmpty, !rest.contains(byte: "/") { names.append(String(rest)) }
     }
@@ -312,24 +313,24 @@ final class SimulatedDisk: Disk {
 
   func perform(_ operations: [DiskOperation]) throws(DiskError) {
     for operation in operations {
-      if let left = operationsBeforeCrash {
-        operationsBeforeCrash = left - 1
-        if left <= 0 { throw .failed("crash", errno: 4) }
+      if let remaining = operationsBeforeCrash {
+        operationsBeforeCrash = remaining - 1
+        if remaining <= 0 { throw .failed("crash", errno: 4) }
       }
       try run(operation)
     }
   }
 
   private func inode(_ path: FilePath) throws(DiskError) -> Inode {
-    guard let inode = folders[folder(of: path)]?.current[name(of: path)] else {
+    guard let inode = directories[directory(of: path)]?.current[name(of: path)] else {
       throw .notFound(path)
     }
     return inode
   }
 
-  private func folder(of path: FilePath) -> String { path.folder?.text ?? "" }
+  private func directory(of path: FilePath) -> String { path.directory?.text ?? "" }
 
   private func name(of path: FilePath) -> String {
-    path.folder.map { String(path.text.dropFirst($0.text.count + 1)) } ?? path.text
+    path.directory.map { String(path.text.dropFirst($0.text.count + 1)) } ?? path.text
   }
 }

@@ -9,7 +9,7 @@ struct SimulatedKey: EncryptionKey {
   /// Returns keys for one start of a member: any of two encrypts, or none.
   static func encryption(_ random: inout PRNG) -> Encryption {
     let keys = [SimulatedKey(name: 1), SimulatedKey(name: 2)]
-    return Encryption(current: (keys + [nil])[random.below(3)], former: keys)
+    return Encryption(current: (keys + [nil])[random.below(3)], previous: keys)
   }
 
   func seal(_ plain: Bytes, context: Bytes) -> Bytes {

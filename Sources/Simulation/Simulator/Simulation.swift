@@ -16,13 +16,13 @@ public enum Simulation {
     public var faults = 0
     public var frames = 0
     public var calls = 0
-    public var answers = 0
-    public var refusals = 0
-    public var unanswered = 0
+    public var responses = 0
+    public var rejections = 0
+    public var unknownOutcomes = 0
     public var events = 0
     public var samples = 0
     /// Answers to calls that came as soon as a member had started.
-    public var firstAnswers = 0
+    public var firstResponses = 0
     /// Compactions that a leader proposed by itself, and those of anybody that members finished.
     public var autoCompactions = 0
     public var compactions = 0
@@ -50,7 +50,7 @@ public enum Simulation {
   }
 
   /// A lie told to the members or to the clients, which the checkers must notice.
-  public enum Sabotage: Hashable, Sendable, CaseIterable {
+  public enum Misbehavior: Hashable, Sendable, CaseIterable {
     /// The disk says that it synced, and did not.
     case syncsLost
     /// Reads are asked to be serializable behind the client's back.
@@ -92,7 +92,7 @@ public enum Simulation {
   ]
 
   /// Runs one seed with one of `plantedBugs`.
-  public static func run(seed: UInt64, planted name: String) -> Report {
+  public static func run(seed: UInt64, plantedBug name: String) -> Report {
     let world =
       accessBugs.contains(name)
       ? accessWorld(seed: seed) : world(seed: seed, replacesMembers: seed % 3 == 0)
@@ -106,8 +106,10 @@ public enum Simulation {
   }
 
   /// Runs one seed, always in the same way. Without a sabotage, every third seed replaces members.
-  public static func run(seed: UInt64, sabotage: Sabotage? = nil) -> Report {
-    guard sabotage == nil else { return run(World(seed: seed, sabotage: sabotage), seed) }
+  public static func run(seed: UInt64, misbehavior: Misbehavior? = nil) -> Report {
+    guard misbehavior == nil else {
+      return run(SimulationWorld(seed: seed, misbehavior: misbehavior), seed)
+    }
     return run(world(seed: seed, replacesMembers: seed % 3 == 0), seed)
   }
 
@@ -120,24 +122,24 @@ public enum Simulation {
   /// Runs one seed in which users contend for a lock and lose permissions.
   public static func runAccess(seed: UInt64) -> Report { run(accessWorld(seed: seed), seed) }
 
-  private static func accessWorld(seed: UInt64) -> World {
-    let world = World(seed: seed, sabotage: nil)
+  private static func accessWorld(seed: UInt64) -> SimulationWorld {
+    let world = SimulationWorld(seed: seed, misbehavior: nil)
     world.access = AccessScenario(in: world)
     return world
   }
 
-  private static func world(seed: UInt64, replacesMembers: Bool) -> World {
+  private static func world(seed: UInt64, replacesMembers: Bool) -> SimulationWorld {
     var random = PRNG(seed: seed)
     var plan = FaultPlan(random: &random)
     if replacesMembers { plan.memberCount = 3 }
-    let world = World(plan: plan, random: random, sabotage: nil)
+    let world = SimulationWorld(plan: plan, random: random, misbehavior: nil)
     if replacesMembers { world.administrator = Administrator(of: world) }
     if seed % 3 == 1, !replacesMembers, plan.memberCount > 1 {
       world.corruption = Corruption(of: world)
     }
     if seed % 4 == 1 {
       let isRescue = seed % 8 == 5 && plan.memberCount > 1
-      world.disaster = Disaster(isRescue ? .rescue : .restore, of: world)
+      world.disaster = DisasterRecovery(isRescue ? .rescue : .restore, of: world)
     }
     if seed % 4 == 2 { world.diskScenario = .allSlow }
     if seed % 4 == 3, plan.memberCount > 1 { world.diskScenario = .oneHung }
@@ -145,7 +147,7 @@ public enum Simulation {
     return world
   }
 
-  private static func run(_ world: World, _ seed: UInt64) -> Report {
+  private static func run(_ world: SimulationWorld, _ seed: UInt64) -> Report {
     if let access = world.access { access.run() } else { world.run() }
     return Report(
       seed: seed, trace: world.trace.value, violations: world.violations,

@@ -2,18 +2,21 @@ public import Base
 
 /// The command line of the simulator: it runs seeds and prints the checkers' results.
 public struct SimulationCommand: Sendable {
-  private let say: @Sendable (String) -> Void
-  private let complain: @Sendable (String) -> Void
+  private let printLine: @Sendable (String) -> Void
+  private let printError: @Sendable (String) -> Void
 
-  /// `say` prints a line of the result, and `complain` one about a wrong flag.
+  /// `printLine` prints a line of the result, and `printError` one about a wrong flag.
   public init(
-    say: @escaping @Sendable (String) -> Void, complain: @escaping @Sendable (String) -> Void
+    printLine: @escaping @Sendable (String) -> Void,
+    printError: @escaping @Sendable (String) -> Void
   ) {
-    self.say = say
-    self.complain = complain
+    self.printLine = printLine
+    self.printError = printError
   }
 
-  private static var stories: String { WorkloadSimulation.storyNames.joined(separator: ", ") }
+  private static var workloadScenarioList: String {
+    WorkloadSimulation.scenarioNames.joined(separator: ", ")
+  }
 
   public static func flags(command: String) -> FlagSet {
     var flags = FlagSet(command: command, environmentPrefixes: [])
@@ -27,7 +30,8 @@ public struct SimulationCommand: Sendable {
         + "locks), control-plane (controllers and nodes), workloads (workload controllers), "
         + "pod-life (node agent crashes), lifecycle (joins, removals, CA rotations, upgrades and "
         + "restores), history (recording the cluster history), or all")
-    flags.declare("story", .text, help: "run only this test of the workloads scenario: \(stories)")
+    flags.declare(
+      "story", .text, help: "run only this test of the workloads scenario: \(workloadScenarioList)")
     flags.declare(
       "undisturbed", .boolean, default: "false",
       help: "do not inject faults in the control-plane and workloads scenarios")
@@ -44,71 +48,81 @@ public struct SimulationCommand: Sendable {
   /// Returns the exit code, which is 2 for a wrong flag.
   public func run(_ values: FlagValues) -> Int32 {
     for (flag, minimum) in [("seeds", 1), ("first", 0)] where values.integer(flag) < minimum {
-      complain("--\(flag) must be at least \(minimum)")
+      printError("--\(flag) must be at least \(minimum)")
       return 2
     }
     let range = SeedRange(
       first: UInt64(values.integer("first")), count: UInt64(values.integer("seeds")))
     guard let scenario = Scenario(rawValue: values.text("scenario")) else {
       let names = Scenario.allCases.map(\.rawValue).joined(separator: ", ")
-      complain("--scenario must be one of \(names)")
+      printError("--scenario must be one of \(names)")
       return 2
     }
-    let story = values.isGiven("story") ? values.text("story") : nil
-    if let story, !scenario.includes(.workloads) || !WorkloadSimulation.storyNames.contains(story) {
-      complain("--story requires the workloads scenario and must be one of \(Self.stories)")
+    let workloadScenario = values.isGiven("story") ? values.text("story") : nil
+    if let workloadScenario,
+      !scenario.includes(.workloads) || !WorkloadSimulation.scenarioNames.contains(workloadScenario)
+    {
+      printError(
+        "--story requires the workloads scenario and must be one of \(Self.workloadScenarioList)")
       return 2
     }
     let planted = values.text("planted")
-    if !planted.isEmpty { return findPlanted(planted, range) }
+    if !planted.isEmpty { return findPlantedBugs(planted, range) }
     var options = ControlSimulation.Options()
-    options.isUndisturbed = values.boolean("undisturbed")
-    if values.boolean("verbose") { options.log = { say($0) } }
-    return runSimulations(story == nil ? scenario : .workloads, story: story, range, options)
+    options.isFaultFree = values.boolean("undisturbed")
+    if values.boolean("verbose") { options.log = { printLine($0) } }
+    return runSimulations(
+      workloadScenario == nil ? scenario : .workloads, workloadScenario: workloadScenario, range,
+      options)
   }
 
   /// Returns 0 if every seed passes all checks, and 1 otherwise.
   private func runSimulations(
-    _ scenario: Scenario, story: String?, _ range: SeedRange, _ options: ControlSimulation.Options
+    _ scenario: Scenario, workloadScenario: String?, _ range: SeedRange,
+    _ options: ControlSimulation.Options
   ) -> Int32 {
     var failed = 0
     var histories: [Simulation.Counters] = []
     for seed in range.seeds where scenario.includes(.store) {
       let report = Simulation.run(seed: seed)
       histories.append(report.counters)
-      if tell(report.violations, "store", seed, report.trace) { failed += 1 }
+      if printViolations(report.violations, "store", seed, report.trace) { failed += 1 }
     }
     if !histories.isEmpty { summarize(histories) }
     for seed in range.seeds where scenario.includes(.members) {
       let report = Simulation.runReplacingMembers(seed: seed)
-      if tell(report.violations, "members", seed, report.trace) { failed += 1 }
+      if printViolations(report.violations, "members", seed, report.trace) { failed += 1 }
     }
     for seed in range.seeds where scenario.includes(.access) {
       let report = Simulation.runAccess(seed: seed)
-      if tell(report.violations, "access", seed, report.trace) { failed += 1 }
+      if printViolations(report.violations, "access", seed, report.trace) { failed += 1 }
     }
     for seed in range.seeds where scenario.includes(.controlPlane) {
       let report = ControlSimulation.run(seed: seed, options: options)
-      if tell(report.violations, "control-plane", seed, report.trace) { failed += 1 }
+      if printViolations(report.violations, "control-plane", seed, report.trace) { failed += 1 }
     }
     for seed in range.seeds where scenario.includes(.workloads) {
-      let story = story ?? WorkloadSimulation.story(of: seed)
-      let report = WorkloadSimulation.run(story: story, seed: seed, options: options)
-      if tell(report.violations, "workloads story \(story)", seed, report.trace) { failed += 1 }
+      let workloadScenario = workloadScenario ?? WorkloadSimulation.scenario(of: seed)
+      let report = WorkloadSimulation.run(scenario: workloadScenario, seed: seed, options: options)
+      if printViolations(
+        report.violations, "workloads story \(workloadScenario)", seed, report.trace)
+      {
+        failed += 1
+      }
     }
     for seed in range.seeds where scenario.includes(.podLife) {
-      let report = PodLifeSimulation.run(seed: seed)
-      if tell(report.violations, "pod-life", seed, report.trace) { failed += 1 }
+      let report = PodLifecycleSimulation.run(seed: seed)
+      if printViolations(report.violations, "pod-life", seed, report.trace) { failed += 1 }
     }
     var lifecycles: [LifecycleSimulation.Report] = []
     for seed in range.seeds where scenario.includes(.lifecycle) {
       let report = LifecycleSimulation.run(seed: seed, log: options.log)
       lifecycles.append(report)
-      if tell(report.violations, "lifecycle", seed, report.trace) { failed += 1 }
+      if printViolations(report.violations, "lifecycle", seed, report.trace) { failed += 1 }
     }
     if !lifecycles.isEmpty { summarize(lifecycles) }
     if scenario.includes(.history) { failed += runHistories(range) }
-    say("\(range.count) seeds starting at \(range.first), \(failed) failed")
+    printLine("\(range.count) seeds starting at \(range.first), \(failed) failed")
     return failed == 0 ? 0 : 1
   }
 
@@ -116,18 +130,18 @@ public struct SimulationCommand: Sendable {
   private func runHistories(_ range: SeedRange) -> Int {
     let reports = range.seeds.map(HistorySimulation.run)
     func sum(_ count: (HistorySimulation.Report) -> Int) -> Int { reports.map(count).reduce(0, +) }
-    say(
+    printLine(
       "history: \(sum(\.crashes)) crashes, \(sum(\.copies)) gaps filled from a peer, "
         + "\(sum(\.compared)) states compared, \(sum(\.inGaps)) revisions in reported gaps")
     return zip(range.seeds, reports).count {
-      tell($1.violations, "history", $0, UInt64($1.crashes))
+      printViolations($1.violations, "history", $0, UInt64($1.crashes))
     }
   }
 
   private func summarize(_ histories: [Simulation.Counters]) {
     func sum(_ counter: (Simulation.Counters) -> Int) -> Int { histories.map(counter).reduce(0, +) }
-    say(
-      "store: \(sum(\.answers)) responses, \(sum(\.crashes)) crashes, \(sum(\.replacements)) "
+    printLine(
+      "store: \(sum(\.responses)) responses, \(sum(\.crashes)) crashes, \(sum(\.replacements)) "
         + "members replaced (\(sum(\.rollbacks)) rolled back), \(sum(\.snapshots)) snapshots "
         + "(\(sum(\.snapshotsInCompaction)) during a compaction), "
         + "\(sum(\.disasters)) disaster recoveries, \(sum(\.corruptions)) files corrupted "
@@ -138,38 +152,38 @@ public struct SimulationCommand: Sendable {
     func sum(_ count: (LifecycleSimulation.Report) -> Int) -> Int {
       reports.map(count).reduce(0, +)
     }
-    say(
+    printLine(
       "lifecycle: \(sum(\.operations)) operations, \(sum(\.effects)) effects, "
         + "\(sum(\.faults)) random faults, \(sum(\.crashes)) crashes after single effects")
   }
 
   /// Prints the violations, and returns true if there are any.
-  private func tell(
+  private func printViolations(
     _ violations: [String], _ scenario: String, _ seed: UInt64, _ trace: UInt64
   ) -> Bool {
     guard !violations.isEmpty else { return false }
-    say("\(scenario) seed \(seed), trace \(String(trace, radix: 16)):")
-    for violation in violations { say("  \(violation)") }
+    printLine("\(scenario) seed \(seed), trace \(String(trace, radix: 16)):")
+    for violation in violations { printLine("  \(violation)") }
     return true
   }
 
   /// Returns 0 if every bug is found, 1 if one is not, and 2 for an unknown bug.
-  private func findPlanted(_ name: String, _ range: SeedRange) -> Int32 {
+  private func findPlantedBugs(_ name: String, _ range: SeedRange) -> Int32 {
     guard buildHasPlantedBugs else {
-      complain(
+      printError(
         "--planted: this build has no planted bugs; "
           + "use a debug build, or build with KEELSON_PLANTED_BUGS=1")
       return 2
     }
-    let ofControlPlane = ControlSimulation.plantedBugs + WorkloadSimulation.plantedBugs
-    let known = Simulation.plantedBugs + ofControlPlane + LifecycleSimulation.plantedBugs
+    let controlPlaneBugs = ControlSimulation.plantedBugs + WorkloadSimulation.plantedBugs
+    let known = Simulation.plantedBugs + controlPlaneBugs + LifecycleSimulation.plantedBugs
     let groups = [
-      "all": known, "store": Simulation.plantedBugs, "control-plane": ofControlPlane,
+      "all": known, "store": Simulation.plantedBugs, "control-plane": controlPlaneBugs,
       "lifecycle": LifecycleSimulation.plantedBugs,
     ]
     let bugs = groups[name] ?? known.filter { $0 == name }
     guard !bugs.isEmpty else {
-      complain(
+      printError(
         "--planted must be all, store, control-plane, lifecycle, or one of "
           + "\(known.joined(separator: ", "))")
       return 2
@@ -177,17 +191,17 @@ public struct SimulationCommand: Sendable {
     var missed = 0
     for bug in bugs {
       let clock = ContinuousClock()
-      let began = clock.now
+      let startedAt = clock.now
       let found = range.seeds.lazy.compactMap { seed in
         violation(of: bug, seed: seed).map { (seed: seed, violation: $0) }
       }.first
-      let milliseconds = (clock.now - began).milliseconds
+      let milliseconds = (clock.now - startedAt).milliseconds
       guard let found else {
-        say("\(bug): NOT found in \(range.count) seeds, \(milliseconds) ms")
+        printLine("\(bug): NOT found in \(range.count) seeds, \(milliseconds) ms")
         missed += 1
         continue
       }
-      say("\(bug): seed \(found.seed), \(milliseconds) ms: \(found.violation)")
+      printLine("\(bug): seed \(found.seed), \(milliseconds) ms: \(found.violation)")
     }
     return missed == 0 ? 0 : 1
   }
@@ -195,17 +209,18 @@ public struct SimulationCommand: Sendable {
   /// Returns the first violation in a run with this bug; nil where the checkers find none.
   private func violation(of bug: String, seed: UInt64) -> String? {
     if Simulation.plantedBugs.contains(bug) {
-      return Simulation.run(seed: seed, planted: bug).violations.first
+      return Simulation.run(seed: seed, plantedBug: bug).violations.first
     }
     if LifecycleSimulation.plantedBugs.contains(bug) {
       // A seed that fails without the bug would prove nothing.
-      let violation = LifecycleSimulation.run(seed: seed, planted: bug).violations.first
+      let violation = LifecycleSimulation.run(seed: seed, plantedBug: bug).violations.first
       return violation.flatMap { LifecycleSimulation.run(seed: seed).violations.isEmpty ? $0 : nil }
     }
     var options = ControlSimulation.Options()
-    options.plant(bug)
-    if let story = WorkloadSimulation.story(finding: bug) {
-      return WorkloadSimulation.run(story: story, seed: seed, options: options).violations.first
+    options.plantBug(bug)
+    if let workloadScenario = WorkloadSimulation.scenario(finding: bug) {
+      return WorkloadSimulation.run(scenario: workloadScenario, seed: seed, options: options)
+        .violations.first
     }
     return ControlSimulation.run(seed: seed, options: options).violations.first
   }

@@ -24,87 +24,87 @@ struct StoreUser {
   }
 }
 
-extension World {
+extension SimulationWorld {
   /// One turn of a user. Now and then a new process takes the place of the old one.
-  func act(_ number: Int) {
-    guard users[number].pending == nil, !isCalm else { return }
+  func runUser(_ number: Int) {
+    guard users[number].pending == nil, !isFaultFree else { return }
     if users[number].client == nil || users[number].random.chance(Ratio(1, in: 20)) {
       users[number].client?.stop()
       users[number].renewal = nil
       users[number].client = client(
-        of: number, asking: Array(hosts.indices), within: .milliseconds(500 + random.below(9_000)))
+        of: number, using: Array(hosts.indices), within: .milliseconds(500 + random.below(9_000)))
     }
     if !knownLeases.isEmpty, users[number].renewal == nil,
       users[number].random.chance(Ratio(1, in: 8))
     {
       renew(knownLeases[users[number].random.below(knownLeases.count)], by: number)
     }
-    begin(nextRequest(&users[number].random), by: number)
+    startCall(nextRequest(&users[number].random), by: number)
   }
 
-  func client(of number: Int, asking hosts: [Int], within limit: Duration) -> SimulatedClient {
+  func client(of number: Int, using hosts: [Int], within limit: Duration) -> SimulatedClient {
     SimulatedClient(
       world: self,
-      SimulatedClient.Setting(
+      SimulatedClient.Options(
         hosts: hosts, first: random.below(hosts.count), requestTimeout: limit),
       random: random.fork()
     ) { [unowned self] report in
-      heard(report, by: number)
+      handleReport(report, by: number)
     }
   }
 
-  func begin(_ request: Request, by number: Int) {
-    if case .compact(let compaction) = request { retention.asked(compaction.revision) }
-    history.operations.append(Operation(client: number, request: request, began: queue.now))
+  func startCall(_ request: SimulatedRequest, by number: Int) {
+    if case .compact(let compaction) = request { retention.recordRequest(compaction.revision) }
+    history.operations.append(Operation(client: number, request: request, startedAt: queue.now))
     let id = users[number].newCall()
     users[number].pending = (id, history.operations.count - 1)
     counters.calls += 1
-    users[number].client?.take(.call(id, request.unary))
+    users[number].client?.handle(.call(id, request.unary))
   }
 
   /// Nobody will hear whether it was done.
-  func giveUp(_ number: Int) {
+  func abandonCall(_ number: Int) {
     guard let pending = users[number].pending else { return }
     // No client's time for a request is longer.
-    if queue.now - history.operations[pending.operation].began > .seconds(11) {
+    if queue.now - history.operations[pending.operation].startedAt > .seconds(11) {
       violations.append("a client never ends \(history.operations[pending.operation].request)")
     }
-    counters.unanswered += 1
+    counters.unknownOutcomes += 1
     users[number].pending = nil
-    users[number].client?.take(.cancelCall(pending.id))
+    users[number].client?.handle(.cancelCall(pending.id))
   }
 
-  private func planNext(_ number: Int) {
-    queue.plan(.act(user: number), after: .milliseconds(1 + users[number].random.below(120)))
+  private func scheduleNextCall(_ number: Int) {
+    queue.schedule(.act(user: number), after: .milliseconds(1 + users[number].random.below(120)))
   }
 
   // MARK: - Answers
 
-  private func heard(_ report: ClientCore.Report, by number: Int) {
-    guard case .answered(let id, _, let result) = report else { return }
+  private func handleReport(_ report: ClientCore.Report, by number: Int) {
+    guard case .responded(let id, _, let result) = report else { return }
     if let pending = users[number].pending, pending.id == id {
       users[number].pending = nil
-      answered(pending.operation, result)
-      planNext(number)
+      recordResult(pending.operation, result)
+      scheduleNextCall(number)
     } else if users[number].renewal?.id == id {
-      renewed(result, by: number)
+      handleRenewal(result, by: number)
     }
   }
 
-  private func answered(_ operation: Int, _ result: Result<Bytes, StoreError>) {
+  private func recordResult(_ operation: Int, _ result: Result<Bytes, StoreError>) {
     let request = history.operations[operation].request
     switch result {
     case .success(let bytes):
       do throws(ProtobufError) {
         let response = try request.response(bytes)
         history.operations[operation].outcome = .answered(response, at: queue.now)
-        counters.answers += 1
-        note(response, to: request)
+        counters.responses += 1
+        trackLeases(response, to: request)
       } catch {
         violations.append("an answer that cannot be read: \(error)")
       }
     case .failure(.status(let status)):
-      counters.refusals += 1
+      counters.rejections += 1
       switch status.code {
       // InvalidArgument, NotFound, ResourceExhausted, FailedPrecondition, OutOfRange: told before
       // anything was changed. No other refusal has a cause here.
@@ -114,12 +114,12 @@ extension World {
       default: violations.append("\(request) ends with \(status)")
       }
     // It may have been carried out, or still be.
-    case .failure(.timedOut), .failure(.outcomeUnknown): counters.unanswered += 1
+    case .failure(.timedOut), .failure(.outcomeUnknown): counters.unknownOutcomes += 1
     case .failure(let error): violations.append("\(request) ends with \(error)")
     }
   }
 
-  private func note(_ response: Response, to request: Request) {
+  private func trackLeases(_ response: SimulatedResponse, to request: SimulatedRequest) {
     if case .leaseGrant(let grant) = response { knownLeases.append(grant.id) }
     if case .leaseRevoke(let revoke) = request { knownLeases.removeAll { $0 == revoke.id } }
     if knownLeases.count > 6 { knownLeases.removeFirst() }
@@ -130,27 +130,27 @@ extension World {
   private func renew(_ lease: Int64, by number: Int) {
     let id = users[number].newCall()
     users[number].renewal = (id, lease, queue.now, 1 + users[number].random.below(4))
-    users[number].client?.take(.keepAlive(id, lease: lease))
+    users[number].client?.handle(.keepAlive(id, lease: lease))
   }
 
   /// A failure is the last that is heard of a lease's renewals.
-  private func renewed(_ result: Result<Bytes, StoreError>, by number: Int) {
-    guard case .success(let answer) = result, let renewal = users[number].renewal else {
+  private func handleRenewal(_ result: Result<Bytes, StoreError>, by number: Int) {
+    guard case .success(let responseBytes) = result, let renewal = users[number].renewal else {
       users[number].renewal = nil
       return
     }
     renewals.append((renewal.lease, renewal.since))
     do throws(ProtobufError) {
       // The next one leaves no earlier.
-      let ttl = try LeaseKeepAliveResponse(decoding: answer).ttl
+      let ttl = try LeaseKeepAliveResponse(decoding: responseBytes).ttl
       users[number].renewal?.since = queue.now + .milliseconds(ttl * 1_000 / 3)
     } catch {
       violations.append("a renewal's answer that cannot be read: \(error)")
     }
     users[number].renewal?.left -= 1
     // What ends a lease must have come before the last read.
-    guard renewal.left == 1 || isCalm else { return }
+    guard renewal.left == 1 || isFaultFree else { return }
     users[number].renewal = nil
-    users[number].client?.take(.cancelCall(renewal.id))
+    users[number].client?.handle(.cancelCall(renewal.id))
   }
 }

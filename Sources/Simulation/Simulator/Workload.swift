@@ -3,9 +3,9 @@ import EtcdAPI
 import Protobuf
 import StoreClientCore
 
-extension World {
+extension SimulationWorld {
   /// What a client asks next. Every value is written once, so that a value names its write.
-  func nextRequest(_ random: inout PRNG) -> Request {
+  func nextRequest(_ random: inout PRNG) -> SimulatedRequest {
     let key = Bytes("k\(random.below(6))")
     switch random.below(100) {
     case 0..<34: return .put(nextPut(key, &random))
@@ -112,7 +112,7 @@ extension World {
   }
 }
 
-extension Request {
+extension SimulatedRequest {
   /// As the product's clients send it.
   var unary: UnaryRequest {
     switch self {
@@ -128,7 +128,7 @@ extension Request {
   }
 
   /// Reads the answer to this request.
-  func response(_ bytes: Bytes) throws(ProtobufError) -> Response {
+  func response(_ bytes: Bytes) throws(ProtobufError) -> SimulatedResponse {
     switch self {
     case .range: .range(try RangeResponse(decoding: bytes))
     case .put: .put(try PutResponse(decoding: bytes))

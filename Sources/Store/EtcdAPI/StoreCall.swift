@@ -4,7 +4,7 @@
 ///
 ///     StoreEffect --> shell --> store --> shell --> StoreEvent
 public enum StoreEffect: Hashable, Sendable {
-  /// Answered exactly once by an `answered` event with the same number.
+  /// Answered exactly once by an `completed` event with the same number.
   case call(StoreCallID, StoreCall)
   /// From `startRevision` on without gap or repetition, over lost connections too, until the watch
   /// is cancelled or a delivery ends it.
@@ -16,7 +16,7 @@ public enum StoreEffect: Hashable, Sendable {
 }
 
 public enum StoreEvent: Hashable, Sendable {
-  case answered(StoreCallID, StoreResult)
+  case completed(StoreCallID, StoreResult)
   case delivered(StoreWatchID, StoreDelivery)
 }
 
@@ -64,7 +64,7 @@ public enum StoreResult: Hashable, Sendable {
   case leaseKeepAlive(ttlSeconds: Int64)
   case leaseRevoke
   /// The store has certainly not done it, and says why.
-  case refused(EtcdStatus)
+  case rejected(EtcdStatus)
   /// Nobody knows whether the store has done it, or whether it still will.
   case unknown
 }

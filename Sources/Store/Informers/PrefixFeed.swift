@@ -5,10 +5,10 @@ public import EtcdAPI
 public struct PrefixFeed: Sendable {
   public private(set) var informer: Informer
   private var random: PRNG
-  private var requests: UInt64 = 0
+  private var lastRequestID: UInt64 = 0
 
   /// The core learns one of these from each event.
-  public enum News: Sendable {
+  public enum Update: Sendable {
     /// These are all keys. A later list follows a watch that could not be resumed.
     case listed([Informer.Change])
     /// These keys have changed, which may be none.
@@ -23,39 +23,41 @@ public struct PrefixFeed: Sendable {
   }
 
   /// Asks for the first list.
-  public mutating func start(asking ask: (StoreEffect) -> Void) {
-    _ = follow(informer.beginListing(), ask)
+  public mutating func start(sending send: (StoreEffect) -> Void) {
+    _ = perform(informer.startListing(), send)
   }
 
   /// Takes an event of the store, or with nil the time alone.
-  public mutating func take(_ event: StoreEvent?, now: Instant, asking ask: (StoreEffect) -> Void)
-    -> News
+  public mutating func handle(
+    _ event: StoreEvent?, now: Instant, sending send: (StoreEffect) -> Void
+  )
+    -> Update
   {
     let next =
       switch event {
-      case nil: informer.due(now: now)
-      case .answered(_, let answer): informer.take(answer, now: now, random: &random)
-      case .delivered(_, let delivery): informer.take(delivery, now: now, random: &random)
+      case nil: informer.dueAction(now: now)
+      case .completed(_, let result): informer.handle(result, now: now, random: &random)
+      case .delivered(_, let delivery): informer.handle(delivery, now: now, random: &random)
       }
-    return follow(next ?? .changed([]), ask)
+    return perform(next ?? .changed([]), send)
   }
 
   /// Numbers a call. The core may make calls of its own, and keeps their answers to itself.
   public mutating func nextCall() -> StoreCallID {
-    requests += 1
-    return StoreCallID(requests)
+    lastRequestID += 1
+    return StoreCallID(lastRequestID)
   }
 
-  private mutating func follow(_ next: Informer.Next, _ ask: (StoreEffect) -> Void) -> News {
+  private mutating func perform(_ next: Informer.Action, _ send: (StoreEffect) -> Void) -> Update {
     switch next {
-    case .list(let request): ask(.call(nextCall(), .range(request)))
-    case .requestProgress(let watch): ask(.requestProgress(watch))
+    case .list(let request): send(.call(nextCall(), .range(request)))
+    case .requestProgress(let watch): send(.requestProgress(watch))
     case .changed(let changes): return .changed(changes)
     case .pause(let status): return .paused(status)
     case .listed(let values):
-      requests += 1
-      let watch = StoreWatchID(requests)
-      ask(.watch(watch, informer.follow(watch)))
+      lastRequestID += 1
+      let watch = StoreWatchID(lastRequestID)
+      send(.watch(watch, informer.startWatch(watch)))
       return .listed(values.map { Informer.Change(key: $0.key, value: $0) })
     }
     return .changed([])

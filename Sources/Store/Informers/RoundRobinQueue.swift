@@ -4,19 +4,19 @@ import Base
 struct RoundRobinQueue<Element: Sendable>: Sendable {
   private var groups: [String: Deque<Element>] = [:]
   /// The groups that have elements, in the order of their turns.
-  private var turns = Deque<String>()
+  private var groupOrder = Deque<String>()
   private(set) var count = 0
 
   mutating func append(_ element: Element, to group: String) {
-    if groups[group] == nil { turns.append(group) }
+    if groups[group] == nil { groupOrder.append(group) }
     groups[group, default: Deque()].append(element)
     count += 1
   }
 
   mutating func popFirst() -> Element? {
-    guard let group = turns.popFirst() else { return nil }
+    guard let group = groupOrder.popFirst() else { return nil }
     let element = groups[group]?.popFirst()
-    if groups[group]?.isEmpty == true { groups[group] = nil } else { turns.append(group) }
+    if groups[group]?.isEmpty == true { groups[group] = nil } else { groupOrder.append(group) }
     count -= 1
     return element
   }

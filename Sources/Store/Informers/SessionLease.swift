@@ -61,15 +61,15 @@ public struct SessionLease: Sendable {
       notBefore: now + Backoff.ofCalls.delay(afterFailures: failures, random: &random))
   }
 
-  /// Handles a keep-alive response, and returns false if the lease has expired. `left` is nil if
+  /// Handles a keep-alive response, and returns false if the lease has expired. `remaining` is nil if
   /// the request failed; it is then retried soon.
-  public mutating func renewed(_ id: Int64, seconds left: Int64?, now: Instant) -> Bool {
+  public mutating func renewed(_ id: Int64, seconds remaining: Int64?, now: Instant) -> Bool {
     guard case .renewing(id, let sentAt) = phase else { return true }
-    switch left {
+    switch remaining {
     case nil:
       phase = .held(id: id, renewAt: now + .seconds(seconds) / 10)
       return true
-    case .some(let left) where left > 0:
+    case .some(let remaining) where remaining > 0:
       phase = .held(id: id, renewAt: max(now, sentAt + .seconds(seconds) / 3))
       return true
     case .some:

@@ -10,7 +10,7 @@ public import Base
 /// plan wrote. However often it is added meanwhile, it is planned once more.
 public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
   /// A revision that an informer must reach before a key is planned again.
-  public struct Need: Equatable, Sendable {
+  public struct RequiredRevision: Equatable, Sendable {
     public let informer: Int
     public var revision: Int64
 
@@ -21,20 +21,20 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
   }
 
   public enum Outcome: Hashable, Sendable {
-    case done(lookAgain: Duration?)
+    case done(requeueAfter: Duration?)
     case failed
   }
 
-  private enum Place: Hashable {
+  private enum KeyState: Hashable {
     case idle, queued, planning
     /// The number of needs that are not met yet.
-    case settling(Int)
+    case awaitingSync(Int)
   }
 
   private struct Entry {
-    var place = Place.idle
+    var state = KeyState.idle
     /// Added since its plan was made.
-    var isAdded = false
+    var isDirty = false
     var failures = 0
     /// The number of the key's current timer. Older timers in the heap are ignored.
     var timer: UInt64?
@@ -52,16 +52,18 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
     static func == (left: Timer, right: Timer) -> Bool { left.number == right.number }
   }
 
-  private struct Waiting: Comparable {
+  private struct PendingRequirement: Comparable {
     let revision: Int64
     let number: UInt64
     let key: Key
 
-    static func < (left: Waiting, right: Waiting) -> Bool {
+    static func < (left: PendingRequirement, right: PendingRequirement) -> Bool {
       (left.revision, left.number) < (right.revision, right.number)
     }
 
-    static func == (left: Waiting, right: Waiting) -> Bool { left.number == right.number }
+    static func == (left: PendingRequirement, right: PendingRequirement) -> Bool {
+      left.number == right.number
+    }
   }
 
   /// The retry backoff of each key.
@@ -73,7 +75,7 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
   /// The ends of pauses. Each counts as one unmet need of its key.
   private var pauses = Heap<Timer>()
   /// The unmet needs of each informer.
-  private var waiting: [Heap<Waiting>]
+  private var waiting: [Heap<PendingRequirement>]
   private var nextNumber: UInt64 = 0
   /// The total numbers of queued keys and of failed plans.
   public private(set) var addCount: UInt64 = 0
@@ -98,13 +100,13 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
 
   public mutating func add(_ key: Key) {
     var entry = entries[key] ?? Entry()
-    switch entry.place {
+    switch entry.state {
     case .idle:
-      entry.place = .queued
+      entry.state = .queued
       ready.append(key, to: group(key))
       addCount += 1
     case .queued: return
-    case .planning, .settling: entry.isAdded = true
+    case .planning, .awaitingSync: entry.isDirty = true
     }
     entries[key] = entry
   }
@@ -112,45 +114,46 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
   /// Adds a key when `due` has come, unless it is added before.
   public mutating func add(_ key: Key, at due: Instant) {
     var entry = entries[key] ?? Entry()
-    switch entry.place {
+    switch entry.state {
     case .idle where entry.timer == nil:
       entry.timer = setTimer(key, due)
       entries[key] = entry
     case .idle, .queued: return
-    case .planning, .settling: add(key)
+    case .planning, .awaitingSync: add(key)
     }
   }
 
   /// The next key to plan; it stays taken until `finish`.
-  public mutating func take() -> Key? {
+  public mutating func dequeue() -> Key? {
     guard let key = ready.popFirst() else { return nil }
-    guard var entry = entries[key], entry.place == .queued else {
+    guard var entry = entries[key], entry.state == .queued else {
       preconditionFailure("a ready key is queued")
     }
-    entry.place = .planning
-    entry.isAdded = false
+    entry.state = .planning
+    entry.isDirty = false
     // The new plan sets its own requeue time.
     entry.timer = nil
     entries[key] = entry
     return key
   }
 
-  /// Completes a taken key. `needs` lists its writes that the informers have not yet seen.
+  /// Completes a taken key. `requirements` lists its writes that the informers have not yet seen.
   /// The key is not taken again before `pause` has passed.
   public mutating func finish(
-    _ key: Key, _ outcome: Outcome, needs: [Need], pause: Duration = .zero, now: Instant,
+    _ key: Key, _ outcome: Outcome, requirements: [RequiredRevision], pause: Duration = .zero,
+    now: Instant,
     random: inout PRNG
   ) {
-    guard var entry = entries[key], entry.place == .planning else {
+    guard var entry = entries[key], entry.state == .planning else {
       preconditionFailure("a finished key was taken")
     }
-    if pause > .zero { pauses.insert(Timer(due: now + pause, number: takeNumber(), key: key)) }
-    let unmet = needs.count + (pause > .zero ? 1 : 0)
-    entry.place = .settling(unmet)
+    if pause > .zero { pauses.insert(Timer(due: now + pause, number: allocateNumber(), key: key)) }
+    let unmet = requirements.count + (pause > .zero ? 1 : 0)
+    entry.state = .awaitingSync(unmet)
     switch outcome {
-    case .done(let lookAgain):
+    case .done(let requeueAfter):
       entry.failures = 0
-      if let lookAgain { entry.timer = setTimer(key, now + max(.zero, lookAgain)) }
+      if let requeueAfter { entry.timer = setTimer(key, now + max(.zero, requeueAfter)) }
     case .failed:
       entry.failures += 1
       retryCount += 1
@@ -158,44 +161,44 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
       entry.timer = setTimer(key, now + delay)
     }
     entries[key] = entry
-    for need in needs {
-      waiting[need.informer].insert(
-        Waiting(revision: need.revision, number: takeNumber(), key: key))
+    for requirement in requirements {
+      waiting[requirement.informer].insert(
+        PendingRequirement(revision: requirement.revision, number: allocateNumber(), key: key))
     }
-    if unmet == 0 { settled(key) }
+    if unmet == 0 { markSynced(key) }
   }
 
   /// An informer has seen everything up to `revision`.
   public mutating func advance(informer: Int, to revision: Int64) {
     while let first = waiting[informer].first, first.revision <= revision {
       _ = waiting[informer].popFirst()
-      meetNeed(of: first.key)
+      satisfyRequirement(of: first.key)
     }
   }
 
-  private mutating func meetNeed(of key: Key) {
-    guard case .settling(let needs)? = entries[key]?.place else {
+  private mutating func satisfyRequirement(of key: Key) {
+    guard case .awaitingSync(let requirements)? = entries[key]?.state else {
       preconditionFailure("a key with needs is settling")
     }
-    entries[key]?.place = .settling(needs - 1)
-    if needs == 1 { settled(key) }
+    entries[key]?.state = .awaitingSync(requirements - 1)
+    if requirements == 1 { markSynced(key) }
   }
 
-  private mutating func settled(_ key: Key) {
+  private mutating func markSynced(_ key: Key) {
     guard var entry = entries[key] else { return }
-    entry.place = .idle
-    let isAdded = entry.isAdded
-    entry.isAdded = false
+    entry.state = .idle
+    let isDirty = entry.isDirty
+    entry.isDirty = false
     entries[key] = entry
-    if isAdded {
+    if isDirty {
       add(key)
     } else {
-      forgetIdle(key)
+      removeIfIdle(key)
     }
   }
 
-  private mutating func forgetIdle(_ key: Key) {
-    guard let entry = entries[key], entry.place == .idle, entry.timer == nil, entry.failures == 0
+  private mutating func removeIfIdle(_ key: Key) {
+    guard let entry = entries[key], entry.state == .idle, entry.timer == nil, entry.failures == 0
     else { return }
     entries[key] = nil
   }
@@ -203,12 +206,12 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
   // MARK: - Timers
 
   private mutating func setTimer(_ key: Key, _ due: Instant) -> UInt64 {
-    let timer = Timer(due: due, number: takeNumber(), key: key)
+    let timer = Timer(due: due, number: allocateNumber(), key: key)
     timers.insert(timer)
     return timer.number
   }
 
-  private mutating func takeNumber() -> UInt64 {
+  private mutating func allocateNumber() -> UInt64 {
     nextNumber += 1
     return nextNumber
   }
@@ -222,7 +225,7 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
   public mutating func runTimers(_ now: Instant) {
     while let first = pauses.first, first.due <= now {
       _ = pauses.popFirst()
-      meetNeed(of: first.key)
+      satisfyRequirement(of: first.key)
     }
     while let first = timers.first, first.due <= now {
       _ = timers.popFirst()

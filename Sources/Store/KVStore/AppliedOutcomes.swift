@@ -15,8 +15,8 @@ public struct AppliedOutcomes: Sendable {
 
   public enum Result: Hashable, Sendable {
     /// The encoded response message is this range of `buffer`.
-    case answer(Range<Int>)
-    case refused(KVError)
+    case response(Range<Int>)
+    case rejected(KVError)
   }
 
   public var items: [Item]

@@ -6,7 +6,7 @@ public import Base
 /// little-endian), number of commands (varint), commands. command: kind (1 byte), flags (1 byte),
 /// origin and request (varints), identity, body behind its length. identity: common name, number of
 /// organizations, organizations, and for a token the user's name and the auth revision. Each name
-/// follows its length as a varint. `Command.Flags` says which parts of the identity are present.
+/// follows its length as a varint. `KVCommand.Flags` says which parts of the identity are present.
 extension CommandBatch {
   static let version: UInt8 = 1
 
@@ -28,12 +28,12 @@ extension CommandBatch {
     let count = try reader.readCount(itemBytesMin: 5)
     commands = []
     commands.reserveCapacity(count)
-    for _ in 0..<count { commands.append(try Command(from: &reader)) }
+    for _ in 0..<count { commands.append(try KVCommand(from: &reader)) }
     guard reader.isAtEnd else { throw .trailingBytes(count: reader.remaining) }
   }
 }
 
-extension Command {
+extension KVCommand {
   /// The flags of a command. Those above 1 need format 4.
   private enum Flags: UInt8 {
     case anonymous = 0

@@ -20,8 +20,8 @@ public enum KVError: Error, Hashable, Sendable {
   case noSpace
   case corrupt
   case permissionDenied
-  case auth(AuthRefusal)
-  case member(MemberRefusal)
+  case auth(AuthError)
+  case member(MemberChangeError)
   case importOutOfOrder
   /// The one exception: the transaction was executed, and only its response is dropped.
   case responseTooLarge
@@ -54,8 +54,8 @@ extension KVError {
     case .noSpace: .noSpace
     case .corrupt: .corrupt
     case .permissionDenied: .permissionDenied
-    case .auth(let refusal): refusal.status
-    case .member(let refusal): refusal.status
+    case .auth(let rejection): rejection.status
+    case .member(let rejection): rejection.status
     case .importOutOfOrder: .importOutOfOrder
     case .responseTooLarge:
       EtcdStatus(

@@ -4,7 +4,7 @@ public import EtcdAPI
 /// Reads at the applied state. Each writes a whole response message to the buffer's end, or throws
 /// and writes nothing.
 extension KeySpace {
-  func answer(
+  func writeResponse(
     _ header: ResponseHeader, into buffer: inout ByteBuffer, _ body: (inout ResponseWriter) -> Void
   ) {
     var writer = ResponseWriter(header)
@@ -20,8 +20,8 @@ extension KeySpace {
   ) throws(KVError) {
     if let permissions = try permissions(identity) { try check(request, permissions) }
     let revision = try readRevision(request, current: self.revision)
-    answer(header, into: &buffer) { writer in
-      answerRange(request, at: revision, current: self.revision, &writer, .whole)
+    writeResponse(header, into: &buffer) { writer in
+      writeRange(request, at: revision, current: self.revision, &writer, .full)
     }
   }
 
@@ -36,8 +36,8 @@ extension KeySpace {
     try precheck(path)
     let start = buffer.count
     var isTooLarge = false
-    answer(header, into: &buffer) { writer in
-      writer.beginTransaction()
+    writeResponse(header, into: &buffer) { writer in
+      writer.startTransaction()
       read(path, &writer)
       isTooLarge = writer.isTooLarge
     }
@@ -53,7 +53,7 @@ extension KeySpace {
     into buffer: inout ByteBuffer
   ) throws(KVError) {
     try authorize(.authenticated, identity)
-    answer(header, into: &buffer) { writer in
+    writeResponse(header, into: &buffer) { writer in
       writer.writeHeader(revision)
       for alarm in alarmMembers + local where request.alarm == .none || alarm.alarm == request.alarm
       {
@@ -64,7 +64,7 @@ extension KeySpace {
 
   /// Asks for a permission that no key stands for.
   public func authorize(
-    _ level: AuthorityLevel, _ identity: ClientIdentity?
+    _ level: PrivilegeLevel, _ identity: ClientIdentity?
   ) throws(KVError) {
     guard let permissions = try permissions(identity) else { return }
     switch level {
@@ -83,17 +83,17 @@ extension KeySpace {
     let response = CertificateRolesGetResponse(
       header: nil, document: certificateRoles?.document ?? Bytes(),
       revision: certificateRolesRevision)
-    answer(header, into: &buffer) { writer in
+    writeResponse(header, into: &buffer) { writer in
       response.encode(into: &writer.buffer)
-      var whole = header
-      whole.revision = revision
-      writer.write(message: whole, field: 3)
+      var responseHeader = header
+      responseHeader.revision = revision
+      writer.write(message: responseHeader, field: 3)
     }
   }
 }
 
 /// What a request needs that no single key stands for.
-public enum AuthorityLevel: Sendable {
+public enum PrivilegeLevel: Sendable {
   /// Any user or, where certificate roles are in force, any client certificate.
   case authenticated
   /// The same, except that a user needs the role `root`.

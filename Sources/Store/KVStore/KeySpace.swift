@@ -40,14 +40,14 @@ public struct KeySpace: ~Copyable {
   /// By member, ascending: what each published of itself.
   public internal(set) var memberAttributes: [MemberAttributes] = []
   /// Nil until the members are changed for the first time.
-  public internal(set) var roster: MemberList?
+  public internal(set) var memberList: MemberList?
   var compaction: CompactionProgress?
   /// A long deletion that is not finished, and the commands of its batch from its own on.
-  var deletion: Deletion?
-  private var unapplied: ArraySlice<Command> = []
+  var deletion: RangeDeletion?
+  private var unapplied: ArraySlice<KVCommand> = []
   var prefetcher = Prefetch()
   /// Revisions at which ranges are being read over several turns.
-  var pins: [Int64] = []
+  var pinnedRevisions: [Int64] = []
   var hub = WatchHub()
   public var counters = KeySpaceCounters()
   /// Watches that ask for fragments get responses below so many bytes: `--max-request-bytes` of
@@ -95,7 +95,7 @@ extension KeySpace {
   /// revision. A DeleteRange of more than `deletedKeysMax` keys interrupts the batch: see
   /// `isApplying`.
   public mutating func apply(
-    _ batch: CommandBatch, answering local: NodeID, header: ResponseHeader,
+    _ batch: CommandBatch, respondingTo local: NodeID, header: ResponseHeader,
     deletedKeysMax: Int = .max, into outcomes: inout AppliedOutcomes
   ) {
     precondition(!isApplying, "batches are applied one after the other")
@@ -104,7 +104,7 @@ extension KeySpace {
     expireLeases()
     unapplied = batch.commands[...]
     continueApplying(
-      answering: local, header: header, deletedKeysMax: deletedKeysMax, into: &outcomes)
+      respondingTo: local, header: header, deletedKeysMax: deletedKeysMax, into: &outcomes)
   }
 
   /// Whether the state stands in the middle of a revision. Until `continueApplying` has ended that,
@@ -113,7 +113,7 @@ extension KeySpace {
 
   /// Goes on with the batch that was interrupted.
   public mutating func continueApplying(
-    answering local: NodeID, header: ResponseHeader, deletedKeysMax: Int,
+    respondingTo local: NodeID, header: ResponseHeader, deletedKeysMax: Int,
     into outcomes: inout AppliedOutcomes
   ) {
     var writer = ResponseWriter(header)
@@ -124,21 +124,21 @@ extension KeySpace {
       if index.isMultiple(of: Self.prefetchedKeysMax) {
         prefetchPuts(of: commands[index...].prefix(Self.prefetchedKeysMax))
       }
-      writer.isWanted = commands[index].origin == local
+      writer.isEnabled = commands[index].origin == local
       let start = writer.buffer.count
       let result: AppliedOutcomes.Result
       do throws(KVError) {
         try apply(commands[index], deletedKeysMax: deletedKeysMax, into: &writer)
         if isApplying { return unapplied = commands[index...] }
-        result = .answer(start..<writer.buffer.count)
+        result = .response(start..<writer.buffer.count)
         if commands[index].kind == .auth, let audit = AuthAudit(commands[index]) {
           outcomes.authChanges.append(audit)
         }
       } catch {
         writer.buffer.truncate(to: start)
-        result = .refused(error)
+        result = .rejected(error)
       }
-      if writer.isWanted {
+      if writer.isEnabled {
         let request = commands[index].request
         outcomes.items.append(AppliedOutcomes.Item(request: request, result: result))
       }
@@ -148,7 +148,7 @@ extension KeySpace {
   }
 
   private mutating func apply(
-    _ command: Command, deletedKeysMax: Int, into writer: inout ResponseWriter
+    _ command: KVCommand, deletedKeysMax: Int, into writer: inout ResponseWriter
   ) throws(KVError) {
     switch command.kind {
     case .put: try applyPut(command, &writer)
@@ -171,67 +171,67 @@ extension KeySpace {
   }
 
   private mutating func applyPut(
-    _ command: Command, _ writer: inout ResponseWriter
+    _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {
     let request: PutRequest = try RequestCheck.decode(command.body)
     if let permissions = try permissions(command.identity) { try check(request, permissions) }
-    try refuseWhenCorrupt()
-    try refuseWhenFull()
+    try rejectIfCorrupt()
+    try rejectIfFull()
     try RequestCheck.check(request)
     // Recorded: outside a Txn a missing lease comes before a missing key.
     if request.lease != 0 && !lessor.contains(request.lease) { throw .leaseNotFound }
     try precheck(request)
-    var write = beginWrite(command)
-    put(request, &write, &writer, .whole)
+    var write = startWrite(command)
+    put(request, &write, &writer, .full)
     commit(write)
   }
 
   private mutating func applyDeleteRange(
-    _ command: Command, keysMax: Int, _ writer: inout ResponseWriter
+    _ command: KVCommand, keysMax: Int, _ writer: inout ResponseWriter
   ) throws(KVError) {
-    var open = if let begun = deletion.take() { begun } else { try beginDeletion(command) }
-    if advance(&open, keysMax: keysMax, &writer, .whole) {
-      commit(open.write)
+    var current = if let pending = deletion.take() { pending } else { try startDeletion(command) }
+    if advance(&current, keysMax: keysMax, &writer, .full) {
+      commit(current.write)
     } else {
-      deletion = open
+      deletion = current
     }
   }
 
-  private func beginDeletion(_ command: Command) throws(KVError) -> Deletion {
+  private func startDeletion(_ command: KVCommand) throws(KVError) -> RangeDeletion {
     let request: DeleteRangeRequest = try RequestCheck.decode(command.body)
     if let permissions = try permissions(command.identity) { try check(request, permissions) }
-    try refuseWhenCorrupt()
+    try rejectIfCorrupt()
     try RequestCheck.check(request)
-    return Deletion(request, in: beginWrite(command))
+    return RangeDeletion(request, in: startWrite(command))
   }
 
   private mutating func applyTransaction(
-    _ command: Command, _ writer: inout ResponseWriter
+    _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {
     let request: TxnRequest = try RequestCheck.decode(command.body)
     if let permissions = try permissions(command.identity) { try check(request, permissions) }
-    try refuseWhenCorrupt()
-    if request.mayPut { try refuseWhenFull() }
+    try rejectIfCorrupt()
+    if request.mayPut { try rejectIfFull() }
     let path = resolve(request)
     try precheck(path)
-    var write = beginWrite(command, request)
+    var write = startWrite(command, request)
     counters.transactions += 1
-    writer.beginTransaction()
+    writer.startTransaction()
     run(path, &write, &writer)
     commit(write)
     if writer.isTooLarge { throw .responseTooLarge }
   }
 
   private mutating func applyAlarm(
-    _ command: Command, _ writer: inout ResponseWriter
+    _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {
     let request: AlarmRequest = try RequestCheck.decode(command.body)
     let alarm = AlarmMember(memberID: request.memberID, alarm: request.alarm)
     let position = alarmMembers.firstIndex(of: alarm)
-    var answered: [AlarmMember] = []
+    var reported: [AlarmMember] = []
     switch request.action {
     case .get:
-      answered = alarmMembers.filter { request.alarm == .none || $0.alarm == request.alarm }
+      reported = alarmMembers.filter { request.alarm == .none || $0.alarm == request.alarm }
     case .activate:
       guard request.alarm != .none else { break }
       if position == nil {
@@ -240,18 +240,18 @@ extension KeySpace {
           ($0.memberID, $0.alarm.rawValue) < ($1.memberID, $1.alarm.rawValue)
         }
       }
-      answered = [alarm]
+      reported = [alarm]
     case .deactivate:
       guard let position else { break }
       alarmMembers.remove(at: position)
-      answered = [alarm]
+      reported = [alarm]
     case .unrecognized: break
     }
     writer.writeHeader(revision)
-    for alarm in answered { writer.write(message: alarm, field: 2) }
+    for alarm in reported { writer.write(message: alarm, field: 2) }
   }
 
-  private mutating func applyMemberAttributes(_ command: Command) {
+  private mutating func applyMemberAttributes(_ command: KVCommand) {
     let attributes = MemberAttributes(member: command.origin, record: command.body.detached)
     let position = partition(memberAttributes.count) {
       memberAttributes[$0].member < command.origin
@@ -263,11 +263,11 @@ extension KeySpace {
     }
   }
 
-  func refuseWhenCorrupt() throws(KVError) {
+  func rejectIfCorrupt() throws(KVError) {
     if !alarmMembers.isEmpty && hasAlarm(.corrupt) { throw .corrupt }
   }
 
-  func refuseWhenFull() throws(KVError) {
+  func rejectIfFull() throws(KVError) {
     if !alarmMembers.isEmpty && hasAlarm(.nospace) { throw .noSpace }
   }
 }

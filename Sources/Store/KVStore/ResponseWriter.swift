@@ -7,14 +7,14 @@ struct ResponseWriter {
   /// Which header a response carries: inside a Txn only the revision, and in a nested TxnResponse
   /// not even that, as etcd answers.
   enum HeaderForm {
-    case whole
+    case full
     case nested
     case empty
   }
 
   var buffer = ByteBuffer()
   private let header: ResponseHeader
-  var isWanted = true
+  var isEnabled = true
   /// Where the response to the current transaction begins.
   private var transactionStart = 0
   /// Ranges of the current transaction were skipped, so its response must not be sent.
@@ -28,7 +28,7 @@ struct ResponseWriter {
     self.header = header
   }
 
-  mutating func beginTransaction() {
+  mutating func startTransaction() {
     (transactionStart, isTooLarge) = (buffer.count, false)
   }
 
@@ -40,10 +40,10 @@ struct ResponseWriter {
   }
 
   /// `field` is 1 in every message of etcd's.
-  mutating func writeHeader(_ revision: Int64, _ form: HeaderForm = .whole, field: UInt32 = 1) {
-    guard isWanted else { return }
+  mutating func writeHeader(_ revision: Int64, _ form: HeaderForm = .full, field: UInt32 = 1) {
+    guard isEnabled else { return }
     switch form {
-    case .whole:
+    case .full:
       var header = self.header
       header.revision = revision
       buffer.write(message: header, field: field)
@@ -53,39 +53,39 @@ struct ResponseWriter {
   }
 
   mutating func write(_ number: Int64, field: UInt32) {
-    guard isWanted, number != 0 else { return }
+    guard isEnabled, number != 0 else { return }
     buffer.write(varint: UInt64(bitPattern: number), field: field)
   }
 
   mutating func write(_ flag: Bool, field: UInt32) {
-    guard isWanted, flag else { return }
+    guard isEnabled, flag else { return }
     buffer.write(varint: 1, field: field)
   }
 
   mutating func write(_ record: LogRecord, field: UInt8) {
-    guard isWanted else { return }
+    guard isEnabled else { return }
     record.write(into: &buffer, field: field)
   }
 
   mutating func write(bytes: Bytes, field: UInt32) {
-    guard isWanted else { return }
+    guard isEnabled else { return }
     buffer.write(bytes: bytes, field: field)
   }
 
   mutating func write<Message: ProtobufMessage>(message: Message, field: UInt32) {
-    guard isWanted else { return }
+    guard isEnabled else { return }
     buffer.write(message: message, field: field)
   }
 
-  /// Begins an embedded message; `end` closes it.
-  mutating func begin(field: UInt8) -> Int {
-    guard isWanted else { return 0 }
+  /// Begins an embedded message; `endMessage` closes it.
+  mutating func startMessage(field: UInt8) -> Int {
+    guard isEnabled else { return 0 }
     buffer.write(field << 3 | 2)
     return buffer.beginNested()
   }
 
-  mutating func end(_ position: Int) {
-    guard isWanted else { return }
+  mutating func endMessage(_ position: Int) {
+    guard isEnabled else { return }
     buffer.endNested(position)
   }
 }

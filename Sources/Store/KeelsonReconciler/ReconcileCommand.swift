@@ -14,7 +14,7 @@ package enum ReconcileCommand {
   /// Runs `keelson reconcile` and returns its exit code.
   package static func runProgram(_ arguments: [String]) -> Int32 {
     run(programFlags, arguments) { (operands, options, loop) throws(Store.Failure) in
-      try Program(operands, options).runner(on: loop)
+      try ReconcilerProgram(operands, options).runner(on: loop)
     }
   }
 

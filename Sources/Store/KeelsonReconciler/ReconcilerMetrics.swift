@@ -12,7 +12,7 @@ struct ReconcilerMetrics {
       bounds: (0..<18).map { 0.001 * Double(1 << $0) })
     registry.addProcessMetrics()
     func gauge(
-      _ name: String, _ help: String, _ value: @escaping @Sendable (ReconcilerStatus) -> Int
+      _ name: String, _ help: String, _ value: @escaping @Sendable (PrefixReconcilerStatus) -> Int
     ) {
       registry.computedGauge("keelson_reconcile_" + name, help: help) {
         Double(value(host.value.core.status))
@@ -20,7 +20,7 @@ struct ReconcilerMetrics {
     }
     func counter(
       _ name: String, _ help: String, _ labels: MetricsRegistry.Labels = [:],
-      _ value: @escaping @Sendable (ReconcilerStatus.Counters) -> UInt64
+      _ value: @escaping @Sendable (PrefixReconcilerStatus.Counters) -> UInt64
     ) {
       registry.computedCounter("keelson_reconcile_" + name, help: help, labels: labels) {
         Double(value(host.value.core.status.counters))

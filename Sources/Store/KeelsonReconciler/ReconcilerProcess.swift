@@ -35,16 +35,16 @@ final class ReconcilerProcess {
     self.runner = runner
     self.onStopped = onStopped
     metrics = ReconcilerMetrics(host: LoopBound(host, on: loop))
-    caller = StoreCaller(client: client, logger: logger) { host.take(.store($0)) }
+    caller = StoreCaller(client: client, logger: logger) { host.enqueue(.store($0)) }
     port = try listen(options, loop: loop)
-    host.carryOut { [weak self] in self?.perform($0) }
+    host.setEffectHandler { [weak self] in self?.perform($0) }
     logger.info(
       "started",
       [
         "desired": options.desired, "actual": options.actual,
         "metrics": port?.address.description ?? "none", "pid": Machine.processID,
       ])
-    host.take(.tick)
+    host.enqueue(.tick)
   }
 
   private static func logger(_ handler: @escaping @Sendable (ReconcilerOptions.LogEntry) -> Void)
@@ -55,7 +55,7 @@ final class ReconcilerProcess {
     }
   }
 
-  func stop() { host.take(.stop) }
+  func stop() { host.enqueue(.stop) }
 
   private func perform(_ effect: PrefixReconciler.Effect) {
     switch effect {
@@ -65,11 +65,12 @@ final class ReconcilerProcess {
       cancellations[run.key] = runner(run) { [weak self] result in
         self?.metrics.runSeconds.observe(Machine.now() - start)
         self?.cancellations[run.key] = nil
-        self?.host.take(.finished(key: run.key, result))
+        self?.host.enqueue(.finished(key: run.key, result))
       }
     case .cancel(let key): cancellations.removeValue(forKey: key)?()
     case .wake(let due): host.wake(at: due)
-    case .note(let note): logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
+    case .note(let event):
+      logger.log(event.isWarning ? .warn : .info, event.text, pairs: event.fields)
     case .stopped(let error):
       host.close()
       caller.close()
@@ -92,7 +93,7 @@ final class ReconcilerProcess {
       try HealthPort(
         on: SocketAddress(address, port: port), loop: loop, logger: logger,
         metrics: metrics.registry.render,
-        obstacles: { [host] in host.core.status.notReadyReason.map { [$0] } ?? [] })
+        notReadyReasons: { [host] in host.core.status.notReadyReason.map { [$0] } ?? [] })
     }
     do throws(Errno) {
       do throws(Errno) {
@@ -124,8 +125,8 @@ extension Store.Failure {
           + "other's keys: choose a different prefix, or stop that reconciler and delete its "
           + "state under the prefix \(state.text)")
     case .boundToOtherPrefix(let binding, let key):
-      let words = binding.array.split(separator: 0).map { Bytes(Array($0)) }
-      let flags = words.prefix(1).map { GoText.quoted($0) } + words.dropFirst().map(\.text)
+      let parts = binding.array.split(separator: 0).map { Bytes(Array($0)) }
+      let flags = parts.prefix(1).map { GoText.quoted($0) } + parts.dropFirst().map(\.text)
       self.init(
         .invalidOptions,
         "this --actual prefix is already used with --desired \(flags.joined(separator: " ")): to "

@@ -19,7 +19,7 @@ extension PrefixReconciler {
 
   mutating func startCache(_ source: Source) {
     caches[source] = PrefixCache(prefix(of: source))
-    updateInformer(source) { informer, _, _ in informer.beginListing() }
+    updateInformer(source) { informer, _, _ in informer.startListing() }
   }
 
   mutating func dropCache(_ source: Source) {
@@ -30,24 +30,24 @@ extension PrefixReconciler {
   }
 
   mutating func pageReceived(_ result: StoreResult, of source: Source) {
-    updateInformer(source) { $0.take(result, now: $1, random: &$2) }
+    updateInformer(source) { $0.handle(result, now: $1, random: &$2) }
   }
 
   mutating func handle(_ delivery: StoreDelivery, of watch: StoreWatchID) {
     guard let source = Source.allCases.first(where: { caches[$0]?.informer.watch == watch }) else {
       return
     }
-    updateInformer(source) { $0.take(delivery, now: $1, random: &$2) }
+    updateInformer(source) { $0.handle(delivery, now: $1, random: &$2) }
   }
 
   mutating func retryLists() {
     for source in Source.allCases {
-      updateInformer(source) { informer, now, _ in informer.due(now: now) }
+      updateInformer(source) { informer, now, _ in informer.dueAction(now: now) }
     }
   }
 
   private mutating func updateInformer(
-    _ source: Source, _ update: (inout Informer, Instant, inout PRNG) -> Informer.Next?
+    _ source: Source, _ update: (inout Informer, Instant, inout PRNG) -> Informer.Action?
   ) {
     // The cache is taken out so that its dictionary is modified in place.
     guard var cache = caches.removeValue(forKey: source) else { return }
@@ -59,7 +59,7 @@ extension PrefixReconciler {
       counters.lists += 1
       changes = cache.replace(with: list)
       let watch = StoreWatchID(nextID())
-      emit(.store(.watch(watch, cache.informer.follow(watch))))
+      emit(.store(.watch(watch, cache.informer.startWatch(watch))))
     case .changed(let events): changes = events.compactMap { cache.apply($0.key, $0.value) }
     case .requestProgress(let watch): emit(.store(.requestProgress(watch)))
     case .pause(let status):
@@ -85,7 +85,7 @@ extension PrefixReconciler {
       if source == .desired { skip(change) }
       return
     }
-    guard term == .active else { return }
+    guard leadership == .active else { return }
     switch source {
     case .desired: if configuration.keys.isBatch { debounceBatch() } else { desiredChanged(key) }
     case .actual:
@@ -116,12 +116,13 @@ extension PrefixReconciler {
 
   /// Queues every key once all prefixes are listed. Keys that look up to date go to the backlog.
   private mutating func activateIfListed() {
-    guard term == .listing, Source.ofLeader.allSatisfy({ caches[$0]?.informer.isListed == true })
+    guard leadership == .listing,
+      Source.leaderOnly.allSatisfy({ caches[$0]?.informer.isListed == true })
     else { return }
-    term = .active
+    leadership = .active
     let isBatch = configuration.keys.isBatch
     if isBatch { readBatch() }
-    let sources = isBatch ? [.actual, .markers] : Source.ofLeader
+    let sources = isBatch ? [.actual, .markers] : Source.leaderOnly
     let keys = Set(sources.compactMap { caches[$0]?.entries.keys }.joined())
       .union(isBatch ? [ReconcilerKeys.batchKey] : []).filter(ReconcilerKeys.isSupported)
     if configuration.runsOnce, singlePass.remaining == nil { singlePass.remaining = keys }

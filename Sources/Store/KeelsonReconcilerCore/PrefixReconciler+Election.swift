@@ -8,10 +8,10 @@ extension PrefixReconciler {
     case none(retryAt: Instant?)
     case campaigning
     /// The election key exists under this lease with this create revision.
-    case candidate(lease: Int64, created: Int64)
+    case candidate(lease: Int64, createRevision: Int64)
   }
 
-  enum Term { case standby, listing, active }
+  enum LeadershipState { case standby, listing, active }
 
   /// Sends the lease and campaign requests that are due.
   mutating func maintainCandidacy() {
@@ -35,7 +35,7 @@ extension PrefixReconciler {
   }
 
   /// Stops if another reconciler's actual prefix overlaps, since one would delete the other's keys.
-  mutating func overlapChecked(_ result: StoreResult) {
+  mutating func handleOverlapResult(_ result: StoreResult) {
     guard isRunning, !isOverlapChecked else { return }
     candidacy = .none(retryAt: nil)
     guard case .txn(let response) = result else {
@@ -52,7 +52,7 @@ extension PrefixReconciler {
     }
   }
 
-  mutating func leaseGranted(_ result: StoreResult, sentAt: Instant) {
+  mutating func handleLeaseGrant(_ result: StoreResult, sentAt: Instant) {
     guard case .leaseGrant(let response) = result, response.id != 0 else {
       warn("cannot get a lease for leader election", [["error", result.failureReason]])
       lease.notGranted(now: now, random: &random)
@@ -62,7 +62,7 @@ extension PrefixReconciler {
     extendDeadline(from: sentAt)
   }
 
-  mutating func leaseRenewed(_ id: Int64, _ result: StoreResult, sentAt: Instant) {
+  mutating func handleLeaseRenewal(_ id: Int64, _ result: StoreResult, sentAt: Instant) {
     guard id == lease.id else { return }
     var remaining: Int64?
     if case .leaseKeepAlive(let seconds) = result { remaining = seconds }
@@ -79,7 +79,7 @@ extension PrefixReconciler {
     leaseDeadline = sentAt + (.seconds(configuration.leaseSeconds) - configuration.gracePeriod)
   }
 
-  mutating func campaigned(_ result: StoreResult, lease id: Int64) {
+  mutating func handleCampaignResult(_ result: StoreResult, lease id: Int64) {
     guard isRunning, id == lease.id, candidacy == .campaigning else { return }
     guard case .txn(let response) = result else {
       warn("cannot join the leader election", [["error", result.failureReason]])
@@ -94,9 +94,9 @@ extension PrefixReconciler {
       return stop(error: .boundToOtherPrefix(desired: bound.value, key: bound.key))
     }
     // The key exists already if an earlier campaign succeeded without a response.
-    let created =
+    let createRevision =
       response.succeeded ? response.header?.revision : response.firstValue?.createRevision
-    candidacy = .candidate(lease: id, created: max(1, created ?? 1))
+    candidacy = .candidate(lease: id, createRevision: max(1, createRevision ?? 1))
     startCache(.candidates)
   }
 
@@ -111,35 +111,37 @@ extension PrefixReconciler {
   var isLeaseFresh: Bool { leaseDeadline.map { now < $0 } ?? false }
 
   mutating func updateLeadership() {
-    guard isRunning, case .candidate(let id, let created) = candidacy,
+    guard isRunning, case .candidate(let id, let createRevision) = candidacy,
       let candidates = caches[.candidates], candidates.informer.isListed
     else { return }
-    let own = election.candidate(lease: id).dropFirst(election.prefix.count)
-    guard candidates.entries[own]?.createRevision == created else {
+    let ownKey = election.candidate(lease: id).dropFirst(election.prefix.count)
+    guard candidates.entries[ownKey]?.createRevision == createRevision else {
       return withdraw(because: "this replica's leader election key was deleted")
     }
     guard isLeaseFresh else { return stepDown(because: "the lease was not renewed in time") }
-    guard term == .standby else { return }
+    guard leadership == .standby else { return }
     if let leader = candidates.entries.values.min(by: { $0.createRevision < $1.createRevision }),
-      leader.createRevision < created
+      leader.createRevision < createRevision
     {
       guard leader.value != reportedLeader else { return }
       reportedLeader = leader.value
-      return emit(.note(Note(text: "standing by", fields: [["leader", leader.value.text]])))
+      return emit(.note(LogMessage(text: "standing by", fields: [["leader", leader.value.text]])))
     }
-    emit(.note(Note(text: "became leader")))
-    term = .listing
-    for source in Source.ofLeader { startCache(source) }
+    emit(.note(LogMessage(text: "became leader")))
+    leadership = .listing
+    for source in Source.leaderOnly { startCache(source) }
   }
 
   mutating func stepDown(because reason: String) {
-    guard term != .standby else { return }
-    emit(.note(Note(isWarning: isRunning, text: "lost leadership", fields: [["reason", reason]])))
-    term = .standby
-    for source in Source.ofLeader { dropCache(source) }
+    guard leadership != .standby else { return }
+    emit(
+      .note(
+        LogMessage(isWarning: isRunning, text: "lost leadership", fields: [["reason", reason]])))
+    leadership = .standby
+    for source in Source.leaderOnly { dropCache(source) }
     abandonJobs()
     queue.removeAll()
-    (backlog, retries, batch) = (Backlog(), Backlog(), Batch())
+    (backlog, retries, batch) = (KeyBacklog(), KeyBacklog(), Batch())
     (ownWrites, convergedKeys, failingKeys) = ([:], [:], [:])
     (skippedKeys, foreignKeys) = ([], [])
   }

@@ -32,7 +32,7 @@ extension PrefixReconciler {
     /// The result that is being stored together with a copy of the desired value.
     var recordedResult: (output: Bytes, runAgainAt: Instant?)?
     /// The writes of this job that the caches must reflect before the key runs again.
-    var needs: [WorkQueue<Bytes>.Need] = []
+    var requiredRevisions: [WorkQueue<Bytes>.RequiredRevision] = []
 
     var desiredRevision: Int64 { desired?.modRevision ?? 0 }
 
@@ -47,13 +47,13 @@ extension PrefixReconciler {
   /// hangs do not delay the others, and at least one, so that constant changes do not delay them.
   mutating func startJobs() {
     queue.runTimers(now)
-    while term == .active, jobs.count < configuration.concurrency {
+    while leadership == .active, jobs.count < configuration.concurrency {
       let retrying = jobs.values.count(where: \.isRetry)
       let slots = configuration.concurrency / 2
       let mayRetry = queue.depth == 0 ? retrying < max(1, slots) : retrying < min(1, slots)
       if mayRetry, let key = retries.popFirst() {
         startJob(key, isRetry: true)
-      } else if let key = queue.take() {
+      } else if let key = queue.dequeue() {
         backlog.remove(key)
         if failingKeys[key] == desiredEntry(key)?.modRevision ?? 0, !configuration.runsOnce {
           retries.append(key)
@@ -69,13 +69,15 @@ extension PrefixReconciler {
   }
 
   mutating func desiredChanged(_ key: Bytes) {
-    if retries.remove(key) { queue.finish(key, .failed, needs: [], now: now, random: &random) }
+    if retries.remove(key) {
+      queue.finish(key, .failed, requirements: [], now: now, random: &random)
+    }
     queue.add(key)
   }
 
   private mutating func startJob(_ key: Bytes, isRetry: Bool) {
     guard jobs[key] == nil else {
-      return queue.finish(key, .failed, needs: [], now: now, random: &random)
+      return queue.finish(key, .failed, requirements: [], now: now, random: &random)
     }
     let (desired, marker) = (desiredEntry(key), entry(key, in: .markers))
     let job = Job(
@@ -84,14 +86,14 @@ extension PrefixReconciler {
       markerRevision: marker?.modRevision ?? 0)
     jobs[key] = job
     guard singlePass.remaining?.contains(key) != false else {
-      return finish(key, .done(lookAgain: nil))
+      return finish(key, .done(requeueAfter: nil))
     }
     let hasActual = entry(key, in: .actual) != nil
-    if marker == nil, hasActual, !configuration.adoptsKeys { return leaveForeignKey(key, job) }
+    if marker == nil, hasActual, !configuration.adoptsKeys { return skipForeignKey(key, job) }
     foreignKeys.remove(key)
-    if desired == nil, marker == nil, !hasActual { return finish(key, .done(lookAgain: nil)) }
+    if desired == nil, marker == nil, !hasActual { return finish(key, .done(requeueAfter: nil)) }
     guard let desired, marker != nil, !uncertainMarkers.contains(key) else {
-      return mark(key, job, marker)
+      return writeMarker(key, job, marker)
     }
     guard let due = convergedKeys[key], due.map({ now < $0 }) ?? true,
       job.record.value == desired.value, let output = entry(key, in: .actual)?.value
@@ -100,17 +102,17 @@ extension PrefixReconciler {
     store(output, of: key, job, runAgainAt: due)
   }
 
-  private mutating func leaveForeignKey(_ key: Bytes, _ job: Job) {
+  private mutating func skipForeignKey(_ key: Bytes, _ job: Job) {
     if foreignKeys.insert(key).inserted || job.desired != nil {
       warn(
         "skipping an actual key that this reconciler did not write: delete the key, or pass --adopt",
         [["key", key.text]])
     }
     if job.desired != nil, configuration.runsOnce { singlePass.failed.insert(key) }
-    finish(key, .done(lookAgain: nil))
+    finish(key, .done(requeueAfter: nil))
   }
 
-  private mutating func mark(_ key: Bytes, _ job: Job, _ marker: PrefixCache.Entry?) {
+  private mutating func writeMarker(_ key: Bytes, _ job: Job, _ marker: PrefixCache.Entry?) {
     var compares: [Compare] = []
     if job.desired == nil, !configuration.keys.isBatch {
       compares.append(isUnchanged(key, in: .desired, since: 0))
@@ -198,9 +200,9 @@ extension PrefixReconciler {
       failingKeys[key] = nil
       singlePass.remaining?.remove(key)
     }
-    let needs = (jobs.removeValue(forKey: key)?.needs ?? []).filter {
-      caches[Source.ofLeader[$0.informer]]?.informer.revision ?? 0 < $0.revision
+    let requiredRevisions = (jobs.removeValue(forKey: key)?.requiredRevisions ?? []).filter {
+      caches[Source.leaderOnly[$0.informer]]?.informer.revision ?? 0 < $0.revision
     }
-    queue.finish(key, outcome, needs: needs, now: now, random: &random)
+    queue.finish(key, outcome, requirements: requiredRevisions, now: now, random: &random)
   }
 }

@@ -18,11 +18,11 @@ extension PrefixReconciler {
       let deadline = singlePass.startDeadline ?? now + limit
       singlePass.startDeadline = deadline
       guard deadline <= now else { return }
-      let isWaiting = term == .standby && caches[.candidates]?.informer.isListed == true
+      let isWaiting = leadership == .standby && caches[.candidates]?.informer.isListed == true
       let reason = isWaiting ? "another replica was the leader" : "the store did not respond"
       return stop(error: .incomplete("\(reason) for \(limit.goText)"))
     }
-    guard term == .active else { return stop(error: .incomplete("it lost the leadership")) }
+    guard leadership == .active else { return stop(error: .incomplete("it lost the leadership")) }
     guard remaining.isEmpty, jobs.isEmpty else { return }
     let failed = singlePass.failed.union(skippedKeys).sorted()
     stop(error: failed.isEmpty ? nil : .notReconciled(keys: failed))

@@ -24,7 +24,7 @@ extension PrefixReconciler {
       jobs[key]?.recordedResult = (output, due)
     }
     convergedKeys[key] = .some(due)
-    let outcome = WorkQueue<Bytes>.Outcome.done(lookAgain: due.map { $0 - now })
+    let outcome = WorkQueue<Bytes>.Outcome.done(requeueAfter: due.map { $0 - now })
     let actual = entry(key, in: .actual)
     var operations = [put(record.encoded, at: key, in: .markers)]
     if actual?.value != output {
@@ -50,7 +50,7 @@ extension PrefixReconciler {
 
   /// Deletes the actual key and the marker. If the key is desired again, it is queued already.
   mutating func delete(_ key: Bytes, _ job: Job) {
-    jobs[key]?.phase = .writing(.done(lookAgain: nil))
+    jobs[key]?.phase = .writing(.done(requeueAfter: nil))
     uncertainMarkers.insert(key)
     write(
       key, job, if: [],
@@ -79,7 +79,7 @@ extension PrefixReconciler {
       preconditionFailure("stepping down drops all writes")
     }
     if case .txn(let response) = result, response.succeeded {
-      return committed(key, job, response)
+      return writeCommitted(key, job, response)
     }
     (ownWrites[key], convergedKeys[key]) = (nil, nil)
     // The store's `--max-request-bytes` may be lower than the default.
@@ -101,11 +101,12 @@ extension PrefixReconciler {
     finish(key, .failed)
   }
 
-  private mutating func committed(_ key: Bytes, _ job: Job, _ response: TxnResponse) {
+  private mutating func writeCommitted(_ key: Bytes, _ job: Job, _ response: TxnResponse) {
     let revision = response.header?.revision ?? 0
     uncertainMarkers.remove(key)
     jobs[key]?.markerRevision = revision
-    jobs[key]?.needs.append(.init(informer: Source.markers.rawValue, revision: revision))
+    jobs[key]?.requiredRevisions.append(
+      .init(informer: Source.markers.rawValue, revision: revision))
     guard case .writing(let outcome) = job.phase else { return startRun(key) }
     let changedActual =
       switch response.responses.dropFirst().first?.response {
@@ -115,7 +116,8 @@ extension PrefixReconciler {
       case .range?, .txn?, nil: false
       }
     if changedActual {
-      jobs[key]?.needs.append(.init(informer: Source.actual.rawValue, revision: revision))
+      jobs[key]?.requiredRevisions.append(
+        .init(informer: Source.actual.rawValue, revision: revision))
       counters.writes += 1
     }
     finish(key, outcome)

@@ -95,7 +95,7 @@ public struct PrefixReconciler: Core {
     /// Ends the key's run within the grace period.
     case cancel(key: Bytes)
     case wake(Instant)
-    case note(Note)
+    case note(LogMessage)
     /// The last effect. `error` is nil if `stop` caused it.
     case stopped(error: Failure?)
   }
@@ -109,7 +109,7 @@ public struct PrefixReconciler: Core {
     case desired, actual, markers, candidates
 
     /// The prefixes that only the leader watches.
-    static let ofLeader: [Source] = [.desired, .actual, .markers]
+    static let leaderOnly: [Source] = [.desired, .actual, .markers]
   }
 
   /// The purpose of a request in flight.
@@ -135,25 +135,25 @@ public struct PrefixReconciler: Core {
   let election: ElectionKeys
   var random: PRNG
   var now = Instant(nanoseconds: 0)
-  var counters = ReconcilerStatus.Counters()
+  var counters = PrefixReconcilerStatus.Counters()
 
   var lease: SessionLease
   /// The time until which runs may go on without another lease renewal.
   var leaseDeadline: Instant?
   var candidacy = Candidacy.none(retryAt: nil)
   var isOverlapChecked = false
-  var term = Term.standby
+  var leadership = LeadershipState.standby
   /// The other replica that was last logged as the leader.
   var reportedLeader: Bytes?
   var caches: [Source: PrefixCache] = [:]
 
   var queue = WorkQueue<Bytes>(
-    informers: Source.ofLeader.count,
+    informers: Source.leaderOnly.count,
     backoff: Backoff(first: .milliseconds(100), longest: .seconds(30)))
   /// The unchanged keys that a new leader still has to run.
-  var backlog = Backlog()
+  var backlog = KeyBacklog()
   /// The failing keys that were taken from the queue, and wait for a free slot.
-  var retries = Backlog()
+  var retries = KeyBacklog()
   var batch = Batch()
   var singlePass = SinglePass()
   var jobs: [Bytes: Job] = [:]
@@ -194,7 +194,7 @@ public struct PrefixReconciler: Core {
       switch event {
       case .tick: break
       case .stop: stop(error: configuration.runsOnce ? .incomplete("it was stopped") : nil)
-      case .store(.answered(let id, let result)): handle(result, of: id)
+      case .store(.completed(let id, let result)): handle(result, of: id)
       case .store(.delivered(let watch, let delivery)): handle(delivery, of: watch)
       case .finished(let key, let result): runFinished(key, result)
       }
@@ -217,8 +217,8 @@ public struct PrefixReconciler: Core {
   private var nextDue: Instant? {
     switch phase {
     case .running:
-      var times = [lease.nextDue, queue.nextDue, term == .standby ? nil : leaseDeadline]
-      times += [batch.due, term == .active ? nil : singlePass.startDeadline]
+      var times = [lease.nextDue, queue.nextDue, leadership == .standby ? nil : leaseDeadline]
+      times += [batch.due, leadership == .active ? nil : singlePass.startDeadline]
       if case .none(let retryAt) = candidacy, lease.id != nil { times.append(retryAt) }
       times += caches.values.map(\.informer.nextDue) + jobs.values.map(\.deadline)
       return times.compactMap(\.self).min()
@@ -229,10 +229,10 @@ public struct PrefixReconciler: Core {
 
   private mutating func handle(_ result: StoreResult, of id: StoreCallID) {
     switch requests.removeValue(forKey: id) {
-    case .grant(let sentAt): leaseGranted(result, sentAt: sentAt)
-    case .keepAlive(let lease, let sentAt): leaseRenewed(lease, result, sentAt: sentAt)
-    case .overlapQuery: overlapChecked(result)
-    case .campaign(let lease): campaigned(result, lease: lease)
+    case .grant(let sentAt): handleLeaseGrant(result, sentAt: sentAt)
+    case .keepAlive(let lease, let sentAt): handleLeaseRenewal(lease, result, sentAt: sentAt)
+    case .overlapQuery: handleOverlapResult(result)
+    case .campaign(let lease): handleCampaignResult(result, lease: lease)
     case .list(let source): pageReceived(result, of: source)
     case .write(let key): writeCompleted(key, result)
     case .revoke: finishStopping()
@@ -277,7 +277,7 @@ public struct PrefixReconciler: Core {
   mutating func emit(_ effect: Effect) { pendingEffects.append(effect) }
 
   mutating func warn(_ text: String, _ fields: [[String]]) {
-    emit(.note(Note(isWarning: true, text: text, fields: fields)))
+    emit(.note(LogMessage(isWarning: true, text: text, fields: fields)))
   }
 
   mutating func nextID() -> UInt64 {
@@ -295,7 +295,7 @@ public struct PrefixReconciler: Core {
 extension StoreResult {
   /// The status with which the store rejected the request.
   var rejection: EtcdStatus? {
-    if case .refused(let status) = self { status } else { nil }
+    if case .rejected(let status) = self { status } else { nil }
   }
 
   /// The reason for a failed request, for the log.

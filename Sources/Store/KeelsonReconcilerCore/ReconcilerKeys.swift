@@ -76,16 +76,17 @@ public struct ReconcilerKeys: Hashable, Sendable {
   /// Returns the keys of every reconciler that could write this actual prefix, or a prefix for each
   /// host below it. One exists if its `binding` has its `bindingValue`.
   public static func candidates(desired: Bytes, actual: Bytes) -> [ReconcilerKeys] {
-    guard let desired = desired.utf8, let whole = actual.utf8 else { return [] }
-    var places: [(actual: String, host: String?)] = [(whole, nil), (whole, "HOST")]
-    if whole.hasSuffix(bytes: "/"),
+    guard let desired = desired.utf8, let actualText = actual.utf8 else { return [] }
+    var locations: [(actual: String, host: String?)] = [(actualText, nil), (actualText, "HOST")]
+    if actualText.hasSuffix(bytes: "/"),
       let (base, host) = actual.prefix(actual.count - 1).text.split(atLast: "/")
     {
-      places.append((base + "/", String(host)))
+      locations.append((base + "/", String(host)))
     }
-    return places.flatMap { place in
+    return locations.flatMap { location in
       [false, true].compactMap {
-        try? ReconcilerKeys(desired: desired, actual: place.actual, isBatch: $0, host: place.host)
+        try? ReconcilerKeys(
+          desired: desired, actual: location.actual, isBatch: $0, host: location.host)
       }
     }
   }

@@ -19,16 +19,16 @@ extension Store {
     /// Adds a task and returns its number. After `cancelAll`, the task is cancelled at once.
     fileprivate func add<Value: Sendable>(_ task: Task<Value, Never>) -> Int {
       let activity = Activity(cancel: { task.cancel() }, wait: { _ = await task.value })
-      let (number, isClosed) = state.withLock { state in
+      let (id, isClosed) = state.withLock { state in
         state.count += 1
         state.running[state.count] = activity
         return (state.count, state.isClosed)
       }
       if isClosed { task.cancel() }
-      return number
+      return id
     }
 
-    fileprivate func remove(_ number: Int) { state.withLock { $0.running[number] = nil } }
+    fileprivate func remove(_ id: Int) { state.withLock { $0.running[id] = nil } }
 
     func cancelAll() async {
       let running = state.withLock { state in
@@ -45,8 +45,8 @@ extension Store {
     -> Value
   {
     let task = Task { await body() }
-    let number = activities.add(task)
-    defer { activities.remove(number) }
+    let id = activities.add(task)
+    defer { activities.remove(id) }
     return await withTaskCancellationHandler {
       await task.value
     } onCancel: {

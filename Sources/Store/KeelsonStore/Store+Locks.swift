@@ -34,7 +34,7 @@ extension Store {
 
   /// Returns the key and the value of a lock's holder, or nil if nobody holds the lock.
   public func holder(ofLock name: String) async throws(Failure) -> Entry? {
-    var oldest = RangeRequest(prefix: Candidate.prefix(of: name))
+    var oldest = RangeRequest(prefix: LockCandidate.prefix(of: name))
     (oldest.sortTarget, oldest.sortOrder, oldest.limit) = (.create, .ascend, 1)
     return try await request { try await $0.range(oldest) }.kvs.first.map(Entry.init)
   }
@@ -44,7 +44,7 @@ extension Store {
     _ body: @escaping @Sendable (Lock) async throws -> Value
   ) async throws -> Value {
     let lease = try await grantLease(seconds: leaseSeconds)
-    let candidate = Candidate(name: name, lease: lease.id, client: client)
+    let candidate = LockCandidate(name: name, lease: lease.id, client: client)
     let result = await firstResult(
       of: {
         let held = try await self.request { _ in try await candidate.acquire(value: value) }

@@ -24,7 +24,7 @@ private final class MemoryMember: MemberConnection {
   private let start = Machine.now()
   private var keySpace = KeySpace()
   private var watches: [UInt64: (StreamEvent) -> Void] = [:]
-  private var lastNumber: UInt64 = 0
+  private var lastID: UInt64 = 0
   private var expiryTimer: LoopTimer?
 
   private static let id = NodeID(1)
@@ -66,8 +66,8 @@ private final class MemoryMember: MemberConnection {
       case .deleteRange: return try apply(.deleteRange, RequestCheck.deleteRange(body).encoded)
       case .txn: return try apply(.transaction, RequestCheck.transaction(body).encoded)
       case .leaseGrant:
-        lastNumber += 1
-        let grant = try RequestCheck.leaseGrant(body, ttlMin: 2, chosenID: Int64(lastNumber))
+        lastID += 1
+        let grant = try RequestCheck.leaseGrant(body, ttlMin: 2, chosenID: Int64(lastID))
         return try apply(.leaseGrant, grant.encoded)
       case .leaseRevoke: return try apply(.leaseRevoke, body)
       case .leaseKeepAlive: return try apply(.leaseRenew, body)
@@ -79,23 +79,23 @@ private final class MemoryMember: MemberConnection {
     throw EtcdStatus(code: 12, text: "the in-memory store does not serve \(method.rawValue)")
   }
 
-  private func apply(_ kind: Command.Kind, _ body: Bytes) throws(KVError) -> Bytes {
+  private func apply(_ kind: KVCommand.Kind, _ body: Bytes) throws(KVError) -> Bytes {
     let outcomes = apply([
-      Command(kind: kind, origin: Self.id, request: 0, identity: nil, body: body)
+      KVCommand(kind: kind, origin: Self.id, request: 0, identity: nil, body: body)
     ])
     switch outcomes.items[0].result {
-    case .answer(let range): return outcomes.buffer.bytes[range]
-    case .refused(let error): throw error
+    case .response(let range): return outcomes.buffer.bytes[range]
+    case .rejected(let error): throw error
     }
   }
 
   /// Applies a batch. One without commands only expires leases.
   @discardableResult
-  private func apply(_ commands: [Command]) -> AppliedOutcomes {
+  private func apply(_ commands: [KVCommand]) -> AppliedOutcomes {
     var outcomes = AppliedOutcomes()
     let batch = CommandBatch(
       clusterMilliseconds: milliseconds, wallTime: Machine.wallTime(), commands: commands)
-    keySpace.apply(batch, answering: Self.id, header: header, into: &outcomes)
+    keySpace.apply(batch, respondingTo: Self.id, header: header, into: &outcomes)
     if let timer = expiryTimer.take() { loop.cancel(timer) }
     if let expiry = keySpace.nextLeaseExpiryMilliseconds {
       let delay = Duration.milliseconds(min(expiry - min(expiry, milliseconds), 60_000) + 1)
@@ -113,8 +113,8 @@ private final class MemoryMember: MemberConnection {
   func open(
     _ method: MethodPath, _ first: Bytes, token: String?, handler: @escaping (StreamEvent) -> Void
   ) -> any MemberStream {
-    lastNumber += 1
-    let (number, stream) = (lastNumber, MemoryStream())
+    lastID += 1
+    let (number, stream) = (lastID, MemoryStream())
     watches[number] = handler
     stream.onMessage = { [self] message in loop.submitLocally { self.receive(message, on: number) }
     }
@@ -135,8 +135,8 @@ private final class MemoryMember: MemberConnection {
     notifyWatches(output)
   }
 
-  private func notifyWatches(_ earlier: WatchOutput) {
-    var output = earlier
+  private func notifyWatches(_ pendingOutput: WatchOutput) {
+    var output = pendingOutput
     while keySpace.pumpWatches(
       bytesMax: 1 << 20, now: Machine.now(), progressPeriod: .seconds(600), header: header,
       into: &output)

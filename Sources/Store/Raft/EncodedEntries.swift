@@ -7,17 +7,17 @@ public import Base
 /// payload behind the length (varint). An entry's index is not written: it follows from its place.
 public struct EncodedEntries: Sendable {
   /// One behind the other, the entries' bytes.
-  public let pieces: [Bytes]
+  public let chunks: [Bytes]
   private let first: EntryID?
   private let last: EntryID?
 
   public init(_ entries: [Entry]) {
     first = entries.first?.id
     last = entries.last?.id
-    var pieces: [Bytes] = []
+    var chunks: [Bytes] = []
     var buffer = ByteBuffer(
-      capacity: entries.reduce(16) { room, entry in
-        room + (Self.isShared(entry) ? 16 : entry.payload.count + 16)
+      capacity: entries.reduce(16) { size, entry in
+        size + (Self.isShared(entry) ? 16 : entry.payload.count + 16)
       })
     buffer.write(varint: UInt64(entries.count))
     for entry in entries {
@@ -25,14 +25,14 @@ public struct EncodedEntries: Sendable {
       buffer.write(entry.kind.rawValue)
       buffer.write(varint: UInt64(entry.payload.count))
       if Self.isShared(entry) {
-        pieces.append(buffer.take())
-        pieces.append(entry.payload)
+        chunks.append(buffer.take())
+        chunks.append(entry.payload)
       } else {
         buffer.write(entry.payload)
       }
     }
-    if !buffer.isEmpty { pieces.append(buffer.take()) }
-    self.pieces = pieces
+    if !buffer.isEmpty { chunks.append(buffer.take()) }
+    self.chunks = chunks
   }
 
   private static func isShared(_ entry: Entry) -> Bool {
@@ -41,7 +41,7 @@ public struct EncodedEntries: Sendable {
 
   /// Whether these are the same entries, both taken from one log: there an entry's identity stands
   /// for all before it, too (Raft §5.3).
-  public func match(_ entries: [Entry]) -> Bool {
+  public func matches(_ entries: [Entry]) -> Bool {
     first == entries.first?.id && last == entries.last?.id
   }
 }

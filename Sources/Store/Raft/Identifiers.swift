@@ -58,16 +58,16 @@ public struct ReadContext: Hashable, Sendable {
 }
 
 /// Numbers the store effects of one node: 1, 2, 3, ...
-public struct StoreSequence: Hashable, Comparable, Sendable {
+public struct PersistSequence: Hashable, Comparable, Sendable {
   public let value: UInt64
 
   public init(_ value: UInt64) {
     self.value = value
   }
 
-  public static let zero = StoreSequence(0)
-  public var next: StoreSequence { StoreSequence(value + 1) }
-  public static func < (left: StoreSequence, right: StoreSequence) -> Bool {
+  public static let zero = PersistSequence(0)
+  public var next: PersistSequence { PersistSequence(value + 1) }
+  public static func < (left: PersistSequence, right: PersistSequence) -> Bool {
     left.value < right.value
   }
 }

@@ -5,13 +5,13 @@ struct Inflights {
   private(set) var bytes = 0
   private var messages = Deque<(last: LogIndex, bytes: Int)>()
 
-  mutating func sent(through last: LogIndex, bytes added: Int) {
+  mutating func add(through last: LogIndex, bytes added: Int) {
     messages.append((last, added))
     bytes += added
   }
 
   /// The follower holds everything up to `match`.
-  mutating func accepted(through match: LogIndex) {
+  mutating func acknowledge(through match: LogIndex) {
     while let first = messages.first, first.last <= match {
       bytes -= first.bytes
       _ = messages.popFirst()

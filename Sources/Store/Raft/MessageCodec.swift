@@ -7,10 +7,10 @@ public enum MessageCodecError: Error, Equatable {
   case unknownKind(UInt8)
   case unknownEntryKind(UInt8)
   /// A flag that is neither 0 nor 1.
-  case badFlag(UInt8)
+  case invalidBoolean(UInt8)
   /// A term, index or count beyond what a cluster can reach.
   case outOfRange(UInt64)
-  case badConfiguration
+  case invalidConfiguration
   case trailingBytes(Int)
 }
 
@@ -45,13 +45,13 @@ public enum MessageCodec {
 
   /// Appends the message to `buffer`.
   public static func encode(_ message: Message, into buffer: inout ByteBuffer) {
-    encodeHead(message, into: &buffer)
+    encodeHeader(message, into: &buffer)
     guard case .append(_, let entries, _) = message.body else { return }
-    for piece in EncodedEntries(entries).pieces { buffer.write(piece) }
+    for chunk in EncodedEntries(entries).chunks { buffer.write(chunk) }
   }
 
   /// Appends the message but for an append's entries: `EncodedEntries` follow.
-  public static func encodeHead(_ message: Message, into buffer: inout ByteBuffer) {
+  public static func encodeHeader(_ message: Message, into buffer: inout ByteBuffer) {
     buffer.write(version)
     buffer.write(kind(of: message.body).rawValue)
     buffer.write(littleEndian: message.from.value)
@@ -83,10 +83,10 @@ public enum MessageCodec {
       buffer.write(prefixed: metadata.configuration.encoded())
     case .timeoutNow:
       break
-    case .readIndex(let name):
-      buffer.write(littleEndian: name.value)
-    case .readIndexResponse(let name, let index):
-      buffer.write(littleEndian: name.value)
+    case .readIndex(let requestID):
+      buffer.write(littleEndian: requestID.value)
+    case .readIndexResponse(let requestID, let index):
+      buffer.write(littleEndian: requestID.value)
       buffer.write(index == nil ? 0 as UInt8 : 1)
       if let index { buffer.write(varint: index.value) }
     }
@@ -123,56 +123,58 @@ public enum MessageCodec {
   /// still checks that `from` is the peer that its transport authenticated.
   public static func decode(_ bytes: Bytes) throws(MessageCodecError) -> Message {
     var reader = Reader(bytes)
-    let version = try reader.byte()
+    let version = try reader.readByte()
     guard version == MessageCodec.version else { throw .unknownVersion(version) }
-    let rawKind = try reader.byte()
+    let rawKind = try reader.readByte()
     guard let kind = Kind(rawValue: rawKind) else { throw .unknownKind(rawKind) }
-    let from = NodeID(try reader.fixed())
-    let to = NodeID(try reader.fixed())
-    let term = Term(try reader.number())
-    let body = try body(kind, &reader)
+    let from = NodeID(try reader.readFixed64())
+    let to = NodeID(try reader.readFixed64())
+    let term = Term(try reader.readNumber())
+    let body = try decodeBody(kind, &reader)
     guard reader.remaining == 0 else { throw .trailingBytes(reader.remaining) }
     return Message(from: from, to: to, term: term, body: body)
   }
 
-  private static func body(
+  private static func decodeBody(
     _ kind: Kind, _ reader: inout Reader
   ) throws(MessageCodecError) -> Message.Body {
     switch kind {
-    case .preVote: return .preVote(last: try reader.entryID())
-    case .preVoteResponse: return .preVoteResponse(granted: try reader.flag())
-    case .vote: return .vote(last: try reader.entryID(), isTransfer: try reader.flag())
-    case .voteResponse: return .voteResponse(granted: try reader.flag())
+    case .preVote: return .preVote(last: try reader.readEntryID())
+    case .preVoteResponse: return .preVoteResponse(granted: try reader.readBoolean())
+    case .vote: return .vote(last: try reader.readEntryID(), isTransfer: try reader.readBoolean())
+    case .voteResponse: return .voteResponse(granted: try reader.readBoolean())
     case .append:
-      let previous = try reader.entryID()
-      let commit = try reader.index()
+      let previous = try reader.readEntryID()
+      let commit = try reader.readIndex()
       return .append(
-        previous: previous, entries: try entries(behind: previous.index, &reader), commit: commit)
-    case .commit: return .commit(try reader.index())
-    case .appendAccepted: return .appendAccepted(match: try reader.index())
+        previous: previous, entries: try decodeEntries(after: previous.index, &reader),
+        commit: commit)
+    case .commit: return .commit(try reader.readIndex())
+    case .appendAccepted: return .appendAccepted(match: try reader.readIndex())
     case .appendRejected:
-      return .appendRejected(rejected: try reader.index(), hint: try reader.entryID())
-    case .heartbeat: return .heartbeat(commit: try reader.index(), read: try reader.number())
-    case .heartbeatResponse: return .heartbeatResponse(read: try reader.number())
+      return .appendRejected(rejected: try reader.readIndex(), hint: try reader.readEntryID())
+    case .heartbeat:
+      return .heartbeat(commit: try reader.readIndex(), read: try reader.readNumber())
+    case .heartbeatResponse: return .heartbeatResponse(read: try reader.readNumber())
     case .snapshot:
-      let last = try reader.entryID()
-      guard let configuration = ClusterConfiguration(decoding: try reader.prefixed()) else {
-        throw .badConfiguration
+      let last = try reader.readEntryID()
+      guard let configuration = ClusterConfiguration(decoding: try reader.readPrefixed()) else {
+        throw .invalidConfiguration
       }
       return .snapshot(SnapshotMetadata(last: last, configuration: configuration))
-    case .snapshotInstalled: return .snapshotInstalled(match: try reader.index())
+    case .snapshotInstalled: return .snapshotInstalled(match: try reader.readIndex())
     case .timeoutNow: return .timeoutNow
-    case .readIndex: return .readIndex(ReadContext(try reader.fixed()))
+    case .readIndex: return .readIndex(ReadContext(try reader.readFixed64()))
     case .readIndexResponse:
-      let name = ReadContext(try reader.fixed())
-      return .readIndexResponse(name, try reader.flag() ? try reader.index() : nil)
+      let requestID = ReadContext(try reader.readFixed64())
+      return .readIndexResponse(requestID, try reader.readBoolean() ? try reader.readIndex() : nil)
     }
   }
 
-  private static func entries(
-    behind previous: LogIndex, _ reader: inout Reader
+  private static func decodeEntries(
+    after previous: LogIndex, _ reader: inout Reader
   ) throws(MessageCodecError) -> [Entry] {
-    let count = try reader.number()
+    let count = try reader.readNumber()
     // Before the reservation: a count must not reserve more than came.
     guard count <= UInt64(reader.remaining) / entryBytesMin else { throw .outOfRange(count) }
     var entries: [Entry] = []
@@ -180,12 +182,12 @@ public enum MessageCodec {
     var index = previous
     for _ in 0..<count {
       index = index.next
-      let term = Term(try reader.number())
-      let rawKind = try reader.byte()
+      let term = Term(try reader.readNumber())
+      let rawKind = try reader.readByte()
       guard let kind = Entry.Kind(rawValue: rawKind) else { throw .unknownEntryKind(rawKind) }
-      let payload = try reader.prefixed()
+      let payload = try reader.readPrefixed()
       if kind == .configuration, ClusterConfiguration(decoding: payload) == nil {
-        throw .badConfiguration
+        throw .invalidConfiguration
       }
       entries.append(Entry(id: EntryID(term: term, index: index), kind: kind, payload: payload))
     }
@@ -202,36 +204,36 @@ public enum MessageCodec {
 
     var remaining: Int { reader.remaining }
 
-    mutating func byte() throws(MessageCodecError) -> UInt8 {
+    mutating func readByte() throws(MessageCodecError) -> UInt8 {
       do { return try reader.readUInt8() } catch { throw .reader(error) }
     }
 
-    mutating func fixed() throws(MessageCodecError) -> UInt64 {
+    mutating func readFixed64() throws(MessageCodecError) -> UInt64 {
       do { return try reader.readInteger(littleEndian: UInt64.self) } catch {
         throw .reader(error)
       }
     }
 
-    mutating func number() throws(MessageCodecError) -> UInt64 {
+    mutating func readNumber() throws(MessageCodecError) -> UInt64 {
       let value: UInt64
       do { value = try reader.readVarint() } catch { throw .reader(error) }
       guard value < MessageCodec.numberMax else { throw .outOfRange(value) }
       return value
     }
 
-    mutating func prefixed() throws(MessageCodecError) -> Bytes {
+    mutating func readPrefixed() throws(MessageCodecError) -> Bytes {
       do { return try reader.readPrefixed() } catch { throw .reader(error) }
     }
 
-    mutating func index() throws(MessageCodecError) -> LogIndex { LogIndex(try number()) }
+    mutating func readIndex() throws(MessageCodecError) -> LogIndex { LogIndex(try readNumber()) }
 
-    mutating func entryID() throws(MessageCodecError) -> EntryID {
-      EntryID(term: Term(try number()), index: try index())
+    mutating func readEntryID() throws(MessageCodecError) -> EntryID {
+      EntryID(term: Term(try readNumber()), index: try readIndex())
     }
 
-    mutating func flag() throws(MessageCodecError) -> Bool {
-      let value = try byte()
-      guard value <= 1 else { throw .badFlag(value) }
+    mutating func readBoolean() throws(MessageCodecError) -> Bool {
+      let value = try readByte()
+      guard value <= 1 else { throw .invalidBoolean(value) }
       return value == 1
     }
   }
@@ -244,9 +246,9 @@ extension MessageCodecError: CustomStringConvertible {
     case .unknownVersion(let version): "unsupported message version \(version)"
     case .unknownKind(let kind): "unknown message type \(kind)"
     case .unknownEntryKind(let kind): "unknown log entry type \(kind)"
-    case .badFlag(let value): "a boolean field must be 0 or 1, but is \(value)"
+    case .invalidBoolean(let value): "a boolean field must be 0 or 1, but is \(value)"
     case .outOfRange(let value): "the term, index or count \(value) is out of range"
-    case .badConfiguration: "the cluster membership in the message is invalid"
+    case .invalidConfiguration: "the cluster membership in the message is invalid"
     case .trailingBytes(let count): "\(count) unexpected bytes follow the message"
     }
   }

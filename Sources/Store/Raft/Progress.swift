@@ -28,7 +28,7 @@ struct Progress {
   /// Empty unless replicating.
   private(set) var inflights = Inflights()
   /// The commit index last told to the peer.
-  private(set) var commitTold = LogIndex.zero
+  private(set) var sentCommit = LogIndex.zero
   /// Heard from since the last check of the quorum.
   var isActive: Bool
   /// The newest read round that the peer confirmed.
@@ -42,7 +42,7 @@ struct Progress {
   }
 
   /// Whether an append may leave now, given the bound of bytes under way.
-  func maySend(inflightBytesMax: Int) -> Bool {
+  func canSend(inflightBytesMax: Int) -> Bool {
     switch phase {
     case .probe(let isPaused): !isPaused
     case .replicate: inflights.bytes < inflightBytesMax
@@ -50,14 +50,14 @@ struct Progress {
     }
   }
 
-  mutating func appendSent(through last: LogIndex, bytes: Int, commit: LogIndex) {
-    commitTold = max(commitTold, min(commit, last))
+  mutating func recordAppend(through last: LogIndex, bytes: Int, commit: LogIndex) {
+    sentCommit = max(sentCommit, min(commit, last))
     switch phase {
     case .probe:
       phase = .probe(isPaused: true)
     case .replicate:
       if last >= next {
-        inflights.sent(through: last, bytes: bytes)
+        inflights.add(through: last, bytes: bytes)
         next = last.next
       }
     case .snapshot:
@@ -65,25 +65,25 @@ struct Progress {
     }
   }
 
-  mutating func commitSent(_ commit: LogIndex) {
-    commitTold = max(commitTold, commit)
+  mutating func recordSentCommit(_ commit: LogIndex) {
+    sentCommit = max(sentCommit, commit)
   }
 
   /// The peer holds everything up to `index`. Says whether that was news.
-  mutating func accepted(through index: LogIndex, base: LogIndex) -> Bool {
-    let isNews = index > match
+  mutating func handleAccepted(through index: LogIndex, base: LogIndex) -> Bool {
+    let didAdvance = index > match
     match = max(match, index)
     next = max(next, match.next)
     switch phase {
     case .probe:
       becomeReplicate()
     case .replicate:
-      inflights.accepted(through: index)
+      inflights.acknowledge(through: index)
     case .snapshot:
       // It caught up by other means.
       if match >= base { becomeReplicate() }
     }
-    return isNews
+    return didAdvance
   }
 
   /// The peer did not hold `rejected`, and the logs may agree at `hint`. False: an old message.
@@ -123,7 +123,7 @@ struct Progress {
     inflights.removeAll()
   }
 
-  mutating func snapshotInstalled(through index: LogIndex) {
+  mutating func handleSnapshotInstalled(through index: LogIndex) {
     match = max(match, index)
     becomeProbe()
   }

@@ -6,7 +6,7 @@ public enum Quorum {
     case won
     case lost
     /// Votes that could decide it are missing.
-    case open
+    case pending
   }
 
   /// The greatest index that a majority of each half has reached; zero where nobody votes.
@@ -28,29 +28,29 @@ public enum Quorum {
     guard !configuration.outgoing.isEmpty else { return incoming }
     let outgoing = majorityOutcome(of: configuration.outgoing, vote: vote)
     if incoming == .lost || outgoing == .lost { return .lost }
-    return incoming == .won && outgoing == .won ? .won : .open
+    return incoming == .won && outgoing == .won ? .won : .pending
   }
 
   /// Quadratic in the voters, who are few: it allocates nothing, and every acknowledgement asks it.
   private static func majorityIndex(
     of voters: [NodeID], match: (NodeID) -> LogIndex
   ) -> LogIndex {
-    let needed = voters.count / 2 + 1
-    var greatest = LogIndex.zero
+    let majority = voters.count / 2 + 1
+    var highest = LogIndex.zero
     for voter in voters {
       let index = match(voter)
-      guard index > greatest else { continue }
+      guard index > highest else { continue }
       var reached = 0
       for other in voters where match(other) >= index { reached += 1 }
-      if reached >= needed { greatest = index }
+      if reached >= majority { highest = index }
     }
-    return greatest
+    return highest
   }
 
   private static func majorityOutcome(
     of voters: [NodeID], vote: (NodeID) -> Bool?
   ) -> Outcome {
-    let needed = voters.count / 2 + 1
+    let majority = voters.count / 2 + 1
     var granted = 0
     var missing = 0
     for voter in voters {
@@ -60,7 +60,7 @@ public enum Quorum {
       case nil: missing += 1
       }
     }
-    if granted >= needed { return .won }
-    return granted + missing >= needed ? .open : .lost
+    if granted >= majority { return .won }
+    return granted + missing >= majority ? .pending : .lost
   }
 }

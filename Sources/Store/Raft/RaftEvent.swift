@@ -11,14 +11,14 @@ public enum RaftEvent: Sendable {
   /// A linearizable read begins: answered by `.readReady` or `.readFailed`.
   case read(ReadContext)
   /// Every store effect up to this one is durable.
-  case stored(StoreSequence)
+  case persisted(PersistSequence)
   /// The owner can rebuild the state up to here without these entries: the log drops them but for a
   /// tail, and this is the snapshot that peers too far behind are sent.
   case compacted(through: LogIndex)
   /// The owner has durably replaced its state by this snapshot, in answer to `.installSnapshot`.
   case snapshotInstalled(SnapshotMetadata)
   /// The owner gave up on the snapshot that `.installSnapshot` asked for; the leader offers anew.
-  case snapshotRefused
+  case snapshotRejected
   /// The owner gave up on a snapshot transfer that `.sendSnapshot` asked for.
   case snapshotFailed(to: NodeID)
   /// The connection to a peer broke: a follower of that leader starts a pre-vote at once.
@@ -30,12 +30,12 @@ public enum RaftEvent: Sendable {
 public enum RaftEffect: Hashable, Sendable {
   /// Make durable, then say `.stored(sequence)`. Stores complete in order; a later one may
   /// overwrite entries of an earlier one from its first entry's index on.
-  case store(StoreRequest)
+  case persist(PersistRequest)
   /// May leave at once: it promises nothing that is not durable. (A leader's appends: thesis
   /// §10.2.1.)
   case send(Message)
   /// May leave only once every store effect before it is durable: votes, accepted appends.
-  case sendWhenStored(Message)
+  case sendAfterPersist(Message)
   /// Entries up to this index are committed: apply them in order.
   case committed(LogIndex)
   case roleChanged(RoleChange)
@@ -47,18 +47,18 @@ public enum RaftEffect: Hashable, Sendable {
   /// `.snapshotFailed`.
   case sendSnapshot(SnapshotMetadata, to: NodeID)
   /// The leader offers this snapshot: receive it or a newer one, make it durable, answer
-  /// `.snapshotInstalled` or `.snapshotRefused`. Replaces an offer that is still under way.
+  /// `.snapshotInstalled` or `.snapshotRejected`. Replaces an offer that is still under way.
   case installSnapshot(SnapshotMetadata, from: NodeID)
 }
 
-public struct StoreRequest: Hashable, Sendable {
-  public let sequence: StoreSequence
+public struct PersistRequest: Hashable, Sendable {
+  public let sequence: PersistSequence
   /// nil: unchanged.
   public let hardState: HardState?
   /// Consecutive; may overwrite earlier ones from the first one's index on. May be empty.
   public let entries: [Entry]
 
-  public init(sequence: StoreSequence, hardState: HardState?, entries: [Entry]) {
+  public init(sequence: PersistSequence, hardState: HardState?, entries: [Entry]) {
     self.sequence = sequence
     self.hardState = hardState
     self.entries = entries
@@ -90,7 +90,7 @@ public enum ProposalError: Error, Hashable, Sendable {
   /// `leader`: where to send it instead, if known.
   case notLeader(leader: NodeID?)
   /// Too many bytes await commitment.
-  case full
+  case tooManyUncommittedBytes
   /// A transfer of leadership is under way.
   case transferring
   /// A change of the configuration is under way, or none may begin before this leader's first entry

@@ -2,15 +2,15 @@ import Base
 
 /// The entries that a node holds in memory, and how much of them is durable (Raft §5.3).
 ///
-/// Invariants: indexes are consecutive behind `base`; terms never decrease; `durable` is at least
+/// Invariants: indexes are consecutive behind `base`; terms never decrease; `durableIndex` is at least
 /// `base` and at most `last`.
 struct RaftLog {
   /// The newest entry that was dropped: the state machine's snapshot covers it.
   private(set) var base: EntryID
   /// Everything up to here survives a crash.
-  private(set) var durable: LogIndex
+  private(set) var durableIndex: LogIndex
   /// Configurations in force from their index on, ascending; the first stands at or below `base`.
-  private(set) var configurations: [Placed]
+  private(set) var configurations: [IndexedConfiguration]
 
   /// `storage[head...]` are the entries behind `base`; slots before `head` are dropped in bulk.
   private var storage: [Entry] = []
@@ -18,9 +18,9 @@ struct RaftLog {
   /// Store effects with entries that are not yet acknowledged, with the last index that each will
   /// make durable. An overwrite lowers those before it: their acknowledgement must not count for
   /// entries that have come in their place, even if equal ones come back later.
-  private var storesUnderWay = Deque<(sequence: StoreSequence, last: LogIndex)>()
+  private var pendingPersists = Deque<(sequence: PersistSequence, last: LogIndex)>()
 
-  struct Placed {
+  struct IndexedConfiguration {
     let index: LogIndex
     let configuration: ClusterConfiguration
   }
@@ -33,13 +33,13 @@ struct RaftLog {
   init(recovered: RecoveredState) {
     base = recovered.snapshot.last
     configurations = [
-      Placed(index: base.index, configuration: recovered.snapshot.configuration)
+      IndexedConfiguration(index: base.index, configuration: recovered.snapshot.configuration)
     ]
-    durable = base.index
+    durableIndex = base.index
     guard let first = recovered.entries.first, first.term >= base.term else { return }
     precondition(first.index == base.index.next, "a gap between snapshot and log")
     append(recovered.entries)
-    durable = last.index
+    durableIndex = last.index
   }
 
   var count: Int { storage.count - head }
@@ -55,7 +55,7 @@ struct RaftLog {
     return self[index].term
   }
 
-  func holds(_ id: EntryID) -> Bool { term(at: id.index) == id.term }
+  func contains(_ id: EntryID) -> Bool { term(at: id.index) == id.term }
 
   /// The entry at an index behind `base`, at most `last`.
   subscript(index: LogIndex) -> Entry {
@@ -72,14 +72,14 @@ struct RaftLog {
 
   /// The last index of a run from `from` on whose payloads stay within `bytesMax`, but at least one
   /// entry; nil where there is none.
-  func run(from: LogIndex, bytesMax: Int) -> (through: LogIndex, bytes: Int)? {
+  func batch(from: LogIndex, bytesMax: Int) -> (through: LogIndex, bytes: Int)? {
     guard from <= last.index else { return nil }
     var index = from
     var bytes = self[from].payload.count
     while index < last.index {
-      let grown = bytes + self[index.next].payload.count
-      if grown > bytesMax { break }
-      bytes = grown
+      let total = bytes + self[index.next].payload.count
+      if total > bytesMax { break }
+      bytes = total
       index = index.next
     }
     return (index, bytes)
@@ -109,37 +109,37 @@ struct RaftLog {
     for entry in entries where entry.kind == .configuration {
       // Undecodable ones are refused where they enter: on the wire and when proposed.
       guard let configuration = ClusterConfiguration(decoding: entry.payload) else { continue }
-      configurations.append(Placed(index: entry.index, configuration: configuration))
+      configurations.append(IndexedConfiguration(index: entry.index, configuration: configuration))
     }
   }
 
   /// Drops everything from `index` on, which is behind `base` (Raft §5.3: conflicting entries).
   mutating func truncate(from index: LogIndex) {
     precondition(index > base.index, "truncation of what a snapshot covers")
-    let kept = LogIndex(index.value - 1)
-    storage.removeLast(storage.count - head - Int(kept.value - base.index.value))
-    durable = min(durable, kept)
-    clampStores(to: kept)
+    let lastRetained = LogIndex(index.value - 1)
+    storage.removeLast(storage.count - head - Int(lastRetained.value - base.index.value))
+    durableIndex = min(durableIndex, lastRetained)
+    clampPendingPersists(to: lastRetained)
     while configurations.count > 1, configurationIndex >= index { configurations.removeLast() }
   }
 
   /// Drops entries up to `index`, but keeps as many before it as fit into `tailBytesMax`, and of
-  /// those behind `known`, which some follower lacks, as many as fit into `lackedBytesMax`.
+  /// those behind `minMatch`, which some follower lacks, as many as fit into `catchUpBytesMax`.
   mutating func compact(
-    through index: LogIndex, tailBytesMax: Int, lackedBehind known: LogIndex,
-    lackedBytesMax: Int
+    through index: LogIndex, tailBytesMax: Int, catchUpAfter minMatch: LogIndex,
+    catchUpBytesMax: Int
   ) {
     let index = min(index, last.index)
     guard index > base.index else { return }
-    var cut = index
+    var newBase = index
     var bytes = 0
-    while cut > base.index {
-      bytes += self[cut].payload.count + RaftLog.entryOverheadBytes
-      if bytes > (cut > known ? max(tailBytesMax, lackedBytesMax) : tailBytesMax) { break }
-      cut = LogIndex(cut.value - 1)
+    while newBase > base.index {
+      bytes += self[newBase].payload.count + RaftLog.entryOverheadBytes
+      if bytes > (newBase > minMatch ? max(tailBytesMax, catchUpBytesMax) : tailBytesMax) { break }
+      newBase = LogIndex(newBase.value - 1)
     }
-    guard cut > base.index else { return }
-    drop(through: cut)
+    guard newBase > base.index else { return }
+    drop(through: newBase)
   }
 
   private mutating func drop(through index: LogIndex) {
@@ -147,7 +147,7 @@ struct RaftLog {
     let dropped = Int(index.value - base.index.value)
     head += dropped
     base = id
-    durable = max(durable, id.index)
+    durableIndex = max(durableIndex, id.index)
     if head * 2 >= storage.count {
       storage.removeFirst(head)
       head = 0
@@ -158,50 +158,52 @@ struct RaftLog {
 
   /// The state was replaced by a snapshot. Entries behind it stay if they follow it.
   mutating func install(_ snapshot: SnapshotMetadata) {
-    if holds(snapshot.last) {
-      durable = max(durable, snapshot.last.index)
+    if contains(snapshot.last) {
+      durableIndex = max(durableIndex, snapshot.last.index)
       if snapshot.last.index > base.index { drop(through: snapshot.last.index) }
       return
     }
     storage = []
     head = 0
     base = snapshot.last
-    durable = base.index
-    configurations = [Placed(index: base.index, configuration: snapshot.configuration)]
-    clampStores(to: base.index)
+    durableIndex = base.index
+    configurations = [
+      IndexedConfiguration(index: base.index, configuration: snapshot.configuration)
+    ]
+    clampPendingPersists(to: base.index)
   }
 
   /// A store effect that ends with the log's last entry is on its way.
-  mutating func storeBegan(_ sequence: StoreSequence) {
-    storesUnderWay.append((sequence, last.index))
+  mutating func persistStarted(_ sequence: PersistSequence) {
+    pendingPersists.append((sequence, last.index))
   }
 
   /// All stores up to `sequence` are durable.
-  mutating func stored(_ sequence: StoreSequence) {
-    while let first = storesUnderWay.first, first.sequence <= sequence {
-      durable = max(durable, first.last)
-      _ = storesUnderWay.popFirst()
+  mutating func persisted(_ sequence: PersistSequence) {
+    while let first = pendingPersists.first, first.sequence <= sequence {
+      durableIndex = max(durableIndex, first.last)
+      _ = pendingPersists.popFirst()
     }
   }
 
-  private mutating func clampStores(to index: LogIndex) {
-    for position in 0..<storesUnderWay.count where storesUnderWay[position].last > index {
-      storesUnderWay[position].last = index
+  private mutating func clampPendingPersists(to index: LogIndex) {
+    for position in 0..<pendingPersists.count where pendingPersists[position].last > index {
+      pendingPersists[position].last = index
     }
   }
 
   /// Whether the configuration in force at `index`, or any later one, gives a node a vote.
   func isVoter(_ node: NodeID, since index: LogIndex) -> Bool {
-    for placed in configurations.reversed() {
-      if placed.configuration.isVoter(node) { return true }
-      if placed.index <= index { return false }
+    for indexed in configurations.reversed() {
+      if indexed.configuration.isVoter(node) { return true }
+      if indexed.index <= index { return false }
     }
     return false
   }
 
   /// The configuration in force at an index from `base` on.
   func configuration(at index: LogIndex) -> ClusterConfiguration {
-    let placed = configurations.last { $0.index <= index } ?? configurations[0]
-    return placed.configuration
+    let indexed = configurations.last { $0.index <= index } ?? configurations[0]
+    return indexed.configuration
   }
 }

@@ -5,55 +5,55 @@ extension RaftNode {
   /// newest, uncommitted configuration removes may be the only one that can commit it, so it still
   /// campaigns (thesis §4.2.2).
   var isPromotable: Bool {
-    installing == nil && log.isVoter(id, since: commitIndex)
+    pendingSnapshot == nil && log.isVoter(id, since: commitIndex)
   }
 
   /// A pre-vote asks whether an election could be won, and changes no term (thesis §9.6).
-  mutating func beginPreVote(into effects: inout [RaftEffect]) {
+  mutating func startPreVote(into effects: inout [RaftEffect]) {
     guard isPromotable else {
       resetElectionTimer()
       return
     }
-    let orphans = takeUnansweredReads()
+    let pendingReads = removePendingReads()
     state = .preCandidate(Campaign(isTransfer: false))
     resetElectionTimer()
-    announce(into: &effects)
-    fail(orphans, into: &effects)
+    reportRoleChange(into: &effects)
+    fail(pendingReads, into: &effects)
     for peer in log.configuration.allVoters where peer != id {
       send(.preVote(last: log.last), to: peer, term: hardState.term.next, into: &effects)
     }
-    count(vote: true, of: id, into: &effects)
+    tally(vote: true, of: id, into: &effects)
   }
 
   /// Raft §5.2: increments its term, votes for itself, asks the others.
-  mutating func beginElection(isTransfer: Bool, into effects: inout [RaftEffect]) {
+  mutating func startElection(isTransfer: Bool, into effects: inout [RaftEffect]) {
     guard isPromotable else { return }
     hardState = HardState(term: hardState.term.next, vote: id)
     isHardStateDirty = true
-    let orphans = takeUnansweredReads()
+    let pendingReads = removePendingReads()
     flushHardState(into: &effects)
-    state = .candidate(Campaign(isTransfer: isTransfer, ownVote: storesBegun))
+    state = .candidate(Campaign(isTransfer: isTransfer, ownVotePersist: lastPersistRequested))
     resetElectionTimer()
-    announce(into: &effects)
-    fail(orphans, into: &effects)
+    reportRoleChange(into: &effects)
+    fail(pendingReads, into: &effects)
     for peer in log.configuration.allVoters where peer != id {
-      sendWhenStored(.vote(last: log.last, isTransfer: isTransfer), to: peer, into: &effects)
+      sendAfterPersist(.vote(last: log.last, isTransfer: isTransfer), to: peer, into: &effects)
     }
   }
 
   /// The own vote counts like any other: once a restart could not forget it.
-  mutating func ownVoteStored(into effects: inout [RaftEffect]) {
-    guard case .candidate(var campaign) = state, let sequence = campaign.ownVote,
-      sequence <= storesDone
+  mutating func countOwnVoteIfPersisted(into effects: inout [RaftEffect]) {
+    guard case .candidate(var campaign) = state, let sequence = campaign.ownVotePersist,
+      sequence <= lastPersistCompleted
     else { return }
-    campaign.ownVote = nil
+    campaign.ownVotePersist = nil
     state = .candidate(campaign)
     if settings.plantedBug.is(.electedAlone) { return becomeLeader(into: &effects) }
-    count(vote: true, of: id, into: &effects)
+    tally(vote: true, of: id, into: &effects)
   }
 
   /// Records one vote for the election or pre-vote under way, and acts where that decides it.
-  private mutating func count(
+  private mutating func tally(
     vote isGranted: Bool, of voter: NodeID, into effects: inout [RaftEffect]
   ) {
     switch state {
@@ -61,17 +61,17 @@ extension RaftNode {
       campaign.record(voter, isGranted: isGranted)
       state = .preCandidate(campaign)
       switch Quorum.outcome(of: log.configuration, vote: campaign.vote(of:)) {
-      case .won: beginElection(isTransfer: false, into: &effects)
+      case .won: startElection(isTransfer: false, into: &effects)
       case .lost: becomeFollower(term: hardState.term, leader: nil, into: &effects)
-      case .open: break
+      case .pending: break
       }
     case .candidate(var campaign):
       campaign.record(voter, isGranted: isGranted)
       state = .candidate(campaign)
       switch Quorum.outcome(of: log.configuration, vote: campaign.vote(of:)) {
       // A majority without the own vote would do, but a leader stands by its own durable vote.
-      case .won where campaign.ownVote == nil: becomeLeader(into: &effects)
-      case .won, .open: break
+      case .won where campaign.ownVotePersist == nil: becomeLeader(into: &effects)
+      case .won, .pending: break
       case .lost: becomeFollower(term: hardState.term, leader: nil, into: &effects)
       }
     case .follower, .leader:
@@ -83,18 +83,18 @@ extension RaftNode {
 
   private mutating func becomeLeader(into effects: inout [RaftEffect]) {
     let start = log.last.index.next
-    var leading = Leadership(progress: [], termStart: start)
+    var leaderState = LeaderState(progress: [], termStartIndex: start)
     for peer in log.configuration.members where peer != id {
-      leading.progress.append(Progress(id: peer, next: start, isActive: false))
+      leaderState.progress.append(Progress(id: peer, next: start, isActive: false))
     }
     if commitIndex < log.last.index {
       for entry in log.entries(from: commitIndex.next, through: log.last.index) {
-        leading.uncommittedBytes += entry.payload.count
+        leaderState.uncommittedBytes += entry.payload.count
       }
     }
-    state = .leader(leading)
+    state = .leader(leaderState)
     electionElapsed = 0
-    announce(into: &effects)
+    reportRoleChange(into: &effects)
     // Raft §8: a no-op commits what earlier terms left, which §5.4.2 forbids to count directly.
     _ = appendAsLeader(Bytes(), kind: .empty, into: &effects)
   }
@@ -105,8 +105,8 @@ extension RaftNode {
   mutating func receiveVote(
     from candidate: NodeID, last: EntryID, into effects: inout [RaftEffect]
   ) {
-    let isFree = hardState.vote == candidate || (hardState.vote == nil && leader == nil)
-    guard isFree, mayLead(withLast: last) else {
+    let canVote = hardState.vote == candidate || (hardState.vote == nil && leader == nil)
+    guard canVote, isCandidateUpToDate(withLast: last) else {
       send(.voteResponse(granted: false), to: candidate, into: &effects)
       return
     }
@@ -116,13 +116,13 @@ extension RaftNode {
       isHardStateDirty = true
     }
     electionElapsed = 0
-    sendWhenStored(.voteResponse(granted: true), to: candidate, into: &effects)
+    sendAfterPersist(.voteResponse(granted: true), to: candidate, into: &effects)
   }
 
   mutating func receivePreVote(
     from candidate: NodeID, term: Term, last: EntryID, into effects: inout [RaftEffect]
   ) {
-    guard term > hardState.term, !hearsLeader, mayLead(withLast: last) else {
+    guard term > hardState.term, !isInLeaderLease, isCandidateUpToDate(withLast: last) else {
       send(.preVoteResponse(granted: false), to: candidate, into: &effects)
       return
     }
@@ -133,7 +133,7 @@ extension RaftNode {
     }
   }
 
-  private func mayLead(withLast last: EntryID) -> Bool {
+  private func isCandidateUpToDate(withLast last: EntryID) -> Bool {
     if settings.plantedBug.is(.staleLogElected) { return true }
     return last.isAtLeastAsUpToDate(as: log.last)
   }
@@ -142,25 +142,25 @@ extension RaftNode {
     from voter: NodeID, isGranted: Bool, into effects: inout [RaftEffect]
   ) {
     guard role == .candidate else { return }
-    count(vote: isGranted, of: voter, into: &effects)
+    tally(vote: isGranted, of: voter, into: &effects)
   }
 
   mutating func receivePreVoteResponse(
     from voter: NodeID, isGranted: Bool, into effects: inout [RaftEffect]
   ) {
     guard role == .preCandidate else { return }
-    count(vote: isGranted, of: voter, into: &effects)
+    tally(vote: isGranted, of: voter, into: &effects)
   }
 
   /// A leader was heard within the shortest election time, or this node is one: no election is
   /// helped along then (thesis §4.2.3, §9.6).
-  var hearsLeader: Bool {
+  var isInLeaderLease: Bool {
     role == .leader || (leader != nil && electionElapsed < settings.electionTicks)
   }
 
   mutating func receiveTimeoutNow(into effects: inout [RaftEffect]) {
     guard role == .follower else { return }
-    beginElection(isTransfer: true, into: &effects)
+    startElection(isTransfer: true, into: &effects)
   }
 }
 

@@ -11,22 +11,23 @@ extension RaftNode {
     guard role == .leader else { throw .notLeader(leader: leader) }
     guard leadership.transfer == nil else { throw .transferring }
     let current = log.configuration
-    guard isLeaderSettled, !current.isJoint, log.configurationIndex <= commitIndex else {
+    guard hasCommittedInTerm, !current.isJoint, log.configurationIndex <= commitIndex else {
       throw .configurationPending
     }
-    let entered =
+    let newConfiguration =
       target.voters == current.voters
       ? target
       : ClusterConfiguration(
         voters: target.voters, outgoing: current.voters, learners: target.learners)
-    return appendAsLeader(entered.encoded(), kind: .configuration, into: &effects)
+    return appendAsLeader(newConfiguration.encoded(), kind: .configuration, into: &effects)
   }
 
   /// A configuration is in force as soon as it is in the log (Raft §6): peers come and go.
   mutating func configurationAppended() {
-    let known = leadership.progress
+    let oldProgress = leadership.progress
     leadership.progress = log.configuration.members.filter { $0 != id }.map { peer in
-      known.first { $0.id == peer } ?? Progress(id: peer, next: log.last.index, isActive: true)
+      oldProgress.first { $0.id == peer }
+        ?? Progress(id: peer, next: log.last.index, isActive: true)
     }
     if let target = leadership.transfer?.target, !log.configuration.isVoter(target) {
       leadership.transfer = nil

@@ -5,9 +5,9 @@ extension RaftNode {
   mutating func receive(_ message: Message, into effects: inout [RaftEffect]) {
     guard message.to == id, message.from != id else { return }
     if message.term > hardState.term {
-      guard adopt(message, into: &effects) else { return }
+      guard handleHigherTerm(message, into: &effects) else { return }
     } else if message.term < hardState.term {
-      refuseOld(message, into: &effects)
+      rejectStaleMessage(message, into: &effects)
       return
     }
     switch message.body {
@@ -25,15 +25,17 @@ extension RaftNode {
       receiveFromFollower(message, into: &effects)
     case .timeoutNow:
       receiveTimeoutNow(into: &effects)
-    case .readIndex(let name):
-      receiveReadIndex(name, from: message.from, into: &effects)
-    case .readIndexResponse(let name, let index):
-      receiveReadIndexResponse(name, index, into: &effects)
+    case .readIndex(let requestID):
+      receiveReadIndex(requestID, from: message.from, into: &effects)
+    case .readIndexResponse(let requestID, let index):
+      receiveReadIndexResponse(requestID, index, into: &effects)
     }
   }
 
   /// Follows a message into its later term. False: the message ends here.
-  private mutating func adopt(_ message: Message, into effects: inout [RaftEffect]) -> Bool {
+  private mutating func handleHigherTerm(_ message: Message, into effects: inout [RaftEffect])
+    -> Bool
+  {
     var sender: NodeID?
     switch message.body {
     case .preVote, .preVoteResponse(granted: true):
@@ -41,7 +43,7 @@ extension RaftNode {
       return true
     case .vote(_, let isTransfer):
       // Thesis §4.2.3: a member that was removed must not disturb those that hear their leader.
-      if hearsLeader, !isTransfer { return false }
+      if isInLeaderLease, !isTransfer { return false }
     case .append, .commit, .heartbeat, .snapshot, .timeoutNow:
       sender = message.from
     case .preVoteResponse(granted: false), .voteResponse, .appendAccepted, .appendRejected,
@@ -52,7 +54,7 @@ extension RaftNode {
     return true
   }
 
-  private mutating func refuseOld(_ message: Message, into effects: inout [RaftEffect]) {
+  private mutating func rejectStaleMessage(_ message: Message, into effects: inout [RaftEffect]) {
     switch message.body {
     case .append, .commit, .heartbeat, .snapshot:
       // Tells a leader that was cut off of the term that went on without it.
@@ -103,14 +105,14 @@ extension RaftNode {
     case .appendAccepted(let match):
       // No node accepted what this leader does not hold: damaged or forged.
       guard match <= log.last.index else { return }
-      appendAccepted(at: position, match: match, into: &effects)
+      handleAppendAccepted(at: position, match: match, into: &effects)
     case .appendRejected(let rejected, let hint):
-      appendRejected(at: position, rejected: rejected, hint: hint, into: &effects)
+      handleAppendRejected(at: position, rejected: rejected, hint: hint, into: &effects)
     case .heartbeatResponse(let read):
-      heartbeatAnswered(at: position, read: read, into: &effects)
+      handleHeartbeatResponse(at: position, read: read, into: &effects)
     case .snapshotInstalled(let match):
       guard match <= log.last.index else { return }
-      leadership.progress[position].snapshotInstalled(through: match)
+      leadership.progress[position].handleSnapshotInstalled(through: match)
       advanceCommit(into: &effects)
       if role == .leader { replicate(to: position, into: &effects) }
     case .preVote, .preVoteResponse, .vote, .voteResponse, .append, .commit, .heartbeat, .snapshot,

@@ -12,8 +12,8 @@ extension RaftNode {
     if kind == .configuration { configurationAppended() }
     leadership.uncommittedBytes += payload.count
     // To the followers first: the leader's own disk is one voter of several (thesis §10.2.1).
-    for position in leadership.progress.indices { replicate(to: position, into: &effects) }
-    store(entries, into: &effects)
+    for peerIndex in leadership.progress.indices { replicate(to: peerIndex, into: &effects) }
+    persist(entries, into: &effects)
     return id
   }
 
@@ -25,7 +25,7 @@ extension RaftNode {
     }
     if electionElapsed >= settings.electionTicks {
       electionElapsed = 0
-      guard quorumIsActive() else {
+      guard checkQuorum() else {
         becomeFollower(term: hardState.term, leader: nil, into: &effects)
         return
       }
@@ -33,44 +33,46 @@ extension RaftNode {
     if leadership.heartbeatElapsed >= settings.heartbeatTicks {
       leadership.heartbeatElapsed = 0
       broadcastHeartbeat(into: &effects)
-      reofferSnapshots(into: &effects)
+      resendSnapshotOffers(into: &effects)
     }
   }
 
   /// Thesis §6.2: a leader that no quorum answers for an election time steps down.
-  private mutating func quorumIsActive() -> Bool {
-    let leading = leadership
+  private mutating func checkQuorum() -> Bool {
+    let leaderState = leadership
     let outcome = Quorum.outcome(of: log.configuration) { voter in
       if voter == id { return true }
-      return leading.position(of: voter).map { leading.progress[$0].isActive } ?? false
+      return leaderState.position(of: voter).map { leaderState.progress[$0].isActive } ?? false
     }
-    for position in leading.progress.indices { leadership.progress[position].isActive = false }
+    for peerIndex in leaderState.progress.indices {
+      leadership.progress[peerIndex].isActive = false
+    }
     return outcome == .won
   }
 
   mutating func broadcastHeartbeat(into effects: inout [RaftEffect]) {
-    let read = leadership.rounds.newest
-    for position in leadership.progress.indices {
-      let peer = leadership.progress[position].id
-      let commit = min(commitIndex, leadership.progress[position].match)
-      leadership.progress[position].commitSent(commit)
+    let read = leadership.readRounds.newest
+    for peerIndex in leadership.progress.indices {
+      let peer = leadership.progress[peerIndex].id
+      let commit = min(commitIndex, leadership.progress[peerIndex].match)
+      leadership.progress[peerIndex].recordSentCommit(commit)
       send(.heartbeat(commit: commit, read: read), to: peer, into: &effects)
     }
   }
 
-  mutating func heartbeatAnswered(
-    at position: Int, read: UInt64, into effects: inout [RaftEffect]
+  mutating func handleHeartbeatResponse(
+    at peerIndex: Int, read: UInt64, into effects: inout [RaftEffect]
   ) {
-    leadership.progress[position].resumeProbe()
-    if leadership.progress[position].match < log.last.index {
-      replicate(to: position, into: &effects)
-      askForLosses(at: position, into: &effects)
+    leadership.progress[peerIndex].resumeProbe()
+    if leadership.progress[peerIndex].match < log.last.index {
+      replicate(to: peerIndex, into: &effects)
+      probeForLostAppends(at: peerIndex, into: &effects)
     }
     // A round that never began is not confirmed by whoever names it.
-    guard read <= leadership.rounds.newest else { return }
-    let known = leadership.progress[position].readRound
-    if read > known {
-      leadership.progress[position].readRound = read
+    guard read <= leadership.readRounds.newest else { return }
+    let confirmedRound = leadership.progress[peerIndex].readRound
+    if read > confirmedRound {
+      leadership.progress[peerIndex].readRound = read
       confirmReads(into: &effects)
     }
   }
@@ -80,115 +82,120 @@ extension RaftNode {
   private static let probeBytesMax = 4 << 10
 
   /// Sends what the peer lacks, as far as its window allows.
-  mutating func replicate(to position: Int, into effects: inout [RaftEffect]) {
-    while leadership.progress[position].maySend(inflightBytesMax: settings.inflightBytesMax) {
-      let next = leadership.progress[position].next
+  mutating func replicate(to peerIndex: Int, into effects: inout [RaftEffect]) {
+    while leadership.progress[peerIndex].canSend(inflightBytesMax: settings.inflightBytesMax) {
+      let next = leadership.progress[peerIndex].next
       let previous = LogIndex(next.value - 1)
       guard let term = log.term(at: previous) else {
-        offerSnapshot(to: position, into: &effects)
+        offerSnapshot(to: peerIndex, into: &effects)
         return
       }
-      var run = log.run(from: next, bytesMax: settings.appendBytesMax)
-      if leadership.progress[position].phase == .replicate {
-        if run == nil { return }
-      } else if let bytes = run?.bytes, bytes > Self.probeBytesMax {
-        run = nil
+      var batch = log.batch(from: next, bytesMax: settings.appendBytesMax)
+      if leadership.progress[peerIndex].phase == .replicate {
+        if batch == nil { return }
+      } else if let bytes = batch?.bytes, bytes > Self.probeBytesMax {
+        batch = nil
       }
-      let through = run?.through ?? previous
+      let through = batch?.through ?? previous
       sendAppend(
-        to: position, previous: EntryID(term: term, index: previous),
+        to: peerIndex, previous: EntryID(term: term, index: previous),
         entries: log.entries(from: next, through: through), into: &effects)
-      leadership.progress[position].appendSent(
-        through: through, bytes: run?.bytes ?? 0, commit: commitIndex)
+      leadership.progress[peerIndex].recordAppend(
+        through: through, bytes: batch?.bytes ?? 0, commit: commitIndex)
     }
   }
 
   /// An empty append behind everything sent: a peer that missed something refuses it. Once per
   /// heartbeat, since messages may be lost without a connection's end.
-  private mutating func askForLosses(at position: Int, into effects: inout [RaftEffect]) {
-    guard case .replicate = leadership.progress[position].phase else { return }
-    let previous = LogIndex(leadership.progress[position].next.value - 1)
+  private mutating func probeForLostAppends(at peerIndex: Int, into effects: inout [RaftEffect]) {
+    guard case .replicate = leadership.progress[peerIndex].phase else { return }
+    let previous = LogIndex(leadership.progress[peerIndex].next.value - 1)
     guard let term = log.term(at: previous) else {
       // The log was compacted past what is under way.
-      offerSnapshot(to: position, into: &effects)
+      offerSnapshot(to: peerIndex, into: &effects)
       return
     }
     sendAppend(
-      to: position, previous: EntryID(term: term, index: previous), entries: [], into: &effects)
+      to: peerIndex, previous: EntryID(term: term, index: previous), entries: [], into: &effects)
   }
 
   private mutating func sendAppend(
-    to position: Int, previous: EntryID, entries: [Entry], into effects: inout [RaftEffect]
+    to peerIndex: Int, previous: EntryID, entries: [Entry], into effects: inout [RaftEffect]
   ) {
-    let peer = leadership.progress[position].id
+    let peer = leadership.progress[peerIndex].id
     send(
       .append(previous: previous, entries: entries, commit: commitIndex), to: peer, into: &effects)
   }
 
-  mutating func appendAccepted(
-    at position: Int, match: LogIndex, into effects: inout [RaftEffect]
+  mutating func handleAppendAccepted(
+    at peerIndex: Int, match: LogIndex, into effects: inout [RaftEffect]
   ) {
-    let peer = leadership.progress[position].id
-    let isNews = leadership.progress[position].accepted(through: match, base: log.base.index)
-    if isNews { advanceCommit(into: &effects) }
-    guard role == .leader, let position = leadership.position(of: peer) else { return }
-    replicate(to: position, into: &effects)
-    tellCommit(to: position, into: &effects)
-    handOverIfReady(to: position, into: &effects)
+    let peer = leadership.progress[peerIndex].id
+    let didAdvance = leadership.progress[peerIndex].handleAccepted(
+      through: match, base: log.base.index)
+    if didAdvance { advanceCommit(into: &effects) }
+    guard role == .leader, let peerIndex = leadership.position(of: peer) else { return }
+    replicate(to: peerIndex, into: &effects)
+    sendCommit(to: peerIndex, into: &effects)
+    sendTimeoutNowIfCaughtUp(to: peerIndex, into: &effects)
   }
 
-  mutating func appendRejected(
-    at position: Int, rejected: LogIndex, hint: EntryID, into effects: inout [RaftEffect]
+  mutating func handleAppendRejected(
+    at peerIndex: Int, rejected: LogIndex, hint: EntryID, into effects: inout [RaftEffect]
   ) {
-    let agreed = log.conflictHint(index: hint.index, term: hint.term)
-    guard leadership.progress[position].rejected(at: rejected, hint: agreed.index) else { return }
-    replicate(to: position, into: &effects)
+    let possibleMatch = log.conflictHint(index: hint.index, term: hint.term)
+    guard leadership.progress[peerIndex].rejected(at: rejected, hint: possibleMatch.index) else {
+      return
+    }
+    replicate(to: peerIndex, into: &effects)
   }
 
   /// Raft §5.3, §5.4.2: an entry of this term that a quorum holds is committed, and all before it.
   mutating func advanceCommit(into effects: inout [RaftEffect]) {
-    let leading = leadership
+    let leaderState = leadership
     let index = Quorum.committedIndex(of: log.configuration) { voter in
-      if settings.plantedBug.is(.committedAlone) { return log.durable }
-      if voter == id { return log.durable }
-      return leading.position(of: voter).map { leading.progress[$0].match } ?? .zero
+      if settings.plantedBug.is(.committedAlone) { return log.durableIndex }
+      if voter == id { return log.durableIndex }
+      return leaderState.position(of: voter).map { leaderState.progress[$0].match } ?? .zero
     }
     guard index > commitIndex, log.term(at: index) == hardState.term else { return }
     var bytes = 0
-    var freed = commitIndex.next
-    while freed <= index {
-      bytes += log[freed].payload.count
-      freed = freed.next
+    var entryIndex = commitIndex.next
+    while entryIndex <= index {
+      bytes += log[entryIndex].payload.count
+      entryIndex = entryIndex.next
     }
     leadership.uncommittedBytes -= bytes
     commit(through: index, into: &effects)
-    for position in leadership.progress.indices { tellCommit(to: position, into: &effects) }
-    beginReadRound(into: &effects)
+    for peerIndex in leadership.progress.indices { sendCommit(to: peerIndex, into: &effects) }
+    startReadRound(into: &effects)
     configurationCommitted(into: &effects)
   }
 
   /// Followers apply as soon as they may, not at the next heartbeat.
-  private mutating func tellCommit(to position: Int, into effects: inout [RaftEffect]) {
-    let index = min(commitIndex, leadership.progress[position].match)
-    guard index > leadership.progress[position].commitTold else { return }
-    leadership.progress[position].commitSent(index)
-    send(.commit(index), to: leadership.progress[position].id, into: &effects)
+  private mutating func sendCommit(to peerIndex: Int, into effects: inout [RaftEffect]) {
+    let index = min(commitIndex, leadership.progress[peerIndex].match)
+    guard index > leadership.progress[peerIndex].sentCommit else { return }
+    leadership.progress[peerIndex].recordSentCommit(index)
+    send(.commit(index), to: leadership.progress[peerIndex].id, into: &effects)
   }
 
   // MARK: - Leadership transfer (thesis §3.10)
 
   mutating func transferLeadership(to target: NodeID, into effects: inout [RaftEffect]) {
     guard role == .leader, target != id, log.configuration.isVoter(target),
-      let position = leadership.position(of: target)
+      let peerIndex = leadership.position(of: target)
     else { return }
-    leadership.transfer = Leadership.Transfer(target: target)
-    leadership.progress[position].resumeProbe()
-    replicate(to: position, into: &effects)
-    handOverIfReady(to: position, into: &effects)
+    leadership.transfer = LeaderState.Transfer(target: target)
+    leadership.progress[peerIndex].resumeProbe()
+    replicate(to: peerIndex, into: &effects)
+    sendTimeoutNowIfCaughtUp(to: peerIndex, into: &effects)
   }
 
-  private mutating func handOverIfReady(to position: Int, into effects: inout [RaftEffect]) {
-    let progress = leadership.progress[position]
+  private mutating func sendTimeoutNowIfCaughtUp(
+    to peerIndex: Int, into effects: inout [RaftEffect]
+  ) {
+    let progress = leadership.progress[peerIndex]
     guard leadership.transfer?.target == progress.id, progress.match == log.last.index else {
       return
     }
@@ -202,10 +209,10 @@ extension RaftNode {
     from leader: NodeID, previous: EntryID, entries: [Entry], commit: LogIndex,
     into effects: inout [RaftEffect]
   ) {
-    guard follow(entries, previous) else { return }
+    guard isValidAppend(entries, previous) else { return }
     if previous.index < commitIndex {
       // What is committed matches (Leader Completeness); the leader goes on from there.
-      sendWhenStored(.appendAccepted(match: commitIndex), to: leader, into: &effects)
+      sendAfterPersist(.appendAccepted(match: commitIndex), to: leader, into: &effects)
       return
     }
     var (previous, entries) = (previous, entries)
@@ -215,44 +222,44 @@ extension RaftNode {
     if settings.plantedBug.is(.conflictKept) {
       entries = entries.map { $0.index <= log.last.index ? log[$0.index] : $0 }
     }
-    guard log.holds(previous) else {
+    guard log.contains(previous) else {
       let hint = log.conflictHint(index: previous.index, term: previous.term)
       send(.appendRejected(rejected: previous.index, hint: hint), to: leader, into: &effects)
       return
     }
-    if let start = entries.firstIndex(where: { !log.holds($0.id) }) {
-      let fresh = start == 0 ? entries : Array(entries[start...])
+    if let start = entries.firstIndex(where: { !log.contains($0.id) }) {
+      let newEntries = start == 0 ? entries : Array(entries[start...])
       // Entries behind the commit index only: those before it were shown to match above.
-      if fresh[0].index <= log.last.index { log.truncate(from: fresh[0].index) }
-      log.append(fresh)
-      store(fresh, into: &effects)
+      if newEntries[0].index <= log.last.index { log.truncate(from: newEntries[0].index) }
+      log.append(newEntries)
+      persist(newEntries, into: &effects)
     }
     let match = LogIndex(previous.index.value + UInt64(entries.count))
     if settings.plantedBug.is(.acceptedBeforeDurable) {
       send(.appendAccepted(match: match), to: leader, into: &effects)
     }
-    sendWhenStored(.appendAccepted(match: match), to: leader, into: &effects)
+    sendAfterPersist(.appendAccepted(match: match), to: leader, into: &effects)
     self.commit(through: min(commit, match), into: &effects)
   }
 
   /// Whether entries follow `previous` without a gap, by terms that never decrease, up to this one.
-  private func follow(_ entries: [Entry], _ previous: EntryID) -> Bool {
-    var before = previous
+  private func isValidAppend(_ entries: [Entry], _ previous: EntryID) -> Bool {
+    var predecessor = previous
     for entry in entries {
-      guard entry.index.value == before.index.value + 1, entry.term >= before.term else {
+      guard entry.index.value == predecessor.index.value + 1, entry.term >= predecessor.term else {
         return false
       }
-      before = entry.id
+      predecessor = entry.id
     }
-    return before.term <= hardState.term
+    return predecessor.term <= hardState.term
   }
 }
 
 extension RaftNode {
   /// What a leader knows of its peers, ascending; empty in any other role.
   public var progress: [PeerProgress] {
-    guard case .leader(let leading) = state else { return [] }
-    return leading.progress.map { peer in
+    guard case .leader(let leaderState) = state else { return [] }
+    return leaderState.progress.map { peer in
       var isReceivingSnapshot = false
       if case .snapshot = peer.phase { isReceivingSnapshot = true }
       return PeerProgress(

@@ -1,11 +1,11 @@
 import Base
 
 /// What is legal in one role only.
-enum State {
-  case follower(Following)
+enum RoleState {
+  case follower(FollowerState)
   case preCandidate(Campaign)
   case candidate(Campaign)
-  case leader(Leadership)
+  case leader(LeaderState)
   /// A value was taken out to be changed in place.
   case inMutation
 
@@ -21,12 +21,12 @@ enum State {
 }
 
 /// A follower, and the reads that it asked its leader to confirm.
-struct Following {
+struct FollowerState {
   struct ForwardedRead {
-    let name: ReadContext
+    let requestID: ReadContext
     let context: ReadContext
     /// Ticks since it was sent.
-    var age = 0
+    var elapsedTicks = 0
   }
 
   let leader: NodeID?
@@ -45,11 +45,11 @@ struct Campaign {
   /// A leader asked for it.
   let isTransfer: Bool
   /// The store effect that makes the own vote durable; nil once it counts, and in a pre-vote.
-  var ownVote: StoreSequence?
+  var ownVotePersist: PersistSequence?
 
-  init(isTransfer: Bool, ownVote: StoreSequence? = nil) {
+  init(isTransfer: Bool, ownVotePersist: PersistSequence? = nil) {
     self.isTransfer = isTransfer
-    self.ownVote = ownVote
+    self.ownVotePersist = ownVotePersist
   }
 
   mutating func record(_ voter: NodeID, isGranted: Bool) {
@@ -63,7 +63,7 @@ struct Campaign {
 }
 
 /// A leader's term of office.
-struct Leadership {
+struct LeaderState {
   struct Transfer {
     let target: NodeID
     var elapsed = 0
@@ -72,9 +72,9 @@ struct Leadership {
   /// The other members, voters and learners, ascending.
   var progress: [Progress]
   /// The index of the empty entry that began the term: nothing counts as committed before it is.
-  let termStart: LogIndex
+  let termStartIndex: LogIndex
   var heartbeatElapsed = 0
-  var rounds = ReadRounds()
+  var readRounds = ReadRounds()
   var transfer: Transfer?
   /// Payload bytes behind the commit index.
   var uncommittedBytes = 0
@@ -92,16 +92,16 @@ struct SnapshotOffer: Equatable {
 
 extension RaftNode {
   /// The leadership, changed in place: without taking it out, each change would copy its arrays.
-  var leadership: Leadership {
+  var leadership: LeaderState {
     get {
-      guard case .leader(let leading) = state else { preconditionFailure("not the leader") }
-      return leading
+      guard case .leader(let leaderState) = state else { preconditionFailure("not the leader") }
+      return leaderState
     }
     _modify {
-      guard case .leader(var leading) = state else { preconditionFailure("not the leader") }
+      guard case .leader(var leaderState) = state else { preconditionFailure("not the leader") }
       state = .inMutation
-      defer { state = .leader(leading) }
-      yield &leading
+      defer { state = .leader(leaderState) }
+      yield &leaderState
     }
   }
 
@@ -113,11 +113,11 @@ extension RaftNode {
       hardState = HardState(term: term)
       isHardStateDirty = true
     }
-    let orphans = takeUnansweredReads()
-    state = .follower(Following(leader: leader))
+    let pendingReads = removePendingReads()
+    state = .follower(FollowerState(leader: leader))
     resetElectionTimer()
-    announce(into: &effects)
-    fail(orphans, into: &effects)
+    reportRoleChange(into: &effects)
+    fail(pendingReads, into: &effects)
   }
 
   mutating func resetElectionTimer() {
@@ -126,10 +126,10 @@ extension RaftNode {
   }
 
   /// Tells the owner where role, term or leader changed since it was last told.
-  mutating func announce(into effects: inout [RaftEffect]) {
+  mutating func reportRoleChange(into effects: inout [RaftEffect]) {
     let change = RoleChange(role: role, term: hardState.term, leader: leader)
-    guard change != announced else { return }
-    announced = change
+    guard change != reportedRole else { return }
+    reportedRole = change
     effects.append(.roleChanged(change))
   }
 }

@@ -18,21 +18,21 @@ public struct RaftNode: Sendable {
 
   var log: RaftLog
   var hardState: HardState
-  var state: State
+  var state: RoleState
   /// Entries up to here are committed (Raft §5.3). At least the log's base.
   public internal(set) var commitIndex: LogIndex
   /// The state that a peer too far behind is sent; at or behind the log's base.
   var snapshot: SnapshotMetadata
   /// The offer that the owner is receiving.
-  var installing: SnapshotOffer?
+  var pendingSnapshot: SnapshotOffer?
 
   /// The last store effect, and the last one known durable.
-  var storesBegun = StoreSequence.zero
-  var storesDone = StoreSequence.zero
+  var lastPersistRequested = PersistSequence.zero
+  var lastPersistCompleted = PersistSequence.zero
   /// The hard state differs from what the last store effect carried.
   var isHardStateDirty = false
   /// The last store effect that carried a hard state.
-  var hardStateStore = StoreSequence.zero
+  var lastHardStatePersist = PersistSequence.zero
 
   /// Ticks since this node heard a leader, voted, or began its election; at a leader, since the
   /// last check of its quorum.
@@ -40,7 +40,7 @@ public struct RaftNode: Sendable {
   /// Ticks at which the next election begins: electionTicks ..< 2 * electionTicks (Raft §5.2).
   var electionTimeout = 0
   var random: PRNG
-  var announced: RoleChange
+  var reportedRole: RoleChange
 
   /// A fresh or restarted node: a follower that knows no leader. Traps where the recovered entries
   /// leave a gap behind the snapshot.
@@ -48,18 +48,18 @@ public struct RaftNode: Sendable {
     settings = configuration
     log = RaftLog(recovered: recovered)
     hardState = recovered.hardState
-    state = .follower(Following(leader: nil))
+    state = .follower(FollowerState(leader: nil))
     commitIndex = max(recovered.snapshot.last.index, recovered.committed)
     precondition(commitIndex <= log.last.index, "what is committed here is in the log")
     snapshot = recovered.snapshot
     random = PRNG(seed: configuration.seed)
-    announced = RoleChange(role: .follower, term: hardState.term, leader: nil)
-    nextReadName = random.next()
+    reportedRole = RoleChange(role: .follower, term: hardState.term, leader: nil)
+    nextReadID = random.next()
     resetElectionTimer()
   }
 
   /// The next forwarded read's name on the wire.
-  var nextReadName: UInt64
+  var nextReadID: UInt64
 
   // MARK: - What the owner may ask
 
@@ -70,14 +70,14 @@ public struct RaftNode: Sendable {
   /// The oldest index whose entry `entries(from:through:)` can give.
   public var firstIndex: LogIndex { log.firstIndex }
   /// Everything up to here is on this node's disk.
-  public var durableIndex: LogIndex { log.durable }
+  public var durableIndex: LogIndex { log.durableIndex }
   /// The newest configuration in the log, committed or not: the one in force (Raft §6).
   public var configuration: ClusterConfiguration { log.configuration }
 
   /// The leader of this term, if known.
   public var leader: NodeID? {
     switch state {
-    case .follower(let following): following.leader
+    case .follower(let followerState): followerState.leader
     case .preCandidate, .candidate: nil
     case .leader: id
     case .inMutation: preconditionFailure("read while it changes")
@@ -101,15 +101,15 @@ public struct RaftNode: Sendable {
   }
 
   /// Whether an entry of this leader's own term is committed: its commit index is then current.
-  public var isLeaderSettled: Bool {
-    guard case .leader(let leading) = state else { return false }
-    return commitIndex >= leading.termStart
+  public var hasCommittedInTerm: Bool {
+    guard case .leader(let leaderState) = state else { return false }
+    return commitIndex >= leaderState.termStartIndex
   }
 
   /// Whether this leader is handing over, and so takes no proposals.
   public var isTransferring: Bool {
-    guard case .leader(let leading) = state else { return false }
-    return leading.transfer != nil
+    guard case .leader(let leaderState) = state else { return false }
+    return leaderState.transfer != nil
   }
 
   // MARK: - Events
@@ -119,14 +119,14 @@ public struct RaftNode: Sendable {
     switch event {
     case .tick: tick(into: &effects)
     case .received(let message): receive(message, into: &effects)
-    case .campaign: if role != .leader { beginPreVote(into: &effects) }
+    case .campaign: if role != .leader { startPreVote(into: &effects) }
     case .read(let context): read(context, into: &effects)
-    case .stored(let sequence): stored(sequence, into: &effects)
-    case .compacted(let index): compacted(through: index)
-    case .snapshotInstalled(let metadata): snapshotInstalled(metadata, into: &effects)
-    case .snapshotRefused: installing = nil
-    case .snapshotFailed(let peer): snapshotFailed(to: peer)
-    case .disconnected(let peer): disconnected(peer, into: &effects)
+    case .persisted(let sequence): handlePersisted(sequence, into: &effects)
+    case .compacted(let index): compactLog(through: index)
+    case .snapshotInstalled(let metadata): handleSnapshotInstalled(metadata, into: &effects)
+    case .snapshotRejected: pendingSnapshot = nil
+    case .snapshotFailed(let peer): handleSnapshotFailed(to: peer)
+    case .disconnected(let peer): handleDisconnect(peer, into: &effects)
     case .transferLeadership(let target): transferLeadership(to: target, into: &effects)
     }
     flushHardState(into: &effects)
@@ -141,7 +141,9 @@ public struct RaftNode: Sendable {
     guard role == .leader else { throw .notLeader(leader: leader) }
     guard leadership.transfer == nil else { throw .transferring }
     let bytes = leadership.uncommittedBytes
-    if bytes > 0, bytes + payload.count > settings.uncommittedBytesMax { throw .full }
+    if bytes > 0, bytes + payload.count > settings.uncommittedBytesMax {
+      throw .tooManyUncommittedBytes
+    }
     return appendAsLeader(payload, kind: kind, into: &effects)
   }
 
@@ -150,29 +152,31 @@ public struct RaftNode: Sendable {
     switch role {
     case .follower, .preCandidate, .candidate:
       expireForwardedReads(into: &effects)
-      if electionElapsed >= electionTimeout { beginPreVote(into: &effects) }
+      if electionElapsed >= electionTimeout { startPreVote(into: &effects) }
     case .leader:
       leaderTick(into: &effects)
     }
   }
 
-  private mutating func stored(_ sequence: StoreSequence, into effects: inout [RaftEffect]) {
-    precondition(sequence <= storesBegun, "acknowledgement of a store that never was")
-    storesDone = max(storesDone, sequence)
-    log.stored(sequence)
+  private mutating func handlePersisted(
+    _ sequence: PersistSequence, into effects: inout [RaftEffect]
+  ) {
+    precondition(sequence <= lastPersistRequested, "acknowledgement of a store that never was")
+    lastPersistCompleted = max(lastPersistCompleted, sequence)
+    log.persisted(sequence)
     switch role {
     case .follower, .preCandidate: break
-    case .candidate: ownVoteStored(into: &effects)
+    case .candidate: countOwnVoteIfPersisted(into: &effects)
     case .leader: advanceCommit(into: &effects)
     }
   }
 
-  private mutating func disconnected(_ peer: NodeID, into effects: inout [RaftEffect]) {
+  private mutating func handleDisconnect(_ peer: NodeID, into effects: inout [RaftEffect]) {
     switch state {
-    case .follower(let following):
-      guard following.leader == peer else { return }
+    case .follower(let followerState):
+      guard followerState.leader == peer else { return }
       // The lease of leadership ends: others' pre-votes are granted from now on, too.
-      beginPreVote(into: &effects)
+      startPreVote(into: &effects)
     case .preCandidate, .candidate:
       break
     case .leader:
@@ -191,33 +195,35 @@ public struct RaftNode: Sendable {
   ) {
     flushHardState(into: &effects)
     let message = Message(from: id, to: peer, term: term ?? hardState.term, body: body)
-    effects.append(hardStateStore <= storesDone ? .send(message) : .sendWhenStored(message))
+    effects.append(
+      lastHardStatePersist <= lastPersistCompleted ? .send(message) : .sendAfterPersist(message))
   }
 
   /// Sends what promises everything stored before: votes, accepted entries.
-  mutating func sendWhenStored(
+  mutating func sendAfterPersist(
     _ body: Message.Body, to peer: NodeID, into effects: inout [RaftEffect]
   ) {
     flushHardState(into: &effects)
     let message = Message(from: id, to: peer, term: hardState.term, body: body)
-    effects.append(.sendWhenStored(message))
+    effects.append(.sendAfterPersist(message))
   }
 
   mutating func flushHardState(into effects: inout [RaftEffect]) {
-    if isHardStateDirty { store([], into: &effects) }
+    if isHardStateDirty { persist([], into: &effects) }
   }
 
   /// Asks for entries, which the log already holds, and a changed hard state to be made durable.
-  mutating func store(_ entries: [Entry], into effects: inout [RaftEffect]) {
+  mutating func persist(_ entries: [Entry], into effects: inout [RaftEffect]) {
     if settings.plantedBug.is(.termForgotten) { isHardStateDirty = false }
-    storesBegun = storesBegun.next
-    if isHardStateDirty { hardStateStore = storesBegun }
+    lastPersistRequested = lastPersistRequested.next
+    if isHardStateDirty { lastHardStatePersist = lastPersistRequested }
     effects.append(
-      .store(
-        StoreRequest(
-          sequence: storesBegun, hardState: isHardStateDirty ? hardState : nil, entries: entries)))
+      .persist(
+        PersistRequest(
+          sequence: lastPersistRequested, hardState: isHardStateDirty ? hardState : nil,
+          entries: entries)))
     isHardStateDirty = false
-    if !entries.isEmpty { log.storeBegan(storesBegun) }
+    if !entries.isEmpty { log.persistStarted(lastPersistRequested) }
   }
 
   /// Entries up to `index`, which the log holds, are committed.

@@ -19,7 +19,7 @@ public enum RaftPlantedBug: String, PlantableBug {
   /// A leader answers reads without asking whether it still leads (thesis §6.4).
   case readWithoutQuorum = "read-without-quorum"
   /// A new leader answers reads before it knows what is committed (thesis §6.4).
-  case readBeforeSettled = "read-before-settled"
+  case readBeforeFirstCommit = "read-before-settled"
   /// A follower answers reads by its own commit index (thesis §6.4).
   case readAtFollower = "read-at-follower"
 }

@@ -24,7 +24,7 @@ struct ReadRounds {
 
   /// The newest round's number, 1, 2, 3, ... in this leader's term; zero before the first.
   private(set) var newest: UInt64 = 0
-  private var open = Deque<Round>()
+  private var unconfirmed = Deque<Round>()
   private(set) var waiting: [Origin] = []
 
   /// False: too many reads wait.
@@ -35,23 +35,23 @@ struct ReadRounds {
   }
 
   /// Begins a round for all that waits. False: nothing waits, or enough rounds are open.
-  mutating func begin(at commit: LogIndex) -> Bool {
-    guard !waiting.isEmpty, open.count < ReadRounds.roundsMax else { return false }
+  mutating func startRound(at commit: LogIndex) -> Bool {
+    guard !waiting.isEmpty, unconfirmed.count < ReadRounds.roundsMax else { return false }
     newest += 1
-    open.append(Round(number: newest, index: commit, reads: waiting))
+    unconfirmed.append(Round(number: newest, index: commit, reads: waiting))
     waiting = []
     return true
   }
 
   /// The oldest open round's number, to see whether a quorum reached it.
-  var oldest: UInt64? { open.first?.number }
+  var oldest: UInt64? { unconfirmed.first?.number }
 
-  mutating func popOldest() -> Round? { open.popFirst() }
+  mutating func popOldest() -> Round? { unconfirmed.popFirst() }
 
   /// Everything unanswered, in order of arrival.
   mutating func removeAll() -> [Origin] {
     var reads: [Origin] = []
-    while let round = open.popFirst() { reads += round.reads }
+    while let round = unconfirmed.popFirst() { reads += round.reads }
     reads += waiting
     waiting = []
     return reads

@@ -4,32 +4,32 @@ import EventLoop
 
 /// What a client hears on its loop for one task that waits for it elsewhere.
 ///
-/// `Owner` says how the call or watch behind it begins and ends; both run on the loop, the end at
+/// `Producer` says how the call or watch behind it begins and ends; both run on the loop, the end at
 /// most once and only behind the beginning.
 final class Inbox<Element: Sendable>: Sendable {
   private let loop: EventLoop
   private let state: LoopBound<State>
 
-  struct Owner {
-    var begin: (Inbox) -> Void
+  struct Producer {
+    var start: (Inbox) -> Void
     var cancel: () -> Void
     /// Called with true where elements gather faster than they are read, then with false.
-    var hold: (Bool) -> Void = { _ in }
+    var setPaused: (Bool) -> Void = { _ in }
   }
 
   private struct State {
-    let owner: Owner
-    var hasBegun = false
-    var isHeld = false
+    let producer: Producer
+    var hasStarted = false
+    var isPaused = false
     var elements = Deque<Element>()
     /// Behind the last element.
-    var end: StoreError?
+    var terminalError: StoreError?
     var reader: ((Result<Element, StoreError>) -> Void)?
   }
 
-  init(on loop: EventLoop, _ owner: sending @escaping () -> Owner) {
+  init(on loop: EventLoop, _ producer: sending @escaping () -> Producer) {
     self.loop = loop
-    state = LoopBound(on: loop) { State(owner: owner()) }
+    state = LoopBound(on: loop) { State(producer: producer()) }
   }
 
   // MARK: - The task
@@ -50,8 +50,8 @@ final class Inbox<Element: Sendable>: Sendable {
   /// Ends it for whoever still waits. Any thread.
   func cancel() {
     loop.submit { [self] in
-      guard state.value.end == nil else { return }
-      if state.value.hasBegun { state.value.owner.cancel() }
+      guard state.value.terminalError == nil else { return }
+      if state.value.hasStarted { state.value.producer.cancel() }
       finish(.cancelled)
     }
   }
@@ -60,19 +60,21 @@ final class Inbox<Element: Sendable>: Sendable {
 
   private func read(_ reader: @escaping (Result<Element, StoreError>) -> Void) {
     if let element = state.value.elements.popFirst() {
-      if state.value.isHeld, state.value.elements.count <= Bounds.elements / 4 { hold(false) }
+      if state.value.isPaused, state.value.elements.count <= Bounds.elements / 4 {
+        setPaused(false)
+      }
       return reader(.success(element))
     }
-    if let end = state.value.end { return reader(.failure(end)) }
+    if let terminalError = state.value.terminalError { return reader(.failure(terminalError)) }
     precondition(state.value.reader == nil, "one task waits at a time")
     state.value.reader = reader
-    if state.value.hasBegun { return }
-    state.value.hasBegun = true
-    state.value.owner.begin(self)
+    if state.value.hasStarted { return }
+    state.value.hasStarted = true
+    state.value.producer.start(self)
   }
 
   /// Hands on an element, or the end.
-  func take(_ result: Result<Element, StoreError>) {
+  func deliver(_ result: Result<Element, StoreError>) {
     switch result {
     case .success(let element): add(element)
     case .failure(let error): finish(error)
@@ -83,17 +85,17 @@ final class Inbox<Element: Sendable>: Sendable {
     if let reader = state.value.reader.take() { return reader(.success(element)) }
     state.value.elements.append(element)
     // Again and again: a watch that goes on over another connection is not held back there yet.
-    if state.value.elements.count.isMultiple(of: Bounds.elements) { hold(true) }
+    if state.value.elements.count.isMultiple(of: Bounds.elements) { setPaused(true) }
   }
 
   private func finish(_ error: StoreError) {
-    if state.value.end == nil { state.value.end = error }
+    if state.value.terminalError == nil { state.value.terminalError = error }
     state.value.reader.take()?(.failure(error))
   }
 
-  private func hold(_ isHeld: Bool) {
-    state.value.isHeld = isHeld
-    state.value.owner.hold(isHeld)
+  private func setPaused(_ isPaused: Bool) {
+    state.value.isPaused = isPaused
+    state.value.producer.setPaused(isPaused)
   }
 }
 

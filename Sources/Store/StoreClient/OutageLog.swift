@@ -19,9 +19,9 @@ struct OutageLog {
     self.logger = logger
   }
 
-  mutating func answered() { (due, cause) = (nil, nil) }
+  mutating func recordResponse() { (due, cause) = (nil, nil) }
 
-  mutating func failed(_ failure: CallFailure, at now: Instant) {
+  mutating func recordFailure(_ failure: CallFailure, at now: Instant) {
     switch failure {
     case .notSent, .lost:
       cause = failure.cause(after: cause)
@@ -29,7 +29,7 @@ struct OutageLog {
       self.due = now < due ? due : now + Self.interval
       guard now >= due, let cause = cause.take() else { return }
       logger.warn("cannot reach the store", ["endpoint": cause.endpoint, "reason": cause.reason])
-    case .status: answered()
+    case .status: recordResponse()
     case .deadline, .credentials: break
     }
   }

@@ -41,24 +41,24 @@ final class BackupStream {
     self.token = token
   }
 
-  var owner: Inbox<Bytes?>.Owner {
-    Inbox.Owner(
-      begin: { [self] inbox in begin(inbox) }, cancel: { [self] in stream?.cancel() },
-      hold: { [self] isHeld in if isHeld { stream?.pause() } else { stream?.resume() } })
+  var producer: Inbox<Bytes?>.Producer {
+    Inbox.Producer(
+      start: { [self] inbox in start(inbox) }, cancel: { [self] in stream?.cancel() },
+      setPaused: { [self] isPaused in if isPaused { stream?.pause() } else { stream?.resume() } })
   }
 
-  private func begin(_ inbox: Inbox<Bytes?>) {
+  private func start(_ inbox: Inbox<Bytes?>) {
     do throws(CallFailure) {
       let connection = try connections.connection(to: 0)
       stream = connection.open(.snapshot, SnapshotRequest().encoded, token: token) {
-        inbox.take(Self.piece(in: $0))
+        inbox.deliver(Self.chunk(in: $0))
       }
     } catch {
-      inbox.take(Self.piece(in: .ended(error)))
+      inbox.deliver(Self.chunk(in: .ended(error)))
     }
   }
 
-  private static func piece(in event: StreamEvent) -> Result<Bytes?, StoreError> {
+  private static func chunk(in event: StreamEvent) -> Result<Bytes?, StoreError> {
     switch event {
     case .message(let message):
       Result { () throws(ProtobufError) -> Bytes? in try SnapshotResponse(decoding: message).blob }

@@ -6,17 +6,17 @@ import StoreClientCore
 ///
 /// Calls and watches end with `close`. Every verb is for the loop's thread.
 public final class StoreCaller {
-  private let shell: ClientShell
+  private let runner: ClientCoreRunner
 
   /// `deliver` gets each event on the loop's thread, never within a verb. `logger` is told why the
   /// store cannot be reached.
   public init(client: StoreClient, logger: Logger? = nil, deliver: @escaping (StoreEvent) -> Void) {
-    shell = client.makeShell { deliver(StoreEvent($0)) }
-    shell.outages = logger.map(OutageLog.init)
+    runner = client.makeRunner { deliver(StoreEvent($0)) }
+    runner.outages = logger.map(OutageLog.init)
   }
 
-  public func perform(_ effect: StoreEffect) { shell.take(ClientCore.Event(effect)) }
+  public func perform(_ effect: StoreEffect) { runner.handle(ClientCore.Event(effect)) }
 
   /// Ends all calls and watches: nothing is delivered any more.
-  public func close() { shell.close() }
+  public func close() { runner.close() }
 }

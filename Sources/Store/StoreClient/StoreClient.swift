@@ -15,9 +15,9 @@ public final class StoreClient: Sendable {
   public let options: StoreClientOptions
   private let loop: EventLoop
   private let connections: LoopBound<ConnectionTable>
-  private let desk: LoopBound<TaskDesk>
+  private let dispatcher: LoopBound<ClientTaskDispatcher>
   private let configuration: ClientCore.Configuration
-  private let numbers = Atomic<UInt64>(0)
+  private let lastID = Atomic<UInt64>(0)
 
   /// Connects when first asked. `loop` must be running, on any thread but a blocked one.
   ///
@@ -35,7 +35,7 @@ public final class StoreClient: Sendable {
     self.init(
       endpoints: parsed, credentials: credentials, options: options,
       connector: TransportConnector(credentials: credentials, options: options, loop: loop),
-      first: Self.first(of: parsed), loop: loop)
+      initialEndpoint: Self.initialEndpoint(of: parsed), loop: loop)
   }
 
   /// Creates a client of the single member that `connector` reaches.
@@ -45,7 +45,7 @@ public final class StoreClient: Sendable {
     do {
       self.init(
         endpoints: try StoreEndpoint.list(["localhost:2379"]), credentials: StoreCredentials(),
-        options: StoreClientOptions(), connector: connector, first: 0, loop: loop)
+        options: StoreClientOptions(), connector: connector, initialEndpoint: 0, loop: loop)
     } catch {
       throw .endpoint(error)
     }
@@ -53,14 +53,14 @@ public final class StoreClient: Sendable {
 
   /// Clients that start together spread over the members. Those on this host come first, since only
   /// another host can vanish without a word.
-  private static func first(of endpoints: [StoreEndpoint]) -> Int {
+  private static func initialEndpoint(of endpoints: [StoreEndpoint]) -> Int {
     let local = endpoints.indices.filter { SocketHost(endpoints[$0].host)?.isLoopback == true }
     return local.randomElement() ?? Int.random(in: endpoints.indices)
   }
 
   init(
     endpoints: [StoreEndpoint], credentials: StoreCredentials, options: StoreClientOptions,
-    connector: some MemberConnector & Sendable, first: Int, loop: EventLoop
+    connector: some MemberConnector & Sendable, initialEndpoint: Int, loop: EventLoop
   ) {
     self.endpoints = endpoints
     self.options = options
@@ -68,41 +68,43 @@ public final class StoreClient: Sendable {
     let connections = LoopBound(on: loop) { ConnectionTable(endpoints, connector) }
     self.connections = connections
     var configuration = ClientCore.Configuration(
-      endpointCount: endpoints.count, first: first, requestTimeout: options.requestTimeout)
+      endpointCount: endpoints.count, initialEndpoint: initialEndpoint,
+      requestTimeout: options.requestTimeout)
     configuration.login = credentials.user.map {
       AuthenticateRequest(name: $0, password: credentials.password ?? "")
     }
     configuration.token = credentials.user == nil ? credentials.token : nil
     self.configuration = configuration
-    desk = LoopBound(on: loop) { [configuration] in
-      TaskDesk(configuration, connections: connections.value, loop: loop)
+    dispatcher = LoopBound(on: loop) { [configuration] in
+      ClientTaskDispatcher(configuration, connections: connections.value, loop: loop)
     }
   }
 
   /// Ends all calls and watches under way; later ones fail.
   public func close() async {
     await withCheckedContinuation { continuation in
-      loop.submit { [desk] in
-        desk.value.close()
+      loop.submit { [dispatcher] in
+        dispatcher.value.close()
         continuation.resume()
       }
     }
   }
 
   /// For a component on the loop: calls of its own, on this client's connections.
-  func makeShell(hear: @escaping (ClientCore.Report) -> Void) -> ClientShell {
-    ClientShell(configuration, connections: connections.value, loop: loop, hear: hear)
+  func makeRunner(onReport: @escaping (ClientCore.Report) -> Void) -> ClientCoreRunner {
+    ClientCoreRunner(configuration, connections: connections.value, loop: loop, onReport: onReport)
   }
 
-  private func nextNumber() -> UInt64 { numbers.add(1, ordering: .relaxed).newValue }
+  private func nextID() -> UInt64 { lastID.add(1, ordering: .relaxed).newValue }
 
   private func send(_ request: UnaryRequest) async throws(StoreError) -> Bytes {
     if let bytesMax = options.requestBytesMax, request.body.count > bytesMax {
       let text = "trying to send message larger than max (\(request.body.count) vs. \(bytesMax))"
       throw .status(EtcdStatus(code: 8, text: text))
     }
-    let id = StoreCallID(nextNumber())
-    let inbox = Inbox<Bytes>(on: loop) { [desk] in desk.value.owner(of: id, request) }
+    let id = StoreCallID(nextID())
+    let inbox = Inbox<Bytes>(on: loop) { [dispatcher] in dispatcher.value.producer(of: id, request)
+    }
     return try await inbox.next()
   }
 
@@ -209,9 +211,9 @@ public final class StoreClient: Sendable {
   /// Renews the lease at once and then each third of its TTL until the loop over it ends; over lost
   /// connections too. Each element is one renewal; fails with `leaseExpired`.
   public func keepAlive(id: Int64) -> LeaseKeepAlive {
-    let call = StoreCallID(nextNumber())
-    let inbox = Inbox<LeaseKeepAliveResponse>(on: loop) { [desk] in
-      desk.value.owner(of: call, renewing: id)
+    let call = StoreCallID(nextID())
+    let inbox = Inbox<LeaseKeepAliveResponse>(on: loop) { [dispatcher] in
+      dispatcher.value.producer(of: call, renewing: id)
     }
     return LeaseKeepAlive(subscription: Subscription(inbox))
   }
@@ -221,10 +223,12 @@ public final class StoreClient: Sendable {
   /// The events from `request.startRevision` on (0: from now on), without a gap or a repetition
   /// over lost connections. The watch begins with the first call for an element.
   public func watch(_ request: WatchCreateRequest) -> StoreWatch {
-    let id = StoreWatchID(nextNumber())
-    let inbox = Inbox<WatchBatch>(on: loop) { [desk] in desk.value.owner(of: id, request) }
-    return StoreWatch(subscription: Subscription(inbox)) { [loop, desk] in
-      loop.submit { desk.value.requestProgress(id) }
+    let id = StoreWatchID(nextID())
+    let inbox = Inbox<WatchBatch>(on: loop) { [dispatcher] in
+      dispatcher.value.producer(of: id, request)
+    }
+    return StoreWatch(subscription: Subscription(inbox)) { [loop, dispatcher] in
+      loop.submit { dispatcher.value.requestProgress(id) }
     }
   }
 
@@ -289,7 +293,7 @@ public final class StoreClient: Sendable {
     StoreBackup { [self] () async throws(StoreError) in
       let token = try await newToken()
       let inbox = Inbox<Bytes?>(on: loop) { [connections] in
-        BackupStream(connections: connections.value, token: token).owner
+        BackupStream(connections: connections.value, token: token).producer
       }
       return Subscription(inbox)
     }

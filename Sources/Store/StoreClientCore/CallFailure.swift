@@ -17,7 +17,7 @@ public enum CallFailure: Error, Hashable, Sendable {
 extension CallFailure {
   /// Whether another member should be asked next time, or the same one on another connection:
   /// behind a name or a balancer that may be another member, too.
-  public var blamesMember: Bool {
+  public var requiresFailover: Bool {
     switch self {
     case .notSent, .lost, .deadline: true
     case .status(let status): status.isUnavailable || status == .notSupportedForLearner

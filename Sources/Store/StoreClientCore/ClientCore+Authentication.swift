@@ -7,7 +7,7 @@ import Protobuf
 ///     missing --Authenticate succeeds, or authentication is not enabled--> valid
 ///        ^                                                                   |
 ///        +------------------- a member rejects the token --------------------+
-struct Authentication: Sendable {
+struct ClientAuthState: Sendable {
   /// The last token received. It is kept until it is replaced, because a request without a token
   /// would run as the user named by the client certificate.
   var token: String?
@@ -39,7 +39,7 @@ extension ClientCore {
     guard authentication.needsToken, let login = configuration.login else { return false }
     authentication.waiting.append(stream)
     if calls[Self.authenticationID] == nil {
-      begin(Self.authenticationID, .authenticate(login), renewing: nil)
+      startCall(Self.authenticationID, .authenticate(login), renewing: nil)
     }
     return true
   }
@@ -56,7 +56,7 @@ extension ClientCore {
   }
 
   /// Handles the result of the client's own Authenticate call.
-  mutating func authenticated(_ result: Result<Bytes, StoreError>) {
+  mutating func handleAuthenticateResult(_ result: Result<Bytes, StoreError>) {
     let waiting = authentication.waiting
     authentication.waiting = []
     switch result {
@@ -74,7 +74,7 @@ extension ClientCore {
       }
     case .failure(let error): return fail(waiting, with: error)
     }
-    for stream in waiting { rest(stream, .zero) }
+    for stream in waiting { scheduleRetry(stream, .zero) }
   }
 
   private mutating func accept(token: String?) {
@@ -87,9 +87,9 @@ extension ClientCore {
     for stream in waiting {
       switch stream.owner {
       case .call(let id):
-        if let call = calls[id] { end(id, call, .failure(error)) }
+        if let call = calls[id] { finishCall(id, call, .failure(error)) }
       case .watch(let id):
-        if watches.removeValue(forKey: id) != nil { emit(.tell(.delivered(id, .failure(error)))) }
+        if watches.removeValue(forKey: id) != nil { emit(.report(.delivered(id, .failure(error)))) }
       }
     }
   }

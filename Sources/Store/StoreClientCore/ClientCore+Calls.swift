@@ -14,7 +14,7 @@ struct OpenCall: Sendable {
   var delay: RetryDelay
   var attempt: UInt32 = 0
   /// The turn and the time at which the present attempt was made.
-  var turn = 0
+  var endpointCounter = 0
   var sentAt = Instant(nanoseconds: 0)
   /// The connection error to report if the call times out.
   var cause: ConnectionFailure?
@@ -25,50 +25,52 @@ extension ClientCore {
   /// The range of `renewalTimeout`.
   static let renewalTimeouts = Duration.seconds(2)...Duration.seconds(8)
 
-  mutating func begin(_ id: StoreCallID, _ request: UnaryRequest, renewing lease: Int64?) {
-    if refuses(.answered(id, request.method, .failure(.cancelled))) { return }
+  mutating func startCall(_ id: StoreCallID, _ request: UnaryRequest, renewing lease: Int64?) {
+    if rejectIfClosed(.responded(id, request.method, .failure(.cancelled))) { return }
     var call = OpenCall(
       request: request, lease: lease, deadline: now + configuration.requestTimeout,
       delay: RetryDelay(endpoints: configuration.endpointCount))
-    attempt(id, &call, left: configuration.requestTimeout)
+    sendAttempt(id, &call, remaining: configuration.requestTimeout)
     let earlier = calls.updateValue(call, forKey: id)
     precondition(earlier == nil, "a call's number is used once")
   }
 
-  private mutating func attempt(_ id: StoreCallID, _ call: inout OpenCall, left: Duration) {
+  private mutating func sendAttempt(_ id: StoreCallID, _ call: inout OpenCall, remaining: Duration)
+  {
     let previous = Stream(owner: .call(id), attempt: call.attempt)
     if call.request.method != .authenticate, waitsForToken(after: previous) {
       // The call times out even if Authenticate is still running then.
-      return rest(previous, left)
+      return scheduleRetry(previous, remaining)
     }
     call.attempt += 1
     call.token.generation = authentication.generation
-    (call.turn, call.sentAt) = (turn, now)
+    (call.endpointCounter, call.sentAt) = (endpointCounter, now)
     emit(
       .call(
         Stream(owner: .call(id), attempt: call.attempt), endpoint: endpoint, call.request.method,
-        call.request.body, timeout: timeout(call.request.rule, left)))
+        call.request.body, timeout: timeout(call.request.rule, remaining)))
   }
 
   /// What may be repeated leaves time to ask a second member when the first one hangs.
-  private func timeout(_ rule: RetryRule, _ left: Duration) -> Duration {
+  private func timeout(_ rule: RetryRule, _ remaining: Duration) -> Duration {
     switch rule {
-    case .onlyUnseen: left
+    case .onlyIfNotSent: remaining
     case .repeatable:
-      configuration.endpointCount > 1 ? min(left, configuration.attemptTimeoutMax) : left
-    case .stream: min(left, renewalTimeout)
+      configuration.endpointCount > 1 ? min(remaining, configuration.attemptTimeoutMax) : remaining
+    case .stream: min(remaining, renewalTimeout)
     }
   }
 
   /// A call has waited long enough since this attempt failed.
-  mutating func attempt(_ id: StoreCallID, behind stream: Stream) {
+  mutating func retry(_ id: StoreCallID, after stream: Stream) {
     guard var call = calls[id], call.attempt == stream.attempt else { return }
-    let left = call.deadline - now
-    guard left > .zero else {
+    let remaining = call.deadline - now
+    guard remaining > .zero else {
       let cause = call.cause ?? calls[Self.authenticationID]?.cause
-      return end(id, call, .failure(call.hasRenewed ? .leaseExpired : .timedOut(cause: cause)))
+      return finishCall(
+        id, call, .failure(call.hasRenewed ? .leaseExpired : .timedOut(cause: cause)))
     }
-    attempt(id, &call, left: left)
+    sendAttempt(id, &call, remaining: remaining)
     calls[id] = call
   }
 
@@ -77,55 +79,63 @@ extension ClientCore {
     emit(.cancel(Stream(owner: .call(id), attempt: call.attempt)))
   }
 
-  mutating func answered(_ stream: Stream, _ result: Result<Bytes, CallFailure>) {
+  mutating func handleResponse(_ stream: Stream, _ result: Result<Bytes, CallFailure>) {
     guard case .call(let id) = stream.owner, let call = calls[id], call.attempt == stream.attempt
     else { return }
     if call.request.rule == .stream { adaptRenewalTimeout(to: result, after: now - call.sentAt) }
     switch result {
-    case .success(let answer):
-      if call.turn == turn, let old = timedOutEndpoint.take(), old != endpoint {
+    case .success(let response):
+      if call.endpointCounter == endpointCounter, let old = timedOutEndpoint.take(), old != endpoint
+      {
         moveWatches(from: old)
       }
-      if call.lease == nil { end(id, call, .success(answer)) } else { renewed(stream, id, answer) }
-    case .failure(let failure): failed(stream, id, failure)
+      if call.lease == nil {
+        finishCall(id, call, .success(response))
+      } else {
+        handleRenewal(stream, id, response)
+      }
+    case .failure(let failure): handleFailure(stream, id, failure)
     }
   }
 
-  mutating func end(_ id: StoreCallID, _ call: OpenCall, _ result: Result<Bytes, StoreError>) {
+  mutating func finishCall(_ id: StoreCallID, _ call: OpenCall, _ result: Result<Bytes, StoreError>)
+  {
     calls[id] = nil
-    if id == Self.authenticationID { return authenticated(result) }
-    emit(.tell(.answered(id, call.request.method, result)))
+    if id == Self.authenticationID { return handleAuthenticateResult(result) }
+    emit(.report(.responded(id, call.request.method, result)))
   }
 
-  private mutating func failed(_ stream: Stream, _ id: StoreCallID, _ failure: CallFailure) {
+  private mutating func handleFailure(_ stream: Stream, _ id: StoreCallID, _ failure: CallFailure) {
     guard var call = calls[id] else { return }
-    if failure == .deadline { timedOutEndpoint = call.turn % configuration.endpointCount }
-    blame(failure, since: call.turn)
+    if failure == .deadline {
+      timedOutEndpoint = call.endpointCounter % configuration.endpointCount
+    }
+    failOverIfNeeded(failure, since: call.endpointCounter)
     call.cause = failure.cause(after: call.cause)
-    var verdict = verdict(call.request.rule, on: failure)
+    var decision = retryDecision(call.request.rule, on: failure)
     if call.request.method != .authenticate, case .status(let status) = failure,
       retriesWithNewToken(after: status, &call.token)
     {
-      verdict = .again
+      decision = .retry
     }
-    switch verdict {
-    case .fail(.timedOut): end(id, call, .failure(.timedOut(cause: call.cause)))
-    case .fail(let error): end(id, call, .failure(error))
-    case .again:
+    switch decision {
+    case .fail(.timedOut): finishCall(id, call, .failure(.timedOut(cause: call.cause)))
+    case .fail(let error): finishCall(id, call, .failure(error))
+    case .retry:
       let delay = call.delay.next()
       calls[id] = call
       // Past its deadline the attempt finds that there is no time left.
-      rest(stream, min(delay, max(.zero, call.deadline - now)))
+      scheduleRetry(stream, min(delay, max(.zero, call.deadline - now)))
     }
   }
 
-  func verdict(_ rule: RetryRule, on failure: CallFailure) -> RetryRule.Verdict {
-    if configuration.plantedBug.is(.lostWriteRepeated), case .lost = failure { return .again }
+  func retryDecision(_ rule: RetryRule, on failure: CallFailure) -> RetryRule.Decision {
+    if configuration.plantedBug.is(.lostWriteRepeated), case .lost = failure { return .retry }
     // A learner has not processed the request, so writes are safe to repeat too.
     if failure == .status(.notSupportedForLearner), configuration.endpointCount > 1 {
-      return .again
+      return .retry
     }
-    return rule.verdict(on: failure)
+    return rule.decision(on: failure)
   }
 
   // MARK: - Leases that are kept alive
@@ -143,22 +153,22 @@ extension ClientCore {
     }
   }
 
-  private mutating func renewed(_ stream: Stream, _ id: StoreCallID, _ answer: Bytes) {
+  private mutating func handleRenewal(_ stream: Stream, _ id: StoreCallID, _ response: Bytes) {
     guard var call = calls[id] else { return }
     let ttl: Int64
     do throws(ProtobufError) {
-      ttl = try LeaseKeepAliveResponse(decoding: answer).ttl
+      ttl = try LeaseKeepAliveResponse(decoding: response).ttl
     } catch {
-      return end(id, call, .failure(.malformedResponse(error)))
+      return finishCall(id, call, .failure(.malformedResponse(error)))
     }
-    guard ttl > 0 else { return end(id, call, .failure(.leaseExpired)) }
+    guard ttl > 0 else { return finishCall(id, call, .failure(.leaseExpired)) }
     call.delay.reset()
     call.deadline = now + .seconds(ttl)
     call.hasRenewed = true
     call.token.rejections = 0
     calls[id] = call
-    emit(.tell(.answered(id, call.request.method, .success(answer))))
-    rest(stream, .milliseconds(ttl * 1_000 / 3))
+    emit(.report(.responded(id, call.request.method, .success(response))))
+    scheduleRetry(stream, .milliseconds(ttl * 1_000 / 3))
   }
 }
 

@@ -8,35 +8,35 @@ struct OpenWatch: Sendable {
   var delay: RetryDelay
   var attempt: UInt32 = 0
   /// In which the present attempt was made.
-  var turn = 0
+  var endpointCounter = 0
   /// The member has taken the watch on the present stream. Until then it would answer a progress
   /// request for no watch at all, and so too early.
-  var isTaken = false
+  var isCreated = false
   /// Whether a stream is open. Otherwise, the watch waits for a token or for its next attempt.
   var hasStream = false
-  var owesProgress = false
+  var needsProgress = false
   var token = TokenUse()
 }
 
 extension ClientCore {
-  mutating func begin(_ id: StoreWatchID, _ request: WatchCreateRequest) {
-    if refuses(.delivered(id, .failure(.cancelled))) { return }
+  mutating func startWatch(_ id: StoreWatchID, _ request: WatchCreateRequest) {
+    if rejectIfClosed(.delivered(id, .failure(.cancelled))) { return }
     precondition(watches[id] == nil, "a watch's number is used once")
     var cursor = WatchCursor(request)
     cursor.plantedBug = configuration.plantedBug
     watches[id] = OpenWatch(
       cursor: cursor, delay: RetryDelay(endpoints: configuration.endpointCount))
-    attempt(id, behind: Stream(owner: .watch(id), attempt: 0))
+    openStream(id, after: Stream(owner: .watch(id), attempt: 0))
   }
 
   /// Opens the stream that follows this one.
-  mutating func attempt(_ id: StoreWatchID, behind stream: Stream) {
+  mutating func openStream(_ id: StoreWatchID, after stream: Stream) {
     guard var watch = watches[id], watch.attempt == stream.attempt else { return }
     if waitsForToken(after: stream) { return }
     watch.attempt += 1
     watch.token.generation = authentication.generation
-    watch.turn = turn
-    (watch.isTaken, watch.hasStream) = (false, true)
+    watch.endpointCounter = endpointCounter
+    (watch.isCreated, watch.hasStream) = (false, true)
     let message = WatchRequest(requestUnion: .create(watch.cursor.request)).encoded
     emit(
       .open(
@@ -52,25 +52,25 @@ extension ClientCore {
   /// Resumes the watches of a member that did not respond at the one in use, which did. They would
   /// otherwise receive nothing until a keepalive ping times out.
   mutating func moveWatches(from old: Int) {
-    let affected = watches.filter { $0.value.turn % configuration.endpointCount == old }
+    let affected = watches.filter { $0.value.endpointCounter % configuration.endpointCount == old }
     for (id, watch) in affected.sorted(by: { $0.key < $1.key }) where watch.hasStream {
       let stream = Stream(owner: .watch(id), attempt: watch.attempt)
       emit(.cancel(stream))
-      ended(stream, nil)
+      handleStreamEnd(stream, nil)
     }
   }
 
   mutating func requestProgress(_ id: StoreWatchID) {
     guard let watch = watches[id] else { return }
-    watches[id]?.owesProgress = true
-    if watch.isTaken { askForProgress(Stream(owner: .watch(id), attempt: watch.attempt)) }
+    watches[id]?.needsProgress = true
+    if watch.isCreated { sendProgressRequest(Stream(owner: .watch(id), attempt: watch.attempt)) }
   }
 
-  private mutating func askForProgress(_ stream: Stream) {
+  private mutating func sendProgressRequest(_ stream: Stream) {
     emit(.send(stream, WatchRequest(requestUnion: .progress(WatchProgressRequest())).encoded))
   }
 
-  mutating func received(_ stream: Stream, _ message: Bytes) {
+  mutating func handleMessage(_ stream: Stream, _ message: Bytes) {
     guard case .watch(let id) = stream.owner, watches[id]?.attempt == stream.attempt else { return }
     let response: WatchResponse
     do throws(ProtobufError) {
@@ -78,49 +78,49 @@ extension ClientCore {
     } catch {
       emit(.cancel(stream))
       let status = EtcdStatus(code: 13, text: "invalid WatchResponse: \(error)")
-      return ended(stream, .status(status))
+      return handleStreamEnd(stream, .status(status))
     }
     watches[id]?.delay.reset()
-    switch watches[id]?.cursor.take(response) {
+    switch watches[id]?.cursor.advance(response) {
     case .deliver(let batch):
-      if batch.isProgress { watches[id]?.owesProgress = false }
-      emit(.tell(.delivered(id, .success(batch))))
+      if batch.isProgress { watches[id]?.needsProgress = false }
+      emit(.report(.delivered(id, .success(batch))))
     case .created:
-      watches[id]?.isTaken = true
+      watches[id]?.isCreated = true
       watches[id]?.token.rejections = 0
-      if watches[id]?.owesProgress == true { askForProgress(stream) }
+      if watches[id]?.needsProgress == true { sendProgressRequest(stream) }
     case .reconnect:
       emit(.cancel(stream))
-      ended(stream, .status(.noLeader))
+      handleStreamEnd(stream, .status(.noLeader))
     case .fail(.status(let status)):
       emit(.cancel(stream))
-      ended(stream, .status(status))
+      handleStreamEnd(stream, .status(status))
     case .fail(let failure):
       cancel(id)
-      emit(.tell(.delivered(id, .failure(failure))))
+      emit(.report(.delivered(id, .failure(failure))))
     case nil: break
     }
   }
 
   /// Goes on behind what was delivered, at another member where this one is to blame; ends the
   /// watch where no other stream would help.
-  mutating func ended(_ stream: Stream, _ failure: CallFailure?) {
+  mutating func handleStreamEnd(_ stream: Stream, _ failure: CallFailure?) {
     guard case .watch(let id) = stream.owner, var watch = watches[id],
       watch.attempt == stream.attempt
     else { return }
     if let failure {
-      blame(failure, since: watch.turn)
-      if case .fail(let error) = verdict(.stream, on: failure),
+      failOverIfNeeded(failure, since: watch.endpointCounter)
+      if case .fail(let error) = retryDecision(.stream, on: failure),
         !reopensWithNewToken(&watch, after: failure)
       {
         watches[id] = nil
-        return emit(.tell(.delivered(id, .failure(error))))
+        return emit(.report(.delivered(id, .failure(error))))
       }
     }
-    (watch.isTaken, watch.hasStream) = (false, false)
+    (watch.isCreated, watch.hasStream) = (false, false)
     let delay = watch.delay.next()
     watches[id] = watch
-    rest(stream, delay)
+    scheduleRetry(stream, delay)
   }
 
   private mutating func reopensWithNewToken(

@@ -15,7 +15,7 @@ public struct ClientCore: Core {
     /// How many endpoints there are; effects name one by its place in the list.
     public var endpointCount: Int
     /// The first one to use. Clients that start together spread over the members by it.
-    public var first: Int
+    public var initialEndpoint: Int
     /// For a call, all attempts together.
     public var requestTimeout: Duration
     /// The user and password with which the client obtains its tokens.
@@ -24,10 +24,12 @@ public struct ClientCore: Core {
     public var token: String?
     public var plantedBug: ClientPlantedBug?
 
-    public init(endpointCount: Int, first: Int = 0, requestTimeout: Duration = .seconds(5)) {
-      precondition(endpointCount > 0 && first >= 0, "a client needs an endpoint")
+    public init(
+      endpointCount: Int, initialEndpoint: Int = 0, requestTimeout: Duration = .seconds(5)
+    ) {
+      precondition(endpointCount > 0 && initialEndpoint >= 0, "a client needs an endpoint")
       self.endpointCount = endpointCount
-      self.first = first
+      self.initialEndpoint = initialEndpoint
       self.requestTimeout = requestTimeout
     }
   }
@@ -59,7 +61,7 @@ public struct ClientCore: Core {
     case requestProgress(StoreWatchID)
     case cancelWatch(StoreWatchID)
     /// How an effect `call` ended.
-    case answered(Stream, Result<Bytes, CallFailure>)
+    case responded(Stream, Result<Bytes, CallFailure>)
     /// A message on an open stream.
     case received(Stream, Bytes)
     /// The end of an open stream; nil where the member ended it with status OK.
@@ -78,13 +80,13 @@ public struct ClientCore: Core {
     case send(Stream, Bytes)
     /// Ends a call or a stream: nothing is heard of it any more.
     case cancel(Stream)
-    case tell(Report)
+    case report(Report)
     case wake(at: Instant)
   }
 
   /// What whoever uses the client hears.
   public enum Report: Hashable, Sendable {
-    case answered(StoreCallID, MethodPath, Result<Bytes, StoreError>)
+    case responded(StoreCallID, MethodPath, Result<Bytes, StoreError>)
     /// A failure is the watch's end.
     case delivered(StoreWatchID, Result<WatchBatch, StoreError>)
   }
@@ -92,37 +94,37 @@ public struct ClientCore: Core {
   let configuration: Configuration
   var calls: [StoreCallID: OpenCall] = [:]
   var watches: [StoreWatchID: OpenWatch] = [:]
-  var authentication: Authentication
+  var authentication: ClientAuthState
   /// Counts up with each member that failed; the remainder is the endpoint in use.
-  private(set) var turn: Int
+  private(set) var endpointCounter: Int
   /// The endpoint at which a call last timed out, until another call has succeeded.
   var timedOutEndpoint: Int?
   /// How long a lease renewal waits for a member before it tries the next one.
   var renewalTimeout = ClientCore.renewalTimeouts.lowerBound
   /// Attempts that wait for their time. Those under way have their deadlines with the connection.
-  private var resting = Heap<Rest>()
-  private var restCount: UInt64 = 0
+  private var scheduledRetries = Heap<ScheduledRetry>()
+  private var retryCount: UInt64 = 0
   private var wakeAt: Instant?
   private var isClosed = false
   /// The time of the step under way.
   var now = Instant(nanoseconds: 0)
-  private var outgoing: [Effect] = []
+  private var pendingEffects: [Effect] = []
 
-  private struct Rest: Comparable {
+  private struct ScheduledRetry: Comparable {
     let until: Instant
     let order: UInt64
     /// The attempt that failed; stale where another one has begun or the owner is gone.
     let stream: Stream
 
-    static func < (left: Rest, right: Rest) -> Bool {
+    static func < (left: ScheduledRetry, right: ScheduledRetry) -> Bool {
       (left.until, left.order) < (right.until, right.order)
     }
   }
 
   public init(_ configuration: Configuration) {
     self.configuration = configuration
-    turn = configuration.first
-    authentication = Authentication(
+    endpointCounter = configuration.initialEndpoint
+    authentication = ClientAuthState(
       token: configuration.token, needsToken: configuration.login != nil)
   }
 
@@ -133,24 +135,24 @@ public struct ClientCore: Core {
 
   public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
     now = moment.instant
-    swap(&effects, &outgoing)
-    for event in events { take(event) }
-    endRests()
-    swap(&effects, &outgoing)
+    swap(&effects, &pendingEffects)
+    for event in events { handle(event) }
+    runDueRetries()
+    swap(&effects, &pendingEffects)
   }
 
-  private mutating func take(_ event: Event) {
+  private mutating func handle(_ event: Event) {
     switch event {
-    case .call(let id, let request): begin(id, request, renewing: nil)
+    case .call(let id, let request): startCall(id, request, renewing: nil)
     case .keepAlive(let id, let lease):
-      begin(id, .leaseKeepAlive(LeaseKeepAliveRequest(id: lease)), renewing: lease)
+      startCall(id, .leaseKeepAlive(LeaseKeepAliveRequest(id: lease)), renewing: lease)
     case .cancelCall(let id): cancel(id)
-    case .watch(let id, let request): begin(id, request)
+    case .watch(let id, let request): startWatch(id, request)
     case .requestProgress(let id): requestProgress(id)
     case .cancelWatch(let id): cancel(id)
-    case .answered(let stream, let result): answered(stream, result)
-    case .received(let stream, let message): received(stream, message)
-    case .ended(let stream, let failure): ended(stream, failure)
+    case .responded(let stream, let result): handleResponse(stream, result)
+    case .received(let stream, let message): handleMessage(stream, message)
+    case .ended(let stream, let failure): handleStreamEnd(stream, failure)
     case .tick: wakeAt = nil
     case .close: close()
     }
@@ -162,50 +164,52 @@ public struct ClientCore: Core {
     for id in calls.keys.sorted() {
       guard let method = calls[id]?.request.method else { continue }
       cancel(id)
-      emit(.tell(.answered(id, method, .failure(.cancelled))))
+      emit(.report(.responded(id, method, .failure(.cancelled))))
     }
     for id in watches.keys.sorted() {
       cancel(id)
-      emit(.tell(.delivered(id, .failure(.cancelled))))
+      emit(.report(.delivered(id, .failure(.cancelled))))
     }
   }
 
   /// Where a closed client is asked for something, says so.
-  mutating func refuses(_ report: Report) -> Bool {
-    if isClosed { emit(.tell(report)) }
+  mutating func rejectIfClosed(_ report: Report) -> Bool {
+    if isClosed { emit(.report(report)) }
     return isClosed
   }
 
-  mutating func emit(_ effect: Effect) { outgoing.append(effect) }
+  mutating func emit(_ effect: Effect) { pendingEffects.append(effect) }
 
   // MARK: - Members
 
   /// The endpoint in use.
-  var endpoint: Int { turn % configuration.endpointCount }
+  var endpoint: Int { endpointCounter % configuration.endpointCount }
 
-  /// A member failed an attempt that was made in `turn`: the next one is asked from now on. Where
+  /// A member failed an attempt that was made in `endpointCounter`: the next one is asked from now on. Where
   /// others have complained before, that is done already.
-  mutating func blame(_ failure: CallFailure, since turn: Int) {
-    if failure.blamesMember, turn == self.turn { self.turn += 1 }
+  mutating func failOverIfNeeded(_ failure: CallFailure, since endpointCounter: Int) {
+    if failure.requiresFailover, endpointCounter == self.endpointCounter {
+      self.endpointCounter += 1
+    }
   }
 
   // MARK: - Time
 
   /// The stream's owner begins its next attempt after `delay`.
-  mutating func rest(_ stream: Stream, _ delay: Duration) {
-    restCount += 1
-    resting.insert(Rest(until: now + delay, order: restCount, stream: stream))
+  mutating func scheduleRetry(_ stream: Stream, _ delay: Duration) {
+    retryCount += 1
+    scheduledRetries.insert(ScheduledRetry(until: now + delay, order: retryCount, stream: stream))
   }
 
-  private mutating func endRests() {
-    while let first = resting.first, first.until <= now {
-      _ = resting.popFirst()
-      switch first.stream.owner {
-      case .call(let id): attempt(id, behind: first.stream)
-      case .watch(let id): attempt(id, behind: first.stream)
+  private mutating func runDueRetries() {
+    while let next = scheduledRetries.first, next.until <= now {
+      _ = scheduledRetries.popFirst()
+      switch next.stream.owner {
+      case .call(let id): retry(id, after: next.stream)
+      case .watch(let id): openStream(id, after: next.stream)
       }
     }
-    guard let due = resting.first?.until else { return }
+    guard let due = scheduledRetries.first?.until else { return }
     if let wakeAt, wakeAt <= due { return }
     wakeAt = due
     emit(.wake(at: due))

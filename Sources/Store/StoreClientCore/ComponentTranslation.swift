@@ -31,8 +31,8 @@ extension UnaryRequest {
 extension StoreEvent {
   public init(_ report: ClientCore.Report) {
     switch report {
-    case .answered(let id, let method, let result):
-      self = .answered(id, StoreResult(to: method, result))
+    case .responded(let id, let method, let result):
+      self = .completed(id, StoreResult(to: method, result))
     case .delivered(let id, .success(let batch)):
       // A header's revision may lie ahead of a catching-up watch's events: the last event's counts.
       let revision = batch.events.last?.kv?.modRevision ?? batch.header.revision
@@ -86,10 +86,10 @@ extension StoreResult {
 
   init(failure error: StoreError) {
     switch error {
-    case .status(let status): self = status.isDefinite ? .refused(status) : .unknown
+    case .status(let status): self = status.isDefinite ? .rejected(status) : .unknown
     case .credentials, .endpoint:
       // No connection was made with them.
-      self = .refused(EtcdStatus(code: 16, text: error.description))
+      self = .rejected(EtcdStatus(code: 16, text: error.description))
     case .timedOut, .outcomeUnknown, .compacted, .watchCanceled, .leaseExpired, .malformedResponse,
       .cancelled:
       self = .unknown

@@ -4,25 +4,25 @@ import EtcdAPI
 /// repeated on Unavailable, what writes only when no member can have seen it.
 public enum RetryRule: Hashable, Sendable {
   case repeatable
-  case onlyUnseen
+  case onlyIfNotSent
   /// Watches and renewals, which are opened anew: besides Unavailable, Internal stands for a broken
   /// connection.
   case stream
 
-  enum Verdict: Hashable, Sendable {
-    case again
+  enum Decision: Hashable, Sendable {
+    case retry
     case fail(StoreError)
   }
 
-  func verdict(on failure: CallFailure) -> Verdict {
+  func decision(on failure: CallFailure) -> Decision {
     switch (self, failure) {
-    case (_, .notSent): .again
-    case (.repeatable, .lost), (.repeatable, .deadline): .again
-    case (.stream, .lost), (.stream, .deadline): .again
-    case (.onlyUnseen, .lost(let connection)): .fail(.outcomeUnknown(connection))
-    case (.onlyUnseen, .deadline): .fail(.timedOut(cause: nil))
-    case (.repeatable, .status(let status)) where status.isUnavailable: .again
-    case (.stream, .status(let status)) where status.isUnavailable || status.code == 13: .again
+    case (_, .notSent): .retry
+    case (.repeatable, .lost), (.repeatable, .deadline): .retry
+    case (.stream, .lost), (.stream, .deadline): .retry
+    case (.onlyIfNotSent, .lost(let connection)): .fail(.outcomeUnknown(connection))
+    case (.onlyIfNotSent, .deadline): .fail(.timedOut(cause: nil))
+    case (.repeatable, .status(let status)) where status.isUnavailable: .retry
+    case (.stream, .status(let status)) where status.isUnavailable || status.code == 13: .retry
     case (_, .status(let status)): .fail(.status(status))
     case (_, .credentials(let path, let reason)): .fail(.credentials(path: path, reason: reason))
     }
@@ -33,17 +33,17 @@ public enum RetryRule: Hashable, Sendable {
 struct RetryDelay: Hashable, Sendable {
   private var failures = 0
   /// Every endpoint is tried once before any wait.
-  private let free: Int
+  private let immediateAttempts: Int
 
   init(endpoints: Int) {
-    free = endpoints
+    immediateAttempts = endpoints
   }
 
   /// 0 for the first attempts, then 25 ms, doubled up to 800 ms.
   mutating func next() -> Duration {
     failures += 1
-    if failures < free { return .zero }
-    return .milliseconds(25 << min(failures - free, 5))
+    if failures < immediateAttempts { return .zero }
+    return .milliseconds(25 << min(failures - immediateAttempts, 5))
   }
 
   mutating func reset() {

@@ -26,19 +26,19 @@ public struct UnaryRequest: Hashable, Sendable {
   }
 
   public static func put(_ request: PutRequest) -> UnaryRequest {
-    UnaryRequest(.put, request, .onlyUnseen)
+    UnaryRequest(.put, request, .onlyIfNotSent)
   }
 
   public static func deleteRange(_ request: DeleteRangeRequest) -> UnaryRequest {
-    UnaryRequest(.deleteRange, request, .onlyUnseen)
+    UnaryRequest(.deleteRange, request, .onlyIfNotSent)
   }
 
   public static func txn(_ request: TxnRequest) -> UnaryRequest {
-    UnaryRequest(.txn, request, request.onlyReads ? .repeatable : .onlyUnseen)
+    UnaryRequest(.txn, request, request.isReadOnly ? .repeatable : .onlyIfNotSent)
   }
 
   public static func compact(_ request: CompactionRequest) -> UnaryRequest {
-    UnaryRequest(.compact, request, .onlyUnseen)
+    UnaryRequest(.compact, request, .onlyIfNotSent)
   }
 
   // MARK: - Leases
@@ -46,14 +46,14 @@ public struct UnaryRequest: Hashable, Sendable {
   public static func leaseGrant(_ request: LeaseGrantRequest) -> UnaryRequest {
     // Granted twice under a chosen identifier, the second answer would be "already exists"; of two
     // under identifiers of the store's choice, one only ends unused.
-    UnaryRequest(.leaseGrant, request, request.id == 0 ? .repeatable : .onlyUnseen)
+    UnaryRequest(.leaseGrant, request, request.id == 0 ? .repeatable : .onlyIfNotSent)
   }
 
   /// `isRepeatable`: for who takes "no such lease" for success, as a second revocation finds none.
   public static func leaseRevoke(
     _ request: LeaseRevokeRequest, isRepeatable: Bool = false
   ) -> UnaryRequest {
-    UnaryRequest(.leaseRevoke, request, isRepeatable ? .repeatable : .onlyUnseen)
+    UnaryRequest(.leaseRevoke, request, isRepeatable ? .repeatable : .onlyIfNotSent)
   }
 
   /// One renewal: the method is a stream, which one message and one answer make a call.
@@ -77,14 +77,14 @@ public struct UnaryRequest: Hashable, Sendable {
 
   /// A request to one of the methods that read or change users, roles and the auth setting.
   public static func auth(_ method: MethodPath, _ request: some ProtobufMessage) -> UnaryRequest {
-    let onlyReads = [.authStatus, .userGet, .userList, .roleGet, .roleList].contains(method)
-    return UnaryRequest(method, request, onlyReads ? .repeatable : .onlyUnseen)
+    let isReadOnly = [.authStatus, .userGet, .userList, .roleGet, .roleList].contains(method)
+    return UnaryRequest(method, request, isReadOnly ? .repeatable : .onlyIfNotSent)
   }
 
   // MARK: - Cluster and maintenance
 
   public static func downgrade(_ request: DowngradeRequest) -> UnaryRequest {
-    UnaryRequest(.downgrade, request, request.action == .validate ? .repeatable : .onlyUnseen)
+    UnaryRequest(.downgrade, request, request.action == .validate ? .repeatable : .onlyIfNotSent)
   }
 
   public static func memberList(_ request: MemberListRequest) -> UnaryRequest {
@@ -92,23 +92,23 @@ public struct UnaryRequest: Hashable, Sendable {
   }
 
   public static func memberAdd(_ request: MemberAddRequest) -> UnaryRequest {
-    UnaryRequest(.memberAdd, request, .onlyUnseen)
+    UnaryRequest(.memberAdd, request, .onlyIfNotSent)
   }
 
   public static func memberRemove(_ request: MemberRemoveRequest) -> UnaryRequest {
-    UnaryRequest(.memberRemove, request, .onlyUnseen)
+    UnaryRequest(.memberRemove, request, .onlyIfNotSent)
   }
 
   public static func memberUpdate(_ request: MemberUpdateRequest) -> UnaryRequest {
-    UnaryRequest(.memberUpdate, request, .onlyUnseen)
+    UnaryRequest(.memberUpdate, request, .onlyIfNotSent)
   }
 
   public static func memberPromote(_ request: MemberPromoteRequest) -> UnaryRequest {
-    UnaryRequest(.memberPromote, request, .onlyUnseen)
+    UnaryRequest(.memberPromote, request, .onlyIfNotSent)
   }
 
   public static func moveLeader(_ request: MoveLeaderRequest) -> UnaryRequest {
-    UnaryRequest(.moveLeader, request, .onlyUnseen)
+    UnaryRequest(.moveLeader, request, .onlyIfNotSent)
   }
 
   public static func status() -> UnaryRequest {
@@ -116,7 +116,7 @@ public struct UnaryRequest: Hashable, Sendable {
   }
 
   public static func alarm(_ request: AlarmRequest) -> UnaryRequest {
-    UnaryRequest(.alarm, request, request.action == .get ? .repeatable : .onlyUnseen)
+    UnaryRequest(.alarm, request, request.action == .get ? .repeatable : .onlyIfNotSent)
   }
 
   public static let defragment = UnaryRequest(.defragment, DefragmentRequest(), .repeatable)
@@ -137,18 +137,18 @@ public struct UnaryRequest: Hashable, Sendable {
   public static func applyCertificateRoles(
     _ request: CertificateRolesApplyRequest
   ) -> UnaryRequest {
-    UnaryRequest(.certificateRolesApply, request, .onlyUnseen)
+    UnaryRequest(.certificateRolesApply, request, .onlyIfNotSent)
   }
 }
 
 extension TxnRequest {
   /// Whether neither branch can write.
-  var onlyReads: Bool {
+  var isReadOnly: Bool {
     (success + failure).allSatisfy { operation in
       switch operation.request {
       case .range, nil: true
       case .put, .deleteRange: false
-      case .txn(let nested): nested.onlyReads
+      case .txn(let nested): nested.isReadOnly
       }
     }
   }

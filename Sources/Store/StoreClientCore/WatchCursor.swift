@@ -20,7 +20,7 @@ struct WatchCursor: Hashable, Sendable {
     self.request = request
   }
 
-  mutating func take(_ response: WatchResponse) -> Step {
+  mutating func advance(_ response: WatchResponse) -> Step {
     let revision = response.header?.revision ?? 0
     if response.canceled { return .cancel(response) }
     if response.created {
@@ -42,11 +42,12 @@ struct WatchCursor: Hashable, Sendable {
 extension WatchCursor.Step {
   fileprivate static func cancel(_ response: WatchResponse) -> WatchCursor.Step {
     if response.compactRevision > 0 { return .fail(.compacted(oldest: response.compactRevision)) }
-    let known: [EtcdStatus] = [
+    let knownStatuses: [EtcdStatus] = [
       .permissionDenied, .invalidAuthToken, .userNameEmpty, .authRevisionOld, .futureRevision,
     ]
     // etcd puts "rpc error: code = ... desc = " before the text.
-    if let status = known.first(where: { response.cancelReason.hasSuffix(bytes: $0.text) }) {
+    if let status = knownStatuses.first(where: { response.cancelReason.hasSuffix(bytes: $0.text) })
+    {
       return .fail(.status(status))
     }
     switch response.cancelReason {

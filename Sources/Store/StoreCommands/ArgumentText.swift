@@ -12,7 +12,7 @@ public enum ArgumentText {
     var text = String.UnicodeScalarView()
     var rest = bytes.array[...]
     while !rest.isEmpty {
-      let (scalar, length) = leading(rest)
+      let (scalar, length) = firstScalar(rest)
       if let scalar, !(escapes ~= scalar.value) {
         text.append(scalar)
       } else {
@@ -39,7 +39,7 @@ public enum ArgumentText {
   }
 
   /// The scalar at the front and its length; nil and 1 where the bytes are no UTF-8.
-  private static func leading(_ bytes: ArraySlice<UInt8>) -> (Unicode.Scalar?, Int) {
+  private static func firstScalar(_ bytes: ArraySlice<UInt8>) -> (Unicode.Scalar?, Int) {
     for length in 1...4 where bytes.count >= length {
       if let text = String(validating: bytes.prefix(length), as: UTF8.self) {
         return (text.unicodeScalars.first, length)

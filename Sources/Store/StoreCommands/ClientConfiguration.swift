@@ -60,13 +60,13 @@ public struct ClientConfiguration: Hashable, Sendable {
       dialTimeout: values.duration("dial-timeout"),
       keepaliveTime: values.duration("keepalive-time"),
       keepaliveTimeout: values.duration("keepalive-timeout"))
-    let wantsTLS = endpoints.contains { $0.hasPrefix("https://") }
+    let usesTLS = endpoints.contains { $0.hasPrefix("https://") }
     let hasCertificates = ["cacert", "cert", "key"].contains { values.givenText($0) != nil }
     var file: ClientFile?
     if endpoints.isEmpty {
       let store = try LocalStore(on: host, timeout: options.requestTimeout)
       (endpoints, file, notice) = (store.endpoints, store.file, store.notice)
-    } else if wantsTLS, !hasCertificates {
+    } else if usesTLS, !hasCertificates {
       file = try host.clientFile()
     }
     if !hasCertificates, let stored = file?.credentials() {
@@ -74,16 +74,16 @@ public struct ClientConfiguration: Hashable, Sendable {
       credentials.certificate = stored.certificate
       credentials.key = stored.key
     }
-    try check(allowsPlain: values.boolean("insecure-transport"))
+    try validate(allowsPlaintext: values.boolean("insecure-transport"))
   }
 
-  private func check(allowsPlain: Bool) throws(CommandFailure) {
+  private func validate(allowsPlaintext: Bool) throws(CommandFailure) {
     if (credentials.certificate == nil) != (credentials.key == nil) {
       throw CommandFailure(
         .badArguments, "empty certificate or key file",
         hint: "Set both --cert and --key, or both KEELSON_CERT and KEELSON_KEY.")
     }
-    if allowsPlain { return }
+    if allowsPlaintext { return }
     let plain = endpoints.first { $0.hasPrefix("http://") }
     if let plain {
       throw CommandFailure(

@@ -55,7 +55,9 @@ public struct ClientFile: Hashable, Sendable {
 
   /// Returns the file's path: in `KEELSON_DIR`, or else in root's or the user's state directory.
   public static func path(environment: [String: String], isRoot: Bool) -> String {
-    if let folder = environment["KEELSON_DIR"], !folder.isEmpty { return folder + "/client.json" }
+    if let directory = environment["KEELSON_DIR"], !directory.isEmpty {
+      return directory + "/client.json"
+    }
     if isRoot { return "/var/lib/keelson/client.json" }
     return (environment["HOME"] ?? ".") + "/.keelson/client.json"
   }

@@ -12,7 +12,7 @@ extension StoreCommand {
     guard values.operands.isEmpty else {
       throw CommandFailure(.badArguments, "alarm list command accepts no arguments")
     }
-    let response = try await session.ask { (client) async throws(StoreError) in
+    let response = try await session.call { (client) async throws(StoreError) in
       try await client.alarm(AlarmRequest(action: .get))
     }
     try session.emit { (out) throws(CommandFailure) in
@@ -27,7 +27,7 @@ extension StoreCommand {
       throw CommandFailure(.badArguments, "alarm disarm command accepts no arguments")
     }
     // Member 0 and alarm NONE name nothing: every alarm that is on is disarmed by its own request.
-    let response = try await session.ask { (client) async throws(StoreError) in
+    let response = try await session.call { (client) async throws(StoreError) in
       var all = AlarmResponse()
       for alarm in try await client.alarm(AlarmRequest(action: .get)).alarms {
         let disarmed = try await client.alarm(
@@ -44,14 +44,14 @@ extension StoreCommand {
   private static let endpointStatus = StoreCommand(
     "endpoint", "status", summary: "Print each endpoint's status.", flags: declareCluster
   ) { (values, session) async throws(CommandFailure) in
-    let (answers, failures) = try await session.askEach(values) {
+    let (responses, failures) = try await session.callEach(values) {
       (client) async throws(StoreError) in try await client.status()
     }
     for (endpoint, error) in failures {
-      session.complain("Failed to get the status of endpoint \(endpoint) (\(error))")
+      session.printError("Failed to get the status of endpoint \(endpoint) (\(error))")
     }
     try session.emit { (out) throws(CommandFailure) in
-      try session.printer.render(answers, into: &out)
+      try session.printer.render(responses, into: &out)
     }
     // etcdctl ends with 1 and says no more.
     if !failures.isEmpty { throw CommandFailure(.error, "") }
@@ -67,18 +67,18 @@ extension StoreCommand {
     }
   ) { (values, session) async throws(CommandFailure) in
     let revision = values.integer("rev")
-    let (answers, failures) = try await session.askEach(values) {
+    let (responses, failures) = try await session.callEach(values) {
       (client) async throws(StoreError) in try await client.hashKV(revision: revision)
     }
     for (endpoint, error) in failures {
-      session.complain("Failed to get the hash of endpoint \(endpoint) (\(error))")
+      session.printError("Failed to get the hash of endpoint \(endpoint) (\(error))")
     }
     try session.emit { (out) throws(CommandFailure) in
-      try session.printer.render(answers, into: &out)
+      try session.printer.render(responses, into: &out)
     }
-    let hashes = answers.map(\.response)
+    let hashes = responses.map(\.response)
     for revision in HashKVResponse.revisionsWithDifferentHashes(hashes, requested: revision) {
-      session.complain(
+      session.printError(
         "Warning: the store members have different data hashes at revision \(revision), "
           + "so the data of a member may be corrupt. See 'keelson help corruption'.")
     }
@@ -88,14 +88,14 @@ extension StoreCommand {
   static let defragment = StoreCommand(
     "defrag", summary: "Release the disk space that compaction has freed.", flags: declareCluster
   ) { (values, session) async throws(CommandFailure) in
-    let (answers, failures) = try await session.askEach(values) {
+    let (responses, failures) = try await session.callEach(values) {
       (client) async throws(StoreError) in try await client.defragment()
     }
-    for answer in answers {
-      session.console.write(Bytes("Finished defragmenting etcd member[\(answer.endpoint)]\n"))
+    for response in responses {
+      session.console.write(Bytes("Finished defragmenting etcd member[\(response.endpoint)]\n"))
     }
     for (endpoint, error) in failures {
-      session.complain("Failed to defragment etcd member[\(endpoint)] (\(error))")
+      session.printError("Failed to defragment etcd member[\(endpoint)] (\(error))")
     }
     if !failures.isEmpty { throw CommandFailure(.error, "") }
   }
@@ -139,14 +139,14 @@ extension HashKVResponse {
 }
 
 extension CommandSession {
-  fileprivate func complain(_ line: String) {
+  fileprivate func printError(_ line: String) {
     console.writeError(Bytes(line + "\n"))
   }
 
   /// The endpoints given, or with `--cluster` those that the members advertise.
   fileprivate func endpoints(_ values: FlagValues) async throws(CommandFailure) -> [String] {
     guard values.boolean("cluster") else { return configuration.endpoints }
-    let response = try await ask { (client) async throws(StoreError) in
+    let response = try await call { (client) async throws(StoreError) in
       do throws(StoreError) {
         return try await client.memberList()
       } catch .timedOut {
@@ -163,54 +163,54 @@ extension CommandSession {
     _ endpoints: [String], _ body: @escaping @Sendable (String) async -> Value
   ) async -> [Value] {
     await withTaskGroup(of: (Int, Value).self) { group in
-      for (place, endpoint) in endpoints.enumerated() {
-        group.addTask { (place, await body(endpoint)) }
+      for (index, endpoint) in endpoints.enumerated() {
+        group.addTask { (index, await body(endpoint)) }
       }
       var values: [(place: Int, value: Value)] = []
-      for await (place, value) in group { values.append((place, value)) }
+      for await (index, value) in group { values.append((index, value)) }
       return values.sorted { $0.place < $1.place }.map(\.value)
     }
   }
 
-  fileprivate func askEach<Response: Hashable & Sendable>(
+  fileprivate func callEach<Response: Hashable & Sendable>(
     _ values: FlagValues,
     _ body: @escaping @Sendable (StoreClient) async throws(StoreError) -> Response
   ) async throws(CommandFailure) -> (
     answers: [EndpointResponse<Response>], failures: [(endpoint: String, error: StoreError)]
   ) {
     let endpoints = try await endpoints(values)
-    let results = await concurrently(endpoints) { endpoint in await ask(endpoint, body) }
-    var answers: [EndpointResponse<Response>] = []
+    let results = await concurrently(endpoints) { endpoint in await call(endpoint, body) }
+    var responses: [EndpointResponse<Response>] = []
     var failures: [(endpoint: String, error: StoreError)] = []
     for (endpoint, result) in zip(endpoints, results) {
       switch result {
       case .success(let response):
-        answers.append(EndpointResponse(endpoint: endpoint, response: response))
+        responses.append(EndpointResponse(endpoint: endpoint, response: response))
       case .failure(let error): failures.append((endpoint, error))
       }
     }
-    return (answers, failures)
+    return (responses, failures)
   }
 
   /// Returns the status of every endpoint that answers; fails only where none does.
   func statuses() async throws(CommandFailure) -> [EndpointResponse<StatusResponse>] {
     let results = await concurrently(configuration.endpoints) { endpoint in
-      await ask(endpoint) { (client) async throws(StoreError) in try await client.status() }
+      await call(endpoint) { (client) async throws(StoreError) in try await client.status() }
     }
-    var answers: [EndpointResponse<StatusResponse>] = []
+    var responses: [EndpointResponse<StatusResponse>] = []
     var failure = StoreError.timedOut(cause: nil)
     for (endpoint, result) in zip(configuration.endpoints, results) {
       switch result {
       case .success(let status):
-        answers.append(EndpointResponse(endpoint: endpoint, response: status))
+        responses.append(EndpointResponse(endpoint: endpoint, response: status))
       case .failure(let error): failure = error
       }
     }
-    guard !answers.isEmpty else { throw CommandFailure(failure) }
-    return answers
+    guard !responses.isEmpty else { throw CommandFailure(failure) }
+    return responses
   }
 
-  func ask<Response: Sendable>(
+  func call<Response: Sendable>(
     _ endpoint: String, _ body: @Sendable (StoreClient) async throws(StoreError) -> Response
   ) async -> Result<Response, StoreError> {
     var single = configuration
@@ -225,7 +225,7 @@ extension CommandSession {
   /// Reads one key linearizably, and then the alarms, as etcdctl does since 3.5.
   fileprivate func health(of endpoint: String) async -> EndpointHealth {
     let started = ContinuousClock.now
-    let result = await ask(endpoint) { (client) async throws(StoreError) in
+    let result = await call(endpoint) { (client) async throws(StoreError) in
       do throws(StoreError) {
         _ = try await client.get("health")
       } catch .status(.permissionDenied) {
@@ -233,15 +233,16 @@ extension CommandSession {
       }
       return try await client.alarm(AlarmRequest(action: .get)).alarms
     }
-    let took = ContinuousClock.now - started
+    let latency = ContinuousClock.now - started
     switch result {
     case .success(let alarms) where !alarms.isEmpty:
       let names = alarms.map { $0.alarm.goText + " " }.joined()
-      return EndpointHealth(endpoint: endpoint, took: took, error: "Active Alarm(s): " + names)
+      return EndpointHealth(
+        endpoint: endpoint, latency: latency, error: "Active Alarm(s): " + names)
     case .success, .failure(.status(.permissionDenied)):
-      return EndpointHealth(endpoint: endpoint, took: took, error: nil)
+      return EndpointHealth(endpoint: endpoint, latency: latency, error: nil)
     case .failure(let error):
-      return EndpointHealth(endpoint: endpoint, took: took, error: error.description)
+      return EndpointHealth(endpoint: endpoint, latency: latency, error: error.description)
     }
   }
 }

@@ -6,7 +6,7 @@ extension GoText {
 
   /// Reads a double-quoted or back-quoted text at the front of `text` (`%q` of fmt.Sscanf); nil,
   /// and nothing is taken, where there is none.
-  static func takeQuoted(from text: inout Substring) -> Bytes? {
+  static func consumeQuoted(from text: inout Substring) -> Bytes? {
     var rest = text
     guard let quote = rest.popFirst(), quote == "\"" || quote == "`" else { return nil }
     var content: [UInt8] = []
@@ -16,7 +16,7 @@ extension GoText {
         return Bytes(content)
       }
       if character == "\\" && quote == "\"" {
-        guard let unescaped = takeEscape(from: &rest) else { return nil }
+        guard let unescaped = consumeEscape(from: &rest) else { return nil }
         content += unescaped
       } else {
         content += Array(String(character).utf8)
@@ -26,7 +26,7 @@ extension GoText {
   }
 
   /// What stands behind a backslash.
-  private static func takeEscape(from text: inout Substring) -> [UInt8]? {
+  private static func consumeEscape(from text: inout Substring) -> [UInt8]? {
     guard let letter = text.popFirst() else { return nil }
     switch letter {
     case "a": return [7]
@@ -37,26 +37,26 @@ extension GoText {
     case "t": return [9]
     case "v": return [11]
     case "\\", "\"": return Array(String(letter).utf8)
-    case "x": return takeNumber(from: &text, digits: 2, radix: 16).map { [UInt8($0)] }
-    case "u": return takeScalar(from: &text, digits: 4)
-    case "U": return takeScalar(from: &text, digits: 8)
+    case "x": return consumeNumber(from: &text, digits: 2, radix: 16).map { [UInt8($0)] }
+    case "u": return consumeScalar(from: &text, digits: 4)
+    case "U": return consumeScalar(from: &text, digits: 8)
     case "0"..."7":
       text = letter.description + text
-      return takeNumber(from: &text, digits: 3, radix: 8).flatMap { UInt8(exactly: $0) }.map {
+      return consumeNumber(from: &text, digits: 3, radix: 8).flatMap { UInt8(exactly: $0) }.map {
         [$0]
       }
     default: return nil
     }
   }
 
-  private static func takeScalar(from text: inout Substring, digits: Int) -> [UInt8]? {
-    guard let number = takeNumber(from: &text, digits: digits, radix: 16),
+  private static func consumeScalar(from text: inout Substring, digits: Int) -> [UInt8]? {
+    guard let number = consumeNumber(from: &text, digits: digits, radix: 16),
       let scalar = Unicode.Scalar(number)
     else { return nil }
     return Array(String(Character(scalar)).utf8)
   }
 
-  private static func takeNumber(
+  private static func consumeNumber(
     from text: inout Substring, digits: Int, radix: Int
   ) -> UInt32? {
     let front = text.prefix(digits)
@@ -79,7 +79,7 @@ extension GoText {
   }
 
   /// strconv.ParseInt's complaint, for messages that carry it.
-  static func parseComplaint(_ text: String) -> String {
+  static func parseIntError(_ text: String) -> String {
     let digits = text.drop { $0 == "-" || $0 == "+" }
     let isNumber = !digits.isEmpty && digits.allSatisfy { $0.isASCII && $0.isNumber }
     let reason = isNumber ? "value out of range" : "invalid syntax"

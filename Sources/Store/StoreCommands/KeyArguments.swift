@@ -137,7 +137,7 @@ enum KeyArguments {
     guard let id = Int64(lease, radix: 16) else {
       throw CommandFailure(
         .badArguments,
-        "bad lease ID (\(GoText.parseComplaint(lease))), expecting ID in Hex")
+        "bad lease ID (\(GoText.parseIntError(lease))), expecting ID in Hex")
     }
     request.lease = id
     return request

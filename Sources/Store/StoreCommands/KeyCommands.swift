@@ -27,7 +27,7 @@ extension StoreCommand {
     get.request.keysOnly = get.request.keysOnly && !get.request.countOnly
     let request = get.request
     if values.boolean("wait") { try await session.awaitKey(of: request, values) }
-    let response = try await session.ask { (client) async throws(StoreError) in
+    let response = try await session.call { (client) async throws(StoreError) in
       try await values.boolean("stream") ? client.rangeStream(request) : client.range(request)
     }
     try session.emit { (out) throws(CommandFailure) in
@@ -47,7 +47,7 @@ extension StoreCommand {
       () throws(CommandFailure) in session.console.readAll()
     }
     try session.checkFormat()
-    let response = try await session.ask { (client) async throws(StoreError) in
+    let response = try await session.call { (client) async throws(StoreError) in
       try await client.put(request)
     }
     try session.emit { (out) throws(CommandFailure) in
@@ -71,7 +71,7 @@ extension StoreCommand {
             + "Press Ctrl-C to cancel, or pass --range to skip the delay.\n"))
       try? await Task.sleep(for: .seconds(2))
     }
-    let response = try await session.ask { (client) async throws(StoreError) in
+    let response = try await session.call { (client) async throws(StoreError) in
       try await client.deleteRange(request)
     }
     try session.emit { (out) throws(CommandFailure) in
@@ -93,10 +93,10 @@ extension StoreCommand {
       throw CommandFailure(.badArguments, "compaction command needs 1 argument")
     }
     guard let revision = Int64(text) else {
-      throw CommandFailure(.error, GoText.parseComplaint(text))
+      throw CommandFailure(.error, GoText.parseIntError(text))
     }
     let physical = values.boolean("physical")
-    _ = try await session.ask { (client) async throws(StoreError) in
+    _ = try await session.call { (client) async throws(StoreError) in
       try await client.compact(CompactionRequest(revision: revision, physical: physical))
     }
     session.console.write(Bytes("compacted revision \(revision)\n"))
@@ -114,7 +114,7 @@ extension StoreCommand {
     }
     let request = try await session.readTransaction(prompts: values.boolean("interactive"))
     try session.checkFormat()
-    let response = try await session.ask { (client) async throws(StoreError) in
+    let response = try await session.call { (client) async throws(StoreError) in
       try await client.txn(request)
     }
     try session.emit { (out) throws(CommandFailure) in
@@ -141,7 +141,7 @@ extension CommandSession {
     prompt()
     for await line in console.lines() {
       let before = script.section
-      try script.take(line: line)
+      try script.append(line: line)
       if script.section == nil { return script.transaction }
       if script.section != before { prompt() }
     }

@@ -14,10 +14,10 @@ extension StoreCommand {
       throw CommandFailure(.badArguments, "lease grant command needs TTL argument")
     }
     guard let ttl = Int64(text) else {
-      throw CommandFailure(.badArguments, "bad TTL (\(GoText.parseComplaint(text)))")
+      throw CommandFailure(.badArguments, "bad TTL (\(GoText.parseIntError(text)))")
     }
     try session.checkLeaseFormat()
-    let response = try await session.ask(prefix: "failed to grant lease") {
+    let response = try await session.call(prefix: "failed to grant lease") {
       (client) async throws(StoreError) in try await client.leaseGrant(ttl: ttl)
     }
     try session.emit { (out) throws(CommandFailure) in
@@ -33,7 +33,7 @@ extension StoreCommand {
     }
     let id = try leaseID(text)
     try session.checkLeaseFormat()
-    let response = try await session.ask(prefix: "failed to revoke lease") {
+    let response = try await session.call(prefix: "failed to revoke lease") {
       (client) async throws(StoreError) in try await client.leaseRevoke(id: id)
     }
     try session.emit { (out) throws(CommandFailure) in
@@ -50,7 +50,7 @@ extension StoreCommand {
       throw CommandFailure(.badArguments, "lease timetolive command needs lease ID as argument")
     }
     let (id, withKeys) = (try leaseID(text), values.boolean("keys"))
-    let response = try await session.ask(failingWith: .badConnection) {
+    let response = try await session.call(failingWith: .badConnection) {
       (client) async throws(StoreError) in
       try await client.leaseTimeToLive(id: id, keys: withKeys)
     }
@@ -62,7 +62,7 @@ extension StoreCommand {
   private static let leaseList = StoreCommand(
     "lease", "list", summary: "List all active leases."
   ) { (_, session) async throws(CommandFailure) in
-    let response = try await session.ask(failingWith: .badConnection) {
+    let response = try await session.call(failingWith: .badConnection) {
       (client) async throws(StoreError) in try await client.leases()
     }
     try session.emit { (out) throws(CommandFailure) in
@@ -80,7 +80,7 @@ extension StoreCommand {
     let id = try leaseID(text)
     try session.checkLeaseFormat()
     if values.boolean("once") {
-      let response = try await session.ask(failingWith: .badConnection) {
+      let response = try await session.call(failingWith: .badConnection) {
         (client) async throws(StoreError) in try await client.keepAliveOnce(id: id)
       }
       try session.emit { (out) throws(CommandFailure) in
@@ -95,7 +95,7 @@ extension StoreCommand {
     guard let id = Int64(text, radix: 16) else {
       throw CommandFailure(
         .badArguments,
-        "bad lease ID arg (\(GoText.parseComplaint(text))), expecting ID in Hex")
+        "bad lease ID arg (\(GoText.parseIntError(text))), expecting ID in Hex")
     }
     return id
   }
@@ -109,12 +109,12 @@ extension CommandSession {
     }
   }
 
-  /// Like `ask`, with etcdctl's words around the store's.
-  fileprivate func ask<Response>(
+  /// Like `call`, with etcdctl's words around the store's.
+  fileprivate func call<Response>(
     prefix: String, _ body: (StoreClient) async throws(StoreError) -> Response
   ) async throws(CommandFailure) -> Response {
     do {
-      return try await ask(body)
+      return try await call(body)
     } catch {
       throw CommandFailure(error.code, "\(prefix) (\(error.message))", hint: error.hint)
     }

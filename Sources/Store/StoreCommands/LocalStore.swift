@@ -39,7 +39,7 @@ public struct LocalStore: Hashable, Sendable {
     file = try host.clientFile()
     if let file { endpoints = file.endpoints }
     guard let isListening = host.isListening else { return }
-    let directory = Files.folder(of: host.clientFilePath)
+    let directory = Files.directory(of: host.clientFilePath)
     if file != nil {
       let ports = endpoints.compactMap { $0.removingPrefix("https://127.0.0.1:") }
         .compactMap { UInt16($0) }
@@ -66,7 +66,7 @@ public struct LocalStore: Hashable, Sendable {
     guard !Files.exists(host.clientFilePath), let isListening = host.isListening,
       !(memberPorts + (host.hasChosenDirectory ? [] : [serverPort])).contains(where: isListening)
     else { return nil }
-    return "Warning: there is no store in \(Files.folder(of: host.clientFilePath)). Run "
+    return "Warning: there is no store in \(Files.directory(of: host.clientFilePath)). Run "
       + "'keelson store up' first, and then start this command again."
   }
 

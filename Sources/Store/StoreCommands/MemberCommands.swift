@@ -13,7 +13,7 @@ extension StoreCommand {
     flags: KeyArguments.declareConsistency
   ) { (values, session) async throws(CommandFailure) in
     let isSerializable = try KeyArguments.isSerializable(values)
-    let response = try await session.ask { (client) async throws(StoreError) in
+    let response = try await session.call { (client) async throws(StoreError) in
       try await client.memberList(linearizable: !isSerializable)
     }
     try session.emit { (out) throws(CommandFailure) in
@@ -55,10 +55,10 @@ extension StoreCommand {
   ) { (values, session) async throws(CommandFailure) in
     let urls = try peerURLs(values)
     let member = try await session.member(operand(of: values))
-    let response = try await session.ask { (client) async throws(StoreError) in
+    let response = try await session.call { (client) async throws(StoreError) in
       try await client.memberUpdate(id: member.id, peerURLs: urls)
     }
-    try session.tell(MemberOutcome("updated in", member, response.header, response.members))
+    try session.show(MemberOutcome("updated in", member, response.header, response.members))
   }
 
   private static let memberPromote = StoreCommand(
@@ -66,10 +66,10 @@ extension StoreCommand {
     summary: "Promote a learner (non-voting member) to a voting member."
   ) { (values, session) async throws(CommandFailure) in
     let member = try await session.member(operand(of: values))
-    let response = try await session.ask { (client) async throws(StoreError) in
+    let response = try await session.call { (client) async throws(StoreError) in
       try await client.memberPromote(id: member.id)
     }
-    try session.tell(MemberOutcome("promoted in", member, response.header, response.members))
+    try session.show(MemberOutcome("promoted in", member, response.header, response.members))
   }
 
   private static let memberReplace = StoreCommand(
@@ -94,7 +94,7 @@ extension StoreCommand {
   static let moveLeader = StoreCommand(
     "move-leader", operands: "MEMBER", summary: "Transfer leadership to another member."
   ) { (values, session) async throws(CommandFailure) in
-    let heir = try await session.member(operand(of: values)).id
+    let transferee = try await session.member(operand(of: values)).id
     let statuses = try await session.statuses()
     guard let leader = statuses.first(where: { $0.response.leader == $0.response.header?.memberID })
     else {
@@ -102,19 +102,19 @@ extension StoreCommand {
         .badArguments, "no leader endpoint given at \(session.configuration.endpoints)",
         hint: "List all members in --endpoints.")
     }
-    let result = await session.ask(leader.endpoint) { (client) async throws(StoreError) in
-      try await client.moveLeader(to: heir)
+    let result = await session.call(leader.endpoint) { (client) async throws(StoreError) in
+      try await client.moveLeader(to: transferee)
     }
     if case .failure(let error) = result { throw CommandFailure(error) }
-    let (old, new) = (GoText.hex(leader.response.leader), GoText.hex(heir))
+    let (old, new) = (GoText.hex(leader.response.leader), GoText.hex(transferee))
     session.console.write(Bytes("Leadership transferred from \(old) to \(new)\n"))
   }
 
   private static func operand(
-    of values: FlagValues, _ what: String = "a member ID, name or peer URL"
+    of values: FlagValues, _ expected: String = "a member ID, name or peer URL"
   ) throws(CommandFailure) -> String {
     guard values.operands.count == 1, !values.operands[0].isEmpty else {
-      throw CommandFailure(.badArguments, "expected one argument: \(what)")
+      throw CommandFailure(.badArguments, "expected one argument: \(expected)")
     }
     return values.operands[0]
   }
@@ -135,18 +135,18 @@ extension StoreCommand {
 
 extension CommandSession {
   fileprivate func members() async throws(CommandFailure) -> [Member] {
-    try await ask { (client) async throws(StoreError) in try await client.memberList().members }
+    try await call { (client) async throws(StoreError) in try await client.memberList().members }
   }
 
-  fileprivate func member(_ word: String) async throws(CommandFailure) -> Member {
+  fileprivate func member(_ reference: String) async throws(CommandFailure) -> Member {
     let members = try await members()
-    let id = UInt64(word, radix: 16)
+    let id = UInt64(reference, radix: 16)
     if let member = members.first(where: { $0.id == id }) { return member }
-    let named = members.filter { $0.name == word || $0.peerURLs.contains(word) }
+    let named = members.filter { $0.name == reference || $0.peerURLs.contains(reference) }
     guard named.count == 1 else {
       throw CommandFailure(
         .error,
-        named.isEmpty ? EtcdStatus.memberNotFound.text : "several members are named \(word)",
+        named.isEmpty ? EtcdStatus.memberNotFound.text : "several members are named \(reference)",
         hint: "See 'keelson store member list'. If the member has never started, specify its ID "
           + "or peer URL.")
     }
@@ -156,24 +156,24 @@ extension CommandSession {
   fileprivate func add(
     _ name: String, at urls: [String], isLearner: Bool
   ) async throws(CommandFailure) {
-    let response = try await ask { (client) async throws(StoreError) in
+    let response = try await call { (client) async throws(StoreError) in
       try await client.memberAdd(peerURLs: urls, isLearner: isLearner)
     }
     let member = response.member ?? Member()
     var outcome = MemberOutcome(
       isLearner ? "added as learner to" : "added to", member, response.header, response.members)
     outcome.newName = name
-    try tell(outcome)
+    try show(outcome)
   }
 
   fileprivate func remove(_ member: Member) async throws(CommandFailure) {
-    let response = try await ask { (client) async throws(StoreError) in
+    let response = try await call { (client) async throws(StoreError) in
       try await client.memberRemove(id: member.id)
     }
-    try tell(MemberOutcome("removed from", member, response.header, response.members))
+    try show(MemberOutcome("removed from", member, response.header, response.members))
   }
 
-  fileprivate func tell(_ outcome: MemberOutcome) throws(CommandFailure) {
+  fileprivate func show(_ outcome: MemberOutcome) throws(CommandFailure) {
     try emit { (out) throws(CommandFailure) in try printer.render(outcome, into: &out) }
   }
 }

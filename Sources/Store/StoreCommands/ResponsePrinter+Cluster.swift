@@ -13,7 +13,7 @@ struct EndpointResponse<Response: Hashable & Sendable>: Hashable, Sendable {
 /// Whether an endpoint could read a key with a quorum.
 struct EndpointHealth: Hashable, Sendable {
   let endpoint: String
-  let took: Duration
+  let latency: Duration
   /// nil: healthy.
   let error: String?
 }
@@ -75,40 +75,40 @@ extension ResponsePrinter {
   // MARK: - Endpoints
 
   func render(
-    _ answers: [EndpointResponse<StatusResponse>], into out: inout ByteBuffer
+    _ results: [EndpointResponse<StatusResponse>], into out: inout ByteBuffer
   ) throws(CommandFailure) {
     switch style.format {
     case .simple:
-      for answer in answers { out.writeLine(cells(answer).joined(separator: ", ")) }
+      for result in results { out.writeLine(cells(result).joined(separator: ", ")) }
     case .json:
       out.writeLine(
         goJSON: .array(
-          answers.map { ["Endpoint": .string($0.endpoint), "Status": $0.response.goJSON] }))
-    case .fields: for answer in answers { renderFields(answer, into: &out) }
+          results.map { ["Endpoint": .string($0.endpoint), "Status": $0.response.goJSON] }))
+    case .fields: for result in results { renderFields(result, into: &out) }
     case .table:
       let headings = [
         "endpoint", "ID", "version", "db size", "is leader", "is learner", "raft term",
         "raft index", "raft applied index", "errors",
       ]
-      out.write(TextTable.bordered(headings, answers.map(cells)))
+      out.write(TextTable.bordered(headings, results.map(cells)))
     case .protobuf: throw style.format.unsupported
     }
   }
 
-  private func cells(_ answer: EndpointResponse<StatusResponse>) -> [String] {
-    let status = answer.response
+  private func cells(_ result: EndpointResponse<StatusResponse>) -> [String] {
+    let status = result.response
     let member = status.header?.memberID ?? 0
     return [
-      answer.endpoint, GoText.hex(member), status.version, GoText.humanized(status.dbSize),
+      result.endpoint, GoText.hex(member), status.version, GoText.humanized(status.dbSize),
       "\(status.leader == member)", "\(status.isLearner)", "\(status.raftTerm)",
       "\(status.raftIndex)", "\(status.raftAppliedIndex)", status.errors.joined(separator: ", "),
     ]
   }
 
   private func renderFields(
-    _ answer: EndpointResponse<StatusResponse>, into out: inout ByteBuffer
+    _ result: EndpointResponse<StatusResponse>, into out: inout ByteBuffer
   ) {
-    let status = answer.response
+    let status = result.response
     renderHeader(status.header, into: &out)
     field("Version", GoText.quoted(status.version), into: &out)
     field("DBSize", status.dbSize, into: &out)
@@ -118,29 +118,29 @@ extension ResponsePrinter {
     field("RaftTerm", status.raftTerm, into: &out)
     field("RaftAppliedIndex", status.raftAppliedIndex, into: &out)
     field("Errors", "[\(status.errors.joined(separator: " "))]", into: &out)
-    field("Endpoint", GoText.quoted(answer.endpoint), into: &out)
+    field("Endpoint", GoText.quoted(result.endpoint), into: &out)
     out.writeLine("")
   }
 
   func render(
-    _ answers: [EndpointResponse<HashKVResponse>], into out: inout ByteBuffer
+    _ results: [EndpointResponse<HashKVResponse>], into out: inout ByteBuffer
   ) throws(CommandFailure) {
     switch style.format {
     case .simple:
-      for answer in answers { out.writeLine("\(answer.endpoint), \(answer.response.hash)") }
+      for result in results { out.writeLine("\(result.endpoint), \(result.response.hash)") }
     case .json:
       out.writeLine(
         goJSON: .array(
-          answers.map { ["Endpoint": .string($0.endpoint), "HashKV": $0.response.goJSON] }))
+          results.map { ["Endpoint": .string($0.endpoint), "HashKV": $0.response.goJSON] }))
     case .fields:
-      for answer in answers {
-        renderHeader(answer.response.header, into: &out)
-        field("Endpoint", GoText.quoted(answer.endpoint), into: &out)
-        field("Hash", answer.response.hash, into: &out)
+      for result in results {
+        renderHeader(result.response.header, into: &out)
+        field("Endpoint", GoText.quoted(result.endpoint), into: &out)
+        field("Hash", result.response.hash, into: &out)
         out.writeLine("")
       }
     case .table:
-      let rows = answers.map { [$0.endpoint, "\($0.response.hash)"] }
+      let rows = results.map { [$0.endpoint, "\($0.response.hash)"] }
       out.write(TextTable.bordered(["endpoint", "hash"], rows))
     case .protobuf: throw style.format.unsupported
     }
@@ -151,18 +151,20 @@ extension ResponsePrinter {
     _ health: [EndpointHealth], into out: inout ByteBuffer, errors: inout ByteBuffer
   ) throws(CommandFailure) {
     switch style.format {
-    case .simple: for one in health { renderSimple(one, into: &out, errors: &errors) }
+    case .simple: for entry in health { renderSimple(entry, into: &out, errors: &errors) }
     case .json: out.writeLine(goJSON: .array(health.map(\.goJSON)))
     case .fields:
-      for one in health {
-        field("Endpoint", GoText.quoted(one.endpoint), into: &out)
-        field("Health", one.error == nil, into: &out)
-        field("Took", one.took.goText, into: &out)
-        field("Error", one.error ?? "", into: &out)
+      for entry in health {
+        field("Endpoint", GoText.quoted(entry.endpoint), into: &out)
+        field("Health", entry.error == nil, into: &out)
+        field("Took", entry.latency.goText, into: &out)
+        field("Error", entry.error ?? "", into: &out)
         out.writeLine("")
       }
     case .table:
-      let rows = health.map { [$0.endpoint, "\($0.error == nil)", $0.took.goText, $0.error ?? ""] }
+      let rows = health.map {
+        [$0.endpoint, "\($0.error == nil)", $0.latency.goText, $0.error ?? ""]
+      }
       out.write(TextTable.bordered(["endpoint", "health", "took", "error"], rows))
     case .protobuf: throw style.format.unsupported
     }
@@ -174,9 +176,9 @@ extension ResponsePrinter {
     if let error = health.error {
       errors.writeLine("\(health.endpoint) is unhealthy: failed to commit proposal: \(error)")
     } else {
-      let took = health.took.goText
+      let latency = health.latency.goText
       out.writeLine(
-        "\(health.endpoint) is healthy: successfully committed proposal: took = \(took)")
+        "\(health.endpoint) is healthy: successfully committed proposal: took = \(latency)")
     }
   }
 }
@@ -186,7 +188,7 @@ extension EndpointHealth {
     var object = GoObject()
     object.add("endpoint", .string(endpoint))
     object.add("health", .bool(error == nil))
-    object.add("took", .string(took.goText))
+    object.add("took", .string(latency.goText))
     object.add("error", nonempty: error ?? "")
     return object.value
   }

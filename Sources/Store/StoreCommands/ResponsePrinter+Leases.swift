@@ -55,8 +55,8 @@ extension ResponsePrinter {
     out.write("\(name) granted with TTL(\(response.grantedTTL)s), remaining(\(response.ttl)s)")
     if withKeys {
       out.write(", attached keys([")
-      for (place, key) in response.keys.enumerated() {
-        if place > 0 { out.write(" ") }
+      for (index, key) in response.keys.enumerated() {
+        if index > 0 { out.write(" ") }
         out.write(key)
       }
       out.write("])")

@@ -31,16 +31,16 @@ extension ResponsePrinter {
     let (member, cluster) = (padded(outcome.member.id), padded(outcome.list.header?.clusterID ?? 0))
     out.writeLine("Member \(member) \(outcome.verb) cluster \(cluster)")
     guard let name = outcome.newName else { return }
-    let all = outcome.list.members.flatMap { member in
+    let initialCluster = outcome.list.members.flatMap { member in
       // One that never started has no name, and --initial-cluster needs some.
-      let known = member.name.isEmpty ? GoText.hex(member.id) : member.name
-      return member.peerURLs.map { "\(member.id == outcome.member.id ? name : known)=\($0)" }
+      let memberName = member.name.isEmpty ? GoText.hex(member.id) : member.name
+      return member.peerURLs.map { "\(member.id == outcome.member.id ? name : memberName)=\($0)" }
     }
     out.writeLine("")
     out.writeLine("ETCD_NAME=\(GoText.quoted(name))")
-    out.writeLine("ETCD_INITIAL_CLUSTER=\(GoText.quoted(all.joined(separator: ",")))")
-    let own = outcome.member.peerURLs.joined(separator: ",")
-    out.writeLine("ETCD_INITIAL_ADVERTISE_PEER_URLS=\(GoText.quoted(own))")
+    out.writeLine("ETCD_INITIAL_CLUSTER=\(GoText.quoted(initialCluster.joined(separator: ",")))")
+    let ownURLs = outcome.member.peerURLs.joined(separator: ",")
+    out.writeLine("ETCD_INITIAL_ADVERTISE_PEER_URLS=\(GoText.quoted(ownURLs))")
     out.writeLine("ETCD_INITIAL_CLUSTER_STATE=\"existing\"")
   }
 

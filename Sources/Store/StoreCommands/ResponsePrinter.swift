@@ -98,11 +98,11 @@ struct ResponsePrinter: Sendable {
   }
 
   func renderSimple(_ kv: KeyValue, into out: inout ByteBuffer) {
-    if !style.valueOnly { out.writeLine(shown(kv.key)) }
-    out.writeLine(shownValue(of: kv))
+    if !style.valueOnly { out.writeLine(formatted(kv.key)) }
+    out.writeLine(formattedValue(of: kv))
   }
 
-  private func shown(_ bytes: Bytes) -> Bytes {
+  private func formatted(_ bytes: Bytes) -> Bytes {
     guard style.isHex else { return style.isTerminal ? Self.quotingControls(bytes) : bytes }
     var text = ByteBuffer(capacity: bytes.count * 4)
     for offset in 0..<bytes.count {
@@ -112,15 +112,15 @@ struct ResponsePrinter: Sendable {
     return text.take()
   }
 
-  private func shownValue(of kv: KeyValue) -> Bytes {
+  private func formattedValue(of kv: KeyValue) -> Bytes {
     let value = kv.value
-    guard style.isTerminal, !style.isHex, !value.isEmpty else { return shown(value) }
+    guard style.isTerminal, !style.isHex, !value.isEmpty else { return formatted(value) }
     let mayBeJSON = value[0] == UInt8(ascii: "{") || value[0] == UInt8(ascii: "[")
     let document =
       mayBeJSON
       ? try? JSONValue(parsing: value, options: JSONOptions(bytesMax: 4 << 20))
       : style.decodeRecord(kv.key, value)
-    return document.map { Bytes($0.text(.indented).escapingUpperControls) } ?? shown(value)
+    return document.map { Bytes($0.text(.indented).escapingUpperControls) } ?? formatted(value)
   }
 
   /// Quotes bytes that are not UTF-8, or that contain a control character other than a tab or a

@@ -11,7 +11,7 @@ enum ScriptWords {
       if first == "\"" {
         var quoted = rest
         if let end = closingQuote(of: rest) {
-          guard let content = GoText.takeQuoted(from: &quoted) else {
+          guard let content = GoText.consumeQuoted(from: &quoted) else {
             throw CommandFailure(.invalidInput, "invalid syntax in \(rest[...end])")
           }
           words.append(ArgumentText.text(content))

@@ -18,16 +18,16 @@ extension StoreCommand {
       $0.response.raftAppliedIndex < $1.response.raftAppliedIndex
     }
     let client = try session.client(of: newest?.endpoint ?? "")
-    try await BackupDraft(for: path).fill(from: client.backup())
+    try await PartialBackupFile(for: path).save(from: client.backup())
     session.console.write(Bytes("Snapshot saved at \(path)\n"))
   }
 }
 
 /// A backup on its way to disk. It takes its name only when it is whole, checked and durable.
-private final class BackupDraft {
+private final class PartialBackupFile {
   private let path: String
   private let file: FileDescriptor
-  private var isKept = false
+  private var isComplete = false
 
   init(for path: String) throws(CommandFailure) {
     self.path = path
@@ -39,18 +39,18 @@ private final class BackupDraft {
   }
 
   deinit {
-    guard !isKept else { return }
+    guard !isComplete else { return }
     // The earlier failure is the one to report.
     try? Files.remove(path + ".part")
   }
 
-  func fill(from backup: StoreBackup) async throws(CommandFailure) {
+  func save(from backup: StoreBackup) async throws(CommandFailure) {
     try await backup.write(to: file, named: path)
     do {
       try file.sync()
       try Files.rename(path + ".part", to: path)
-      isKept = true
-      try Files.syncFolder(Files.folder(of: path))
+      isComplete = true
+      try Files.syncDirectory(Files.directory(of: path))
     } catch {
       throw CommandFailure(.io, "could not write \(path): \(error)")
     }
@@ -63,14 +63,14 @@ extension StoreBackup {
     let digest = Digest(.sha256)
     // The checksum is the last message, so a message is hashed only when another one follows.
     var last = Bytes()
-    while let piece = try await nextPiece() {
+    while let chunk = try await nextChunk() {
       do {
-        try file.write(piece)
+        try file.write(chunk)
       } catch {
         throw CommandFailure(.io, "could not write \(name): \(error)")
       }
       digest.update(last)
-      last = piece
+      last = chunk
     }
     guard last == digest.finish() else {
       throw CommandFailure(
@@ -78,7 +78,7 @@ extension StoreBackup {
     }
   }
 
-  private func nextPiece() async throws(CommandFailure) -> Bytes? {
+  private func nextChunk() async throws(CommandFailure) -> Bytes? {
     do {
       return try await next()
     } catch {

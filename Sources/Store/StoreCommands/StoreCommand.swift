@@ -40,7 +40,7 @@ public struct StoreCommand: Sendable {
 
   /// Moves flags from before the verb to after it, because etcdctl accepts them in both places:
   /// `-w table endpoint --cluster status` becomes `endpoint status -w table --cluster`.
-  public static func verbFirst(_ arguments: [String]) -> [String] {
+  public static func subcommandFirst(_ arguments: [String]) -> [String] {
     var shared = FlagSet(command: "store")
     declareShared(&shared)
     declareCluster(&shared)
@@ -49,8 +49,8 @@ public struct StoreCommand: Sendable {
     func nextWord() -> String? {
       while let flag = rest.first, flag.hasPrefix("-"), !["--", "--help", "-h"].contains(flag) {
         leading.append(rest.removeFirst())
-        let wantsValue = !flag.contains(byte: "=") && !shared.isBoolean(flag)
-        if wantsValue, let value = rest.popFirst() { leading.append(value) }
+        let needsValue = !flag.contains(byte: "=") && !shared.isBoolean(flag)
+        if needsValue, let value = rest.popFirst() { leading.append(value) }
       }
       return rest.popFirst()
     }
@@ -62,7 +62,7 @@ public struct StoreCommand: Sendable {
 
   private static func declareShared(_ flags: inout FlagSet) {
     ClientConfiguration.declareFlags(&flags)
-    ClientConfiguration.declareVerbFlags(&flags)
+    ClientConfiguration.declareSubcommandFlags(&flags)
     flags.declare(
       "write-out", letter: "w", .text, default: "simple",
       help: "output format: simple, json, fields, table or protobuf")
@@ -85,13 +85,13 @@ public struct StoreCommand: Sendable {
 
   /// Runs the verb; gives etcdctl's exit code.
   public func run(_ arguments: [String], _ console: CommandConsole) async -> Int32 {
-    let (own, program) = takesProgram ? Self.split(arguments) : (arguments, [])
-    if own.contains("--help") || own.contains("-h") {
+    let (ownArguments, program) = takesProgram ? Self.split(arguments) : (arguments, [])
+    if ownArguments.contains("--help") || ownArguments.contains("-h") {
       console.write(Bytes(summary + "\n\n" + flags.usage))
       return 0
     }
     do throws(CommandFailure) {
-      let values = try parse(own, console.environment)
+      let values = try parse(ownArguments, console.environment)
       try await body(values, try CommandSession(values, console, program: program))
       return 0
     } catch {
@@ -107,7 +107,9 @@ public struct StoreCommand: Sendable {
     // Only what concerns the connection and the format comes from outside: `KEELSON_PREFIX` must
     // not turn a `del` into one of a whole prefix.
     var settings: [String: String] = [:]
-    for flag in ClientConfiguration.environmentFlags + ClientConfiguration.verbEnvironmentFlags {
+    for flag in ClientConfiguration.environmentFlags
+      + ClientConfiguration.subcommandEnvironmentFlags
+    {
       for name in flags.environmentNames(of: flag) { settings[name] = environment[name] }
     }
     do {
@@ -121,8 +123,8 @@ public struct StoreCommand: Sendable {
 
   /// What stands before and behind the first `--`.
   private static func split(_ arguments: [String]) -> (own: [String], program: [String]) {
-    guard let place = arguments.firstIndex(of: "--") else { return (arguments, []) }
-    return (Array(arguments[..<place]), Array(arguments[(place + 1)...]))
+    guard let index = arguments.firstIndex(of: "--") else { return (arguments, []) }
+    return (Array(arguments[..<index]), Array(arguments[(index + 1)...]))
   }
 }
 
@@ -149,7 +151,7 @@ struct CommandSession: Sendable {
     var configuration = try ClientConfiguration(
       values, discovered: discovered, host: LocalStore.Host(console))
     if let notice = configuration.notice { console.writeError(Bytes(notice + "\n")) }
-    try configuration.applyVerbFlags(values, console)
+    try configuration.applySubcommandFlags(values, console)
     self.configuration = configuration
   }
 
@@ -174,7 +176,7 @@ struct CommandSession: Sendable {
   }
 
   /// Asks and translates the store's error.
-  func ask<Response>(
+  func call<Response>(
     failingWith code: CommandFailure.Code? = nil,
     _ body: (StoreClient) async throws(StoreError) -> Response
   ) async throws(CommandFailure) -> Response {

@@ -22,7 +22,7 @@ struct TransactionScript: Hashable, Sendable {
   private(set) var section: Section? = .compares
 
   /// - Throws: etcdctl's message for a line that cannot be read.
-  mutating func take(line: String) throws(CommandFailure) {
+  mutating func append(line: String) throws(CommandFailure) {
     guard let section else { return }
     let line = line.trimmingSpace
     if line.isEmpty {
@@ -61,12 +61,12 @@ extension Compare {
     guard let parenthesis = line.firstIndex(of: "(") else { throw malformed("") }
     let target = String(line[..<parenthesis])
     var rest = line[line.index(after: parenthesis)...]
-    let key = GoText.takeQuoted(from: &rest) ?? Bytes()
+    let key = GoText.consumeQuoted(from: &rest) ?? Bytes()
     let hasKey = rest.popFirst() == ")"
     rest = rest.drop(while: \.isWhitespace)
     let sign = rest.prefix { !$0.isWhitespace }
     rest = rest.dropFirst(sign.count).drop(while: \.isWhitespace)
-    guard hasKey, !sign.isEmpty, let value = GoText.takeQuoted(from: &rest) else {
+    guard hasKey, !sign.isEmpty, let value = GoText.consumeQuoted(from: &rest) else {
       throw malformed("; got \(target)(\(GoText.quoted(key))) \(sign) \"\"")
     }
     guard let result = CompareResult(script: String(sign)) else {

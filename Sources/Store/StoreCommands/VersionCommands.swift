@@ -35,7 +35,7 @@ extension StoreCommand {
         try values.requireOperands(1, "too many arguments")
       }
       try session.checkFormat()
-      let response = try await session.ask { (client) async throws(StoreError) in
+      let response = try await session.call { (client) async throws(StoreError) in
         try await client.downgrade(request)
       }
       var output = ResponseOutput(

@@ -10,11 +10,11 @@ import StoreServerCore
 /// exactly as it was. A process that ends in order moves it to `applied` in the data directory, for
 /// a machine that starts anew. One that loses its power leaves none.
 final class AppliedMarkFile {
-  private static let memory = "/dev/shm"
+  private static let sharedMemoryDirectory = "/dev/shm"
 
   /// What the last process left.
-  let past: AppliedMark?
-  private let folder: String
+  let previous: AppliedMark?
+  private let directory: String
   private let logger: Logger
   /// Opened by the first mark: then the directory is a member's for sure. Absent where the machine
   /// has no such memory: then a restart behind a kill waits for a leader.
@@ -23,30 +23,33 @@ final class AppliedMarkFile {
   /// The slot that the next mark takes; the other one holds the last.
   private var slot = 0
 
-  private var restingFile: String { folder + "/applied" }
+  private var shutdownFile: String { directory + "/applied" }
 
   init(dataDirectory: String, logger: Logger) throws(Errno) {
-    folder = dataDirectory
+    directory = dataDirectory
     self.logger = logger
-    let resting = dataDirectory + "/applied"
-    let rested = Files.exists(resting) ? try Files.read(resting) : Bytes()
-    let left = Self.pageFile(of: dataDirectory).map(Self.contents) ?? Bytes()
-    past = AppliedMark.latest(in: Bytes(left.array + rested.array))
-    if let past { write(past) }
+    let shutdownPath = dataDirectory + "/applied"
+    let fromDisk = Files.exists(shutdownPath) ? try Files.read(shutdownPath) : Bytes()
+    let fromMemory = Self.pageFile(of: dataDirectory).map(Self.contents) ?? Bytes()
+    previous = AppliedMark.latest(in: Bytes(fromMemory.array + fromDisk.array))
+    if let previous { write(previous) }
     // What this process applies makes it old.
-    if !rested.isEmpty {
-      try Files.remove(resting)
-      try Files.syncFolder(dataDirectory)
+    if !fromDisk.isEmpty {
+      try Files.remove(shutdownPath)
+      try Files.syncDirectory(dataDirectory)
     }
   }
 
   /// By the directory's own number and by when it became a member's: a mark of another member, of a
   /// copy or of one that was here before would call entries committed that are not. Nil before it
   /// is a member's.
-  static func pageFile(of folder: String) -> String? {
+  static func pageFile(of directory: String) -> String? {
     do {
-      let (place, member) = (try Files.status(folder), try Files.status(folder + "/member"))
-      return "\(memory)/keelson-applied-\(place.device)-\(place.inode)-"
+      let (directoryStatus, member) = (
+        try Files.status(directory), try Files.status(directory + "/member")
+      )
+      return
+        "\(sharedMemoryDirectory)/keelson-applied-\(directoryStatus.device)-\(directoryStatus.inode)-"
         + "\(member.modifiedNanoseconds)"
     } catch {
       return nil
@@ -54,11 +57,11 @@ final class AppliedMarkFile {
   }
 
   private static func contents(of file: String) -> Bytes {
-    (try? isOwn(file) ? Files.read(file) : Bytes()) ?? Bytes()
+    (try? isOwnedByCurrentUser(file) ? Files.read(file) : Bytes()) ?? Bytes()
   }
 
   /// Everybody may make files in that memory: another user's must not tell what is committed.
-  private static func isOwn(_ file: String) throws(Errno) -> Bool {
+  private static func isOwnedByCurrentUser(_ file: String) throws(Errno) -> Bool {
     let status = try Files.status(file, followLinks: false)
     return status.kind == .file && status.owner == Machine.userID
   }
@@ -66,18 +69,18 @@ final class AppliedMarkFile {
   private func openPage() -> SharedPage? {
     let count = AppliedMark.slots * AppliedMark.slotBytes
     do {
-      guard let path = Self.pageFile(of: folder) else { throw Errno.notFound }
+      guard let path = Self.pageFile(of: directory) else { throw Errno.notFound }
       if !Files.exists(path) {
         let options: OpenOptions = [.write, .create, .exclusive]
         try Files.open(path, options).write(Bytes([UInt8](repeating: 0, count: count)))
       }
-      guard try Self.isOwn(path) else { throw Errno.notPermitted }
+      guard try Self.isOwnedByCurrentUser(path) else { throw Errno.notPermitted }
       return try SharedPage(path, count: count)
     } catch {
       logger.warn(
         "cannot record the last applied Raft index in shared memory; if this member "
           + "crashes, it will not serve requests until it reconnects to a leader",
-        ["folder": Self.memory, "error": "\(error)"])
+        ["folder": Self.sharedMemoryDirectory, "error": "\(error)"])
       return nil
     }
   }
@@ -89,9 +92,9 @@ final class AppliedMarkFile {
   }
 
   /// The process ends in order, and writes nothing more.
-  func rest() throws(Errno) {
+  func saveToDisk() throws(Errno) {
     guard let last else { return }
-    try Files.replace(restingFile, with: last.encoded)
-    if page != nil, let path = Self.pageFile(of: folder) { try Files.remove(path) }
+    try Files.replace(shutdownFile, with: last.encoded)
+    if page != nil, let path = Self.pageFile(of: directory) { try Files.remove(path) }
   }
 }

@@ -41,11 +41,11 @@ public struct CallTable: Sendable {
   public mutating func received(
     _ body: Bytes, on origin: RequestOrigin
   ) throws(EtcdStatus) -> ClientEvent? {
-    guard let place = calls.index(forKey: origin) else { return nil }
-    let call = calls[at: place]
+    guard let index = calls.index(forKey: origin) else { return nil }
+    let call = calls[at: index]
     if !call.method.isStream {
       guard !call.hasMessage else { throw .tooManyMessages }
-      calls[at: place].hasMessage = true
+      calls[at: index].hasMessage = true
     }
     return .request(origin, call.method, call.identity, body: body)
   }

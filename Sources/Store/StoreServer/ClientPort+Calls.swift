@@ -12,7 +12,7 @@ import Transport
 extension ClientPort {
   /// etcd's metadata that makes a call fail while the member has no leader.
   private static let hasLeader: Bytes = "hasleader"
-  private static let yes: Bytes = "true"
+  private static let trueValue: Bytes = "true"
   private static let clientVersion: Bytes = "client-api-version"
   /// The cache of identities is cleared at this size.
   private static let identitiesMax = 4_096
@@ -23,15 +23,15 @@ extension ClientPort {
   func open(
     _ method: Method, on origin: RequestOrigin, from peer: HTTPPeer, metadata: HeaderFields
   ) throws(EtcdStatus) {
-    owner?.metrics.requested(method, version: metadata[Self.clientVersion])
+    owner?.metrics.recordRequest(method, version: metadata[Self.clientVersion])
     if redirects(method) { throw Stall.ownDisk.status }
-    if metadata[Self.hasLeader] == Self.yes {
+    if metadata[Self.hasLeader] == Self.trueValue {
       guard let owner, owner.hasLeader || expectsLeader(owner) else { throw .noLeader }
-      if method.isLongLived { needLeader.insert(origin) }
+      if method.isLongLived { streamsRequiringLeader.insert(origin) }
     }
     let identity = addingUser(of: metadata, to: identity(of: peer, on: origin))
     calls.opened(origin, method, identity: identity)
-    owner?.metrics.started(method)
+    owner?.metrics.recordCallStart(method)
   }
 
   /// Whether an election is likely to end soon. Clients treat "no leader" as final, and etcd does
@@ -39,7 +39,7 @@ extension ClientPort {
   /// opens its port only once it has a leader.
   private func expectsLeader(_ owner: StoreServer) -> Bool {
     let electionTicks = owner.configuration.electionTicks
-    guard !owner.figures.isCatchingUp else { return ticksWithoutLeader < 3 * electionTicks }
+    guard !owner.stats.isCatchingUp else { return ticksWithoutLeader < 3 * electionTicks }
     return ticksWithoutLeader < electionTicks && owner.isConnectedToQuorum
   }
 
@@ -52,7 +52,7 @@ extension ClientPort {
   func stallChanged(_ stall: Stall?) {
     redirectsClients = stall == .ownDisk
     guard redirectsClients else { return }
-    for origin in calls.openStreams { refuse(origin, Stall.ownDisk.status) }
+    for origin in calls.openStreams { reject(origin, Stall.ownDisk.status) }
   }
 
   /// Passes a request message of an open call to the core.
@@ -61,15 +61,15 @@ extension ClientPort {
       guard let event = try calls.received(message, on: origin) else { return }
       if case .request(_, let method, _, _) = event {
         owner?.metrics.receivedMessage(method)
-        if isOfLearner, !Self.isForLearners(method, message) { throw .notSupportedForLearner }
+        if isLearner, !Self.isAllowedOnLearner(method, message) { throw .notSupportedForLearner }
       }
-      owner?.take(event)
+      owner?.handle(event)
     } catch {
-      refuse(origin, error)
+      reject(origin, error)
     }
   }
 
-  private static func isForLearners(_ method: Method, _ message: Bytes) -> Bool {
+  private static func isAllowedOnLearner(_ method: Method, _ message: Bytes) -> Bool {
     guard method == .range || method == .rangeStream else {
       return [.status, .memberList, .snapshot].contains(method)
     }
@@ -79,9 +79,9 @@ extension ClientPort {
   /// Handles the end of a call's request messages.
   func halfClose(_ origin: RequestOrigin) {
     do throws(EtcdStatus) {
-      if let event = try calls.halfClosed(origin) { owner?.take(event) }
+      if let event = try calls.halfClosed(origin) { owner?.handle(event) }
     } catch {
-      refuse(origin, error)
+      reject(origin, error)
     }
   }
 
@@ -91,7 +91,7 @@ extension ClientPort {
     // make each step cause another one, and starve other clients.
     loop.submitLocally { [weak self] in
       guard let self, calls.method(of: origin) != nil else { return }
-      owner?.take(.writable(origin))
+      owner?.handle(.writable(origin))
     }
   }
 
@@ -104,27 +104,29 @@ extension ClientPort {
   }
 
   /// Ends a call with a status that does not come from the core.
-  func refuse(_ origin: RequestOrigin, _ status: EtcdStatus) {
+  func reject(_ origin: RequestOrigin, _ status: EtcdStatus) {
     close(origin, code: status.code)
     sendStatus(status, to: origin)
   }
 
   private func close(_ origin: RequestOrigin, code: UInt32) {
-    needLeader.remove(origin)
+    streamsRequiringLeader.remove(origin)
     guard let method = calls.closed(origin) else { return }
-    checksums.end(origin)
-    owner?.metrics.ended(method, code: code)
-    owner?.take(.closed(origin))
+    checksums.finish(origin)
+    owner?.metrics.recordCallEnd(method, code: code)
+    owner?.handle(.closed(origin))
   }
 
   /// Called once per tick. After three election timeouts without a leader, the streams that need
   /// one end, so that their clients move to a member that is not partitioned.
-  func watchLeader(_ leader: NodeID?, electionTicks: Int) {
+  func checkLeader(_ leader: NodeID?, electionTicks: Int) {
     pollHealthWatches(everyTicks: electionTicks)
     ticksWithoutLeader = leader == nil ? ticksWithoutLeader + 1 : 0
-    guard ticksWithoutLeader >= 3 * electionTicks, !needLeader.isEmpty else { return }
-    let cut = needLeader.sorted { ($0.connection, $0.stream) < ($1.connection, $1.stream) }
-    for origin in cut { refuse(origin, .noLeader) }
+    guard ticksWithoutLeader >= 3 * electionTicks, !streamsRequiringLeader.isEmpty else { return }
+    let streams = streamsRequiringLeader.sorted {
+      ($0.connection, $0.stream) < ($1.connection, $1.stream)
+    }
+    for origin in streams { reject(origin, .noLeader) }
   }
 
   // MARK: - Identities
@@ -138,14 +140,14 @@ extension ClientPort {
   }
 
   private func identity(of certificate: CertificateIdentity) -> ClientIdentity {
-    if let known = identities[certificate] { return known }
+    if let cached = identities[certificate] { return cached }
     if identities.count >= Self.identitiesMax { identities.removeAll() }
-    var made = ClientIdentity(
+    var newIdentity = ClientIdentity(
       commonName: Bytes(certificate.commonName),
       organizations: certificate.organizations.map { Bytes($0) })
     // No certificate may pass for the store itself, which needs no user.
-    if namesUser(made) || made == .store { made.user = .certificate }
-    identities[certificate] = made
-    return made
+    if namesUser(newIdentity) || newIdentity == .store { newIdentity.user = .certificate }
+    identities[certificate] = newIdentity
+    return newIdentity
   }
 }

@@ -23,7 +23,7 @@ extension ClientPort {
     guard let owner else { return }
     if let health {
       let type = path.hasPrefix(bytes: "/livez") ? "livez" : "readyz"
-      return probe(.page(stream, cors: cors, type: type), health)
+      return probe(.http(stream, cors: cors, type: type), health)
     }
     guard path == "/version" else {
       return respond(200, "text/plain; version=0.0.4; charset=utf-8", owner.metricsPage)
@@ -43,7 +43,7 @@ extension ClientPort {
   }
 
   /// Refuses a request whose host is not in `--host-whitelist`.
-  func refuseHost(of request: HTTPRequest, on stream: HTTPStreamID) {
+  func rejectHost(of request: HTTPRequest, on stream: HTTPStreamID) {
     let host = GatewayOptions.host(in: request.authority).text
     logger.warn(
       "rejecting HTTP request to prevent DNS rebinding attacks",

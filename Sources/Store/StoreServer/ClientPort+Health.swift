@@ -63,44 +63,44 @@ extension ClientPort {
 
   // MARK: - Probes
 
-  func probe(_ asker: ProbeDesk.Asker, _ health: HealthRequest) {
-    let (number, requests) = probes.begin(asker, health, isStalled: owner?.figures.stall != nil)
-    if requests.isEmpty { return answerProbe(number) }
+  func probe(_ requester: HealthProbeTracker.Requester, _ health: HealthRequest) {
+    let (probeID, requests) = probes.begin(requester, health, isStalled: owner?.stats.stall != nil)
+    if requests.isEmpty { return respondToProbe(probeID) }
     for (origin, body) in requests {
-      calls.opened(origin, .range, identity: ProbeDesk.identity)
-      owner?.take(.request(origin, .range, ProbeDesk.identity, body: body))
+      calls.opened(origin, .range, identity: HealthProbeTracker.identity)
+      owner?.handle(.request(origin, .range, HealthProbeTracker.identity, body: body))
     }
   }
 
-  func probed(_ origin: RequestOrigin, _ status: EtcdStatus) {
+  func handleProbeRead(_ origin: RequestOrigin, _ status: EtcdStatus) {
     _ = calls.ended(origin)
-    if let number = probes.ended(origin, status) { answerProbe(number) }
+    if let probeID = probes.completeRead(origin, status) { respondToProbe(probeID) }
   }
 
-  private func answerProbe(_ number: UInt32) {
-    guard let owner, let probe = probes.take(number) else { return }
-    let figures = owner.figures
-    let findings = HealthFindings(
-      alarms: figures.alarms.map(\.alarm), hasLeader: figures.leader != nil,
-      isLearner: figures.isLearner, serializable: probe.serializable,
-      linearizable: figures.stall?.status ?? probe.linearizable)
-    let answer = probe.request.answer(findings)
-    let isHealthy = answer.status == 200
+  private func respondToProbe(_ probeID: UInt32) {
+    guard let owner, let probe = probes.remove(probeID) else { return }
+    let stats = owner.stats
+    let findings = HealthCheckInputs(
+      alarms: stats.alarms.map(\.alarm), hasLeader: stats.leader != nil,
+      isLearner: stats.isLearner, serializable: probe.serializable,
+      linearizable: stats.stall?.status ?? probe.linearizable)
+    let response = probe.request.response(findings)
+    let isHealthy = response.status == 200
     let status: HealthWatches.Status = isHealthy ? .serving : .notServing
-    switch probe.asker {
-    case .page(let stream, let cors, let type):
-      send(answer, cors, on: stream)
+    switch probe.requester {
+    case .http(let stream, let cors, let type):
+      send(response, cors, on: stream)
       guard case .checks(let checks, _) = probe.request else { break }
       for check in checks {
         let passed = HealthRequest.failure(of: check, findings) == nil
-        owner.metrics.checked(check, type: type, passed: passed)
+        owner.metrics.recordHealthCheck(check, type: type, passed: passed)
       }
     case .call(let stream):
-      server?.sendAnswer(HealthCheckResponse(status: status).encoded, on: stream)
+      server?.sendUnaryResponse(HealthCheckResponse(status: status).encoded, on: stream)
     // The periodic checks of watches are not counted or logged.
     case .watches: return send(status, to: healthWatches.update(status))
     }
     (isHealthy ? owner.metrics.healthSuccesses : owner.metrics.healthFailures).increment()
-    if !isHealthy { logger.warn("not healthy", ["answer": answer.body]) }
+    if !isHealthy { logger.warn("not healthy", ["answer": response.body]) }
   }
 }

@@ -12,8 +12,8 @@ extension ClientPort {
     for item in batch.items {
       switch item {
       case .message(let origin, let range): deliver(message: bytes[range], to: origin)
-      case .answer(let origin, let range): deliver(answer: bytes[range], to: origin)
-      case .longAnswer(let origin, let count): announce(byteCount: count, to: origin)
+      case .response(let origin, let range): deliver(response: bytes[range], to: origin)
+      case .longResponse(let origin, let count): beginLongResponse(byteCount: count, to: origin)
       case .part(let origin, let range):
         send(to: origin) {
           $0.sendMessagePart(bytes[range], on: origin.id)
@@ -27,7 +27,7 @@ extension ClientPort {
 
   private func deliver(message: Bytes, to origin: RequestOrigin) {
     guard let method = calls.method(of: origin) else { return }
-    if method == .snapshot { checksums.sent(message, to: origin) }
+    if method == .snapshot { checksums.update(message, to: origin) }
     owner?.metrics.sentMessage(method)
     send(message, to: origin)
   }
@@ -40,12 +40,12 @@ extension ClientPort {
     }
   }
 
-  private func announce(byteCount: Int, to origin: RequestOrigin) {
+  private func beginLongResponse(byteCount: Int, to origin: RequestOrigin) {
     guard calls.method(of: origin) != nil else { return }
-    guard byteCount <= Int32.max else { return refuse(origin, .tooLong(byteCount: byteCount)) }
+    guard byteCount <= Int32.max else { return reject(origin, .tooLong(byteCount: byteCount)) }
     // A JSON response is chunked and needs no length.
     send(to: origin) {
-      $0.beginMessage(byteCount: UInt32(byteCount), on: origin.id)
+      $0.startMessage(byteCount: UInt32(byteCount), on: origin.id)
     } json: {
     }
   }
@@ -58,32 +58,36 @@ extension ClientPort {
     var isCoreInformed = false
     if isGatewayCall(origin) {
       json()
-      if gatewayCalls[origin]?.socket?.isCongested == true { owner?.take(.congested(origin)) }
+      if gatewayCalls[origin]?.socket?.isCongested == true { owner?.handle(.congested(origin)) }
     } else {
       isCoreInformed = server.isCongested(origin.id)
       grpc(server)
     }
-    if !isCoreInformed, server.isCongested(origin.id) { owner?.take(.congested(origin)) }
+    if !isCoreInformed, server.isCongested(origin.id) { owner?.handle(.congested(origin)) }
   }
 
-  func deliver(answer: Bytes, to origin: RequestOrigin) {
-    guard origin.connection != ProbeDesk.connection else { return probed(origin, .ok) }
+  func deliver(response: Bytes, to origin: RequestOrigin) {
+    guard origin.connection != HealthProbeTracker.connection else {
+      return handleProbeRead(origin, .ok)
+    }
     guard let method = calls.ended(origin) else { return }
-    if !needLeader.isEmpty { needLeader.remove(origin) }
-    owner?.metrics.ended(method, code: 0)
+    if !streamsRequiringLeader.isEmpty { streamsRequiringLeader.remove(origin) }
+    owner?.metrics.recordCallEnd(method, code: 0)
     guard let call = removeGatewayCall(origin) else {
-      server?.sendAnswer(answer, on: origin.id)
+      server?.sendUnaryResponse(response, on: origin.id)
       return
     }
-    finish(call, answer: answer, on: origin.id)
+    finish(call, response: response, on: origin.id)
   }
 
   private func deliver(end status: EtcdStatus, to origin: RequestOrigin) {
-    guard origin.connection != ProbeDesk.connection else { return probed(origin, status) }
-    if let last = checksums.end(origin), status == .ok { send(last, to: origin) }
+    guard origin.connection != HealthProbeTracker.connection else {
+      return handleProbeRead(origin, status)
+    }
+    if let last = checksums.finish(origin), status == .ok { send(last, to: origin) }
     guard let method = calls.ended(origin) else { return }
-    if !needLeader.isEmpty { needLeader.remove(origin) }
-    owner?.metrics.ended(method, code: status.code)
+    if !streamsRequiringLeader.isEmpty { streamsRequiringLeader.remove(origin) }
+    owner?.metrics.recordCallEnd(method, code: status.code)
     sendStatus(status, to: origin)
   }
 

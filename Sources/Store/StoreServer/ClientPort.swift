@@ -32,15 +32,15 @@ final class ClientPort: HTTPServerDelegate {
   /// Whether `--client-cert-auth` makes a certificate's CN the name of a user.
   let trustsCommonName: Bool
   /// Nil if `--auth-token` is empty.
-  var tokens: Tokens?
+  var tokens: StoreAuthTokens?
   let passwords: PasswordWorkers
-  var probes = ProbeDesk()
+  var probes = HealthProbeTracker()
   var healthWatches = HealthWatches()
   var checksums = BackupChecksums()
   /// Whether this member is a learner, which serves only the methods that etcd's learners serve.
-  var isOfLearner = false
+  var isLearner = false
   /// The streams that asked to be closed when the member has no leader.
-  var needLeader: Set<RequestOrigin> = []
+  var streamsRequiringLeader: Set<RequestOrigin> = []
   var ticksWithoutLeader = 0
   /// Whether the member's disk is not responding, and clients must use another member.
   var redirectsClients = false
@@ -48,11 +48,11 @@ final class ClientPort: HTTPServerDelegate {
   private(set) var owner: StoreServer?
   private(set) var server: HTTPServer?
   /// The server of `--listen-metrics-urls`.
-  private var pages: HTTPServer?
-  private let pagesOnly = MetricsPort()
+  private var metricsServer: HTTPServer?
+  private let metricsDelegate = MetricsPort()
 
-  /// The first connection number of `pages`, which keeps the two servers' streams distinct.
-  private static let firstPageConnection: UInt64 = 1 << 62
+  /// The first connection number of `metricsServer`, which keeps the two servers' streams distinct.
+  private static let firstMetricsConnection: UInt64 = 1 << 62
 
   init(loop: EventLoop, configuration: StoreConfiguration, logger: Logger) throws(Errno) {
     self.logger = logger
@@ -60,7 +60,7 @@ final class ClientPort: HTTPServerDelegate {
     gateway = configuration.gateway
     let auth = configuration.auth
     trustsCommonName = auth.trustsCommonName
-    tokens = auth.usesTokens ? Tokens(key: auth.key, lifetime: auth.tokenLifetime) : nil
+    tokens = auth.usesTokens ? StoreAuthTokens(key: auth.key, lifetime: auth.tokenLifetime) : nil
     passwords = try PasswordWorkers(cost: auth.bcryptCost, loop: loop)
     messageBytesMax = configuration.requestBytesMax + (512 << 10)
     var limits = HTTPServerLimits()
@@ -70,12 +70,12 @@ final class ClientPort: HTTPServerDelegate {
     limits.http2.concurrentStreamsMax = configuration.streamsPerConnectionMax
     (limits.keepAliveInterval, limits.keepAliveTimeout) = configuration.keepAlive.values
     server = HTTPServer(loop: loop, delegate: self, logger: logger, limits: limits)
-    var pageLimits = HTTPServerLimits()
-    (pageLimits.priority, pageLimits.connectionsMax) = (.health, 256)
-    pages = HTTPServer(
-      loop: loop, delegate: pagesOnly, logger: logger, limits: pageLimits,
-      firstConnection: Self.firstPageConnection)
-    pagesOnly.port = self
+    var metricsLimits = HTTPServerLimits()
+    (metricsLimits.priority, metricsLimits.connectionsMax) = (.health, 256)
+    metricsServer = HTTPServer(
+      loop: loop, delegate: metricsDelegate, logger: logger, limits: metricsLimits,
+      firstConnection: Self.firstMetricsConnection)
+    metricsDelegate.port = self
   }
 
   func listen(
@@ -86,11 +86,11 @@ final class ClientPort: HTTPServerDelegate {
   }
 
   /// A port for health and metrics, open to everybody: gRPC calls are refused there.
-  func listenForPages(
+  func listenForMetrics(
     on socket: consuming Socket, at host: SocketHost, settings: ChannelSettings
   ) throws(Errno) {
-    guard let pages else { return }
-    try pages.accept(from: socket, at: host, settings: settings)
+    guard let metricsServer else { return }
+    try metricsServer.accept(from: socket, at: host, settings: settings)
   }
 
   func attach(_ owner: StoreServer) {
@@ -101,24 +101,24 @@ final class ClientPort: HTTPServerDelegate {
   /// that their clients move to another member. Unary calls still get their responses.
   func drain() {
     server?.drain()
-    pages?.drain()
+    metricsServer?.drain()
     endHealthWatches()
-    for origin in calls.openStreams { refuse(origin, .stopped) }
+    for origin in calls.openStreams { reject(origin, .stopped) }
   }
 
   /// Whether every connection is closed.
-  var isDrained: Bool { server?.connectionCount == 0 && pages?.connectionCount == 0 }
+  var isDrained: Bool { server?.connectionCount == 0 && metricsServer?.connectionCount == 0 }
 
   func close() {
     server?.close()
-    pages?.close()
+    metricsServer?.close()
     owner = nil
   }
 
-  var figures: HTTPServerMetrics? { server?.figures }
+  var httpMetrics: HTTPServerMetrics? { server?.metrics }
 
   func server(of stream: HTTPStreamID) -> HTTPServer? {
-    stream.connection >= Self.firstPageConnection ? pages : server
+    stream.connection >= Self.firstMetricsConnection ? metricsServer : server
   }
 
   // MARK: - gRPC
@@ -134,16 +134,16 @@ final class ClientPort: HTTPServerDelegate {
   ) -> CallAdmission {
     switch methods[call.path] {
     case .core(let method):
-      if redirects(method) { return .refuseUnprocessed }
+      if redirects(method) { return .rejectUnprocessed }
       do throws(EtcdStatus) {
         try open(method, on: RequestOrigin(stream), from: peer, metadata: call.fields)
         return .accept(tag: UInt32(method.rawValue))
       } catch {
-        return .refuse(GRPCStatus(error))
+        return .reject(GRPCStatus(error))
       }
     case .healthCheck: return .accept(tag: Tag.healthCheck)
     case .healthWatch: return .accept(tag: Tag.healthWatch)
-    case .unimplemented(let status): return .refuse(GRPCStatus(status))
+    case .unimplemented(let status): return .reject(GRPCStatus(status))
     }
   }
 
@@ -173,7 +173,7 @@ final class ClientPort: HTTPServerDelegate {
   func received(_ request: HTTPRequest, on stream: HTTPStreamID) {
     // TLS already prevents DNS rebinding, since the certificate names the host.
     guard request.peer.isSecure || gateway.allows(authority: request.authority) else {
-      return refuseHost(of: request, on: stream)
+      return rejectHost(of: request, on: stream)
     }
     let cors = gateway.corsFields(for: request.fields)
     if request.method == Self.options {
@@ -198,7 +198,7 @@ private final class MetricsPort: HTTPServerDelegate {
   func callOpened(
     _ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer
   ) -> CallAdmission {
-    .refuse(GRPCStatus(.unimplemented, "this port serves health and metrics only"))
+    .reject(GRPCStatus(.unimplemented, "this port serves health and metrics only"))
   }
 
   func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {}

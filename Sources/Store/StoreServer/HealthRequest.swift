@@ -2,15 +2,15 @@ import Base
 public import EtcdAPI
 
 /// One of the checks that `/livez` and `/readyz` are made of; names are etcd's.
-public enum HealthCheck: String, Hashable, Sendable, CaseIterable {
+public enum StoreHealthCheck: String, Hashable, Sendable, CaseIterable {
   case dataCorruption = "data_corruption"
   case serializableRead = "serializable_read"
   case linearizableRead = "linearizable_read"
   case nonLearner = "non_learner"
 
   /// In the order in which etcd lists them.
-  static let live: [HealthCheck] = [.serializableRead]
-  static let ready: [HealthCheck] = [
+  static let live: [StoreHealthCheck] = [.serializableRead]
+  static let ready: [StoreHealthCheck] = [
     .dataCorruption, .serializableRead, .linearizableRead, .nonLearner,
   ]
 }
@@ -20,7 +20,7 @@ public enum HealthRequest: Equatable, Sendable {
   /// `/health?serializable=&exclude=ALARM`: one JSON object.
   case health(serializable: Bool, excludedAlarms: [String])
   /// `/livez`, `/readyz` and `/readyz/<check>`: lines of text.
-  case checks([HealthCheck], verbose: Bool)
+  case checks([StoreHealthCheck], verbose: Bool)
 
   /// The read that has to be tried before the question can be answered.
   public enum Read: Hashable, Sendable {
@@ -37,7 +37,7 @@ public enum HealthRequest: Equatable, Sendable {
       self = .health(serializable: serializable, excludedAlarms: excluded)
       return
     }
-    for (root, checks) in [("/livez", HealthCheck.live), ("/readyz", HealthCheck.ready)] {
+    for (root, checks) in [("/livez", StoreHealthCheck.live), ("/readyz", StoreHealthCheck.ready)] {
       if path == root {
         self = .checks(checks.filter { !excluded.contains($0.rawValue) }, verbose: isVerbose)
         return
@@ -74,7 +74,7 @@ public enum HealthRequest: Equatable, Sendable {
 }
 
 /// What is known when a health question is answered.
-public struct HealthFindings: Equatable, Sendable {
+public struct HealthCheckInputs: Equatable, Sendable {
   public var alarms: [AlarmType]
   public var hasLeader: Bool
   public var isLearner: Bool
@@ -112,10 +112,10 @@ public struct PlainResponse: Equatable, Sendable {
 
 extension HealthRequest {
   /// The answer, in etcd's words: status 200 where all is well, 503 where not.
-  public func answer(_ findings: HealthFindings) -> PlainResponse {
+  public func response(_ inputs: HealthCheckInputs) -> PlainResponse {
     switch self {
     case .health(let serializable, let excludedAlarms):
-      let reason = Self.complaint(findings, serializable: serializable, excluding: excludedAlarms)
+      let reason = Self.failureReason(inputs, serializable: serializable, excluding: excludedAlarms)
       let body = "{\"health\":\"\(reason == nil)\",\"reason\":\"\(reason ?? "")\"}"
       guard reason != nil else {
         return PlainResponse(status: 200, contentType: PlainResponse.text, body: body)
@@ -123,16 +123,16 @@ extension HealthRequest {
       return PlainResponse(status: 503, contentType: PlainResponse.text, body: body + "\n")
     case .checks(let checks, let verbose):
       var lines = ""
-      var isFine = true
+      var isHealthy = true
       for check in checks {
-        if let failure = Self.failure(of: check, findings) {
-          isFine = false
+        if let failure = Self.failure(of: check, inputs) {
+          isHealthy = false
           lines += "[-]\(check.rawValue) failed: \(failure)\n"
         } else {
           lines += "[+]\(check.rawValue) ok\n"
         }
       }
-      guard isFine else {
+      guard isHealthy else {
         return PlainResponse(status: 503, contentType: PlainResponse.text, body: lines + "\n")
       }
       return PlainResponse(
@@ -140,27 +140,27 @@ extension HealthRequest {
     }
   }
 
-  private static func complaint(
-    _ findings: HealthFindings, serializable: Bool, excluding excluded: [String]
+  private static func failureReason(
+    _ inputs: HealthCheckInputs, serializable: Bool, excluding excluded: [String]
   ) -> String? {
-    for alarm in findings.alarms where !excluded.contains(name(of: alarm)) {
+    for alarm in inputs.alarms where !excluded.contains(name(of: alarm)) {
       return "ALARM \(name(of: alarm))"
     }
-    if !serializable, !findings.hasLeader { return "RAFT NO LEADER" }
-    let read = serializable ? findings.serializable : findings.linearizable
+    if !serializable, !inputs.hasLeader { return "RAFT NO LEADER" }
+    let read = serializable ? inputs.serializable : inputs.linearizable
     return read == .ok ? nil : "RANGE ERROR:\(read.text)"
   }
 
-  static func failure(of check: HealthCheck, _ findings: HealthFindings) -> String? {
+  static func failure(of check: StoreHealthCheck, _ inputs: HealthCheckInputs) -> String? {
     switch check {
     case .dataCorruption:
-      findings.alarms.contains(.corrupt) ? "alarm activated: CORRUPT" : nil
+      inputs.alarms.contains(.corrupt) ? "alarm activated: CORRUPT" : nil
     case .serializableRead:
-      findings.serializable == .ok ? nil : "range error: \(findings.serializable.text)"
+      inputs.serializable == .ok ? nil : "range error: \(inputs.serializable.text)"
     case .linearizableRead:
-      findings.linearizable == .ok ? nil : "range error: \(findings.linearizable.text)"
+      inputs.linearizable == .ok ? nil : "range error: \(inputs.linearizable.text)"
     case .nonLearner:
-      findings.isLearner ? "not supported for learner" : nil
+      inputs.isLearner ? "not supported for learner" : nil
     }
   }
 

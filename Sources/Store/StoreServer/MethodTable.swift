@@ -3,7 +3,7 @@ public import EtcdAPI
 public import StoreServerCore
 
 /// What a gRPC path asks for.
-public enum StoreCall: Hashable, Sendable {
+public enum MethodRoute: Hashable, Sendable {
   /// The core serves it.
   case core(Method)
   /// grpc.health.v1.Health: answered from what the server knows.
@@ -15,7 +15,7 @@ public enum StoreCall: Hashable, Sendable {
 /// Finds the call behind a gRPC path.
 public struct MethodTable: Sendable {
   /// The paths' lengths index this: few share one, and to compare is cheaper than to hash.
-  private var calls: [[(path: Bytes, call: StoreCall)]] = []
+  private var calls: [[(path: Bytes, call: MethodRoute)]] = []
   private let services: Set<Substring>
 
   public init() {
@@ -28,11 +28,11 @@ public struct MethodTable: Sendable {
       MethodPath.allCases.compactMap { $0.rawValue.split(byte: "/").first })
   }
 
-  public subscript(path: Bytes) -> StoreCall {
+  public subscript(path: Bytes) -> MethodRoute {
     guard path.count < calls.count,
-      let place = calls[path.count].firstIndex(where: { $0.path == path })
-    else { return .unimplemented(unknown(path)) }
-    return calls[path.count][place].call
+      let index = calls[path.count].firstIndex(where: { $0.path == path })
+    else { return .unimplemented(unknownMethodStatus(path)) }
+    return calls[path.count][index].call
   }
 
   /// Service and method, as metrics label them.
@@ -45,7 +45,7 @@ public struct MethodTable: Sendable {
   }
 
   /// grpc-go's words, which clients match when they fall back to older calls.
-  private func unknown(_ path: Bytes) -> EtcdStatus {
+  private func unknownMethodStatus(_ path: Bytes) -> EtcdStatus {
     let parts = path.text.split(byte: "/", omittingEmptySubsequences: false)
     guard parts.count == 3, parts[0].isEmpty else {
       return EtcdStatus(code: 12, text: "malformed method name: \"\(path.text)\"")
@@ -56,7 +56,7 @@ public struct MethodTable: Sendable {
     return EtcdStatus(code: 12, text: text)
   }
 
-  private static let served: KeyValuePairs<MethodPath, StoreCall> = [
+  private static let served: KeyValuePairs<MethodPath, MethodRoute> = [
     .range: .core(.range),
     .put: .core(.put),
     .deleteRange: .core(.deleteRange),

@@ -14,7 +14,7 @@ import Transport
 /// happens.
 final class StoreMetrics: Sendable {
   let registry: MetricsRegistry
-  private let figures: StatsBox
+  private let stats: StatsBox
   /// By `Method.rawValue`.
   private let startedCalls: [Counter]
   private let clientRequests: [(version: Bytes, unary: Counter, stream: Counter)]
@@ -52,16 +52,16 @@ final class StoreMetrics: Sendable {
   private static let clientVersions = ["unknown", "3.4", "3.5", "3.6", "3.7"]
 
   private final class StatsBox: Sendable {
-    private let figures: Mutex<MemberStats>
+    private let stats: Mutex<MemberStats>
 
-    init(_ figures: MemberStats) { self.figures = Mutex(figures) }
+    init(_ stats: MemberStats) { self.stats = Mutex(stats) }
 
-    func set(_ new: MemberStats) { figures.withLock { $0 = new } }
-    func get() -> MemberStats { figures.withLock { $0 } }
+    func set(_ new: MemberStats) { stats.withLock { $0 = new } }
+    func get() -> MemberStats { stats.withLock { $0 } }
   }
 
-  init(member: NodeID, version: String, figures initial: MemberStats, log: QueuedLog) {
-    figures = StatsBox(initial)
+  init(member: NodeID, version: String, stats initial: MemberStats, log: QueuedLog) {
+    stats = StatsBox(initial)
     let registry = MetricsRegistry()
     self.registry = registry
     startedCalls = Self.counters(
@@ -125,8 +125,8 @@ final class StoreMetrics: Sendable {
       help: "Log lines dropped because the log output was too slow."
     ) { Double(log.droppedLines) }
     registry.addProcessMetrics()
-    registerServerFigures()
-    registerStoreFigures()
+    registerServerMetrics()
+    registerStoreMetrics()
     registerOperationCounters()
   }
 
@@ -149,17 +149,17 @@ final class StoreMetrics: Sendable {
 
   /// The whole page, with the core's figures as of now.
   func render(_ current: MemberStats) -> String {
-    figures.set(current)
+    stats.set(current)
     alarms.set(current.alarms.map { (NodeID($0.memberID).description, $0.alarm.name) }, registry)
     return registry.render()
   }
 
-  func noteMembers(_ members: [NodeID], local: NodeID) {
+  func recordMembers(_ members: [NodeID], local: NodeID) {
     knownPeers.set(members.map { (local.description, $0.description) }, registry)
   }
 
   /// Records one check of `/livez` or `/readyz`.
-  func checked(_ check: HealthCheck, type: String, passed: Bool) {
+  func recordHealthCheck(_ check: StoreHealthCheck, type: String, passed: Bool) {
     registry.gauge(
       "etcd_server_healthcheck", help: "The latest result of each health check; 1 is success.",
       labels: ["name": check.rawValue, "type": type]
@@ -174,35 +174,35 @@ final class StoreMetrics: Sendable {
   func sentMessage(_ method: Method) { sentMessages[Int(method.rawValue)].increment() }
 
   /// The client port's bytes, HTTP and TLS framing included.
-  func noteClients(_ figures: HTTPServerMetrics) {
-    receivedBytes.increment(by: figures.bytesReceived - receivedBytes.value)
-    sentBytes.increment(by: figures.bytesSent - sentBytes.value)
+  func recordClientTraffic(_ httpMetrics: HTTPServerMetrics) {
+    receivedBytes.increment(by: httpMetrics.bytesReceived - receivedBytes.value)
+    sentBytes.increment(by: httpMetrics.bytesSent - sentBytes.value)
   }
 
   /// Counts a request, even one that is then refused. etcd's Go client sends its `version`.
-  func requested(_ method: Method, version: Bytes?) {
+  func recordRequest(_ method: Method, version: Bytes?) {
     let index = version.flatMap { version in clientRequests.firstIndex { $0.version == version } }
     let (_, unary, stream) = clientRequests[index ?? 0]
     (method.isStream || method.isServerStream ? stream : unary).increment()
   }
 
   /// Counts a call's beginning.
-  func started(_ method: Method) {
+  func recordCallStart(_ method: Method) {
     startedCalls[Int(method.rawValue)].increment()
   }
 
   /// Counts a call's end. `code` is grpc's number.
-  func ended(_ method: Method, code: UInt32) {
+  func recordCallEnd(_ method: Method, code: UInt32) {
     if code == 0 {
       if !method.isStream, !method.isServerStream { sentMessage(method) }
       return succeededCalls[Int(method.rawValue)].increment()
     }
     failedCalls.withLock { calls in
       let key = UInt64(method.rawValue) << 32 | UInt64(code)
-      let known = calls[key]
+      let existing = calls[key]
       let counter =
-        known ?? StoreMetrics.handledCounter(method, code: code, in: registry)
-      if known == nil { calls[key] = counter }
+        existing ?? StoreMetrics.handledCounter(method, code: code, in: registry)
+      if existing == nil { calls[key] = counter }
       counter.increment()
     }
   }
@@ -247,18 +247,18 @@ final class StoreMetrics: Sendable {
   private func gauge(
     _ name: String, _ help: String, _ value: @escaping @Sendable (MemberStats) -> Double
   ) {
-    let figures = figures
-    registry.computedGauge(name, help: help) { value(figures.get()) }
+    let stats = stats
+    registry.computedGauge(name, help: help) { value(stats.get()) }
   }
 
   private func counter(
     _ name: String, _ help: String, _ value: @escaping @Sendable (MemberStats) -> Double
   ) {
-    let figures = figures
-    registry.computedCounter(name, help: help) { value(figures.get()) }
+    let stats = stats
+    registry.computedCounter(name, help: help) { value(stats.get()) }
   }
 
-  private func registerServerFigures() {
+  private func registerServerMetrics() {
     gauge("etcd_server_has_leader", "Whether or not a leader exists. 1 is existence, 0 is not.") {
       $0.leader == nil ? 0 : 1
     }
@@ -310,7 +310,7 @@ final class StoreMetrics: Sendable {
     }
   }
 
-  private func registerStoreFigures() {
+  private func registerStoreMetrics() {
     gauge("etcd_mvcc_db_total_size_in_bytes", "Total size of the underlying database in bytes.") {
       Double($0.sizeBytes)
     }

@@ -21,14 +21,14 @@ final class StoreServer: PeerTransportDelegate {
   let logger: Logger
   let metrics: StoreMetrics
   private let peerMetrics: PeerMetrics
-  private let parts: Parts
+  private let dependencies: Dependencies
   /// As the data directory has it.
-  private var affiliation: Affiliation
+  private var clusterIdentity: ClusterIdentity
   private let host: CoreHost<StoreMember>
   private var peers: PeerTransport?
   private(set) var clients: ClientPort?
   /// When each submission with a sync was handed to the disk thread, and where its time counts.
-  private var syncsBegun: [DiskToken: (at: Instant, seconds: Histogram)] = [:]
+  private var pendingSyncs: [DiskToken: (at: Instant, seconds: Histogram)] = [:]
   private var isResumeScheduled = false
   private var timers: [RepeatingTimer] = []
   private var phase = Phase.serving
@@ -39,10 +39,10 @@ final class StoreServer: PeerTransportDelegate {
   private var lastTick: Instant?
   /// The member's counts after the previous step.
   private var appliedCommandCount: UInt64 = 0
-  private var answeredRangeCount: UInt64 = 0
+  private var servedRangeCount: UInt64 = 0
 
   /// What the process has set up before the member.
-  struct Parts {
+  struct Dependencies {
     let disk: DiskThread
     let mark: AppliedMarkFile
     let scrubber: Scrubber
@@ -53,9 +53,9 @@ final class StoreServer: PeerTransportDelegate {
   }
 
   /// How a member's life in this process has ended.
-  enum Ending: Equatable {
+  enum Termination: Equatable {
     case exit(code: Int32)
-    /// Its directory was refused as an older copy, and is marked for `Rebuild`.
+    /// Its directory was refused as an older copy, and is marked for `MemberRebuild`.
     case rebuild
     /// Damage was found or repaired, so the data directory is opened again.
     case restart
@@ -64,107 +64,109 @@ final class StoreServer: PeerTransportDelegate {
   private enum Phase {
     case serving
     /// A signal asked for the end: leadership is handed over, and clients get their answers.
-    case leaving
-    case stopped(Ending)
+    case shuttingDown
+    case stopped(Termination)
   }
 
-  private enum Bounds {
+  private enum Timeouts {
     /// How long leaving waits for another leader, in election time-outs.
-    static let handOverElections = 2
+    static let leaderTransferElections = 2
     /// As in etcd, a longer sync is logged.
     static let slowSync = Duration.seconds(1)
   }
 
   init(
-    _ configuration: StoreConfiguration, _ affiliation: Affiliation, member: consuming StoreMember,
-    parts: Parts, loop: EventLoop
+    _ configuration: StoreConfiguration, _ clusterIdentity: ClusterIdentity,
+    member: consuming StoreMember,
+    dependencies: Dependencies, loop: EventLoop
   ) {
     self.configuration = configuration
-    self.affiliation = affiliation
-    self.parts = parts
+    self.clusterIdentity = clusterIdentity
+    self.dependencies = dependencies
     self.loop = loop
-    logger = parts.logger
+    logger = dependencies.logger
     metrics = StoreMetrics(
-      member: affiliation.identity.member, version: member.configuration.version,
-      figures: member.figures, log: parts.log)
+      member: clusterIdentity.identity.member, version: member.configuration.version,
+      stats: member.stats, log: dependencies.log)
     peerMetrics = PeerMetrics(metrics.registry)
     host = CoreHost(member, on: loop)
   }
 
   /// Serves until a signal or a failure.
-  func run(clients: ClientPort, peers: PeerTransport) -> Ending {
+  func run(clients: ClientPort, peers: PeerTransport) -> Termination {
     self.clients = clients
     self.peers = peers
     clients.attach(self)
-    host.carryOut { [unowned self] effect in perform(effect) }
+    host.setEffectHandler { [unowned self] effect in perform(effect) }
     host.onStep = { [unowned self] duration in
-      noteStep(duration)
+      recordStep(duration)
       resumeLater()
     }
     timers.append(
       loop.scheduleRepeating(every: configuration.heartbeatInterval) { [self] in tick() })
     timers.append(loop.scheduleRepeating(every: Scrubber.period) { [self] in scrub() })
-    peers.assume(affiliation.identity)
-    peers.listRoster = { [unowned self] in host.core.listedRoster }
-    peers.onDismissal = { [unowned self] in host.take(.dismissed) }
-    peers.onReplacementWish = { [unowned self] in host.take(.replacementAsked($0)) }
-    peers.onRoster = { [unowned self] in host.take(.heardOf($0)) }
-    talk(to: host.core.peers)
+    peers.setIdentity(clusterIdentity.identity)
+    peers.currentMemberList = { [unowned self] in host.core.reportedMemberList }
+    peers.onRemoval = { [unowned self] in host.enqueue(.removed) }
+    peers.onReplacementRequest = { [unowned self] in host.enqueue(.replacementRequested($0)) }
+    peers.onMemberList = { [unowned self] in host.enqueue(.memberListReceived($0)) }
+    updatePeers(to: host.core.peers)
     warnIfMoved()
     peers.dialAll()
-    loop.submitLocally { [host] in host.take(.started) }
+    loop.submitLocally { [host] in host.enqueue(.started) }
     mapSegments()
     logger.info(
       "serving",
       [
-        "member": affiliation.identity.member, "name": configuration.name,
-        "cluster": String(affiliation.identity.cluster, radix: 16),
+        "member": clusterIdentity.identity.member, "name": configuration.name,
+        "cluster": String(clusterIdentity.identity.cluster, radix: 16),
         "clients": configuration.listenClientURLs.map(\.text).joined(separator: ","),
         "peers": configuration.listenPeerURLs.map(\.text).joined(separator: ","),
       ])
     loop.run()
     if isDamaged, !rewriteFiles() { return .exit(code: 1) }
-    guard case .stopped(let ending) = phase else { return .exit(code: 0) }
-    return ending
+    guard case .stopped(let termination) = phase else { return .exit(code: 0) }
+    return termination
   }
 
   /// The others call a member where the roster says, whatever its own flags say.
   private func warnIfMoved() {
-    let own = configuration.local.peerURLs.map(\.text)
-    guard let known = affiliation.roster[affiliation.identity.member]?.peerURLs,
-      known.sorted() != own.sorted()
+    let ownURLs = configuration.local.peerURLs.map(\.text)
+    guard let listedURLs = clusterIdentity.memberList[clusterIdentity.identity.member]?.peerURLs,
+      listedURLs.sorted() != ownURLs.sorted()
     else { return }
-    let update = "member update \(configuration.name) --peer-urls \(own.joined(separator: ","))"
+    let update = "member update \(configuration.name) --peer-urls \(ownURLs.joined(separator: ","))"
     logger.warn(
       "detected a peer URL change: --initial-advertise-peer-urls does not match the member "
         + "list, so other members may be unable to connect; to update the list, "
         + "run 'keelson store \(update)'",
-      ["known": known.joined(separator: ","), "unless-done": "keelson store \(update)"])
+      ["known": listedURLs.joined(separator: ","), "unless-done": "keelson store \(update)"])
   }
 
   // MARK: - Events
 
   private func tick() {
-    host.take(.tick)
-    let figures = figures
-    clients?.watchLeader(figures.leader, electionTicks: configuration.electionTicks)
+    host.enqueue(.tick)
+    let stats = stats
+    clients?.checkLeader(stats.leader, electionTicks: configuration.electionTicks)
     // Like etcd, a member is ready only when it is part of a quorum.
-    if figures.isReady { notification.sendReady(logger) }
+    if stats.isReady { notification.sendReady(logger) }
     // etcd counts a heartbeat as failed if it is sent more than one interval late.
-    if figures.role == .leader, let lastTick,
+    if stats.role == .leader, let lastTick,
       loop.now - lastTick > configuration.heartbeatInterval * 2
     {
-      metrics.lateHeartbeats.increment(by: UInt64(max(0, affiliation.roster.members.count - 1)))
+      metrics.lateHeartbeats.increment(
+        by: UInt64(max(0, clusterIdentity.memberList.members.count - 1)))
     }
     lastTick = loop.now
   }
 
-  private func noteStep(_ duration: Duration) {
+  private func recordStep(_ duration: Duration) {
     let commands = host.core.appliedCommandCount - appliedCommandCount
-    let ranges = host.core.answeredRangeCount - answeredRangeCount
+    let ranges = host.core.servedRangeCount - servedRangeCount
     guard commands + ranges > 0 else { return }
     appliedCommandCount += commands
-    answeredRangeCount += ranges
+    servedRangeCount += ranges
     // Reading the clock for each request would cost as much as a small request.
     let average = Double(duration.nanoseconds) / 1e9 / Double(commands + ranges)
     if commands > 0 { metrics.applySeconds.observe(average, times: commands) }
@@ -175,26 +177,26 @@ final class StoreServer: PeerTransportDelegate {
     logger.warn("apply request took too long", ["took": "\(duration)", "requests": commands])
   }
 
-  func take(_ event: ClientEvent) { host.take(.client(event)) }
+  func handle(_ event: ClientEvent) { host.enqueue(.client(event)) }
 
-  func peerConnected(_ peer: NodeID) { host.take(.connected(peer)) }
-  func peerDisconnected(_ peer: NodeID) { host.take(.disconnected(peer)) }
+  func peerConnected(_ peer: NodeID) { host.enqueue(.connected(peer)) }
+  func peerDisconnected(_ peer: NodeID) { host.enqueue(.disconnected(peer)) }
 
   func peerReceived(_ frame: Bytes, from peer: NodeID) {
     peerMetrics[peer].receivedBytes.increment(by: UInt64(frame.count))
-    host.take(.received(frame, from: peer))
+    host.enqueue(.received(frame, from: peer))
   }
 
   /// The disk thread's answer, on the loop.
-  func diskAnswered(_ token: DiskToken, _ error: DiskError?) {
-    let writeTime = parts.disk.takeWriteTime()
-    if let begun = syncsBegun.removeValue(forKey: token) {
-      let took = Machine.now() - begun.at
-      begun.seconds.observe(took)
-      if begun.seconds === metrics.syncSeconds { metrics.writeSeconds.observe(writeTime) }
-      if took > Bounds.slowSync { logger.warn("slow fdatasync", ["took": "\(took)"]) }
+  func diskCompleted(_ token: DiskToken, _ error: DiskError?) {
+    let writeTime = dependencies.disk.takeWriteTime()
+    if let sync = pendingSyncs.removeValue(forKey: token) {
+      let elapsed = Machine.now() - sync.at
+      sync.seconds.observe(elapsed)
+      if sync.seconds === metrics.syncSeconds { metrics.writeSeconds.observe(writeTime) }
+      if elapsed > Timeouts.slowSync { logger.warn("slow fdatasync", ["took": "\(elapsed)"]) }
     }
-    host.take(error.map { .diskFailed(token, $0) } ?? .diskCompleted(token))
+    host.enqueue(error.map { .diskFailed(token, $0) } ?? .diskCompleted(token))
   }
 
   /// The member put work off: it goes on in the next turn, with what else has come by then.
@@ -203,7 +205,7 @@ final class StoreServer: PeerTransportDelegate {
     isResumeScheduled = true
     loop.submitLocally { [self] in
       isResumeScheduled = false
-      host.take(.resume)
+      host.enqueue(.resume)
     }
   }
 
@@ -213,18 +215,19 @@ final class StoreServer: PeerTransportDelegate {
     switch effect {
     case .disk(let operations, let token): submit(operations, token)
     case .send(let frame, let peer): send(frame, to: peer)
-    case .mark(let mark): parts.mark.write(mark)
+    case .mark(let mark): dependencies.mark.write(mark)
     case .reply(let batch): clients?.deliver(batch)
-    case .password(let job): clients?.begin(job)
-    case .peers(let peers): talk(to: peers)
-    case .wake(let due): loop.schedule(after: due - Machine.now()) { [host] in host.take(.resume) }
+    case .password(let job): clients?.startPasswordJob(job)
+    case .peers(let peers): updatePeers(to: peers)
+    case .wake(let due):
+      loop.schedule(after: due - Machine.now()) { [host] in host.enqueue(.resume) }
     case .report(let report): log(report)
     case .stop(let reason): stop(because: reason)
     }
   }
 
   private func send(_ frame: [Bytes], to peer: NodeID) {
-    guard let peers, peers.takesFrames(for: peer) else {
+    guard let peers, peers.acceptsFrames(for: peer) else {
       return peerMetrics[peer].sendFailures.increment()
     }
     peerMetrics[peer].sentBytes.increment(by: UInt64(frame.reduce(0) { $0 + $1.count }))
@@ -232,19 +235,19 @@ final class StoreServer: PeerTransportDelegate {
   }
 
   /// The loop waits for the disk here, which happens once for each change of members.
-  private func talk(to others: Peers) {
-    peers?.update(others)
-    metrics.noteMembers(
-      others.roster.members.map { NodeID($0.id) }, local: affiliation.identity.member)
-    clients?.isOfLearner = others.roster[affiliation.identity.member]?.isLearner ?? false
-    guard others.roster != affiliation.roster else { return }
-    if others.roster.version != affiliation.roster.version {
-      let members = others.roster.members.map { NodeID($0.id).description }
+  private func updatePeers(to newPeers: Peers) {
+    peers?.update(newPeers)
+    metrics.recordMembers(
+      newPeers.memberList.members.map { NodeID($0.id) }, local: clusterIdentity.identity.member)
+    clients?.isLearner = newPeers.memberList[clusterIdentity.identity.member]?.isLearner ?? false
+    guard newPeers.memberList != clusterIdentity.memberList else { return }
+    if newPeers.memberList.version != clusterIdentity.memberList.version {
+      let members = newPeers.memberList.members.map { NodeID($0.id).description }
       logger.info("cluster membership changed", ["members": members.joined(separator: ",")])
     }
-    affiliation.roster = others.roster
+    clusterIdentity.memberList = newPeers.memberList
     do throws(Errno) {
-      try affiliation.write(in: configuration.dataDirectory)
+      try clusterIdentity.write(in: configuration.dataDirectory)
     } catch {
       logger.warn(
         "failed to save the member list; some peers may be unreachable after a restart",
@@ -259,11 +262,11 @@ final class StoreServer: PeerTransportDelegate {
       case .write(_, _, let bytes): metrics.writtenBytes.increment(by: UInt64(bytes.count))
       case .sync(let file):
         seconds = file.text.hasPrefix("wal/") ? metrics.syncSeconds : metrics.commitSeconds
-      case .makeFolder, .create, .syncFolder, .rename, .remove: break
+      case .makeDirectory, .create, .syncDirectory, .rename, .remove: break
       }
     }
-    if let seconds { syncsBegun[token] = (Machine.now(), seconds) }
-    parts.disk.submit(operations, token: token)
+    if let seconds { pendingSyncs[token] = (Machine.now(), seconds) }
+    dependencies.disk.submit(operations, token: token)
   }
 
   private func log(_ report: MemberReport) {
@@ -275,7 +278,7 @@ final class StoreServer: PeerTransportDelegate {
           "role": "\(change.role)", "term": change.term,
           "leader": change.leader?.description ?? "none",
         ])
-    case .autoCompactionBegun(let revision):
+    case .autoCompactionStarted(let revision):
       logCompaction(to: revision)
     case .compacted(let revision):
       metrics.lastCompaction.set(Int(Machine.wallTime().milliseconds / 1_000))
@@ -340,10 +343,10 @@ final class StoreServer: PeerTransportDelegate {
       logger.info(
         "starting auto periodic compaction",
         ["revision": revision, "compact-period": "\(retention)"])
-    case .revisions(let kept):
+    case .revisions(let retention):
       logger.info(
         "starting auto revision compaction",
-        ["revision": revision, "revision-compaction-retention": kept])
+        ["revision": revision, "revision-compaction-retention": retention])
     }
   }
 
@@ -354,7 +357,7 @@ final class StoreServer: PeerTransportDelegate {
       do {
         let mapping = try FileMapping(path)
         if host.core.map(segment, to: mapping) { continue }
-        host.take(.verificationFailed(file))
+        host.enqueue(.verificationFailed(file))
       } catch {
         logger.warn(
           "failed to memory-map a data file; its contents stay in memory, so this member "
@@ -368,13 +371,13 @@ final class StoreServer: PeerTransportDelegate {
   // MARK: - Damage
 
   private func scrub() {
-    parts.scrubber.advance(host.core, affiliation, on: loop) { [self] finding in
+    dependencies.scrubber.advance(host.core, clusterIdentity, on: loop) { [self] finding in
       if case .stopped = phase { return }
       switch finding {
-      case .damaged(let file): host.take(.verificationFailed(file))
+      case .damaged(let file): host.enqueue(.verificationFailed(file))
       case .identityDamaged(let name):
         do throws(StartError) {
-          try affiliation.rewrite(name, in: configuration.dataDirectory, logger)
+          try clusterIdentity.rewrite(name, in: configuration.dataDirectory, logger)
         } catch {
           logger.error(error.description)
         }
@@ -393,17 +396,19 @@ final class StoreServer: PeerTransportDelegate {
   private func rewriteFiles() -> Bool {
     // Submissions complete in order, so the disk thread is idle after this one.
     let barrier = DiskToken(.max)
-    syncsBegun[barrier] = (Machine.now(), metrics.commitSeconds)
-    parts.disk.submit([], token: barrier)
-    loop.run { syncsBegun[barrier] == nil }
+    pendingSyncs[barrier] = (Machine.now(), metrics.commitSeconds)
+    dependencies.disk.submit([], token: barrier)
+    loop.run { pendingSyncs[barrier] == nil }
     let directory = configuration.dataDirectory
     do {
-      try parts.wal?.link()
+      try dependencies.wal?.link()
       // The member's disk thread has descriptors of files that may have been deleted.
       let disk = try DiskThread(root: directory, loop: loop) { _, _ in }
       defer { disk.close() }
       try host.core.rewriteFiles(on: disk)
-      for name in affiliation.files.keys { try affiliation.rewrite(name, in: directory, logger) }
+      for name in clusterIdentity.files.keys {
+        try clusterIdentity.rewrite(name, in: directory, logger)
+      }
       return true
     } catch {
       let reason = (error as? MemberError).map { StartError.text(of: $0, directory) } ?? "\(error)"
@@ -418,30 +423,30 @@ final class StoreServer: PeerTransportDelegate {
 
   /// A signal: hands leadership over, so that the others need no election, lets clients go in
   /// order, then ends. A second signal ends at once.
-  func leave(_ signal: Signal) {
+  func shutDown(_ signal: Signal) {
     if case .stopped(.restart) = phase { phase = .stopped(.exit(code: 0)) }
     guard case .serving = phase else { return finish(.exit(code: 0)) }
     logger.info("leaving", ["signal": signal.number])
-    phase = .leaving
+    phase = .shuttingDown
     clients?.drain()
-    if figures.role == .leader, peers?.connectedCount != 0 { host.take(.handOver) }
+    if stats.role == .leader, peers?.connectedCount != 0 { host.enqueue(.transferLeadership) }
     let since = loop.now
     // At the end of every turn, of which a tick makes one at least, and behind the member's step.
-    loop.onTurnEnd { [self] in loop.atTurnEnd { [self] in finishIfLeft(since) } }
+    loop.onEveryIterationEnd { [self] in loop.atIterationEnd { [self] in finishIfDrained(since) } }
   }
 
-  private func finishIfLeft(_ since: Instant) {
+  private func finishIfDrained(_ since: Instant) {
     let election = configuration.heartbeatInterval * configuration.electionTicks
-    let isHandedOver =
-      figures.role != .leader || peers?.connectedCount == 0
-      || loop.now - since >= election * Bounds.handOverElections
+    let isLeadershipTransferred =
+      stats.role != .leader || peers?.connectedCount == 0
+      || loop.now - since >= election * Timeouts.leaderTransferElections
     let isDrained =
       clients?.isDrained != false || loop.now - since >= configuration.requestTimeout
-    guard isHandedOver, isDrained, case .leaving = phase else { return }
+    guard isLeadershipTransferred, isDrained, case .shuttingDown = phase else { return }
     // Damaged files can be rewritten only while their content is still in memory.
-    if !hasFoundDamageAtExit, let file = parts.scrubber.findDamage(host.core) {
+    if !hasFoundDamageAtExit, let file = dependencies.scrubber.findDamage(host.core) {
       hasFoundDamageAtExit = true
-      return host.take(.verificationFailed(file))
+      return host.enqueue(.verificationFailed(file))
     }
     finish(.exit(code: 0))
   }
@@ -461,12 +466,12 @@ final class StoreServer: PeerTransportDelegate {
     case .alreadyBootstrapped:
       logger.error(
         "stopped: " + StartError.alreadyBootstrapped(name: configuration.name).description)
-    case .rolledBack(let had, let has):
+    case .rolledBack(let acknowledged, let actual):
       logger.error(
         "detected an outdated data directory: it lacks writes that this member acknowledged "
-          + "(the Raft log ends at index \(has) instead of \(had)); rebuilding this member "
+          + "(the Raft log ends at index \(actual) instead of \(acknowledged)); rebuilding this member "
           + "automatically from the other members",
-        ["acknowledged": had, "log-ends": has])
+        ["acknowledged": acknowledged, "log-ends": actual])
       return rebuild()
     case .diverged(let revision):
       logger.error(
@@ -481,7 +486,7 @@ final class StoreServer: PeerTransportDelegate {
           + "unavailable until the automatic repair completes",
         ["file": "\(configuration.dataDirectory)/\(file.text)"])
       isDamaged = true
-      if case .leaving = phase { return finish(.exit(code: 0)) }
+      if case .shuttingDown = phase { return finish(.exit(code: 0)) }
       return finish(.restart)
     case .undecodable(let index):
       logger.error(
@@ -494,10 +499,10 @@ final class StoreServer: PeerTransportDelegate {
 
   private func rebuild() {
     do throws(Errno) {
-      try affiliation.write(in: configuration.dataDirectory, named: Rebuild.marker)
+      try clusterIdentity.write(in: configuration.dataDirectory, named: MemberRebuild.marker)
       finish(.rebuild)
     } catch {
-      let advice = StartError.replacement(of: configuration.name)
+      let advice = StartError.replacementAdvice(of: configuration.name)
       logger.error(
         "stopped: this member's data is unusable, and the automatic rebuild cannot "
           + "start because writing to the data directory failed. \(advice)", ["error": error])
@@ -505,9 +510,9 @@ final class StoreServer: PeerTransportDelegate {
     }
   }
 
-  private func finish(_ ending: Ending) {
+  private func finish(_ termination: Termination) {
     if case .stopped = phase { return }
-    phase = .stopped(ending)
+    phase = .stopped(termination)
     host.close()
     for timer in timers { timer.cancel() }
     clients?.close()
@@ -518,7 +523,7 @@ final class StoreServer: PeerTransportDelegate {
 
   // MARK: - Figures
 
-  var figures: MemberStats { host.core.figures }
+  var stats: MemberStats { host.core.stats }
   var hasLeader: Bool { host.core.hasLeader }
   var isConnectedToQuorum: Bool { host.core.hasQuorum { peers?.isConnected(to: $0) == true } }
   var header: ResponseHeader { host.core.header }
@@ -526,8 +531,8 @@ final class StoreServer: PeerTransportDelegate {
   var version: String { host.core.configuration.version }
 
   var metricsPage: String {
-    if let figures = clients?.figures { metrics.noteClients(figures) }
+    if let stats = clients?.httpMetrics { metrics.recordClientTraffic(stats) }
     metrics.activePeers.set(peers?.connectedCount ?? 0)
-    return metrics.render(figures)
+    return metrics.render(stats)
   }
 }

@@ -22,11 +22,11 @@ public enum AutoCompactionPolicy: Equatable, Sendable {
 /// also where this member lags, or was just sent a snapshot.
 struct AutoCompaction {
   /// What a member knows at a tick.
-  struct Situation {
+  struct Status {
     /// The newest revision that it has applied.
     var revision: Int64
     /// Up to where history is compacted; 0 before the first time.
-    var compacted: Int64
+    var compactRevision: Int64
     /// It leads, and nothing that it asked for before is still on its way.
     var mayCompact: Bool
   }
@@ -43,71 +43,71 @@ struct AutoCompaction {
   /// enough, where any is.
   private var samples = Deque<(at: Instant, revision: Int64)>()
   /// No compaction before.
-  private var next: Instant
+  private var nextAttempt: Instant
   /// What was proposed last, as long as it is not known to have come.
-  private var asked: (at: Instant, revision: Int64)?
+  private var proposed: (at: Instant, revision: Int64)?
 
   var sampleCount: Int { samples.count }
 
   init(_ policy: AutoCompactionPolicy, at start: Instant) {
     self.policy = policy
     switch policy {
-    case .off: next = start
+    case .off: nextAttempt = start
     case .periodic(let retention):
       precondition(retention > .zero, "a retention is above zero")
-      next = start
-    case .revisions(let kept):
-      precondition(kept > 0, "one revision is kept at least")
-      next = start + Self.revisionsPeriod
+      nextAttempt = start
+    case .revisions(let retained):
+      precondition(retained > 0, "one revision is kept at least")
+      nextAttempt = start + Self.revisionsPeriod
     }
   }
 
   /// Call at each tick. The revision that a compaction is to be proposed for now, if any: above
   /// what is compacted, and not above what was applied.
-  mutating func due(at now: Instant, _ situation: Situation) -> Int64? {
+  mutating func dueRevision(at now: Instant, _ status: Status) -> Int64? {
     switch policy {
     case .off: nil
-    case .periodic(let retention): due(at: now, situation, retention)
-    case .revisions(let kept): due(at: now, situation, keeping: kept)
+    case .periodic(let retention): dueRevision(at: now, status, retention)
+    case .revisions(let retained): dueRevision(at: now, status, keeping: retained)
     }
   }
 
   // MARK: - By time
 
-  private mutating func due(
-    at now: Instant, _ situation: Situation, _ retention: Duration
+  private mutating func dueRevision(
+    at now: Instant, _ status: Status, _ retention: Duration
   ) -> Int64? {
     let period = min(retention, Self.periodMax)
     let interval = max(period / Self.samplesPerPeriod, retention / Self.samplesMax)
     if samples.last.map({ now - $0.at >= interval }) ?? true {
-      samples.append((now, situation.revision))
+      samples.append((now, status.revision))
     }
     while samples.count > 1, now - samples[1].at >= retention { _ = samples.popFirst() }
-    noteDone(situation, period)
-    guard situation.mayCompact, now >= next, let oldest = samples.first,
-      now - oldest.at >= retention, oldest.revision > max(situation.compacted, 1)
+    scheduleNextIfCompacted(status, period)
+    guard status.mayCompact, now >= nextAttempt, let oldest = samples.first,
+      now - oldest.at >= retention, oldest.revision > max(status.compactRevision, 1)
     else { return nil }
     // Tried again soon, for it may not come: then the next period counts from here.
-    asked = (now, oldest.revision)
-    next = now + interval
+    proposed = (now, oldest.revision)
+    nextAttempt = now + interval
     return oldest.revision
   }
 
-  private mutating func noteDone(_ situation: Situation, _ period: Duration) {
-    guard let asked, situation.compacted >= asked.revision else { return }
-    next = asked.at + period
-    self.asked = nil
+  private mutating func scheduleNextIfCompacted(_ status: Status, _ period: Duration) {
+    guard let proposed, status.compactRevision >= proposed.revision else { return }
+    nextAttempt = proposed.at + period
+    self.proposed = nil
   }
 
   // MARK: - By number
 
-  private mutating func due(
-    at now: Instant, _ situation: Situation, keeping kept: Int64
+  private mutating func dueRevision(
+    at now: Instant, _ status: Status, keeping retained: Int64
   ) -> Int64? {
-    guard now >= next else { return nil }
-    next = now + Self.revisionsPeriod
-    let revision = situation.revision - kept
-    guard situation.mayCompact, revision > max(situation.compacted, 1) else { return nil }
+    guard now >= nextAttempt else { return nil }
+    nextAttempt = now + Self.revisionsPeriod
+    let revision = status.revision - retained
+    guard status.mayCompact, revision > max(status.compactRevision, 1) else { return nil }
     return revision
   }
 }

@@ -32,16 +32,16 @@ public struct MemberConfiguration: Sendable {
   public var initialMembers: [InitialMember]
   /// The roster that this member knew last, or was told when it joined; nil for a founder's first
   /// start. Where there is one, `initialMembers` only has to name this member.
-  public var roster: MemberList?
+  public var memberList: MemberList?
   /// The newest format of the log that this member says it knows. Only tests lower it.
-  var format = Command.Kind.newestFormat
+  var format = KVCommand.Kind.newestFormat
   /// `--advertise-client-urls`: published to the cluster at every start.
   public var clientURLs: [String]
   /// The certificate roles' JSON document that a cluster without one begins with. Until one is
   /// applied, requests are refused.
   public var certificateRoles: Bytes?
   /// Secret random bytes, which become the key for simple tokens if the store has none.
-  public var tokenSecretOffer = Bytes()
+  public var proposedTokenSecret = Bytes()
   /// What Status reports as the server's version and as its storage's.
   public var version: String
   public var storageVersion = "3.6.0"
@@ -54,7 +54,7 @@ public struct MemberConfiguration: Sendable {
   /// A leader keeps more for those that it knows of; this is for members whose leader changes.
   public var logTailBytesMax = 1 << 20
   /// As long as the leader knows of a member that lacks them, so many bytes stay.
-  public var logLackedBytesMax = 64 << 20
+  public var logCatchUpBytesMax = 64 << 20
   /// The same at every member.
   public var keySpace: KeySpaceConfiguration
   public var wal: WriteAheadLog.Configuration
@@ -87,10 +87,12 @@ public struct MemberConfiguration: Sendable {
   }
 
   /// The roster that a start begins with.
-  var firstRoster: MemberList { roster ?? MemberList(members: initialMembers.map(\.entry)) }
+  var initialMemberList: MemberList {
+    memberList ?? MemberList(members: initialMembers.map(\.entry))
+  }
 
   /// This member's name and peer URLs, as it was started with them.
-  var ownEntry: Member { initialMembers.filter { $0.id == id }.map(\.entry)[0] }
+  var localMember: Member { initialMembers.filter { $0.id == id }.map(\.entry)[0] }
 
   /// etcd: 5 s for the disk and the network, and two elections; then a request is unanswered.
   public var requestTimeout: Duration { .seconds(5) + electionTimeout + electionTimeout }
@@ -113,13 +115,13 @@ public struct MemberLimits: Equatable, Sendable {
   /// Requests without an answer; more are refused with `too many requests`.
   public var requestsPendingMax = 100_000
   /// Bytes of writes that no log entry carries yet; more are refused.
-  public var gatheredBytesMax = 64 << 20
+  public var queuedWriteBytesMax = 64 << 20
   /// One log entry gathers commands up to this many bytes, but at least one command.
   public var batchBytesMax = 1 << 20
   /// Payload bytes applied in one turn, but at least one entry: about 2 ms.
-  public var appliedBytesPerTurn = 256 << 10
+  public var appliedBytesPerStep = 256 << 10
   /// Keys that a DeleteRange deletes in one turn: about 2 ms.
-  public var deletedKeysPerTurn = 4096
+  public var deletedKeysPerStep = 4096
   /// Log bytes behind the last checkpoint that start the next one. Their entries are in memory, and
   /// a restart replays them.
   public var checkpointLogBytes: UInt64 = 4 << 20
@@ -131,16 +133,16 @@ public struct MemberLimits: Equatable, Sendable {
   public var snapshotChunksInFlight = 4
   /// Bytes of answers to reads, and of watch responses, that one turn writes; each goes over it by
   /// one message at most.
-  public var readBytesPerTurn = 1 << 20
-  public var watchBytesPerTurn = 1 << 20
+  public var readBytesPerStep = 1 << 20
+  public var watchBytesPerStep = 1 << 20
   /// Bytes of history that one turn looks at for a compaction.
-  public var compactionBytesPerTurn = 1 << 20
+  public var compactionBytesPerStep = 1 << 20
   /// By itself, the leader compacts to this. Members may differ: the leader's counts.
   public var autoCompaction = AutoCompactionPolicy.off
   /// etcd's `--watch-progress-notify-interval`.
   public var watchProgressPeriod: Duration = .seconds(600)
   /// The peers' promises go to disk at most once in this period, and at once when a peer goes.
-  public var promisesWritePeriod = Duration.seconds(5)
+  public var watermarkWritePeriod = Duration.seconds(5)
   /// `--corrupt-check-time`: the time between comparisons of the hash with other members.
   public var hashCheckPeriod = Duration.seconds(300)
   /// etcd's `InitialCorruptCheck`: clients are served only after the first comparison.
@@ -153,7 +155,7 @@ public struct MemberLimits: Equatable, Sendable {
   /// The largest request that fits into a log segment and a peer frame.
   public static let requestBytesCeiling = 15 << 20
   /// The largest request that members of earlier releases can replicate.
-  static let formerRequestBytesCeiling = 6 << 20
+  static let legacyRequestBytesCeiling = 6 << 20
 
   public init() {}
 }

@@ -39,7 +39,7 @@ extension MemberError {
   public var damagedPart: DamagedPart? {
     switch self {
     case .corrupt(let file, _), .missing(let file):
-      file.folder == MemberDirectory.checkpoints ? .checkpoint : nil
+      file.directory == MemberDirectory.checkpoints ? .checkpoint : nil
     case .log(.missing), .log(.corrupt): .log
     case .otherCluster, .otherMember, .identityLost, .unknownVersion, .keyMissing, .state, .log,
       .disk:

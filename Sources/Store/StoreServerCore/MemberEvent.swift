@@ -11,18 +11,18 @@ public enum MemberEvent: Sendable, CoreEvent {
   /// Go on with work that was put off for the sake of others (`StoreMember.hasBacklog`).
   case resume
   /// The process is about to end: hand leadership to another member, if there is one.
-  case handOver
+  case transferLeadership
   case client(ClientEvent)
   /// A frame from an authenticated peer: the pieces of one `MemberEffect.send`, joined.
   case received(Bytes, from: NodeID)
   case connected(NodeID)
   case disconnected(NodeID)
   /// A peer has refused the connection, because this member was removed from the cluster.
-  case dismissed
+  case removed
   /// A member of this cluster answers at the address of a former one, and has told its roster.
-  case heardOf(MemberList)
+  case memberListReceived(MemberList)
   /// This peer has found its disk to be an older copy, and wants a successor in its place.
-  case replacementAsked(NodeID)
+  case replacementRequested(NodeID)
   case diskCompleted(DiskToken)
   case diskFailed(DiskToken, DiskError)
   /// One of `StoreMember.storedFiles` is missing, or does not match its checksums.
@@ -53,7 +53,7 @@ public enum MemberEffect: Sendable {
 public enum MemberReport: Equatable, Sendable {
   case roleChanged(RoleChange)
   /// This member leads, and compacts by itself what is older than is to be kept.
-  case autoCompactionBegun(revision: Int64)
+  case autoCompactionStarted(revision: Int64)
   /// What a compaction removed is gone from this member's memory.
   case compacted(revision: Int64)
   case checkpointed(LogIndex, bytes: UInt64)
@@ -86,7 +86,7 @@ public enum StopReason: Equatable, Sendable {
   case alreadyBootstrapped
   /// A peer knows that this member's disk was further than it is: the data directory is an older
   /// copy. The member must be replaced.
-  case rolledBack(had: LogIndex, has: LogIndex)
+  case rolledBack(acknowledged: LogIndex, actual: LogIndex)
   /// The entry or snapshot at this index is committed, and cannot be read: going on would diverge.
   case undecodable(LogIndex)
   /// This file is damaged or missing. Call `StoreMember.rewriteFiles`, then restart the member.

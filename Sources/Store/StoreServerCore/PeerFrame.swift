@@ -9,26 +9,26 @@ public import Raft
 enum PeerFrame: Equatable {
   case raft(Message)
   /// Writes of a follower's clients, for the leader of `term` to propose, in that term or never.
-  /// `life` and `number` name the frame among those of its sender: the leader takes none twice.
-  case forward(life: UInt64, number: UInt64, term: Term, commands: [Command])
+  /// `incarnation` and `number` name the frame among those of its sender: the leader takes none twice.
+  case forward(incarnation: UInt64, number: UInt64, term: Term, commands: [KVCommand])
   /// Of what was forwarded for `term` these requests were not proposed: they may be sent elsewhere.
-  case refused(term: Term, requests: [UInt64])
+  case forwardRejected(term: Term, requests: [UInt64])
   /// Send the bytes of a file of your newest snapshot from `offset` on. No file name: its manifest.
   case fetch(snapshot: LogIndex, file: Bytes, offset: UInt64)
   /// `total`: the file's length.
   case chunk(snapshot: LogIndex, file: Bytes, offset: UInt64, total: UInt64, bytes: Bytes)
   /// A newer snapshot has taken that one's place: begin again.
-  case gone(snapshot: LogIndex)
+  case snapshotExpired(snapshot: LogIndex)
   /// From a member with an empty log: does the cluster know me?
-  case introduction
+  case bootstrapCheck
   /// The answer: whether the sender's state holds what that member published of itself.
-  case introduced(isKnown: Bool)
+  case bootstrapCheckResponse(isKnown: Bool)
   /// The newest roster that the sender knows to be committed.
-  case roster(MemberList)
+  case memberList(MemberList)
   /// The receiver was removed from the cluster, and may stop.
-  case dismissed
+  case removed
   /// The sender's promise, the disk that it started with, and what it remembers of the receiver.
-  case promises(Promise, found: Promise, yours: Promise)
+  case watermarks(DiskWatermark, startup: DiskWatermark, receiver: DiskWatermark)
   /// Asks for this number back at once, to measure the round trip.
   case ping(UInt64)
   case pong(UInt64)
@@ -42,15 +42,15 @@ enum PeerFrame: Equatable {
   private enum Kind: UInt8 {
     case raft = 1
     case forward = 2
-    case refused = 3
+    case forwardRejected = 3
     case fetch = 4
     case chunk = 5
-    case gone = 6
-    case introduction = 7
-    case introduced = 8
-    case roster = 9
-    case dismissed = 10
-    case promises = 11
+    case snapshotExpired = 6
+    case bootstrapCheck = 7
+    case bootstrapCheckResponse = 8
+    case memberList = 9
+    case removed = 10
+    case watermarks = 11
     case ping = 12
     case pong = 13
     case damaged = 14
@@ -59,11 +59,11 @@ enum PeerFrame: Equatable {
   }
 
   /// The frame of a message between Raft nodes but for an append's entries, which follow.
-  static func encodedHead(of message: Message) -> Bytes {
+  static func encodedHeader(of message: Message) -> Bytes {
     var buffer = ByteBuffer(capacity: 64)
     buffer.write(Self.version)
     buffer.write(Kind.raft.rawValue)
-    MessageCodec.encodeHead(message, into: &buffer)
+    MessageCodec.encodeHeader(message, into: &buffer)
     return buffer.take()
   }
 
@@ -74,18 +74,18 @@ enum PeerFrame: Equatable {
     case .raft(let message):
       buffer.write(Kind.raft.rawValue)
       MessageCodec.encode(message, into: &buffer)
-    case .forward(let life, let number, let term, let commands):
+    case .forward(let incarnation, let number, let term, let commands):
       buffer.reserve(commands.reduce(64) { $0 + $1.body.count + 32 })
       buffer.write(Kind.forward.rawValue)
-      buffer.write(littleEndian: life)
+      buffer.write(littleEndian: incarnation)
       buffer.write(varint: number)
       buffer.write(varint: term.value)
       // A batch without a time: the leader gives commands theirs.
       CommandBatch(
         clusterMilliseconds: 0, wallTime: WallTime(milliseconds: 0), commands: commands
       ).encode(into: &buffer)
-    case .refused(let term, let requests):
-      buffer.write(Kind.refused.rawValue)
+    case .forwardRejected(let term, let requests):
+      buffer.write(Kind.forwardRejected.rawValue)
       buffer.write(littleEndian: term.value)
       for request in requests { buffer.write(littleEndian: request) }
     case .fetch(let snapshot, let file, let offset):
@@ -101,22 +101,22 @@ enum PeerFrame: Equatable {
       buffer.write(varint: offset)
       buffer.write(varint: total)
       buffer.write(bytes)
-    case .gone(let snapshot):
-      buffer.write(Kind.gone.rawValue)
+    case .snapshotExpired(let snapshot):
+      buffer.write(Kind.snapshotExpired.rawValue)
       buffer.write(varint: snapshot.value)
-    case .introduction:
-      buffer.write(Kind.introduction.rawValue)
-    case .introduced(let isKnown):
-      buffer.write(Kind.introduced.rawValue)
+    case .bootstrapCheck:
+      buffer.write(Kind.bootstrapCheck.rawValue)
+    case .bootstrapCheckResponse(let isKnown):
+      buffer.write(Kind.bootstrapCheckResponse.rawValue)
       buffer.write(isKnown ? 1 as UInt8 : 0)
-    case .roster(let roster):
-      buffer.write(Kind.roster.rawValue)
-      buffer.write(roster.encoded)
-    case .dismissed:
-      buffer.write(Kind.dismissed.rawValue)
-    case .promises(let own, let found, let yours):
-      buffer.write(Kind.promises.rawValue)
-      for promise in [own, found, yours] { promise.encode(into: &buffer) }
+    case .memberList(let memberList):
+      buffer.write(Kind.memberList.rawValue)
+      buffer.write(memberList.encoded)
+    case .removed:
+      buffer.write(Kind.removed.rawValue)
+    case .watermarks(let sender, let startup, let receiver):
+      buffer.write(Kind.watermarks.rawValue)
+      for watermark in [sender, startup, receiver] { watermark.encode(into: &buffer) }
     case .ping(let number):
       buffer.write(Kind.ping.rawValue)
       buffer.write(littleEndian: number)
@@ -147,23 +147,23 @@ enum PeerFrame: Equatable {
       } catch {
         throw .message(error)
       }
-    case .forward: self = try Self.forward(body)
-    case .refused: self = try Self.refused(body)
-    case .introduction, .dismissed:
+    case .forward: self = try Self.decodeForward(body)
+    case .forwardRejected: self = try Self.decodeForwardRejected(body)
+    case .bootstrapCheck, .removed:
       guard body.isEmpty else { throw .malformed }
-      self = kind == .introduction ? .introduction : .dismissed
-    case .roster:
+      self = kind == .bootstrapCheck ? .bootstrapCheck : .removed
+    case .memberList:
       do throws(ProtobufError) {
-        self = .roster(try MemberList(decoding: body))
+        self = .memberList(try MemberList(decoding: body))
       } catch {
         throw .malformed
       }
-    case .introduced:
+    case .bootstrapCheckResponse:
       guard body.count == 1, body[0] <= 1 else { throw .malformed }
-      self = .introduced(isKnown: body[0] == 1)
-    case .promises, .ping, .pong, .damaged, .hashRequest, .hashResponse:
-      self = try Self.fixed(kind, body)
-    case .fetch, .chunk, .gone:
+      self = .bootstrapCheckResponse(isKnown: body[0] == 1)
+    case .watermarks, .ping, .pong, .damaged, .hashRequest, .hashResponse:
+      self = try Self.decodeFixedSize(kind, body)
+    case .fetch, .chunk, .snapshotExpired:
       do throws(ByteReaderError) {
         self = try Self.snapshot(kind, body)
       } catch {
@@ -173,13 +173,15 @@ enum PeerFrame: Equatable {
   }
 
   /// Reads a frame whose kind says how long it is.
-  private static func fixed(_ kind: Kind, _ body: Bytes) throws(PeerFrameError) -> PeerFrame {
+  private static func decodeFixedSize(_ kind: Kind, _ body: Bytes) throws(PeerFrameError)
+    -> PeerFrame
+  {
     var reader = ByteReader(body)
     let frame: PeerFrame
     do throws(ByteReaderError) {
-      if kind == .promises {
-        let (own, found) = (try Promise(from: &reader), try Promise(from: &reader))
-        frame = .promises(own, found: found, yours: try Promise(from: &reader))
+      if kind == .watermarks {
+        let (sender, startup) = (try DiskWatermark(from: &reader), try DiskWatermark(from: &reader))
+        frame = .watermarks(sender, startup: startup, receiver: try DiskWatermark(from: &reader))
       } else if kind == .damaged {
         frame = .damaged
       } else if kind == .hashRequest {
@@ -198,13 +200,13 @@ enum PeerFrame: Equatable {
     return frame
   }
 
-  private static func forward(_ body: Bytes) throws(PeerFrameError) -> PeerFrame {
+  private static func decodeForward(_ body: Bytes) throws(PeerFrameError) -> PeerFrame {
     var reader = ByteReader(body)
-    let life: UInt64
+    let incarnation: UInt64
     let number: UInt64
     let term: Term
     do throws(ByteReaderError) {
-      life = try reader.readInteger(littleEndian: UInt64.self)
+      incarnation = try reader.readInteger(littleEndian: UInt64.self)
       number = try reader.readVarint()
       term = Term(try reader.readVarint())
     } catch {
@@ -212,13 +214,14 @@ enum PeerFrame: Equatable {
     }
     do throws(KVFormatError) {
       let batch = try CommandBatch(decoding: body.dropFirst(reader.offset))
-      return .forward(life: life, number: number, term: term, commands: batch.commands)
+      return .forward(
+        incarnation: incarnation, number: number, term: term, commands: batch.commands)
     } catch {
       throw .commands(error)
     }
   }
 
-  private static func refused(_ body: Bytes) throws(PeerFrameError) -> PeerFrame {
+  private static func decodeForwardRejected(_ body: Bytes) throws(PeerFrameError) -> PeerFrame {
     var reader = ByteReader(body)
     var requests: [UInt64] = []
     do throws(ByteReaderError) {
@@ -226,7 +229,7 @@ enum PeerFrame: Equatable {
       while !reader.isAtEnd {
         requests.append(try reader.readInteger(littleEndian: UInt64.self))
       }
-      return .refused(term: term, requests: requests)
+      return .forwardRejected(term: term, requests: requests)
     } catch {
       throw .malformed
     }
@@ -237,7 +240,7 @@ enum PeerFrame: Equatable {
   ) throws(ByteReaderError) -> PeerFrame {
     var reader = ByteReader(body)
     let snapshot = LogIndex(try reader.readVarint())
-    if kind == .gone { return .gone(snapshot: snapshot) }
+    if kind == .snapshotExpired { return .snapshotExpired(snapshot: snapshot) }
     let file = try reader.readPrefixed()
     let offset = try reader.readVarint()
     if kind == .fetch { return .fetch(snapshot: snapshot, file: file, offset: offset) }

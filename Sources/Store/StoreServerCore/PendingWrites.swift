@@ -21,7 +21,7 @@ struct PendingWrites {
     /// An Authenticate call that waits for the store to have a token secret.
     indirect case authenticate(RequestOrigin, AuthenticateRequest)
     /// The member itself.
-    case own
+    case system
   }
 
   struct Write {
@@ -34,7 +34,7 @@ struct PendingWrites {
 
   struct Sent {
     let term: Term
-    let command: Command
+    let command: KVCommand
   }
 
   /// All numbers below are answered.
@@ -67,13 +67,13 @@ struct PendingWrites {
   }
 
   /// Notes that a command was proposed or forwarded in `term`.
-  mutating func setSent(_ command: Command, in term: Term) {
+  mutating func setSent(_ command: KVCommand, in term: Term) {
     guard let position = position(command.request) else { return }
     slots[position]?.sent = Sent(term: term, command: command)
   }
 
   /// Takes back a command that the leader of `term` did not propose.
-  mutating func takeRefused(_ number: UInt64, in term: Term) -> Command? {
+  mutating func reclaimRejected(_ number: UInt64, in term: Term) -> KVCommand? {
     guard let position = position(number), var write = slots[position], let sent = write.sent,
       sent.term == term
     else { return nil }
@@ -87,8 +87,8 @@ struct PendingWrites {
   /// Call when an entry of `term` is applied. Terms never decrease along the log (Raft §5.3), and a
   /// command is proposed in the term that it was sent in or never: those were not and never will
   /// be.
-  mutating func takeLost(before term: Term) -> [Command] {
-    var lost: [Command] = []
+  mutating func reclaimLost(before term: Term) -> [KVCommand] {
+    var lost: [KVCommand] = []
     for position in 0..<slots.count {
       guard var write = slots[position], let sent = write.sent, sent.term < term else { continue }
       lost.append(sent.command)
@@ -110,13 +110,13 @@ struct PendingWrites {
   mutating func remove(_ number: UInt64) -> Write? {
     guard let position = position(number), let write = slots[position].take() else { return nil }
     count -= 1
-    dropAnswered()
+    dropCompleted()
     return write
   }
 
   /// Takes out the oldest write if its deadline has passed. Deadlines are in the order of numbers.
   mutating func removeExpired(at instant: Instant) -> Write? {
-    dropAnswered()
+    dropCompleted()
     guard let oldest = slots.first, let write = oldest, write.deadline <= instant else {
       return nil
     }
@@ -126,7 +126,7 @@ struct PendingWrites {
     return write
   }
 
-  private mutating func dropAnswered() {
+  private mutating func dropCompleted() {
     while !slots.isEmpty, slots[0] == nil {
       _ = slots.popFirst()
       first += 1

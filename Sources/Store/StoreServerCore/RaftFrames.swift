@@ -12,15 +12,15 @@ struct RaftFrames {
       return [PeerFrame.raft(message).encoded()]
     }
     let encoded: EncodedEntries
-    if let known = self.entries, known.match(entries) {
-      encoded = known
+    if let cached = self.entries, cached.matches(entries) {
+      encoded = cached
     } else {
       encoded = EncodedEntries(entries)
       self.entries = encoded
     }
-    return [PeerFrame.encodedHead(of: message)] + encoded.pieces
+    return [PeerFrame.encodedHeader(of: message)] + encoded.chunks
   }
 
   /// Followers that need the same later get it anew: the memory is not kept for them.
-  mutating func endTurn() { entries = nil }
+  mutating func clearCache() { entries = nil }
 }

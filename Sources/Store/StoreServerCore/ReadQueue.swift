@@ -54,23 +54,23 @@ struct ReadQueue {
   /// Rounds asked for at once; further reads gather meanwhile.
   private static let roundsMax = 4
   /// A round begins with room for as many reads as the one before it had, up to this number.
-  private static let keptRoom = 256
+  private static let reservedCapacityMax = 256
 
   private(set) var count = 0
   /// How many linearizable reads were ever added.
   private(set) var addedCount: UInt64 = 0
-  private var gathered: [WaitingRead] = []
+  private var waiting: [WaitingRead] = []
   /// In the order in which they were begun.
   private var rounds = Deque<Round>()
   private var nextContext: UInt64 = 0
   /// Answerable at once.
   private var ready = Deque<WaitingRead>()
   /// The rest of the round that is being answered, in reverse, so that no read is copied.
-  private var answerable: [WaitingRead] = []
+  private var serving: [WaitingRead] = []
 
   /// A read that needs a quorum's word.
   mutating func add(_ read: consuming WaitingRead) {
-    gathered.append(read)
+    waiting.append(read)
     count += 1
     addedCount += 1
   }
@@ -82,27 +82,27 @@ struct ReadQueue {
   }
 
   /// Begins a round for what was gathered; nil where nothing was, or enough rounds are under way.
-  mutating func begin() -> ReadContext? {
-    guard !gathered.isEmpty, rounds.count < Self.roundsMax else { return nil }
+  mutating func startRound() -> ReadContext? {
+    guard !waiting.isEmpty, rounds.count < Self.roundsMax else { return nil }
     let context = ReadContext(nextContext)
     nextContext += 1
-    let room = gathered.count
-    rounds.append(Round(context: context, reads: gathered, index: nil))
-    gathered = []
-    gathered.reserveCapacity(min(room, Self.keptRoom))
+    let capacity = waiting.count
+    rounds.append(Round(context: context, reads: waiting, index: nil))
+    waiting = []
+    waiting.reserveCapacity(min(capacity, Self.reservedCapacityMax))
     return context
   }
 
-  mutating func confirmed(_ context: ReadContext, at index: LogIndex) {
+  mutating func confirm(_ context: ReadContext, at index: LogIndex) {
     for position in 0..<rounds.count where rounds[position].context == context {
       rounds[position].index = index
     }
   }
 
   /// The round's reads begin again, with the next round.
-  mutating func failed(_ context: ReadContext) {
+  mutating func retry(_ context: ReadContext) {
     for position in 0..<rounds.count where rounds[position].context == context {
-      gathered = rounds[position].reads + gathered
+      waiting = rounds[position].reads + waiting
       rounds[position].reads = []
       rounds[position].isFailed = true
     }
@@ -111,7 +111,7 @@ struct ReadQueue {
 
   /// Whether `next` would give one.
   func isReady(applied index: LogIndex) -> Bool {
-    if !ready.isEmpty || !answerable.isEmpty { return true }
+    if !ready.isEmpty || !serving.isEmpty { return true }
     guard let oldest = rounds.first else { return false }
     if oldest.isFailed { return rounds.count > 1 }
     guard let needed = oldest.index else { return false }
@@ -121,21 +121,23 @@ struct ReadQueue {
   /// Returns the keys of the next few answerable reads that each ask for one key.
   func nextKeys(countMax: Int) -> [Bytes] {
     var keys: [Bytes] = []
-    func note(_ query: WaitingRead.Query) {
+    func addKey(_ query: WaitingRead.Query) {
       guard case .key(let key) = query else { return }
       if keys.isEmpty { keys.reserveCapacity(countMax) }
       keys.append(key)
     }
-    let confirmedCount = min(countMax, answerable.count)
-    for place in answerable.indices.suffix(confirmedCount) { note(answerable[place].query) }
-    for place in 0..<min(countMax - confirmedCount, ready.count) { note(ready[place].query) }
+    let confirmedCount = min(countMax, serving.count)
+    for position in serving.indices.suffix(confirmedCount) { addKey(serving[position].query) }
+    for position in 0..<min(countMax - confirmedCount, ready.count) {
+      addKey(ready[position].query)
+    }
     return keys
   }
 
   /// The next read that the state, applied up to `index`, answers.
   mutating func next(applied index: LogIndex) -> WaitingRead? {
-    if answerable.isEmpty, ready.isEmpty { takeRound(applied: index) }
-    guard let read = answerable.isEmpty ? ready.popFirst() : answerable.removeLast() else {
+    if serving.isEmpty, ready.isEmpty { dequeueRound(applied: index) }
+    guard let read = serving.isEmpty ? ready.popFirst() : serving.removeLast() else {
       return nil
     }
     count -= 1
@@ -143,24 +145,24 @@ struct ReadQueue {
   }
 
   /// Makes the oldest round's reads answerable, if the state has reached its index.
-  private mutating func takeRound(applied index: LogIndex) {
-    while answerable.isEmpty, !rounds.isEmpty {
+  private mutating func dequeueRound(applied index: LogIndex) {
+    while serving.isEmpty, !rounds.isEmpty {
       guard rounds[0].isFailed || rounds[0].index.map({ $0 <= index }) == true else { return }
-      swap(&answerable, &rounds[0].reads)
+      swap(&serving, &rounds[0].reads)
       _ = rounds.popFirst()
     }
-    answerable.reverse()
+    serving.reverse()
   }
 
   /// Takes out what nobody answered in time.
   mutating func removeExpired(at instant: Instant) -> [WaitingRead] {
     var expired: [WaitingRead] = []
-    func isLate(_ read: WaitingRead) -> Bool { read.deadline <= instant }
-    expired += gathered.filter(isLate)
-    gathered.removeAll(where: isLate)
-    for position in 0..<rounds.count where rounds[position].reads.contains(where: isLate) {
-      expired += rounds[position].reads.filter(isLate)
-      rounds[position].reads.removeAll(where: isLate)
+    func isExpired(_ read: WaitingRead) -> Bool { read.deadline <= instant }
+    expired += waiting.filter(isExpired)
+    waiting.removeAll(where: isExpired)
+    for position in 0..<rounds.count where rounds[position].reads.contains(where: isExpired) {
+      expired += rounds[position].reads.filter(isExpired)
+      rounds[position].reads.removeAll(where: isExpired)
     }
     count -= expired.count
     return expired

@@ -7,9 +7,9 @@ public struct ReplyBatch: Sendable {
     /// A message: `bytes` is a range of `buffer`. A stream stays open behind it.
     case message(RequestOrigin, bytes: Range<Int>)
     /// A unary call's only message: the stream ends with status OK behind it.
-    case answer(RequestOrigin, bytes: Range<Int>)
+    case response(RequestOrigin, bytes: Range<Int>)
     /// A unary call's only message has so many bytes. They follow in parts, and then its `end`.
-    case longAnswer(RequestOrigin, byteCount: Int)
+    case longResponse(RequestOrigin, byteCount: Int)
     case part(RequestOrigin, bytes: Range<Int>)
     /// The stream ends with this status.
     case end(RequestOrigin, EtcdStatus)
@@ -27,7 +27,7 @@ public struct ReplyBatch: Sendable {
 
   /// An empty batch with room for as much as this one holds, since a turn mostly answers about as
   /// much as the turn before it. The room is bounded, for an idle member keeps it.
-  var successor: ReplyBatch {
+  var nextBatch: ReplyBatch {
     var next = ReplyBatch()
     next.items.reserveCapacity(min(items.count, 512))
     next.buffer.reserve(min(buffer.count, 128 << 10))

@@ -10,14 +10,14 @@ extension StoreMember {
     // The turn that ends a long deletion is for the reads that have waited.
     guard !keySpace.isApplying else { return apply(batch: nil) }
     var bytes = 0
-    while applied.index < raft.commitIndex, bytes < configuration.limits.appliedBytesPerTurn {
+    while applied.index < raft.commitIndex, bytes < configuration.limits.appliedBytesPerStep {
       // A few at a time: most turns have one.
       let last = min(raft.commitIndex.value, applied.index.value + 16)
       for entry in raft.entries(from: applied.index.next, through: LogIndex(last)) {
         apply(entry)
         guard !isStopped, !keySpace.isApplying, keySpace.damagedSegment == nil else { return }
         bytes += entry.payload.count
-        if bytes >= configuration.limits.appliedBytesPerTurn { return }
+        if bytes >= configuration.limits.appliedBytesPerStep { return }
       }
     }
   }
@@ -25,7 +25,7 @@ extension StoreMember {
   private mutating func apply(_ entry: Entry) {
     precondition(entry.index == applied.index.next, "entries are applied in order")
     if entry.term > applied.term {
-      returnLost(before: entry.term)
+      requeueLost(before: entry.term)
       // Between leaders cluster time stood still: the new one's goes on from here.
       appliedAt = now.instant
     }
@@ -48,8 +48,8 @@ extension StoreMember {
       }
     }
     // From its own term's first entry on a leader knows what time its predecessors gave.
-    if clock == nil, raft.role == .leader, entry.term == raft.term, !isStopped {
-      clock = ClusterClock(base: keySpace.clusterMilliseconds, start: leaseClock.now)
+    if clusterClock == nil, raft.role == .leader, entry.term == raft.term, !isStopped {
+      clusterClock = ClusterClock(base: keySpace.clusterMilliseconds, start: leaseClock.now)
     }
   }
 
@@ -63,7 +63,7 @@ extension StoreMember {
   /// Applies a batch or, for nil, goes on with the one that a long deletion has interrupted.
   private mutating func apply(batch: CommandBatch?) {
     var outcomes = AppliedOutcomes()
-    let (id, keysMax) = (configuration.id, configuration.limits.deletedKeysPerTurn)
+    let (id, keysMax) = (configuration.id, configuration.limits.deletedKeysPerStep)
     // Answers are written where the reply's other messages are: no copy.
     swap(&outcomes.buffer, &reply.buffer)
     if let batch {
@@ -73,10 +73,11 @@ extension StoreMember {
       if batch.commands.indices.contains(where: { batch.commands[$0].kind == .importing }) {
         hashCheck.invalidate(before: applied.index)
       }
-      keySpace.apply(batch, answering: id, header: header, deletedKeysMax: keysMax, into: &outcomes)
+      keySpace.apply(
+        batch, respondingTo: id, header: header, deletedKeysMax: keysMax, into: &outcomes)
     } else {
       keySpace.continueApplying(
-        answering: id, header: header, deletedKeysMax: keysMax, into: &outcomes)
+        respondingTo: id, header: header, deletedKeysMax: keysMax, into: &outcomes)
     }
     swap(&outcomes.buffer, &reply.buffer)
     let mayChangeMembers = batch?.commands.contains {
@@ -84,33 +85,33 @@ extension StoreMember {
     }
     if mayChangeMembers ?? true { membership.isChanged = true }
     // The changes that a restarted member applies again were logged by its previous process.
-    if catchUp.isOver {
+    if catchUp.isComplete {
       for change in outcomes.authChanges { effects.append(.report(.authChanged(change))) }
     }
-    answer(outcomes)
+    sendResponses(outcomes)
   }
 
-  private mutating func answer(_ outcomes: AppliedOutcomes) {
+  private mutating func sendResponses(_ outcomes: AppliedOutcomes) {
     for item in outcomes.items {
-      guard let write = pending.remove(item.request) else { continue }
+      guard let write = pendingWrites.remove(item.request) else { continue }
       // A write of this process is committed behind all that earlier ones had.
-      catchUp.told(applied.index)
+      catchUp.recordLeaderIndex(applied.index)
       switch item.result {
-      case .answer(let bytes):
+      case .response(let bytes):
         switch write.client {
-        case .unary(let origin): reply.items.append(.answer(origin, bytes: bytes))
-        case .keepAlive(let origin): answerKeepAlive(origin, bytes)
-        case .memberChange(let origin, let change): wait(for: .change(change), toAnswer: origin)
-        case .overQuota: end(write.client, .noSpace)
+        case .unary(let origin): reply.items.append(.response(origin, bytes: bytes))
+        case .keepAlive(let origin): respondToKeepAlive(origin, bytes)
+        case .memberChange(let origin, let change): wait(for: .change(change), respondingTo: origin)
+        case .overQuota: endCall(write.client, .noSpace)
         case .lock(let origin): lockWriteApplied(copyOfReply(bytes), for: origin)
         case .authenticate(let origin, let request):
-          queue(.authenticate(request), origin, nil, isSerializable: true)
-        case .own: break
+          enqueueRead(.authenticate(request), origin, nil, isSerializable: true)
+        case .system: break
         }
-      case .refused(let error):
-        end(write.client, error.status)
+      case .rejected(let error):
+        endCall(write.client, error.status)
         // Somebody else had done what this member proposed of itself: nothing failed.
-        if case .own = write.client { continue }
+        if case .system = write.client { continue }
         counters.proposalsFailed += 1
       }
     }
@@ -128,11 +129,12 @@ extension StoreMember {
 
   /// Once a tick: proposes what the state lacks and nobody asks for. With nothing to change,
   /// nothing is written.
-  mutating func maintain() {
+  mutating func proposeMaintenance() {
     publishAttributes()
     seedCertificateRoles()
-    compactByItself()
-    guard raft.role == .leader, let milliseconds = clock?.milliseconds(at: leaseClock.now) else {
+    proposeAutoCompaction()
+    guard raft.role == .leader, let milliseconds = clusterClock?.milliseconds(at: leaseClock.now)
+    else {
       return
     }
     updateNoSpaceAlarm()
@@ -140,7 +142,7 @@ extension StoreMember {
     let isLeaseDue = keySpace.nextLeaseExpiryMilliseconds.map { $0 <= milliseconds } ?? false
     // Members estimate TTLs from the time of the last batch, which is wrong during a pause.
     let areTTLsStale = leaseClock.isPaused && now.instant - appliedAt >= .seconds(1)
-    if gathered.isEmpty, isLeaseDue || areTTLsStale, applied.index == raft.lastIndex {
+    if proposalQueue.isEmpty, isLeaseDue || areTTLsStale, applied.index == raft.lastIndex {
       _ = proposeBatch([])
     }
   }
@@ -148,57 +150,62 @@ extension StoreMember {
   /// Every member tells its name, its URLs and its format, once and after each change; first when
   /// its log is durable, for then the cluster counts on it.
   mutating func publishAttributes() {
-    guard raft.leader != nil, raft.durableIndex > .zero, membership.known[configuration.id] != nil,
-      !own.isPending(.attributes, pending)
+    guard raft.leader != nil, raft.durableIndex > .zero,
+      membership.memberList[configuration.id] != nil,
+      !systemProposals.isPending(.attributes, pendingWrites)
     else { return }
-    var member = configuration.ownEntry
+    var member = configuration.localMember
     member.clientURLs = configuration.clientURLs
     let record = MemberRecord(
       member: member, format: configuration.format, comparesHashes: true, acceptsLargeFrames: true
     ).encoded
-    let known = keySpace.memberAttributes.first { $0.member == configuration.id }
-    if known?.record == record { return }
+    let published = keySpace.memberAttributes.first { $0.member == configuration.id }
+    if published?.record == record { return }
     // From here on a peer may know this member by this very start, and a late answer may say so.
-    introduction.isNewborn = false
-    proposeOwn(.attributes, .memberAttributes, record)
+    bootstrapCheck.hasEmptyLog = false
+    proposeSystemWrite(.attributes, .memberAttributes, record)
   }
 
   /// The leader begins; others give it time, for it may have been started without a document. The
   /// first one counts: once roles are in force, no member may replace them by itself.
   mutating func seedCertificateRoles() {
     guard lacksCertificateRoles, let document = configuration.certificateRoles,
-      raft.leader != nil, !own.isPending(.roles, pending)
+      raft.leader != nil, !systemProposals.isPending(.roles, pendingWrites)
     else { return }
-    own.ticksWithoutRoles += 1
-    guard raft.role == .leader || own.ticksWithoutRoles > 3 * configuration.electionTicks else {
+    systemProposals.ticksWithoutRoles += 1
+    guard
+      raft.role == .leader || systemProposals.ticksWithoutRoles > 3 * configuration.electionTicks
+    else {
       return
     }
-    proposeOwn(.roles, .certificateRoles, document, as: keySpace.isAuthEnabled ? .store : nil)
+    proposeSystemWrite(
+      .roles, .certificateRoles, document, as: keySpace.isAuthEnabled ? .store : nil)
   }
 
   /// Proposes an ordinary Compact, so that all members compact alike. It is refused where a client
   /// was faster, which is as good.
-  private mutating func compactByItself() {
-    let situation = AutoCompaction.Situation(
-      revision: keySpace.revision, compacted: keySpace.compactRevision,
-      mayCompact: clock != nil && !own.isPending(.compaction, pending)
+  private mutating func proposeAutoCompaction() {
+    let status = AutoCompaction.Status(
+      revision: keySpace.revision, compactRevision: keySpace.compactRevision,
+      mayCompact: clusterClock != nil && !systemProposals.isPending(.compaction, pendingWrites)
         && !keySpace.hasAlarm(.corrupt))
-    guard let revision = autoCompaction.due(at: now.instant, situation) else { return }
-    effects.append(.report(.autoCompactionBegun(revision: revision)))
-    proposeOwn(.compaction, .compact, CompactionRequest(revision: revision).encoded, as: .store)
+    guard let revision = autoCompaction.dueRevision(at: now.instant, status) else { return }
+    effects.append(.report(.autoCompactionStarted(revision: revision)))
+    proposeSystemWrite(
+      .compaction, .compact, CompactionRequest(revision: revision).encoded, as: .store)
   }
 
-  mutating func proposeOwn(
-    _ topic: OwnProposals.Topic, _ kind: Command.Kind, _ body: Bytes,
+  mutating func proposeSystemWrite(
+    _ topic: SystemProposals.Topic, _ kind: KVCommand.Kind, _ body: Bytes,
     as identity: ClientIdentity? = nil
   ) {
-    own.note(topic, number: pending.nextNumber)
-    propose(kind, body, identity, for: .own)
+    systemProposals.record(topic, number: pendingWrites.nextNumber)
+    propose(kind, body, identity, for: .system)
   }
 }
 
 /// What a member has proposed of itself: one at a time of each.
-struct OwnProposals {
+struct SystemProposals {
   enum Topic: Int {
     case attributes
     case roles
@@ -211,7 +218,7 @@ struct OwnProposals {
   /// Ticks under a leader for which certificate roles were lacking.
   var ticksWithoutRoles = 0
 
-  mutating func note(_ topic: Topic, number: UInt64) {
+  mutating func record(_ topic: Topic, number: UInt64) {
     numbers[topic.rawValue] = number
   }
 

@@ -3,17 +3,17 @@ import EtcdAPI
 import KVStore
 import Protobuf
 
-/// A backup that a client is reading: etcd's `Maintenance.Snapshot`. Whoever runs the member adds
+/// A backup that a client is reading: etcd's `MaintenanceResult.Snapshot`. Whoever runs the member adds
 /// the SHA-256 with which etcd ends one.
 struct OpenBackup {
   let origin: RequestOrigin
-  var writing: BackupWriting
+  var writer: IncrementalBackup
   /// Since when its client has taken nothing; nil while it does.
   var congestedSince: Instant?
 
   /// Each holds on to history that a compaction would free.
   static let countMax = 4
-  static let patience = Duration.seconds(30)
+  static let readTimeout = Duration.seconds(30)
   /// The bytes of state that one turn goes through, and the most that one message carries.
   static let sliceBytes = 512 << 10
 }
@@ -21,19 +21,20 @@ struct OpenBackup {
 extension EtcdStatus {
   static let backupNotRead = EtcdStatus(
     code: 4,
-    text: "etcdserver: the client did not read from the snapshot stream for \(OpenBackup.patience)")
+    text:
+      "etcdserver: the client did not read from the snapshot stream for \(OpenBackup.readTimeout)")
 }
 
 extension StoreMember {
   var hasBackupToSend: Bool { backups.contains { $0.congestedSince == nil } }
 
-  mutating func beginBackup(for read: WaitingRead) {
+  mutating func startBackup(for read: WaitingRead) {
     guard backups.count < OpenBackup.countMax else {
       return reply.items.append(.end(read.origin, .tooManyRequests))
     }
     do throws(KVError) {
-      let writing = try keySpace.beginBackup(identity: read.identity)
-      backups.append(OpenBackup(origin: read.origin, writing: writing))
+      let writer = try keySpace.startBackup(identity: read.identity)
+      backups.append(OpenBackup(origin: read.origin, writer: writer))
     } catch {
       reply.items.append(.end(read.origin, error.status))
     }
@@ -41,20 +42,20 @@ extension StoreMember {
 
   /// Sends one slice of the backup whose turn it is.
   mutating func continueBackups() {
-    guard let place = backups.firstIndex(where: { $0.congestedSince == nil }) else { return }
-    var backup = backups.remove(at: place)
-    var rest = backup.writing.next(bytesMax: OpenBackup.sliceBytes)
-    while !rest.isEmpty {
+    guard let index = backups.firstIndex(where: { $0.congestedSince == nil }) else { return }
+    var backup = backups.remove(at: index)
+    var remaining = backup.writer.next(bytesMax: OpenBackup.sliceBytes)
+    while !remaining.isEmpty {
       var response = SnapshotResponse()
-      response.blob = rest.prefix(OpenBackup.sliceBytes)
-      rest = rest.dropFirst(response.blob.count)
-      response.remainingBytes = backup.writing.remainingBytes + UInt64(rest.count)
+      response.blob = remaining.prefix(OpenBackup.sliceBytes)
+      remaining = remaining.dropFirst(response.blob.count)
+      response.remainingBytes = backup.writer.remainingBytes + UInt64(remaining.count)
       response.version = configuration.storageVersion
       let start = reply.buffer.count
       response.encode(into: &reply.buffer)
       reply.items.append(.message(backup.origin, bytes: start..<reply.buffer.count))
     }
-    if backup.writing.isFinished {
+    if backup.writer.isFinished {
       reply.items.append(.end(backup.origin, .ok))
     } else {
       backups.append(backup)
@@ -62,16 +63,16 @@ extension StoreMember {
   }
 
   mutating func setBackupCongested(_ origin: RequestOrigin, _ isCongested: Bool) {
-    guard let place = backups.firstIndex(where: { $0.origin == origin }) else { return }
-    backups[place].congestedSince = isCongested ? now.instant : nil
+    guard let index = backups.firstIndex(where: { $0.origin == origin }) else { return }
+    backups[index].congestedSince = isCongested ? now.instant : nil
   }
 
   mutating func expireBackups() {
     let now = now.instant
-    func isOver(_ backup: OpenBackup) -> Bool {
-      backup.congestedSince.map { now - $0 >= OpenBackup.patience } ?? false
+    func isExpired(_ backup: OpenBackup) -> Bool {
+      backup.congestedSince.map { now - $0 >= OpenBackup.readTimeout } ?? false
     }
-    reply.items += backups.filter(isOver).map { .end($0.origin, .backupNotRead) }
-    backups.removeAll(where: isOver)
+    reply.items += backups.filter(isExpired).map { .end($0.origin, .backupNotRead) }
+    backups.removeAll(where: isExpired)
   }
 }

@@ -23,13 +23,13 @@ struct CatchUp {
   static let context = ReadContext(.max)
 
   /// At this index the state is all that this member had; nil where only a leader can tell.
-  let ownIndex: LogIndex?
-  private(set) var isOver = false
+  let previousAppliedIndex: LogIndex?
+  private(set) var isComplete = false
   /// The state at this index has all that was committed when this process began.
   private(set) var leaderIndex: LogIndex?
-  var isAsked = false
+  var isReadPending = false
   /// Ticks in a row without a leader.
-  var ticksAlone = 0
+  var ticksWithoutLeader = 0
   /// Ticks since the member started.
   var ticks = 0
   var reads: [WaitingRead] = []
@@ -42,36 +42,37 @@ struct CatchUp {
     let body: Bytes
   }
 
-  init(ownIndex: LogIndex?) {
-    self.ownIndex = ownIndex
+  init(previousAppliedIndex: LogIndex?) {
+    self.previousAppliedIndex = previousAppliedIndex
   }
 
   /// Requests that wait.
   var count: Int { reads.count + watches.count }
 
   /// A leader's word, given behind this process' start: the first one is enough.
-  mutating func told(_ index: LogIndex) {
+  mutating func recordLeaderIndex(_ index: LogIndex) {
     if leaderIndex == nil { leaderIndex = index }
   }
 
-  mutating func end() { isOver = true }
+  mutating func complete() { isComplete = true }
 }
 
 extension StoreMember {
   /// Asks the leader how far the cluster is, and lets the waiting requests go once this member is
   /// as far.
   mutating func advanceCatchUp() {
-    guard !catchUp.isOver else { return }
-    if !catchUp.isAsked, raft.leader != nil {
-      catchUp.isAsked = true
-      advance(.read(CatchUp.context))
+    guard !catchUp.isComplete else { return }
+    if !catchUp.isReadPending, raft.leader != nil {
+      catchUp.isReadPending = true
+      stepRaft(.read(CatchUp.context))
     }
     if let index = catchUp.leaderIndex {
-      if applied.index >= index { endCatchUp() }
-    } else if catchUp.ticksAlone >= configuration.electionTicks, let own = catchUp.ownIndex,
-      applied.index >= own, hasCaughtUpBefore
+      if applied.index >= index { completeCatchUp() }
+    } else if catchUp.ticksWithoutLeader >= configuration.electionTicks,
+      let previous = catchUp.previousAppliedIndex,
+      applied.index >= previous, hasCaughtUpBefore
     {
-      endCatchUp()
+      completeCatchUp()
     }
   }
 
@@ -93,9 +94,9 @@ extension StoreMember {
   }
 
   mutating func tickCatchUp() {
-    guard !catchUp.isOver else { return }
+    guard !catchUp.isComplete else { return }
     catchUp.ticks += 1
-    catchUp.ticksAlone = raft.leader == nil ? catchUp.ticksAlone + 1 : 0
+    catchUp.ticksWithoutLeader = raft.leader == nil ? catchUp.ticksWithoutLeader + 1 : 0
     let instant = now.instant
     for read in exchange(&catchUp.reads, with: []) {
       if read.deadline <= instant {
@@ -108,8 +109,8 @@ extension StoreMember {
     }
   }
 
-  private mutating func endCatchUp() {
-    catchUp.end()
+  private mutating func completeCatchUp() {
+    catchUp.complete()
     // What a new cluster needs before it is fully of use does not wait for the next tick.
     publishAttributes()
     seedCertificateRoles()
@@ -119,7 +120,7 @@ extension StoreMember {
     while !catchUp.watches.isEmpty {
       let watch = catchUp.watches.removeFirst()
       do throws(KVError) {
-        try takeWatch(watch.origin, watch.identity, watch.body)
+        try handleWatch(watch.origin, watch.identity, watch.body)
       } catch {
         endWatches(watch.origin, error.status)
       }

@@ -13,21 +13,21 @@ extension StoreMember {
   mutating func continueCompaction() {
     if isCompactionDue {
       keySpace.compactSlice(
-        bytesMax: configuration.limits.compactionBytesPerTurn,
+        bytesMax: configuration.limits.compactionBytesPerStep,
         leavesHoles: membership.commonFormat >= Self.formatWithHoles)
-      if !keySpace.hasCompactionBegun { compactionEnded() }
+      if !keySpace.hasPendingCompaction { finishCompaction() }
     }
-    guard !defragmenting.isEmpty, !keySpace.hasCompactionBegun else { return }
+    guard !defragmenting.isEmpty, !keySpace.hasPendingCompaction else { return }
     // The response has no field that etcd fills.
-    reply.items += defragmenting.map { .answer($0, bytes: 0..<0) }
+    reply.items += defragmenting.map { .response($0, bytes: 0..<0) }
     defragmenting = []
   }
 
   /// What was rewritten lies in memory, and its old files on disk, until the next checkpoint: an
   /// idle store would wait long for that.
-  private mutating func compactionEnded() {
+  private mutating func finishCompaction() {
     effects.append(.report(.compacted(revision: keySpace.compactRevision)))
-    let kept = Set(keySpace.segments)
-    if !checkpoint.stored.segments.allSatisfy(kept.contains) { checkpoint.isWanted = true }
+    let current = Set(keySpace.segments)
+    if !checkpoint.stored.segments.allSatisfy(current.contains) { checkpoint.isRequested = true }
   }
 }

@@ -12,7 +12,7 @@ struct EarlyCampaign {
 }
 
 extension StoreMember {
-  mutating func beginEarlyCampaign() {
+  mutating func startEarlyCampaign() {
     let timeout = configuration.electionTimeout
     earlyCampaign = EarlyCampaign(term: raft.term, end: now.instant + timeout)
     campaignEarly()
@@ -23,6 +23,6 @@ extension StoreMember {
     guard raft.leader == nil, raft.term == early.term, now.instant < early.end else {
       return earlyCampaign = nil
     }
-    advance(.campaign)
+    stepRaft(.campaign)
   }
 }

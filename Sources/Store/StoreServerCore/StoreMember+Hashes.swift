@@ -5,17 +5,17 @@ import KVStore
 /// A hash that a client waits for. Hashes are computed one after the other, a slice in each turn.
 struct OpenHash {
   let origin: RequestOrigin
-  var reading: HashReading
+  var reading: IncrementalHash
 }
 
 extension StoreMember {
   mutating func continueHashes() {
     guard var hash = hashes.popFirst() else { return }
-    hash.reading.advance(bytesMax: configuration.limits.readBytesPerTurn)
+    hash.reading.advance(bytesMax: configuration.limits.readBytesPerStep)
     guard hash.reading.isFinished else { return hashes.prepend(hash) }
     let start = reply.buffer.count
     hash.reading.write(header: header, into: &reply.buffer)
-    reply.items.append(.answer(hash.origin, bytes: start..<reply.buffer.count))
+    reply.items.append(.response(hash.origin, bytes: start..<reply.buffer.count))
   }
 
   mutating func abandonHash(of origin: RequestOrigin) {

@@ -6,22 +6,22 @@ import Protobuf
 /// Ranges too long for one turn: they are read on, turn by turn, at the revision at which they
 /// began. An answer too long for one turn is written part by part, as fast as its client takes it.
 struct OpenRanges {
-  struct Open {
+  struct ActiveRange {
     let read: WaitingRead
     let request: RangeRequest
-    var reading: RangeReading
+    var reading: IncrementalRangeRead
   }
 
-  struct Sending {
+  struct PendingResponse {
     let origin: RequestOrigin
-    var answer: RangeResult
+    var result: RangeResult
     /// Each part is a message of a RangeStream call.
     let isStream: Bool
   }
 
   /// Ranges of one size, which wait only for each other.
   struct Lane {
-    var open = Deque<Open>()
+    var open = Deque<ActiveRange>()
     /// Wait for one of the open ones to end.
     var waiting = Deque<(read: WaitingRead, request: RangeRequest)>()
 
@@ -33,20 +33,20 @@ struct OpenRanges {
   /// A range that looks at no more keys takes the first lane, and any other the second.
   static let shortKeysMax = 2048
   /// Keys that one step looks at, and that one turn does.
-  static let keysPerStep = 256
-  static let keysPerTurn = 8192
+  static let keysPerSlice = 256
+  static let keysPerMemberStep = 8192
   /// A range that ends within so many steps is not kept open: a page of a list has 500 keys.
-  static let stepsAtOnce = 4
-  static let partsPerTurn = 4
+  static let initialSlices = 4
+  static let partsPerStep = 4
 
   var lanes = [Lane(), Lane()]
   /// The keys that ranges have looked at in this part of the turn.
   var keysRead = 0
 
   /// The long answers whose clients take more, in the order of their turns.
-  var sending = Deque<Sending>()
+  var sending = Deque<PendingResponse>()
   /// The long answers whose clients have not taken the last parts. Looked up only.
-  var congested: [RequestOrigin: Sending] = [:]
+  var congested: [RequestOrigin: PendingResponse] = [:]
 
   var count: Int { lanes[0].count + lanes[1].count + sending.count + congested.count }
   var hasWork: Bool { count > congested.count }
@@ -54,14 +54,14 @@ struct OpenRanges {
 
 extension StoreMember {
   /// Answers a range at once where that is a matter of one key, else step by step.
-  mutating func answerRange(_ read: WaitingRead, _ request: RangeRequest) {
+  mutating func serveRange(_ read: WaitingRead, _ request: RangeRequest) {
     if request.rangeEnd.isEmpty || request.countOnly {
-      if case .rangeStream = read.query { return streamAtOnce(read, request) }
+      if case .rangeStream = read.query { return streamImmediately(read, request) }
       let start = reply.buffer.count
       do throws(KVError) {
         try keySpace.range(
           request, identity: read.identity, header: header, into: &reply.buffer)
-        reply.items.append(.answer(read.origin, bytes: start..<reply.buffer.count))
+        reply.items.append(.response(read.origin, bytes: start..<reply.buffer.count))
       } catch {
         reply.items.append(.end(read.origin, error.status))
       }
@@ -69,13 +69,13 @@ extension StoreMember {
     }
     let lane = keySpace.keysToRead(for: request) <= OpenRanges.shortKeysMax ? 0 : 1
     if ranges.lanes[lane].open.count < OpenRanges.openMax, ranges.lanes[lane].waiting.isEmpty {
-      beginRange(read, request, in: lane)
+      startRange(read, request, in: lane)
     } else {
       ranges.lanes[lane].waiting.append((read, request))
     }
   }
 
-  private mutating func streamAtOnce(_ read: WaitingRead, _ request: RangeRequest) {
+  private mutating func streamImmediately(_ read: WaitingRead, _ request: RangeRequest) {
     var response = ByteBuffer()
     do throws(KVError) {
       try keySpace.range(request, identity: read.identity, header: header, into: &response)
@@ -88,20 +88,21 @@ extension StoreMember {
     reply.items.append(.end(read.origin, .ok))
   }
 
-  private mutating func beginRange(_ read: WaitingRead, _ request: RangeRequest, in lane: Int) {
-    var reading: RangeReading
+  private mutating func startRange(_ read: WaitingRead, _ request: RangeRequest, in lane: Int) {
+    var reading: IncrementalRangeRead
     do throws(KVError) {
-      reading = try keySpace.beginRange(request, identity: read.identity, header: header)
+      reading = try keySpace.startRange(request, identity: read.identity, header: header)
     } catch {
       reply.items.append(.end(read.origin, error.status))
       return
     }
-    for _ in 0..<OpenRanges.stepsAtOnce where !reading.isFinished {
-      keySpace.continueRange(&reading, keysMax: OpenRanges.keysPerStep)
+    for _ in 0..<OpenRanges.initialSlices where !reading.isFinished {
+      keySpace.continueRange(&reading, keysMax: OpenRanges.keysPerSlice)
     }
-    ranges.keysRead += reading.keysSeen
-    guard !reading.isFinished else { return send(reading.answer, for: read) }
-    ranges.lanes[lane].open.append(OpenRanges.Open(read: read, request: request, reading: reading))
+    ranges.keysRead += reading.scannedKeyCount
+    guard !reading.isFinished else { return send(reading.response, for: read) }
+    ranges.lanes[lane].open.append(
+      OpenRanges.ActiveRange(read: read, request: request, reading: reading))
   }
 
   /// Reads on in the open ranges, and sends on. Lanes with work share what this turn has room for.
@@ -109,8 +110,8 @@ extension StoreMember {
     let busy = ranges.lanes.indices.filter { ranges.lanes[$0].count > 0 }
     for lane in busy {
       continueRanges(
-        in: lane, keysMax: OpenRanges.keysPerTurn / busy.count,
-        bytesMax: configuration.limits.readBytesPerTurn / busy.count)
+        in: lane, keysMax: OpenRanges.keysPerMemberStep / busy.count,
+        bytesMax: configuration.limits.readBytesPerStep / busy.count)
     }
     sendParts()
   }
@@ -122,14 +123,14 @@ extension StoreMember {
       if ranges.lanes[lane].open.count < OpenRanges.openMax,
         let next = ranges.lanes[lane].waiting.popFirst()
       {
-        beginRange(next.read, next.request, in: lane)
+        startRange(next.read, next.request, in: lane)
         continue
       }
       guard var open = ranges.lanes[lane].open.popFirst() else { return }
-      keySpace.continueRange(&open.reading, keysMax: OpenRanges.keysPerStep)
-      ranges.keysRead += OpenRanges.keysPerStep
+      keySpace.continueRange(&open.reading, keysMax: OpenRanges.keysPerSlice)
+      ranges.keysRead += OpenRanges.keysPerSlice
       if open.reading.isFinished {
-        send(open.reading.answer, for: open.read)
+        send(open.reading.response, for: open.read)
       } else {
         ranges.lanes[lane].open.append(open)
       }
@@ -138,34 +139,34 @@ extension StoreMember {
 
   // MARK: - Sending
 
-  private mutating func send(_ answer: RangeResult, for read: WaitingRead) {
-    var answer = answer
+  private mutating func send(_ result: RangeResult, for read: WaitingRead) {
+    var result = result
     let origin = read.origin
     if case .rangeStream = read.query {
-      answer.moveHeaderToEnd()
+      result.moveHeaderToEnd()
       return ranges.sending.append(
-        OpenRanges.Sending(origin: origin, answer: answer, isStream: true))
+        OpenRanges.PendingResponse(origin: origin, result: result, isStream: true))
     }
-    guard answer.byteCount <= configuration.limits.readBytesPerTurn / 4 else {
-      var beginning = ReplyBatch()
-      beginning.items = [.longAnswer(origin, byteCount: answer.byteCount)]
-      effects.append(.reply(beginning))
+    guard result.byteCount <= configuration.limits.readBytesPerStep / 4 else {
+      var announcement = ReplyBatch()
+      announcement.items = [.longResponse(origin, byteCount: result.byteCount)]
+      effects.append(.reply(announcement))
       return ranges.sending.append(
-        OpenRanges.Sending(origin: origin, answer: answer, isStream: false))
+        OpenRanges.PendingResponse(origin: origin, result: result, isStream: false))
     }
     let start = reply.buffer.count
-    answer.write(into: &reply.buffer)
-    reply.items.append(.answer(origin, bytes: start..<reply.buffer.count))
+    result.write(into: &reply.buffer)
+    reply.items.append(.response(origin, bytes: start..<reply.buffer.count))
   }
 
   /// Sends one part of each of the next few long answers. Each part has a small buffer of its own,
   /// which the allocator uses again, where a large one would be new pages every time.
   private mutating func sendParts() {
-    let partBytes = configuration.limits.readBytesPerTurn / OpenRanges.partsPerTurn / 2
-    for _ in 0..<min(OpenRanges.partsPerTurn, ranges.sending.count) {
+    let partBytes = configuration.limits.readBytesPerStep / OpenRanges.partsPerStep / 2
+    for _ in 0..<min(OpenRanges.partsPerStep, ranges.sending.count) {
       guard var next = ranges.sending.popFirst() else { return }
       var part = ReplyBatch()
-      next.answer.write(bytesMax: partBytes, into: &part.buffer)
+      next.result.write(bytesMax: partBytes, into: &part.buffer)
       if next.isStream {
         let response = part.buffer.take()
         part.buffer.write(bytes: response, field: 1)
@@ -173,7 +174,7 @@ extension StoreMember {
       } else {
         part.items = [.part(next.origin, bytes: 0..<part.buffer.count)]
       }
-      if next.answer.isWritten {
+      if next.result.isWritten {
         part.items.append(.end(next.origin, .ok))
       } else {
         ranges.sending.append(next)
@@ -182,15 +183,15 @@ extension StoreMember {
     }
   }
 
-  mutating func setAnswerCongested(_ origin: RequestOrigin, _ isCongested: Bool) {
+  mutating func setResponseCongested(_ origin: RequestOrigin, _ isCongested: Bool) {
     if isCongested {
-      ranges.congested[origin] = takeAnswer(for: origin)
-    } else if let answer = takeAnswer(for: origin) {
-      ranges.sending.append(answer)
+      ranges.congested[origin] = removeResponse(for: origin)
+    } else if let response = removeResponse(for: origin) {
+      ranges.sending.append(response)
     }
   }
 
-  private mutating func takeAnswer(for origin: RequestOrigin) -> OpenRanges.Sending? {
+  private mutating func removeResponse(for origin: RequestOrigin) -> OpenRanges.PendingResponse? {
     var found = ranges.congested.removeValue(forKey: origin)
     for _ in 0..<ranges.sending.count {
       guard let next = ranges.sending.popFirst() else { break }
@@ -203,7 +204,7 @@ extension StoreMember {
 
   /// The client is gone.
   mutating func abandonRange(of origin: RequestOrigin) {
-    _ = takeAnswer(for: origin)
+    _ = removeResponse(for: origin)
     for lane in ranges.lanes.indices {
       for _ in 0..<ranges.lanes[lane].waiting.count {
         guard let next = ranges.lanes[lane].waiting.popFirst() else { break }

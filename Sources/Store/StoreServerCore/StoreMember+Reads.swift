@@ -6,42 +6,42 @@ import Raft
 
 extension StoreMember {
   /// Asks for a quorum's word on the reads that gathered, all of which came before.
-  mutating func beginReads() {
-    while raft.leader != nil, let context = reads.begin() { advance(.read(context)) }
+  mutating func startReadRounds() {
+    while raft.leader != nil, let context = reads.startRound() { stepRaft(.read(context)) }
   }
 
   /// Answers the reads that the applied state can answer, as many as one turn has room for.
-  mutating func answerReads() {
+  mutating func serveReads() {
     let start = reply.buffer.count
     ranges.keysRead = 0
-    var answered = 0
-    while reply.buffer.count - start < configuration.limits.readBytesPerTurn,
-      ranges.keysRead < OpenRanges.keysPerTurn, let read = reads.next(applied: applied.index)
+    var servedCount = 0
+    while reply.buffer.count - start < configuration.limits.readBytesPerStep,
+      ranges.keysRead < OpenRanges.keysPerMemberStep, let read = reads.next(applied: applied.index)
     {
-      if answered.isMultiple(of: KeySpace.prefetchedKeysMax) {
+      if servedCount.isMultiple(of: KeySpace.prefetchedKeysMax) {
         keySpace.prefetch(reads.nextKeys(countMax: KeySpace.prefetchedKeysMax))
       }
-      answered += 1
+      servedCount += 1
       if case .key(let key) = read.query {
-        counters.rangesAnswered += 1
-        answerRange(read, RangeRequest(key: key))
+        counters.rangesServed += 1
+        serveRange(read, RangeRequest(key: key))
       } else if case .range(let request) = read.query {
-        counters.rangesAnswered += 1
-        answerRange(read, request)
+        counters.rangesServed += 1
+        serveRange(read, request)
       } else if case .rangeStream(let request) = read.query {
-        answerRange(read, request)
+        serveRange(read, request)
       } else if case .lockQueue = read.query {
         checkLockQueue(for: read.origin)
       } else if case .backup = read.query {
-        beginBackup(for: read)
+        startBackup(for: read)
       } else {
-        answer(read)
+        serveRead(read)
       }
     }
     if ranges.hasWork { continueRanges() }
   }
 
-  private mutating func answer(_ read: WaitingRead) {
+  private mutating func serveRead(_ read: WaitingRead) {
     let start = reply.buffer.count
     let header = self.header
     do throws(KVError) {
@@ -69,26 +69,26 @@ extension StoreMember {
         try keySpace.certificateRolesGet(
           identity: read.identity, header: header, into: &reply.buffer)
       case .hashKV(let request):
-        let reading = try keySpace.beginHashKV(request, identity: read.identity)
+        let reading = try keySpace.startHashKV(request, identity: read.identity)
         return hashes.append(OpenHash(origin: read.origin, reading: reading))
       case .hash:
-        let reading = try keySpace.beginHash(identity: read.identity)
+        let reading = try keySpace.startHash(identity: read.identity)
         return hashes.append(OpenHash(origin: read.origin, reading: reading))
       case .auth(let query):
-        try keySpace.answer(query, identity: read.identity, header: header, into: &reply.buffer)
-      case .authenticate(let request): return try beginAuthentication(request, for: read.origin)
-      case .password(let job): return try beginHashing(job, for: read)
+        try keySpace.respond(query, identity: read.identity, header: header, into: &reply.buffer)
+      case .authenticate(let request): return try startAuthentication(request, for: read.origin)
+      case .password(let job): return try startPasswordHashing(job, for: read)
       case .downgrade(let request):
         try keySpace.authorize(.administrator, read.identity)
-        return reply.items.append(.end(read.origin, request.refusal))
+        return reply.items.append(.end(read.origin, request.errorStatus))
       case .status:
         if keySpace.isAuthEnabled { try keySpace.authorize(.authenticated, read.identity) }
         statusResponse(header).encode(into: &reply.buffer)
       case .defragment:
-        try keySpace.beginDefragmentation(identity: read.identity)
+        try keySpace.startDefragmentation(identity: read.identity)
         return defragmenting.append(read.origin)
       }
-      reply.items.append(.answer(read.origin, bytes: start..<reply.buffer.count))
+      reply.items.append(.response(read.origin, bytes: start..<reply.buffer.count))
     } catch {
       reply.buffer.truncate(to: start)
       reply.items.append(.end(read.origin, error.status))
@@ -130,7 +130,7 @@ extension StoreMember {
 
 extension DowngradeRequest {
   /// Why the request fails. No downgrade is ever possible, so none is ever in progress.
-  fileprivate var refusal: EtcdStatus {
+  fileprivate var errorStatus: EtcdStatus {
     if action == .cancel { return .noDowngradeInProgress }
     let parts = version.split(byte: ".", omittingEmptySubsequences: false)
     guard (2...3).contains(parts.count), parts.prefix(2).allSatisfy({ UInt32($0) != nil }) else {

@@ -5,10 +5,10 @@ import Protobuf
 import Raft
 
 extension StoreMember {
-  mutating func take(_ event: ClientEvent) {
+  mutating func handleClientEvent(_ event: ClientEvent) {
     switch event {
     case .request(let origin, let method, let identity, let body):
-      take(origin, method, identity, body)
+      handleRequest(origin, method, identity, body)
     case .halfClosed(let origin, let method):
       // A watch goes on, as etcd's: its client has said all it wants to see.
       if method == .leaseKeepAlive { halfCloseKeepAlive(origin) }
@@ -21,45 +21,45 @@ extension StoreMember {
       abandonHash(of: origin)
       backups.removeAll { $0.origin == origin }
     case .congested(let origin):
-      setCongested(origin, true)
+      setWatchCongested(origin, true)
       setBackupCongested(origin, true)
-      setAnswerCongested(origin, true)
+      setResponseCongested(origin, true)
     case .writable(let origin):
-      setCongested(origin, false)
+      setWatchCongested(origin, false)
       setBackupCongested(origin, false)
-      setAnswerCongested(origin, false)
+      setResponseCongested(origin, false)
     }
   }
 
   /// Checks a request and queues it, or refuses it.
-  private mutating func take(
+  private mutating func handleRequest(
     _ origin: RequestOrigin, _ method: Method, _ identity: ClientIdentity?, _ body: Bytes
   ) {
     // The largest put that etcd has taken comes with its revisions now.
     let allowance = method == .importApply ? 1 << 10 : 0
     guard body.count <= configuration.limits.requestBytesMax + allowance,
-      body.count <= MemberLimits.formerRequestBytesCeiling + allowance || peersAcceptLargeFrames
+      body.count <= MemberLimits.legacyRequestBytesCeiling + allowance || peersAcceptLargeFrames
     else {
-      refuse(origin, method, .requestTooLarge)
+      reject(origin, method, .requestTooLarge)
       return
     }
     // Without its certificate roles the store would let everybody in.
     guard !lacksCertificateRoles, !awaitsInitialHashCheck || method == .status else {
-      refuse(origin, method, .noLeader)
+      reject(origin, method, .noLeader)
       return
     }
     if isFull, method != .status {
-      refuse(origin, method, .tooManyRequests)
+      reject(origin, method, .tooManyRequests)
       return
     }
     do throws(KVError) {
       try dispatch(origin, method, identity, body)
     } catch {
-      refuse(origin, method, error.status)
+      reject(origin, method, error.status)
     }
   }
 
-  private mutating func refuse(_ origin: RequestOrigin, _ method: Method, _ status: EtcdStatus) {
+  private mutating func reject(_ origin: RequestOrigin, _ method: Method, _ status: EtcdStatus) {
     if method == .watch { return endWatches(origin, status) }
     if method == .leaseKeepAlive { return endKeepAlive(origin, status) }
     reply.items.append(.end(origin, status))
@@ -73,19 +73,19 @@ extension StoreMember {
       let request = try RequestCheck.range(body)
       counters.ranges += 1
       let query = method == .range ? WaitingRead.Query(request) : .rangeStream(request)
-      queue(query, origin, identity, isSerializable: request.serializable)
+      enqueueRead(query, origin, identity, isSerializable: request.serializable)
     case .put:
       _ = try RequestCheck.put(body)
       try proposePut(.put, body, identity, for: .unary(origin))
     case .deleteRange:
       _ = try RequestCheck.deleteRange(body)
       propose(.deleteRange, body, identity, for: .unary(origin))
-    case .transaction: try takeTransaction(origin, identity, body)
+    case .transaction: try handleTransaction(origin, identity, body)
     case .compact:
       _ = try RequestCheck.decode(body, as: CompactionRequest.self)
       propose(.compact, body, identity, for: .unary(origin))
     case .watch:
-      guard !catchUp.isOver else { return try takeWatch(origin, identity, body) }
+      guard !catchUp.isComplete else { return try handleWatch(origin, identity, body) }
       catchUp.watches.append(CatchUp.HeldWatch(origin: origin, identity: identity, body: body))
     case .leaseGrant:
       let request = try RequestCheck.leaseGrant(
@@ -94,52 +94,53 @@ extension StoreMember {
     case .leaseRevoke:
       _ = try RequestCheck.decode(body, as: LeaseRevokeRequest.self)
       propose(.leaseRevoke, body, identity, for: .unary(origin))
-    case .leaseKeepAlive: try takeKeepAlive(origin, identity, body)
-    case .leaseTimeToLive: queue(.leaseTimeToLive(try RequestCheck.decode(body)), origin, identity)
-    case .leaseLeases: queue(.leases, origin, identity)
+    case .leaseKeepAlive: try handleKeepAlive(origin, identity, body)
+    case .leaseTimeToLive:
+      enqueueRead(.leaseTimeToLive(try RequestCheck.decode(body)), origin, identity)
+    case .leaseLeases: enqueueRead(.leases, origin, identity)
     case .memberList:
       let request: MemberListRequest = try RequestCheck.decode(body)
-      queue(.members, origin, identity, isSerializable: !request.linearizable)
+      enqueueRead(.members, origin, identity, isSerializable: !request.linearizable)
     case .memberAdd, .memberRemove, .memberUpdate, .memberPromote:
-      try takeMemberChange(origin, method, identity, body)
-    case .moveLeader: try takeMoveLeader(origin, identity, body)
+      try handleMemberChange(origin, method, identity, body)
+    case .moveLeader: try handleMoveLeader(origin, identity, body)
     case .alarm:
       let request = try RequestCheck.decode(body, as: AlarmRequest.self)
-      guard request.action != .get else { return queue(.alarms(request), origin, identity) }
+      guard request.action != .get else { return enqueueRead(.alarms(request), origin, identity) }
       propose(.alarm, body, identity, for: .unary(origin))
-    case .status: queue(.status, origin, identity, isSerializable: true)
-    case .hash: queue(.hash, origin, identity, isSerializable: true)
+    case .status: enqueueRead(.status, origin, identity, isSerializable: true)
+    case .hash: enqueueRead(.hash, origin, identity, isSerializable: true)
     case .hashKV:
-      queue(.hashKV(try RequestCheck.decode(body)), origin, identity, isSerializable: true)
-    case .snapshot: queue(.backup, origin, identity, isSerializable: true)
-    case .defragment: queue(.defragment, origin, identity, isSerializable: true)
-    case .downgrade: queue(.downgrade(try RequestCheck.decode(body)), origin, identity)
-    case .certificateRolesGet: queue(.certificateRoles, origin, identity)
+      enqueueRead(.hashKV(try RequestCheck.decode(body)), origin, identity, isSerializable: true)
+    case .snapshot: enqueueRead(.backup, origin, identity, isSerializable: true)
+    case .defragment: enqueueRead(.defragment, origin, identity, isSerializable: true)
+    case .downgrade: enqueueRead(.downgrade(try RequestCheck.decode(body)), origin, identity)
+    case .certificateRolesGet: enqueueRead(.certificateRoles, origin, identity)
     case .certificateRolesApply:
       let request = try RequestCheck.decode(body, as: CertificateRolesApplyRequest.self)
       try RequestCheck.certificateRoles(request.document)
       propose(.certificateRoles, request.document, identity, for: .unary(origin))
     case .importApply:
       try keySpace.authorize(.administrator, identity)
-      guard isUnderstood(.importing) else { return end(.unary(origin), .notCapable) }
+      guard isSupportedByAllMembers(.importing) else { return endCall(.unary(origin), .notCapable) }
       try proposePut(.importing, body, identity, for: .unary(origin))
     case .authEnable, .authDisable, .authStatus, .authenticate, .userAdd, .userGet, .userList,
       .userDelete, .userChangePassword, .userGrantRole, .userRevokeRole, .roleAdd, .roleGet,
       .roleList, .roleDelete, .roleGrantPermission, .roleRevokePermission:
-      try takeAuthRequest(origin, method, identity, body)
+      try handleAuthRequest(origin, method, identity, body)
     case .lock, .unlock, .campaign, .proclaim, .leader, .observe, .resign:
-      try takeLockCall(origin, method, identity, body)
+      try handleLockCall(origin, method, identity, body)
     }
   }
 
-  private mutating func takeTransaction(
+  private mutating func handleTransaction(
     _ origin: RequestOrigin, _ identity: ClientIdentity?, _ body: Bytes
   ) throws(KVError) {
     let request = try RequestCheck.transaction(
       body, operationsMax: configuration.limits.transactionOperationsMax)
     try keySpace.checkScans(of: request)
     if request.isReadOnly {
-      queue(.transaction(request), origin, identity, isSerializable: request.isSerializable)
+      enqueueRead(.transaction(request), origin, identity, isSerializable: request.isSerializable)
     } else if request.mayPut {
       try proposePut(.transaction, body, identity, for: .unary(origin))
     } else {
@@ -150,7 +151,7 @@ extension StoreMember {
   /// Returns a random positive ID, which another lease is very unlikely to have.
   mutating func unusedLeaseID() -> Int64 { Int64(bitPattern: random.next() >> 1 | 1) }
 
-  mutating func queue(
+  mutating func enqueueRead(
     _ query: WaitingRead.Query, _ origin: RequestOrigin, _ identity: ClientIdentity?,
     isSerializable: Bool = false
   ) {
@@ -158,7 +159,7 @@ extension StoreMember {
       origin: origin, identity: identity, query: query, deadline: requestDeadline)
     if !isSerializable {
       reads.add(read)
-    } else if catchUp.isOver || servesEarly(query) {
+    } else if catchUp.isComplete || servesEarly(query) {
       reads.addReady(read)
     } else {
       catchUp.reads.append(read)
@@ -167,7 +168,7 @@ extension StoreMember {
 
   // MARK: - LeaseKeepAlive
 
-  private mutating func takeKeepAlive(
+  private mutating func handleKeepAlive(
     _ origin: RequestOrigin, _ identity: ClientIdentity?, _ body: Bytes
   ) throws(KVError) {
     _ = try RequestCheck.decode(body, as: LeaseKeepAliveRequest.self)
@@ -176,7 +177,7 @@ extension StoreMember {
   }
 
   /// A renewal was applied: its answer stands in the reply's buffer.
-  mutating func answerKeepAlive(_ origin: RequestOrigin, _ bytes: Range<Int>) {
+  mutating func respondToKeepAlive(_ origin: RequestOrigin, _ bytes: Range<Int>) {
     guard var stream = streams.keepAlives[origin] else { return }
     reply.items.append(.message(origin, bytes: bytes))
     stream.pending -= 1

@@ -26,7 +26,7 @@ struct SnapshotTransfer {
     /// The file on its way: the manifest, or the first of `missing`.
     var buffer = ByteBuffer()
     /// Chunks that the last request still brings.
-    var chunksDue = 0
+    var expectedChunks = 0
     /// Ticks since the last chunk.
     var idleTicks = 0
     /// The manifest was handed to the disk.
@@ -55,7 +55,7 @@ extension StoreMember {
   // MARK: - Sending
 
   /// The peer pulls what it needs; Raft offers again until it has.
-  mutating func snapshotAsked(_ metadata: SnapshotMetadata, by peer: NodeID) {
+  mutating func reportSnapshotOffer(_ metadata: SnapshotMetadata, to peer: NodeID) {
     effects.append(.report(.snapshotOffered(to: peer, metadata.last.index)))
   }
 
@@ -68,12 +68,12 @@ extension StoreMember {
     if file.isEmpty {
       content = stored.manifest
       // A peer that repairs its checkpoint asks for a newer one if this one is too old.
-      if snapshot > index, applied.index > index { checkpoint.isWanted = true }
+      if snapshot > index, applied.index > index { checkpoint.isRequested = true }
     } else if snapshot == index {
       content = servedSegment(file)
     }
     guard let content, offset < UInt64(content.count) else {
-      send(PeerFrame.gone(snapshot: snapshot), to: peer)
+      send(PeerFrame.snapshotExpired(snapshot: snapshot), to: peer)
       return
     }
     for frame in configuration.limits.chunks(of: content, named: file, from: offset, in: index) {
@@ -84,32 +84,34 @@ extension StoreMember {
   /// The bytes of a segment of the newest checkpoint; nil where it names none so, or where a
   /// compaction has rewritten it: then a newer checkpoint is made.
   private mutating func servedSegment(_ file: Bytes) -> Bytes? {
-    if let served = checkpoint.served, Bytes(served.id.fileName) == file { return served.bytes }
+    if let served = checkpoint.servedSegment, Bytes(served.id.fileName) == file {
+      return served.bytes
+    }
     guard let id = checkpoint.stored.segments.first(where: { Bytes($0.fileName) == file }) else {
       return nil
     }
     guard let bytes = keySpace.segment(id) else {
-      checkpoint.isWanted = true
+      checkpoint.isRequested = true
       return nil
     }
-    checkpoint.served = (id, bytes)
+    checkpoint.servedSegment = (id, bytes)
     return bytes
   }
 
   // MARK: - Receiving
 
-  mutating func beginReceiving(_ metadata: SnapshotMetadata, from leader: NodeID) {
+  mutating func startReceivingSnapshot(_ metadata: SnapshotMetadata, from leader: NodeID) {
     if let receiving = snapshots.receiving, receiving.isInstalling { return }
     snapshots.receiving = SnapshotTransfer.Receiving(offered: metadata, source: leader)
-    fetch()
+    fetchNextChunks()
   }
 
   /// Asks for what comes next of the file on its way.
-  private mutating func fetch() {
+  private mutating func fetchNextChunks() {
     guard var receiving = snapshots.receiving, !receiving.isInstalling,
       snapshots.writing.count < SnapshotTransfer.writingMax
     else { return }
-    receiving.chunksDue = configuration.limits.snapshotChunksInFlight
+    receiving.expectedChunks = configuration.limits.snapshotChunksInFlight
     receiving.idleTicks = 0
     snapshots.receiving = receiving
     let frame = PeerFrame.fetch(
@@ -143,14 +145,14 @@ extension StoreMember {
     }
     receiving.buffer.write(chunk.bytes)
     receiving.idleTicks = 0
-    receiving.chunksDue -= 1
-    let isWhole = UInt64(receiving.buffer.count) == chunk.total
-    let isDue = receiving.chunksDue <= 0
+    receiving.expectedChunks -= 1
+    let isComplete = UInt64(receiving.buffer.count) == chunk.total
+    let isDue = receiving.expectedChunks <= 0
     snapshots.receiving = receiving
-    if isWhole {
+    if isComplete {
       fileReceived()
     } else if isDue {
-      fetch()
+      fetchNextChunks()
     }
   }
 
@@ -160,7 +162,7 @@ extension StoreMember {
     if receiving.manifest == nil {
       guard let (manifest, segments) = Self.decodeManifest(bytes) else {
         // Bytes that the peer's transport vouched for are not a manifest: another version's.
-        refuseSnapshot()
+        rejectSnapshot()
         return
       }
       receiving.manifest = manifest
@@ -175,10 +177,10 @@ extension StoreMember {
       snapshots.collected[segment] = .bytes(bytes)
       snapshots.writing.append(segment)
       checkpoint.files.insert(segment)
-      submit(Array(configuration.writing(bytes, as: segment).joined()), .snapshotSegment)
+      submit(Array(configuration.writeOperations(bytes, as: segment).joined()), .snapshotSegment)
     }
     snapshots.receiving = receiving
-    if receiving.missing.isEmpty { installSnapshot() } else { fetch() }
+    if receiving.missing.isEmpty { installSnapshot() } else { fetchNextChunks() }
   }
 
   static func decodeManifest(
@@ -186,7 +188,7 @@ extension StoreMember {
   ) -> (manifest: CheckpointManifest, segments: [SegmentID])? {
     do {
       let manifest = try CheckpointManifest(decoding: bytes)
-      return (manifest, try KeySpaceRestoration.segments(of: manifest.state))
+      return (manifest, try KeySpaceRestorer.segments(of: manifest.state))
     } catch {
       return nil
     }
@@ -206,18 +208,18 @@ extension StoreMember {
   /// Writes the manifest, once all files and the checkpoint under way are written.
   private mutating func installSnapshot() {
     guard var receiving = snapshots.receiving, var manifest = receiving.manifest,
-      receiving.missing.isEmpty, snapshots.writing.isEmpty, checkpoint.writing == nil,
+      receiving.missing.isEmpty, snapshots.writing.isEmpty, checkpoint.inProgress == nil,
       !receiving.isInstalling
     else { return }
     guard manifest.snapshot.last.index > applied.index else {
       // The log brought it here meanwhile.
-      refuseSnapshot()
+      rejectSnapshot()
       return
     }
     receiving.isInstalling = true
     snapshots.receiving = receiving
-    manifest.floor = log.durable
-    submit(configuration.writing(manifest), .snapshotManifest)
+    manifest.durableFloor = log.durable
+    submit(configuration.writeOperations(manifest), .snapshotManifest)
   }
 
   mutating func snapshotSegmentWritten() {
@@ -229,7 +231,7 @@ extension StoreMember {
     if wasPaused, let receiving = snapshots.receiving,
       receiving.manifest == nil || !receiving.missing.isEmpty
     {
-      fetch()
+      fetchNextChunks()
     }
     installSnapshot()
   }
@@ -240,14 +242,14 @@ extension StoreMember {
       preconditionFailure("installed without a manifest")
     }
     let snapshot = manifest.snapshot
-    var forPeers = manifest
-    forPeers.floor = .zero
+    var peerManifest = manifest
+    peerManifest.durableFloor = .zero
     let stored: StoredCheckpoint
     var installed: KeySpace
     do throws(KVFormatError) {
       stored = StoredCheckpoint(
-        snapshot: snapshot, manifest: forPeers.encoded(),
-        segments: try KeySpaceRestoration.segments(of: manifest.state))
+        snapshot: snapshot, manifest: peerManifest.encoded(),
+        segments: try KeySpaceRestorer.segments(of: manifest.state))
       installed = try restore(manifest)
     } catch {
       guard case .wrongSegment(let id) = error, case .mapped? = snapshots.collected[id] else {
@@ -258,9 +260,9 @@ extension StoreMember {
     snapshots = SnapshotTransfer()
     if snapshot.last.index <= applied.index {
       // The log brought it here meanwhile: it is a checkpoint like any other.
-      adopt(stored)
-      advance(.snapshotRefused)
-      advance(.compacted(through: snapshot.last.index))
+      adoptCheckpoint(stored)
+      stepRaft(.snapshotRejected)
+      stepRaft(.compacted(through: snapshot.last.index))
       return
     }
     restartRanges()
@@ -269,21 +271,21 @@ extension StoreMember {
     hashCheck.invalidate(before: snapshot.last.index)
     keySpace.adoptWatches(of: &installed)
     keySpace.counters = installed.counters
-    pending.forgetSent()
+    pendingWrites.forgetSent()
     applied = snapshot.last
     appliedAt = now.instant
     membership.configuration = snapshot.configuration
     membership.isChanged = true
     log.reset(to: snapshot.last)
-    adopt(stored)
-    checkpoint.logBytesBefore = log.flushedBytes
-    advance(.snapshotInstalled(snapshot))
+    adoptCheckpoint(stored)
+    checkpoint.logBytesAtStart = log.flushedBytes
+    stepRaft(.snapshotInstalled(snapshot))
     effects.append(.report(.snapshotInstalled(snapshot.last.index)))
   }
 
   /// Builds the state that a manifest names from the collected segments.
   private mutating func restore(_ manifest: CheckpointManifest) throws(KVFormatError) -> KeySpace {
-    var restoration = try KeySpaceRestoration(
+    var restoration = try KeySpaceRestorer(
       manifest: manifest.state, configuration: configuration.keySpace)
     restoration.shareDamageReports(with: keySpace)
     while let id = restoration.next {
@@ -298,23 +300,23 @@ extension StoreMember {
     return try restoration.finish()
   }
 
-  private mutating func refuseSnapshot() {
+  private mutating func rejectSnapshot() {
     snapshots.receiving = nil
-    advance(.snapshotRefused)
+    stepRaft(.snapshotRejected)
   }
 
-  mutating func snapshotGone(_ snapshot: LogIndex, from peer: NodeID) {
+  mutating func handleSnapshotExpired(_ snapshot: LogIndex, from peer: NodeID) {
     guard let receiving = snapshots.receiving, receiving.source == peer,
       !receiving.isInstalling
     else { return }
     // A newer one is there: from its manifest on, with what arrived already.
     snapshots.receiving = SnapshotTransfer.Receiving(
       offered: receiving.offered, source: receiving.source)
-    fetch()
+    fetchNextChunks()
   }
 
   mutating func snapshotPeerConnected(_ peer: NodeID) {
-    if snapshots.receiving?.source == peer { fetch() }
+    if snapshots.receiving?.source == peer { fetchNextChunks() }
   }
 
   /// Asks again where chunks were lost, and gives up where nobody answers.
@@ -327,9 +329,9 @@ extension StoreMember {
     if receiving.manifest != nil, receiving.missing.isEmpty {
       installSnapshot()
     } else if idle >= 10 * configuration.electionTicks {
-      refuseSnapshot()
+      rejectSnapshot()
     } else if idle % configuration.electionTicks == 0 {
-      fetch()
+      fetchNextChunks()
       snapshots.receiving?.idleTicks = idle
     }
   }

@@ -13,7 +13,7 @@ extension StoreMember {
       effects.append(.report(.stallChanged(stalls.stall)))
     } else if stalls.stall == .ownDisk, raft.role == .leader {
       // One tick after new requests are refused, so that pending writes still get a response.
-      handOver()
+      transferLeadership()
     }
   }
 }

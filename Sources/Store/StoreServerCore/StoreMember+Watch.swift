@@ -3,20 +3,21 @@ import EtcdAPI
 import KVStore
 
 extension StoreMember {
-  mutating func takeWatch(
+  mutating func handleWatch(
     _ origin: RequestOrigin, _ identity: ClientIdentity?, _ body: Bytes
   ) throws(KVError) {
-    take(try RequestCheck.decode(body, as: WatchRequest.self), for: origin, as: identity)
+    handleWatchRequest(
+      try RequestCheck.decode(body, as: WatchRequest.self), for: origin, as: identity)
   }
 
   /// Opens a watch for a call of the Lock or Election service.
   mutating func watch(
     _ request: WatchCreateRequest, for origin: RequestOrigin, as identity: ClientIdentity?
   ) {
-    take(WatchRequest(requestUnion: .create(request)), for: origin, as: identity)
+    handleWatchRequest(WatchRequest(requestUnion: .create(request)), for: origin, as: identity)
   }
 
-  private mutating func take(
+  private mutating func handleWatchRequest(
     _ request: WatchRequest, for origin: RequestOrigin, as identity: ClientIdentity?
   ) {
     let stream = streams.watchStream(of: origin)
@@ -39,7 +40,7 @@ extension StoreMember {
     reply.items.append(.end(origin, status))
   }
 
-  mutating func setCongested(_ origin: RequestOrigin, _ isCongested: Bool) {
+  mutating func setWatchCongested(_ origin: RequestOrigin, _ isCongested: Bool) {
     guard let stream = streams.watches[origin] else { return }
     keySpace.setCongested(stream: stream, isCongested)
   }
@@ -54,7 +55,7 @@ extension StoreMember {
     keySpace.watchFragmentBytes = limits.requestBytesMax
     writeWatches { member, output in
       member.isWatchBacklogged = member.keySpace.pumpWatches(
-        bytesMax: limits.watchBytesPerTurn, now: member.now.instant,
+        bytesMax: limits.watchBytesPerStep, now: member.now.instant,
         progressPeriod: limits.watchProgressPeriod, header: member.header, into: &output)
     }
   }

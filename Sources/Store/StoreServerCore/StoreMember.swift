@@ -37,12 +37,12 @@ public struct StoreMember: ~Copyable, Core {
   /// A tick has come in this turn.
   private var isExpiryDue = false
 
-  var pending: PendingWrites
-  var gathered = GatheredWrites()
+  var pendingWrites: PendingWrites
+  var proposalQueue = ProposalQueue()
   var heldWrites: [HeldWrite] = []
-  var forwards: ForwardLedger
+  var forwards: ForwardTracker
   /// The term that others' gathered writes are meant for.
-  var foreignTerm = Term.zero
+  var forwardedTerm = Term.zero
   var reads = ReadQueue()
   var ranges = OpenRanges()
   var backups: [OpenBackup] = []
@@ -52,23 +52,23 @@ public struct StoreMember: ~Copyable, Core {
   var hashCheck = HashCheck()
   var damagedPeers: [NodeID] = []
   /// Set while this member leads and may propose.
-  var clock: ClusterClock?
+  var clusterClock: ClusterClock?
   var leaseClock = LeaseClock()
   var stalls: StallDetector
   var nodeQuotas = NodeQuotas()
   var streams = ClientStreams()
   /// Looked up only: the order reaches no effect.
   var lockCalls: [RequestOrigin: LockCall] = [:]
-  var membership: Membership
-  var introduction: Introduction
-  var promises: Promises
+  var membership: MembershipState
+  var bootstrapCheck: BootstrapCheck
+  var rollbackDetector: RollbackDetector
   var earlyCampaign: EarlyCampaign?
 
   var raftFrames = RaftFrames()
   /// Messages that wait for the log to be durable up to a store effect.
-  var held = Deque<HeldMessage>()
-  var storesBegun = StoreSequence.zero
-  var storesDone = StoreSequence.zero
+  var heldMessages = Deque<HeldMessage>()
+  var lastPersistRequested = PersistSequence.zero
+  var lastPersistCompleted = PersistSequence.zero
   var diskQueue = DiskQueue()
   var checkpoint: CheckpointState
   var snapshots = SnapshotTransfer()
@@ -82,17 +82,17 @@ public struct StoreMember: ~Copyable, Core {
   var isWatchBacklogged = false
   /// A read or write was queued after this turn had dispatched its requests.
   private var hasLateRequests = false
-  var own = OwnProposals()
+  var systemProposals = SystemProposals()
   var catchUp: CatchUp
   /// What the shell was last told to mark.
-  var marked = EntryID.zero
+  var lastMarked = EntryID.zero
   var autoCompaction: AutoCompaction
 
   /// Raft tolerates lost messages, and a disk that hangs must not fill the memory.
   private static let heldMessagesMax = 100_000
 
   struct HeldMessage {
-    let sequence: StoreSequence
+    let sequence: PersistSequence
     let peer: NodeID
     let frame: [Bytes]
   }
@@ -112,31 +112,31 @@ public struct StoreMember: ~Copyable, Core {
     swap(&effects, &self.effects)
     let firstEffect = self.effects.count
     for event in events where !isStopped { handle(event) }
-    endTurn()
+    finishStep()
     discardEffectsIfDamaged(from: firstEffect)
     swap(&effects, &self.effects)
   }
 
   private mutating func handle(_ event: MemberEvent) {
     switch event {
-    case .started: beginEarlyCampaign()
+    case .started: startEarlyCampaign()
     case .tick: tick()
     case .resume: break
-    case .client(let event): take(event)
+    case .client(let event): handleClientEvent(event)
     case .received(let bytes, let peer): receive(bytes, from: peer)
     case .connected(let peer):
-      exchangePromises(with: peer)
-      shareRoster(with: peer)
+      exchangeWatermarks(with: peer)
+      sendMemberList(to: peer)
       snapshotPeerConnected(peer)
       campaignEarly()
     case .disconnected(let peer):
       membership.liveness.disconnected(peer)
-      advance(.disconnected(peer))
+      stepRaft(.disconnected(peer))
       // Behind what an election has to write, which is more urgent.
-      promises.nextWrite = now.instant
-    case .dismissed: membership.isDismissed = true
-    case .heardOf(let roster): hear(of: roster)
-    case .replacementAsked(let peer):
+      rollbackDetector.nextWrite = now.instant
+    case .removed: membership.isRemoved = true
+    case .memberListReceived(let memberList): adoptMemberList(from: memberList)
+    case .replacementRequested(let peer):
       raiseAlarm(forDamaged: peer)
       proposeReplacement(of: peer)
     case .verificationFailed(let file): fileFailedVerification(file)
@@ -145,7 +145,7 @@ public struct StoreMember: ~Copyable, Core {
     case .diskFailed(_, let error):
       log.failed()
       stop(.disk(error))
-    case .handOver: handOver()
+    case .transferLeadership: transferLeadership()
     }
   }
 
@@ -160,9 +160,9 @@ public struct StoreMember: ~Copyable, Core {
 
   /// Says how far this member is, before any answer that shows it. Until it has caught up, the last
   /// process' mark stays: it tells more.
-  private mutating func markApplied() {
-    guard applied != marked, catchUp.isOver else { return }
-    marked = applied
+  private mutating func emitAppliedMark() {
+    guard applied != lastMarked, catchUp.isComplete else { return }
+    lastMarked = applied
     effects.append(.mark(AppliedMark(applied)))
   }
 
@@ -173,27 +173,27 @@ public struct StoreMember: ~Copyable, Core {
   }
 
   private mutating func tick() {
-    membership.liveness.note(raft.progress, at: now.instant)
+    membership.liveness.update(raft.progress, at: now.instant)
     // Learners catch up, and peers come back, without an event of their own.
-    if membership.known.version > 0 { membership.isChanged = true }
-    advance(.tick)
+    if membership.memberList.version > 0 { membership.isChanged = true }
+    stepRaft(.tick)
     campaignEarly()
     isExpiryDue = true
     expireBackups()
-    returnRefused()
+    requeueRejected()
     releaseHeldWrites()
     detectStalls()
     tickCatchUp()
-    maintain()
+    proposeMaintenance()
     tickSnapshot()
-    tickIntroduction()
+    tickBootstrapCheck()
     tickHashCheck()
-    tickPromises()
+    tickRollbackDetector()
   }
 
   /// What every turn ends with. Order: replication leaves before the local disk is asked, and
   /// answers leave last.
-  private mutating func endTurn() {
+  private mutating func finishStep() {
     if !isStopped { continueHashCheck() }
     guard !isStopped else { return }
     applyCommitted()
@@ -202,26 +202,26 @@ public struct StoreMember: ~Copyable, Core {
     if isExpiryDue { expireRequests() }
     isExpiryDue = false
     if !keySpace.isApplying { advanceCatchUp() }
-    markApplied()
+    emitAppliedMark()
     advanceMembership()
     dispatchWrites()
-    beginReads()
+    startReadRounds()
     flushLog()
     // In the middle of a long deletion only Raft goes on, so that a leader keeps its office.
-    let queued = (pending.nextNumber, reads.addedCount)
-    if !keySpace.isApplying { serveState() }
-    hasLateRequests = queued != (pending.nextNumber, reads.addedCount)
+    let queued = (pendingWrites.nextNumber, reads.addedCount)
+    if !keySpace.isApplying { serveKeySpace() }
+    hasLateRequests = queued != (pendingWrites.nextNumber, reads.addedCount)
     if !reply.isEmpty {
       effects.append(.reply(reply))
-      reply = reply.successor
+      reply = reply.nextBatch
     }
-    raftFrames.endTurn()
-    if membership.isDismissed { stop(.removed) }
+    raftFrames.clearCache()
+    if membership.isRemoved { stop(.removed) }
   }
 
   /// Does one turn's share of all that looks at the key space.
-  private mutating func serveState() {
-    answerReads()
+  private mutating func serveKeySpace() {
+    serveReads()
     continueHashes()
     continueBackups()
     continueCompaction()
@@ -232,48 +232,49 @@ public struct StoreMember: ~Copyable, Core {
   // MARK: - Raft
 
   /// Steps Raft and carries out what it asks for.
-  mutating func advance(_ event: RaftEvent) {
-    var list: [RaftEffect] = []
-    raft.step(event, into: &list)
-    perform(list)
+  mutating func stepRaft(_ event: RaftEvent) {
+    var raftEffects: [RaftEffect] = []
+    raft.step(event, into: &raftEffects)
+    perform(raftEffects)
   }
 
-  mutating func perform(_ list: [RaftEffect]) {
-    for effect in list {
+  mutating func perform(_ raftEffects: [RaftEffect]) {
+    for effect in raftEffects {
       switch effect {
-      case .store(let request):
-        storesBegun = request.sequence
+      case .persist(let request):
+        lastPersistRequested = request.sequence
         log.append(
-          StoreRequest(
+          PersistRequest(
             sequence: request.sequence, hardState: request.hardState,
-            entries: configuration.sealed(request.entries)))
+            entries: configuration.encrypted(request.entries)))
       case .send(let message):
         effects.append(.send(raftFrames.frame(message), to: message.to))
-      case .sendWhenStored(let message):
+      case .sendAfterPersist(let message):
         let frame = raftFrames.frame(message)
-        if storesBegun <= storesDone {
+        if lastPersistRequested <= lastPersistCompleted {
           effects.append(.send(frame, to: message.to))
-        } else if held.count < Self.heldMessagesMax {
-          held.append(HeldMessage(sequence: storesBegun, peer: message.to, frame: frame))
+        } else if heldMessages.count < Self.heldMessagesMax {
+          heldMessages.append(
+            HeldMessage(sequence: lastPersistRequested, peer: message.to, frame: frame))
         }
       case .committed:
         // Applied at the end of the turn, in slices.
         break
       case .roleChanged(let change):
-        roleChanged(change)
+        handleRoleChange(change)
       case .readReady(let context, let index):
-        catchUp.told(index)
+        catchUp.recordLeaderIndex(index)
         let index = configuration.wal.plantedBug.is(.readBeforeApplied) ? .zero : index
-        if context != CatchUp.context { reads.confirmed(context, at: index) }
+        if context != CatchUp.context { reads.confirm(context, at: index) }
       case .readFailed(CatchUp.context):
-        catchUp.isAsked = false
+        catchUp.isReadPending = false
       case .readFailed(let context):
         counters.readsRetried += 1
-        reads.failed(context)
+        reads.retry(context)
       case .sendSnapshot(let metadata, let peer):
-        snapshotAsked(metadata, by: peer)
+        reportSnapshotOffer(metadata, to: peer)
       case .installSnapshot(let metadata, let leader):
-        beginReceiving(metadata, from: leader)
+        startReceivingSnapshot(metadata, from: leader)
       }
     }
   }
@@ -282,16 +283,16 @@ public struct StoreMember: ~Copyable, Core {
     effects.append(.send([frame.encoded()], to: peer))
   }
 
-  private mutating func roleChanged(_ change: RoleChange) {
+  private mutating func handleRoleChange(_ change: RoleChange) {
     effects.append(.report(.roleChanged(change)))
     if change.leader != nil, change.leader != counters.lastLeader {
       counters.leaderChanges += 1
       counters.lastLeader = change.leader
     }
-    clock = nil
-    if configuration.wal.plantedBug.is(.writeProposedAgain) { returnLost(before: change.term) }
+    clusterClock = nil
+    if configuration.wal.plantedBug.is(.writeProposedAgain) { requeueLost(before: change.term) }
     // What others forwarded was meant for one term of office.
-    refuseForeignWrites()
+    rejectForwardedWrites()
   }
 
   private mutating func receive(_ bytes: Bytes, from peer: NodeID) {
@@ -302,8 +303,8 @@ public struct StoreMember: ~Copyable, Core {
       effects.append(.report(.malformedFrame(from: peer, error)))
       return
     }
-    guard !membership.peers.dismissed.contains(peer) else {
-      if frame != .dismissed { send(.dismissed, to: peer) }
+    guard !membership.peers.removed.contains(peer) else {
+      if frame != .removed { send(.removed, to: peer) }
       return
     }
     membership.liveness.received(from: peer)
@@ -311,22 +312,25 @@ public struct StoreMember: ~Copyable, Core {
     case .raft(let message):
       guard message.from == peer, message.to == configuration.id, fitsLog(message) else { return }
       clearAlarm(forDamaged: peer)
-      guard isIntroduced(to: peer) else {
-        introduce(to: peer)
+      guard acceptsRaftMessages(from: peer) else {
+        sendBootstrapCheck(to: peer)
         return
       }
       // A leader's heartbeat names no more than what this member has told it to be durable.
-      if case .heartbeat(let had, _) = message.body, had > raft.lastIndex, message.term >= raft.term
+      if case .heartbeat(let acknowledged, _) = message.body, acknowledged > raft.lastIndex,
+        message.term >= raft.term
       {
-        return stop(.rolledBack(had: had, has: raft.lastIndex))
+        return stop(.rolledBack(acknowledged: acknowledged, actual: raft.lastIndex))
       }
-      advance(.received(message))
-    case .forward(let life, let number, let term, let commands):
-      guard forwards.take(peer, life: life, number: number) else { return }
-      takeForwarded(commands, from: peer, in: term)
-    case .refused(let term, let requests):
+      stepRaft(.received(message))
+    case .forward(let incarnation, let number, let term, let commands):
+      guard forwards.accept(peer, incarnation: incarnation, number: number) else { return }
+      handleForwarded(commands, from: peer, in: term)
+    case .forwardRejected(let term, let requests):
       for request in requests {
-        if let command = pending.takeRefused(request, in: term) { gathered.putAside(command) }
+        if let command = pendingWrites.reclaimRejected(request, in: term) {
+          proposalQueue.deferUntilTick(command)
+        }
       }
     case .fetch(let snapshot, let file, let offset):
       serveFetch(snapshot: snapshot, file: file, offset: offset, to: peer)
@@ -334,22 +338,22 @@ public struct StoreMember: ~Copyable, Core {
       receiveChunk(
         SnapshotChunk(snapshot: snapshot, file: file, offset: offset, total: total, bytes: bytes),
         from: peer)
-    case .gone(let snapshot):
-      snapshotGone(snapshot, from: peer)
-    case .introduction:
-      answerIntroduction(of: peer)
-    case .introduced(let isKnown):
-      introduced(to: peer, isKnown: isKnown)
-    case .roster(let roster): hear(of: roster)
-    case .promises(let promise, let found, let own):
+    case .snapshotExpired(let snapshot):
+      handleSnapshotExpired(snapshot, from: peer)
+    case .bootstrapCheck:
+      respondToBootstrapCheck(from: peer)
+    case .bootstrapCheckResponse(let isKnown):
+      handleBootstrapCheckResponse(from: peer, isKnown: isKnown)
+    case .memberList(let memberList): adoptMemberList(from: memberList)
+    case .watermarks(let watermark, let startup, let ownWatermark):
       clearAlarm(forDamaged: peer)
-      receive(promise, found: found, own: own, from: peer)
+      receive(watermark, startup: startup, own: ownWatermark, from: peer)
     case .damaged: raiseAlarm(forDamaged: peer)
     case .hashRequest(let point): receiveHashRequest(point, from: peer)
     case .hashResponse(let point, let hash): receive(hash: hash, at: point, from: peer)
     case .ping(let number): send(.pong(number), to: peer)
     case .pong(let number): receivePong(number, from: peer)
-    case .dismissed: membership.isDismissed = true
+    case .removed: membership.isRemoved = true
     }
   }
 
@@ -387,25 +391,25 @@ public struct StoreMember: ~Copyable, Core {
   private mutating func diskCompleted(_ token: DiskToken) {
     switch diskQueue.end(token) {
     case .log:
-      promises.durableTerm = log.hardState.term
+      rollbackDetector.durableTerm = log.hardState.term
       if let sequence = log.completed() {
-        storesDone = sequence
-        releaseHeld()
-        advance(.stored(sequence))
+        lastPersistCompleted = sequence
+        sendHeldMessages()
+        stepRaft(.persisted(sequence))
       }
     case .spare:
       log.sparePrepared()
       prepareSpare()
-    case .checkpoint: checkpointWritten()
+    case .checkpoint: handleCheckpointWrite()
     case .snapshotSegment: snapshotSegmentWritten()
     case .snapshotManifest: snapshotManifestWritten()
     case .housekeeping: break
     }
   }
 
-  private mutating func releaseHeld() {
-    while let message = held.first, message.sequence <= storesDone {
-      _ = held.popFirst()
+  private mutating func sendHeldMessages() {
+    while let message = heldMessages.first, message.sequence <= lastPersistCompleted {
+      _ = heldMessages.popFirst()
       effects.append(.send(message.frame, to: message.peer))
     }
   }
@@ -453,7 +457,7 @@ struct MemberCounters {
   var proposalsFailed: UInt64 = 0
   var readsFailed: UInt64 = 0
   var ranges: UInt64 = 0
-  var rangesAnswered: UInt64 = 0
+  var rangesServed: UInt64 = 0
   var readOnlyTransactions: UInt64 = 0
   var readsRetried: UInt64 = 0
   var watchEvents: UInt64 = 0

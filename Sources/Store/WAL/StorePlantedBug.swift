@@ -3,7 +3,7 @@ public import Base
 /// Bugs in a store member that the simulator must find.
 public enum StorePlantedBug: String, PlantableBug {
   /// A member answers behind a start before it has all that it had.
-  case answersBehind = "answers-behind"
+  case servesBeforeCatchUp = "answers-behind"
   /// A new member serves its empty state if it finds no leader.
   case newMemberServes = "new-member-serves"
   /// Every slow commit extends all leases.

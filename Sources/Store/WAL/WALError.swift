@@ -4,7 +4,7 @@ public import Base
 public enum WALError: Error, Equatable {
   /// No segment exists where a log must be: votes and entries may be lost, so the member's old
   /// identity must not be used again.
-  case missing(folder: FilePath)
+  case missing(directory: FilePath)
   /// What lies at `offset` was known to be durable once and cannot be read any more. Nothing was
   /// changed on the disk.
   case corrupt(file: FilePath, offset: UInt64, Damage)

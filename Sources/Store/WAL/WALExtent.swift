@@ -20,7 +20,7 @@ public struct WALExtent: Hashable, Sendable {
         let header = WALBatchHeader.decode(window, at: 0, generation: end.generation, salt: salt),
         header.offset == offset, header.chain == chain
       else { return false }
-      let size = WALSegment.sectors(WALBatchHeader.bytes + Int(header.bodyBytes))
+      let size = WALSegment.roundedToSectors(WALBatchHeader.bytes + Int(header.bodyBytes))
       if window.count < size { window = try read(offset, max(size, Self.windowBytes)) }
       guard window.count >= size else { return false }
       var reader = ByteReader(window[WALBatchHeader.bytes..<size])

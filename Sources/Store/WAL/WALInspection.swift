@@ -9,20 +9,21 @@ public struct WALInspection: Sendable {
   /// The entries after the checkpoint, up to the end of the log or the first damage.
   public let entries: [Entry]
   /// The start of an incomplete last batch, which recovery would discard.
-  public let torn: WALPosition?
+  public let tornPosition: WALPosition?
 
   /// Reads the log. Blocks. The parameters are those of `WriteAheadLog.recover`.
   public init(
     _ configuration: WriteAheadLog.Configuration, on disk: any Disk, checkpoint: EntryID,
-    floor: WALPosition
+    durableFloor: WALPosition
   ) {
-    var reading = WALReading(folder: configuration.folder, checkpoint: checkpoint, floor: floor)
+    var reader = WALReader(
+      directory: configuration.directory, checkpoint: checkpoint, durableFloor: durableFloor)
     do throws(WALError) {
-      try reading.read(disk)
+      try reader.read(disk)
     } catch {
       self.error = error
     }
-    (hardState, torn) = (reading.replay.hardState, reading.torn)
-    entries = reading.replay.finish()
+    (hardState, tornPosition) = (reader.replay.hardState, reader.tornPosition)
+    entries = reader.replay.finish()
   }
 }

@@ -8,38 +8,39 @@ public struct WALRecovery: Sendable {
   /// Entries behind the checkpoint, without a gap, all durable.
   public let entries: [Entry]
   /// Where a torn tail was cut off; nil where the log ended cleanly.
-  public let torn: WALPosition?
+  public let tornPosition: WALPosition?
 }
 
 extension WriteAheadLog {
   /// Reads the log behind `checkpoint` and makes it ready for appending. Blocks.
   ///
-  /// `floor`: where the log was durable when the checkpoint was written. Damage below it, or below
+  /// `durableFloor`: where the log was durable when the checkpoint was written. Damage below it, or below
   /// what any later part of the log names as durable, is thrown as `WALError.corrupt` and left as
   /// it is; damage above is a torn tail and is overwritten with zeros.
   public static func recover(
     _ configuration: Configuration, from disk: any Disk, checkpoint: EntryID,
-    floor: WALPosition = .zero
+    durableFloor: WALPosition = .zero
   ) throws(WALError) -> WALRecovery {
-    var reading = WALReading(
-      folder: configuration.folder, checkpoint: checkpoint, floor: floor)
-    try reading.read(disk)
+    var reader = WALReader(
+      directory: configuration.directory, checkpoint: checkpoint, durableFloor: durableFloor)
+    try reader.read(disk)
     var log = WriteAheadLog(
-      configuration: configuration, salt: reading.salt, segments: reading.segments,
-      end: reading.end, chain: reading.chain, hardState: reading.replay.hardState,
-      last: reading.replay.last)
-    let entries = reading.replay.finish()
-    if reading.replay.needsReset { log.reset(to: checkpoint) }
+      configuration: configuration, salt: reader.salt, segments: reader.segments,
+      end: reader.end, chain: reader.chain, hardState: reader.replay.hardState,
+      last: reader.replay.last)
+    let entries = reader.replay.finish()
+    if reader.replay.needsReset { log.reset(to: checkpoint) }
     let operations = try log.flush()
-    if configuration.plantedBug.is(.trustedTail) { reading.trustTail() }
+    if configuration.plantedBug.is(.trustedTail) { reader.trustTail() }
     do throws(DiskError) {
-      try disk.perform(reading.repairs())
+      try disk.perform(reader.repairOperations())
       if let operations { try disk.perform(operations) }
     } catch {
       throw .disk(error)
     }
     if operations != nil { _ = log.completed() }
     return WALRecovery(
-      log: log, hardState: reading.replay.hardState, entries: entries, torn: reading.torn)
+      log: log, hardState: reader.replay.hardState, entries: entries,
+      tornPosition: reader.tornPosition)
   }
 }

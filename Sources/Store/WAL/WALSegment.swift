@@ -19,16 +19,16 @@ enum WALSegment {
   static let magic: Bytes = "KEELWAL\n"
 
   /// Lengths in bytes, rounded up to whole sectors.
-  static func sectors(_ bytes: Int) -> Int {
+  static func roundedToSectors(_ bytes: Int) -> Int {
     (bytes + sectorBytes - 1) / sectorBytes * sectorBytes
   }
 
-  static func file(_ generation: UInt64, in folder: FilePath) -> FilePath {
-    FilePath("\(folder.text)/\(digits(generation)).wal")
+  static func file(_ generation: UInt64, in directory: FilePath) -> FilePath {
+    FilePath("\(directory.text)/\(digits(generation)).wal")
   }
 
-  static func spare(_ number: UInt64, in folder: FilePath) -> FilePath {
-    FilePath("\(folder.text)/\(digits(number)).spare")
+  static func spare(_ number: UInt64, in directory: FilePath) -> FilePath {
+    FilePath("\(directory.text)/\(digits(number)).spare")
   }
 
   /// The number in a file's name with this suffix; nil for other names.

@@ -12,7 +12,7 @@ public import Raft
 ///                             \-----failed-----> poisoned
 public struct WriteAheadLog: Sendable {
   public struct Configuration: Sendable {
-    public var folder: FilePath
+    public var directory: FilePath
     /// Length of a segment file in bytes: whole sectors. Segments that exist keep theirs.
     public var segmentBytes: Int
     /// A flush gathers records up to this many bytes, but at least one.
@@ -24,12 +24,12 @@ public struct WriteAheadLog: Sendable {
     public var plantedBug: StorePlantedBug?
 
     public init(
-      folder: FilePath = "wal", segmentBytes: Int = 16 << 20, batchBytesMax: Int = 4 << 20,
+      directory: FilePath = "wal", segmentBytes: Int = 16 << 20, batchBytesMax: Int = 4 << 20,
       sparesMax: Int = 6, spareStepBytes: Int = 1 << 20
     ) {
       precondition(segmentBytes % WALSegment.sectorBytes == 0, "segments are whole sectors")
       precondition(segmentBytes >= 4 * WALSegment.sectorBytes, "a segment holds some batches")
-      self.folder = folder
+      self.directory = directory
       self.segmentBytes = segmentBytes
       self.batchBytesMax = batchBytesMax
       self.sparesMax = sparesMax
@@ -53,22 +53,22 @@ public struct WriteAheadLog: Sendable {
   }
 
   /// A spare that is being filled with zeros.
-  private struct Preparing: Sendable {
+  private struct PartialSpare: Sendable {
     let number: UInt64
     var bytes = 0
-    var isUnderWay = false
+    var isWriting = false
   }
 
   private enum Item: Sendable {
     case record(WALRecord)
     /// All records of this request stand before it.
-    case end(StoreSequence)
+    case end(PersistSequence)
   }
 
   private enum Phase: Sendable {
-    case gathering
+    case idle
     /// What holds once the write is durable.
-    case writing(end: WALPosition, sequence: StoreSequence?)
+    case writing(end: WALPosition, sequence: PersistSequence?)
     case poisoned
   }
 
@@ -81,7 +81,7 @@ public struct WriteAheadLog: Sendable {
   public private(set) var durable: WALPosition
   /// Bytes of the batches flushed since the log was opened, with their padding.
   public private(set) var flushedBytes: UInt64 = 0
-  private var phase = Phase.gathering
+  private var phase = Phase.idle
   private var waiting = Deque<Item>()
   /// Where the next batch goes, if it fits.
   public private(set) var end: WALPosition
@@ -92,8 +92,8 @@ public struct WriteAheadLog: Sendable {
   /// Oldest first; batches go to the last one.
   private var segments: [Segment]
   private var spares: [UInt64] = []
-  private var preparing: Preparing?
-  private var spareNext: UInt64 = 0
+  private var partialSpare: PartialSpare?
+  private var nextSpareNumber: UInt64 = 0
 
   /// A log that stands at `end`, as creation or recovery left it.
   init(
@@ -104,7 +104,7 @@ public struct WriteAheadLog: Sendable {
     self.salt = salt
     self.segments = segments
     self.end = end
-    currentFile = WALSegment.file(end.generation, in: configuration.folder)
+    currentFile = WALSegment.file(end.generation, in: configuration.directory)
     self.chain = chain
     self.hardState = hardState
     self.last = last
@@ -121,7 +121,7 @@ public struct WriteAheadLog: Sendable {
       chain: 0, hardState: HardState(), last: .zero)
     var buffer = ByteBuffer(capacity: WALSegment.sectorBytes)
     header.encode(into: &buffer)
-    let file = WALSegment.file(1, in: configuration.folder)
+    let file = WALSegment.file(1, in: configuration.directory)
     let log = WriteAheadLog(
       configuration: configuration, salt: salt,
       segments: [
@@ -132,12 +132,12 @@ public struct WriteAheadLog: Sendable {
     return (
       log,
       [
-        .makeFolder(configuration.folder),
+        .makeDirectory(configuration.directory),
         .create(file, size: configuration.segmentBytes),
         .write(file, offset: 0, buffer.take()),
         .sync(file),
-        .syncFolder(configuration.folder),
-        .syncFolder(configuration.folder.folder),
+        .syncDirectory(configuration.directory),
+        .syncDirectory(configuration.directory.directory),
       ]
     )
   }
@@ -153,7 +153,7 @@ public struct WriteAheadLog: Sendable {
   }
 
   /// Takes a request into the next flush.
-  public mutating func append(_ request: StoreRequest) {
+  public mutating func append(_ request: PersistRequest) {
     if let state = request.hardState {
       waiting.append(.record(.hardState(state)))
     }
@@ -176,34 +176,34 @@ public struct WriteAheadLog: Sendable {
     switch phase {
     case .poisoned: throw .poisoned
     case .writing: preconditionFailure("one flush at a time")
-    case .gathering: break
+    case .idle: break
     }
     guard !waiting.isEmpty else { return nil }
-    let (records, sequence) = takeBatch()
+    let (records, sequence) = dequeueBatch()
     guard !records.isEmpty else {
       phase = .writing(end: end, sequence: sequence)
       return []
     }
     let bodyBytes = records.reduce(0) { $0 + $1.size }
-    let batchBytes = WALSegment.sectors(WALBatchHeader.bytes + bodyBytes)
+    let batchBytes = WALSegment.roundedToSectors(WALBatchHeader.bytes + bodyBytes)
     var operations: [DiskOperation] = []
     let sharedBytes = records.reduce(0) { $0 + ($1.isShared ? $1.size : 0) }
     var buffer = ByteBuffer(capacity: batchBytes - sharedBytes + WALSegment.sectorBytes)
-    let isRoll = Int(end.offset) + batchBytes > segments[segments.count - 1].bytes
+    let needsNewSegment = Int(end.offset) + batchBytes > segments[segments.count - 1].bytes
     var writeOffset = end.offset
-    if isRoll {
+    if needsNewSegment {
       startSegment(into: &buffer, &operations)
       writeOffset = 0
     }
     let file = currentFile
-    for piece in encode(records, bodyBytes: bodyBytes, behind: &buffer) {
-      operations.append(.write(file, offset: writeOffset, piece))
-      writeOffset += UInt64(piece.count)
+    for chunk in encode(records, bodyBytes: bodyBytes, after: &buffer) {
+      operations.append(.write(file, offset: writeOffset, chunk))
+      writeOffset += UInt64(chunk.count)
     }
     operations.append(.sync(file))
-    if isRoll { operations.append(.syncFolder(configuration.folder)) }
+    if needsNewSegment { operations.append(.syncDirectory(configuration.directory)) }
     if configuration.plantedBug.is(.logUnsynced) { operations.removeAll { $0 == .sync(file) } }
-    if configuration.plantedBug.is(.logNameUnsynced), isRoll { operations.removeLast() }
+    if configuration.plantedBug.is(.logNameUnsynced), needsNewSegment { operations.removeLast() }
     flushedBytes += UInt64(batchBytes)
     let batchEnd = WALPosition(
       generation: end.generation, offset: end.offset + UInt64(batchBytes))
@@ -213,13 +213,13 @@ public struct WriteAheadLog: Sendable {
   }
 
   /// The outstanding flush is durable. The last request that is so now; nil where none ended in it.
-  public mutating func completed() -> StoreSequence? {
+  public mutating func completed() -> PersistSequence? {
     guard case .writing(let end, let sequence) = phase else {
       preconditionFailure("no flush is outstanding")
     }
     segments[segments.count - 1].durableBytes = end.offset
     durable = end
-    phase = .gathering
+    phase = .idle
     return sequence
   }
 
@@ -229,11 +229,11 @@ public struct WriteAheadLog: Sendable {
     phase = .poisoned
   }
 
-  private mutating func takeBatch() -> (records: [WALRecord], sequence: StoreSequence?) {
+  private mutating func dequeueBatch() -> (records: [WALRecord], sequence: PersistSequence?) {
     let capacity = configuration.entryBytesMax + WALRecord.headerBytes
     let bytesMax = min(configuration.batchBytesMax, capacity)
     var records: [WALRecord] = []
-    var sequence: StoreSequence?
+    var sequence: PersistSequence?
     var bytes = 0
     while let item = waiting.first {
       switch item {
@@ -241,8 +241,8 @@ public struct WriteAheadLog: Sendable {
         if !records.isEmpty, bytes + record.size > bytesMax { return (records, sequence) }
         bytes += record.size
         records.append(record)
-      case .end(let ended):
-        sequence = ended
+      case .end(let requestSequence):
+        sequence = requestSequence
       }
       _ = waiting.popFirst()
     }
@@ -254,9 +254,9 @@ public struct WriteAheadLog: Sendable {
     into buffer: inout ByteBuffer, _ operations: inout [DiskOperation]
   ) {
     let generation = end.generation + 1
-    let file = WALSegment.file(generation, in: configuration.folder)
+    let file = WALSegment.file(generation, in: configuration.directory)
     if let spare = spares.popLast() {
-      operations.append(.rename(WALSegment.spare(spare, in: configuration.folder), to: file))
+      operations.append(.rename(WALSegment.spare(spare, in: configuration.directory), to: file))
     } else {
       operations.append(.create(file, size: configuration.segmentBytes))
     }
@@ -273,32 +273,32 @@ public struct WriteAheadLog: Sendable {
   /// The batch at `end`, behind what `buffer` holds: in one piece, but for long payloads, which are
   /// written from where they lie.
   private mutating func encode(
-    _ records: [WALRecord], bodyBytes: Int, behind buffer: inout ByteBuffer
+    _ records: [WALRecord], bodyBytes: Int, after buffer: inout ByteBuffer
   ) -> [Bytes] {
     let header = WALBatchHeader(
       salt: salt, generation: end.generation, offset: end.offset, durable: durable,
       bodyBytes: UInt32(bodyBytes), records: UInt32(records.count), chain: chain)
     header.encode(into: &buffer)
-    var pieces: [Bytes] = []
+    var chunks: [Bytes] = []
     for record in records {
       let payload = record.payload
       chain = record.encodeHeader(
         of: payload, into: &buffer, generation: end.generation, last: last.index, chain: chain)
       if record.isShared {
-        pieces.append(buffer.take())
-        pieces.append(payload)
+        chunks.append(buffer.take())
+        chunks.append(payload)
       } else {
         buffer.write(payload)
       }
-      note(record)
+      track(record)
     }
     let written = WALBatchHeader.bytes + bodyBytes
-    buffer.write(zeros: WALSegment.sectors(written) - written)
-    if !buffer.isEmpty { pieces.append(buffer.take()) }
-    return pieces
+    buffer.write(zeros: WALSegment.roundedToSectors(written) - written)
+    if !buffer.isEmpty { chunks.append(buffer.take()) }
+    return chunks
   }
 
-  private mutating func note(_ record: WALRecord) {
+  private mutating func track(_ record: WALRecord) {
     switch record {
     case .hardState(let state):
       hardState = state
@@ -319,14 +319,15 @@ public struct WriteAheadLog: Sendable {
   ///
   /// One rename makes the step atomic: the new segment leaves out a generation, and recovery reads
   /// nothing in front of such a gap.
-  public func replacement(behind checkpoint: EntryID, _ entries: [Entry]) -> [DiskOperation] {
+  public func replacement(after checkpoint: EntryID, _ entries: [Entry]) -> [DiskOperation] {
     var hardState = self.hardState
     for index in 0..<waiting.count {
       if case .record(.hardState(let newer)) = waiting[index] { hardState = newer }
     }
     let records = entries.map(WALRecord.entry)
     let bodyBytes = records.reduce(0) { $0 + $1.size }
-    let needed = WALSegment.sectorBytes + WALSegment.sectors(WALBatchHeader.bytes + bodyBytes)
+    let needed =
+      WALSegment.sectorBytes + WALSegment.roundedToSectors(WALBatchHeader.bytes + bodyBytes)
     let segment = Segment(
       generation: end.generation + 2, bytes: max(needed, configuration.segmentBytes),
       lastIndex: .zero)
@@ -339,15 +340,16 @@ public struct WriteAheadLog: Sendable {
       salt: salt, generation: segment.generation, segmentBytes: UInt64(segment.bytes),
       durable: durable, chain: chain, hardState: hardState, last: checkpoint
     ).encode(into: &buffer)
-    let pieces =
+    let chunks =
       records.isEmpty
-      ? [buffer.take()] : next.encode(records, bodyBytes: bodyBytes, behind: &buffer)
-    let draft = WALSegment.spare(spareNext, in: configuration.folder)
+      ? [buffer.take()] : next.encode(records, bodyBytes: bodyBytes, after: &buffer)
+    let temporaryFile = WALSegment.spare(nextSpareNumber, in: configuration.directory)
     return [
-      .create(draft, size: segment.bytes), .write(draft, offset: 0, Bytes(joining: pieces)),
-      .sync(draft),
-      .rename(draft, to: WALSegment.file(segment.generation, in: configuration.folder)),
-      .syncFolder(configuration.folder),
+      .create(temporaryFile, size: segment.bytes),
+      .write(temporaryFile, offset: 0, Bytes(joining: chunks)),
+      .sync(temporaryFile),
+      .rename(temporaryFile, to: WALSegment.file(segment.generation, in: configuration.directory)),
+      .syncDirectory(configuration.directory),
     ]
   }
 
@@ -355,7 +357,7 @@ public struct WriteAheadLog: Sendable {
   public var extents: [WALExtent] {
     segments.filter { $0.generation <= durable.generation }.map { segment in
       WALExtent(
-        file: WALSegment.file(segment.generation, in: configuration.folder),
+        file: WALSegment.file(segment.generation, in: configuration.directory),
         end: WALPosition(generation: segment.generation, offset: segment.durableBytes), salt: salt)
     }
   }
@@ -370,17 +372,17 @@ public struct WriteAheadLog: Sendable {
     let index = configuration.plantedBug.is(.logReleasedEarly) ? last.index : index
     while segments.count > 1, segments[0].lastIndex <= index {
       let segment = segments.removeFirst()
-      let file = WALSegment.file(segment.generation, in: configuration.folder)
+      let file = WALSegment.file(segment.generation, in: configuration.directory)
       if spares.count < configuration.sparesMax, segment.bytes == configuration.segmentBytes {
         operations.append(
-          .rename(file, to: WALSegment.spare(spareNext, in: configuration.folder)))
-        spares.append(spareNext)
-        spareNext += 1
+          .rename(file, to: WALSegment.spare(nextSpareNumber, in: configuration.directory)))
+        spares.append(nextSpareNumber)
+        nextSpareNumber += 1
       } else {
         operations.append(.remove(file))
       }
     }
-    if !operations.isEmpty { operations.append(.syncFolder(configuration.folder)) }
+    if !operations.isEmpty { operations.append(.syncDirectory(configuration.directory)) }
     return operations
   }
 
@@ -388,45 +390,45 @@ public struct WriteAheadLog: Sendable {
   /// waits for a whole one; nil while none is needed or a piece is under way. Answer
   /// `sparePrepared`.
   public mutating func prepareSpare() -> [DiskOperation]? {
-    if preparing == nil {
+    if partialSpare == nil {
       guard spares.isEmpty, Int(end.offset) * 2 > segments[segments.count - 1].bytes else {
         return nil
       }
-      preparing = Preparing(number: spareNext)
-      spareNext += 1
+      partialSpare = PartialSpare(number: nextSpareNumber)
+      nextSpareNumber += 1
     }
-    guard var piece = preparing, !piece.isUnderWay else { return nil }
-    let file = WALSegment.spare(piece.number, in: configuration.folder)
-    let bytes = min(configuration.spareStepBytes, configuration.segmentBytes - piece.bytes)
+    guard var spare = partialSpare, !spare.isWriting else { return nil }
+    let file = WALSegment.spare(spare.number, in: configuration.directory)
+    let bytes = min(configuration.spareStepBytes, configuration.segmentBytes - spare.bytes)
     var operations: [DiskOperation] = []
-    if piece.bytes == 0 {
+    if spare.bytes == 0 {
       operations.append(.create(file, size: bytes))
     } else {
       let zeros = Bytes([UInt8](repeating: 0, count: min(bytes, DiskOperation.fillBytesMax)))
       operations = stride(from: 0, to: bytes, by: zeros.count).map {
-        .write(file, offset: UInt64(piece.bytes + $0), zeros.prefix(bytes - $0))
+        .write(file, offset: UInt64(spare.bytes + $0), zeros.prefix(bytes - $0))
       }
     }
     operations.append(.sync(file))
-    piece.bytes += bytes
-    if piece.bytes == configuration.segmentBytes {
-      operations.append(.syncFolder(configuration.folder))
+    spare.bytes += bytes
+    if spare.bytes == configuration.segmentBytes {
+      operations.append(.syncDirectory(configuration.directory))
     }
-    piece.isUnderWay = true
-    preparing = piece
+    spare.isWriting = true
+    partialSpare = spare
     return operations
   }
 
   /// The piece that `prepareSpare` asked for is written.
   public mutating func sparePrepared() {
-    guard var piece = preparing, piece.isUnderWay else {
+    guard var spare = partialSpare, spare.isWriting else {
       preconditionFailure("no piece of a spare is under way")
     }
-    piece.isUnderWay = false
-    preparing = piece
-    if piece.bytes == configuration.segmentBytes {
-      preparing = nil
-      spares.append(piece.number)
+    spare.isWriting = false
+    partialSpare = spare
+    if spare.bytes == configuration.segmentBytes {
+      partialSpare = nil
+      spares.append(spare.number)
     }
   }
 }

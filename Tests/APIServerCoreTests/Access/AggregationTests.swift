@@ -6,8 +6,8 @@ import Testing
 @testable import APIServerCore
 
 @Suite final class `Extension APIs` {
-  private let story = AccessStory()
-  private var harness: APIHarness { story.harness }
+  private let scenario = RBACScenario()
+  private var harness: APIHarness { scenario.harness }
   private var isDown = false
   private let resources: JSONValue = [
     ["name": "fish", "singularName": "fish", "namespaced": true, "kind": "Fish", "verbs": ["get"]],
@@ -19,18 +19,18 @@ import Testing
   private static let merge: HeaderFields = ["content-type": "application/merge-patch+json"]
 
   init() {
-    harness.outside = { [unowned self] call in
+    harness.externalServer = { [unowned self] call in
       guard !isDown else { return .failed("connection refused") }
       let address: JSONValue = ["serverRelativeURL": "https://elsewhere.example/doc?hash=H"]
       let body: JSONValue =
         call.target == "/openapi/v3"
         ? ["paths": ["apis/sea.example/v1": address]] : ["resources": resources]
-      return .answered(APIResponse(.ok, body: Bytes(body.text())))
+      return .responded(APIResponse(.ok, body: Bytes(body.text())))
     }
   }
 
   private func register(_ group: String = "sea.example", _ version: String = "v1") {
-    story.make(
+    scenario.create(
       Self.services,
       [
         "kind": "APIService", "metadata": ["name": .string("\(version).\(group)")],
@@ -41,14 +41,14 @@ import Testing
       ])
   }
 
-  private func makeService() {
-    story.make(
+  private func createService() {
+    scenario.create(
       "/api/v1/namespaces/w/services",
       ["kind": "Service", "metadata": ["name": "sea"], "spec": ["ports": [["port": 443]]]])
   }
 
-  private func makeEndpoints() {
-    story.make(
+  private func createEndpoints() {
+    scenario.create(
       "/api/v1/namespaces/w/endpoints",
       [
         "kind": "Endpoints", "metadata": ["name": "sea"],
@@ -57,8 +57,8 @@ import Testing
   }
 
   private func serve() {
-    makeService()
-    makeEndpoints()
+    createService()
+    createEndpoints()
     register()
   }
 
@@ -84,25 +84,25 @@ import Testing
     register()
     #expect(condition()?["message"] == #"service/sea in "w" is not present"#)
     #expect(harness.send("GET", Self.fish).code == 503)
-    makeService()
+    createService()
     #expect(condition()?["reason"] == "EndpointsNotFound")
-    makeEndpoints()
+    createEndpoints()
     #expect(condition()?["status"] == "True" && condition()?["reason"] == "Passed")
     let revision = harness.store.revision
-    harness.pass(.seconds(60))
+    harness.advance(.seconds(60))
     #expect(harness.store.revision == revision)
     isDown = true
-    harness.pass(ExtensionAPIs.interval)
+    harness.advance(ExtensionAPIs.interval)
     #expect(condition()?["status"] == "False" && condition()?["reason"] == "FailedDiscoveryCheck")
     #expect(harness.send("GET", Self.fish).code == 503)
     isDown = false
-    harness.pass(ExtensionAPIs.interval)
+    harness.advance(ExtensionAPIs.interval)
     #expect(condition()?["status"] == "True" && delegated(Self.fish) != nil)
   }
 
   @Test func `are told who asks, and nothing that the client says of that`() throws {
     serve()
-    let asked = try #require(
+    let call = try #require(
       delegated(
         Self.fish + "?watch=1",
         fields: [
@@ -110,11 +110,11 @@ import Testing
           "impersonate-extra-a%2fb": "c", "x-remote-user": "root", "x_remote_group": "gods",
           "x-remote-extra-scope": "all", "authorization": "Basic secret", "accept": "text/plain",
         ]))
-    #expect(asked.verifiesServer && asked.call.authorities == "CA")
-    #expect(asked.call.host == "sea.w.svc" && asked.call.address == "10.244.0.9")
-    #expect(asked.call.port == 8443 && asked.call.target == Self.fish + "?watch=1")
+    #expect(call.verifiesServer && call.call.caBundle == "CA")
+    #expect(call.call.host == "sea.w.svc" && call.call.address == "10.244.0.9")
+    #expect(call.call.port == 8443 && call.call.target == Self.fish + "?watch=1")
     #expect(
-      asked.call.fields.filter { !$0.name.hasPrefix("x-forwarded-") }.map {
+      call.call.fields.filter { !$0.name.hasPrefix("x-forwarded-") }.map {
         "\($0.name) \($0.value)"
       }
         == [
@@ -125,12 +125,12 @@ import Testing
 
   @Test func `get no request that is not allowed, or that they might read otherwise`() {
     serve()
-    #expect(story.code(.alice, "GET", Self.fish) == 403)
-    #expect(story.code(.administrator, "GET", Self.fish + "/../../v/fish") == 400)
-    #expect(story.code(.administrator, "GET", Self.fish + "/a%2Fb") == 400)
+    #expect(scenario.code(.alice, "GET", Self.fish) == 403)
+    #expect(scenario.code(.administrator, "GET", Self.fish + "/../../v/fish") == 400)
+    #expect(scenario.code(.administrator, "GET", Self.fish + "/a%2Fb") == 400)
     for name in ["a\r\nx-remote-group: b", " padded"] {
       let user = ClientCertificate(commonName: name, organizations: ["system:masters"])
-      #expect(story.code(user, "GET", Self.fish) == 400)
+      #expect(scenario.code(user, "GET", Self.fish) == 400)
     }
   }
 
@@ -169,7 +169,7 @@ import Testing
   @Test func `that are dead are stale, and spoil no other group`() {
     serve()
     isDown = true
-    harness.pass(ExtensionAPIs.interval)
+    harness.advance(ExtensionAPIs.interval)
     #expect(aggregatedVersions(of: "sea.example")?[0]?["freshness"] == "Stale")
     #expect(aggregatedVersions(of: "apps")?[0]?["freshness"] == "Current")
     let paths = harness.send("GET", "/openapi/v3").json["paths"]

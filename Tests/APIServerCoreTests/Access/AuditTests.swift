@@ -6,7 +6,7 @@ import Testing
 @testable import APIServerCore
 
 @Suite struct `The audit log` {
-  private let story = AccessStory()
+  private let scenario = RBACScenario()
   private static let maps = "/api/v1/namespaces/w/configmaps"
   private static let map: JSONValue = [
     "kind": "ConfigMap", "metadata": ["name": "a"], "data": ["k": "u"],
@@ -18,7 +18,7 @@ import Testing
 
   private func server(_ text: String) throws -> APIHarnessServer {
     let policy = try Self.policy(text)
-    return story.harness.startServer { $0.auditPolicy = policy }
+    return scenario.harness.startServer { $0.auditPolicy = policy }
   }
 
   private func events(_ server: APIHarnessServer) -> [JSONValue] {
@@ -33,7 +33,7 @@ import Testing
       body: Bytes(Self.map.text()))
     (request.certificate, request.address) = (.administrator, "192.0.2.1")
     let id = server.begin(request)
-    let auditID = try #require(server.answers[id]?.fields["audit-id"]).text
+    let auditID = try #require(server.responses[id]?.fields["audit-id"]).text
     #expect(events(server).map { $0["stage"] } == ["RequestReceived", "ResponseComplete"])
     let expected: JSONValue = [
       "kind": "Event", "apiVersion": "audit.k8s.io/v1", "level": "Metadata",
@@ -51,8 +51,8 @@ import Testing
   }
 
   @Test func `is not kept without a policy`() {
-    #expect(story.harness.send("GET", Self.maps).fields["audit-id"] == nil)
-    #expect(story.harness.server.auditEvents.isEmpty)
+    #expect(scenario.harness.send("GET", Self.maps).fields["audit-id"] == nil)
+    #expect(scenario.harness.server.auditEvents.isEmpty)
   }
 
   @Test(arguments: [
@@ -109,7 +109,8 @@ import Testing
 
   @Test func `shows a list that was sent in slices`() throws {
     for number in 0..<200 {
-      story.make(Self.maps, ["kind": "ConfigMap", "metadata": ["name": .string("m\(number)")]])
+      scenario.create(
+        Self.maps, ["kind": "ConfigMap", "metadata": ["name": .string("m\(number)")]])
     }
     let server = try server("rules: [{level: RequestResponse}]")
     server.send("GET", Self.maps)
@@ -135,9 +136,9 @@ import Testing
     let server = try server("rules: [{level: RequestResponse}]")
     let watch = server.begin("GET", Self.maps + "?watch=1")
     #expect(events(server).map { $0["stage"] } == ["RequestReceived", "ResponseStarted"])
-    story.make(Self.maps, Self.map)
-    story.harness.pass(.seconds(5))
-    server.tell(.closed(watch))
+    scenario.create(Self.maps, Self.map)
+    scenario.harness.advance(.seconds(5))
+    server.inject(.closed(watch))
     let last = events(server).last
     #expect(last?["stage"] == "ResponseComplete" && last?["responseObject"] == nil)
     #expect(last?["stageTimestamp"] == "2024-01-02T03:04:10.000000Z")
@@ -146,7 +147,7 @@ import Testing
   @Test func `has a write whose client did not wait for the answer`() throws {
     let server = try server("rules: [{level: Request}]")
     server.holds = { _ in true }
-    server.tell(.closed(server.begin("POST", Self.maps, body: Self.map)))
+    server.inject(.closed(server.begin("POST", Self.maps, body: Self.map)))
     #expect(events(server).last?["requestObject"] == Self.map)
     #expect(events(server).last?["responseStatus"]?["message"] == "Connection closed early")
   }

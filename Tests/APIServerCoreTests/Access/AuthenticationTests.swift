@@ -7,12 +7,12 @@ import Testing
 @testable import APIServerCore
 
 /// A cluster with the service account `w/robot`, and tokens for it.
-struct TokenStory {
-  let story = AccessStory()
-  var harness: APIHarness { story.harness }
+struct TokenScenario {
+  let scenario = RBACScenario()
+  var harness: APIHarness { scenario.harness }
 
   init() {
-    story.make(
+    scenario.create(
       "/api/v1/namespaces/w/serviceaccounts",
       ["kind": "ServiceAccount", "metadata": ["name": "robot"]])
   }
@@ -24,25 +24,25 @@ struct TokenStory {
   }
 
   func token(_ spec: JSONValue = [:], source: SourceLocation = #_sourceLocation) -> String {
-    let answer = request(spec)
-    #expect(answer.code == 201, "\(answer.body)", sourceLocation: source)
-    return answer.json["status"]?["token"]?.string ?? ""
+    let response = request(spec)
+    #expect(response.code == 201, "\(response.body)", sourceLocation: source)
+    return response.json["status"]?["token"]?.string ?? ""
   }
 
   /// Who the token's bearer is found to be; nil where it is not believed.
   func user(_ token: String, of server: APIHarnessServer? = nil) -> JSONValue? {
-    let answer = (server ?? harness.server).send(
+    let response = (server ?? harness.server).send(
       "POST", "/apis/authentication.k8s.io/v1/selfsubjectreviews", user: nil,
       fields: ["authorization": Bytes("Bearer \(token)")], body: ["kind": "SelfSubjectReview"])
-    guard answer.code == 401 else { return answer.json["status"]?["userInfo"] }
-    #expect(answer.json["message"] == "Unauthorized")
-    #expect(answer.json["reason"] == "Unauthorized")
+    guard response.code == 401 else { return response.json["status"]?["userInfo"] }
+    #expect(response.json["message"] == "Unauthorized")
+    #expect(response.json["reason"] == "Unauthorized")
     return nil
   }
 
   /// Lets everybody ask who he is, as `system:basic-user` does.
-  func letAsk() {
-    story.clusterRole(
+  func allowSelfReviews() {
+    scenario.clusterRole(
       "basic",
       [
         [
@@ -52,25 +52,25 @@ struct TokenStory {
           ], "verbs": ["create"],
         ]
       ])
-    story.bindCluster("basic", to: AccessStory.group("system:authenticated"))
+    scenario.bindCluster("basic", to: RBACScenario.group("system:authenticated"))
   }
 }
 
 @Suite struct `Who asks` {
-  private let tokens = TokenStory()
+  private let tokens = TokenScenario()
   private var harness: APIHarness { tokens.harness }
 
-  init() { tokens.letAsk() }
+  init() { tokens.allowSelfReviews() }
 
   @Test func `a certificate speaks for its CN and O`() {
     let user = ClientCertificate(
       commonName: "carol", organizations: ["a", "b"], fingerprint: "0aff")
-    let answer = harness.send(
+    let response = harness.send(
       "POST", "/apis/authentication.k8s.io/v1/selfsubjectreviews", user: user,
       body: ["kind": "SelfSubjectReview", "apiVersion": "authentication.k8s.io/v1"])
-    #expect(answer.code == 201)
+    #expect(response.code == 201)
     #expect(
-      answer.json["status"]?["userInfo"]
+      response.json["status"]?["userInfo"]
         == [
           "username": "carol", "groups": ["a", "b", "system:authenticated"],
           "extra": ["authentication.kubernetes.io/credential-id": ["X509SHA256=0aff"]],
@@ -91,9 +91,9 @@ struct TokenStory {
 
   @Test func `a token is believed until it ends, and by who it is for`() {
     let token = tokens.token(["expirationSeconds": 600])
-    harness.pass(.seconds(598))
+    harness.advance(.seconds(598))
     #expect(tokens.user(token) != nil)
-    harness.pass(.seconds(3))
+    harness.advance(.seconds(3))
     #expect(tokens.user(token) == nil)
     #expect(tokens.user(tokens.token(["audiences": ["vault"]])) == nil)
   }
@@ -102,9 +102,9 @@ struct TokenStory {
     #expect(tokens.user("nonsense") == nil)
     // Another scheme, or none, is nobody.
     for value in ["Basic YTpi", "Bearer", "Bearer ", "token x", ""] {
-      let answer = harness.send(
+      let response = harness.send(
         "GET", "/api/v1/pods", user: nil, fields: ["authorization": Bytes(value)])
-      #expect(answer.code == 403)
+      #expect(response.code == 403)
     }
   }
 
@@ -144,7 +144,7 @@ struct TokenStory {
     #expect(tokens.user(token) != nil)
     harness.send("DELETE", "/api/v1/namespaces/w/serviceaccounts/robot")
     #expect(tokens.user(token) == nil)
-    tokens.story.make(
+    tokens.scenario.create(
       "/api/v1/namespaces/w/serviceaccounts",
       ["kind": "ServiceAccount", "metadata": ["name": "robot"]])
     #expect(tokens.user(token) == nil)
@@ -155,17 +155,17 @@ struct TokenStory {
     let other = harness.startServer()
     other.holdsDeliveries = true
     harness.send("DELETE", "/api/v1/namespaces/w/serviceaccounts/robot")
-    tokens.story.make(
+    tokens.scenario.create(
       "/api/v1/namespaces/w/serviceaccounts",
       ["kind": "ServiceAccount", "metadata": ["name": "robot"]])
-    let asked = other.begin(
+    let request = other.begin(
       "POST", "/apis/authentication.k8s.io/v1/selfsubjectreviews", user: nil,
       fields: ["authorization": Bytes("Bearer \(tokens.token())")],
       body: ["kind": "SelfSubjectReview"])
-    #expect(other.answers[asked] == nil)
+    #expect(other.responses[request] == nil)
     other.holdsDeliveries = false
-    harness.settle()
-    #expect(other.answers[asked]?.code == 201)
+    harness.runUntilIdle()
+    #expect(other.responses[request]?.code == 201)
   }
 
   @Test func `a token costs one signature check, and few are remembered`() throws {
@@ -177,31 +177,31 @@ struct TokenStory {
     #expect(cache["0"] == nil && cache["1"] == nil && cache["2"] != nil)
     cache.put("nonsense", claims: "{}", now: now)
     #expect(cache["nonsense"] == nil)
-    cache.sweep(now + TokenCache.lifetime)
+    cache.removeExpired(now + TokenCache.lifetime)
     #expect(cache.count == 0)
     let token = tokens.token()
     #expect(tokens.user(token) != nil)
     // The shell knows it no more, and is not asked.
     harness.tokens[token] = nil
     #expect(tokens.user(token) != nil)
-    harness.pass(TokenCache.lifetime)
+    harness.advance(TokenCache.lifetime)
     #expect(tokens.user(token) == nil)
   }
 }
 
 @Suite struct `Who speaks for another` {
-  private let tokens = TokenStory()
+  private let tokens = TokenScenario()
 
-  private func who(_ user: ClientCertificate, _ fields: HeaderFields) -> APIResponse {
+  private func selfReview(_ user: ClientCertificate, _ fields: HeaderFields) -> APIResponse {
     tokens.harness.send(
       "POST", "/apis/authentication.k8s.io/v1/selfsubjectreviews", user: user, fields: fields,
       body: ["kind": "SelfSubjectReview"])
   }
 
-  init() { tokens.letAsk() }
+  init() { tokens.allowSelfReviews() }
 
   @Test func `an administrator speaks for anybody`() {
-    let answer = who(
+    let response = selfReview(
       .administrator,
       [
         "impersonate-user": "jane", "impersonate-group": "g1", "impersonate-group": "g2",
@@ -209,29 +209,29 @@ struct TokenStory {
         "impersonate-extra-scopes%2fx": "b",
       ])
     #expect(
-      answer.json["status"]?["userInfo"]
+      response.json["status"]?["userInfo"]
         == [
           "username": "jane", "uid": "u-1", "groups": ["g1", "g2", "system:authenticated"],
           "extra": ["scopes/x": ["a", "b"]],
         ])
-    let robot = who(.administrator, ["impersonate-user": "system:serviceaccount:w:robot"])
+    let robot = selfReview(.administrator, ["impersonate-user": "system:serviceaccount:w:robot"])
     #expect(
       robot.json["status"]?["userInfo"]?["groups"]
         == ["system:serviceaccounts", "system:serviceaccounts:w", "system:authenticated"])
-    let nobody = who(.administrator, ["impersonate-user": "system:anonymous"])
+    let nobody = selfReview(.administrator, ["impersonate-user": "system:anonymous"])
     #expect(nobody.code == 403)
   }
 
   @Test func `others need the verb impersonate for each part`() {
     #expect(
-      who(.alice, ["impersonate-user": "jane"]).json["message"]
+      selfReview(.alice, ["impersonate-user": "jane"]).json["message"]
         == #"users "jane" is forbidden: User "alice" cannot impersonate resource "users" in API group "" at the cluster scope"#
     )
     #expect(
-      who(.alice, ["impersonate-user": "system:serviceaccount:w:robot"]).json["message"]
+      selfReview(.alice, ["impersonate-user": "system:serviceaccount:w:robot"]).json["message"]
         == #"serviceaccounts "robot" is forbidden: User "alice" cannot impersonate resource "serviceaccounts" in API group "" in the namespace "w""#
     )
-    tokens.story.clusterRole(
+    tokens.scenario.clusterRole(
       "speaker",
       [
         [
@@ -243,20 +243,20 @@ struct TokenStory {
           "verbs": ["impersonate"],
         ],
       ])
-    tokens.story.bindCluster("speaker", to: AccessStory.user("alice"))
+    tokens.scenario.bindCluster("speaker", to: RBACScenario.user("alice"))
     let fields: HeaderFields = ["impersonate-user": "jane", "impersonate-extra-scopes": "a"]
-    #expect(who(.alice, fields).json["status"]?["userInfo"]?["username"] == "jane")
-    #expect(who(.alice, ["impersonate-user": "joe"]).code == 403)
+    #expect(selfReview(.alice, fields).json["status"]?["userInfo"]?["username"] == "jane")
+    #expect(selfReview(.alice, ["impersonate-user": "joe"]).code == 403)
     let group: HeaderFields = ["impersonate-user": "jane", "impersonate-group": "system:masters"]
     #expect(
-      who(.alice, group).json["message"]
+      selfReview(.alice, group).json["message"]
         == #"groups "system:masters" is forbidden: User "alice" cannot impersonate resource "groups" in API group "" at the cluster scope"#
     )
     let uid: HeaderFields = ["impersonate-user": "jane", "impersonate-uid": "1"]
-    #expect(who(.alice, uid).code == 403)
+    #expect(selfReview(.alice, uid).code == 403)
   }
 
   @Test func `a group without a user is nobody`() {
-    #expect(who(.administrator, ["impersonate-group": "g"]).code == 500)
+    #expect(selfReview(.administrator, ["impersonate-group": "g"]).code == 500)
   }
 }

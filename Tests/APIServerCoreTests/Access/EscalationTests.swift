@@ -8,7 +8,7 @@ import Testing
 
 /// Expected texts are a kube-apiserver 1.33's.
 @Suite struct `Nobody grants what he does not hold` {
-  private let story = AccessStory()
+  private let scenario = RBACScenario()
   private let roles = "/apis/rbac.authorization.k8s.io/v1/namespaces/w/roles"
   private let bindings = "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings"
   private let writes: JSONValue = [
@@ -25,14 +25,14 @@ import Testing
       "roleRef": [
         "apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": .string(role),
       ],
-      "subjects": [AccessStory.user("alice")],
+      "subjects": [RBACScenario.user("alice")],
     ]
   }
 
   @Test func `a role with more than its writer has is refused`() {
-    story.clusterRole("writer", [writes])
-    story.bindCluster("writer", to: AccessStory.user("alice"))
-    let status = story.refusal(
+    scenario.clusterRole("writer", [writes])
+    scenario.bindCluster("writer", to: RBACScenario.user("alice"))
+    let status = scenario.forbiddenStatus(
       .alice, "POST", roles,
       body: role([["apiGroups": [""], "resources": ["secrets"], "verbs": ["get", "list"]]]))
     #expect(
@@ -49,7 +49,7 @@ import Testing
 
   @Test(arguments: ["POST", "PUT", "PATCH", "apply"])
   func `what is only tried is refused too`(method: String) {
-    story.clusterRole(
+    scenario.clusterRole(
       "writer",
       [
         [
@@ -57,10 +57,10 @@ import Testing
           "verbs": ["create", "update", "patch", "get", "delete"],
         ]
       ])
-    story.bindCluster("writer", to: AccessStory.user("alice"))
+    scenario.bindCluster("writer", to: RBACScenario.user("alice"))
     let more = role([["apiGroups": [""], "resources": ["secrets"], "verbs": ["get"]]])
     if method != "POST" {
-      story.make(
+      scenario.create(
         roles,
         role([
           [
@@ -84,55 +84,55 @@ import Testing
     let body =
       method == "apply" ? more.adding("apiVersion", "rbac.authorization.k8s.io/v1") : more
     let query = method == "apply" ? "fieldManager=m&force=true&" : ""
-    let revision = story.harness.store.revision
+    let revision = scenario.harness.store.revision
     for dryRun in ["dryRun=All", ""] {
-      let answer = story.harness.send(
+      let response = scenario.harness.send(
         verb, "\(target)?\(query)\(dryRun)", user: .alice, fields: fields, body: body)
-      #expect(answer.code == 403, "\(answer.body.text)")
+      #expect(response.code == 403, "\(response.body.text)")
       #expect(
-        answer.json["message"]?.string?.contains(
+        response.json["message"]?.string?.contains(
           "is attempting to grant RBAC permissions not currently held") == true)
     }
-    #expect(story.harness.store.revision == revision)
+    #expect(scenario.harness.store.revision == revision)
   }
 
   @Test func `deleting grants nothing`() {
-    story.clusterRole(
+    scenario.clusterRole(
       "remover",
       [
         [
           "apiGroups": ["rbac.authorization.k8s.io"], "resources": ["*"], "verbs": ["delete"],
         ]
       ])
-    story.bindCluster("remover", to: AccessStory.user("alice"))
+    scenario.bindCluster("remover", to: RBACScenario.user("alice"))
     let rule: JSONValue = ["apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]]
-    story.make(
+    scenario.create(
       roles,
       ["kind": "Role", "metadata": ["name": "esc", "finalizers": ["a.b/c"]], "rules": [rule]])
-    story.clusterRole("all", [rule])
-    story.make(
+    scenario.clusterRole("all", [rule])
+    scenario.create(
       bindings,
       [
         "kind": "ClusterRoleBinding", "metadata": ["name": "esc", "finalizers": ["a.b/c"]],
         "roleRef": [
           "apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "all",
         ],
-        "subjects": [AccessStory.user("bob")],
+        "subjects": [RBACScenario.user("bob")],
       ])
-    #expect(story.code(.alice, "DELETE", "\(roles)/esc") == 200)
-    #expect(story.code(.alice, "DELETE", "\(bindings)/esc") == 200)
+    #expect(scenario.code(.alice, "DELETE", "\(roles)/esc") == 200)
+    #expect(scenario.code(.alice, "DELETE", "\(bindings)/esc") == 200)
   }
 
   @Test func `the binding of a role with more than its writer has is refused`() {
-    story.clusterRole("writer", [writes])
-    story.bindCluster("writer", to: AccessStory.user("alice"))
-    story.clusterRole(
+    scenario.clusterRole("writer", [writes])
+    scenario.bindCluster("writer", to: RBACScenario.user("alice"))
+    scenario.clusterRole(
       "all",
       [
         ["apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]],
         ["nonResourceURLs": ["*"], "verbs": ["*"]],
       ])
-    let status = story.refusal(.alice, "POST", bindings, body: binding(of: "all"))
+    let status = scenario.forbiddenStatus(.alice, "POST", bindings, body: binding(of: "all"))
     #expect(
       status["message"]
         == """
@@ -140,7 +140,7 @@ import Testing
         (groups=["system:authenticated"]) is attempting to grant RBAC permissions not currently \
         held:\n{APIGroups:["*"], Resources:["*"], Verbs:["*"]}\n{NonResourceURLs:["*"], Verbs:["*"]}
         """)
-    let none = story.harness.send("POST", bindings, user: .alice, body: binding(of: "none"))
+    let none = scenario.harness.send("POST", bindings, user: .alice, body: binding(of: "none"))
     #expect(none.code == 404)
     #expect(none.json["message"] == #"clusterroles.rbac.authorization.k8s.io "none" not found"#)
   }
@@ -149,9 +149,9 @@ import Testing
     let secrets: JSONValue = [
       "apiGroups": [""], "resources": ["secrets"], "verbs": ["get", "list"],
     ]
-    story.clusterRole("holder", [writes, secrets])
-    story.bindCluster("holder", to: AccessStory.user("alice"))
-    story.clusterRole(
+    scenario.clusterRole("holder", [writes, secrets])
+    scenario.bindCluster("holder", to: RBACScenario.user("alice"))
+    scenario.clusterRole(
       "trusted",
       [
         writes,
@@ -160,22 +160,22 @@ import Testing
           "verbs": ["escalate", "bind"],
         ],
       ])
-    story.bindCluster("trusted", to: AccessStory.group("team"))
+    scenario.bindCluster("trusted", to: RBACScenario.group("team"))
     #expect(
-      story.harness.send("POST", roles, user: .alice, body: role([secrets])).code == 201)
+      scenario.harness.send("POST", roles, user: .alice, body: role([secrets])).code == 201)
     #expect(
-      story.harness.send("POST", bindings, user: .bob, body: binding(of: "holder")).code == 201)
+      scenario.harness.send("POST", bindings, user: .bob, body: binding(of: "holder")).code == 201)
     let more: JSONValue = [
       "kind": "Role", "metadata": ["name": "more"],
       "rules": [["apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]]],
     ]
-    #expect(story.harness.send("POST", roles, user: .bob, body: more).code == 201)
+    #expect(scenario.harness.send("POST", roles, user: .bob, body: more).code == 201)
   }
 
   @Test func `an aggregated role can gather anything`() {
-    story.clusterRole("writer", [writes])
-    story.bindCluster("writer", to: AccessStory.user("alice"))
-    let status = story.refusal(
+    scenario.clusterRole("writer", [writes])
+    scenario.bindCluster("writer", to: RBACScenario.user("alice"))
+    let status = scenario.forbiddenStatus(
       .alice, "POST", "/apis/rbac.authorization.k8s.io/v1/clusterroles",
       body: [
         "kind": "ClusterRole", "metadata": ["name": "agg"],

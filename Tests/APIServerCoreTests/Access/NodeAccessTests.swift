@@ -13,21 +13,22 @@ extension ClientCertificate {
 /// A kubelet with a certificate of its own, as kube-apiserver's Node authorizer and NodeRestriction
 /// admission treat it.
 @Suite struct `A node's user` {
-  private let story = AccessStory()
+  private let scenario = RBACScenario()
 
   /// One pod on each of two nodes, and everything that each names.
   init() {
     for node in ["n1", "n2"] {
       let name = JSONValue.string
-      story.make("/api/v1/nodes", ["metadata": ["name": name(node)]])
+      scenario.create("/api/v1/nodes", ["metadata": ["name": name(node)]])
       for plural in ["secrets", "configmaps"] {
-        story.make("/api/v1/namespaces/w/\(plural)", ["metadata": ["name": name("env-\(node)")]])
+        scenario.create(
+          "/api/v1/namespaces/w/\(plural)", ["metadata": ["name": name("env-\(node)")]])
       }
       for secret in ["tls-\(node)", "disk-\(node)"] {
-        story.make("/api/v1/namespaces/w/secrets", ["metadata": ["name": name(secret)]])
+        scenario.create("/api/v1/namespaces/w/secrets", ["metadata": ["name": name(secret)]])
       }
-      makeStorage(node)
-      story.make(
+      createStorage(node)
+      scenario.create(
         "/api/v1/namespaces/w/pods",
         [
           "metadata": ["name": name("p-\(node)")],
@@ -54,9 +55,9 @@ extension ClientCertificate {
     }
   }
 
-  private func makeStorage(_ node: String) {
+  private func createStorage(_ node: String) {
     let amount: JSONValue = ["storage": "1Gi"]
-    story.make(
+    scenario.create(
       "/api/v1/persistentvolumes",
       [
         "metadata": ["name": .string("disk-\(node)")],
@@ -69,7 +70,7 @@ extension ClientCertificate {
           ],
         ],
       ])
-    story.make(
+    scenario.create(
       "/api/v1/namespaces/w/persistentvolumeclaims",
       [
         "metadata": ["name": .string("data-\(node)")],
@@ -80,28 +81,29 @@ extension ClientCertificate {
       ])
   }
 
-  private static let place = "/api/v1/namespaces/w"
+  private static let namespacePath = "/api/v1/namespaces/w"
 
   @Test(arguments: [
-    "\(place)/secrets/env-", "\(place)/secrets/tls-", "\(place)/secrets/disk-",
-    "\(place)/configmaps/env-", "\(place)/persistentvolumeclaims/data-",
-    "/api/v1/persistentvolumes/disk-", "\(place)/pods/p-", "/api/v1/nodes/",
+    "\(namespacePath)/secrets/env-", "\(namespacePath)/secrets/tls-",
+    "\(namespacePath)/secrets/disk-",
+    "\(namespacePath)/configmaps/env-", "\(namespacePath)/persistentvolumeclaims/data-",
+    "/api/v1/persistentvolumes/disk-", "\(namespacePath)/pods/p-", "/api/v1/nodes/",
   ]) func `reads what its pods use, and nothing of another's`(_ path: String) {
-    #expect(story.code(.n1, "GET", path + "n1") == 200)
-    #expect(story.code(.n1, "GET", path + "n2") == 403)
-    #expect(story.code(.n1, "DELETE", path + "n2") == 403)
+    #expect(scenario.code(.n1, "GET", path + "n1") == 200)
+    #expect(scenario.code(.n1, "GET", path + "n2") == 403)
+    #expect(scenario.code(.n1, "DELETE", path + "n2") == 403)
   }
 
   @Test func `lists its own pods, and single objects by their name`() {
-    #expect(story.code(.n1, "GET", "/api/v1/pods?fieldSelector=spec.nodeName%3Dn1") == 200)
-    #expect(story.code(.n1, "GET", "/api/v1/pods?fieldSelector=spec.nodeName%3Dn2") == 403)
-    #expect(story.code(.n1, "GET", "/api/v1/nodes?fieldSelector=metadata.name%3Dn1") == 200)
-    #expect(story.code(.n1, "GET", "\(Self.place)/secrets") == 403)
-    let selected = "\(Self.place)/secrets?fieldSelector=metadata.name%3D"
-    #expect(story.code(.n1, "GET", selected + "tls-n1") == 200)
-    #expect(story.code(.n1, "GET", selected + "tls-n2") == 403)
-    #expect(story.code(.n1, "GET", "/api/v1/services") == 200)
-    let status = story.refusal(.n1, "GET", "\(Self.place)/secrets/tls-n2")
+    #expect(scenario.code(.n1, "GET", "/api/v1/pods?fieldSelector=spec.nodeName%3Dn1") == 200)
+    #expect(scenario.code(.n1, "GET", "/api/v1/pods?fieldSelector=spec.nodeName%3Dn2") == 403)
+    #expect(scenario.code(.n1, "GET", "/api/v1/nodes?fieldSelector=metadata.name%3Dn1") == 200)
+    #expect(scenario.code(.n1, "GET", "\(Self.namespacePath)/secrets") == 403)
+    let selected = "\(Self.namespacePath)/secrets?fieldSelector=metadata.name%3D"
+    #expect(scenario.code(.n1, "GET", selected + "tls-n1") == 200)
+    #expect(scenario.code(.n1, "GET", selected + "tls-n2") == 403)
+    #expect(scenario.code(.n1, "GET", "/api/v1/services") == 200)
+    let status = scenario.forbiddenStatus(.n1, "GET", "\(Self.namespacePath)/secrets/tls-n2")
     #expect(
       status["message"] == """
         secrets "tls-n2" is forbidden: User "system:node:n1" cannot get resource "secrets" in API \
@@ -112,42 +114,42 @@ extension ClientCertificate {
   @Test func `who only bears the name, or the group, is no node`() {
     for (name, groups) in [("system:node:n1", []), ("n1", ["system:nodes"])] {
       let user = ClientCertificate(commonName: name, organizations: groups)
-      #expect(story.code(user, "GET", "/api/v1/nodes/n1") == 403)
+      #expect(scenario.code(user, "GET", "/api/v1/nodes/n1") == 403)
     }
   }
 
   /// The code of a write.
   private func write(_ method: String, _ target: String, _ body: JSONValue) -> Int {
-    story.harness.send(method, target, user: .n1, body: body).code
+    scenario.harness.send(method, target, user: .n1, body: body).code
   }
 
   @Test func `writes its own Node, Lease and pods' status`() {
     let status: JSONValue = ["status": ["capacity": ["cpu": "4"]]]
     let merge: HeaderFields = ["content-type": "application/merge-patch+json"]
     func patch(_ target: String, _ body: JSONValue) -> Int {
-      story.harness.send("PATCH", target, user: .n1, fields: merge, body: body).code
+      scenario.harness.send("PATCH", target, user: .n1, fields: merge, body: body).code
     }
     #expect(patch("/api/v1/nodes/n1/status", status) == 200)
     #expect(patch("/api/v1/nodes/n2/status", status) == 403)
     let phase: JSONValue = ["status": ["phase": "Running"]]
-    #expect(patch("\(Self.place)/pods/p-n1/status", phase) == 200)
-    #expect(patch("\(Self.place)/pods/p-n2/status", phase) == 403)
-    #expect(patch("\(Self.place)/pods/gone/status", phase) == 404)
-    story.make("/api/v1/namespaces", ["metadata": ["name": "kube-node-lease"]])
+    #expect(patch("\(Self.namespacePath)/pods/p-n1/status", phase) == 200)
+    #expect(patch("\(Self.namespacePath)/pods/p-n2/status", phase) == 403)
+    #expect(patch("\(Self.namespacePath)/pods/gone/status", phase) == 404)
+    scenario.create("/api/v1/namespaces", ["metadata": ["name": "kube-node-lease"]])
     let leases = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
     func lease(_ name: String) -> JSONValue {
       ["metadata": ["name": .string(name)], "spec": ["holderIdentity": .string(name)]]
     }
     #expect(write("POST", leases, lease("n1")) == 201)
     #expect(write("POST", leases, lease("n2")) == 403)
-    #expect(story.code(.n1, "GET", leases + "/n1") == 200)
-    #expect(story.code(.n1, "GET", leases) == 403)
+    #expect(scenario.code(.n1, "GET", leases + "/n1") == 200)
+    #expect(scenario.code(.n1, "GET", leases) == 403)
   }
 
   @Test func `draws no pods to itself by labels, taints or pods of its own making`() {
     let merge: HeaderFields = ["content-type": "application/merge-patch+json"]
     func patch(_ body: JSONValue) -> APIResponse {
-      story.harness.send("PATCH", "/api/v1/nodes/n1", user: .n1, fields: merge, body: body)
+      scenario.harness.send("PATCH", "/api/v1/nodes/n1", user: .n1, fields: merge, body: body)
     }
     func labels(_ name: String) -> JSONValue {
       ["metadata": ["labels": .object(JSONObject([.init(name: name, value: "x")]))]]
@@ -155,9 +157,9 @@ extension ClientCertificate {
     #expect(patch(labels("topology.kubernetes.io/zone")).code == 200)
     #expect(patch(labels("example.com/kind")).code == 200)
     #expect(patch(labels("node-role.kubernetes.io/control-plane")).code == 403)
-    let refusal = patch(labels("node-restriction.kubernetes.io/fips"))
+    let rejection = patch(labels("node-restriction.kubernetes.io/fips"))
     #expect(
-      refusal.json["message"] == """
+      rejection.json["message"] == """
         nodes "n1" is forbidden: node "n1" is not allowed to modify labels: \
         node-restriction.kubernetes.io/fips
         """)
@@ -166,7 +168,7 @@ extension ClientCertificate {
 
   /// The node as a pod's owner, with changes.
   private func owner(_ changes: [String: JSONValue] = [:]) -> JSONValue {
-    let uid = story.harness.send("GET", "/api/v1/nodes/n1").json["metadata"]?["uid"]?.string
+    let uid = scenario.harness.send("GET", "/api/v1/nodes/n1").json["metadata"]?["uid"]?.string
     var owner = JSONObject([
       .init(name: "apiVersion", value: "v1"), .init(name: "kind", value: "Node"),
       .init(name: "name", value: "n1"), .init(name: "uid", value: .string(uid ?? "")),
@@ -183,16 +185,16 @@ extension ClientCertificate {
       _ name: String, mirror: Bool, node: String, _ more: JSONValue = [],
       owners: [JSONValue]? = nil
     ) -> JSONValue {
-      let notes: JSONValue = mirror ? ["kubernetes.io/config.mirror": "h"] : [:]
+      let annotations: JSONValue = mirror ? ["kubernetes.io/config.mirror": "h"] : [:]
       return [
         "metadata": [
-          "name": .string(name), "annotations": notes,
+          "name": .string(name), "annotations": annotations,
           "ownerReferences": .array(owners ?? [itself]),
         ],
         "spec": ["nodeName": .string(node), "containers": [container], "volumes": more],
       ]
     }
-    let pods = "\(Self.place)/pods"
+    let pods = "\(Self.namespacePath)/pods"
     #expect(write("POST", pods, pod("a", mirror: false, node: "n1")) == 403)
     #expect(write("POST", pods, pod("b", mirror: true, node: "n2")) == 403)
     let secret: JSONValue = [["name": "s", "secret": ["secretName": "tls-n2"]]]
@@ -206,26 +208,26 @@ extension ClientCertificate {
       #expect(write("POST", pods, pod("e", mirror: true, node: "n1", owners: owners)) == 403)
     }
     #expect(write("POST", pods, pod("d", mirror: true, node: "n1")) == 201)
-    #expect(story.code(.n1, "DELETE", "\(pods)/d") == 200)
-    #expect(story.code(.n1, "DELETE", "\(pods)/p-n2") == 403)
+    #expect(scenario.code(.n1, "DELETE", "\(pods)/d") == 200)
+    #expect(scenario.code(.n1, "DELETE", "\(pods)/p-n2") == 403)
   }
 
   @Test func `gets tokens for its own pods only`() {
     for node in ["n1", "n2"] {
-      story.make(
-        "\(Self.place)/serviceaccounts", ["metadata": ["name": .string("acc-\(node)")]])
+      scenario.create(
+        "\(Self.namespacePath)/serviceaccounts", ["metadata": ["name": .string("acc-\(node)")]])
     }
     func code(_ node: String, _ pod: String?, namesUID: Bool = true) -> Int {
       var spec = JSONObject()
       if let pod {
-        let found = story.harness.send("GET", "\(Self.place)/pods/\(pod)").json
+        let found = scenario.harness.send("GET", "\(Self.namespacePath)/pods/\(pod)").json
         spec["boundObjectRef"] = [
           "apiVersion": "v1", "kind": "Pod", "name": .string(pod),
           "uid": namesUID ? found["metadata"]?["uid"] ?? "" : "",
         ]
       }
       return write(
-        "POST", "\(Self.place)/serviceaccounts/acc-\(node)/token", ["spec": .object(spec)])
+        "POST", "\(Self.namespacePath)/serviceaccounts/acc-\(node)/token", ["spec": .object(spec)])
     }
     #expect(code("n1", "p-n1") == 201)
     #expect(code("n1", nil) == 403)
@@ -236,11 +238,11 @@ extension ClientCertificate {
 
 /// The Lease of a node that keeps a heartbeat in the store.
 @Suite struct `A node's Lease` {
-  private let story = AccessStory()
+  private let scenario = RBACScenario()
   private static let path = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
 
   private func renewTime(_ target: String = path + "/n1") -> String? {
-    let json = story.harness.send("GET", target).json
+    let json = scenario.harness.send("GET", target).json
     return (json["items"]?[0] ?? json)["spec"]?["renewTime"]?.string
   }
 
@@ -248,16 +250,16 @@ extension ClientCertificate {
     let condition: JSONValue = [
       "type": "Ready", "status": .string(status), "lastTransitionTime": .string(since),
     ]
-    let answer = story.harness.send(
+    let response = scenario.harness.send(
       "PATCH", "/api/v1/nodes/n1/status", fields: ["content-type": "application/merge-patch+json"],
       body: ["status": ["conditions": [condition]]])
-    #expect(answer.code == 200)
+    #expect(response.code == 200)
   }
 
   init() {
-    story.make("/api/v1/namespaces", ["metadata": ["name": "kube-node-lease"]])
-    story.make("/api/v1/nodes", ["metadata": ["name": "n1"]])
-    story.make(
+    scenario.create("/api/v1/namespaces", ["metadata": ["name": "kube-node-lease"]])
+    scenario.create("/api/v1/nodes", ["metadata": ["name": "n1"]])
+    scenario.create(
       Self.path,
       [
         "metadata": ["name": "n1"],
@@ -268,15 +270,15 @@ extension ClientCertificate {
   @Test func `is renewed as long as the node is heard, without a write`() throws {
     #expect(renewTime() == nil)
     setReady("True", since: "2026-01-01T00:00:00Z")
-    let revision = story.harness.store.revision
+    let revision = scenario.harness.store.revision
     let first = try #require(renewTime())
-    story.harness.pass(.seconds(7))
+    scenario.harness.advance(.seconds(7))
     let second = try #require(renewTime())
     let (before, after) = (WallTime(rfc3339: first), WallTime(rfc3339: second))
     #expect(try #require(after).milliseconds - #require(before).milliseconds == 7000)
     #expect(renewTime(Self.path) == second)
     #expect(renewTime(Self.path + "?resourceVersion=\(revision)&limit=1") == second)
-    #expect(story.harness.store.revision == revision)
+    #expect(scenario.harness.store.revision == revision)
     setReady("Unknown", since: "2026-01-01T00:00:09Z")
     #expect(renewTime() == "2026-01-01T00:00:09.000000Z")
     #expect(renewTime(Self.path) == "2026-01-01T00:00:09.000000Z")
@@ -284,10 +286,10 @@ extension ClientCertificate {
 
   @Test func `says what a kubelet says of itself`() {
     setReady("True", since: "2026-01-01T00:00:00Z")
-    let answer = story.harness.send(
+    let response = scenario.harness.send(
       "PATCH", Self.path + "/n1", fields: ["content-type": "application/merge-patch+json"],
       body: ["spec": ["renewTime": "2026-01-01T00:00:03.000000Z"]])
-    #expect(answer.code == 200)
+    #expect(response.code == 200)
     #expect(renewTime() == "2026-01-01T00:00:03.000000Z")
   }
 }

@@ -8,7 +8,7 @@ import Testing
 
 /// Codes, reasons and texts are a kube-apiserver 1.33's.
 @Suite struct `Reviews answer and keep nothing` {
-  private let tokens = TokenStory()
+  private let tokens = TokenScenario()
   private var harness: APIHarness { tokens.harness }
 
   private static let authorization = "/apis/authorization.k8s.io/v1"
@@ -27,11 +27,11 @@ import Testing
   }
 
   @Test func `who may do what is told with the reason`() {
-    tokens.story.role(
+    tokens.scenario.role(
       "reader", [["apiGroups": [""], "resources": ["pods"], "verbs": ["get"]]])
-    tokens.story.bind("reader", to: AccessStory.group("team"))
-    let asked: JSONValue = ["namespace": "w", "verb": "get", "resource": "pods"]
-    let allowed = access(asked, .init(name: "groups", value: ["team"]))
+    tokens.scenario.bind("reader", to: RBACScenario.group("team"))
+    let attributes: JSONValue = ["namespace": "w", "verb": "get", "resource": "pods"]
+    let allowed = access(attributes, .init(name: "groups", value: ["team"]))
     #expect(allowed.code == 201)
     #expect(
       allowed.json["status"]
@@ -39,8 +39,8 @@ import Testing
           "allowed": true,
           "reason": #"RBAC: allowed by RoleBinding "reader/w" of Role "reader" to Group "team""#,
         ])
-    #expect(allowed.json["spec"]?["resourceAttributes"] == asked)
-    let denied = access(asked, .init(name: "user", value: "u"))
+    #expect(allowed.json["spec"]?["resourceAttributes"] == attributes)
+    let denied = access(attributes, .init(name: "user", value: "u"))
     #expect(denied.json["status"] == ["allowed": false])
     let own = access(
       ["verb": "*", "resource": "*", "group": "*"], as: "selfsubjectaccessreviews",
@@ -95,13 +95,13 @@ import Testing
   }
 
   @Test func `rules of a namespace are told`() {
-    tokens.letAsk()
-    tokens.story.role(
+    tokens.allowSelfReviews()
+    tokens.scenario.role(
       "reader",
       [["apiGroups": [""], "resources": ["pods"], "verbs": ["get"], "resourceNames": ["a"]]])
-    tokens.story.bind("reader", to: AccessStory.user("alice"))
-    tokens.story.clusterRole("paths", [["nonResourceURLs": ["/x"], "verbs": ["get"]]])
-    tokens.story.bindCluster("paths", to: AccessStory.user("alice"))
+    tokens.scenario.bind("reader", to: RBACScenario.user("alice"))
+    tokens.scenario.clusterRole("paths", [["nonResourceURLs": ["/x"], "verbs": ["get"]]])
+    tokens.scenario.bindCluster("paths", to: RBACScenario.user("alice"))
     func rules(_ spec: JSONValue) -> APIResponse {
       harness.send(
         "POST", "\(Self.authorization)/selfsubjectrulesreviews", user: .alice,
@@ -156,7 +156,7 @@ import Testing
   }
 
   @Test func `one bearer asks about another's token`() {
-    tokens.story.clusterRole(
+    tokens.scenario.clusterRole(
       "delegator",
       [
         [
@@ -164,7 +164,7 @@ import Testing
           "verbs": ["create"],
         ]
       ])
-    tokens.story.bindCluster("delegator", to: AccessStory.account("w", "robot"))
+    tokens.scenario.bindCluster("delegator", to: RBACScenario.account("w", "robot"))
     func review(_ token: String) -> APIResponse {
       harness.send(
         "POST", "/apis/authentication.k8s.io/v1/tokenreviews", user: nil,
@@ -212,13 +212,14 @@ import Testing
       ], body: try ProtobufObject.encode(object))
     request.certificate = .administrator
     let id = harness.server.begin(request)
-    let protobuf = try #require(harness.server.answers[id])
+    let protobuf = try #require(harness.server.responses[id])
     #expect(protobuf.code == 201)
     #expect(protobuf.fields["content-type"] == "application/vnd.kubernetes.protobuf")
     let decoded = try ProtobufObject.decode(protobuf.body)
     #expect(decoded["kind"] == json.json["kind"])
     #expect(
-      decoded["status"]?.sorted.fieldsThat(json.json["status"]) == json.json["status"]?.sorted)
+      decoded["status"]?.sorted.restrictedToFields(json.json["status"])
+        == json.json["status"]?.sorted)
     let yaml = harness.send(
       "POST", path, fields: ["accept": "application/yaml"], body: .object(object))
     #expect(yaml.code == 201 && yaml.fields["content-type"] == "application/yaml")
@@ -246,19 +247,19 @@ import Testing
 }
 
 @Suite struct `Tokens are asked for` {
-  private let tokens = TokenStory()
+  private let tokens = TokenScenario()
   private var harness: APIHarness { tokens.harness }
 
   @Test func `with the defaults of Kubernetes`() throws {
-    let answer = tokens.request([:])
-    #expect(answer.code == 201)
-    let spec = answer.json["spec"]
+    let response = tokens.request([:])
+    #expect(response.code == 201)
+    let spec = response.json["spec"]
     #expect(spec?["audiences"] == ["https://kubernetes.default.svc.cluster.local"])
     #expect(spec?["expirationSeconds"] == 3600)
     #expect(spec?.object?["boundObjectRef"]?.isNull == true)
     // 2024-01-02T03:04:05Z and an hour.
-    #expect(answer.json["status"]?["expirationTimestamp"] == "2024-01-02T04:04:05Z")
-    let token = try #require(answer.json["status"]?["token"]?.string)
+    #expect(response.json["status"]?["expirationTimestamp"] == "2024-01-02T04:04:05Z")
+    let token = try #require(response.json["status"]?["token"]?.string)
     let claims = try JSONValue(parsing: #require(harness.tokens[token]))
     #expect(claims["iss"] == "https://kubernetes.default.svc.cluster.local")
     #expect(claims["sub"] == "system:serviceaccount:w:robot")
@@ -301,8 +302,8 @@ import Testing
   }
 
   @Test func `bound to an object they end with it`() throws {
-    tokens.letAsk()
-    tokens.story.make(
+    tokens.allowSelfReviews()
+    tokens.scenario.create(
       "/api/v1/namespaces/w/secrets", ["kind": "Secret", "metadata": ["name": "s"]])
     let bound: JSONValue = ["kind": "Secret", "apiVersion": "v1", "name": "s"]
     let token = tokens.token(["boundObjectRef": bound])
@@ -313,7 +314,7 @@ import Testing
       "kind": "Pod", "metadata": ["name": "p"],
       "spec": ["serviceAccountName": "robot", "containers": [["name": "c", "image": "i"]]],
     ]
-    tokens.story.make("/api/v1/namespaces/w/pods", pod)
+    tokens.scenario.create("/api/v1/namespaces/w/pods", pod)
     let user = try #require(
       tokens.user(
         tokens.token(["boundObjectRef": ["kind": "Pod", "apiVersion": "v1", "name": "p"]])))
@@ -326,13 +327,13 @@ import Testing
 
 extension JSONValue {
   /// Without members that `other` leaves out: zero in protobuf's answers, which have all fields.
-  fileprivate func fieldsThat(_ other: JSONValue?) -> JSONValue {
+  fileprivate func restrictedToFields(_ other: JSONValue?) -> JSONValue {
     guard case .object(let object) = self else { return self }
     return .object(
       JSONObject(
         object.members.compactMap { member in
           guard let known = other?[member.name] else { return nil }
-          return .init(name: member.name, value: member.value.fieldsThat(known))
+          return .init(name: member.name, value: member.value.restrictedToFields(known))
         }))
   }
 }

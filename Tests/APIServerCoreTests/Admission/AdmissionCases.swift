@@ -11,15 +11,15 @@ struct AdmissionCase: Sendable, CustomTestStringConvertible {
   let expected: Expected
 
   enum Expected: Sendable {
-    case refused(code: Int, reason: String, message: String)
+    case rejected(code: Int, reason: String, message: String)
     /// Fields by their paths, and what each quota says is used afterwards.
     case accepted([String: JSONValue], used: [String: JSONValue])
 
     static func forbidden(_ message: String) -> Expected {
-      .refused(code: 403, reason: "Forbidden", message: message)
+      .rejected(code: 403, reason: "Forbidden", message: message)
     }
 
-    static func holds(
+    static func admitted(
       _ fields: [String: JSONValue] = [:], used: [String: JSONValue] = [:]
     ) -> Expected {
       .accepted(fields, used: used)
@@ -43,11 +43,11 @@ enum AdmissionObjects {
   {
     var filled = JSONObject([.init(name: "name", value: "c"), .init(name: "image", value: "a")])
     for member in container.members { filled[member.name] = member.value }
-    var whole = JSONObject([.init(name: "containers", value: [.object(filled)])])
-    for member in spec.members { whole[member.name] = member.value }
+    var podSpec = JSONObject([.init(name: "containers", value: [.object(filled)])])
+    for member in spec.members { podSpec[member.name] = member.value }
     return [
       "apiVersion": "v1", "kind": "Pod", "metadata": ["name": .string(name), "namespace": "v"],
-      "spec": .object(whole),
+      "spec": .object(podSpec),
     ]
   }
 
@@ -132,7 +132,7 @@ enum AdmissionObjects {
 }
 
 extension AdmissionCase {
-  private typealias Make = AdmissionObjects
+  private typealias Objects = AdmissionObjects
 
   static let all = quotas + moreQuotas + ranges + classes + accounts + defaults
 
@@ -140,55 +140,55 @@ extension AdmissionCase {
   /// kubernetes.io/docs/concepts/policy/resource-quotas.
   private static let quotas: [AdmissionCase] = [
     AdmissionCase(
-      "quota requests.cpu set, pod has no cpu request", Make.pod(),
-      in: Make.quota(["requests.cpu": "1"]),
+      "quota requests.cpu set, pod has no cpu request", Objects.pod(),
+      in: Objects.quota(["requests.cpu": "1"]),
       is: .forbidden(
         #"pods "x" is forbidden: failed quota: q: must specify requests.cpu for: c"#)),
     AdmissionCase(
-      "quota exceeded: cpu 2 of 1", Make.sized(["requests": ["cpu": "2"]]),
-      in: Make.quota(["requests.cpu": "1"]),
+      "quota exceeded: cpu 2 of 1", Objects.sized(["requests": ["cpu": "2"]]),
+      in: Objects.quota(["requests.cpu": "1"]),
       is: .forbidden(
         #"pods "x" is forbidden: exceeded quota: q, requested: requests.cpu=2, "#
           + "used: requests.cpu=0, limited: requests.cpu=1")),
     AdmissionCase(
-      "quota exceeded: configmaps 0", Make.map(), in: Make.quota(["configmaps": "0"]),
+      "quota exceeded: configmaps 0", Objects.map(), in: Objects.quota(["configmaps": "0"]),
       is: .forbidden(
         #"configmaps "x" is forbidden: exceeded quota: q, requested: configmaps=1, "#
           + "used: configmaps=0, limited: configmaps=0")),
     AdmissionCase(
-      "quota fits", Make.sized(["requests": ["cpu": "1"]]),
-      in: Make.quota(["pods": "1", "requests.cpu": "1"]),
-      is: .holds(used: ["q": ["pods": "1", "requests.cpu": "1"]])),
+      "quota fits", Objects.sized(["requests": ["cpu": "1"]]),
+      in: Objects.quota(["pods": "1", "requests.cpu": "1"]),
+      is: .admitted(used: ["q": ["pods": "1", "requests.cpu": "1"]])),
     AdmissionCase(
-      "quota exceeded: second pod", Make.sized(named: "x2", ["requests": ["cpu": "1"]]),
-      in: Make.sized(["requests": ["cpu": "1"]]),
-      Make.quota(["pods": "1", "requests.cpu": "1"]),
+      "quota exceeded: second pod", Objects.sized(named: "x2", ["requests": ["cpu": "1"]]),
+      in: Objects.sized(["requests": ["cpu": "1"]]),
+      Objects.quota(["pods": "1", "requests.cpu": "1"]),
       is: .forbidden(
         #"pods "x2" is forbidden: exceeded quota: q, requested: pods=1,requests.cpu=1, "#
           + "used: pods=1,requests.cpu=1, limited: pods=1,requests.cpu=1")),
     AdmissionCase(
-      "a service grows ports beyond its quota", Make.service("NodePort", ports: 80, 81),
-      in: Make.service("ClusterIP", ports: 80, 81),
-      Make.quota(["services": "1", "services.nodeports": "1"]),
+      "a service grows ports beyond its quota", Objects.service("NodePort", ports: 80, 81),
+      in: Objects.service("ClusterIP", ports: 80, 81),
+      Objects.quota(["services": "1", "services.nodeports": "1"]),
       is: .forbidden(
         #"services "s" is forbidden: exceeded quota: q, requested: services.nodeports=2, "#
           + "used: services.nodeports=0, limited: services.nodeports=1")),
     AdmissionCase(
-      "a service grows ports within its quota", Make.service("NodePort", ports: 80),
-      in: Make.service("ClusterIP", ports: 80),
-      Make.quota(["services": "1", "services.nodeports": "1"]),
-      is: .holds(used: ["q": ["services": "1", "services.nodeports": "1"]])),
+      "a service grows ports within its quota", Objects.service("NodePort", ports: 80),
+      in: Objects.service("ClusterIP", ports: 80),
+      Objects.quota(["services": "1", "services.nodeports": "1"]),
+      is: .admitted(used: ["q": ["services": "1", "services.nodeports": "1"]])),
     AdmissionCase(
-      "a claim beyond what its class may hold", Make.claim("2Gi", className: "fast"),
-      in: Make.quota(["fast.storageclass.storage.k8s.io/requests.storage": "1Gi"]),
+      "a claim beyond what its class may hold", Objects.claim("2Gi", className: "fast"),
+      in: Objects.quota(["fast.storageclass.storage.k8s.io/requests.storage": "1Gi"]),
       is: .forbidden(
         #"persistentvolumeclaims "x" is forbidden: exceeded quota: q, "#
           + "requested: fast.storageclass.storage.k8s.io/requests.storage=2Gi, "
           + "used: fast.storageclass.storage.k8s.io/requests.storage=0, "
           + "limited: fast.storageclass.storage.k8s.io/requests.storage=1Gi")),
     AdmissionCase(
-      "objects are counted whatever they are", Make.deployment,
-      in: Make.quota(["count/deployments.apps": "0"]),
+      "objects are counted whatever they are", Objects.deployment,
+      in: Objects.quota(["count/deployments.apps": "0"]),
       is: .forbidden(
         #"deployments.apps "x" is forbidden: exceeded quota: q, "#
           + "requested: count/deployments.apps=1, used: count/deployments.apps=0, "
@@ -197,35 +197,35 @@ extension AdmissionCase {
 
   private static let moreQuotas: [AdmissionCase] = [
     AdmissionCase(
-      "several quotas: each is charged", Make.sized(["requests": ["cpu": "1"]]),
-      in: Make.quota(named: "a", ["pods": "3"]),
-      Make.quota(named: "b", ["requests.cpu": "2", "pods": "2"]),
-      Make.quota(named: "c", ["configmaps": "1"]),
-      is: .holds(
+      "several quotas: each is charged", Objects.sized(["requests": ["cpu": "1"]]),
+      in: Objects.quota(named: "a", ["pods": "3"]),
+      Objects.quota(named: "b", ["requests.cpu": "2", "pods": "2"]),
+      Objects.quota(named: "c", ["configmaps": "1"]),
+      is: .admitted(
         used: [
           "a": ["pods": "1"], "b": ["pods": "1", "requests.cpu": "1"],
           "c": ["configmaps": "0"],
         ])),
     AdmissionCase(
-      "several quotas: the tighter one refuses", Make.pod(),
-      in: Make.quota(named: "a", ["pods": "3"]), Make.quota(named: "b", ["pods": "0"]),
+      "several quotas: the tighter one refuses", Objects.pod(),
+      in: Objects.quota(named: "a", ["pods": "3"]), Objects.quota(named: "b", ["pods": "0"]),
       is: .forbidden(
         #"pods "x" is forbidden: exceeded quota: b, requested: pods=1, used: pods=0, "#
           + "limited: pods=0")),
     AdmissionCase(
-      "a quota of pods without requests minds no other", Make.sized(["requests": ["cpu": "1"]]),
-      in: Make.quota(["pods": "0"], .init(name: "scopes", value: ["BestEffort"])),
-      is: .holds(used: ["q": ["pods": "0"]])),
+      "a quota of pods without requests minds no other", Objects.sized(["requests": ["cpu": "1"]]),
+      in: Objects.quota(["pods": "0"], .init(name: "scopes", value: ["BestEffort"])),
+      is: .admitted(used: ["q": ["pods": "0"]])),
     AdmissionCase(
-      "a quota of pods without requests", Make.pod(),
-      in: Make.quota(["pods": "0"], .init(name: "scopes", value: ["BestEffort"])),
+      "a quota of pods without requests", Objects.pod(),
+      in: Objects.quota(["pods": "0"], .init(name: "scopes", value: ["BestEffort"])),
       is: .forbidden(
         #"pods "x" is forbidden: exceeded quota: q, requested: pods=1, used: pods=0, "#
           + "limited: pods=0")),
     AdmissionCase(
-      "a quota of a priority class", Make.pod(spec: ["priorityClassName": "high"]),
-      in: Make.priority("high", 7),
-      Make.quota(
+      "a quota of a priority class", Objects.pod(spec: ["priorityClassName": "high"]),
+      in: Objects.priority("high", 7),
+      Objects.quota(
         ["pods": "0"],
         .init(
           name: "scopeSelector",
@@ -238,54 +238,54 @@ extension AdmissionCase {
         #"pods "x" is forbidden: exceeded quota: q, requested: pods=1, used: pods=0, "#
           + "limited: pods=0")),
     AdmissionCase(
-      "what a limit range gives counts", Make.pod(),
-      in: Make.limits(["type": "Container", "defaultRequest": ["cpu": "500m"]]),
-      Make.quota(["requests.cpu": "1"]), is: .holds(used: ["q": ["requests.cpu": "500m"]])),
+      "what a limit range gives counts", Objects.pod(),
+      in: Objects.limits(["type": "Container", "defaultRequest": ["cpu": "500m"]]),
+      Objects.quota(["requests.cpu": "1"]), is: .admitted(used: ["q": ["requests.cpu": "500m"]])),
     AdmissionCase(
-      "a quota of quotas", Make.quota(named: "x", ["pods": "1"]),
-      in: Make.quota(named: "q", ["resourcequotas": "1"]),
+      "a quota of quotas", Objects.quota(named: "x", ["pods": "1"]),
+      in: Objects.quota(named: "q", ["resourcequotas": "1"]),
       is: .forbidden(
         #"resourcequotas "x" is forbidden: exceeded quota: q, requested: resourcequotas=1, "#
           + "used: resourcequotas=1, limited: resourcequotas=1")),
     AdmissionCase(
-      "a quota of quotas is charged", Make.quota(named: "x", ["pods": "1"]),
-      in: Make.quota(named: "q", ["resourcequotas": "2"]),
-      is: .holds(used: ["q": ["resourcequotas": "2"]])),
+      "a quota of quotas is charged", Objects.quota(named: "x", ["pods": "1"]),
+      in: Objects.quota(named: "q", ["resourcequotas": "2"]),
+      is: .admitted(used: ["q": ["resourcequotas": "2"]])),
   ]
 
   private static let ranges: [AdmissionCase] = [
     AdmissionCase(
-      "LimitRange: cpu limit 3 > max 2", Make.sized(["limits": ["cpu": "3"]]),
-      in: Make.limits(["type": "Container", "max": ["cpu": "2"]]),
+      "LimitRange: cpu limit 3 > max 2", Objects.sized(["limits": ["cpu": "3"]]),
+      in: Objects.limits(["type": "Container", "max": ["cpu": "2"]]),
       is: .forbidden(
         #"pods "x" is forbidden: maximum cpu usage per Container is 2, but limit is 3"#)),
     AdmissionCase(
       "LimitRange: ratio > 2",
-      Make.sized(["limits": ["cpu": "2"], "requests": ["cpu": "500m"]]),
-      in: Make.limits(["type": "Container", "maxLimitRequestRatio": ["cpu": "2"]]),
+      Objects.sized(["limits": ["cpu": "2"], "requests": ["cpu": "500m"]]),
+      in: Objects.limits(["type": "Container", "maxLimitRequestRatio": ["cpu": "2"]]),
       is: .forbidden(
         #"pods "x" is forbidden: cpu max limit to request ratio per Container is 2, but "#
           + "provided ratio is 4.000000")),
     AdmissionCase(
-      "LimitRange Container max cpu 2 gives both", Make.pod(),
-      in: Make.limits(["type": "Container", "max": ["cpu": "2"]]),
-      is: .holds([
+      "LimitRange Container max cpu 2 gives both", Objects.pod(),
+      in: Objects.limits(["type": "Container", "max": ["cpu": "2"]]),
+      is: .admitted([
         "spec.containers.0.resources": ["limits": ["cpu": "2"], "requests": ["cpu": "2"]],
         "status.qosClass": "Burstable",
       ])),
     AdmissionCase(
-      "a limit range fills what is not said", Make.sized(["requests": ["cpu": "1"]]),
-      in: Make.limits([
+      "a limit range fills what is not said", Objects.sized(["requests": ["cpu": "1"]]),
+      in: Objects.limits([
         "type": "Container", "default": ["cpu": "2", "memory": "1Gi"],
         "defaultRequest": ["cpu": "500m"],
       ]),
-      is: .holds([
+      is: .admitted([
         "spec.containers.0.resources.limits": ["cpu": "2", "memory": "1Gi"],
         "spec.containers.0.resources.requests.cpu": "1",
       ])),
     AdmissionCase(
-      "a claim smaller than a limit range lets it be", Make.claim("1Gi"),
-      in: Make.limits(["type": "PersistentVolumeClaim", "min": ["storage": "2Gi"]]),
+      "a claim smaller than a limit range lets it be", Objects.claim("1Gi"),
+      in: Objects.limits(["type": "PersistentVolumeClaim", "min": ["storage": "2Gi"]]),
       is: .forbidden(
         #"persistentvolumeclaims "x" is forbidden: minimum storage usage per "#
           + "PersistentVolumeClaim is 2Gi, but request is 1Gi")),
@@ -293,54 +293,54 @@ extension AdmissionCase {
 
   private static let classes: [AdmissionCase] = [
     AdmissionCase(
-      "Pod: priority set, no class", Make.pod(spec: ["priority": 5]),
+      "Pod: priority set, no class", Objects.pod(spec: ["priority": 5]),
       is: .forbidden(
         #"pods "x" is forbidden: the integer value of priority (5) must not be provided in pod "#
           + "spec; priority admission controller computed 0 from the given PriorityClass name")),
     AdmissionCase(
       "priorityClassName: system-node-critical",
-      Make.pod(spec: ["priorityClassName": "system-node-critical"]),
-      is: .holds([
+      Objects.pod(spec: ["priorityClassName": "system-node-critical"]),
+      is: .admitted([
         "spec.priority": 2_000_001_000, "spec.preemptionPolicy": "PreemptLowerPriority",
       ])),
     AdmissionCase(
-      "a class that there is not", Make.pod(spec: ["priorityClassName": "none"]),
+      "a class that there is not", Objects.pod(spec: ["priorityClassName": "none"]),
       is: .forbidden(#"pods "x" is forbidden: no PriorityClass with name none was found"#)),
     AdmissionCase(
-      "a pod that names no class has the default one", Make.pod(),
-      in: Make.priority("usual", 3, isDefault: true), Make.priority("high", 7),
-      is: .holds(["spec.priority": 3, "spec.priorityClassName": "usual"])),
+      "a pod that names no class has the default one", Objects.pod(),
+      in: Objects.priority("usual", 3, isDefault: true), Objects.priority("high", 7),
+      is: .admitted(["spec.priority": 3, "spec.priorityClassName": "usual"])),
     AdmissionCase(
-      "PriorityClass: second globalDefault", Make.priority("x", 1, isDefault: true),
-      in: Make.priority("vg", 3, isDefault: true),
+      "PriorityClass: second globalDefault", Objects.priority("x", 1, isDefault: true),
+      in: Objects.priority("vg", 3, isDefault: true),
       is: .forbidden(
         #"priorityclasses.scheduling.k8s.io "x" is forbidden: PriorityClass vg is already "#
           + "marked as default. Only one default can exist")),
     AdmissionCase(
-      "a runtime that there is not", Make.pod(spec: ["runtimeClassName": "none"]),
+      "a runtime that there is not", Objects.pod(spec: ["runtimeClassName": "none"]),
       is: .forbidden(
         #"pods "x" is forbidden: pod rejected: RuntimeClass "none" not found"#)),
     AdmissionCase(
-      "a runtime has its overhead", Make.pod(spec: ["runtimeClassName": "deep"]),
+      "a runtime has its overhead", Objects.pod(spec: ["runtimeClassName": "deep"]),
       in: [
         "apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": ["name": "deep"],
         "handler": "deep", "overhead": ["podFixed": ["cpu": "250m"]],
-      ], Make.quota(["requests.cpu": "2"]),
-      Make.limits([
+      ], Objects.quota(["requests.cpu": "2"]),
+      Objects.limits([
         "type": "Container", "defaultRequest": ["cpu": "1"],
       ]),
-      is: .holds(["spec.overhead": ["cpu": "250m"]], used: ["q": ["requests.cpu": "1250m"]])),
+      is: .admitted(["spec.overhead": ["cpu": "250m"]], used: ["q": ["requests.cpu": "1250m"]])),
   ]
 
   private static let accounts: [AdmissionCase] = [
     AdmissionCase(
-      "Pod: serviceAccountName unknown", Make.pod(spec: ["serviceAccountName": "nope"]),
+      "Pod: serviceAccountName unknown", Objects.pod(spec: ["serviceAccountName": "nope"]),
       is: .forbidden(
         #"pods "x" is forbidden: error looking up service account v/nope: "#
           + #"serviceaccount "nope" not found"#)),
     AdmissionCase(
-      "one container, image `a`", Make.pod(),
-      is: .holds([
+      "one container, image `a`", Objects.pod(),
+      is: .admitted([
         "spec.serviceAccountName": "default", "spec.serviceAccount": "default",
         "spec.volumes.0.name": "kube-api-access-<5 chars>",
         "spec.volumes.0.projected.sources.0.serviceAccountToken": [
@@ -351,21 +351,21 @@ extension AdmissionCase {
       ])),
     AdmissionCase(
       "automountServiceAccountToken: false",
-      Make.pod(spec: ["automountServiceAccountToken": false]),
-      is: .holds([
+      Objects.pod(spec: ["automountServiceAccountToken": false]),
+      is: .admitted([
         "spec.serviceAccountName": "default", "spec.serviceAccount": "default",
         "spec.volumes": nil,
       ])),
     AdmissionCase(
-      "an account gives its secrets", Make.pod(spec: ["serviceAccountName": "robot"]),
-      in: Make.account("robot", .init(name: "imagePullSecrets", value: [["name": "hub"]])),
-      is: .holds(["spec.imagePullSecrets": [["name": "hub"]]])),
+      "an account gives its secrets", Objects.pod(spec: ["serviceAccountName": "robot"]),
+      in: Objects.account("robot", .init(name: "imagePullSecrets", value: [["name": "hub"]])),
+      is: .admitted(["spec.imagePullSecrets": [["name": "hub"]]])),
   ]
 
   private static let defaults: [AdmissionCase] = [
     AdmissionCase(
-      "a pod stays five minutes on a node that is lost", Make.pod(),
-      is: .holds([
+      "a pod stays five minutes on a node that is lost", Objects.pod(),
+      is: .admitted([
         "spec.tolerations": [
           [
             "effect": "NoExecute", "key": "node.kubernetes.io/not-ready", "operator": "Exists",
@@ -378,14 +378,14 @@ extension AdmissionCase {
         ]
       ])),
     AdmissionCase(
-      "PVC, a default StorageClass `defsc` exists", Make.claim("1Gi"),
+      "PVC, a default StorageClass `defsc` exists", Objects.claim("1Gi"),
       in: [
         "apiVersion": "storage.k8s.io/v1", "kind": "StorageClass",
         "metadata": [
           "name": "defsc",
           "annotations": ["storageclass.kubernetes.io/is-default-class": "true"],
         ], "provisioner": "p",
-      ], is: .holds(["spec.storageClassName": "defsc"])),
+      ], is: .admitted(["spec.storageClassName": "defsc"])),
     AdmissionCase(
       "Ingress, a default IngressClass exists",
       [
@@ -399,14 +399,14 @@ extension AdmissionCase {
           "name": "defcls",
           "annotations": ["ingressclass.kubernetes.io/is-default-class": "true"],
         ], "spec": ["controller": "a.example/c"],
-      ], is: .holds(["spec.ingressClassName": "defcls"])),
+      ], is: .admitted(["spec.ingressClassName": "defcls"])),
     AdmissionCase(
       "Service: clusterIP already taken",
       [
         "apiVersion": "v1", "kind": "Service", "metadata": ["name": "t", "namespace": "v"],
         "spec": ["clusterIP": "10.96.0.9", "ports": [["port": 80]]],
-      ], in: Make.service("ClusterIP", ports: 80),
-      is: .refused(
+      ], in: Objects.service("ClusterIP", ports: 80),
+      is: .rejected(
         code: 422, reason: "Invalid",
         message: #"Service "t" is invalid: spec.clusterIPs: Invalid value: []string{"10.96.0.9"}: "#
           + "failed to allocate IP 10.96.0.9: provided IP is already allocated")),
@@ -420,7 +420,7 @@ extension AdmissionCase {
         "apiVersion": "v1", "kind": "Service", "metadata": ["name": "s", "namespace": "v"],
         "spec": ["type": "NodePort", "ports": [["port": 80, "nodePort": 30_555]]],
       ],
-      is: .refused(
+      is: .rejected(
         code: 422, reason: "Invalid",
         message: #"Service "t" is invalid: spec.ports[0].nodePort: Invalid value: 30555: "#
           + "provided port is already allocated")),

@@ -9,8 +9,8 @@ import Testing
 @testable import APIServerCore
 
 @Suite struct `Steps that an API server admits for others` {
-  private typealias Story = ExtensionStory
-  private let story: Story
+  private typealias Scenario = WebhookScenario
+  private let scenario: Scenario
   private static let manager = ClientCertificate(
     commonName: "system:kube-controller-manager", organizations: [])
   private static let scheduler = ClientCertificate(
@@ -19,12 +19,12 @@ import Testing
     .configMap, JSONObject([.init(name: "metadata", value: ["name": "c", "namespace": "default"])]))
 
   init() throws {
-    story = try Story()
-    story.make(Story.pods, Story.pod)
-    story.mutating(Story.webhook(["rules": Story.rules("*/*")]))
+    scenario = try Scenario()
+    scenario.create(Scenario.pods, Scenario.pod)
+    scenario.mutating(Scenario.webhook(["rules": Scenario.rules("*/*")]))
   }
 
-  private var view: ClusterView { story.server.core.cache.view }
+  private var view: ClusterView { scenario.server.core.cache.view }
 
   private func pod() throws -> StoredObject {
     try #require(view[ObjectKey(.pod, namespace: "default", name: "p")])
@@ -33,12 +33,13 @@ import Testing
   private func post(_ body: Bytes, as user: ClientCertificate) -> DelegatedStep.Outcome {
     var request = APIRequest(method: "POST", target: DelegatedStep.path, body: body)
     request.certificate = user
-    let id = story.server.begin(request)
-    let answer = story.server.answers[id]
-    return DelegatedStep.Outcome(code: answer?.code ?? 0, body: answer?.body ?? Bytes())
+    let id = scenario.server.begin(request)
+    let response = scenario.server.responses[id]
+    return DelegatedStep.Outcome(code: response?.code ?? 0, body: response?.body ?? Bytes())
   }
 
-  private func ask(_ intent: Intent, as user: ClientCertificate = manager) -> DelegatedStep.Outcome
+  private func delegate(_ intent: Intent, as user: ClientCertificate = manager)
+    -> DelegatedStep.Outcome
   {
     let registry = ObjectRegistry(writer: "job-controller")
     return post(DelegatedStep(Step([intent]), of: registry, manager: nil).body, as: user)
@@ -50,7 +51,7 @@ import Testing
 
   @Test func `give the Txn that the writer would have made, and write nothing`() throws {
     let pod = try pod()
-    var deletion = DeleteOptions(graceSeconds: 3, propagation: .foreground)
+    var deletion = DeleteOptions(gracePeriodSeconds: 3, propagation: .foreground)
     deletion.disruption = Disruption(reason: "Why", message: "because")
     var changed = pod.json
     changed.edit("metadata") { $0["labels"] = ["a": "b"] }
@@ -61,23 +62,24 @@ import Testing
     ]
     for intent in intents {
       let registry = ObjectRegistry(writer: "job-controller")
-      var context = PlanContext(now: story.harness.moment.wall, random: PRNG(seed: 1))
+      var context = PlanContext(now: scenario.harness.moment.wall, random: PRNG(seed: 1))
       #expect(throws: Rejection.needsAPIServer(for: "admission webhook \"h.e.example\"")) {
         try registry.transaction(for: Step([intent]), in: view, context: &context)
       }
       context.admission.isExempt = true
       let own = try registry.transaction(for: Step([intent]), in: view, context: &context)
       #expect(
-        ask(intent) == .admitted(ObjectTransaction(compares: own.compares, writes: own.writes)))
+        delegate(intent) == .admitted(ObjectTransaction(compares: own.compares, writes: own.writes))
+      )
     }
     #expect(try self.pod() == pod)
-    let users = story.calls.map { $0.request["userInfo"]?["username"] }
+    let users = scenario.calls.map { $0.request["userInfo"]?["username"] }
     #expect(users == Array(repeating: "system:serviceaccount:kube-system:job-controller", count: 4))
   }
 
   @Test func `carry a webhook's denial`() {
-    story.respond = { _, _ in ["allowed": false, "status": ["code": 403, "message": "no"]] }
-    guard case .rejected(let rejection) = ask(Self.map) else {
+    scenario.respond = { _, _ in ["allowed": false, "status": ["code": 403, "message": "no"]] }
+    guard case .rejected(let rejection) = delegate(Self.map) else {
       Issue.record("the step is not rejected")
       return
     }
@@ -86,18 +88,18 @@ import Testing
 
   @Test func `are outdated once their object has changed, and shown to no webhook then`() throws {
     let old = try pod()
-    story.send(
-      "PATCH", Story.pods + "/p", ["metadata": ["labels": ["a": "b"]]], fields: Story.merge)
-    #expect(ask(.bind(pod: old, node: "n1")) == .outdated && story.calls.count == 1)
+    scenario.send(
+      "PATCH", Scenario.pods + "/p", ["metadata": ["labels": ["a": "b"]]], fields: Scenario.merge)
+    #expect(delegate(.bind(pod: old, node: "n1")) == .outdated && scenario.calls.count == 1)
   }
 
   @Test func `are for the control plane only, and for a scheduler only of its kinds`() throws {
     let codes = [.alice, Self.scheduler, Self.manager, .administrator].map {
-      code(ask(Self.map, as: $0))
+      code(delegate(Self.map, as: $0))
     }
     #expect(codes == [403, 403, 200, 200])
-    #expect(code(ask(.bind(pod: try pod(), node: "n1"), as: Self.scheduler)) == 200)
-    #expect(story.calls.last?.request["userInfo"]?["username"] == "system:kube-scheduler")
+    #expect(code(delegate(.bind(pod: try pod(), node: "n1"), as: Self.scheduler)) == 200)
+    #expect(scenario.calls.last?.request["userInfo"]?["username"] == "system:kube-scheduler")
   }
 
   @Test func `that no writer would send are refused`() throws {

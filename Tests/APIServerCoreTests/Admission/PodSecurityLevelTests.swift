@@ -26,40 +26,40 @@ import Testing
   }
 
   @discardableResult
-  private func label(_ stage: AdmissionStage, _ labels: KeyValuePairs<String, String>)
+  private func label(_ cluster: AdmissionCluster, _ labels: KeyValuePairs<String, String>)
     -> APIResponse
   {
     let members = labels.map {
       JSONObject.Member(name: "pod-security.kubernetes.io/\($0)", value: .string($1))
     }
-    return stage.harness.mergePatch(
+    return cluster.harness.mergePatch(
       "/api/v1/namespaces/v", with: ["metadata": ["labels": .object(JSONObject(members))]])
   }
 
-  private func warnings(_ answer: APIResponse) -> [String] {
-    answer.fields.values(of: "warning").map { String($0.text.dropFirst(7).dropLast()) }
+  private func warnings(_ response: APIResponse) -> [String] {
+    response.fields.values(of: "warning").map { String($0.text.dropFirst(7).dropLast()) }
       .map { $0.replacing("\\\"", with: "\"") }
   }
 
   /// Returns the violations for which the pod is refused, or nil where it is taken.
-  private func refusal(_ spec: String, _ level: String, _ version: String = "latest") throws
+  private func violations(_ spec: String, _ level: String, _ version: String = "latest") throws
     -> String?
   {
-    let stage = AdmissionStage([])
-    label(stage, ["enforce": level, "enforce-version": version])
-    let answer = stage.harness.send("POST", Self.pods, body: try pod(spec))
-    guard answer.code != 201 else { return nil }
+    let cluster = AdmissionCluster([])
+    label(cluster, ["enforce": level, "enforce-version": version])
+    let response = cluster.harness.send("POST", Self.pods, body: try pod(spec))
+    guard response.code != 201 else { return nil }
     let lead = "pods \"p\" is forbidden: violates PodSecurity \"\(level):\(version)\": "
-    return answer.json["message"]?.string?.replacing(lead, with: "")
+    return response.json["message"]?.string?.replacing(lead, with: "")
   }
 
-  @Test(arguments: AdmissionRoad.allCases)
-  func `refuses a pod on each road`(road: AdmissionRoad) throws {
-    var stage = AdmissionStage([])
-    label(stage, ["enforce": "baseline"])
+  @Test(arguments: AdmissionPath.allCases)
+  func `refuses a pod on each road`(writePath: AdmissionPath) throws {
+    var cluster = AdmissionCluster([])
+    label(cluster, ["enforce": "baseline"])
     #expect(
-      stage.write(try pod(Self.onHost), on: road)
-        == .refused(
+      cluster.write(try pod(Self.onHost), on: writePath)
+        == .rejected(
           code: 403, reason: "Forbidden",
           message: #"pods "p" is forbidden: violates PodSecurity "baseline:latest": "#
             + "host namespaces (hostPID=true)"))
@@ -75,7 +75,7 @@ import Testing
       containers: [{name: c, image: a, ports: [{containerPort: 1, hostPort: 80}],
         securityContext: {privileged: true, capabilities: {add: [SYS_ADMIN, CHOWN, NET_RAW]}}}]
       """
-    let wanted = [
+    let expected = [
       #"forbidden AppArmor profile (container "i" must not set AppArmor profile type to "Unconfined")"#,
       #"non-default capabilities (container "c" must not include "NET_RAW", "SYS_ADMIN" in "#
         + "securityContext.capabilities.add)",
@@ -87,14 +87,14 @@ import Testing
       #"seccompProfile (pod must not set securityContext.seccompProfile.type to "Unconfined")"#,
       "forbidden sysctls (kernel.msgmax)",
     ]
-    #expect(try refusal(spec, "baseline") == wanted.joined(separator: ", "))
-    #expect(try refusal(spec, "privileged") == nil)
-    #expect(try refusal(Self.plain, "baseline") == nil)
+    #expect(try violations(spec, "baseline") == expected.joined(separator: ", "))
+    #expect(try violations(spec, "privileged") == nil)
+    #expect(try violations(Self.plain, "baseline") == nil)
   }
 
   @Test func `names all that the restricted level demands`() throws {
     let spec = "volumes: [{name: h, hostPath: {path: /}}], securityContext: {runAsUser: 0}, "
-    let wanted = [
+    let expected = [
       #"allowPrivilegeEscalation != false (container "c" must set "#
         + "securityContext.allowPrivilegeEscalation=false)",
       #"unrestricted capabilities (container "c" must set securityContext.capabilities.drop=["ALL"])"#,
@@ -104,24 +104,24 @@ import Testing
       #"seccompProfile (pod or container "c" must set securityContext.seccompProfile.type to "#
         + #""RuntimeDefault" or "Localhost")"#,
     ]
-    #expect(try refusal(spec + Self.plain, "restricted") == wanted.joined(separator: ", "))
-    #expect(try refusal(Self.confined, "restricted") == nil)
+    #expect(try violations(spec + Self.plain, "restricted") == expected.joined(separator: ", "))
+    #expect(try violations(Self.confined, "restricted") == nil)
   }
 
   @Test func `judges by the version in the label`() throws {
     let sysctl =
       "securityContext: {sysctls: [{name: net.ipv4.tcp_rmem, value: '1'}]}, \(Self.plain)"
-    #expect(try refusal(sysctl, "baseline", "v1.31") == "forbidden sysctls (net.ipv4.tcp_rmem)")
-    #expect(try refusal(sysctl, "baseline", "v1.32") == nil)
+    #expect(try violations(sysctl, "baseline", "v1.31") == "forbidden sysctls (net.ipv4.tcp_rmem)")
+    #expect(try violations(sysctl, "baseline", "v1.32") == nil)
     let windows = "os: {name: windows}, securityContext: {runAsNonRoot: true}, \(Self.plain)"
-    #expect(try refusal(windows, "restricted", "v1.24") != nil)
-    #expect(try refusal(windows, "restricted", "v1.25") == nil)
+    #expect(try violations(windows, "restricted", "v1.24") != nil)
+    #expect(try violations(windows, "restricted", "v1.25") == nil)
   }
 
   @Test func `refuses a label that names no level or version`() {
-    let answer = label(AdmissionStage([]), ["enforce": "strict", "warn-version": "1.30"])
+    let response = label(AdmissionCluster([]), ["enforce": "strict", "warn-version": "1.30"])
     #expect(
-      answer.json["message"]?.string
+      response.json["message"]?.string
         == #"Namespace "v" is invalid: [metadata.labels[pod-security.kubernetes.io/enforce]: "#
         + #"Invalid value: "strict": must be one of privileged, baseline, restricted, "#
         + #"metadata.labels[pod-security.kubernetes.io/warn-version]: Invalid value: "1.30": "#
@@ -129,19 +129,19 @@ import Testing
   }
 
   @Test func `warns of the pods that a stricter level finds, and lets them change`() throws {
-    let stage = AdmissionStage(
+    let cluster = AdmissionCluster(
       try [pod(Self.onHost, name: "b"), pod(Self.onHost, name: "a"), pod(Self.plain)])
     #expect(
-      warnings(label(stage, ["enforce": "baseline"])) == [
+      warnings(label(cluster, ["enforce": "baseline"])) == [
         #"existing pods in namespace "v" violate the new PodSecurity enforce level "#
           + #""baseline:latest""#, "a (and 1 other pod): host namespaces",
       ])
     let labelled: JSONValue = ["metadata": ["labels": ["x": "y"]]]
-    #expect(stage.harness.mergePatch(Self.pods + "/a", with: labelled).code == 200)
+    #expect(cluster.harness.mergePatch(Self.pods + "/a", with: labelled).code == 200)
     var strategic = HeaderFields()
     strategic.append("content-type", "application/strategic-merge-patch+json")
     func patch(_ path: String, _ spec: String) throws -> Int {
-      stage.harness.send(
+      cluster.harness.send(
         "PATCH", Self.pods + path, fields: strategic, body: try yaml("{spec: {\(spec)}}")
       ).code
     }
@@ -154,17 +154,17 @@ import Testing
 
   @Test(arguments: ["enforce", "warn"])
   func `warns of a workload's template, and stores it`(mode: String) throws {
-    let stage = AdmissionStage([])
-    label(stage, [mode: "baseline"])
+    let cluster = AdmissionCluster([])
+    label(cluster, [mode: "baseline"])
     let job = """
       {metadata: {name: j}, spec: {schedule: "@daily", jobTemplate: {spec: {template: {spec: {
         restartPolicy: Never, \(Self.onHost)}}}}}}
       """
-    let answer = stage.harness.send(
+    let response = cluster.harness.send(
       "POST", "/apis/batch/v1/namespaces/v/cronjobs", body: try yaml(job))
-    #expect(answer.code == 201)
+    #expect(response.code == 201)
     #expect(
-      warnings(answer)
+      warnings(response)
         == [#"would violate PodSecurity "baseline:latest": host namespaces (hostPID=true)"#])
   }
 }

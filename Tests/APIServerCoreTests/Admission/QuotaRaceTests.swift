@@ -10,9 +10,9 @@ import Testing
 
 private let pods = "/api/v1/namespaces/v/pods"
 
-/// A pod; `ends`: it has a deadline, so that quotas of scope Terminating limit it.
-private func pod(_ name: String, ends: Bool = false) -> JSONValue {
-  AdmissionObjects.pod(name, spec: ends ? ["activeDeadlineSeconds": 5] : [:])
+/// A pod; `isTerminating`: it has a deadline, so that quotas of scope Terminating limit it.
+private func pod(_ name: String, isTerminating: Bool = false) -> JSONValue {
+  AdmissionObjects.pod(name, spec: isTerminating ? ["activeDeadlineSeconds": 5] : [:])
 }
 
 private func isWrite(_ call: StoreCall) -> Bool {
@@ -24,66 +24,66 @@ private func isWrite(_ call: StoreCall) -> Bool {
   private static let full =
     "is forbidden: exceeded quota: q, requested: pods=1, used: pods=1, limited: pods=1"
 
-  private func stage() -> (AdmissionStage, APIHarnessServer, APIHarnessServer) {
-    let stage = AdmissionStage([AdmissionObjects.quota(["pods": "1"])])
+  private func cluster() -> (AdmissionCluster, APIHarnessServer, APIHarnessServer) {
+    let cluster = AdmissionCluster([AdmissionObjects.quota(["pods": "1"])])
     var settings = APISettings()
     settings.hasServiceAccounts = true
-    let second = stage.harness.startServer(settings: settings)
-    return (stage, stage.harness.servers[0], second)
+    let second = cluster.harness.startServer(settings: settings)
+    return (cluster, cluster.harness.servers[0], second)
   }
 
   @Test(arguments: [false, true])
   func `goes to one of two servers, and the other tells its user`(isStale: Bool) {
-    let (stage, late, early) = stage()
+    let (cluster, late, early) = cluster()
     late.holds = isWrite
     let id = late.begin("POST", pods, body: pod("x"))
     late.holdsDeliveries = isStale
     #expect(early.send("POST", pods, body: pod("y")).code == 201)
-    #expect(late.answers[id] == nil)
+    #expect(late.responses[id] == nil)
     late.holds = { _ in false }
     late.release()
     late.holdsDeliveries = false
-    stage.harness.settle()
-    let answer = late.answers[id]
-    #expect(answer?.code == 403)
-    #expect(answer?.json["reason"] == "Forbidden")
-    #expect(answer?.json["message"] == .string(#"pods "x" "# + Self.full))
-    #expect(stage.used("q") == ["pods": "1"])
-    #expect(stage.view.objects(.pod).map(\.meta.name) == ["y"])
+    cluster.harness.runUntilIdle()
+    let response = late.responses[id]
+    #expect(response?.code == 403)
+    #expect(response?.json["reason"] == "Forbidden")
+    #expect(response?.json["message"] == .string(#"pods "x" "# + Self.full))
+    #expect(cluster.used("q") == ["pods": "1"])
+    #expect(cluster.view.objects(.pod).map(\.meta.name) == ["y"])
   }
 
   @Test func `goes to a user, and the controller's Txn is refused`() {
-    var (stage, server, _) = stage()
-    let view = stage.view
+    var (cluster, server, _) = cluster()
+    let view = cluster.view
     #expect(server.send("POST", pods, body: pod("y")).code == 201)
     let intent = Intent.create(.pod, pod("x").object ?? JSONObject())
-    guard case .refused(_, "Compare", _)? = stage.commit(intent, in: view) else {
+    guard case .rejected(_, "Compare", _)? = cluster.commit(intent, in: view) else {
       Issue.record("the store took it")
       return
     }
     #expect(
-      stage.commit(intent, in: stage.view)
-        == .refused(code: 403, reason: "Forbidden", message: #"pods "x" "# + Self.full))
+      cluster.commit(intent, in: cluster.view)
+        == .rejected(code: 403, reason: "Forbidden", message: #"pods "x" "# + Self.full))
   }
 
   @Test func `goes to a controller, and the user is told`() {
-    var (stage, server, _) = stage()
+    var (cluster, server, _) = cluster()
     server.holds = isWrite
     let id = server.begin("POST", pods, body: pod("x"))
-    #expect(stage.commit(.create(.pod, pod("y").object ?? JSONObject()), in: stage.view) == nil)
+    #expect(cluster.commit(.create(.pod, pod("y").object ?? JSONObject()), in: cluster.view) == nil)
     server.release()
-    #expect(server.answers[id]?.json["message"] == .string(#"pods "x" "# + Self.full))
+    #expect(server.responses[id]?.json["message"] == .string(#"pods "x" "# + Self.full))
   }
 
   @Test func `is free again when what took it is gone`() {
-    var (stage, server, other) = stage()
+    var (cluster, server, other) = cluster()
     #expect(server.send("POST", pods, body: pod("x")).code == 201)
     #expect(other.send("POST", pods, body: pod("y")).code == 403)
     #expect(other.send("DELETE", "\(pods)/x").code == 200)
-    stage.countQuotas()
-    #expect(stage.used("q") == ["pods": "0"])
+    cluster.countQuotas()
+    #expect(cluster.used("q") == ["pods": "0"])
     #expect(other.send("POST", pods, body: pod("y")).code == 201)
-    #expect(stage.used("q") == ["pods": "1"])
+    #expect(cluster.used("q") == ["pods": "1"])
   }
 
   /// Two quotas, of which one limits some of the pods, two servers whose view and writes lag at
@@ -91,7 +91,7 @@ private func isWrite(_ call: StoreCall) -> Bool {
   @Test(arguments: UInt64(1)...16)
   func `is never given twice`(seed: UInt64) {
     var random = PRNG(seed: seed)
-    var stage = AdmissionStage(
+    var cluster = AdmissionCluster(
       [
         AdmissionObjects.quota(
           named: "a", ["pods": "2"], .init(name: "scopes", value: ["Terminating"])),
@@ -99,19 +99,19 @@ private func isWrite(_ call: StoreCall) -> Bool {
       ], seed: seed)
     var settings = APISettings()
     settings.hasServiceAccounts = true
-    stage.harness.startServer(settings: settings)
-    let servers = stage.harness.servers
+    cluster.harness.startServer(settings: settings)
+    let servers = cluster.harness.servers
     var sent: [(server: APIHarnessServer, id: RequestID)] = []
     var taken = 0
-    var views = [stage.view]
+    var views = [cluster.view]
     for number in 0..<24 {
-      let ends = random.below(2) == 0
-      let wanted = pod("p\(number)", ends: ends)
+      let isTerminating = random.below(2) == 0
+      let newPod = pod("p\(number)", isTerminating: isTerminating)
       let server = servers[random.below(2)]
       switch random.below(6) {
       case 0:
         let view = views[random.below(views.count)]
-        if stage.commit(.create(.pod, wanted.object ?? JSONObject()), in: view) == nil {
+        if cluster.commit(.create(.pod, newPod.object ?? JSONObject()), in: view) == nil {
           taken += 1
         }
       case 1: server.holdsDeliveries.toggle()
@@ -120,37 +120,37 @@ private func isWrite(_ call: StoreCall) -> Bool {
         server.release()
       default:
         if random.below(2) == 0 { server.holds = isWrite }
-        sent.append((server, server.begin("POST", pods, body: wanted)))
+        sent.append((server, server.begin("POST", pods, body: newPod)))
       }
-      views.append(stage.view)
-      check(stage)
+      views.append(cluster.view)
+      check(cluster)
     }
     for server in servers {
       server.holdsDeliveries = false
       server.holds = { _ in false }
       server.release()
     }
-    stage.harness.pass(.seconds(5))
-    check(stage)
+    cluster.harness.advance(.seconds(5))
+    check(cluster)
     for (server, id) in sent {
-      let answer = server.answers[id]
-      if answer?.code == 201 {
+      let response = server.responses[id]
+      if response?.code == 201 {
         taken += 1
       } else {
-        let message = answer?.json["message"]?.string ?? ""
-        #expect(answer?.code == 403 && message.contains("exceeded quota: "), "\(message)")
+        let message = response?.json["message"]?.string ?? ""
+        #expect(response?.code == 403 && message.contains("exceeded quota: "), "\(message)")
       }
     }
-    #expect(stage.view.objects(.pod).count == taken && taken > 0)
+    #expect(cluster.view.objects(.pod).count == taken && taken > 0)
   }
 
   /// What is said to be used is what there is, and within what is allowed, at every revision.
-  private func check(_ stage: AdmissionStage) {
-    let pods = stage.view.objects(.pod)
-    let ending = pods.count { $0.json["spec"]?["activeDeadlineSeconds"] != nil }
-    #expect(ending <= 2 && pods.count <= 4)
-    #expect(stage.used("a") == ["pods": .string("\(ending)")])
-    #expect(stage.used("b") == ["pods": .string("\(pods.count)")])
+  private func check(_ cluster: AdmissionCluster) {
+    let pods = cluster.view.objects(.pod)
+    let terminating = pods.count { $0.json["spec"]?["activeDeadlineSeconds"] != nil }
+    #expect(terminating <= 2 && pods.count <= 4)
+    #expect(cluster.used("a") == ["pods": .string("\(terminating)")])
+    #expect(cluster.used("b") == ["pods": .string("\(pods.count)")])
   }
 }
 
@@ -158,67 +158,67 @@ private func isWrite(_ call: StoreCall) -> Bool {
 @Suite struct `Watches of quotas` {
   /// A client whose connection broke between the two knows the revision, but not both.
   @Test func `that resume where several changed are told all of them`() {
-    let stage = AdmissionStage([
+    let cluster = AdmissionCluster([
       AdmissionObjects.quota(named: "a", ["pods": "2"]),
       AdmissionObjects.quota(named: "b", ["pods": "4"]),
     ])
-    let harness = stage.harness
+    let harness = cluster.harness
     let before = harness.store.revision
     #expect(harness.send("POST", pods, body: pod("x")).code == 201)
     let charged = harness.store.revision
     #expect(charged == before + 1)
-    func told(after revision: Int64, _ path: String, _ query: String = "") -> [String] {
-      Self.told(by: harness.server, after: revision, path, query)
+    func events(after revision: Int64, _ path: String, _ query: String = "") -> [String] {
+      Self.events(by: harness.server, after: revision, path, query)
     }
     let both = ["MODIFIED a \(charged)", "MODIFIED b \(charged)"]
-    #expect(told(after: before, quotas) == both)
-    #expect(told(after: charged, quotas) == both)
-    #expect(told(after: charged, quotas, "&fieldSelector=metadata.name%3Db") == [both[1]])
+    #expect(events(after: before, quotas) == both)
+    #expect(events(after: charged, quotas) == both)
+    #expect(events(after: charged, quotas, "&fieldSelector=metadata.name%3Db") == [both[1]])
     // Other kinds have one change of a revision.
-    #expect(told(after: charged, pods) == [])
+    #expect(events(after: charged, pods) == [])
     harness.send("POST", "/api/v1/namespaces/v/configmaps", body: AdmissionObjects.map())
-    #expect(told(after: charged + 1, quotas) == [])
+    #expect(events(after: charged + 1, quotas) == [])
   }
 
   @Test func `that resume behind a change of one are told nothing again`() {
-    let stage = AdmissionStage([AdmissionObjects.quota(named: "a", ["pods": "2"])])
-    #expect(stage.harness.send("POST", pods, body: pod("x")).code == 201)
-    let charged = stage.harness.store.revision
-    #expect(Self.told(by: stage.harness.server, after: charged, quotas) == [])
-    stage.harness.store.compact(charged)
-    let late = stage.harness.startServer()
-    #expect(Self.told(by: late, after: charged, quotas) == [])
+    let cluster = AdmissionCluster([AdmissionObjects.quota(named: "a", ["pods": "2"])])
+    #expect(cluster.harness.send("POST", pods, body: pod("x")).code == 201)
+    let charged = cluster.harness.store.revision
+    #expect(Self.events(by: cluster.harness.server, after: charged, quotas) == [])
+    cluster.harness.store.compact(charged)
+    let late = cluster.harness.startServer()
+    #expect(Self.events(by: late, after: charged, quotas) == [])
   }
 
   /// Such a server has seen neither change. What came before is gone.
   @Test func `at a server that began there are told all of them`() {
-    let stage = AdmissionStage([
+    let cluster = AdmissionCluster([
       AdmissionObjects.quota(named: "a", ["pods": "2"]),
       AdmissionObjects.quota(named: "b", ["pods": "4"]),
       AdmissionObjects.quota(named: "c", ["configmaps": "4"]),
     ])
-    let harness = stage.harness
+    let harness = cluster.harness
     #expect(harness.send("POST", pods, body: pod("x")).code == 201)
     let charged = harness.store.revision
     harness.store.compact(charged)
     let late = harness.startServer()
     let both = ["MODIFIED a \(charged)", "MODIFIED b \(charged)"]
-    #expect(Self.told(by: late, after: charged, quotas) == both)
+    #expect(Self.events(by: late, after: charged, quotas) == both)
     let one = "&fieldSelector=metadata.name%3Da"
-    #expect(Self.told(by: late, after: charged, quotas, one) == [both[0]])
-    #expect(Self.told(by: late, after: charged, pods) == [])
-    #expect(Self.told(by: late, after: charged - 1, quotas) == ["ERROR - -"])
+    #expect(Self.events(by: late, after: charged, quotas, one) == [both[0]])
+    #expect(Self.events(by: late, after: charged, pods) == [])
+    #expect(Self.events(by: late, after: charged - 1, quotas) == ["ERROR - -"])
     // And what comes then, once.
     let watch = late.begin(.get("\(quotas)?watch=true&resourceVersion=\(charged)"))
     #expect(late.send("POST", pods, body: pod("y")).code == 201)
     #expect(late.frames(of: watch).count == 4)
-    #expect(Self.told(by: late, after: charged, quotas).count == 4)
-    #expect(Self.told(by: late, after: harness.store.revision, quotas).count == 2)
+    #expect(Self.events(by: late, after: charged, quotas).count == 4)
+    #expect(Self.events(by: late, after: harness.store.revision, quotas).count == 2)
   }
 
   private let quotas = "/api/v1/namespaces/v/resourcequotas"
 
-  private static func told(
+  private static func events(
     by server: APIHarnessServer, after revision: Int64, _ path: String, _ query: String = ""
   ) -> [String] {
     let id = server.begin(.get("\(path)?watch=true&resourceVersion=\(revision)\(query)"))

@@ -9,43 +9,44 @@ import Testing
 struct RecordedExpressions {
   static let file = "../expressions/kubernetes.md"
 
-  private typealias Story = ExtensionStory
-  private static let lead = "'%s'.format(["
-  private let story: Story
+  private typealias Scenario = WebhookScenario
+  private static let prefix = "'%s'.format(["
+  private let scenario: Scenario
 
   init() throws {
-    story = try Story()
-    #expect(story.binding().code == 201)
+    scenario = try Scenario()
+    #expect(scenario.binding().code == 201)
   }
 
   /// Returns what becomes of an expression, in the notation of the table.
   private func result(of text: String) throws -> String {
-    let shown = Self.lead + text + "])"
+    let shown = Self.prefix + text + "])"
     // A message that fails is replaced silently, so the test evaluates the expression too.
     let validation: JSONValue = [
       "expression": .string(shown + " == 'never'"), "message": "no message",
       "messageExpression": .string("'<' + \(shown) + '>'"),
     ]
-    let made = story.policy(["validations": [validation]])
-    guard made.code == 201 else {
-      let cause = made.json["details"]?["causes"]?[0]?["message"]?.string ?? ""
+    let created = scenario.policy(["validations": [validation]])
+    guard created.code == 201 else {
+      let cause = created.json["details"]?["causes"]?[0]?["message"]?.string ?? ""
       let fault = try #require(cause.firstMatch(of: /ERROR: <input>:1:(\d+): (.*)/), "\(text)")
-      return "does not compile: `1:\((Int(fault.1) ?? 0) - Self.lead.count): \(fault.2)`"
+      return "does not compile: `1:\((Int(fault.1) ?? 0) - Self.prefix.count): \(fault.2)`"
     }
     let map: JSONValue = ["metadata": ["name": "cm1", "labels": ["run": "x"]], "data": ["k": "v"]]
-    let message = story.send("POST", Story.maps + "?dryRun=All", map).json["message"]?.string ?? ""
-    #expect(story.send("DELETE", Story.group + "/validatingadmissionpolicies/p").code == 200)
+    let message =
+      scenario.send("POST", Scenario.maps + "?dryRun=All", map).json["message"]?.string ?? ""
+    #expect(scenario.send("DELETE", Scenario.group + "/validatingadmissionpolicies/p").code == 200)
     if let error = message.firstMatch(of: /' resulted in error: (.*)$/) {
       return "error: \(error.1)"
     }
     let value = try #require(message.firstMatch(of: /denied request: <(.*)>$/), "\(message)").1
-    return inWords(String(value))
+    return described(String(value))
   }
 
   /// The table describes these values, which are empty or differ from run to run.
-  private func inWords(_ value: String) -> String {
+  private func described(_ value: String) -> String {
     if value.isEmpty { return "\"\" (empty)" }
-    if value == story.harness.moment.wall.rfc3339 { return "now" }
+    if value == scenario.harness.moment.wall.rfc3339 { return "now" }
     if value.wholeMatch(of: /[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/) != nil {
       return "a uuid (already set)"
     }
@@ -57,10 +58,10 @@ struct RecordedExpressions {
       $0.wholeMatch(of: /\| («\w+») \| (.*) \|/)
     }
     for (index, line) in SchemaRow.lines(of: Self.file).enumerated() where line.hasPrefix("| `") {
-      let whole = named.reduce(line) {
+      let expanded = named.reduce(line) {
         $0.replacing($1.1, with: $1.2.replacing("\\", with: "\\\\"))
       }
-      let cells = try #require(whole.wholeMatch(of: /\| `(.*?)` \| (.*) \|/))
+      let cells = try #require(expanded.wholeMatch(of: /\| `(.*?)` \| (.*) \|/))
       let (text, recorded) = (String(cells.1).replacing("\\|", with: "|"), String(cells.2))
       let found = try result(of: text)
       if let cause = recorded.firstMatch(of: /instantiation failed: ([^`]*)/)?.1 {
@@ -68,7 +69,7 @@ struct RecordedExpressions {
       } else if text.contains("Europe/Berlin") {
         #expect(found == "error: unknown time zone Europe/Berlin")
       } else {
-        RowPlace(file: Self.file, line: index + 1).noteCompared()
+        RowLocation(file: Self.file, line: index + 1).markCompared()
         #expect(found == recorded, "\(text)")
       }
     }

@@ -9,20 +9,20 @@ import Testing
 
 /// Replays the tables of section 10 of `Fixtures/registry/extensions.md`.
 @Suite struct `Recorded policies` {
-  private typealias Story = ExtensionStory
-  private typealias Case = (idea: String, run: (Story) -> APIResponse)
+  private typealias Scenario = WebhookScenario
+  private typealias Case = (idea: String, run: (Scenario) -> APIResponse)
 
-  private static func create(_ spec: JSONValue, _ binding: JSONValue = [:]) -> (Story) ->
+  private static func create(_ spec: JSONValue, _ binding: JSONValue = [:]) -> (Scenario) ->
     APIResponse
   {
-    { story in
-      story.enforce(spec, binding)
-      return story.createMap()
+    { scenario in
+      scenario.enforce(spec, binding)
+      return scenario.createMap()
     }
   }
 
   private static func failing(_ changes: JSONValue) -> JSONValue {
-    ["validations": [Story.merged(["expression": "false"], changes)]]
+    ["validations": [Scenario.merged(["expression": "false"], changes)]]
   }
 
   private static var evaluations: [Case] {
@@ -31,7 +31,7 @@ import Testing
     func two(_ first: JSONValue) -> JSONValue { ["validations": [first, ["expression": "false"]]] }
     func actions(_ names: String...) -> JSONValue { ["validationActions": .strings(names)] }
     func condition(_ expression: JSONValue) -> JSONValue {
-      Story.merged(one, ["matchConditions": [["name": "a", "expression": expression]]])
+      Scenario.merged(one, ["matchConditions": [["name": "a", "expression": expression]]])
     }
     let variables: JSONValue = [
       "variables": [
@@ -55,45 +55,47 @@ import Testing
         create(two(["expression": "false", "message": "one", "reason": "Forbidden"]))
       ),
       ("`object.data.nope", create(broken)),
-      ("the same, failurePolicy", create(Story.merged(broken, ["failurePolicy": "Ignore"]))),
+      ("the same, failurePolicy", create(Scenario.merged(broken, ["failurePolicy": "Ignore"]))),
       ("two fail", create(two(["expression": "false", "message": "one"]), actions("Warn"))),
       ("actions Warn", create(one, actions("Warn", "Audit"))),
       ("action Audit", create(one, actions("Audit"))),
       ("actions Deny", create(one, actions("Deny", "Audit"))),
       ("run-time error, action Warn", create(broken, actions("Warn"))),
       ("run-time error, action Audit", create(broken, actions("Audit"))),
-      ("variables:", create(Story.merged(counting, variables))),
+      ("variables:", create(Scenario.merged(counting, variables))),
       ("matchConditions false", create(condition("false"))),
       ("run-time error in match", create(condition("object.data.nope == 'x'"))),
     ]
   }
 
-  private static func withParams(_ reference: JSONValue?) -> (Story) -> APIResponse {
-    { story in
+  private static func withParams(_ reference: JSONValue?) -> (Scenario) -> APIResponse {
+    { scenario in
       for (name, max): (JSONValue, JSONValue) in [("prm", "0"), ("prm1", "5"), ("prm2", "0")] {
         let labels: JSONValue = name == "prm" ? [:] : ["many": "yes"]
-        story.make(
-          Story.maps, ["metadata": ["name": name, "labels": labels], "data": ["max": max]])
+        scenario.create(
+          Scenario.maps, ["metadata": ["name": name, "labels": labels], "data": ["max": max]])
       }
       let validation: JSONValue = [
         "expression": "size(object.data) <= int(params.data.max)",
         "messageExpression": "'at most ' + params.data.max + ' by ' + params.metadata.name",
       ]
-      story.enforce(
+      scenario.enforce(
         ["paramKind": ["apiVersion": "v1", "kind": "ConfigMap"], "validations": [validation]],
-        reference.map { ["paramRef": Story.merged(["parameterNotFoundAction": "Deny"], $0)] } ?? [:]
+        reference.map { ["paramRef": Scenario.merged(["parameterNotFoundAction": "Deny"], $0)] }
+          ?? [:]
       )
-      return story.createMap()
+      return scenario.createMap()
     }
   }
 
-  private static func delete(_ path: String) -> (Story) -> APIResponse {
-    { story in
-      for name in ["c", "d"] { story.make(Story.maps, Story.map(name)) }
-      story.enforce(failing(["expression": "oldObject.metadata.name != 'c'", "message": "kept"]))
-      let answer = story.send("DELETE", path)
-      #expect(story.send("GET", Story.maps).json["items"]?.array?.count == 2)
-      return answer
+  private static func delete(_ path: String) -> (Scenario) -> APIResponse {
+    { scenario in
+      for name in ["c", "d"] { scenario.create(Scenario.maps, Scenario.map(name)) }
+      scenario.enforce(
+        failing(["expression": "oldObject.metadata.name != 'c'", "message": "kept"]))
+      let response = scenario.send("DELETE", path)
+      #expect(scenario.send("GET", Scenario.maps).json["items"]?.array?.count == 2)
+      return response
     }
   }
 
@@ -106,7 +108,7 @@ import Testing
       ("paramRef to a missing", withParams(["name": "none"])),
       ("paramKind, but no", withParams(nil)),
       ("a missing one", withParams(["name": "none", "parameterNotFoundAction": "Allow"])),
-      ("DELETE", delete(Story.maps + "/c")), ("deletecollection", delete(Story.maps)),
+      ("DELETE", delete(Scenario.maps + "/c")), ("deletecollection", delete(Scenario.maps)),
       (
         "paramKind that",
         create(["paramKind": ["apiVersion": "no.example/v1", "kind": "Nope"]], elsewhere)
@@ -114,14 +116,14 @@ import Testing
     ]
   }
 
-  private static var refusals: [Case] {
-    func policy(_ spec: JSONValue) -> (Story) -> APIResponse { { $0.policy(spec, as: "x") } }
-    func rule(_ changes: JSONValue) -> (Story) -> APIResponse { policy(failing(changes)) }
-    func binding(_ spec: JSONValue) -> (Story) -> APIResponse { { $0.binding(spec) } }
+  private static var rejections: [Case] {
+    func policy(_ spec: JSONValue) -> (Scenario) -> APIResponse { { $0.policy(spec, as: "x") } }
+    func rule(_ changes: JSONValue) -> (Scenario) -> APIResponse { policy(failing(changes)) }
+    func binding(_ spec: JSONValue) -> (Scenario) -> APIResponse { { $0.binding(spec) } }
     func named(_ name: JSONValue, _ text: JSONValue) -> JSONValue {
       ["name": name, "expression": text]
     }
-    func audit(_ key: JSONValue, _ value: JSONValue) -> (Story) -> APIResponse {
+    func audit(_ key: JSONValue, _ value: JSONValue) -> (Scenario) -> APIResponse {
       policy(["auditAnnotations": [["key": key, "valueExpression": value]]])
     }
     let both: JSONValue = ["name": "a", "selector": [:], "parameterNotFoundAction": "Deny"]
@@ -155,18 +157,18 @@ import Testing
 
   /// The test of `extensions.md` as a whole runs this.
   func replayRows() throws {
-    let rows = try RecordedTable.answers(inSection: 10)
-    let cases = Self.evaluations + Self.params + Self.refusals
+    let rows = try RecordedTable.responseRows(inSection: 10)
+    let cases = Self.evaluations + Self.params + Self.rejections
     #expect(rows.count == cases.count)
     for (row, (idea, run)) in zip(rows, cases) {
-      #expect(row.idea.hasPrefix(idea))
-      let answer = run(try Story())
-      row.expectHead(of: answer)
-      guard answer.code != 201 else { continue }
-      let causes = answer.json["details"]?["causes"]?.array ?? []
+      #expect(row.title.hasPrefix(idea))
+      let response = run(try Scenario())
+      row.expectHead(of: response)
+      guard response.code != 201 else { continue }
+      let causes = response.json["details"]?["causes"]?.array ?? []
       if row.cells[2].isEmpty {
         let text = row.cells[3].components(separatedBy: " (refuses every")[0]
-        #expect(answer.json["message"]?.string == "configmaps \"c\" is forbidden: \(text)")
+        #expect(response.json["message"]?.string == "configmaps \"c\" is forbidden: \(text)")
         #expect(causes == [["message": .string(text)]], "\(idea)")
       } else {
         #expect(causes.compactMap { $0["field"]?.string } == row.lines(2), "\(idea)")
@@ -177,16 +179,16 @@ import Testing
   }
 
   @Test func `a denial is the recorded Status`() throws {
-    let answer = Self.create(Self.failing(["message": "said so"]))(try Story())
+    let response = Self.create(Self.failing(["message": "said so"]))(try Scenario())
     let page = try String(decoding: RecordedTable.data("extensions.md"), as: UTF8.self)
-    #expect(answer.code == 422 && page.contains("\n\(answer.body.text)\n"))
+    #expect(response.code == 422 && page.contains("\n\(response.body.text)\n"))
   }
 
   @Test func `the audit log has a binding's first failure, and annotations that are not null`()
     throws
   {
-    let story = try Story()
-    story.enforce(
+    let scenario = try Scenario()
+    scenario.enforce(
       [
         "validations": [["expression": "false", "message": "one"], ["expression": "false"]],
         "auditAnnotations": [
@@ -194,23 +196,24 @@ import Testing
           ["key": "none", "valueExpression": "null"],
         ],
       ], ["validationActions": ["Warn", "Audit"]])
-    story.createMap()
+    scenario.createMap()
     let failure = """
       [{"message":"one","policy":"p","binding":"p","expressionIndex":0,\
       "validationActions":["Warn","Audit"]}]
       """
     #expect(
-      story.annotations["validation.policy.admission.k8s.io/validation_failure"]?.string == failure)
-    #expect(story.annotations["p/who"] == "user admin" && story.annotations["p/none"] == nil)
+      scenario.annotations["validation.policy.admission.k8s.io/validation_failure"]?.string
+        == failure)
+    #expect(scenario.annotations["p/who"] == "user admin" && scenario.annotations["p/none"] == nil)
   }
 
   @Test func `of 22 long warnings 16 come, each cut to 256 characters`() throws {
-    let story = try Story()
+    let scenario = try Scenario()
     let validations = (10..<32).map { number -> JSONValue in
       ["expression": "false", "message": .string("\(number)" + String(repeating: "w", count: 300))]
     }
-    story.enforce(["validations": .array(validations)], ["validationActions": ["Warn"]])
-    let lengths = story.createMap().warningFields.map { $0.count - "299 - \"\"".count }
+    scenario.enforce(["validations": .array(validations)], ["validationActions": ["Warn"]])
+    let lengths = scenario.createMap().warningFields.map { $0.count - "299 - \"\"".count }
     #expect(lengths == Array(repeating: 256, count: 16))
   }
 }

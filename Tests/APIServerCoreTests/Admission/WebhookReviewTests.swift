@@ -8,19 +8,19 @@ import Testing
 
 /// Holds the reviews that webhooks get to those in section 11 of `Fixtures/registry/extensions.md`.
 @Suite struct `The reviews that webhooks get` {
-  private typealias Story = ExtensionStory
-  private let story: Story
+  private typealias Scenario = WebhookScenario
+  private let scenario: Scenario
   private static let deployments = "/apis/apps/v1/namespaces/default/deployments"
 
   init() throws {
-    story = try Story()
-    story.make(Story.pods, Story.pod)
+    scenario = try Scenario()
+    scenario.create(Scenario.pods, Scenario.pod)
     let template: JSONValue = [
-      "metadata": ["labels": ["a": "b"]], "spec": Story.pod["spec"] ?? .null,
+      "metadata": ["labels": ["a": "b"]], "spec": Scenario.pod["spec"] ?? .null,
     ]
     let spec: JSONValue = ["selector": ["matchLabels": ["a": "b"]], "template": template]
-    story.make(Self.deployments, ["metadata": ["name": "d"], "spec": spec])
-    story.validating(Story.webhook(["rules": Story.rules("*/*")]))
+    scenario.create(Self.deployments, ["metadata": ["name": "d"], "spec": spec])
+    scenario.validating(Scenario.webhook(["rules": Scenario.rules("*/*")]))
   }
 
   /// Sends a request, and returns the one review that it leads to.
@@ -28,30 +28,32 @@ import Testing
     _ method: String, _ target: String, _ body: JSONValue? = nil,
     source: SourceLocation = #_sourceLocation
   ) -> JSONValue {
-    let answer = story.send(method, target, body, fields: method == "PATCH" ? Story.merge : [:])
-    #expect(story.calls.count == 1, "\(answer.body)", sourceLocation: source)
-    return story.calls.first?.request ?? .null
+    let response = scenario.send(
+      method, target, body, fields: method == "PATCH" ? Scenario.merge : [:])
+    #expect(scenario.calls.count == 1, "\(response.body)", sourceLocation: source)
+    return scenario.calls.first?.request ?? .null
   }
 
   /// Expects the members that a row of the table of differences quotes, in the review or else in
   /// its object. The caller expects what the row says in words.
-  private func expectQuotes(of idea: String, in request: JSONValue?) throws {
-    for quote in try RecordedTable.take(idea, inSection: 11).quotes(0) where quote.hasPrefix("\"") {
+  private func expectQuotes(of title: String, in request: JSONValue?) throws {
+    for quote in try RecordedTable.consumeRow(title, inSection: 11).quotes(0)
+    where quote.hasPrefix("\"") {
       let text = quote.replacing("…", with: #""apiVersion":"meta.k8s.io/v1""#)
       for member in try JSONValue(parsing: Bytes("{\(text)}")).object?.members ?? [] {
         let found = request?[member.name] ?? request?["object"]?[member.name]
-        #expect(found == .some(member.value), "\(idea): \(member.name)")
+        #expect(found == .some(member.value), "\(title): \(member.name)")
       }
     }
   }
 
   /// Leaves out what the recording has trimmed, and what differs from run to run.
   static func trimmed(_ request: JSONValue) -> JSONValue {
-    var json = Story.merged(request, ["uid": .null, "userInfo": .null]).object ?? JSONObject()
+    var json = Scenario.merged(request, ["uid": .null, "userInfo": .null]).object ?? JSONObject()
     for side in ["object", "oldObject"] {
       guard var object = json[side]?.object, let meta = object["metadata"] else { continue }
       let version: JSONValue = meta["resourceVersion"] == nil ? .null : "some"
-      object["metadata"] = Story.merged(
+      object["metadata"] = Scenario.merged(
         meta,
         [
           "uid": .null, "creationTimestamp": .null, "managedFields": .null,
@@ -66,15 +68,15 @@ import Testing
   static func recorded(_ title: String) throws -> JSONValue {
     let page = try String(decoding: RecordedTable.data("extensions.md"), as: UTF8.self)
     let lines = page.split(separator: "\n")
-    let place = try #require(lines.firstIndex { $0 == title })
-    return trimmed(try JSONValue(parsing: Bytes(String(lines[place + 1]))))
+    let position = try #require(lines.firstIndex { $0 == title })
+    return trimmed(try JSONValue(parsing: Bytes(String(lines[position + 1]))))
   }
 
   @Test func `are the recorded ones`() throws {
-    story.createMap()
+    scenario.createMap()
     let reviews = [
-      "create, dryRun=All": review("POST", Story.maps + "?dryRun=All", Story.map("c2")),
-      "PUT": review("PUT", Story.maps + "/c", Story.map(data: ["k": "w"])),
+      "create, dryRun=All": review("POST", Scenario.maps + "?dryRun=All", Scenario.map("c2")),
+      "PUT": review("PUT", Scenario.maps + "/c", Scenario.map(data: ["k": "w"])),
       "patch of deployments/d/scale to 0":
         review("PATCH", Self.deployments + "/d/scale", ["spec": ["replicas": 0]]),
     ]
@@ -85,16 +87,16 @@ import Testing
       let values = ["object", "oldObject"].map { reviews["PUT"]?[$0]?["metadata"]?[field] }
       #expect(values[0] != nil && values[0] == values[1])
     }
-    story.send("PUT", Story.maps + "/c", Story.map(data: ["k": "z"]))
-    let deletion = review("DELETE", Story.maps + "/c", ["propagationPolicy": "Background"])
+    scenario.send("PUT", Scenario.maps + "/c", Scenario.map(data: ["k": "z"]))
+    let deletion = review("DELETE", Scenario.maps + "/c", ["propagationPolicy": "Background"])
     #expect(try Self.trimmed(deletion) == Self.recorded("delete"))
     try expectQuotes(of: "delete", in: deletion)
   }
 
   @Test func `are posted with Kubernetes' fields, and show the object as it is then stored`() throws
   {
-    let made = story.send("POST", Story.maps, ["metadata": ["generateName": "g-"]]).json
-    let (call, request) = try #require(story.calls.first)
+    let created = scenario.send("POST", Scenario.maps, ["metadata": ["generateName": "g-"]]).json
+    let (call, request) = try #require(scenario.calls.first)
     try expectQuotes(of: "create with generateName", in: request)
     #expect(call.method == "POST" && call.url == "https://127.0.0.1:9443/allow?timeout=2s")
     #expect(
@@ -106,39 +108,40 @@ import Testing
       "username": "admin", "groups": ["system:masters", "system:authenticated"],
       "extra": ["authentication.kubernetes.io/credential-id": ["X509SHA256=0a1b"]],
     ]
-    #expect(request["userInfo"] == user && request["name"] == made["metadata"]?["name"])
+    #expect(request["userInfo"] == user && request["name"] == created["metadata"]?["name"])
     #expect(
       request["object"]?["metadata"]
-        == Story.merged(made["metadata"] ?? .null, ["resourceVersion": .null]))
+        == Scenario.merged(created["metadata"] ?? .null, ["resourceVersion": .null]))
     #expect(request["options"] == ["kind": "CreateOptions", "apiVersion": "meta.k8s.io/v1"])
   }
 
   @Test func `tell of a patch as of an update, also if it changes nothing`() throws {
-    story.createMap()
-    let request = review("PATCH", Story.maps + "/c", [:])
+    scenario.createMap()
+    let request = review("PATCH", Scenario.maps + "/c", [:])
     #expect(request["operation"] == "UPDATE" && request["options"]?["kind"] == "UpdateOptions")
     #expect(request["object"] == request["oldObject"])
     try expectQuotes(of: "any patch", in: request)
   }
 
   @Test func `tell of an apply that creates as of a creation`() throws {
-    story.send(
-      "PATCH", Story.maps + "/c?fieldManager=m",
-      Story.merged(Story.map(), ["apiVersion": "v1", "kind": "ConfigMap"]),
+    scenario.send(
+      "PATCH", Scenario.maps + "/c?fieldManager=m",
+      Scenario.merged(Scenario.map(), ["apiVersion": "v1", "kind": "ConfigMap"]),
       fields: ["content-type": "application/apply-patch+yaml"])
-    #expect(story.calls.map { $0.request["operation"] } == ["CREATE"])
-    try expectQuotes(of: "server-side apply that creates", in: story.calls.first?.request)
+    #expect(scenario.calls.map { $0.request["operation"] } == ["CREATE"])
+    try expectQuotes(of: "server-side apply that creates", in: scenario.calls.first?.request)
   }
 
   @Test(arguments: ["", "?dryRun=All"])
   func `tell once of each object of a deleted collection, without its name`(query: String) throws {
-    story.make(Story.maps, ["metadata": ["name": "a", "finalizers": ["e.example/hold"]]])
-    story.createMap()
-    #expect(story.send("DELETE", Story.maps + query).code == 200)
-    #expect(story.calls.map { $0.request["oldObject"]?["metadata"]?["name"] } == ["a", "c"])
+    scenario.create(Scenario.maps, ["metadata": ["name": "a", "finalizers": ["e.example/hold"]]])
+    scenario.createMap()
+    #expect(scenario.send("DELETE", Scenario.maps + query).code == 200)
+    #expect(scenario.calls.map { $0.request["oldObject"]?["metadata"]?["name"] } == ["a", "c"])
     #expect(
-      story.calls.allSatisfy { $0.request["name"] == nil && $0.request["operation"] == "DELETE" })
-    try expectQuotes(of: "deletecollection", in: story.calls.first?.request)
+      scenario.calls.allSatisfy { $0.request["name"] == nil && $0.request["operation"] == "DELETE" }
+    )
+    try expectQuotes(of: "deletecollection", in: scenario.calls.first?.request)
   }
 
   @Test func `show a status with the spec that is stored`() throws {
@@ -152,10 +155,10 @@ import Testing
   }
 
   @Test func `show bindings, evictions and tokens as what is posted`() throws {
-    story.make("/api/v1/namespaces/default/serviceaccounts", ["metadata": ["name": "p"]])
+    scenario.create("/api/v1/namespaces/default/serviceaccounts", ["metadata": ["name": "p"]])
     let named: JSONValue = ["metadata": ["name": "p"]]
     let posts: [(String, JSONValue, group: JSONValue, kind: JSONValue)] = [
-      ("pods/p/binding", Story.merged(named, ["target": ["name": "n1"]]), "", "Binding"),
+      ("pods/p/binding", Scenario.merged(named, ["target": ["name": "n1"]]), "", "Binding"),
       ("pods/p/eviction", named, "policy", "Eviction"),
       ("serviceaccounts/p/token", [:], "authentication.k8s.io", "TokenRequest"),
     ]
@@ -166,11 +169,11 @@ import Testing
       #expect(request["subResource"]?.string == path.split(separator: "/").last.map(String.init))
       try expectQuotes(of: path.replacing("/p/", with: "/"), in: request)
     }
-    #expect(story.calls.first?.request["object"]?["spec"]?["expirationSeconds"] == 3600)
+    #expect(scenario.calls.first?.request["object"]?["spec"]?["expirationSeconds"] == 3600)
   }
 
   @Test func `show a connection by its options`() throws {
-    let request = review("POST", Story.pods + "/p/exec?command=ls&stdout=true")
+    let request = review("POST", Scenario.pods + "/p/exec?command=ls&stdout=true")
     try expectQuotes(of: "pods/exec", in: request)
     #expect(request["kind"] == ["group": "", "version": "v1", "kind": "PodExecOptions"])
   }
@@ -182,29 +185,31 @@ import Testing
   }
 
   @Test func `are in the version that the rules name, and a patch is converted back`() throws {
-    story.mutating(
-      Story.webhook(
-        ["rules": Story.rules("horizontalpodautoscalers", versions: ["v1"])], path: "/v1"),
-      Story.webhook(
+    scenario.mutating(
+      Scenario.webhook(
+        ["rules": Scenario.rules("horizontalpodautoscalers", versions: ["v1"])], path: "/v1"),
+      Scenario.webhook(
         [
           "name": "exact.e.example", "matchPolicy": "Exact",
-          "rules": Story.rules("horizontalpodautoscalers", versions: ["v1"]),
+          "rules": Scenario.rules("horizontalpodautoscalers", versions: ["v1"]),
         ], path: "/exact"))
-    story.respond = { path, _ in
+    scenario.respond = { path, _ in
       path == "/v1"
-        ? Story.patching(["op": "add", "path": "/spec/targetCPUUtilizationPercentage", "value": 33])
+        ? Scenario.patching([
+          "op": "add", "path": "/spec/targetCPUUtilizationPercentage", "value": 33,
+        ])
         : ["allowed": true]
     }
     let spec: JSONValue = [
       "maxReplicas": 2,
       "scaleTargetRef": ["apiVersion": "apps/v1", "kind": "Deployment", "name": "d"],
     ]
-    let made = story.send(
+    let created = scenario.send(
       "POST", "/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers",
       ["metadata": ["name": "h"], "spec": spec]
     ).json
-    #expect(story.paths == ["/v1", "/allow"])
-    let request = try #require(story.calls.first?.request)
+    #expect(scenario.paths == ["/v1", "/allow"])
+    let request = try #require(scenario.calls.first?.request)
     try expectQuotes(of: "autoscaling/v2 object, rule for v1, matchPolicy Equivalent", in: request)
     let versions = ["kind", "resource", "requestKind", "requestResource"].map {
       request[$0]?["version"]
@@ -212,7 +217,8 @@ import Testing
     #expect(
       versions == ["v1", "v1", "v2", "v2"] && request["object"]?["apiVersion"] == "autoscaling/v1")
     #expect(
-      made["spec"]?["metrics"]?.array?.first?["resource"]?["target"]?["averageUtilization"] == 33)
+      created["spec"]?["metrics"]?.array?.first?["resource"]?["target"]?["averageUtilization"] == 33
+    )
   }
 
   @Test func `come for events, leases and reviews, and not for reads or for admission's own kinds`()
@@ -224,9 +230,9 @@ import Testing
     let question: JSONValue = ["spec": ["user": "u", "resourceAttributes": ["verb": "get"]]]
     _ = review("POST", "/apis/authorization.k8s.io/v1/subjectaccessreviews", question)
     let unseen: [() -> APIResponse] = [
-      { story.send("GET", Story.pods) }, { story.policy([:]) }, { story.binding() },
-      { story.send("DELETE", Story.group + "/validatingwebhookconfigurations/v") },
+      { scenario.send("GET", Scenario.pods) }, { scenario.policy([:]) }, { scenario.binding() },
+      { scenario.send("DELETE", Scenario.group + "/validatingwebhookconfigurations/v") },
     ]
-    for send in unseen { #expect(send().code < 300 && story.calls.isEmpty) }
+    for send in unseen { #expect(send().code < 300 && scenario.calls.isEmpty) }
   }
 }

@@ -8,11 +8,11 @@ import Testing
 
 /// The requests of sections 3 to 5 of `extensions.md`.
 @Suite struct `Custom objects` {
-  private typealias Cluster = DefinedCluster
-  private let cluster = DefinedCluster()
+  private typealias Cluster = CRDCluster
+  private let cluster = CRDCluster()
   private var harness: APIHarness { cluster.harness }
-  private let objs = DefinedCluster.path("Obj")
-  private let subs = DefinedCluster.path("Sub")
+  private let objs = CRDCluster.path("Obj")
+  private let subs = CRDCluster.path("Sub")
 
   init() {
     let text: JSONValue = ["type": "string"]
@@ -38,7 +38,7 @@ import Testing
   }
 
   @Test func `are refused as recorded`() throws {
-    var rows = try RecordedAnswers(section: 3, from: "update without resourceVersion")
+    var rows = try RecordedResponses(section: 3, from: "update without resourceVersion")
     let big = objs + "/big"
     let created = cluster.create("Obj", "big").json
     cluster.patch(big, ["spec": ["i": 1]])
@@ -64,14 +64,14 @@ import Testing
     try rows.check("field selector", cluster.get(objs + "?fieldSelector=spec.i%3D1"))
     try rows.check(
       "Accept only", cluster.get(big, accept: "application/vnd.kubernetes.protobuf"),
-      departure: .init(omitted: " (the Status itself comes as protobuf)"))
+      deviation: .init(omitted: " (the Status itself comes as protobuf)"))
     let yaml = "apiVersion: e.example/v1\nkind: Obj\nmetadata: {name: yaml}\n"
     try rows.check("YAML body", cluster.post(objs, text: yaml, type: "application/yaml"))
     try rows.check("text/plain", cluster.post(objs, text: yaml, type: "text/plain"))
     try rows.check("no Content-Type", cluster.post(objs, text: new.text(), type: nil))
     let future = harness.begin("GET", big + "?resourceVersion=99999999")
-    harness.pass(.seconds(4))
-    try rows.check("GET with", #require(harness.server.answers[future]), masks: ["775"])
+    harness.advance(.seconds(4))
+    try rows.check("GET with", #require(harness.server.responses[future]), masks: ["775"])
     try rows.check(
       "list limit", cluster.get(objs + "?limit=1&continue=abc"))
     try rows.check("watch with", cluster.get(objs + "?watch=true&resourceVersion=abc"))
@@ -79,7 +79,7 @@ import Testing
     rows.finish()
   }
 
-  private func checkScopesAndDeletion(_ rows: inout RecordedAnswers) throws {
+  private func checkScopesAndDeletion(_ rows: inout RecordedResponses) throws {
     cluster.define("Clu", spec: ["scope": "Cluster"])
     func post(_ kind: String, _ more: JSONValue = [:]) -> APIResponse {
       let path = "/apis/e.example/v1/\(kind.lowercased())s"
@@ -133,7 +133,7 @@ import Testing
   }
 
   @Test func `are applied by their sets and list maps as recorded`() throws {
-    var rows = try RecordedAnswers(section: 4)
+    var rows = try RecordedResponses(section: 4)
     let first = apply(
       "m1", ["set": ["a", "b"], "map": [["k": "x", "v": "1"]], "ar": ["a"], "i": 1])
     #expect(first.json["spec"]?["d"] == "dd")
@@ -156,7 +156,7 @@ import Testing
     ]
     for (idea, spec) in unfit {
       try rows.check(
-        "apply: " + idea, apply("m3", spec), departure: .init(code: 400, reason: "BadRequest"))
+        "apply: " + idea, apply("m3", spec), deviation: .init(code: 400, reason: "BadRequest"))
     }
     try rows.check("apply without", apply("", [:]))
     let managed = Cluster.object(
@@ -189,7 +189,7 @@ import Testing
   }
 
   @Test func `scale as recorded`() throws {
-    var rows = try RecordedAnswers(section: 5)
+    var rows = try RecordedResponses(section: 5)
     let scale = subs + "/a/scale"
     cluster.create("Sub", "a", ["spec": [:]])
     try rows.check("GET scale, no value", cluster.get(scale))
@@ -225,13 +225,13 @@ import Testing
       ("any", ["string", "integer", "number", "boolean", "date"].map { ($0, ".spec.none") }),
     ]
     let recorded = try RecordedTable.extensions.get().rows.filter {
-      $0.section.hasPrefix("5. ") && $0.cells.count == 2 && $0.idea != "column type"
+      $0.section.hasPrefix("5. ") && $0.cells.count == 2 && $0.title != "column type"
     }
     try #require(recorded.count == rows.count)
     var cells: [JSONValue] = []
     for (row, (start, columns)) in zip(recorded, rows) {
-      #expect(row.idea.hasPrefix(start))
-      row.place.noteCompared()
+      #expect(row.title.hasPrefix(start))
+      row.location.markCompared()
       let texts = row.cells[1] == "its value" ? [#""v""#] : row.quotes(1)
       cells += try columns.indices.map { try JSONValue(parsing: Bytes(texts[$0 % texts.count])) }
     }

@@ -10,8 +10,8 @@ import Testing
 
 /// The Pool `web` wants its pods at `spec.size.wanted`. Its `spec.replicas` means nothing.
 @Suite struct `The scale subresource of a custom kind` {
-  private typealias Cluster = DefinedCluster
-  private let cluster = DefinedCluster()
+  private typealias Cluster = CRDCluster
+  private let cluster = CRDCluster()
   private var harness: APIHarness { cluster.harness }
   private static let web = Cluster.path("Pool") + "/web"
   private static let pods = "/api/v1/namespaces/default/pods"
@@ -29,7 +29,7 @@ import Testing
   }
 
   /// Makes the Pool and three ready pods of it, each of which requests 100m.
-  private func makePool(scale: JSONValue? = paths, size: JSONValue = ["wanted": 3]) {
+  private func createPool(scale: JSONValue? = paths, size: JSONValue = ["wanted": 3]) {
     cluster.define("Pool", versions: Self.versions(scale: scale))
     let pool = cluster.create("Pool", "web", ["spec": ["size": size, "replicas": 9]]).json
     cluster.patch(Self.web + "/status", ["status": ["size": 3, "selector": "app in (web)"]])
@@ -49,14 +49,14 @@ import Testing
       let metadata: JSONValue = [
         "name": .string(name), "labels": ["app": "web"], "ownerReferences": [owner],
       ]
-      make(Self.pods, ["metadata": metadata, "spec": ["containers": [container]]])
+      create(Self.pods, ["metadata": metadata, "spec": ["containers": [container]]])
       #expect(cluster.patch("\(Self.pods)/\(name)/status", ["status": status]).code == 200)
     }
   }
 
-  private func make(_ path: String, _ body: JSONValue) {
-    let answer = harness.send("POST", path, body: body)
-    #expect(answer.code == 201, "\(answer.body)")
+  private func create(_ path: String, _ body: JSONValue) {
+    let response = harness.send("POST", path, body: body)
+    #expect(response.code == 201, "\(response.body)")
   }
 
   // MARK: - Autoscalers
@@ -69,8 +69,8 @@ import Testing
       "maxReplicas": 20,
       "metrics": [["type": "Resource", "resource": ["name": "cpu", "target": target]]],
     ]
-    make(Self.autoscalers, ["metadata": ["name": "h"], "spec": spec])
-    harness.pass(.seconds(15))
+    create(Self.autoscalers, ["metadata": ["name": "h"], "spec": spec])
+    harness.advance(.seconds(15))
     let window = UsageWindow(end: harness.moment.wall, length: .seconds(10))
     let use = ["main": Usage(cpuNanocores: 100_000_000, memoryBytes: 1 << 20)]
     let reconciler = HarnessReconciler(AutoscalerReconciler(), on: harness)
@@ -78,12 +78,12 @@ import Testing
       (cluster.get(Self.pods).json["items"]?.array ?? []).map {
         PodUsage(uid: $0["metadata"]?["uid"]?.string ?? "", window: window, containers: use)
       })
-    try reconciler.settle()
+    try reconciler.runUntilIdle()
     return Cluster.conditions(of: cluster.get(Self.autoscalers + "/h").json)
   }
 
   @Test func `lets an autoscaler find its pods and set its size`() throws {
-    makePool()
+    createPool()
     let conditions = try autoscale()
     #expect(conditions.first?.hasPrefix("AbleToScale True SucceededRescale") == true)
     #expect(cluster.get(Self.web + "/scale").json["spec"] == ["replicas": 6])
@@ -95,13 +95,13 @@ import Testing
   @Test(
     arguments: [
       (nil, ["wanted": 3], "has no scale subresource"),
-      (ExtensionStory.merged(paths, ["labelSelectorPath": nil]), ["wanted": 3], "valid selector"),
+      (WebhookScenario.merged(paths, ["labelSelectorPath": nil]), ["wanted": 3], "valid selector"),
       (paths, [:], #"the spec replicas field ".spec.size.wanted" does not exist"#),
     ] as [(JSONValue?, JSONValue, String)])
   func `has an autoscaler tell what it lacks`(scale: JSONValue?, size: JSONValue, text: String)
     throws
   {
-    makePool(scale: scale, size: size)
+    createPool(scale: scale, size: size)
     let condition = try autoscale().first ?? ""
     #expect(condition.hasPrefix("AbleToScale False FailedGetScale") && condition.hasSuffix(text))
     #expect(cluster.get(Self.web).json["spec"]?["size"] == size)
@@ -109,11 +109,11 @@ import Testing
 
   // MARK: - Budgets
 
-  private func makeBudget() throws -> HarnessReconciler {
+  private func createBudget() throws -> HarnessReconciler {
     let spec: JSONValue = ["maxUnavailable": 1, "selector": ["matchLabels": ["app": "web"]]]
-    make(Self.budgets, ["metadata": ["name": "b"], "spec": spec])
+    create(Self.budgets, ["metadata": ["name": "b"], "spec": spec])
     let reconciler = HarnessReconciler(DisruptionReconciler(), on: harness)
-    try reconciler.settle()
+    try reconciler.runUntilIdle()
     return reconciler
   }
 
@@ -130,18 +130,18 @@ import Testing
   }
 
   @Test func `tells a budget how many pods to expect, also after a change`() throws {
-    makePool(size: ["wanted": 4])
-    let reconciler = try makeBudget()
+    createPool(size: ["wanted": 4])
+    let reconciler = try createBudget()
     #expect(counts == [4, 3, 0] && evict("a") == 429)
     cluster.patch(Self.web + "/scale", ["spec": ["replicas": 3]])
-    try reconciler.settle()
+    try reconciler.runUntilIdle()
     #expect(counts == [3, 2, 1])
     #expect([evict("a"), evict("b")] == [201, 429])
   }
 
   @Test func `is heeded by a budget as soon as the definition gains or loses it`() throws {
-    makePool(scale: nil)
-    let reconciler = try makeBudget()
+    createPool(scale: nil)
+    let reconciler = try createBudget()
     let failure = [
       "DisruptionAllowed False SyncFailed pools.e.example does not implement the scale subresource"
     ]
@@ -149,7 +149,7 @@ import Testing
     func redefine(scale: JSONValue?) throws {
       let patch: JSONValue = ["spec": ["versions": .array(Self.versions(scale: scale))]]
       #expect(cluster.patch(Cluster.definitions + "/pools.e.example", patch).code == 200)
-      try reconciler.settle()
+      try reconciler.runUntilIdle()
     }
     try redefine(scale: Self.paths)
     #expect(counts == [3, 2, 1])
@@ -158,15 +158,15 @@ import Testing
   }
 
   @Test func `has a budget allow nothing while the object names no size`() throws {
-    makePool(size: [:])
-    let reconciler = try makeBudget()
+    createPool(size: [:])
+    let reconciler = try createBudget()
     #expect(
       Cluster.conditions(of: budget) == [
         #"DisruptionAllowed False SyncFailed the spec replicas field ".spec.size.wanted" "#
           + "does not exist"
       ])
     cluster.patch(Self.web + "/scale", ["spec": ["replicas": 3]])
-    try reconciler.settle()
+    try reconciler.runUntilIdle()
     #expect(counts == [3, 2, 1])
   }
 }

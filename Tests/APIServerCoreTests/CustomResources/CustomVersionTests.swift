@@ -8,8 +8,8 @@ import Testing
 
 /// Sections 6 and 12 of `extensions.md`.
 @Suite struct `Versions of a custom kind` {
-  private typealias Cluster = DefinedCluster
-  private let cluster = DefinedCluster()
+  private typealias Cluster = CRDCluster
+  private let cluster = CRDCluster()
   private var harness: APIHarness { cluster.harness }
 
   /// Returns an object as the store has it.
@@ -37,11 +37,12 @@ import Testing
     #expect(
       old.fields.values(of: "warning")
         == [#"299 - "ver.example/v1beta1 Ver is deprecated; use ver.example/v10 Ver""#])
-    var rows = try RecordedAnswers(section: 6)
-    for idea in rows.ideas where idea.hasPrefix("GET ") {
+    var rows = try RecordedResponses(section: 6)
+    for idea in rows.titles where idea.hasPrefix("GET ") {
       let id = harness.begin("GET", String(idea.split(separator: "`")[1]))
-      harness.pass(.seconds(1))
-      try rows.check(idea, #require(harness.server.answers[id] ?? harness.server.whole(id)))
+      harness.advance(.seconds(1))
+      try rows.check(
+        idea, #require(harness.server.responses[id] ?? harness.server.completeResponse(id)))
     }
     try rows.check("POST", cluster.create("Ver", "b", as: "ver.example/v0"))
     let dev = ClientCertificate(commonName: "dev", organizations: [])
@@ -74,8 +75,8 @@ import Testing
     let (narrow, wide) = (Cluster.schema(["a": text]), Cluster.schema(["a": text, "b": text]))
     let versions = [Cluster.version("v1", narrow), Cluster.version("v2", storage: false, wide)]
     cluster.define("Ver", versions: versions)
-    let made = cluster.create("Ver", "a", ["spec": ["a": "1", "b": "2"]], as: "e.example/v2")
-    #expect(made.json["spec"] == ["a": "1"] && made.fields["warning"] == nil)
+    let created = cluster.create("Ver", "a", ["spec": ["a": "1", "b": "2"]], as: "e.example/v2")
+    #expect(created.json["spec"] == ["a": "1"] && created.fields["warning"] == nil)
     cluster.create("Ver", "left")
     let definition = Cluster.definitions + "/vers.e.example"
     let moved: JSONValue = [
@@ -102,10 +103,10 @@ import Testing
 
   /// Keeps the reviews that it is sent. Version v1 has `spec.a` where v2 has `spec.b`.
   private final class Webhook {
-    var calls: [OutsideCall] = []
-    var spoil: (JSONValue) -> JSONValue = { $0 }
+    var calls: [OutboundCall] = []
+    var corrupt: (JSONValue) -> JSONValue = { $0 }
 
-    func answer(_ call: OutsideCall) -> OutsideCall.Outcome {
+    func respond(_ call: OutboundCall) -> OutboundCall.Outcome {
       calls.append(call)
       let request = (try? JSONValue(parsing: call.body))?["request"]
       let version = request?["desiredAPIVersion"] ?? .null
@@ -119,14 +120,14 @@ import Testing
         "uid": request?["uid"] ?? .null, "result": ["status": "Success"],
         "convertedObjects": .array(objects),
       ]
-      let review: JSONValue = ["response": spoil(response)]
-      return .answered(APIResponse(.ok, body: Bytes(review.text())))
+      let review: JSONValue = ["response": corrupt(response)]
+      return .responded(APIResponse(.ok, body: Bytes(review.text())))
     }
   }
 
   private func defineConverted(_ kind: String) -> Webhook {
     let webhook = Webhook()
-    harness.outside = webhook.answer
+    harness.externalServer = webhook.respond
     let text: JSONValue = ["type": "string"]
     let second = Cluster.schema(["b": text]).with(["selectableFields": [["jsonPath": ".spec.b"]]])
     let hook: JSONValue = [
@@ -152,8 +153,8 @@ import Testing
     #expect(call.target == "/convert?timeout=30s" && review["kind"] == "ConversionReview")
     #expect(review["apiVersion"] == "apiextensions.k8s.io/v1")
     #expect(review["request"]?["objects"]?[0]?["spec"] == ["a": "1"])
-    let made = cluster.create("Cv", "b", ["spec": ["b": "2", "zz": 1]], as: "e.example/v2")
-    #expect(made.json["spec"] == ["b": "2"] && made.fields.values(of: "warning").count == 1)
+    let created = cluster.create("Cv", "b", ["spec": ["b": "2", "zz": 1]], as: "e.example/v2")
+    #expect(created.json["spec"] == ["b": "2"] && created.fields.values(of: "warning").count == 1)
     #expect(try stored("e.example/cvs/default/b")["spec"] == ["a": "2"])
     #expect(cluster.patch(v2 + "/a", ["spec": ["b": "3"]]).json["spec"] == ["b": "3"])
     #expect(cluster.get(v1 + "/a").json["spec"] == ["a": "3"])
@@ -172,7 +173,7 @@ import Testing
     }
     let deleted = harness.send("DELETE", v2 + "?fieldSelector=spec.b=old").json["items"]?.array
     #expect(deleted?.map { $0["metadata"]?["name"] } == ["140", "210"])
-    webhook.spoil = { $0.with(["convertedObjects": []]) }
+    webhook.corrupt = { $0.with(["convertedObjects": []]) }
     #expect(harness.send("DELETE", v2 + "?fieldSelector=spec.b=new").code == 500)
     #expect(cluster.get(v1).json["items"]?.array?.count == 148)
   }
@@ -188,24 +189,24 @@ import Testing
     let some = harness.begin("GET", v2 + "?watch=true&fieldSelector=spec.b=100")
     cluster.patch(Cluster.path("Cv") + "/100", ["spec": ["a": "x"]])
     harness.send("DELETE", Cluster.path("Cv") + "/101")
-    let told = harness.frames(of: all).map { $0["object"]?["spec"]?["b"]?.string }
-    #expect(told == names + ["x", "101"])
+    let reported = harness.frames(of: all).map { $0["object"]?["spec"]?["b"]?.string }
+    #expect(reported == names + ["x", "101"])
     #expect(harness.frames(of: some).map { $0["type"] } == ["ADDED", "DELETED"])
-    webhook.spoil = { $0.with(["convertedObjects": []]) }
+    webhook.corrupt = { $0.with(["convertedObjects": []]) }
     cluster.create("Cv", "new", ["spec": ["a": "1"]])
     #expect(harness.frames(of: all).last?["type"] == "ERROR" && harness.server.ended.contains(all))
   }
 
   @Test func `fail with their webhook as recorded`() throws {
-    var rows = try RecordedAnswers(section: 12)
+    var rows = try RecordedResponses(section: 12)
     let failing = defineConverted("Cf")
-    failing.spoil = { $0.with(["result": ["status": "Failed", "message": "cannot convert"]]) }
+    failing.corrupt = { $0.with(["result": ["status": "Failed", "message": "cannot convert"]]) }
     cluster.create("Cf", "a", ["spec": ["a": "1"]])
     try rows.check("`result", cluster.get(Cluster.path("Cf", "e.example/v2") + "/a"))
     #expect(failing.calls.count == 1)
     _ = defineConverted("Cd")
-    harness.outside = { _ in
-      .answered(APIResponse(.internalServerError, ["content-type": "application/json"]))
+    harness.externalServer = { _ in
+      .responded(APIResponse(.internalServerError, ["content-type": "application/json"]))
     }
     cluster.create("Cd", "a", ["spec": ["a": "1"]])
     try rows.check("HTTP 500", cluster.get(Cluster.path("Cd", "e.example/v2")))
@@ -221,10 +222,10 @@ import Testing
   func `refuse a webhook that spoils the metadata`(change: JSONValue) {
     let webhook = defineConverted("Cv")
     cluster.create("Cv", "a", ["spec": ["a": "1"]])
-    webhook.spoil = { response in
+    webhook.corrupt = { response in
       let object = response["convertedObjects"]?[0] ?? .null
-      let spoiled = object.with(["metadata": object["metadata"]?.with(change) ?? .null])
-      return response.with(["convertedObjects": [spoiled]])
+      let corrupted = object.with(["metadata": object["metadata"]?.with(change) ?? .null])
+      return response.with(["convertedObjects": [corrupted]])
     }
     #expect(cluster.get(Cluster.path("Cv", "e.example/v2") + "/a").code == 500)
   }

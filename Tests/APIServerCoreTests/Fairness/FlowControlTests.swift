@@ -9,8 +9,8 @@ import Testing
 
 /// The cluster has the flow schemas and priority levels that a fresh Kubernetes was recorded with.
 @Suite struct `Flow control` {
-  private let story = AccessStory()
-  private var harness: APIHarness { story.harness }
+  private let scenario = RBACScenario()
+  private var harness: APIHarness { scenario.harness }
   private static let group = "/apis/flowcontrol.apiserver.k8s.io/v1/"
   private static let maps = "/api/v1/namespaces/w/configmaps"
   private static let node = ClientCertificate(
@@ -23,10 +23,12 @@ import Testing
       let text = try String(
         contentsOfFile: "\(root)/Fixtures/kube-bootstrap/\(plural).json", encoding: .utf8)
       let list = try JSONValue(parsing: Bytes(text))
-      for item in list["items"]?.array ?? list.array ?? [] { story.make(Self.group + plural, item) }
+      for item in list["items"]?.array ?? list.array ?? [] {
+        scenario.create(Self.group + plural, item)
+      }
     }
-    story.clusterRole("all", [["apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]]])
-    story.bindCluster("all", to: AccessStory.group("system:authenticated"))
+    scenario.clusterRole("all", [["apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]]])
+    scenario.bindCluster("all", to: RBACScenario.group("system:authenticated"))
   }
 
   /// Its calls of the store wait, so that requests keep their seats.
@@ -36,9 +38,9 @@ import Testing
     return server
   }
 
-  private func figure(_ name: String, _ schema: String, of server: APIHarnessServer) -> Int? {
+  private func metric(_ name: String, _ schema: String, of server: APIHarnessServer) -> Int? {
     let prefix = "apiserver_flowcontrol_\(name){flow_schema=\"\(schema)\""
-    let line = server.core.flowControlPage.split(separator: "\n").first { $0.hasPrefix(prefix) }
+    let line = server.core.flowControlMetrics.split(separator: "\n").first { $0.hasPrefix(prefix) }
     return line?.split(separator: " ").last.flatMap { Int($0) }
   }
 
@@ -75,56 +77,57 @@ import Testing
   @Test func `a flood fills its own queues, and is refused beyond them`() {
     let server = heldServer(seats: 1)
     let flood = (0..<400).map { _ in server.begin("GET", Self.maps, user: .alice) }
-    let refused = flood.compactMap { server.answers[$0] }
-    #expect(refused.allSatisfy { $0.code == 429 && $0.fields["retry-after"] == "1" })
+    let rejected = flood.compactMap { server.responses[$0] }
+    #expect(rejected.allSatisfy { $0.code == 429 && $0.fields["retry-after"] == "1" })
     // A hand has 6 queues of 50.
-    #expect(figure("current_inqueue_requests", "global-default", of: server) == 300)
-    #expect(figure("rejected_requests_total", "global-default", of: server) == refused.count)
-    #expect((90..<100).contains(refused.count))
+    #expect(metric("current_inqueue_requests", "global-default", of: server) == 300)
+    #expect(metric("rejected_requests_total", "global-default", of: server) == rejected.count)
+    #expect((90..<100).contains(rejected.count))
     let others = [Self.node, .bob, .administrator].map { server.begin("GET", Self.maps, user: $0) }
-    #expect(figure("current_executing_requests", "system-nodes", of: server) == 1)
+    #expect(metric("current_executing_requests", "system-nodes", of: server) == 1)
     #expect(server.send("GET", "/livez", user: nil).code == 200)
     for _ in 0..<8 { server.release() }
-    #expect(others.allSatisfy { server.answers[$0]?.code == 200 })
-    #expect(flood.count { server.answers[$0]?.code == 200 } < 60)
+    #expect(others.allSatisfy { server.responses[$0]?.code == 200 })
+    #expect(flood.count { server.responses[$0]?.code == 200 } < 60)
     server.holds = { _ in false }
     server.release()
-    #expect(flood.count { server.answers[$0]?.code == 200 } == 400 - refused.count)
-    #expect(figure("current_executing_requests", "global-default", of: server) == 0)
+    #expect(flood.count { server.responses[$0]?.code == 200 } == 400 - rejected.count)
+    #expect(metric("current_executing_requests", "global-default", of: server) == 0)
   }
 
   @Test func `a level borrows what others lend, and they still have their own seats`() {
     let server = heldServer(seats: 245)
     for _ in 0..<200 { _ = server.begin("GET", Self.maps, user: .alice) }
     // It owns 20, and is lent 10 of node-high, 10 of system, 20 and 90 of the workloads' levels.
-    #expect(figure("current_executing_requests", "global-default", of: server) == 150)
+    #expect(metric("current_executing_requests", "global-default", of: server) == 150)
     for _ in 0..<40 { _ = server.begin("GET", Self.maps, user: Self.node) }
-    #expect(figure("current_executing_requests", "system-nodes", of: server) == 30)
+    #expect(metric("current_executing_requests", "system-nodes", of: server) == 30)
   }
 
   @Test func `a request leaves its queue with its client, or after a quarter of its time`() {
     let server = heldServer(seats: 1)
     let ids = (0..<20).map { _ in server.begin("GET", Self.maps, user: .alice) }
-    let waiting = figure("current_inqueue_requests", "global-default", of: server) ?? 0
-    server.tell(.closed(ids[19]))
-    #expect(figure("current_inqueue_requests", "global-default", of: server) == waiting - 1)
-    harness.pass(.seconds(14))
-    #expect(server.answers.isEmpty)
-    harness.pass(.seconds(1))
-    #expect(server.answers.values.map(\.code) == Array(repeating: 429, count: waiting - 1))
+    let waiting = metric("current_inqueue_requests", "global-default", of: server) ?? 0
+    server.inject(.closed(ids[19]))
+    #expect(metric("current_inqueue_requests", "global-default", of: server) == waiting - 1)
+    harness.advance(.seconds(14))
+    #expect(server.responses.isEmpty)
+    harness.advance(.seconds(1))
+    #expect(server.responses.values.map(\.code) == Array(repeating: 429, count: waiting - 1))
   }
 
   @Test func `a level without queues refuses at once`() {
     #expect(harness.send("DELETE", Self.group + "flowschemas/global-default").code == 200)
     let server = heldServer(seats: 1)
     let last = (0..<10).map { _ in server.begin("GET", Self.maps, user: .alice) }[9]
-    #expect(server.answers[last]?.code == 429)
-    #expect(figure("current_inqueue_requests", "catch-all", of: server) == 0)
+    #expect(server.responses[last]?.code == 429)
+    #expect(metric("current_inqueue_requests", "catch-all", of: server) == 0)
   }
 
   @Test func `watches and clients that do not read keep no seats`() {
     for number in 0..<300 {
-      story.make(Self.maps, ["kind": "ConfigMap", "metadata": ["name": .string("m\(number)")]])
+      scenario.create(
+        Self.maps, ["kind": "ConfigMap", "metadata": ["name": .string("m\(number)")]])
     }
     let server = harness.startServer { $0.seats = 1 }
     var list = APIRequest(method: "GET", target: Self.maps + "?resourceVersion=0")
@@ -132,7 +135,7 @@ import Testing
     for _ in 0..<20 {
       let watch = server.begin("GET", "/api/v1/pods?watch=1", user: .alice)
       #expect(server.heads[watch]?.code == 200)
-      #expect(server.whole(server.beginUnread(list)) == nil)
+      #expect(server.completeResponse(server.beginUnread(list)) == nil)
     }
     #expect(server.send("GET", Self.maps + "/m1", user: .alice).code == 200)
   }
@@ -155,7 +158,7 @@ import Testing
         ]
       ],
     ]
-    story.make(
+    scenario.create(
       "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations",
       ["kind": "ValidatingWebhookConfiguration", "metadata": ["name": "h"], "webhooks": [hook]])
     var core = harness.startServer { $0.seats = 1 }.core
@@ -168,9 +171,9 @@ import Testing
     var calls = 0
     while !events.isEmpty {
       events = step(&core, events).compactMap { effect -> APICore.Event? in
-        if case .ask(_, .call) = effect { calls += 1 }
+        if case .callShell(_, .call) = effect { calls += 1 }
         guard case .store(.call(let id, let call)) = effect else { return nil }
-        return .store(.answered(id, harness.store.answer(call)))
+        return .store(.completed(id, harness.store.execute(call)))
       }
     }
     #expect(calls == 30)
@@ -179,7 +182,7 @@ import Testing
   @Test func `few lists in protobuf are gathered at a time, and another flow's is next`() {
     let data: JSONValue = ["k": .string(String(repeating: "v", count: 1000))]
     for number in 0..<600 {
-      story.make(
+      scenario.create(
         Self.maps, ["kind": "ConfigMap", "metadata": ["name": .string("m\(number)")], "data": data])
     }
     var list = APIRequest(
@@ -190,10 +193,10 @@ import Testing
       list.certificate = number == 9 ? .bob : .alice
       return .request(RequestID(10_000 + UInt64(number)), list)
     }
-    var (begun, ended, longest) = ([(number: UInt64, turn: Int)](), 0, 0)
+    var (started, ended, longest) = ([(number: UInt64, turn: Int)](), 0, 0)
     for turn in 0..<200 {
       for effect in step(&core, events) {
-        if case .head(let id, _, _) = effect { begun.append((id.number - 10_000, turn)) }
+        if case .head(let id, _, _) = effect { started.append((id.number - 10_000, turn)) }
         guard case .body(_, let bytes, let isLast) = effect else { continue }
         (ended, longest) = (ended + (isLast ? 1 : 0), max(longest, bytes.count))
       }
@@ -201,13 +204,14 @@ import Testing
     }
     #expect(ended == 10 && longest <= 2 * ListStream.sliceBytesMax)
     // Side by side, ten lists of five slices would take 40 turns before the first one begins.
-    #expect(begun.first?.turn ?? .max < 25 && begun.prefix(5).contains { $0.number == 9 })
+    #expect(started.first?.turn ?? .max < 25 && started.prefix(5).contains { $0.number == 9 })
   }
 
   @Test(arguments: [maps + "?watch=1&resourceVersion=0", "/openapi/v3/api/v1"])
   func `initial events and OpenAPI documents go to one client in a turn`(path: String) {
     for number in 0..<100 {
-      story.make(Self.maps, ["kind": "ConfigMap", "metadata": ["name": .string("m\(number)")]])
+      scenario.create(
+        Self.maps, ["kind": "ConfigMap", "metadata": ["name": .string("m\(number)")]])
     }
     var core = harness.server.core
     var request = APIRequest(method: "GET", target: path)
@@ -231,7 +235,8 @@ import Testing
     lister: ClientCertificate
   ) {
     for number in 0..<300 {
-      story.make(Self.maps, ["kind": "ConfigMap", "metadata": ["name": .string("m\(number)")]])
+      scenario.create(
+        Self.maps, ["kind": "ConfigMap", "metadata": ["name": .string("m\(number)")]])
     }
     var core = harness.server.core
     func request(_ number: UInt64, _ path: String, _ user: ClientCertificate?) -> APICore.Event {
@@ -241,11 +246,11 @@ import Testing
     }
     func step(_ events: [APICore.Event]) -> (answered: [UInt64], slices: Int) {
       let effects = self.step(&core, events)
-      let answered = effects.compactMap { effect -> UInt64? in
+      let responded = effects.compactMap { effect -> UInt64? in
         guard case .respond(let id, let response) = effect, response.code == 200 else { return nil }
         return id.number - 10_000
       }
-      return (answered, effects.count { if case .body = $0 { true } else { false } })
+      return (responded, effects.count { if case .body = $0 { true } else { false } })
     }
     #expect(step((0..<500).map { request($0, Self.maps, lister) }).slices == 1)
     for _ in 0..<20 { #expect(step([.tick]).slices == 1) }

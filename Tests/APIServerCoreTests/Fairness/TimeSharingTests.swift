@@ -4,11 +4,11 @@ import Testing
 
 @Suite struct `Time sharing` {
   /// Each request has endless work. Returns whose slice each turn was.
-  private func turns(
+  private func runIterations(
     _ count: Int, _ claims: [TimeSharing.Claim], _ sharing: inout TimeSharing
   ) -> [Int] {
     (0..<count).compactMap { _ in
-      sharing.beginTurn()
+      sharing.beginIteration()
       guard let id = sharing.next() else { return nil }
       sharing.add(id, claims[Int(id.number)])
       sharing.charge(TimeSharing.sliceCost, to: claims[Int(id.number)])
@@ -27,21 +27,21 @@ import Testing
     let many = TimeSharing.Claim(level: "many", weight: 10, flow: 0)
     let claims = [.init(level: "one", weight: 30, flow: 0)] + Array(repeating: many, count: 99)
     var sharing = sharing(claims)
-    #expect((299...301).contains(turns(400, claims, &sharing).count { $0 == 0 }))
+    #expect((299...301).contains(runIterations(400, claims, &sharing).count { $0 == 0 }))
   }
 
   @Test func `serves the flows of a level in turn, and the requests of a flow in turn`() {
     let claims = [1, 1, 1, 2].map { TimeSharing.Claim(level: "l", weight: 1, flow: $0) }
     var sharing = sharing(claims)
-    #expect(turns(8, claims, &sharing) == [0, 3, 1, 3, 2, 3, 0, 3])
+    #expect(runIterations(8, claims, &sharing) == [0, 3, 1, 3, 2, 3, 0, 3])
   }
 
   @Test func `serves a level that was idle next, and gives it no credit for that time`() {
     let claims = ["busy", "idle"].map { TimeSharing.Claim(level: $0, weight: 10, flow: 0) }
     var sharing = sharing(claims.prefix(1))
-    _ = turns(1000, claims, &sharing)
+    _ = runIterations(1000, claims, &sharing)
     sharing.add(RequestID(1), claims[1])
-    let served = turns(100, claims, &sharing)
+    let served = runIterations(100, claims, &sharing)
     #expect(served.first == 1 && (49...51).contains(served.count { $0 == 1 }))
   }
 }

@@ -24,10 +24,10 @@ import Testing
     var sent: [(id: RequestID, request: APIRequest)] = []
     for object in FuzzObjects.all {
       let kind = Kind(of: object)
-      let folder = kind.isNamespaced ? "/namespaces/w" : ""
+      let directory = kind.isNamespaced ? "/namespaces/w" : ""
       let group = kind.group.isEmpty ? "/api/v1" : "/apis/\(kind.apiVersion)"
       if mutation.chance(1, in: 2) {
-        harness.send("POST", "\(group)\(folder)/\(kind.plural)", body: object)
+        harness.send("POST", "\(group)\(directory)/\(kind.plural)", body: object)
       }
     }
     var written = WrittenObjects()
@@ -36,14 +36,14 @@ import Testing
       let id = harness.server.begin(request)
       sent.append((id, request))
       // Whatever it was answered.
-      for object in written.take(from: harness) { ObjectCheck.check(object, "seed \(seed)") }
-      if mutation.chance(1, in: 10) { harness.pass(.milliseconds(300)) }
+      for object in written.drain(from: harness) { ObjectCheck.check(object, "seed \(seed)") }
+      if mutation.chance(1, in: 10) { harness.advance(.milliseconds(300)) }
     }
-    harness.pass(.seconds(62))
+    harness.advance(.seconds(62))
     for (id, request) in sent {
       let server = harness.server
       #expect(
-        server.answers[id] != nil || server.heads[id] != nil || server.forwarded[id] != nil
+        server.responses[id] != nil || server.heads[id] != nil || server.forwarded[id] != nil
           || server.proxied[id] != nil,
         "seed \(seed): \(request.method) \(request.target) has no answer")
     }
@@ -61,7 +61,7 @@ import Testing
       var mutation = RequestMutation(seed: seed)
       for _ in 0..<Self.requestsPerSeed {
         let id = harness.server.begin(mutation.request())
-        if let code = harness.server.answers[id]?.code { codes.insert(code) }
+        if let code = harness.server.responses[id]?.code { codes.insert(code) }
       }
       written += harness.objects.count
     }
@@ -85,7 +85,7 @@ import Testing
           body: mutation.protobuf(object))
         request.certificate = .administrator
         let id = harness.server.begin(request)
-        if let code = harness.server.answers[id]?.code { codes[code, default: 0] += 1 }
+        if let code = harness.server.responses[id]?.code { codes[code, default: 0] += 1 }
       }
       for object in harness.objects { ObjectCheck.check(object, "seed \(seed)") }
     }

@@ -12,27 +12,27 @@ import Testing
 enum ObjectCheck {
   /// It decodes, and the registry would take it as it is.
   static func check(
-    _ object: StoredObject, _ note: String, source: SourceLocation = #_sourceLocation
+    _ object: StoredObject, _ context: String, source: SourceLocation = #_sourceLocation
   ) {
     guard let key = object.objectKey, let type = Schema.kubernetes.type(of: key.kind) else {
-      Issue.record("\(note): \(object.key) is no object", sourceLocation: source)
+      Issue.record("\(context): \(object.key) is no object", sourceLocation: source)
       return
     }
     let problem = SchemaCheck.firstUndecodable(in: object.json, type: type)
-    #expect(problem == nil, "\(note): \(object.json.bytes)", sourceLocation: source)
+    #expect(problem == nil, "\(context): \(object.json.bytes)", sourceLocation: source)
     let errors = Validation.errors(
       in: object.json, replacing: object.json, of: key.kind, KindRules[key.kind])
-    #expect(errors == [], "\(note): \(object.json.bytes)", sourceLocation: source)
+    #expect(errors == [], "\(context): \(object.json.bytes)", sourceLocation: source)
     do throws(ManagedFieldsError) {
       _ = try ManagedFields(object.json["metadata"]?["managedFields"])
     } catch {
-      Issue.record("\(note): \(error) in \(object.json.bytes)", sourceLocation: source)
+      Issue.record("\(context): \(error) in \(object.json.bytes)", sourceLocation: source)
     }
     let meta = object.meta
     #expect(
       object.json["metadata"]?["resourceVersion"] == nil && meta.name == key.name
         && meta.namespace == key.namespace && !meta.uid.isEmpty && meta.creationTime != nil,
-      "\(note): \(object.json.bytes)", sourceLocation: source)
+      "\(context): \(object.json.bytes)", sourceLocation: source)
   }
 }
 
@@ -40,7 +40,7 @@ enum ObjectCheck {
 struct WrittenObjects {
   private var revision: Int64 = 0
 
-  mutating func take(from harness: APIHarness) -> [StoredObject] {
+  mutating func drain(from harness: APIHarness) -> [StoredObject] {
     let latest = harness.store.revision
     guard latest > revision else { return [] }
     defer { revision = latest }
@@ -54,7 +54,7 @@ extension APIHarness {
 
   /// Those that were written at a revision or later.
   func objects(since revision: Int64) -> [StoredObject] {
-    let range = store.answer(
+    let range = store.execute(
       .range(
         RangeRequest(key: "/registry/", rangeEnd: "/registry0", minModRevision: revision)))
     guard case .range(let response) = range else {

@@ -37,7 +37,7 @@ struct RequestMutation {
     var method = pick(["GET", "GET", "POST", "POST", "PUT", "PATCH", "PATCH", "PATCH", "DELETE"])
     if chance(1, in: 40) { method = pick(["HEAD", "OPTIONS", "", "get", "TRACE", "\u{0}"]) }
     var target = path(of: kind, method: method) + query(method)
-    if chance(1, in: 12) { target = text(damage(Array(target.utf8))) }
+    if chance(1, in: 12) { target = text(corrupt(Array(target.utf8))) }
     let (type, body) = content(method, base)
     var fields = HeaderFields()
     if let type { fields.append("content-type", Bytes(type)) }
@@ -127,9 +127,9 @@ struct RequestMutation {
     switch method {
     case "PATCH": return patch(object)
     case "DELETE" where chance(1, in: 2):
-      return ("application/json", Bytes(damagedText(mutated(Self.deleteOptions, times: 1))))
+      return ("application/json", Bytes(corruptedText(mutated(Self.deleteOptions, times: 1))))
     case "GET", "DELETE": return (nil, Bytes())
-    default: return whole(object)
+    default: return fullBody(object)
     }
   }
 
@@ -138,14 +138,14 @@ struct RequestMutation {
     "preconditions": ["uid": "u", "resourceVersion": "3"], "dryRun": ["All"],
   ]
 
-  private mutating func whole(_ object: JSONValue) -> (String?, Bytes) {
+  private mutating func fullBody(_ object: JSONValue) -> (String?, Bytes) {
     switch random.below(10) {
     case 0: return ("application/yaml", Bytes(yaml(object)))
     case 1, 4, 5: return ("application/vnd.kubernetes.protobuf", protobuf(object))
     case 2:
       return (pick(["text/plain", "", "application/json; charset=x", ";"]), Bytes(object.text()))
-    case 3: return (nil, Bytes(damage(Array(object.text().utf8))))
-    default: return ("application/json", Bytes(damagedText(object)))
+    case 3: return (nil, Bytes(corrupt(Array(object.text().utf8))))
+    default: return ("application/json", Bytes(corruptedText(object)))
     }
   }
 
@@ -154,19 +154,19 @@ struct RequestMutation {
     case 0:
       let count = random.below(5)
       let operations = (0..<count).map { _ in operation(object) }
-      return ("application/json-patch+json", Bytes(damagedText(.array(operations))))
-    case 1: return ("application/merge-patch+json", Bytes(damagedText(part(of: object))))
+      return ("application/json-patch+json", Bytes(corruptedText(.array(operations))))
+    case 1: return ("application/merge-patch+json", Bytes(corruptedText(part(of: object))))
     case 2:
       let patch = withDirectives(part(of: object))
       return (
         "application/strategic-merge-patch+json",
-        Bytes(chance(1, in: 8) ? yaml(patch) : damagedText(patch))
+        Bytes(chance(1, in: 8) ? yaml(patch) : corruptedText(patch))
       )
     case 3:
       let configuration = chance(1, in: 2) ? object : part(of: object)
       return (
         "application/apply-patch+yaml",
-        Bytes(chance(1, in: 2) ? yaml(configuration) : damagedText(configuration))
+        Bytes(chance(1, in: 2) ? yaml(configuration) : corruptedText(configuration))
       )
     default: return (pick(["application/json", "text/plain", ""]), Bytes(object.text()))
     }
@@ -273,9 +273,9 @@ struct RequestMutation {
       }
       return .object(object)
     case .array(var elements) where !elements.isEmpty && goesDeeper:
-      let place = random.below(elements.count)
-      elements[place] = mutated(elements[place], depth: depth + 1)
-      if chance(1, in: 4) { elements.append(elements[place]) }
+      let offset = random.below(elements.count)
+      elements[offset] = mutated(elements[offset], depth: depth + 1)
+      if chance(1, in: 4) { elements.append(elements[offset]) }
       return .array(elements)
     default: return pick(Self.values)
     }
@@ -285,27 +285,27 @@ struct RequestMutation {
   private mutating func yaml(_ value: JSONValue) -> [UInt8] {
     let lines = value.members.map { "\($0.name): \($0.value.text())\n" }.joined()
     let text = Array((chance(1, in: 2) ? value.yaml : lines).utf8)
-    return chance(1, in: 6) ? damage(text) : text
+    return chance(1, in: 6) ? corrupt(text) : text
   }
 
-  private mutating func damagedText(_ value: JSONValue) -> [UInt8] {
+  private mutating func corruptedText(_ value: JSONValue) -> [UInt8] {
     let text = Array(value.text().utf8)
-    return chance(1, in: 12) ? damage(text) : text
+    return chance(1, in: 12) ? corrupt(text) : text
   }
 
   /// One to eight damages of bytes.
-  mutating func damage(_ input: [UInt8]) -> [UInt8] {
+  mutating func corrupt(_ input: [UInt8]) -> [UInt8] {
     var bytes = input
     for _ in 0..<random.below(8) {
       guard !bytes.isEmpty else { return [UInt8(random.below(256))] }
-      let place = random.below(bytes.count)
-      let end = min(bytes.count, place + 1 + random.below(30))
+      let offset = random.below(bytes.count)
+      let end = min(bytes.count, offset + 1 + random.below(30))
       switch random.below(5) {
-      case 0: bytes[place] = UInt8(random.below(256))
-      case 1: bytes.removeSubrange(place...)
-      case 2: bytes.removeSubrange(place..<end)
-      case 3: bytes.insert(contentsOf: bytes[place..<end], at: random.below(bytes.count))
-      default: bytes.insert(contentsOf: Array("{[\"%/:,\\".utf8).shuffledBy(&random), at: place)
+      case 0: bytes[offset] = UInt8(random.below(256))
+      case 1: bytes.removeSubrange(offset...)
+      case 2: bytes.removeSubrange(offset..<end)
+      case 3: bytes.insert(contentsOf: bytes[offset..<end], at: random.below(bytes.count))
+      default: bytes.insert(contentsOf: Array("{[\"%/:,\\".utf8).shuffledBy(&random), at: offset)
       }
     }
     return bytes
@@ -335,7 +335,7 @@ extension JSONValue {
 extension Kind {
   /// What a manifest says that it is.
   init(of object: JSONValue) {
-    let kind = Kind.kept(
+    let kind = Kind.stored(
       apiVersion: object["apiVersion"]?.string ?? "", name: object["kind"]?.string ?? "")
     guard let kind else { preconditionFailure("no such kind: \(object.text())") }
     self = kind

@@ -6,10 +6,10 @@ import Protobuf
 /// Bodies in protobuf: sound ones of objects that make no sense, and messages that no codec writes.
 extension RequestMutation {
   mutating func protobuf(_ object: JSONValue) -> Bytes {
-    let sound = encoded(object)
+    let wellFormed = encoded(object)
     switch random.below(8) {
-    case 0...3: return sound
-    case 4: return Bytes(damage(sound.array))
+    case 0...3: return wellFormed
+    case 4: return Bytes(corrupt(wellFormed.array))
     case 5: return wire(object)
     case 6:
       return ProtobufObject.enveloped(
@@ -17,7 +17,7 @@ extension RequestMutation {
         kind: object["kind"]?.string ?? "")
     default:
       return Bytes(
-        damage([0x6B, 0x38, 0x73, 0] + [0x0A, 4, 0x0A, 2, 0x76, 0x31, 0x12, 2, 0x0A, 0]))
+        corrupt([0x6B, 0x38, 0x73, 0] + [0x0A, 4, 0x0A, 2, 0x76, 0x31, 0x12, 2, 0x0A, 0]))
     }
   }
 

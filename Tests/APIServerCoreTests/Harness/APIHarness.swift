@@ -14,7 +14,7 @@ import Testing
 ///     let watch = harness.begin("GET", "/api/v1/pods?watch=true")
 ///     harness.frames(of: watch)
 final class APIHarness {
-  let store = StoreInMemory()
+  let store = InMemoryStore()
   private(set) var servers: [APIHarnessServer] = []
   private(set) var now = Instant(nanoseconds: 1_000_000_000)
   /// 2024-01-02T03:04:05Z at the start.
@@ -23,9 +23,10 @@ final class APIHarness {
   var tokens: [String: Bytes] = [:]
   /// The agents' answers by node, and the nodes that were asked last.
   var usage: [String: NodeUsage] = [:]
-  var askedAgents: [String] = []
+  var queriedAgents: [String] = []
   /// Plays the servers that the API server calls.
-  var outside: (OutsideCall) -> OutsideCall.Outcome = { _ in .failed("connection refused") }
+  var externalServer: (OutboundCall) -> OutboundCall.Outcome = { _ in .failed("connection refused")
+  }
   /// Plays the check of a foreign token by JWKs, and the server's files.
   var check: (_ token: String, _ keys: [Bytes]) -> Bytes? = { _, _ in nil }
   var files: [String: Bytes] = [:]
@@ -61,7 +62,7 @@ final class APIHarness {
     server.holds = { _ in isHeld }
     server.holdsDeliveries = holdsDeliveries
     servers.append(server)
-    settle()
+    runUntilIdle()
     return server
   }
 
@@ -91,7 +92,7 @@ final class APIHarness {
   // MARK: - Time
 
   /// Lets everything happen that happens at this time.
-  func settle() {
+  func runUntilIdle() {
     var rounds = 0
     while true {
       for (stream, id, delivery) in store.deliveries(progressing: { stream in
@@ -100,7 +101,7 @@ final class APIHarness {
         servers.first { $0.stream == stream }?.deliver(id, delivery)
       }
       var isBusy = false
-      for server in servers where server.turn() { isBusy = true }
+      for server in servers where server.runStep() { isBusy = true }
       guard isBusy else { return }
       rounds += 1
       precondition(rounds < 100_000, "the servers never rest")
@@ -108,15 +109,15 @@ final class APIHarness {
   }
 
   /// Time passes, from one thing due to the next.
-  func pass(_ duration: Duration) {
+  func advance(_ duration: Duration) {
     let end = now + duration
-    settle()
+    runUntilIdle()
     while now < end {
       let due = servers.filter(\.isAlive).compactMap(\.wakeAt).filter { $0 > now }.min() ?? end
       let next = min(due, end)
-      store.pass(next - now)
+      store.advance(next - now)
       now = next
-      settle()
+      runUntilIdle()
     }
   }
 }
@@ -129,11 +130,11 @@ final class APIHarnessServer {
   private(set) var isAlive = true
   private(set) var wakeAt: Instant?
   private(set) var watches: [StoreWatchID] = []
-  private(set) var notes: [Note] = []
+  private(set) var notes: [LogMessage] = []
   private(set) var auditEvents: [AuditEvent] = []
   private(set) var hasStopped = false
   /// Answers and parts of answers, by request.
-  private(set) var answers: [RequestID: APIResponse] = [:]
+  private(set) var responses: [RequestID: APIResponse] = [:]
   private(set) var heads: [RequestID: APIResponse] = [:]
   private(set) var bodies: [RequestID: [Bytes]] = [:]
   private(set) var ended: Set<RequestID> = []
@@ -178,11 +179,11 @@ final class APIHarnessServer {
     source: SourceLocation = #_sourceLocation
   ) -> APIResponse {
     let id = begin(method, target, user: user, fields: fields, body: body)
-    guard let answer = answers[id] ?? whole(id) else {
+    guard let response = responses[id] ?? completeResponse(id) else {
       Issue.record("\(method) \(target) has no answer", sourceLocation: source)
       return APIResponse(StatusCode(rawValue: 599))
     }
-    return answer
+    return response
   }
 
   /// A body's content-type is JSON unless the fields say another.
@@ -204,7 +205,7 @@ final class APIHarnessServer {
     nextRequest += 1
     let id = RequestID(nextRequest)
     inbox.append(.request(id, request))
-    harness.settle()
+    harness.runUntilIdle()
     return id
   }
 
@@ -213,15 +214,15 @@ final class APIHarnessServer {
     nextRequest += 1
     let id = RequestID(nextRequest)
     inbox += [.request(id, request), .congested(id)]
-    harness.settle()
+    harness.runUntilIdle()
     return id
   }
 
   /// The answer in parts that has ended, as one.
-  func whole(_ id: RequestID) -> APIResponse? {
-    guard ended.contains(id), var answer = heads[id] else { return nil }
-    answer.body = joined(id)
-    return answer
+  func completeResponse(_ id: RequestID) -> APIResponse? {
+    guard ended.contains(id), var response = heads[id] else { return nil }
+    response.body = joined(id)
+    return response
   }
 
   func joined(_ id: RequestID) -> Bytes {
@@ -241,9 +242,9 @@ final class APIHarnessServer {
   /// Forgets what a watch has sent so far.
   func clear(_ id: RequestID) { bodies[id] = nil }
 
-  func tell(_ event: APICore.Event) {
+  func inject(_ event: APICore.Event) {
     inbox.append(event)
-    harness.settle()
+    harness.runUntilIdle()
   }
 
   // MARK: - Faults
@@ -261,34 +262,34 @@ final class APIHarnessServer {
     guard let watch = watches.last else { return }
     harness.store.cancelWatch(watch, stream: stream)
     inbox.append(.store(.delivered(watch, .compacted(oldest: oldest))))
-    harness.settle()
+    harness.runUntilIdle()
   }
 
   /// The calls that were held are sent now.
   func release() {
     let released = heldCalls
     heldCalls = []
-    for (id, call) in released { carryOut(id, call) }
-    harness.settle()
+    for (id, call) in released { execute(id, call) }
+    harness.runUntilIdle()
   }
 
-  enum Order { case before, behind }
+  enum Order { case before, after }
 
   /// The held calls' answers and the held deliveries come in one step.
-  func answerHeldCalls(andDeliver order: Order) {
+  func completeHeldCalls(andDeliver order: Order) {
     if order == .before { holdsDeliveries = false }
-    let answered = heldCalls
+    let completed = heldCalls
     heldCalls = []
-    for (id, call) in answered { carryOut(id, call) }
-    if order == .behind { holdsDeliveries = false }
-    harness.settle()
+    for (id, call) in completed { execute(id, call) }
+    if order == .after { holdsDeliveries = false }
+    harness.runUntilIdle()
   }
 
   /// The calls that were held end without anybody knowing how.
   func loseHeldCalls() {
-    for (id, _) in heldCalls { inbox.append(.store(.answered(id, .unknown))) }
+    for (id, _) in heldCalls { inbox.append(.store(.completed(id, .unknown))) }
     heldCalls = []
-    harness.settle()
+    harness.runUntilIdle()
   }
 
   // MARK: - Running
@@ -301,7 +302,7 @@ final class APIHarnessServer {
   }
 
   /// One step with all that came. False where there was nothing.
-  func turn() -> Bool {
+  func runStep() -> Bool {
     guard isAlive else { return false }
     if let due = wakeAt, due <= harness.now {
       wakeAt = nil
@@ -309,9 +310,9 @@ final class APIHarnessServer {
     }
     guard !inbox.isEmpty else { return false }
     var effects: [APICore.Effect] = []
-    let taken = inbox
+    let events = inbox
     inbox = []
-    core.step(taken, at: harness.moment, into: &effects)
+    core.step(events, at: harness.moment, into: &effects)
     for effect in effects { perform(effect) }
     return true
   }
@@ -320,7 +321,7 @@ final class APIHarnessServer {
     switch effect {
     case .store(.call(let id, let call)):
       calls.append(call)
-      if holds(call) { heldCalls.append((id, call)) } else { carryOut(id, call) }
+      if holds(call) { heldCalls.append((id, call)) } else { execute(id, call) }
     case .store(.watch(let id, let request)):
       watches.append(id)
       harness.store.watch(id, request, stream: stream)
@@ -329,7 +330,7 @@ final class APIHarnessServer {
       harness.store.cancelWatch(id, stream: stream)
     case .store(.requestProgress): harness.store.requestProgress(stream: stream)
     case .respond(let id, let response):
-      precondition(answers.updateValue(response, forKey: id) == nil, "answered twice")
+      precondition(responses.updateValue(response, forKey: id) == nil, "answered twice")
     case .head(let id, let status, let fields):
       let head = APIResponse(status, fields)
       precondition(heads.updateValue(head, forKey: id) == nil, "two heads")
@@ -341,29 +342,30 @@ final class APIHarnessServer {
       precondition(heads[id] != nil && !ended.contains(id), "no answer is under way")
       ended.insert(id)
       aborted.insert(id)
-    case .ask(let id, let question): inbox.append(.answered(id, answer(question)))
+    case .callShell(let id, let request):
+      inbox.append(.shellResponded(id, handleShellRequest(request)))
     case .forward(let id, let request): forwarded[id] = request
     case .proxy(let id, let request): proxied[id] = request
     case .delegate(let id, let call): delegated[id] = call
     case .page(let id, let request): pageRequests[id] = request
     case .history: Issue.record("the harness has no history")
-    case .makeObjects(let page): inbox.append(.made(page.objects()))
+    case .decodeObjects(let page): inbox.append(.objectsDecoded(page.objects()))
     case .wake(let at): wakeAt = min(wakeAt ?? at, at)
-    case .note(let note): notes.append(note)
+    case .log(let note): notes.append(note)
     case .audit(let events): auditEvents += events
     case .handOver(let id, let fields): addedFields[id] = fields
     case .stopped: hasStopped = true
     }
   }
 
-  private func carryOut(_ id: StoreCallID, _ call: StoreCall) {
+  private func execute(_ id: StoreCallID, _ call: StoreCall) {
     beforeCall(call)
-    inbox.append(.store(.answered(id, harness.store.answer(call))))
+    inbox.append(.store(.completed(id, harness.store.execute(call))))
   }
 
   /// Signs with a number instead of a key, and knows again what it signed.
-  private func answer(_ question: ShellRequest) -> ShellResponse {
-    switch question {
+  private func handleShellRequest(_ request: ShellRequest) -> ShellResponse {
+    switch request {
     case .verify(let token): return .verified(claims: harness.tokens[token])
     case .sign(let claims):
       let token = "header.claims.\(harness.tokens.count)"
@@ -371,15 +373,15 @@ final class APIHarnessServer {
       return .signed(token: token)
     case .check(let token, let keys): return .verified(claims: harness.check(token, keys))
     case .read(let file):
-      return harness.files[file].map { .called([.answered(APIResponse(.ok, body: $0))]) }
+      return harness.files[file].map { .called([.responded(APIResponse(.ok, body: $0))]) }
         ?? .failed("no such file")
     case .metrics: return .metrics("requests 1\n")
-    case .call(let calls): return .called(calls.map(harness.outside))
-    case .callExtensions(let calls): return .called(calls.map { harness.outside($0.call) })
+    case .call(let calls): return .called(calls.map(harness.externalServer))
+    case .callExtensions(let calls): return .called(calls.map { harness.externalServer($0.call) })
     case .callAgents(let calls): return .called(calls.map { _ in .failed("no agent runs") })
     case .usage(let agents):
-      harness.askedAgents = agents.map(\.node)
-      return .usage(harness.usage.filter { harness.askedAgents.contains($0.key) })
+      harness.queriedAgents = agents.map(\.node)
+      return .usage(harness.usage.filter { harness.queriedAgents.contains($0.key) })
     }
   }
 }

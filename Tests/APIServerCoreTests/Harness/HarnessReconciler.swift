@@ -26,44 +26,44 @@ final class HarnessReconciler {
   }
 
   /// Plans and writes until nothing is left to do at this time.
-  func settle() throws {
+  func runUntilIdle() throws {
     queue += timers.filter { $0.due <= harness.now }.map(\.key)
     timers.removeAll { $0.due <= harness.now }
     for _ in 0..<1000 {
-      try follow()
-      guard let key = queue.first else { return harness.settle() }
+      try syncView()
+      guard let key = queue.first else { return harness.runUntilIdle() }
       queue.removeAll { $0 == key }
       try plan(key)
     }
     Issue.record("\(reconciler.name) never rests")
   }
 
-  private func follow() throws {
+  private func syncView() throws {
     let all = ClusterView(
       try harness.store.keys(under: "/registry/").map { try StoredObject(decoding: $0) })
     for collection in Set(reconciler.collections + ObjectRegistry.collections).sorted() {
       for old in view.objects(in: collection) where all[old.key] == nil {
         _ = view.remove(old.key)
-        queue += reconciler.keys(old: old, new: nil, in: view)
+        queue += reconciler.affectedKeys(old: old, new: nil, in: view)
       }
       for new in all.objects(in: collection) where view[new.key]?.modRevision != new.modRevision {
         let old = view.put(new)
-        queue += reconciler.keys(old: old, new: new, in: view)
+        queue += reconciler.affectedKeys(old: old, new: new, in: view)
       }
     }
-    view.reached = harness.store.revision
+    view.syncedRevision = harness.store.revision
   }
 
   private func plan(_ key: WorkKey) throws {
     var context = PlanContext(now: harness.moment.wall, random: random.fork())
-    context.memory = memories[key]
+    context.savedState = memories[key]
     var plan = reconciler.reconcile(key, in: view, context: &context)
-    if let question = plan.asks {
-      context.usage = UsageResponse(to: question, usage, received: context.now)
+    if let query = plan.usageRequest {
+      context.usage = UsageResponse(to: query, usage, received: context.now)
       plan = reconciler.reconcile(key, in: view, context: &context)
     }
-    memories[key] = context.memory
-    if let wait = plan.lookAgain { timers.append((harness.now + wait, key)) }
+    memories[key] = context.savedState
+    if let wait = plan.requeueAfter { timers.append((harness.now + wait, key)) }
     let registry = ObjectRegistry(writer: reconciler.name)
     for step in plan.steps {
       // Nobody else writes meanwhile, so the compares would hold.

@@ -10,7 +10,7 @@ import Testing
 /// object that was recorded.
 @Suite struct `Each recorded table` {
   /// Tables that no test asserts, and why.
-  private static let leftOut = [
+  private static let skipped = [
     "e.example/v1 foos": "custom objects", "e.example/v2 foos": "custom objects",
     "v1 componentstatuses": "deprecated: it is kept nowhere, but asked of the components",
   ]
@@ -35,7 +35,7 @@ import Testing
     /// The column that holds an object's name.
     var nameColumn: Int { columns.firstIndex { $0["format"] == "name" } ?? 0 }
 
-    func place(of column: String) -> Int? { columns.firstIndex { $0["name"]?.string == column } }
+    func index(of column: String) -> Int? { columns.firstIndex { $0["name"]?.string == column } }
 
     static func read() throws -> [Table] {
       let json = try JSONValue(parsing: Bytes(Array(try RecordedTable.data("columns.json"))))
@@ -52,9 +52,9 @@ import Testing
 
   @Test func `is asserted or named as left out`() throws {
     let tables = try Table.read()
-    let asserted = tables.filter { Self.leftOut[$0.name] == nil }
+    let asserted = tables.filter { Self.skipped[$0.name] == nil }
     #expect(tables.count == 63 && Set(tables.map(\.name)).count == 63)
-    #expect(asserted.count == 63 - Self.leftOut.count)
+    #expect(asserted.count == 63 - Self.skipped.count)
     for table in asserted {
       let rows = table.rows.map { $0[table.nameColumn] }
       #expect(table.objects.map { $0["cell"] ?? .null } == rows, "\(table.name)")
@@ -62,30 +62,30 @@ import Testing
     let rows = asserted.reduce(0) { $0 + $1.rows.count }
     print("columns.json: \(tables.count) tables, \(asserted.count) asserted, \(rows) rows asserted")
     // What is kept can be shown.
-    let kept = Set(Kind.all.map { "\($0.apiVersion) \($0.plural)" })
-    #expect(kept.subtracting(asserted.map(\.name)).sorted() == [])
+    let storedKinds = Set(Kind.all.map { "\($0.apiVersion) \($0.plural)" })
+    #expect(storedKinds.subtracting(asserted.map(\.name)).sorted() == [])
   }
 
-  @Test(arguments: try Table.read().filter { leftOut[$0.name] == nil })
+  @Test(arguments: try Table.read().filter { skipped[$0.name] == nil })
   fileprivate func `is ours`(table: Table) throws {
-    let words = table.name.split(separator: " ").map(String.init)
-    let root = words[0] == "v1" ? "/api/v1" : "/apis/\(words[0])"
+    let parts = table.name.split(separator: " ").map(String.init)
+    let root = parts[0] == "v1" ? "/api/v1" : "/apis/\(parts[0])"
     let harness = APIHarness()
-    for object in table.objects { try put(object, of: table, words[1], in: harness) }
-    harness.settle()
-    let answer = harness.send(
-      "GET", "\(root)/\(words[1])?includeObject=None",
+    for object in table.objects { try put(object, of: table, parts[1], in: harness) }
+    harness.runUntilIdle()
+    let response = harness.send(
+      "GET", "\(root)/\(parts[1])?includeObject=None",
       fields: ["accept": "application/json;as=Table;v=v1;g=meta.k8s.io"])
-    #expect(answer.code == 200, "\(answer.body)")
-    #expect(answer.json["kind"] == "Table" && answer.json["apiVersion"] == "meta.k8s.io/v1")
-    let columns = (answer.json["columnDefinitions"]?.array ?? []).map { column in
+    #expect(response.code == 200, "\(response.body)")
+    #expect(response.json["kind"] == "Table" && response.json["apiVersion"] == "meta.k8s.io/v1")
+    let columns = (response.json["columnDefinitions"]?.array ?? []).map { column in
       var column = column.object ?? JSONObject()
       #expect(column["description"]?.string?.hasSuffix(".") == true)
       column["description"] = .none
       return JSONValue.object(column)
     }
     #expect(columns == table.columns)
-    let cells = (answer.json["rows"]?.array ?? []).compactMap { $0["cells"]?.array }
+    let cells = (response.json["rows"]?.array ?? []).compactMap { $0["cells"]?.array }
     #expect(cells.count == table.rows.count)
     for row in table.rows {
       let ours = cells.first { $0[table.nameColumn] == row[table.nameColumn] }
@@ -97,20 +97,20 @@ import Testing
   private func put(
     _ input: JSONValue, of table: Table, _ plural: String, in harness: APIHarness
   ) throws {
-    let kind = try #require(Kind.kept(plural: plural))
+    let kind = try #require(Kind.stored(plural: plural))
     let name = try #require(input["name"]?.string)
     let now = harness.moment.wall
     let row = try #require(table.rows.first { $0[table.nameColumn] == input["cell"] })
-    var meta = Self.dated(input["object"]?["metadata"] ?? [:], now).object ?? JSONObject()
+    var meta = Self.resolvingTimes(input["object"]?["metadata"] ?? [:], now).object ?? JSONObject()
     meta["name"] = .string(name)
     meta["uid"] = .string("uid-of-\(name)")
     if kind.isNamespaced { meta["namespace"] = "c" }
     // As old as the recorded object was.
-    let age = table.place(of: "Age").flatMap { row[$0].string } ?? "3s"
+    let age = table.index(of: "Age").flatMap { row[$0].string } ?? "3s"
     meta["creationTimestamp"] =
-      table.place(of: "Created At").map { row[$0] }
-      ?? Self.dated(.string("ago:\(age.dropLast())"), now)
-    var object = Self.dated(try #require(input["object"]), now).object ?? JSONObject()
+      table.index(of: "Created At").map { row[$0] }
+      ?? Self.resolvingTimes(.string("ago:\(age.dropLast())"), now)
+    var object = Self.resolvingTimes(try #require(input["object"]), now).object ?? JSONObject()
     object["metadata"] = .object(meta)
     object["apiVersion"] = .string(kind.apiVersion)
     object["kind"] = .string(kind.name)
@@ -119,15 +119,16 @@ import Testing
   }
 
   /// `ago:3` stands for the time three seconds before now.
-  private static func dated(_ value: JSONValue, _ now: WallTime) -> JSONValue {
+  private static func resolvingTimes(_ value: JSONValue, _ now: WallTime) -> JSONValue {
     switch value {
     case .string(let text) where text.hasPrefix("ago:"):
       let seconds = Int64(text.dropFirst(4)) ?? 0
       return .string(WallTime(milliseconds: now.milliseconds - seconds * 1000).rfc3339)
-    case .array(let elements): return .array(elements.map { dated($0, now) })
+    case .array(let elements): return .array(elements.map { resolvingTimes($0, now) })
     case .object(let object):
       return .object(
-        JSONObject(object.members.map { .init(name: $0.name, value: dated($0.value, now)) }))
+        JSONObject(
+          object.members.map { .init(name: $0.name, value: resolvingTimes($0.value, now)) }))
     case .null, .bool, .number, .string: return value
     }
   }

@@ -13,17 +13,17 @@ import Testing
     let row: RecordedTable.Row
     let input: RecordedInput
     let changes: [RecordedChange]
-    var testDescription: String { row.idea }
+    var testDescription: String { row.title }
     var kind: String { input.send["body"]?["kind"]?.string ?? "" }
   }
 
   fileprivate static let cases: [Case] = {
     do {
       let inputs = try RecordedInput.read("defaults-inputs.json")
-      let byIdea = Dictionary(inputs.map { ($0.idea, $0) }) { first, _ in first }
+      let byIdea = Dictionary(inputs.map { ($0.title, $0) }) { first, _ in first }
       return try RecordedTable("defaults.md").rows.compactMap { row in
         let changes = try row.lines(0).filter { $0 != "(nothing)" }.map(RecordedChange.init)
-        return byIdea[row.idea].map { Case(row: row, input: $0, changes: changes) }
+        return byIdea[row.title].map { Case(row: row, input: $0, changes: changes) }
       }
     } catch {
       preconditionFailure("the recordings cannot be read: \(error)")
@@ -31,22 +31,22 @@ import Testing
   }()
 
   /// What each row leaves out, see the head of `defaults.md`.
-  private static let everywhere = [
+  private static let commonPaths = [
     "uid", "resourceVersion", "creationTimestamp", "managedFields", "namespace",
   ].map { RecordedPath("metadata.\($0)") }
 
   /// Paths that some row of the kind has; what is said of a pod holds for a template's.
   private static func known(_ kind: String) -> [RecordedPath] {
     let own = cases.filter { $0.kind == kind }.flatMap(\.changes).map(\.path)
-    return everywhere + own + cases.filter { $0.kind == "Pod" }.flatMap(\.changes).map(\.path)
+    return commonPaths + own + cases.filter { $0.kind == "Pod" }.flatMap(\.changes).map(\.path)
   }
 
   @Test(arguments: cases)
   fileprivate func `is ours`(row: Case) throws {
     var cluster = RecordedCluster()
-    let answer = try cluster.answer(to: row.input)
-    #expect(answer.code == 201, "\(answer.body)")
-    let object = answer.json
+    let response = try cluster.response(to: row.input)
+    #expect(response.code == 201, "\(response.body)")
+    let object = response.json
     let sent = RecordedCluster.expanded(try #require(row.input.send["body"]))
     for change in row.changes { check(change, in: object, sent) }
     let changed = row.changes.map(\.path)
@@ -71,8 +71,8 @@ import Testing
     let path = try #require(row.input.send["path"]?.string) + "/\(meta["name"]?.string ?? "")"
     // The API server itself has said by now whether an APIService is available, and a
     // definition established.
-    let hasNews = row.kind == "APIService" || path.contains("customresourcedefinitions")
-    let present = hasNews ? cluster.harness.send("GET", path).json : object
+    let hasUpdatedStatus = row.kind == "APIService" || path.contains("customresourcedefinitions")
+    let present = hasUpdatedStatus ? cluster.harness.send("GET", path).json : object
     let again = cluster.harness.send("PUT", path, body: present)
     let version = present["metadata"]?["resourceVersion"]
     #expect(again.code == 200 && again.json["metadata"]?["resourceVersion"] == version)
@@ -184,8 +184,8 @@ struct RecordedPath: Sendable, CustomStringConvertible {
 
   /// The part of a pod template, as a path of a pod.
   var inTemplate: RecordedPath? {
-    for place in parts.indices.reversed() where parts[place] == "template" {
-      return RecordedPath(Array(parts[(place + 1)...]))
+    for position in parts.indices.reversed() where parts[position] == "template" {
+      return RecordedPath(Array(parts[(position + 1)...]))
     }
     return nil
   }

@@ -37,8 +37,8 @@ import Testing
   private typealias Reviews = `The reviews that webhooks get`
 
   private static let replays: [Replay] = [
-    { try RecordedLife().replayBeginning() }, { try RecordedLife().replayEnd() },
-    { try RecordedLife.replayConflicts() }, { try `A definition is judged`().replayRows() },
+    { try RecordedLifecycle().replayCreation() }, { try RecordedLifecycle().replayDeletion() },
+    { try RecordedLifecycle.replayConflicts() }, { try `A definition is judged`().replayRows() },
     { try RecordedObjects().replayValues() }, { try RecordedObjects().replayRules() },
     { try `Custom objects`().`are refused as recorded`() },
     { try `Custom objects`().`are applied by their sets and list maps as recorded`() },
@@ -66,11 +66,11 @@ import Testing
   ]
 
   private struct Row {
-    let place: RowPlace
+    let location: RowLocation
     let section: Int
     let text: String
 
-    func has(_ idea: String) -> Bool { text.hasPrefix("| \(idea) |") }
+    func has(_ title: String) -> Bool { text.hasPrefix("| \(title) |") }
   }
 
   /// Returns every line of a table but its head. It shares no parser with the replays, so that a
@@ -84,13 +84,13 @@ import Testing
       guard (1...12).contains(section), line.hasPrefix("|"), !line.hasPrefix("|--"),
         !next.hasPrefix("|--")
       else { return nil }
-      return Row(place: RowPlace(file: file, line: index + 1), section: section, text: line)
+      return Row(location: RowLocation(file: file, line: index + 1), section: section, text: line)
     }
   }
 
   @Test func `has each row asserted, but for at most 2 % that are listed`() async throws {
-    let noted = Guarded<Set<RowPlace>>([])
-    try await RowPlace.$compared.withValue(noted) {
+    let noted = Guarded<Set<RowLocation>>([])
+    try await RowLocation.$compared.withValue(noted) {
       try await withThrowingTaskGroup(of: Void.self) { group in
         for replay in Self.replays { group.addTask { try replay() } }
         try await group.waitForAll()
@@ -100,20 +100,21 @@ import Testing
     let rows =
       Self.rows(of: "extensions.md", section: 0)
       + Self.rows(of: RecordedExpressions.file, section: 9)
-    var excused: Set<RowPlace> = []
+    var excused: Set<RowLocation> = []
     for (section, ideas, reason) in Self.listed {
-      for idea in ideas {
-        let found = rows.filter { $0.section == section && $0.has(idea) }.map(\.place)
-        #expect(found.count == 1, "\(idea) must name one row")
-        #expect(compared.isDisjoint(with: found), "\(idea) is asserted, and need not be listed")
+      for title in ideas {
+        let found = rows.filter { $0.section == section && $0.has(title) }.map(\.location)
+        #expect(found.count == 1, "\(title) must name one row")
+        #expect(compared.isDisjoint(with: found), "\(title) is asserted, and need not be listed")
         excused.formUnion(found)
-        print("extensions.md, section \(section), listed: \(idea): \(reason)")
+        print("extensions.md, section \(section), listed: \(title): \(reason)")
       }
     }
-    for row in rows where !compared.contains(row.place) && !excused.contains(row.place) {
-      Issue.record("\(row.place.file):\(row.place.line) is not asserted nor listed: \(row.text)")
+    for row in rows where !compared.contains(row.location) && !excused.contains(row.location) {
+      Issue.record(
+        "\(row.location.file):\(row.location.line) is not asserted nor listed: \(row.text)")
     }
-    let asserted = rows.count { compared.contains($0.place) }
+    let asserted = rows.count { compared.contains($0.location) }
     print("extensions.md: \(rows.count) rows, \(asserted) asserted, \(excused.count) listed")
     #expect(Set(rows.map(\.section)) == Set(1...12))
     #expect(excused.count * 100 <= rows.count * 2)

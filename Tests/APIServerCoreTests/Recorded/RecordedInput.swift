@@ -9,10 +9,10 @@ import Testing
 /// What a row's server was sent: the requests that led there, and the one whose answer was written
 /// down.
 struct RecordedInput: Sendable, CustomTestStringConvertible {
-  let idea: String
+  let title: String
   let json: JSONValue
 
-  var testDescription: String { idea }
+  var testDescription: String { title }
   var before: [JSONValue] { json["before"]?.array ?? [] }
   var send: JSONValue { json["send"] ?? [:] }
   var masks: [String] { (json["masks"]?.array ?? []).compactMap(\.string) }
@@ -20,7 +20,7 @@ struct RecordedInput: Sendable, CustomTestStringConvertible {
   static func read(_ name: String) throws -> [RecordedInput] {
     let json = try JSONValue(parsing: Bytes(Array(try RecordedTable.data(name))))
     return try (json["rows"]?.array ?? []).map {
-      RecordedInput(idea: try #require($0["idea"]?.string), json: $0)
+      RecordedInput(title: try #require($0["idea"]?.string), json: $0)
     }
   }
 }
@@ -53,24 +53,24 @@ struct RecordedCluster {
   }
 
   /// Sends what led to the row, which must be accepted, and then the row's request.
-  mutating func answer(to input: RecordedInput) throws -> APIResponse {
+  mutating func response(to input: RecordedInput) throws -> APIResponse {
     for step in input.before {
-      let answer = try perform(step)
-      try #require((200...299).contains(answer.code), "before \(input.idea): \(answer.body)")
-      note(answer, of: step)
+      let response = try perform(step)
+      try #require((200...299).contains(response.code), "before \(input.title): \(response.body)")
+      recordListMetadata(response, of: step)
     }
     return try perform(input.send)
   }
 
   /// What a watch told at once.
   mutating func frames(of input: RecordedInput) throws -> (head: Int, frames: [JSONValue]) {
-    for step in input.before { note(try perform(step), of: step) }
+    for step in input.before { recordListMetadata(try perform(step), of: step) }
     let id = harness.server.begin(try request(input.send))
     return (harness.server.heads[id]?.code ?? 0, harness.server.frames(of: id))
   }
 
-  private mutating func note(_ answer: APIResponse, of step: JSONValue) {
-    guard step["method"] == "GET", let meta = answer.json["metadata"] else { return }
+  private mutating func recordListMetadata(_ response: APIResponse, of step: JSONValue) {
+    guard step["method"] == "GET", let meta = response.json["metadata"] else { return }
     revision = meta["resourceVersion"]?.string ?? revision
     token = meta["continue"]?.string ?? token
   }
@@ -88,8 +88,8 @@ struct RecordedCluster {
     }
     let id = harness.server.begin(try request(step))
     // A list of a revision to come waits.
-    if harness.server.answers[id] == nil { harness.pass(.seconds(5)) }
-    return try #require(harness.server.answers[id] ?? harness.server.whole(id))
+    if harness.server.responses[id] == nil { harness.advance(.seconds(5)) }
+    return try #require(harness.server.responses[id] ?? harness.server.completeResponse(id))
   }
 
   // MARK: - Requests
@@ -119,8 +119,8 @@ struct RecordedCluster {
     if let text = step["text"]?.string { return Bytes(text) }
     if let digits = step["hex"]?.string {
       return Bytes(
-        try stride(from: 0, to: digits.count, by: 2).map { place in
-          try #require(UInt8(digits.dropFirst(place).prefix(2), radix: 16))
+        try stride(from: 0, to: digits.count, by: 2).map { position in
+          try #require(UInt8(digits.dropFirst(position).prefix(2), radix: 16))
         })
     }
     let current = step["of"]?.string ?? target
@@ -165,8 +165,10 @@ extension JSONValue {
   fileprivate func edited(_ path: ArraySlice<String>, _ value: JSONValue?) -> JSONValue {
     guard let name = path.first else { return value ?? .null }
     let rest = path.dropFirst()
-    if case .array(var elements) = self, let place = Int(name), elements.indices.contains(place) {
-      elements[place] = elements[place].edited(rest, value)
+    if case .array(var elements) = self, let position = Int(name),
+      elements.indices.contains(position)
+    {
+      elements[position] = elements[position].edited(rest, value)
       return .array(elements)
     }
     var object = self.object ?? JSONObject()

@@ -6,10 +6,10 @@ import Testing
 /// `Fixtures/registry/validation.md` and `defaults.md`, where the notation is explained.
 struct RecordedTable: Sendable {
   struct Row: Sendable {
-    let place: RowPlace
+    let location: RowLocation
     let section: String
     /// What the row is about; no two rows of a table say the same.
-    let idea: String
+    let title: String
     /// The other cells, unescaped, with the texts that they name.
     let cells: [String]
   }
@@ -32,19 +32,19 @@ struct RecordedTable: Sendable {
       }
       rows.append(
         Row(
-          place: RowPlace(file: name, line: index + 1), section: section, idea: cells[0],
+          location: RowLocation(file: name, line: index + 1), section: section, title: cells[0],
           cells: named.map(Self.expanded)))
     }
   }
 
-  /// Returns the one row of a section of `extensions.md` whose first cell is `idea`, and notes it
+  /// Returns the one row of a section of `extensions.md` whose first cell is `title`, and notes it
   /// as compared: the caller holds an answer against it.
-  static func take(_ idea: String, inSection number: Int) throws -> Row {
+  static func consumeRow(_ title: String, inSection number: Int) throws -> Row {
     let rows = try extensions.get().rows.filter {
-      $0.section.hasPrefix("\(number). ") && $0.idea == idea
+      $0.section.hasPrefix("\(number). ") && $0.title == title
     }
-    try #require(rows.count == 1, "\(idea)")
-    rows[0].place.noteCompared()
+    try #require(rows.count == 1, "\(title)")
+    rows[0].location.markCompared()
     return rows[0]
   }
 

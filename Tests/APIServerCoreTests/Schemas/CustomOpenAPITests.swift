@@ -55,8 +55,10 @@ import Testing
     ]
     #expect(methods.keys.sorted() == rows.flatMap(\.paths).sorted())
     for (idea, paths) in rows {
-      let recorded = try RecordedTable.take(idea, inSection: 7).cells[0].split(separator: ", ")
-        .map { String($0.prefix { $0 != " " }) }
+      let recorded = try RecordedTable.consumeRow(idea, inSection: 7).cells[0].split(
+        separator: ", "
+      )
+      .map { String($0.prefix { $0 != " " }) }
       for path in paths { #expect(methods[path] == recorded.sorted(), "\(path)") }
     }
     let post = try #require(document["paths"]?[base]?["post"])
@@ -111,7 +113,7 @@ import Testing
 
   /// Kubernetes' conformance suite demands this.
   @Test func `says nothing in version 2 of a kind that takes any field`() {
-    let cluster = DefinedCluster()
+    let cluster = CRDCluster()
     cluster.define("Any")
     let own = cluster.get("/openapi/v2").json["definitions"]?["example.e.v1.Any"]
     #expect(names(own) == ["type", "x-kubernetes-group-version-kind"])

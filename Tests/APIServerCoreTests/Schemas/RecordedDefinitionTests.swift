@@ -13,38 +13,38 @@ import Testing
     SchemaRow.rows(from: "## 2.", to: "## 3.")
     + SchemaRow.rows(from: "Refused at the creation of the CRD", to: "| runtime cost of one rule")
 
-  private func answer(to idea: String) throws -> APIResponse {
-    let input = try #require(Self.inputs[idea])
+  private func response(to title: String) throws -> APIResponse {
+    let input = try #require(Self.inputs[title])
     let harness = APIHarness()
     let path = (input["path"]?.string ?? DefinitionInput.path) + (input["query"]?.string ?? "")
-    var answer = harness.send("POST", path, body: DefinitionInput(input).json)
+    var response = harness.send("POST", path, body: DefinitionInput(input).json)
     for patch in input["then"]?.array ?? [] {
-      #expect(answer.code < 300, "\(answer.body)")
+      #expect(response.code < 300, "\(response.body)")
       let subresource = patch["status"] == nil ? "" : "/status"
-      answer = harness.mergePatch("\(path)/foos.e.example\(subresource)", with: patch)
+      response = harness.mergePatch("\(path)/foos.e.example\(subresource)", with: patch)
     }
-    return answer
+    return response
   }
 
   @Test func `by one input for each recorded row`() {
-    #expect(Self.inputs.object?.members.map(\.name) == Self.rows.map(\.idea))
+    #expect(Self.inputs.object?.members.map(\.name) == Self.rows.map(\.title))
   }
 
   /// The test of `extensions.md` as a whole runs this.
   func replayRows() throws {
     for row in Self.rows {
-      let answer = try answer(to: row.idea)
-      if row.idea == Self.manyLists { expectSum(row, in: answer) } else { row.expect(answer) }
+      let response = try response(to: row.title)
+      if row.title == Self.manyLists { expectSum(row, in: response) } else { row.expect(response) }
     }
   }
 
-  private func expectSum(_ row: SchemaRow, in answer: APIResponse) {
-    row.place.noteCompared()
-    #expect(["\(answer.code)", answer.json["reason"]?.string ?? ""] == row.cells.prefix(2))
-    let wanted = row.cells[3].split(separator: "<br>").map(String.init)
-    let causes = SchemaRow.causes(of: answer)
-    #expect(causes.contains { $0.text == wanted.first && $0.field.hasSuffix("[0].rule") })
-    #expect(causes.last?.text == wanted.last)
+  private func expectSum(_ row: SchemaRow, in response: APIResponse) {
+    row.location.markCompared()
+    #expect(["\(response.code)", response.json["reason"]?.string ?? ""] == row.cells.prefix(2))
+    let expected = row.cells[3].split(separator: "<br>").map(String.init)
+    let causes = SchemaRow.causes(of: response)
+    #expect(causes.contains { $0.text == expected.first && $0.field.hasSuffix("[0].rule") })
+    #expect(causes.last?.text == expected.last)
     #expect(causes.last?.field == "spec.validation.openAPIV3Schema")
   }
 
@@ -72,11 +72,11 @@ import Testing
         "ruled": ["type": "object", "properties": field], "rule": ["rule": "has(self.b)"],
       ]).json
     }
-    let made = harness.send(
+    let created = harness.send(
       "POST", DefinitionInput.path, body: definition(["b": ["type": "string"]]))
     let changed = harness.mergePatch(
       DefinitionInput.path + "/foos.e.example", with: definition(["c": ["type": "string"]]))
-    #expect(made.code == 201 && changed.code == 422)
+    #expect(created.code == 201 && changed.code == 422)
   }
 
   @Test func `and may lose a version once its status has`() throws {

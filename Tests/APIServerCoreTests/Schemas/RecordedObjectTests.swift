@@ -9,11 +9,11 @@ extension APIHarness {
   /// Makes a definition of `DefinitionInput`'s form, and gives it the status that its reconciler
   /// would.
   func establish(_ input: JSONValue) {
-    let made = send("POST", DefinitionInput.path, body: DefinitionInput(input).json)
-    #expect(made.code == 201, "\(made.body)")
-    let name = made.json["metadata"]?["name"]?.string ?? ""
+    let created = send("POST", DefinitionInput.path, body: DefinitionInput(input).json)
+    #expect(created.code == 201, "\(created.body)")
+    let name = created.json["metadata"]?["name"]?.string ?? ""
     let status: JSONValue = [
-      "acceptedNames": made.json["spec"]?["names"] ?? [:],
+      "acceptedNames": created.json["spec"]?["names"] ?? [:],
       "conditions": [["type": "Established", "status": "True"]],
     ]
     #expect(
@@ -22,7 +22,7 @@ extension APIHarness {
 }
 
 /// A cluster that serves the kind Obj, with these properties in its spec.
-private struct ObjectStage {
+private struct ObjectCluster {
   static let path = "/apis/e.example/v1/namespaces/v/objs"
   let harness = APIHarness()
 
@@ -57,16 +57,16 @@ private struct ObjectStage {
       body: Bytes(input.string ?? JSONValue.object(object).text()))
     request.certificate = .administrator
     let id = harness.server.begin(request)
-    return harness.server.answers[id] ?? APIResponse(.notFound)
+    return harness.server.responses[id] ?? APIResponse(.notFound)
   }
 }
 
 /// The rows of sections 3 and 8 of `extensions.md` that tell what becomes of a custom object.
 struct RecordedObjects {
   private static let stored = SchemaRow.rows(from: "What is stored (metadata", to: "Refused:")
-  private static let refused = SchemaRow.rows(
+  private static let rejected = SchemaRow.rows(
     from: "| null in a list: ", to: "| update without resourceVersion")
-  private static let ruled =
+  private static let ruleRows =
     SchemaRow.rows(from: "## 8.", to: "Refused at the creation")
     + SchemaRow.rows(from: "| runtime cost of one rule", to: "## 9.")
 
@@ -87,27 +87,27 @@ struct RecordedObjects {
 
   func replayValues() throws {
     for row in Self.stored { try expectStored(row) }
-    for row in Self.refused { try expectRefused(row) }
+    for row in Self.rejected { try expectRejected(row) }
   }
 
-  func replayRules() throws { for row in Self.ruled { try expectRuled(row) } }
+  func replayRules() throws { for row in Self.ruleRows { try expectRuleResult(row) } }
 
   private func expectStored(_ row: SchemaRow) throws {
-    row.place.noteCompared()
-    let stage = ObjectStage(Self.properties)
-    let answer = stage.create(Self.json(row.cells[0]))
-    #expect(answer.code == 201, "\(row.idea): \(answer.body)")
-    row.expect(warnings: row.cells[1], in: answer)
-    var wanted = try #require(Self.json(row.cells[1]).object)
-    if var spec = wanted["spec"]?.object {
+    row.location.markCompared()
+    let cluster = ObjectCluster(Self.properties)
+    let response = cluster.create(Self.json(row.cells[0]))
+    #expect(response.code == 201, "\(row.title): \(response.body)")
+    row.expect(warnings: row.cells[1], in: response)
+    var expected = try #require(Self.json(row.cells[1]).object)
+    if var spec = expected["spec"]?.object {
       // The table leaves out the defaults that every spec gets.
       let defaults: [(String, JSONValue)] = [("d", "dd"), ("nd", "x"), ("od", ["x": 7])]
       for (name, value) in defaults where !spec.members.contains(where: { $0.name == name }) {
         spec[name] = value
       }
-      wanted["spec"] = .object(spec)
+      expected["spec"] = .object(spec)
     }
-    for found in [answer.json, stage.harness.send("GET", ObjectStage.path + "/o").json] {
+    for found in [response.json, cluster.harness.send("GET", ObjectCluster.path + "/o").json] {
       let system = ["name", "namespace", "uid", "resourceVersion", "generation"]
       let metadata = (found["metadata"]?.object?.members ?? []).filter {
         !(system + ["creationTimestamp", "managedFields"]).contains($0.name)
@@ -115,32 +115,32 @@ struct RecordedObjects {
       var shown = try #require(found.object)
       for name in ["apiVersion", "kind", "metadata"] { shown[name] = .none }
       if !metadata.isEmpty { shown["metadata"] = .object(JSONObject(metadata)) }
-      #expect(shown == wanted, "\(row.idea): \(found.text())")
+      #expect(shown == expected, "\(row.title): \(found.text())")
     }
   }
 
-  private func expectRefused(_ row: SchemaRow) throws {
-    let answer = ObjectStage(Self.properties).create(
+  private func expectRejected(_ row: SchemaRow) throws {
+    let response = ObjectCluster(Self.properties).create(
       try #require(row.input),
-      name: row.idea.hasPrefix("no name") ? nil : row.idea.hasPrefix("name `A`") ? "A" : "o",
-      kind: row.idea.hasPrefix("kind of another") ? "Other" : "Obj",
-      query: row.idea.contains("Strict") ? "?fieldValidation=Strict" : "")
-    row.expect(answer)
+      name: row.title.hasPrefix("no name") ? nil : row.title.hasPrefix("name `A`") ? "A" : "o",
+      kind: row.title.hasPrefix("kind of another") ? "Other" : "Obj",
+      query: row.title.contains("Strict") ? "?fieldValidation=Strict" : "")
+    row.expect(response)
   }
 
-  private func expectRuled(_ row: SchemaRow) throws {
-    let stage = ObjectStage(Self.rules["properties"] ?? [:], rootRules: Self.rules["rootRules"])
-    let input = Self.rules["inputs"]?[row.idea]
+  private func expectRuleResult(_ row: SchemaRow) throws {
+    let cluster = ObjectCluster(Self.rules["properties"] ?? [:], rootRules: Self.rules["rootRules"])
+    let input = Self.rules["inputs"]?[row.title]
     let lists = input?["lists"]?.object?.members.map { list in
       let ones = Array(repeating: 1 as JSONValue, count: Int(list.value.int64 ?? 0))
       return JSONObject.Member(name: list.name, value: .array(ones))
     }
     let spec = try #require(input?["spec"] ?? lists.map { .object(JSONObject($0)) } ?? row.input)
     guard let before = input?["before"] else {
-      return row.expect(stage.create(["spec": spec], name: input?["name"]?.string ?? "o"))
+      return row.expect(cluster.create(["spec": spec], name: input?["name"]?.string ?? "o"))
     }
-    var object = try #require(stage.create(["spec": before]).json.object)
+    var object = try #require(cluster.create(["spec": before]).json.object)
     object["spec"] = spec
-    row.expect(stage.harness.send("PUT", ObjectStage.path + "/o", body: .object(object)))
+    row.expect(cluster.harness.send("PUT", ObjectCluster.path + "/o", body: .object(object)))
   }
 }

@@ -7,8 +7,8 @@ import Testing
 
 /// A row of the sections of `extensions.md` on schemas and rules.
 struct SchemaRow: Sendable {
-  let place: RowPlace
-  let idea: String
+  let location: RowLocation
+  let title: String
   /// These are the other cells, with the texts that they name spelled out.
   let cells: [String]
 
@@ -47,7 +47,7 @@ struct SchemaRow: Sendable {
           RecordedTable.expanded(names.reduce(cell) { $0.replacing($1[0], with: $1[1]) })
         }
         return SchemaRow(
-          place: RowPlace(file: "extensions.md", line: index + 1), idea: cells[0],
+          location: RowLocation(file: "extensions.md", line: index + 1), title: cells[0],
           cells: Array(cells.dropFirst()))
       }
   }
@@ -60,39 +60,40 @@ struct SchemaRow: Sendable {
 
   /// This is the JSON with which the idea ends, where it has one.
   var input: JSONValue? {
-    idea.firstMatch(of: /: `([^`]*)`$/).flatMap { try? JSONValue(parsing: Bytes(String($0.1))) }
+    title.firstMatch(of: /: `([^`]*)`$/).flatMap { try? JSONValue(parsing: Bytes(String($0.1))) }
   }
 
   /// Expects the code, the reason, and the message, causes or warnings of the row.
-  func expect(_ answer: APIResponse) {
-    place.noteCompared()
-    let note: Comment = "\(idea): \(answer.body)"
-    #expect("\(answer.code)" == cells[0], note)
-    guard cells[1] != "(accepted)" else { return expect(warnings: cells[3], in: answer) }
-    #expect(answer.json["reason"]?.string == cells[1], note)
+  func expect(_ response: APIResponse) {
+    location.markCompared()
+    let context: Comment = "\(title): \(response.body)"
+    #expect("\(response.code)" == cells[0], context)
+    guard cells[1] != "(accepted)" else { return expect(warnings: cells[3], in: response) }
+    #expect(response.json["reason"]?.string == cells[1], context)
     guard !cells[2].isEmpty else {
-      #expect(answer.json["message"]?.string == cells[3], note)
+      #expect(response.json["message"]?.string == cells[3], context)
       return
     }
-    let causes = Self.causes(of: answer)
-    #expect(causes.map(\.field) == cells[2].split(separator: "<br>").map(String.init), note)
+    let causes = Self.causes(of: response)
+    #expect(causes.map(\.field) == cells[2].split(separator: "<br>").map(String.init), context)
     let texts = cells[3].split(separator: "<br>")
-    #expect(texts.count == causes.count, note)
-    for (cause, wanted) in zip(causes, texts) {
-      #expect(RecordedText(String(wanted)).matches(cause.text), note)
+    #expect(texts.count == causes.count, context)
+    for (cause, expected) in zip(causes, texts) {
+      #expect(RecordedText(String(expected)).matches(cause.text), context)
     }
   }
 
-  static func causes(of answer: APIResponse) -> [(field: String, text: String)] {
-    (answer.json["details"]?["causes"]?.array ?? []).map {
+  static func causes(of response: APIResponse) -> [(field: String, text: String)] {
+    (response.json["details"]?["causes"]?.array ?? []).map {
       ($0["field"]?.string ?? "", "\($0["reason"]?.string ?? ""): \($0["message"]?.string ?? "")")
     }
   }
 
-  func expect(warnings cell: String, in answer: APIResponse) {
-    let wanted = cell.firstMatch(of: /Warning: `(.*)`$/).map { String($0.1) } ?? ""
+  func expect(warnings cell: String, in response: APIResponse) {
+    let expected = cell.firstMatch(of: /Warning: `(.*)`$/).map { String($0.1) } ?? ""
     #expect(
-      answer.fields.values(of: "warning").map(\.text).joined(separator: ", ") == wanted, "\(idea)")
+      response.fields.values(of: "warning").map(\.text).joined(separator: ", ") == expected,
+      "\(title)")
   }
 }
 

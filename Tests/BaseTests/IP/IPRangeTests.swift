@@ -24,7 +24,7 @@ import Testing
 
   @Test func `ranges are read strictly and cut into parts`() {
     #expect(["::", "::/129", "1.2.3.4/33", "::/+1", "[::]/0"].compactMap { IPRange($0) }.isEmpty)
-    let parts = [0, 255, 256, -1].map { IPRange("fd00::/56")?.part($0, prefixLength: 64) }
+    let parts = [0, 255, 256, -1].map { IPRange("fd00::/56")?.subnet($0, prefixLength: 64) }
     #expect(parts.map { $0?.description } == ["fd00::/64", "fd00:0:0:ff::/64", nil, nil])
   }
 

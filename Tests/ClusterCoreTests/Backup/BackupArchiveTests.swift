@@ -125,7 +125,7 @@ private struct Cipher: BackupCipher {
   @Test func `foreign and newer files are refused`() throws {
     func tar(_ path: String, _ contents: Bytes) -> Bytes {
       let file = TarWriter.file(TarPath(path), sizeBytes: Int64(contents.count), mode: 0o600)
-      return Bytes(joining: [file.header, contents, file.padding, TarWriter.ending])
+      return Bytes(joining: [file.header, contents, file.padding, TarWriter.endOfArchive])
     }
     let noise = Bytes([UInt8](repeating: 7, count: 2000))
     for foreign in ["", noise, tar("README", "text"), tar("manifest.json", "[]")] {

@@ -38,13 +38,13 @@ private func time(minutes: Int64) -> WallTime {
   @Test mutating func `keeps to the time of day, also after a late backup`() throws {
     // Minute 0 is 12:00.
     settings.minuteOfDay = 3 * 60 + 30
-    var taken: [Int64] = []
+    var backupMinutes: [Int64] = []
     for minute in stride(from: Int64(0), to: 2400, by: 10) where !(900..<1000).contains(minute) {
       guard try decide(at: minute) == .backUp else { continue }
-      taken.append(minute)
+      backupMinutes.append(minute)
       succeed(at: minute)
     }
-    #expect(taken == [0, 210, 1000, 1650, 2370])
+    #expect(backupMinutes == [0, 210, 1000, 1650, 2370])
   }
 
   @Test mutating func `does not wait for a time in the future`() throws {

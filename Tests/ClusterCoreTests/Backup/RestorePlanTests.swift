@@ -16,30 +16,32 @@ private func later(_ seconds: Int64) -> WallTime {
 
   @Test mutating func `unsafe restores are refused`() throws {
     let safe = observed
-    observed.presentCluster = "b"
-    #expect(throws: RestoreRefusal.otherCluster) { try RestorePlan.steps(for: observed) }
+    observed.existingCluster = "b"
+    #expect(throws: RestoreRejection.otherCluster) { try RestorePlan.steps(for: observed) }
     observed = safe
     observed.now = later(-301)
-    #expect(throws: RestoreRefusal.clockIsBehind(created: created)) {
+    #expect(throws: RestoreRejection.clockIsBehind(created: created)) {
       try RestorePlan.steps(for: observed)
     }
     observed = safe
     (observed.requiredBytes, observed.availableBytes) = (2, 1)
-    #expect(throws: RestoreRefusal.diskIsFull(requiredBytes: 2, available: 1)) {
+    #expect(throws: RestoreRejection.diskIsFull(requiredBytes: 2, available: 1)) {
       try RestorePlan.steps(for: observed)
     }
     observed = safe
     (observed.mayLoseEncryption, observed.isForced) = (true, true)
-    #expect(throws: RestoreRefusal.encryptionIsUnknown) { try RestorePlan.steps(for: observed) }
+    #expect(throws: RestoreRejection.encryptionIsUnknown) { try RestorePlan.steps(for: observed) }
     observed = safe
     observed.respondingHosts = ["c2"]
-    #expect(throws: RestoreRefusal.serversRespond(["c2"])) { try RestorePlan.steps(for: observed) }
+    #expect(throws: RestoreRejection.oldServersRunning(["c2"])) {
+      try RestorePlan.steps(for: observed)
+    }
     observed.isForced = true
     #expect(try RestorePlan.steps(for: observed).first == .prepareStore)
   }
 
   @Test mutating func `a running cluster stops only after confirmation and preparation`() throws {
-    observed.presentCluster = "a"
+    observed.existingCluster = "a"
     #expect(
       try RestorePlan.steps(for: observed).starts(with: [.confirm, .prepareStore, .stopCluster]))
   }
@@ -47,11 +49,11 @@ private func later(_ seconds: Int64) -> WallTime {
   @Test(arguments: [false, true], 0..<11)
   mutating func `an interrupted restore is finished by the next one`(isNew: Bool, count: Int) throws
   {
-    (observed.presentCluster, observed.isMultiHost) = (isNew ? nil : "a", true)
+    (observed.existingCluster, observed.isMultiHost) = (isNew ? nil : "a", true)
     let done = try RestorePlan.steps(for: observed).dropLast().prefix(count)
     for step in done {
       if case .writeJournal(let journal) = step { observed.journal = journal }
-      if step == .installFiles { observed.presentCluster = "a" }
+      if step == .installFiles { observed.existingCluster = "a" }
     }
     let next = try RestorePlan.steps(for: observed)
     #expect(observed.isNewHost == isNew)
@@ -110,21 +112,21 @@ private func later(_ seconds: Int64) -> WallTime {
 
   @Test func `a new host replaces all servers and gets an unused pod range`() throws {
     let hosts = try RestoredHosts(new: Self.host("x", 1, .all), history: history, podRange: range)
-    #expect(hosts.own.podRangeIndex == 255)
+    #expect(hosts.localHost.podRangeIndex == 255)
     #expect(hosts.history.removed == ["c1", "c2", "api"])
-    #expect(hosts.records(replacing: stored) == [hosts.own])
+    #expect(hosts.records(replacing: stored) == [hosts.localHost])
   }
 
   @Test func `a new host with an old name takes over its pod range and Node`() throws {
-    let applicant = Self.host("c2", 9, .all, uid: "new")
-    let hosts = try RestoredHosts(new: applicant, history: history, podRange: range)
-    #expect(hosts.own.podRangeIndex == 1)
+    let newHost = Self.host("c2", 9, .all, uid: "new")
+    let hosts = try RestoredHosts(new: newHost, history: history, podRange: range)
+    #expect(hosts.localHost.podRangeIndex == 1)
     #expect(hosts.history.removed == ["c1", "c2", "api"] && hosts.history.hasHost(named: "c2"))
   }
 
   @Test(arguments: [("n1", 9), ("x", 4)])
   func `a new host cannot displace a node by accident`(name: String, number: Int) {
-    #expect(throws: RestoreRefusal.conflict(stored["n1"]!)) {
+    #expect(throws: RestoreRejection.conflict(stored["n1"]!)) {
       try RestoredHosts(
         new: Self.host(name, number, .all, uid: "new"), history: history, podRange: range)
     }

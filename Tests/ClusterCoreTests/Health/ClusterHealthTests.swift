@@ -10,8 +10,8 @@ private func time(days: Int64) -> WallTime {
 }
 
 /// A healthy cluster: the control plane hosts c1, c2, ..., and the worker node n1.
-func healthy(controlHosts: Int = 3) -> ClusterSnapshot {
-  var snapshot = ClusterSnapshot(hosts: [])
+func healthy(controlHosts: Int = 3) -> HealthSnapshot {
+  var snapshot = HealthSnapshot(hosts: [])
   for name in (1...controlHosts).map({ "c\($0)" }) + ["n1"] {
     var report = HostHealth(version: "1.4.0", time: now, directory: "/d")
     report.uptimeSeconds = 100_000
@@ -20,7 +20,8 @@ func healthy(controlHosts: Int = 3) -> ClusterSnapshot {
     report.disks = [.init(path: "/d", totalBytes: 100 << 30, availableBytes: 2 << 30)]
     report.certificates = [
       .init(
-        name: "a", isCA: false, lifetime: Lifetime(start: time(days: -250), end: time(days: 115)))
+        name: "a", isCA: false,
+        lifetime: CertificateLifetime(start: time(days: -250), end: time(days: 115)))
     ]
     report.nodes = [NodeHealth(name: name, hasHeartbeat: true)]
     if name != "n1" {
@@ -41,7 +42,7 @@ func healthy(controlHosts: Int = 3) -> ClusterSnapshot {
   return snapshot
 }
 
-extension ClusterSnapshot {
+extension HealthSnapshot {
   var ids: [String] { ClusterHealth(self).findings.map(\.id.rawValue) }
 
   mutating func edit(_ index: Int, _ change: (inout HostHealth) -> Void) {
@@ -95,7 +96,7 @@ extension ClusterSnapshot {
   }
 
   @Test mutating func `a sidecar whose keys could not be read is not healthy`() {
-    var sidecar = ClusterSnapshot.Sidecar("s", command: "scheduler", finding: .schedulerDown)
+    var sidecar = HealthSnapshot.Sidecar("s", command: "scheduler", finding: .schedulerDown)
     sidecar.state = .unknown
     snapshot.failedSidecars = [sidecar]
     #expect(snapshot.ids == ["SchedulerDown"] && ClusterHealth(snapshot).needsAction)
@@ -213,7 +214,7 @@ extension ClusterSnapshot {
   }
 
   @Test func `a certificate is expiring in the last sixth of its lifetime`() {
-    let lifetime = Lifetime(start: now, end: time(days: 60))
+    let lifetime = CertificateLifetime(start: now, end: time(days: 60))
     let states = [-1, 49, 50, 60].map { lifetime.state(at: time(days: $0)) }
     #expect(states == [.notYetValid, .valid, .expiring, .expired])
   }

@@ -46,7 +46,8 @@ private func time(_ seconds: Int) -> Instant {
       let live: Set<String> = (10..<100).contains(second) ? ["b", "c"] : ["a", "b", "c"]
       for own in ["b", "c"] {
         let step = decisions[own]?.step(
-          own: own, owner: "a", liveHosts: live, isRunning: running.contains(own), at: time(second))
+          localHost: own, owner: "a", liveHosts: live, isRunning: running.contains(own),
+          at: time(second))
         if step == .start { running.insert(own) }
         if step == .stop { running.remove(own) }
       }

@@ -7,9 +7,9 @@ private struct Link {
   var isUp = [true, true, true]
   var isReady = [true, true, true]
   /// This host hears nobody, and nobody hears it. ARP does not pass either.
-  var cutOff: Int?
+  var isolated: Int?
   /// These hosts receive or send no IP packets to and from the other hosts, but ARP passes.
-  var (deaf, mute): (Int?, Int?)
+  var (inboundBlocked, outboundBlocked): (Int?, Int?)
   private(set) var everHeld: Set<Int> = []
   private(set) var moves = 0
   private var elections: [AddressElection]
@@ -22,20 +22,22 @@ private struct Link {
     var random = PRNG(seed: seed)
     phases = (0..<3).map { _ in Int(random.next() % 20) * 10 }
     elections = Self.addresses.map {
-      AddressElection(own: $0, holds: false, now: Instant(nanoseconds: 0))
+      AddressElection(localAddress: $0, isHolder: false, now: Instant(nanoseconds: 0))
     }
-    pass(2000)
+    advance(2000)
     (moves, everHeld) = (0, [])
   }
 
-  var holders: [Int] { (0..<3).filter { isUp[$0] && elections[$0].holds } }
+  var holders: [Int] { (0..<3).filter { isUp[$0] && elections[$0].isHolder } }
 
   private func hasQuorum(_ host: Int) -> Bool {
-    let connected = (0..<3).filter { isUp[$0] && ![cutOff, deaf, mute].contains($0) }
+    let connected = (0..<3).filter {
+      isUp[$0] && ![isolated, inboundBlocked, outboundBlocked].contains($0)
+    }
     return connected.count >= 2 && connected.contains(host)
   }
 
-  mutating func pass(_ time: Int) {
+  mutating func advance(_ time: Int) {
     for _ in 0..<time / 10 {
       milliseconds += 10
       let (now, before) = (Instant(nanoseconds: 0) + .milliseconds(milliseconds), holders)
@@ -43,11 +45,14 @@ private struct Link {
         let others = Self.addresses.filter { $0 != Self.addresses[host] }
         let claim = elections[host].tick(isReady: isReady[host], others: others, now: now)
         if elections[host].hasConflict, hasQuorum(host) {
-          elections[host].confirmQuorum(begun: now, now: now)
+          elections[host].confirmQuorum(startedAt: now, now: now)
         }
-        for other in 0..<3 where other != host && isUp[other] && cutOff != host && cutOff != other {
-          if let claim, mute != host, deaf != other { elections[other].hear(claim, now: now) }
-          if elections[host].needsARPProbe, elections[other].holds {
+        for other in 0..<3
+        where other != host && isUp[other] && isolated != host && isolated != other {
+          if let claim, outboundBlocked != host, inboundBlocked != other {
+            elections[other].receive(claim, now: now)
+          }
+          if elections[host].needsARPProbe, elections[other].isHolder {
             elections[host].observeOtherHolder(now: now)
           }
           let announces = claim != nil && milliseconds % 1000 == phases[host]
@@ -66,7 +71,7 @@ private struct Link {
   @Test func `has one holder, and stays there`() {
     for seed in Self.seeds {
       var link = Link(seed: seed)
-      link.pass(10_000)
+      link.advance(10_000)
       #expect(link.holders == [0] && link.moves == 0, "seed \(seed)")
     }
   }
@@ -75,10 +80,10 @@ private struct Link {
     for seed in Self.seeds {
       var link = Link(seed: seed)
       link.isUp[0] = false
-      link.pass(1600)
+      link.advance(1600)
       #expect(link.holders == [1] && link.moves == 1, "seed \(seed)")
       link.isUp[1] = false
-      link.pass(2000)
+      link.advance(2000)
       #expect(link.holders == [2], "seed \(seed)")
     }
   }
@@ -87,11 +92,11 @@ private struct Link {
     for seed in Self.seeds {
       var link = Link(seed: seed)
       link.isReady[0] = false
-      link.pass(1500)
+      link.advance(1500)
       #expect(link.holders == [0], "seed \(seed)")
-      link.pass(1500)
+      link.advance(1500)
       link.isReady[0] = true
-      link.pass(5000)
+      link.advance(5000)
       #expect(link.holders == [1], "seed \(seed)")
     }
   }
@@ -99,25 +104,25 @@ private struct Link {
   @Test func `stays where it is while no API server is ready`() {
     var link = Link(seed: 1)
     link.isReady = [false, false, false]
-    link.pass(10_000)
+    link.advance(10_000)
     #expect(link.holders == [0] && link.moves == 0)
   }
 
   @Test func `has one holder again as soon as a partition ends`() {
     for seed in Self.seeds {
       var link = Link(seed: seed)
-      link.cutOff = 0
-      link.pass(3000)
+      link.isolated = 0
+      link.advance(3000)
       #expect(link.holders == [0, 1], "seed \(seed)")
-      link.cutOff = nil
-      link.pass(200)
+      link.isolated = nil
+      link.advance(200)
       #expect(link.holders == [0], "seed \(seed)")
     }
   }
 
   @Test func `is not taken by a host that was only stalled itself`() {
     let (start, own) = (Instant(nanoseconds: 0), IPv4Address(bits: 1))
-    var election = AddressElection(own: own, holds: false, now: start)
+    var election = AddressElection(localAddress: own, isHolder: false, now: start)
     #expect(election.tick(isReady: true, others: [], now: start + .seconds(5)) == nil)
     #expect(election.tick(isReady: true, others: [], now: start + .milliseconds(5200)) != nil)
   }
@@ -126,7 +131,8 @@ private struct Link {
     for delay in stride(from: 200, through: 2000, by: 50) {
       for late in 0..<10 {
         var now = Instant(nanoseconds: 0)
-        var election = AddressElection(own: IPv4Address(bits: 1), holds: false, now: now)
+        var election = AddressElection(
+          localAddress: IPv4Address(bits: 1), isHolder: false, now: now)
         for tick in 0..<20 {
           now = now + .milliseconds(tick == late ? delay : 200)
           let claim = election.tick(isReady: true, others: [], now: now)
@@ -140,35 +146,39 @@ private struct Link {
   @Test(arguments: [200, 550, 850])
   func `is taken and released by a host whose ticks are all late`(interval: Int) {
     var now = Instant(nanoseconds: 0)
-    var election = AddressElection(own: IPv4Address(bits: 1), holds: false, now: now)
+    var election = AddressElection(localAddress: IPv4Address(bits: 1), isHolder: false, now: now)
     for hasOtherHolder in [false, true, false] {
       for _ in 0..<10 {
         now = now + .milliseconds(interval)
         _ = election.tick(isReady: true, others: [], now: now)
         if hasOtherHolder { election.observeOtherHolder(now: now) }
       }
-      #expect(election.holds == !hasOtherHolder)
+      #expect(election.isHolder == !hasOtherHolder)
     }
   }
 
   /// A host counts as ready for 8 seconds after it has lost the store.
   @Test(arguments: [(true, true), (true, false), (false, true)])
-  func `leaves a host without quorum, and is not claimed by one`(isDeaf: Bool, isMute: Bool) {
+  func `leaves a host without quorum, and is not claimed by one`(
+    blocksInbound: Bool, blocksOutbound: Bool
+  ) {
     for seed in Self.seeds.prefix(8) {
       for victim in 0..<3 {
         var link = Link(seed: seed)
-        (link.deaf, link.mute) = (isDeaf ? victim : nil, isMute ? victim : nil)
-        link.pass(4500)
-        if isMute { #expect(!link.holders.contains(victim), "seed \(seed)") }
-        link.pass(3500)
+        (link.inboundBlocked, link.outboundBlocked) = (
+          blocksInbound ? victim : nil, blocksOutbound ? victim : nil
+        )
+        link.advance(4500)
+        if blocksOutbound { #expect(!link.holders.contains(victim), "seed \(seed)") }
+        link.advance(3500)
         link.isReady[victim] = false
-        link.pass(6000)
+        link.advance(6000)
         let (holders, moves) = (link.holders, link.moves)
         #expect(holders.count == 1 && holders != [victim], "seed \(seed)")
         #expect(victim == 0 || link.everHeld == [0], "seed \(seed)")
-        link.pass(20_000)
-        (link.deaf, link.mute, link.isReady[victim]) = (nil, nil, true)
-        link.pass(5000)
+        link.advance(20_000)
+        (link.inboundBlocked, link.outboundBlocked, link.isReady[victim]) = (nil, nil, true)
+        link.advance(5000)
         #expect(link.holders == holders && link.moves == moves, "seed \(seed)")
       }
     }
@@ -178,9 +188,9 @@ private struct Link {
     for seed in Self.seeds {
       var link = Link(seed: seed)
       (link.isUp, link.isReady) = ([false, false, true], [false, false, false])
-      link.pass(4500)
+      link.advance(4500)
       #expect(link.holders == [2], "seed \(seed)")
-      link.pass(20_000)
+      link.advance(20_000)
       #expect(link.holders == [2] && link.moves == 1, "seed \(seed)")
     }
   }

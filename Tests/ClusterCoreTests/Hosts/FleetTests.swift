@@ -15,7 +15,7 @@ import Testing
     """
 
   @Test func `puts a host that can found the cluster first, and the nodes last`() throws {
-    let inventory = try Inventory(Bytes(text))
+    let inventory = try FleetInventory(Bytes(text))
     #expect(inventory.entries.map(\.destination) == ["10.0.0.1", "10.0.0.2", "n1.test"])
     #expect(inventory.entries.map(\.host.roles) == [[.store, .controlPlane], .store, .node])
     #expect(
@@ -28,7 +28,8 @@ import Testing
   @Test func `is read as an editor of Windows saves it`() throws {
     let saved = "\u{FEFF}---\r\n" + text.replacing("\n", with: "  # why\r\n") + "\r\n---\r\n"
     #expect(
-      try Inventory(Bytes(saved)).entries.map(\.host) == Inventory(Bytes(text)).entries.map(\.host))
+      try FleetInventory(Bytes(saved)).entries.map(\.host)
+        == FleetInventory(Bytes(text)).entries.map(\.host))
   }
 
   @Test(arguments: [
@@ -48,7 +49,7 @@ import Testing
   ])
   func `names what is wrong`(right: String, wrong: String, message: String) {
     let fault = #expect(throws: JSONFieldError.self) {
-      try Inventory(Bytes(text.replacing(right, with: wrong)))
+      try FleetInventory(Bytes(text.replacing(right, with: wrong)))
     }
     #expect(fault?.description.hasPrefix(message) == true)
   }
@@ -59,58 +60,61 @@ import Testing
     for _ in 0..<2000 {
       var bytes = Array(text.utf8)
       bytes[Int(random.next() % UInt64(bytes.count))] = UInt8(truncatingIfNeeded: random.next())
-      guard let inventory = try? Inventory(Bytes(bytes)) else { continue }
+      guard let inventory = try? FleetInventory(Bytes(bytes)) else { continue }
       accepted += 1
       #expect(inventory.entries[0].host.roles.isSuperset(of: [.store, .controlPlane]))
-      #expect(inventory.entries.allSatisfy { $0.host.objection == nil })
+      #expect(inventory.entries.allSatisfy { $0.host.validationError == nil })
     }
     #expect((1..<2000).contains(accepted))
   }
 }
 
 @Suite struct `A fleet's plan` {
-  private let wanted = host("n1", 4)
+  private let desired = host("n1", 4)
   private var plan = FleetPlan(program: "p", files: ["f": "1"])
-  private var sound = FleetPlan.Finding()
+  private var healthy = FleetPlan.HostState()
 
   init() {
     plan.cluster = "ours"
-    (sound.program, sound.files, sound.hasCluster) = ("p", ["f": "1"], true)
-    sound.report = HostReport(host: wanted, cluster: "ours")
+    (healthy.program, healthy.files, healthy.hasCluster) = ("p", ["f": "1"], true)
+    healthy.report = FleetHostReport(host: desired, cluster: "ours")
   }
 
-  private func changes(_ drift: (inout FleetPlan.Finding) -> Void) -> [FleetPlan.Change] {
-    var found = sound
+  private func changes(_ drift: (inout FleetPlan.HostState) -> Void) -> [FleetPlan.Change] {
+    var found = healthy
     drift(&found)
-    return plan.changes(for: wanted, found: found)
+    return plan.changes(for: desired, observed: found)
   }
 
   @Test func `is empty for a sound host, and names each drift`() {
     #expect(changes { _ in } == [])
     #expect(changes { $0.files["f"] = "2" } == [.copy(file: "f", isMissing: false)])
     #expect(changes { $0.report?.stopped = ["a", "b"] } == [.start(drift: "not running (a, b)")])
-    #expect(changes { $0.report?.unsound = ["c"] } == [.start(drift: "no valid certificate (c)")])
+    #expect(
+      changes { $0.report?.invalidCertificates = ["c"] } == [
+        .start(drift: "no valid certificate (c)")
+      ])
     #expect(changes { $0.report?.outdated = ["a"] } == [.upgrade(processes: ["a"])])
   }
 
   @Test mutating func `finishes the joining of a server`() {
     var server = host("c1", 1, .all)
     server.isServing = false
-    sound.report?.host = server
-    #expect(plan.changes(for: server, found: sound) == [.start(drift: "join was interrupted")])
+    healthy.report?.host = server
+    #expect(plan.changes(for: server, observed: healthy) == [.start(drift: "join was interrupted")])
   }
 
   @Test mutating func `founds a cluster only where there is none`() {
     let first: [FleetPlan.Change] = [
       .installProgram(isMissing: true), .copy(file: "f", isMissing: true),
     ]
-    #expect(changes { $0 = FleetPlan.Finding() } == first + [.join])
+    #expect(changes { $0 = FleetPlan.HostState() } == first + [.join])
     plan.cluster = nil
-    #expect(changes { $0 = FleetPlan.Finding() } == first + [.found])
+    #expect(changes { $0 = FleetPlan.HostState() } == first + [.initialize])
   }
 
   @Test func `changes nothing on a host that is something else`() {
-    let drifts: [(inout FleetPlan.Finding) -> Void] = [
+    let drifts: [(inout FleetPlan.HostState) -> Void] = [
       { $0.report?.cluster = "theirs" }, { $0.report?.host = host("n1", 4, .all) },
       { $0.report = nil },
     ]

@@ -5,7 +5,7 @@ import Testing
 private func address(_ last: UInt32) -> IPv4Address { IPv4Address(bits: 0x0A00_0000 + last) }
 
 /// A host and its cluster, on which the steps of a change have their effects.
-private struct World: Equatable {
+private struct ClusterModel: Equatable {
   var own: Host
   var stored: HostList
   var rolesWithFiles: HostRoles
@@ -41,7 +41,7 @@ private struct World: Equatable {
       }
     }
     // The host agent does this once the store is running.
-    if count == .max, own.disagreement(with: record) == .recordOutdated { try update(own) }
+    if count == .max, own.mismatch(with: record) == .recordOutdated { try update(own) }
   }
 
   var record: Host { stored["own"] ?? own }
@@ -63,66 +63,68 @@ private func request(_ roles: HostRoles) -> HostChange.Request {
 
   @Test func `ends in the same state after an interruption at any step`() throws {
     let roles = (1...7).map { HostRoles(rawValue: $0) }
-    var cases = [(World(.all, others: [.node]), move)]
+    var cases = [(ClusterModel(.all, others: [.node]), move)]
     for old in roles {
-      let world = World(old, others: [.all, .all])
-      cases += [(world, move)]
-      cases += roles.filter { $0 != .node || old.contains(.node) }.map { (world, request($0)) }
+      let model = ClusterModel(old, others: [.all, .all])
+      cases += [(model, move)]
+      cases += roles.filter { $0 != .node || old.contains(.node) }.map { (model, request($0)) }
     }
     for (start, request) in cases {
       var expected = start
       try expected.run(request)
       #expect(expected.record.address == request.address ?? start.own.address)
       #expect(expected.record.roles == request.roles ?? start.own.roles)
-      #expect(expected.own.disagreement(with: expected.record) == nil)
+      #expect(expected.own.mismatch(with: expected.record) == nil)
       #expect(expected.own.roles.isSuperset(of: expected.rolesWithFiles))
       #expect(expected.runsPods == (start.runsPods && expected.own.roles.contains(.node)))
       for count in 0...(try start.steps(request).count) {
-        var world = start
-        try world.run(request, stopAfter: count)
-        try world.run(request)
-        #expect(world == expected, "\(request) after \(count) steps")
+        var model = start
+        try model.run(request, stopAfter: count)
+        try model.run(request)
+        #expect(model == expected, "\(request) after \(count) steps")
       }
     }
   }
 
   @Test func `is suggested when the address is lost`() {
     #expect(throws: HostChangeError.addressLost(address(1), usable: [address(2)])) {
-      try World(.node, others: [.all]).steps(.init(), addresses: [2])
+      try ClusterModel(.node, others: [.all]).steps(.init(), addresses: [2])
     }
   }
 
   @Test func `of roles is not undone by a plain start`() throws {
-    var world = World(.all, others: [.all, .all])
-    try world.run(request(.node), stopAfter: 1)
-    #expect(throws: HostChangeError.rolesChanging(.node)) { try world.steps(.init()) }
+    var model = ClusterModel(.all, others: [.all, .all])
+    try model.run(request(.node), stopAfter: 1)
+    #expect(throws: HostChangeError.rolesChanging(.node)) { try model.steps(.init()) }
   }
 
   @Test func `is refused if the cluster would not survive it`() {
-    #expect(throws: HostChangeError.twoMembers) { try World(.all, others: [.all]).steps(move) }
-    var world = World(.all, others: [.store, .node])
-    #expect(throws: HostChangeError.lastHost(.controlPlane)) { try world.run(request(.node)) }
+    #expect(throws: HostChangeError.twoMembers) {
+      try ClusterModel(.all, others: [.all]).steps(move)
+    }
+    var model = ClusterModel(.all, others: [.store, .node])
+    #expect(throws: HostChangeError.lastHost(.controlPlane)) { try model.run(request(.node)) }
     #expect(throws: HostChangeError.tokenRequired(.all)) {
-      try World(.node, others: [.all]).steps(.init(roles: .all))
+      try ClusterModel(.node, others: [.all]).steps(.init(roles: .all))
     }
   }
 
   @Test func `cannot take another host's address, record or pod range`() throws {
-    let world = World(.node, others: [.all])
+    let model = ClusterModel(.node, others: [.all])
     let reserved = ReservedAddresses([IPv4Range(address(100), prefixLength: 32)])
-    var wanted = world.own
+    var desired = model.own
     for (last, error) in [
       (10, HostChangeError.addressInUse(address(10), by: "h0")),
       (UInt32(100), .addressReserved(address(100))),
     ] {
-      wanted.address = address(last)
-      #expect(throws: error) { try world.stored.record(changedTo: wanted, reserved: reserved) }
+      desired.address = address(last)
+      #expect(throws: error) { try model.stored.record(changedTo: desired, reserved: reserved) }
     }
-    (wanted.address, wanted.podRangeIndex) = (address(2), 9)
-    #expect(try world.stored.record(changedTo: wanted, reserved: reserved).podRangeIndex == 0)
-    wanted.uid = "other"
+    (desired.address, desired.podRangeIndex) = (address(2), 9)
+    #expect(try model.stored.record(changedTo: desired, reserved: reserved).podRangeIndex == 0)
+    desired.uid = "other"
     #expect(throws: HostChangeError.notRegistered("own")) {
-      try world.stored.record(changedTo: wanted, reserved: reserved)
+      try model.stored.record(changedTo: desired, reserved: reserved)
     }
   }
 }
@@ -136,7 +138,7 @@ private func request(_ roles: HostRoles) -> HostChange.Request {
       switch step {
       case .stopAllButStore: isStopped = true
       case .copyStore: hasCopy = isStopped && hasOld
-      case .shareAuthorities: hasKeys = true
+      case .createSharedCAs: hasKeys = true
       case .savePlan: isConverted = true
       case .start, .deleteNodes: #expect(isConverted)
       case .deleteOldMembers: hasOld = false

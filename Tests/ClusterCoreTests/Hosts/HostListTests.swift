@@ -12,8 +12,8 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
 @Suite struct `A roster` {
   private let range = IPv4Range(IPv4Address(bits: 0x0AF4_0000), prefixLength: 22)
 
-  private func admit(_ applicant: Host, to roster: HostList) throws(HostList.Refusal) -> Host {
-    try roster.admit(applicant, as: "new", podRange: range, apiAddress: IPv4Address("10.0.0.100"))
+  private func admit(_ joiningHost: Host, to list: HostList) throws(HostList.Rejection) -> Host {
+    try list.admit(joiningHost, as: "new", podRange: range, apiAddress: IPv4Address("10.0.0.100"))
   }
 
   private func filled(with count: UInt32) throws -> HostList {
@@ -25,40 +25,42 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
   @Test func `gives each host the lowest pod range that is free, until none is`() throws {
     let full = try filled(with: 4)
     #expect(full.hosts.map(\.podRangeIndex) == [0, 1, 2, 3])
-    let refusal = #expect(throws: HostList.Refusal.self) { try admit(host("late", 9), to: full) }
+    let rejection = #expect(throws: HostList.Rejection.self) {
+      try admit(host("late", 9), to: full)
+    }
     #expect(
-      refusal?.message == "cannot add a host: the pod CIDR 10.244.0.0/22 has no free /24 subnet; "
+      rejection?.message == "cannot add a host: the pod CIDR 10.244.0.0/22 has no free /24 subnet; "
         + "all 4 are assigned to other hosts")
     let gapped = HostList(full.hosts.filter { $0.name != "h1" })
     #expect(try admit(host("late", 9), to: gapped).podRangeIndex == 1)
   }
 
   @Test func `lets a host be replaced once, by a token for that host`() throws {
-    func replace(in roster: HostList, as uid: String, token name: String?) throws -> Host {
-      try roster.admit(
+    func replace(in list: HostList, as uid: String, token name: String?) throws -> Host {
+      try list.admit(
         host("h2", 3), as: uid, podRange: range, apiAddress: nil,
         replacing: name.map { .init(name: $0, uid: "new") }, hasNode: true)
     }
-    let roster = try filled(with: 4)
+    let list = try filled(with: 4)
     for name in [nil, "h1"] {
-      #expect(throws: HostList.Refusal.self) { try replace(in: roster, as: "second", token: name) }
+      #expect(throws: HostList.Rejection.self) { try replace(in: list, as: "second", token: name) }
     }
-    let second = try replace(in: roster, as: "second", token: "h2")
+    let second = try replace(in: list, as: "second", token: "h2")
     #expect(second.podRangeIndex == 2 && second.uid == "second")
-    #expect(throws: HostList.Refusal.self) {
+    #expect(throws: HostList.Rejection.self) {
       try replace(in: HostList([second]), as: "third", token: "h2")
     }
   }
 
   @Test func `lets a host repeat an interrupted join`() throws {
-    let roster = try filled(with: 4)
-    #expect(try admit(host("h2", 3), to: roster) == roster["h2"])
+    let list = try filled(with: 4)
+    #expect(try admit(host("h2", 3), to: list) == list["h2"])
   }
 
   @Test func `takes nothing from an applicant but its name, address and roles`() throws {
-    var applicant = host("c", 7, .all)
-    (applicant.uid, applicant.podRangeIndex) = ("chosen", 3)
-    let admitted = try admit(applicant, to: HostList())
+    var joiningHost = host("c", 7, .all)
+    (joiningHost.uid, joiningHost.podRangeIndex) = ("chosen", 3)
+    let admitted = try admit(joiningHost, to: HostList())
     #expect(admitted.uid == "new" && admitted.podRangeIndex == 0 && !admitted.isServing)
   }
 
@@ -73,24 +75,24 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
     (host("kubernetes.default", 9), "reserved"),
     (Host(name: "a", address: IPv4Address(bits: 0x7F00_0101), roles: .node), "cannot reach"),
   ])
-  func refuses(applicant: Host, reason: String) throws {
-    let roster = try filled(with: 1)
-    let refusal = #expect(throws: HostList.Refusal.self) { try admit(applicant, to: roster) }
-    #expect(refusal?.message.contains(reason) == true)
+  func rejectsInvalidHost(joiningHost: Host, reason: String) throws {
+    let list = try filled(with: 1)
+    let rejection = #expect(throws: HostList.Rejection.self) { try admit(joiningHost, to: list) }
+    #expect(rejection?.message.contains(reason) == true)
   }
 
   @Test func `keeps the last host that serves in a role`() throws {
     var joining = host("joining", 4, .all)
     joining.isServing = false
-    let roster = HostList([host("a", 1, .all), host("b", 2, .store), host("n", 3), joining])
-    for name in ["b", "n", "joining"] { try roster.checkRemoval(of: name) }
-    let refusal = #expect(throws: HostList.Refusal.self) { try roster.checkRemoval(of: "a") }
+    let list = HostList([host("a", 1, .all), host("b", 2, .store), host("n", 3), joining])
+    for name in ["b", "n", "joining"] { try list.checkRemoval(of: name) }
+    let rejection = #expect(throws: HostList.Rejection.self) { try list.checkRemoval(of: "a") }
     #expect(
-      refusal?.message
+      rejection?.message
         == "cannot remove a: it is the cluster's last host with the role control-plane; "
         + "first join another host with that role")
-    #expect(roster.servers.hosts.map(\.name) == ["a", "b"])
-    #expect(HostList(roster.json) == roster)
+    #expect(list.servers.hosts.map(\.name) == ["a", "b"])
+    #expect(HostList(list.json) == list)
   }
 
   @Test func `has roles that read as they are typed`() {
@@ -106,9 +108,10 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
   @Test func `is made of its randomness and the start of the fingerprint`() {
     let fingerprint = String(repeating: "ab", count: 32)
     let token = JoinToken(random: Bytes(Array(0..<13)), fingerprint: fingerprint)
-    #expect("\(token)" == text && token.pins(fingerprint: fingerprint))
+    #expect("\(token)" == text && token.matchesPin(fingerprint: fingerprint))
     #expect(
-      !token.pins(fingerprint: String(repeating: "ab", count: 15) + "ac" + fingerprint.prefix(32)))
+      !token.matchesPin(
+        fingerprint: String(repeating: "ab", count: 15) + "ac" + fingerprint.prefix(32)))
   }
 
   @Test func `is read as people paste it, and never with a shorter pin`() {
@@ -123,13 +126,15 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
   }
 
   @Test func `admits only its roles, by its secret, until its end`() {
-    let grant = JoinGrant(digest: "d", roles: [.store, .node], end: WallTime(milliseconds: 10))
+    let grant = JoinGrant(digest: "d", roles: [.store, .node], expiry: WallTime(milliseconds: 10))
     let (before, end) = (WallTime(milliseconds: 9), WallTime(milliseconds: 10))
-    #expect(grant.objection(to: .node, digest: "d", at: before) == nil)
-    #expect(grant.objection(to: .node, digest: "d", at: end) == JoinGrant.unknown)
-    #expect(grant.objection(to: .all, digest: "e", at: before) == JoinGrant.unknown)
+    #expect(grant.rejectionReason(to: .node, digest: "d", at: before) == nil)
+    #expect(grant.rejectionReason(to: .node, digest: "d", at: end) == JoinGrant.unknownTokenMessage)
     #expect(
-      grant.objection(to: .all, digest: "d", at: before)?.contains("only the roles store,node;")
+      grant.rejectionReason(to: .all, digest: "e", at: before) == JoinGrant.unknownTokenMessage)
+    #expect(
+      grant.rejectionReason(to: .all, digest: "d", at: before)?.contains(
+        "only the roles store,node;")
         == true)
     #expect(JoinGrant(grant.json) == grant)
   }
@@ -144,7 +149,7 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
   ])
   func `beside a control plane of 1_5`(version: String, roles: HostRoles, isAllowed: Bool) {
     #expect(
-      (VersionSkew.objection(to: version, roles: roles, controlPlane: "1.5.2") == nil) == isAllowed)
+      (VersionSkew.violation(to: version, roles: roles, controlPlane: "1.5.2") == nil) == isAllowed)
   }
 
   @Test(arguments: [
@@ -152,14 +157,14 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
   ])
   func `a cluster with BGP refuses versions that would ignore it`(version: String, isAllowed: Bool)
   {
-    #expect((VersionSkew.objectionToBGP(version: version) == nil) == isAllowed)
+    #expect((VersionSkew.bgpViolation(version: version) == nil) == isAllowed)
   }
 
   @Test(arguments: [HostRoles.node, .controlPlane])
   func `this version works with the released one`(roles: HostRoles) {
     #expect(
-      VersionSkew.objection(to: "0.1.0", roles: roles, controlPlane: ProductVersion.text) == nil)
+      VersionSkew.violation(to: "0.1.0", roles: roles, controlPlane: ProductVersion.text) == nil)
     #expect(
-      VersionSkew.objection(to: ProductVersion.text, roles: roles, controlPlane: "0.1.0") == nil)
+      VersionSkew.violation(to: ProductVersion.text, roles: roles, controlPlane: "0.1.0") == nil)
   }
 }

@@ -12,14 +12,14 @@ private func record(_ name: String, _ number: UInt32, _ roles: HostRoles = .all)
 
 private func time(day: Int64) -> WallTime { WallTime(milliseconds: day * 86_400_000) }
 
-private func life(_ start: Int64, _ end: Int64) -> Lifetime {
-  Lifetime(start: time(day: start), end: time(day: end))
+private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
+  CertificateLifetime(start: time(day: start), end: time(day: end))
 }
 
 @Suite struct `Setup and start plans` {
   @Test func `init deletes the files of an interrupted join`() throws {
     var plan = SetupPlan(directory: "/d")
-    #expect(try plan.initSteps() == [.createAuthorities, .savePlan])
+    #expect(try plan.initSteps() == [.createCAs, .savePlan])
     plan.hasJoinSecret = true
     #expect(try plan.initSteps().first == .deleteJoinFiles)
   }
@@ -49,11 +49,11 @@ private func life(_ start: Int64, _ end: Int64) -> Lifetime {
   func `only a host without a member announces itself again after a restore`(
     roles: HostRoles, step: RegistrationPlan.Step?
   ) {
-    let own = record("b", 2, roles)
-    var stored = own
+    let localHost = record("b", 2, roles)
+    var stored = localHost
     stored.isServing = false
     let plan = RegistrationPlan(
-      host: own, servers: HostList([own]), list: HostList([record("a", 1), stored]),
+      host: localHost, servers: HostList([localHost]), list: HostList([record("a", 1), stored]),
       history: HostHistory())
     #expect(plan.stepWhileRunning == step)
   }
@@ -93,16 +93,18 @@ private func life(_ start: Int64, _ end: Int64) -> Lifetime {
 @Suite struct `CA rotation plans` {
   private func plan(day: Int64, reported: Int64?) -> RotationPlan {
     var (plan, report) = (
-      RotationPlan(now: time(day: day), terms: CertificateTerms()), HostAgentReport(version: "")
+      RotationPlan(now: time(day: day), validity: CertificateValidity()),
+      HostAgentReport(version: "")
     )
-    report.authoritiesGeneration = reported
+    report.caGeneration = reported
     let node = record("n", 2, .node)
     plan.hosts = RotationPlan.Hosts(
-      HostList([record("a", 1), node]), beside: "a", reports: [node.uid: report], generation: 2)
+      HostList([record("a", 1), node]), excluding: "a", reports: [node.uid: report], generation: 2)
     return plan
   }
 
-  private let introduced = Succession(signer: life(0, 3650), successor: life(2450, 6100))
+  private let introduced = CARotationState(
+    signer: lifetime(0, 3650), successor: lifetime(2450, 6100))
 
   @Test func `a requested promotion waits for a host that lacks the new CA`() throws {
     var plan = plan(day: 2451, reported: 1)
@@ -127,13 +129,13 @@ private func life(_ start: Int64, _ end: Int64) -> Lifetime {
   }
 
   @Test func `a cluster that was off for years does not take two steps at once`() throws {
-    let old = Succession(signer: life(0, 3650))
+    let old = CARotationState(signer: lifetime(0, 3650))
     #expect(try plan(day: 3500, reported: 2).steps(from: old, isRequested: false) == [.introduce])
   }
 
   @Test func `only a CA that is not valid now is replaced`() {
     let steps = [9, 10, 3660].map {
-      plan(day: $0, reported: 2).replacementSteps(from: Succession(signer: life(10, 3660)))
+      plan(day: $0, reported: 2).replacementSteps(from: CARotationState(signer: lifetime(10, 3660)))
     }
     #expect(steps == [[.introduce, .promote], [], [.introduce, .promote]])
   }

@@ -3,7 +3,7 @@ import ClusterCore
 import Testing
 
 /// A supervisor with one simulated process, in steps of 250 ms.
-private struct Host {
+private struct SimulatedSupervisor {
   enum Behavior: CaseIterable {
     case healthy, stopped, deadlocked, spinning
     /// The process is runnable, but gets 1% of a CPU.
@@ -96,7 +96,7 @@ private struct Host {
 
 @Suite struct `The cluster supervisor` {
   @Test func `backs off exponentially while a process cannot start`() {
-    var host = Host(canStart: false)
+    var host = SimulatedSupervisor(canStart: false)
     host.run(seconds: 100)
     let delays = zip(host.starts, host.starts.dropFirst()).map { ($1 - $0).milliseconds }
     #expect(delays == [0, 250, 500, 1000, 2000, 4000, 8000, 16_000, 30_000, 30_000])
@@ -104,7 +104,7 @@ private struct Host {
 
   @Test func `restarts at once after a long run or a requested exit`() {
     for (seconds, wasRequested) in [(31, false), (1, true)] {
-      var host = Host()
+      var host = SimulatedSupervisor()
       host.exit()
       host.exit()
       #expect(host.pid == nil)
@@ -115,7 +115,7 @@ private struct Host {
   }
 
   @Test func `starts one successor, and ignores the exit of its predecessor`() {
-    var host = Host()
+    var host = SimulatedSupervisor()
     host.send(.successorRequested("p"), .successorRequested("p"))
     host.send(.exited("p", pid: 1, wasRequested: false))
     host.run(seconds: 60)
@@ -123,7 +123,7 @@ private struct Host {
   }
 
   @Test func `does not restart a removed process`() {
-    var host = Host()
+    var host = SimulatedSupervisor()
     host.send(.removed("p"))
     host.exit()
     host.run(seconds: 60)
@@ -131,11 +131,11 @@ private struct Host {
   }
 
   @Test func `restarts a hung process, but not early`() {
-    let cases: [(Host.Behavior, LivenessCheck.Failure, Int)] = [
+    let cases: [(SimulatedSupervisor.Behavior, LivenessCheck.Failure, Int)] = [
       (.stopped, .stopped, 80), (.deadlocked, .blocked, 80), (.spinning, .spinning, 300),
     ]
     for (behavior, failure, seconds) in cases {
-      var host = Host()
+      var host = SimulatedSupervisor()
       host.run(seconds: 35)
       host.behavior = behavior
       host.run(seconds: seconds)
@@ -146,8 +146,8 @@ private struct Host {
   }
 
   @Test func `allows a slow start, but not an endless one`() {
-    for (behavior, seconds) in [(Host.Behavior.spinning, 3600), (.deadlocked, 600)] {
-      var host = Host(startsAs: behavior)
+    for (behavior, seconds) in [(SimulatedSupervisor.Behavior.spinning, 3600), (.deadlocked, 600)] {
+      var host = SimulatedSupervisor(startsAs: behavior)
       host.run(seconds: seconds)
       #expect(host.kills == [])
       host.run(seconds: 20)
@@ -156,7 +156,7 @@ private struct Host {
   }
 
   @Test func `kills a process of an earlier release only if it is stopped`() {
-    var host = Host()
+    var host = SimulatedSupervisor()
     host.handlesProbes = false
     host.behavior = .deadlocked
     host.run(seconds: 3600)
@@ -171,10 +171,11 @@ private struct Host {
     seed: UInt64
   ) {
     var random = PRNG(seed: seed)
-    var host = Host()
+    var host = SimulatedSupervisor()
     for _ in 0..<30 {
       let seconds = Int(random.next() % 900)
-      let hang = [Host.Behavior.stopped, .deadlocked, .spinning][Int(random.next() % 3)]
+      let hang = [SimulatedSupervisor.Behavior.stopped, .deadlocked, .spinning][
+        Int(random.next() % 3)]
       switch random.next() % 6 {
       case 0: host.suspend(seconds: seconds * 100)
       case 1: host.replaceSupervisor()

@@ -22,7 +22,7 @@ struct UndoCluster {
   private(set) var erased: Set<String> = []
   /// The volumes that a claim was ever bound to. No other one has data.
   private(set) var used: Set<String> = []
-  private var nodes = AssumedNodes(initial: ClusterView(), check: StartCheck { $0 != "bad" })
+  private var nodes = SimulatedNodeAgents(initial: ClusterView(), check: StartCheck { $0 != "bad" })
 
   static let namespace = ObjectKey(.namespace, name: "shop")
 
@@ -78,7 +78,7 @@ struct UndoCluster {
     ]
     patch(
       key(.customResourceDefinition, "databases.example.com"), ["spec": definition], as: "admin")
-    copy.settle()
+    copy.runUntilIdle()
   }
 
   static func claimSpec(_ storageClass: JSONValue) -> JSONValue {
@@ -90,17 +90,17 @@ struct UndoCluster {
 
   /// Lets some of the components act.
   mutating func step() {
-    for _ in 0..<random.below(4) { act(random.below(5)) }
+    for _ in 0..<random.below(4) { runComponent(random.below(5)) }
   }
 
-  mutating func settle() {
+  mutating func runUntilStable() {
     var revision: Int64 = 0
     while exchange(&revision, with: copy.revision) != copy.revision {
-      for component in 0..<5 { act(component) }
+      for component in 0..<5 { runComponent(component) }
     }
   }
 
-  private mutating func act(_ component: Int) {
+  private mutating func runComponent(_ component: Int) {
     used.formUnion(
       view.objects(.persistentVolumeClaim).map { CoreV1.PersistentVolumeClaim($0).spec.volumeName })
     switch component {
@@ -117,13 +117,13 @@ struct UndoCluster {
 
   /// A `ClusterCopy` leaves out the status that a controller writes after a refused step.
   private mutating func runControllers() {
-    copy.settle()
+    copy.runUntilIdle()
     for set in view.objects(.statefulSet) + view.objects(.replicaSet)
     where copy.rejections.keys.contains(where: { $0.key == .key(set.key) }) {
       var context = PlanContext(now: copy.now, random: PRNG(seed: 1))
       let controller: any Reconciler =
         set.objectKey?.kind == .statefulSet ? StatefulSetReconciler() : ReplicaSetReconciler()
-      let plan = controller.explain(
+      let plan = controller.reportRejection(
         .failed("refused"), of: .key(set.key), in: view, context: &context)
       for var step in plan.steps {
         step.event = nil
@@ -139,14 +139,14 @@ struct UndoCluster {
     let entries = view.entries(ofNode: "n1")
     for entry in entries {
       guard case .desiredVolume(_, let name) = entry.key else { continue }
-      switch VolumeOrder(entry.json) {
-      case .make: contents[name] = name
+      switch DesiredVolumeState(entry.json) {
+      case .create: contents[name] = name
       case .recover(_, let source, _): contents[name] = contents[source]
       case .delete, .softDelete: erased.insert(name)
       default: break
       }
     }
-    nodes.act(on: Set((entries + view.objects(.pod)).map(\.key)), in: &copy)
+    nodes.respond(on: Set((entries + view.objects(.pod)).map(\.key)), in: &copy)
   }
 
   private mutating func runProvisioner() {
@@ -182,12 +182,12 @@ struct UndoCluster {
   private mutating func runOperator() {
     let user = "system:serviceaccount:operators:databases"
     for meta in view.objects(database).map(\.meta) {
-      let (own, claim) = (key(database, meta.name), key(.persistentVolumeClaim, meta.name))
+      let (databaseKey, claim) = (key(database, meta.name), key(.persistentVolumeClaim, meta.name))
       if meta.isBeingDeleted {
         try? write(nil, at: claim, as: user)
-        patch(own, ["metadata": ["finalizers": .null]], as: user)
+        patch(databaseKey, ["metadata": ["finalizers": .null]], as: user)
       } else if meta.finalizers.isEmpty {
-        patch(own, ["metadata": ["finalizers": ["example.com/data"]]], as: user)
+        patch(databaseKey, ["metadata": ["finalizers": ["example.com/data"]]], as: user)
       } else if view[claim] == nil {
         let owner: JSONValue = [
           "apiVersion": "example.com/v1", "kind": "Database", "name": "owning",

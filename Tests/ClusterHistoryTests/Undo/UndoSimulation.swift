@@ -40,7 +40,7 @@ final class UndoSimulation {
     for round in 0..<3 where violations.isEmpty {
       for _ in 0..<(round == 0 ? 10 : 3) {
         _ = cluster.change(as: "bob", deletionsInTen: 0)
-        cluster.settle()
+        cluster.runUntilStable()
       }
       try changeAndUndo()
     }
@@ -56,14 +56,14 @@ final class UndoSimulation {
         queries.append("resource=\(key.kind.qualifiedPlural)&namespace=shop&name=\(key.name)")
         queries.append("revision=\(start + 1)")
       }
-      if cluster.random.below(3) == 0 { cluster.step() } else { cluster.settle() }
+      if cluster.random.below(3) == 0 { cluster.step() } else { cluster.runUntilStable() }
     }
     var withoutUndo = cluster
     withoutUndo.copy.onCommit = nil
-    withoutUndo.settle()
+    withoutUndo.runUntilStable()
     let outcome = try undo(cluster.pick(queries), mayBeInterrupted: true)
     outcomes.append(outcome)
-    cluster.settle()
+    cluster.runUntilStable()
     for volume in cluster.erased.intersection(cluster.used).subtracting(withoutUndo.erased)
     where withoutUndo.contents[volume] != nil {
       violations.append("the undo erased \(volume)")
@@ -95,7 +95,7 @@ final class UndoSimulation {
         event = send(step, as: agent)
       case .requestPlan(let delay, _):
         now = now + delay
-        if delay > .milliseconds(200) { cluster.settle() }
+        if delay > .milliseconds(200) { cluster.runUntilStable() }
         event = .planned(try plan(next))
       case .finish(let failures):
         trace += failures.map { "not undone: " + $0 }
@@ -105,7 +105,7 @@ final class UndoSimulation {
   }
 
   private func plan(_ query: String) throws -> UndoPlan {
-    let request = APIServerCore.RequestTarget("\(HistoryRequest.root)/undo?\(query)").flatMap {
+    let request = APIServerCore.APIRequestTarget("\(HistoryRequest.root)/undo?\(query)").flatMap {
       HistoryRequest($0, user: "admin", view: cluster.view, revision: cluster.copy.revision) { _ in
         true
       }

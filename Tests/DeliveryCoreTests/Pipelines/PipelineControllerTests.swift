@@ -9,8 +9,8 @@ import Testing
 @Suite struct PipelineControllerTests {
   @Test(arguments: UInt64(1)...20)
   func `each commit is released once and in order, wherever the controller dies`(seed: UInt64) {
-    var world = PipelineWorld()
-    world.kills = PRNG(seed: seed)
+    var world = PipelineFixture()
+    world.crashRandom = PRNG(seed: seed)
     world.push("c1")
     world.push("c2")
     #expect(world.phases == [.running, .pending])
@@ -25,10 +25,10 @@ import Testing
   }
 
   @Test func `a failed test delivers nothing, and tells whose change it was`() {
-    var world = PipelineWorld()
+    var world = PipelineFixture()
     world.push("c1")
     world.build("web-1")
-    world.end("web-1-test", code: 3, results: ["test": "line 7\n"])
+    world.finishJobs("web-1-test", code: 3, results: ["test": "line 7\n"])
     #expect(
       world.releases[0].report == """
         web-1: test-unit failed: container test exited with code 3
@@ -40,7 +40,7 @@ import Testing
   }
 
   @Test func `a canary that was taken back is not started again`() {
-    var world = PipelineWorld(["deploy": ["kind": "Rollout"]])
+    var world = PipelineFixture(["deploy": ["kind": "Rollout"]])
     world.push("c1")
     world.deliver("web-1")
     world.setImage("old", status: ["phase": "Progressing", "failure": "too many errors"])
@@ -50,7 +50,7 @@ import Testing
   }
 
   @Test func `a Deployment that a Rollout owns is left alone`() {
-    var world = PipelineWorld()
+    var world = PipelineFixture()
     world.change(.deployments, "web", ["metadata": ["ownerReferences": [["kind": "Rollout"]]]])
     world.push("c1")
     world.deliver("web-1")
@@ -59,7 +59,7 @@ import Testing
   }
 
   @Test func `a mended version overtakes a rollout that is stuck`() {
-    var world = PipelineWorld()
+    var world = PipelineFixture()
     for number in 1...2 {
       world.push("c\(number)")
       world.deliver("web-\(number)")
@@ -69,7 +69,7 @@ import Testing
   }
 
   @Test func `a late approval does not bring an older version back`() {
-    var world = PipelineWorld(["deploy": ["approval": "Manual"]])
+    var world = PipelineFixture(["deploy": ["approval": "Manual"]])
     for number in 1...2 {
       world.push("c\(number)")
       world.deliver("web-\(number)")
@@ -82,20 +82,20 @@ import Testing
   }
 
   @Test func `old releases go, but for the last success`() {
-    var world = PipelineWorld(["historyLimit": 2, "deploy": .null, "notify": .null])
+    var world = PipelineFixture(["historyLimit": 2, "deploy": .null, "notify": .null])
     world.push("c1")
     world.deliver("web-1")
     for number in 2...5 {
       world.push("c\(number)")
-      world.end("web-\(number)-build", code: 1)
+      world.finishJobs("web-\(number)-build", code: 1)
     }
     #expect(world.releases.map(\.name) == ["web-1", "web-4", "web-5"])
   }
 
   @Test func `a repository that comes back unchanged starts no release`() {
-    var world = PipelineWorld()
+    var world = PipelineFixture()
     world.push("c1")
-    for _ in 1...3 { world.end("web-watch", code: 1, results: ["watch": "no route"]) }
+    for _ in 1...3 { world.finishJobs("web-watch", code: 1, results: ["watch": "no route"]) }
     #expect(world.history.count { $0.body["reason"] == "WatchFailed" } == 1)
     world.push("c1")
     #expect(world.releases.count == 1)

@@ -19,8 +19,9 @@ import Testing
     ["status": ["authenticated": true, "audiences": [audience], "user": ["username": user]]]
   }
 
-  private func refusal(of line: String, by review: JSONValue) -> StatusCode? {
-    #expect(throws: GatewayRequest.Refusal.self) { try request(line).authorize(by: review) }?.status
+  private func rejectionStatus(of line: String, by review: JSONValue) -> StatusCode? {
+    #expect(throws: GatewayRequest.Rejection.self) { try request(line).authorize(by: review) }?
+      .status
   }
 
   @Test(arguments: [
@@ -39,12 +40,12 @@ import Testing
     "DELETE /v2/shop/web/manifests/sha256:ab", "GET /",
   ])
   func `all else is forbidden`(line: String) {
-    #expect(refusal(of: line, by: review()) == .forbidden)
+    #expect(rejectionStatus(of: line, by: review()) == .forbidden)
   }
 
   @Test func `only a service account's token for the registry counts`() {
     for other in [review(of: "oidc:team:shop:ada"), review(for: "api"), ["status": [:]]] {
-      #expect(refusal(of: "GET /v2/", by: other) == .unauthorized)
+      #expect(rejectionStatus(of: "GET /v2/", by: other) == .unauthorized)
     }
   }
 

@@ -48,13 +48,13 @@ import Testing
 
   @Test mutating func `is understood again after any damaged line`() {
     var random = PRNG(seed: 1)
-    let whole = line("HEAD", "/v2/app/blobs/\(digest(2))")
+    let validLine = line("HEAD", "/v2/app/blobs/\(digest(2))")
     for _ in 0..<1000 {
-      var damaged = whole
-      damaged[random.below(whole.count - 1)] = UInt8(truncatingIfNeeded: random.next())
+      var damaged = validLine
+      damaged[random.below(validLine.count - 1)] = UInt8(truncatingIfNeeded: random.next())
       receive(damaged)
       effects = []
-      receive(whole)
+      receive(validLine)
       #expect(effects == [.markUsed(digest(2))])
     }
   }

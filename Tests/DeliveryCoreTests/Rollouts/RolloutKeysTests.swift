@@ -8,7 +8,7 @@ import Testing
 @testable import DeliveryCore
 
 @Suite struct `The keys of the rollout controller` {
-  private var cache = ObjectCache()
+  private var cache = ControllerCache()
 
   init() {
     for collection in FollowedCollection.ofRollouts { cache.apply(.listed([]), to: collection) }

@@ -44,9 +44,9 @@ let errorGate =
 
   @Test func `is refused or whole, whatever bytes are changed`() {
     var random = PRNG(seed: 1)
-    let sound = Array("canary: {steps: [{setWeight: 5}], analysis: {metrics: [\(errorGate)]}}".utf8)
+    let valid = Array("canary: {steps: [{setWeight: 5}], analysis: {metrics: [\(errorGate)]}}".utf8)
     for _ in 0..<3000 {
-      var bytes = sound
+      var bytes = valid
       bytes[random.below(bytes.count)] = UInt8(random.below(128))
       guard let strategy = try? Strategy(String(decoding: bytes, as: UTF8.self)) else { continue }
       #expect(strategy.steps.last == .weight(100))
@@ -63,9 +63,9 @@ let errorGate =
   ) throws {
     let condition = try SuccessCondition(JSONField(.string(text), path: ""))
     let result = JSONValue.array(values.map { ["value": [1, .string($0)]] })
-    let answer: JSONValue = ["data": ["resultType": "vector", "result": result]]
-    let measurement = condition.judge(.success(Bytes(answer.text())))
+    let response: JSONValue = ["data": ["resultType": "vector", "result": result]]
+    let measurement = condition.evaluate(.success(Bytes(response.text())))
     #expect((measurement == .good(values.first ?? "")) == passes)
-    #expect(condition.judge(.failure(APIFailure("no"))) == .bad("the metrics query failed: no"))
+    #expect(condition.evaluate(.failure(APIFailure("no"))) == .bad("the metrics query failed: no"))
   }
 }

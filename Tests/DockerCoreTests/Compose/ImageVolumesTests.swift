@@ -4,29 +4,30 @@ import KubeClientCore
 import Testing
 
 @Suite struct `Anonymous volumes of replicas` {
-  private func server(replicas: Int, _ key: String = "") -> Folder {
-    Folder(web: "restart: always", "scale: \(replicas)", key)
+  private func server(replicas: Int, _ key: String = "") -> ProjectFixture {
+    ProjectFixture(web: "restart: always", "scale: \(replicas)", key)
   }
 
   /// Returns the cluster's objects after `up`: the claims are seeded, and a pod runs.
-  private func inventory(after translation: Translation?) -> Inventory {
-    let seeded: JSONValue = ["metadata": ["annotations": [Mark.seeded: "true"]]]
+  private func inventory(after translation: Translation?) -> ProjectInventory {
+    let seeded: JSONValue = ["metadata": ["annotations": [ComposeMetadata.seeded: "true"]]]
     var objects = (translation?.objects ?? []).map { JSONMergePatch.apply(seeded, to: $0) }
     let pod: JSONValue = [
-      "kind": "Pod", "metadata": ["name": "web-a", "labels": [Mark.service: "web"]],
+      "kind": "Pod", "metadata": ["name": "web-a", "labels": [ComposeMetadata.service: "web"]],
       "status": ["containerStatuses": [["state": ["running": [:]]]]],
     ]
     if translation != nil { objects.append(pod) }
-    var inventory = Inventory(project: "shop")
+    var inventory = ProjectInventory(project: "shop")
     for collection in inventory.collections {
-      inventory.take(objects.filter { $0["kind"]?.string == collection.kind }, of: collection)
+      inventory.add(objects.filter { $0["kind"]?.string == collection.kind }, of: collection)
     }
     return inventory
   }
 
-  private func up(_ folder: Folder, after old: Translation? = nil) throws -> Translation {
+  private func up(_ directory: ProjectFixture, after old: Translation? = nil) throws -> Translation
+  {
     var volumes = ImageVolumes(
-      Translation(try folder.project()), in: inventory(after: old), recreates: false)
+      Translation(try directory.project()), in: inventory(after: old), recreates: false)
     try volumes.mount(["nginx": ImageReport(volumes: ["/data"])])
     return volumes.translation
   }
@@ -41,7 +42,7 @@ import Testing
   ])
   func `each replica mounts its own directory`(restart: String, kind: String, label: String) throws
   {
-    let translation = try up(Folder(web: "restart: \(restart)", "scale: 2"))
+    let translation = try up(ProjectFixture(web: "restart: \(restart)", "scale: 2"))
     let workload = try #require(translation.objects.last)
     #expect(workload["kind"]?.string == kind)
     #expect(workload.at("spec", "completionMode").string == (kind == "Job" ? "Indexed" : nil))
@@ -65,8 +66,8 @@ import Testing
 
   @Test func `a StatefulSet is replaced if it changes but not if it scales`() throws {
     let old = try up(server(replicas: 2))
-    func stale(_ folder: Folder) throws -> [String] {
-      inventory(after: old).stale(for: try up(folder, after: old), recreating: false).map(\.kind)
+    func stale(_ directory: ProjectFixture) throws -> [String] {
+      inventory(after: old).stale(for: try up(directory, after: old), recreating: false).map(\.kind)
     }
     #expect(try stale(server(replicas: 3)) == [])
     #expect(try stale(server(replicas: 2, "command: serve")) == ["StatefulSet"])
@@ -74,25 +75,27 @@ import Testing
   }
 
   @Test func `another service mounts the directory of the first replica`() throws {
-    let folder = Folder(
+    let directory = ProjectFixture(
       "services: {web: {image: nginx, scale: 2}, backup: {image: tar, volumes_from: [web]}}")
-    #expect(container(try up(folder)).at("volumeMounts")[0]?["subPath"] == "0")
+    #expect(container(try up(directory)).at("volumeMounts")[0]?["subPath"] == "0")
   }
 
   @Test func `a claim of an older release keeps its layout and is not shared`() throws {
-    let folder = server(replicas: 1, "volumes: [/data]")
-    let old = Translation(try folder.project())
-    #expect(container(try up(folder, after: old)) == container(old))
-    let refusal = #expect(throws: Finding.self) {
+    let directory = server(replicas: 1, "volumes: [/data]")
+    let old = Translation(try directory.project())
+    #expect(container(try up(directory, after: old)) == container(old))
+    let rejection = #expect(throws: ComposeFinding.self) {
       try up(server(replicas: 2, "volumes: [/data]"), after: old)
     }
-    #expect(refusal?.description.contains("supports only one replica") == true)
+    #expect(rejection?.description.contains("supports only one replica") == true)
   }
 
   @Test(arguments: ["", "volumes: [/data]"])
   func `replicas of an older release keep running`(key: String) throws {
     let old = Translation(try server(replicas: 2, key).project())
     #expect(try up(server(replicas: 2, key), after: old).objects == old.objects)
-    #expect(throws: Finding.self) { try up(server(replicas: 2, "command: serve"), after: old) }
+    #expect(throws: ComposeFinding.self) {
+      try up(server(replicas: 2, "command: serve"), after: old)
+    }
   }
 }

@@ -10,9 +10,10 @@ import Testing
     ("${SET:+b}|${EMPTY:+b}|${EMPTY+b}", "b||b"), ("${UNSET:-${EMPTY:-$SET}}", "a"),
     ("$$SET $1 5$", "$SET $1 5$"), ("${SET:-${UNSET:?unused}}", "a"),
   ])
-  func `variables are replaced`(written: String, meant: String) throws {
-    let folder = Folder(web: "command: '\(written)'", beside: [".env": "SET=a\nEMPTY="])
-    #expect(try folder.web()["command"]?.string == meant)
+  func `variables are replaced`(written: String, expected: String) throws {
+    let directory = ProjectFixture(
+      web: "command: '\(written)'", otherFiles: [".env": "SET=a\nEMPTY="])
+    #expect(try directory.web()["command"]?.string == expected)
   }
 
   @Test(arguments: [
@@ -20,32 +21,32 @@ import Testing
     ("B=1\nA=\"$B\\n\\$B\"", "1\n$B"), ("A=\"two\r\nlines\"", "two\nlines"), ("#\nA= # none", ""),
   ])
   func `an env_file is read as people save it`(text: String, value: String) throws {
-    let folder = Folder(web: "env_file: web.env", beside: ["web.env": text])
-    #expect(try folder.web()["environment"]?["A"]?.string == value)
+    let directory = ProjectFixture(web: "env_file: web.env", otherFiles: ["web.env": text])
+    #expect(try directory.web()["environment"]?["A"]?.string == value)
   }
 
   @Test func `relative paths may be written as on Windows`() throws {
-    let web = try Folder(
+    let web = try ProjectFixture(
       web: #"env_file: .\env\web"#, #"volumes: ['..\a\b:/a', '/mnt/a\b:/b']"#,
-      beside: ["env/web": "A=b"]
+      otherFiles: ["env/web": "A=b"]
     ).web()
     #expect(web["environment"] == ["A": "b"])
     #expect(web["volumes"]?.array?.map { $0["source"]?.string } == ["/srv/a/b", #"/mnt/a\b"#])
   }
 
   @Test func `the shell beats .env, and environment beats env_file`() throws {
-    var folder = Folder(
+    var directory = ProjectFixture(
       web: "env_file: [.env, {path: none, required: false}]", "environment: [A, B=own]",
-      beside: [".env": "A=file\nB=file\nC=file"])
-    folder.environment["A"] = "shell"
-    #expect(try folder.web()["environment"] == ["A": "shell", "B": "own", "C": "file"])
+      otherFiles: [".env": "A=file\nB=file\nC=file"])
+    directory.environment["A"] = "shell"
+    #expect(try directory.web()["environment"] == ["A": "shell", "B": "own", "C": "file"])
   }
 
   @Test func `an override replaces commands, adds ports and matches mounts by target`() throws {
     let override = "services: {web: {command: [b], ports: [80, 81], volumes: ['~/b:/data/']}}"
-    let web = try Folder(
+    let web = try ProjectFixture(
       web: "command: [a]", "ports: [80]", "volumes: ['./a:/data']",
-      beside: ["compose.override.yaml": override]
+      otherFiles: ["compose.override.yaml": override]
     ).web()
     #expect(web["command"] == ["b"])
     #expect(web["ports"]?.array?.map { $0["target"]?.int64 } == [80, 81])
@@ -53,39 +54,43 @@ import Testing
   }
 
   @Test func `plain words keep their spelling`() throws {
-    let web = try Folder(web: "environment: {EULA: Y, UMASK: 022, TAG: 8.0, N: no, ON: 1}").web()
+    let web = try ProjectFixture(web: "environment: {EULA: Y, UMASK: 022, TAG: 8.0, N: no, ON: 1}")
+      .web()
     #expect(web["environment"] == ["EULA": "Y", "UMASK": "022", "TAG": "8.0", "N": "no", "ON": 1])
   }
 
   @Test func `a key beats an anchor that is merged after it`() throws {
-    let folder = Folder("x-all: &all {image: a, user: b}\nservices: {web: {image: c, <<: *all}}")
-    #expect(try folder.web() == ["image": "c", "user": "b"])
+    let directory = ProjectFixture(
+      "x-all: &all {image: a, user: b}\nservices: {web: {image: c, <<: *all}}")
+    #expect(try directory.web() == ["image": "c", "user": "b"])
   }
 
   @Test func `tags remove and replace what an earlier file says`() throws {
     let override = "services: {web: {ports: !reset [], cap_add: !override [B]}, db: !reset null}"
-    let folder = Folder(
+    let directory = ProjectFixture(
       "services: {web: {image: a, ports: [80], cap_add: [A]}, db: {image: a}}",
-      beside: ["compose.override.yaml": override])
-    #expect(try folder.project().file["services"] == ["web": ["image": "a", "cap_add": ["B"]]])
+      otherFiles: ["compose.override.yaml": override])
+    #expect(try directory.project().file["services"] == ["web": ["image": "a", "cap_add": ["B"]]])
   }
 
   @Test func `extended and included files keep their folders and lines`() throws {
     let other = ["lib/base.yaml": "services:\n  base:\n    build: app\n    cpuset: '1'"]
-    let extending = Folder(web: "extends: {file: lib/base.yaml, service: base}", beside: other)
-    for folder in [extending, Folder("include: [lib/base.yaml]", beside: other)] {
-      #expect(try folder.project().services.first?.build?.context == "/srv/shop/lib/app")
-      #expect(folder.findings.map(\.place) == ["lib/base.yaml:4"])
+    let extending = ProjectFixture(
+      web: "extends: {file: lib/base.yaml, service: base}", otherFiles: other)
+    for directory in [extending, ProjectFixture("include: [lib/base.yaml]", otherFiles: other)] {
+      #expect(try directory.project().services.first?.build?.context == "/srv/shop/lib/app")
+      #expect(directory.findings.map(\.location) == ["lib/base.yaml:4"])
     }
   }
 
   @Test func `profiles and names choose services, after their dependencies`() throws {
-    let folder = Folder(
+    let directory = ProjectFixture(
       "services: {tool: {image: a, profiles: [debug], links: [db]}, db: {image: a}, web: {image: a}}"
     )
-    #expect(try folder.project().services.map(\.name) == ["db", "web"])
-    #expect(try folder.project(profiles: ["debug"]).services.map(\.name) == ["db", "tool", "web"])
-    #expect(try folder.project(wanted: ["tool"]).services.map(\.name) == ["db", "tool"])
+    #expect(try directory.project().services.map(\.name) == ["db", "web"])
+    #expect(
+      try directory.project(profiles: ["debug"]).services.map(\.name) == ["db", "tool", "web"])
+    #expect(try directory.project(requested: ["tool"]).services.map(\.name) == ["db", "tool"])
   }
 
   @Test(arguments: [
@@ -101,32 +106,33 @@ import Testing
     (#"env_file: C:\a"#, "drive letters"), ("volumes: ['c:/a:ro']", "volume c is undefined"),
     ("deploy: [a]", "a mapping"), ("healthcheck: [{test: a}]", "a mapping"),
   ])
-  func `a mistake is named with its line`(key: String, words: String) throws {
-    let finding = try #require(Folder(web: key).findings.first)
-    #expect(finding.isRefusal && finding.place == "compose.yaml:4")
-    #expect(finding.message.contains(words))
+  func `a mistake is named with its line`(key: String, expectedMessage: String) throws {
+    let finding = try #require(ProjectFixture(web: key).findings.first)
+    #expect(finding.isError && finding.location == "compose.yaml:4")
+    #expect(finding.message.contains(expectedMessage))
   }
 
   @Test func `a tmpfs is read-only on request, and its ignored options are named`() throws {
-    let project = try Folder(web: "tmpfs: ['/t:ro,noexec,size=1m,mode=700', '/u:rw']").project()
+    let project = try ProjectFixture(web: "tmpfs: ['/t:ro,noexec,size=1m,mode=700', '/u:rw']")
+      .project()
     let mounts = try #require(project.service(named: "web")).mounts
     #expect(mounts.map(\.isReadOnly) == [true, false])
     #expect(project.findings.count { "\($0)".contains("noexec,mode=700 has no effect") } == 1)
   }
 
   @Test func `a named volume keeps its SELinux option, as in Docker Compose 5`() throws {
-    let folder = Folder(
+    let directory = ProjectFixture(
       "services: {web: {image: nginx, volumes: ['data:/d:Z']}}\nvolumes: {data: }")
-    #expect(try folder.web()["volumes"]?[0]?["bind"] == ["selinux": "Z"])
-    #expect(folder.findings.isEmpty)
+    #expect(try directory.web()["volumes"]?[0]?["bind"] == ["selinux": "Z"])
+    #expect(directory.findings.isEmpty)
   }
 
   @Test func `a damaged file is refused, or its config makes the same objects`() throws {
-    let folder = Folder(
+    let directory = ProjectFixture(
       web: "ports: ['[::1]:80-81:90-91/udp', 7]", "volumes: ['./a:/b:ro', /c]", "user: 'a:1'",
       "command: sh -c \"echo $$A ${B:-c}\"", "environment: [A=1, HOME]", "tmpfs: /t:size=1m",
       "healthcheck: {test: [CMD, a], interval: 9s}", "extra_hosts: ['a:::1']", "cpus: 0.5")
-    let original = Array(try #require(folder.files["compose.yaml"]))
+    let original = Array(try #require(directory.files["compose.yaml"]))
     let alphabet = Array(":-/$[]{}'\"\\=,. \n09é")
     var random = PRNG(seed: 23)
     var accepted = 0
@@ -134,10 +140,10 @@ import Testing
       var text = original
       text[Int(random.next() % UInt64(text.count))] =
         alphabet[Int(random.next() % UInt64(alphabet.count))]
-      let damaged = Folder(String(text))
-      if damaged.findings.contains(where: \.isRefusal) { continue }
+      let damaged = ProjectFixture(String(text))
+      if damaged.findings.contains(where: \.isError) { continue }
       let project = try damaged.project()
-      let again = try Folder(project.file.yaml).project()
+      let again = try ProjectFixture(project.file.yaml).project()
       #expect(Translation(again).objects == Translation(project).objects, "\(String(text))")
       accepted += 1
     }

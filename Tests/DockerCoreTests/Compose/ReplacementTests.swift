@@ -4,16 +4,17 @@ import JSON
 import KubeClientCore
 import Testing
 
-private func inventory(_ objects: [JSONValue]) -> Inventory {
-  var inventory = Inventory(project: "shop")
+private func inventory(_ objects: [JSONValue]) -> ProjectInventory {
+  var inventory = ProjectInventory(project: "shop")
   for collection in inventory.collections {
-    inventory.take(objects.filter { $0["kind"]?.string == collection.kind }, of: collection)
+    inventory.add(objects.filter { $0["kind"]?.string == collection.kind }, of: collection)
   }
   return inventory
 }
 
 private func project(restart: String) throws -> (Translation, workload: JSONValue) {
-  var translation = Translation(try Folder(web: "restart: \(restart)", "scale: 2").project())
+  var translation = Translation(
+    try ProjectFixture(web: "restart: \(restart)", "scale: 2").project())
   translation.node = HostNode([
     "metadata": ["name": "n1"], "status": ["nodeInfo": ["kubeletVersion": "v1.36.2-0.1.13"]],
   ])
@@ -34,8 +35,8 @@ private func project(restart: String) throws -> (Translation, workload: JSONValu
     #expect(found.isStopped && found.replicas == 2)
     #expect(found.filesName(keptFor: translation.project.services[0], in: translation) == "files-1")
     #expect(after.stale(for: translation, recreating: false) == [found.address])
-    #expect(found.starting.method == "POST")
-    #expect(found.starting.body == workload)
+    #expect(found.startWrite.method == "POST")
+    #expect(found.startWrite.body == workload)
   }
 
   @Test func `is over once a workload of any kind exists`() throws {
@@ -68,7 +69,7 @@ private func project(restart: String) throws -> (Translation, workload: JSONValu
       .merging(["status": ["conditions": [["type": condition, "status": "True"]]]])
     let pods = exits.enumerated().map { index, code in
       let state: JSONValue =
-        code.map { ["terminated": ["exitCode": .whole($0)]] } ?? ["running": [:]]
+        code.map { ["terminated": ["exitCode": .integer($0)]] } ?? ["running": [:]]
       let phase: JSONValue = code.map { $0 == 0 ? "Succeeded" : "Failed" } ?? "Running"
       return job.at("spec", "template").merging([
         "kind": "Pod", "metadata": ["name": .string("web-\(index)"), "ownerReferences": [[:]]],

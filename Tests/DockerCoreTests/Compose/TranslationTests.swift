@@ -4,19 +4,19 @@ import KubeClientCore
 import Testing
 
 @Suite struct `Objects of a compose project` {
-  private func workload(_ folder: Folder) throws -> JSONValue {
-    let project = try folder.project()
+  private func workload(_ directory: ProjectFixture) throws -> JSONValue {
+    let project = try directory.project()
     return Translation(project).workload(of: project.services[0])
   }
 
-  private func container(_ folder: Folder) throws -> JSONValue {
-    try workload(folder)["spec"]?["template"]?["spec"]?["containers"]?[0] ?? .null
+  private func container(_ directory: ProjectFixture) throws -> JSONValue {
+    try workload(directory)["spec"]?["template"]?["spec"]?["containers"]?[0] ?? .null
   }
 
-  private func inventory(_ objects: [JSONValue]) -> Inventory {
-    var inventory = Inventory(project: "shop")
+  private func inventory(_ objects: [JSONValue]) -> ProjectInventory {
+    var inventory = ProjectInventory(project: "shop")
     for collection in inventory.collections {
-      inventory.take(objects.filter { $0["kind"]?.string == collection.kind }, of: collection)
+      inventory.add(objects.filter { $0["kind"]?.string == collection.kind }, of: collection)
     }
     return inventory
   }
@@ -26,24 +26,26 @@ import Testing
     ("command: migrate", "Job"), ("restart: no", "Job"), ("restart: on-failure:2", "Job"),
   ])
   func `only a restart policy keeps a service running`(key: String, kind: String) throws {
-    #expect(try workload(Folder(web: key))["kind"]?.string == kind)
+    #expect(try workload(ProjectFixture(web: key))["kind"]?.string == kind)
   }
 
   @Test func `an empty entrypoint makes the command the program`() throws {
-    let container = try container(Folder(web: "entrypoint: ''", #"command: a "b c" d\ e ''"#))
+    let container = try container(
+      ProjectFixture(web: "entrypoint: ''", #"command: a "b c" d\ e ''"#))
     #expect(container["command"] == ["a", "b c", "d e", ""])
   }
 
   @Test func `a limit reserves nothing`() throws {
-    let resources = try container(Folder(web: "mem_limit: 1.5GB"))["resources"]
+    let resources = try container(ProjectFixture(web: "mem_limit: 1.5GB"))["resources"]
     #expect(resources == ["limits": ["memory": "1536Mi"], "requests": ["memory": "0"]])
   }
 
   @Test func `a service that becomes a Job loses its Deployment and its old alias`() throws {
-    let old = Translation(try Folder(web: "restart: always", "container_name: front").project())
-    let new = Translation(try Folder(web: "restart: no").project())
+    let old = Translation(
+      try ProjectFixture(web: "restart: always", "container_name: front").project())
+    let new = Translation(try ProjectFixture(web: "restart: no").project())
     let pod: JSONValue = [
-      "kind": "Pod", "metadata": ["name": "a", "labels": [Mark.service: "web"]],
+      "kind": "Pod", "metadata": ["name": "a", "labels": [ComposeMetadata.service: "web"]],
     ]
     #expect(inventory(old.objects + [pod]).stale(for: old, recreating: false) == [])
     let stale = inventory(old.objects + [pod]).stale(for: new, recreating: false)
@@ -54,23 +56,23 @@ import Testing
   func `a Deployment is replaced if it should have pods and has none`(scale: Int, stale: [String])
     throws
   {
-    let same = Translation(try Folder(web: "restart: always", "scale: \(scale)").project())
+    let same = Translation(try ProjectFixture(web: "restart: always", "scale: \(scale)").project())
     #expect(inventory(same.objects).stale(for: same, recreating: false).map(\.kind) == stale)
   }
 
   @Test func `a service of another profile is no orphan`() throws {
-    let old = try Folder("services: {a: {image: a}, b: {image: a}}").project()
-    let new = try Folder("services: {a: {image: a, profiles: [debug]}}").project()
+    let old = try ProjectFixture("services: {a: {image: a}, b: {image: a}}").project()
+    let new = try ProjectFixture("services: {a: {image: a, profiles: [debug]}}").project()
     #expect(
       Set(inventory(Translation(old).objects).orphans(of: new).map(\.name)) == ["b", "shop-b-1"])
   }
 
   @Test func `a pod of the old version does not meet a goal`() throws {
-    let (old, new) = (Folder(web: "expose: [80]"), Folder(web: "expose: [81]"))
+    let (old, new) = (ProjectFixture(web: "expose: [80]"), ProjectFixture(web: "expose: [81]"))
     let goal = try Goal(.healthy, of: new.project().services[0], workload: workload(new))
-    func progress(_ folder: Folder) throws -> Goal.Progress {
+    func progress(_ directory: ProjectFixture) throws -> Goal.Progress {
       let status: JSONValue = ["containerStatuses": [["ready": true, "state": ["running": [:]]]]]
-      let metadata = try workload(folder)["spec"]?["template"]?["metadata"] ?? .null
+      let metadata = try workload(directory)["spec"]?["template"]?["metadata"] ?? .null
       return goal.progress([Container(pod: ["metadata": metadata, "status": status])])
     }
     #expect(try progress(old) == .waiting("no pod has been created"))
@@ -78,9 +80,10 @@ import Testing
   }
 
   @Test func `a replica that has exited is not reported as healthy`() throws {
-    let folder = Folder(web: "deploy: {replicas: 2}")
-    let goal = try Goal(.healthy, of: folder.project().services[0], workload: workload(folder))
-    let metadata = try workload(folder)["spec"]?["template"]?["metadata"] ?? .null
+    let directory = ProjectFixture(web: "deploy: {replicas: 2}")
+    let goal = try Goal(
+      .healthy, of: directory.project().services[0], workload: workload(directory))
+    let metadata = try workload(directory)["spec"]?["template"]?["metadata"] ?? .null
     func container(_ phase: JSONValue, _ status: JSONValue) -> Container {
       Container(pod: [
         "metadata": metadata, "status": ["phase": phase, "containerStatuses": [status]],

@@ -27,7 +27,7 @@ import Testing
   }
 
   @Test func `filters of one key are alternatives, and those of two must both hold`() throws {
-    let found = try Scene.nodes(3).filtered(by: ["name=n1", "name=n2", "role=worker"])
+    let found = try FakeSwarm.nodes(3).filtered(by: ["name=n1", "name=n2", "role=worker"])
     #expect(found.map(\.name) == ["n2"])
     #expect(throws: SwarmError.self) { try found.filtered(by: ["colour=red"]) }
   }
@@ -37,9 +37,9 @@ import Testing
   }
 
   @Test func `the beginning of an ID must be unique`() throws {
-    #expect(try Scene.nodes(2).find("node", "abc2").name == "n2")
+    #expect(try FakeSwarm.nodes(2).find("node", "abc2").name == "n2")
     #expect(throws: SwarmError.ambiguous(noun: "node", prefix: "abc")) {
-      try Scene.nodes(2).find("node", "abc")
+      try FakeSwarm.nodes(2).find("node", "abc")
     }
   }
 }

@@ -6,7 +6,7 @@ import Testing
 @testable import DockerCore
 
 @Suite struct ServicePlanTests {
-  var scene = Scene()
+  var swarm = FakeSwarm()
 
   @Test(arguments: [
     ("node.role==manager", "kubernetes.io/hostname In n1"),
@@ -17,7 +17,7 @@ import Testing
   ])
   mutating func `a constraint becomes a node affinity`(constraint: String, expected: String) throws
   {
-    let pod = try scene.run("--constraint \(constraint)").workload[at: "spec.template.spec"]
+    let pod = try swarm.run("--constraint \(constraint)").workload[at: "spec.template.spec"]
     let required = pod[at: "affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution"]
     let term = required[at: "nodeSelectorTerms"].elements[0][at: "matchExpressions"].elements[1]
     let words = [term[at: "key"], term[at: "operator"]] + term[at: "values"].elements
@@ -31,7 +31,7 @@ import Testing
   mutating func `order and parallelism bound the update`(
     flags: String, surge: String, unavailable: String
   ) throws {
-    let bounds = try scene.run(flags).workload[at: "spec.strategy.rollingUpdate"]
+    let bounds = try swarm.run(flags).workload[at: "spec.strategy.rollingUpdate"]
     #expect(bounds.entries == ["maxSurge": surge, "maxUnavailable": unavailable])
   }
 
@@ -43,9 +43,9 @@ import Testing
     ("--mount dst=/data,sorce=data", "did you mean `source`"), ("--replicas -1", "an integer"),
     ("--mount src=data,dst=/data --constraint node.labels.disk==ssd", "no active node"),
   ])
-  mutating func `a wish that cannot be met is refused`(flags: String, complaint: String) {
-    let error = #expect(throws: (any Error).self) { try scene.run(flags) }
-    #expect(error.map { "\($0)".contains(complaint) } == true)
+  mutating func `a wish that cannot be met is refused`(flags: String, expectedMessage: String) {
+    let error = #expect(throws: (any Error).self) { try swarm.run(flags) }
+    #expect(error.map { "\($0)".contains(expectedMessage) } == true)
   }
 
   @Test(arguments: [
@@ -54,27 +54,29 @@ import Testing
     ("--force", true), ("--env-rm HOME", true), ("--image nginx:2", true),
   ])
   mutating func `tasks are replaced only where they change`(flags: String, replaces: Bool) throws {
-    try scene.run("-e HOME -p 80:80")
-    let plan = try scene.run(flags)
+    try swarm.run("-e HOME -p 80:80")
+    let plan = try swarm.run(flags)
     #expect(plan.isUpdate == replaces)
   }
 
   @Test mutating func `Services that are unwanted or get a virtual IP are deleted first`() throws {
-    try scene.run("-p 8080:80")
-    let plan = try scene.run("--publish-rm 80 --expose-add 80")
+    try swarm.run("-p 8080:80")
+    let plan = try swarm.run("--publish-rm 80 --expose-add 80")
     #expect(plan.obsolete.map(\.name) == ["web", "web-mesh"])
   }
 
   @Test mutating func `the mesh follows the nodes`() throws {
-    try scene.run("-p published=53,target=53,protocol=udp")
-    #expect(RoutingMesh(scene.state).repairs.isEmpty)
-    scene.state.nodes = Scene.nodes(1)
+    try swarm.run("-p published=53,target=53,protocol=udp")
+    #expect(RoutingMesh(swarm.state).repairWrites.isEmpty)
+    swarm.state.nodes = FakeSwarm.nodes(1)
     #expect(
-      RoutingMesh(scene.state).repairs.map(\.body) == [["spec": ["externalIPs": ["192.0.2.1"]]]])
+      RoutingMesh(swarm.state).repairWrites.map(\.body) == [
+        ["spec": ["externalIPs": ["192.0.2.1"]]]
+      ])
   }
 
   @Test mutating func `a record of a later version is not guessed at`() throws {
-    let text = try scene.run("").workload.text().replacing(#"version\":1"#, with: #"version\":2"#)
+    let text = try swarm.run("").workload.text().replacing(#"version\":1"#, with: #"version\":2"#)
     #expect(throws: SwarmError.unreadableRecord(workload: "swarm/web")) {
       try SwarmService(JSONValue(parsing: Bytes(text)))
     }
@@ -88,9 +90,9 @@ import Testing
     var acceptedCount = 0
     for option in ServiceOption.all.flatMap({ repeatElement($0, count: 20) }) {
       let value = (0...random.below(3)).map { _ in parts[random.below(parts.count)] }.joined()
-      var scene = Scene()
-      guard let first = try? scene.run("--\(option.flag)=\(value)") else { continue }
-      let second = try scene.run("")
+      var swarm = FakeSwarm()
+      guard let first = try? swarm.run("--\(option.flag)=\(value)") else { continue }
+      let second = try swarm.run("")
       #expect(second.spec == first.spec && !second.isUpdate, "--\(option.flag)=\(value)")
       acceptedCount += 1
     }
@@ -99,7 +101,7 @@ import Testing
 
   @Test func `all that follows the image is its command`() {
     var flags = FlagSet(command: "create")
-    ServiceSpec.declareFlags(in: &flags, forUpdate: false)
+    SwarmServiceSpec.declareFlags(in: &flags, forUpdate: false)
     let split = flags.split(
       dockerArguments: ["-te", "A", "--init", "busybox", "ls", "-tl"], hasCommand: true)
     #expect(split.own == ["-t", "-e", "A", "--init", "busybox"])

@@ -7,7 +7,7 @@ import NodeAgentCore
 /// One node with its agent against a store of one member, and what tests ask of it.
 actor AgentNode {
   nonisolated let name: String
-  nonisolated let scratch: ScratchFolder
+  nonisolated let scratch: ScratchDirectory
   private let cluster: StoreCluster
   private let etcdctl: Program
   private let keelson: Program
@@ -18,7 +18,7 @@ actor AgentNode {
     self.name = name
     self.cluster = cluster
     self.keelson = try keelson ?? Program.keelson.get()
-    scratch = try ScratchFolder()
+    scratch = try ScratchDirectory()
     etcdctl = try cluster.etcdctl()
   }
 
@@ -32,10 +32,10 @@ actor AgentNode {
       do {
         try await node.startAgent()
         let result = try await body(node, cluster)
-        try await node.end()
+        try await node.shutDown()
         return result
       } catch {
-        try await node.end()
+        try await node.shutDown()
         throw error
       }
     }
@@ -71,7 +71,7 @@ actor AgentNode {
     guard let agent else { return nil }
     try agent.signal(signal)
     self.agent = nil
-    return try await agent.end(within: .seconds(10))
+    return try await agent.waitForExit(within: .seconds(10))
   }
 
   func agentLog() -> String {
@@ -87,7 +87,7 @@ actor AgentNode {
   // MARK: - Pods
 
   /// A desired pod of one container; every start leaves its pid in a file.
-  func want(
+  func putDesiredPod(
     _ uid: String, _ script: String, policy: String = "Always", grace: Int = 2,
     metadata: [(String, JSONValue)] = [], limits: JSONValue = [:]
   ) async throws {
@@ -114,7 +114,7 @@ actor AgentNode {
     try await run(["put", desiredKey(uid), pod.text()])
   }
 
-  func unwant(_ uid: String) async throws {
+  func deleteDesiredPod(_ uid: String) async throws {
     try await run(["del", desiredKey(uid)])
   }
 
@@ -150,31 +150,31 @@ actor AgentNode {
       $0["state"]?["running"] != nil && $0["restartCount"]?.int64 == restarts
     }
     try await eventually("the process of \(uid) has begun") {
-      try starts(uid).count > Int(restarts) ? true : nil
+      try startedPIDs(uid).count > Int(restarts) ? true : nil
     }
     return status
   }
 
   /// Every process that a pod's container was started as, in order.
-  nonisolated func starts(_ uid: String) throws -> [Int32] {
+  nonisolated func startedPIDs(_ uid: String) throws -> [Int32] {
     guard Files.exists(startsPath(uid)) else { return [] }
     return try Files.read(startsPath(uid)).text.split(separator: "\n").compactMap { Int32($0) }
   }
 
-  nonisolated func alive(_ uid: String) throws -> [Int32] {
-    try starts(uid).filter { pid in
+  nonisolated func livePIDs(_ uid: String) throws -> [Int32] {
+    try startedPIDs(uid).filter { pid in
       guard let status = try ProcessStatus.read(pid: pid) else { return false }
       return !status.isZombie
     }
   }
 
-  nonisolated func folder(_ uid: String) -> PodDirectory {
+  nonisolated func directory(_ uid: String) -> PodDirectory {
     PodDirectory("\(scratch.path)/node/pods/\(uid)")
   }
 
   /// The pod's supervisor; nil where none runs.
   nonisolated func supervisor(_ uid: String) throws -> Process? {
-    try folder(uid).supervisor()
+    try directory(uid).supervisor()
   }
 
   nonisolated func startsPath(_ uid: String) -> String { "\(scratch.path)/\(uid).starts" }
@@ -183,19 +183,19 @@ actor AgentNode {
   func run(_ arguments: [String]) async throws {
     let outcome = try await etcdctl.run(arguments)
     guard outcome.status == 0 else {
-      throw Overdue(what: "etcdctl \(arguments)", seconds: 0, detail: outcome.errors)
+      throw ConditionTimeout(what: "etcdctl \(arguments)", seconds: 0, detail: outcome.errors)
     }
   }
 
   /// Ends the agent, then every pod as a node that goes down would.
-  private func end() async throws {
+  private func shutDown() async throws {
     try await killAgent()
     let pods = "\(scratch.path)/node/pods"
     guard Files.exists(pods) else { return }
     for uid in try Files.list(pods) {
       // The lock may be changing hands, so whoever holds it is told, until it is free.
       try await eventually("the supervisor of \(uid) ends", within: .seconds(20)) {
-        guard try self.folder(uid).isSupervised() else { return true }
+        guard try self.directory(uid).isSupervised() else { return true }
         try? self.supervisor(uid)?.signal(.terminate)
         return nil
       }

@@ -9,21 +9,21 @@ extension Conformance {
   @Suite struct `A pod's supervisor` {
     /// A pod's folder, and what its processes wrote into it.
     private struct Pod {
-      let scratch: ScratchFolder
-      let folder: PodDirectory
+      let scratch: ScratchDirectory
+      let directory: PodDirectory
       private let keelson: Program
 
       init(_ keelson: Program? = nil) throws {
         self.keelson = try keelson ?? Program.keelson.get()
-        scratch = try ScratchFolder()
-        folder = PodDirectory("\(scratch.path)/u1")
-        try folder.make()
+        scratch = try ScratchDirectory()
+        directory = PodDirectory("\(scratch.path)/u1")
+        try directory.create()
       }
 
       var startsPath: String { "\(scratch.path)/starts" }
 
       func supervisor() throws -> RunningProgram {
-        try keelson.start(["pod-supervisor", "--folder", folder.path], in: scratch)
+        try keelson.start(["pod-supervisor", "--folder", directory.path], in: scratch)
       }
 
       /// A container whose every start leaves a line behind.
@@ -32,18 +32,18 @@ extension Conformance {
           name: name, arguments: ["/bin/sh", "-c", "echo $$ >> '\(startsPath)'; \(script)"])
       }
 
-      func order(
+      func writeDesiredState(
         _ generation: Int64, _ spec: ContainerSpec, attempt: Int = 1,
         stopMilliseconds: Int64? = nil,
         isReleased: Bool = false
       ) throws {
         let stop = stopMilliseconds.map {
-          ContainerOrder.Stop(graceMilliseconds: $0, generation: generation)
+          DesiredContainerState.Stop(graceMilliseconds: $0, generation: generation)
         }
-        try folder.write(
+        try directory.write(
           DesiredPodState(
             generation: generation,
-            containers: [ContainerOrder(spec: spec, attempt: attempt, stop: stop)],
+            containers: [DesiredContainerState(spec: spec, attempt: attempt, stop: stop)],
             isReleased: isReleased))
       }
 
@@ -54,7 +54,7 @@ extension Conformance {
 
       func running(attempt: Int = 1) async throws -> RunningProcess {
         let found = try await eventually("attempt \(attempt) runs") { () -> RunningProcess? in
-          guard case .running(let process)? = try folder.record()?["main"]?.state,
+          guard case .running(let process)? = try directory.readObservedState()?["main"]?.state,
             process.attempt == attempt
           else { return nil }
           return process
@@ -65,7 +65,7 @@ extension Conformance {
 
       func exit(attempt: Int = 1) async throws -> ContainerExit {
         try await eventually("attempt \(attempt) has ended") {
-          guard case .exited(let exit)? = try folder.record()?["main"]?.state,
+          guard case .exited(let exit)? = try directory.readObservedState()?["main"]?.state,
             exit.attempt == attempt
           else { return nil }
           return exit
@@ -80,51 +80,51 @@ extension Conformance {
 
     @Test func `keeps an exit code and the log, and ends when released`() async throws {
       let pod = try Pod()
-      try pod.order(1, pod.shell("echo out; echo err >&2; printf rest; exit 7"))
+      try pod.writeDesiredState(1, pod.shell("echo out; echo err >&2; printf rest; exit 7"))
       let supervisor = try pod.supervisor()
       let exit = try await pod.exit()
       #expect(exit.code == 7 && exit.reason == .error && exit.signal == 0)
-      let log = try Files.read(pod.folder.logPath(container: "main", attempt: 1)).text
+      let log = try Files.read(pod.directory.logPath(container: "main", attempt: 1)).text
       let lines = log.split(separator: "\n").map { $0.split(separator: " ", maxSplits: 3) }
       #expect(lines.allSatisfy { $0.count == 4 && $0[0].count == 30 && $0[0].hasSuffix("Z") })
       let output = lines.filter { $0[1] == "stdout" }.map { "\($0[2]) \($0[3])" }
       #expect(output == ["F out", "P rest"])
       #expect(lines.filter { $0[1] == "stderr" }.map { $0[3] } == ["err"])
-      try pod.order(
+      try pod.writeDesiredState(
         2, pod.shell("echo out; echo err >&2; printf rest; exit 7"), isReleased: true)
-      #expect(try await supervisor.end(within: .seconds(10)) == .exited(code: 0))
+      #expect(try await supervisor.waitForExit(within: .seconds(10)) == .exited(code: 0))
       #expect(try pod.starts().count == 1)
     }
 
     @Test func `a second supervisor gives way to the first`() async throws {
       let pod = try Pod()
-      try pod.order(1, pod.shell("exec sleep 60"))
+      try pod.writeDesiredState(1, pod.shell("exec sleep 60"))
       let first = try pod.supervisor()
       let running = try await pod.running()
       let second = try pod.supervisor()
-      #expect(try await second.end(within: .seconds(10)) == .exited(code: 75))
+      #expect(try await second.waitForExit(within: .seconds(10)) == .exited(code: 75))
       #expect(try isAlive(running.process.pid))
       try await first.kill()
-      try await end(pod)
+      try await cleanUp(pod)
     }
 
     /// Two start at once where an agent is killed while it starts one.
     @Test func `a second supervisor does not outlast a first that is told to end`() async throws {
       let pod = try Pod()
-      try pod.order(1, pod.shell("exec sleep 60"))
+      try pod.writeDesiredState(1, pod.shell("exec sleep 60"))
       let first = try pod.supervisor()
       _ = try await pod.running()
       let second = try pod.supervisor()
       try await eventually("the second has tried the lock") {
-        try hasEndedOrWaitsForLock(second.process.pid) ? true : nil
+        try hasExitedOrWaitsForLock(second.process.pid) ? true : nil
       }
       try first.signal(.terminate)
-      #expect(try await first.end(within: .seconds(10)) == .exited(code: 0))
-      #expect(try await second.end(within: .seconds(10)) == .exited(code: 75))
+      #expect(try await first.waitForExit(within: .seconds(10)) == .exited(code: 0))
+      #expect(try await second.waitForExit(within: .seconds(10)) == .exited(code: 75))
     }
 
     /// A supervisor makes its second epoll instance only to pause between two tries for the lock.
-    private func hasEndedOrWaitsForLock(_ pid: Int32) throws -> Bool {
+    private func hasExitedOrWaitsForLock(_ pid: Int32) throws -> Bool {
       guard try isAlive(pid), let names = try? Files.list("/proc/\(pid)/fd") else { return true }
       let targets = names.compactMap { try? Files.linkTarget("/proc/\(pid)/fd/\($0)") }
       return targets.count { $0 == "anon_inode:[eventpoll]" } > 1
@@ -148,18 +148,18 @@ extension Conformance {
     {
       let pod = try Pod()
       let spec = pod.shell("trap '' TERM; sleep 60 & echo $! >> '\(pod.startsPath)'; wait; wait")
-      try pod.order(1, spec)
+      try pod.writeDesiredState(1, spec)
       let supervisor = try pod.supervisor()
       _ = try await pod.running()
       let child = try await eventually("the child's pid") {
         try pod.starts().dropFirst().first.flatMap { Int32($0) }
       }
-      try pod.order(2, spec, stopMilliseconds: 300)
+      try pod.writeDesiredState(2, spec, stopMilliseconds: 300)
       let exit = try await pod.exit()
       #expect(exit.code == 137 && exit.signal == 9)
       #expect(try !isAlive(child))
-      try pod.order(3, spec, stopMilliseconds: 300, isReleased: true)
-      #expect(try await supervisor.end(within: .seconds(10)) == .exited(code: 0))
+      try pod.writeDesiredState(3, spec, stopMilliseconds: 300, isReleased: true)
+      #expect(try await supervisor.waitForExit(within: .seconds(10)) == .exited(code: 0))
     }
 
     /// Linux allows a user 128 inotify instances by default: as many pods took them all.
@@ -167,18 +167,18 @@ extension Conformance {
     func `it needs no inotify instance`(limit: String) async throws {
       let pod = try Pod(AgentNode.keelson(withoutInotify: limit))
       let spec = pod.shell("exec sleep 60")
-      try pod.order(1, spec)
+      try pod.writeDesiredState(1, spec)
       let supervisor = try pod.supervisor()
       _ = try await pod.running()
-      try pod.order(2, spec, stopMilliseconds: 0, isReleased: true)
-      #expect(try await supervisor.end(within: .seconds(10)) == .exited(code: 0))
+      try pod.writeDesiredState(2, spec, stopMilliseconds: 0, isReleased: true)
+      #expect(try await supervisor.waitForExit(within: .seconds(10)) == .exited(code: 0))
       #expect(try supervisor.errors().isEmpty)
     }
 
     @Test func `a command that does not exist is reported, not retried`() async throws {
       let pod = try Pod()
       let spec = ContainerSpec(name: "main", arguments: ["/no/such/program"])
-      try pod.order(1, spec)
+      try pod.writeDesiredState(1, spec)
       let supervisor = try pod.supervisor()
       let exit = try await pod.exit()
       #expect(exit.reason == .startError && exit.code == 128)
@@ -190,8 +190,8 @@ extension Conformance {
     {
       let pod = try Pod()
       let spec = pod.shell("trap 'echo meanwhile' USR1; echo $$; sleep 60 & wait; wait")
-      let log = pod.folder.logPath(container: "main", attempt: 1)
-      try pod.order(1, spec)
+      let log = pod.directory.logPath(container: "main", attempt: 1)
+      try pod.writeDesiredState(1, spec)
       let first = try pod.supervisor()
       let running = try await pod.running()
       try await eventually("the trap is set") { try Files.read(log).isEmpty ? nil : true }
@@ -200,33 +200,33 @@ extension Conformance {
       let second = try pod.supervisor()
       try await eventually("the line") { try Files.read(log).text.firstRange(of: "F meanwhile") }
       #expect(try await pod.running() == running)
-      try pod.order(2, spec, stopMilliseconds: 0)
+      try pod.writeDesiredState(2, spec, stopMilliseconds: 0)
       #expect(try await pod.exit().code == 137)
       #expect(try !isAlive(running.process.pid))
       #expect(try pod.starts().count == 1)
-      try pod.order(3, spec, stopMilliseconds: 0, isReleased: true)
-      #expect(try await second.end(within: .seconds(10)) == .exited(code: 0))
+      try pod.writeDesiredState(3, spec, stopMilliseconds: 0, isReleased: true)
+      #expect(try await second.waitForExit(within: .seconds(10)) == .exited(code: 0))
     }
 
     /// The first release gave its processes pipes, which break with their supervisor.
     @Test func `a process without fifos is killed before the next attempt`() async throws {
       let pod = try Pod()
       let spec = pod.shell("sleep 60")
-      try pod.order(1, spec)
+      try pod.writeDesiredState(1, spec)
       let first = try pod.supervisor()
       let running = try await pod.running()
       try await first.kill()
-      try Files.removeTree(pod.folder.path + "/run")
+      try Files.removeTree(pod.directory.path + "/run")
       let second = try pod.supervisor()
       let exit = try await pod.exit()
       #expect(exit.code == 137 && exit.reason == .unknown)
       #expect(try !isAlive(running.process.pid))
       #expect(try pod.starts().count == 1)
-      try pod.order(2, spec, attempt: 2)
+      try pod.writeDesiredState(2, spec, attempt: 2)
       _ = try await pod.running(attempt: 2)
       #expect(try pod.starts().count == 2)
-      try pod.order(3, spec, attempt: 2, stopMilliseconds: 0, isReleased: true)
-      #expect(try await second.end(within: .seconds(10)) == .exited(code: 0))
+      try pod.writeDesiredState(3, spec, attempt: 2, stopMilliseconds: 0, isReleased: true)
+      #expect(try await second.waitForExit(within: .seconds(10)) == .exited(code: 0))
     }
 
     /// Whatever the moment of the kill: an attempt that began is never begun again, and no two
@@ -236,7 +236,7 @@ extension Conformance {
       var random = PRNG(seed: UInt64(seed))
       let pod = try Pod()
       let spec = pod.shell("exec sleep 60")
-      try pod.order(1, spec)
+      try pod.writeDesiredState(1, spec)
       let first = try pod.supervisor()
       // Busy-waiting hits moments that a timer's grain would miss.
       let moment = Machine.now() + .microseconds(Int64(random.below(20_000)))
@@ -244,13 +244,13 @@ extension Conformance {
       try await first.kill()
       let second = try pod.supervisor()
       let attempt = try await eventually("the pod runs or its end is known") { () -> Int? in
-        guard let record = try pod.folder.record()?["main"] else { return nil }
+        guard let record = try pod.directory.readObservedState()?["main"] else { return nil }
         switch record.state {
         case .running(let running):
           return try isAlive(running.process.pid) ? running.attempt : nil
         case .exited(let exit):
           #expect(exit.reason == .unknown)
-          try pod.order(2, spec, attempt: exit.attempt + 1)
+          try pod.writeDesiredState(2, spec, attempt: exit.attempt + 1)
           return nil
         }
       }
@@ -260,22 +260,22 @@ extension Conformance {
       let alive = try starts.compactMap { Int32($0) }.filter { try isAlive($0) }
       #expect(alive.count <= 1)
       try await second.kill()
-      try await end(pod)
+      try await cleanUp(pod)
     }
 
     /// Stops whatever a killed supervisor left.
-    private func end(_ pod: Pod) async throws {
-      let orders = try #require(try pod.folder.orders())
-      let containers = orders.containers.map {
-        ContainerOrder(
+    private func cleanUp(_ pod: Pod) async throws {
+      let desiredState = try #require(try pod.directory.readDesiredState())
+      let containers = desiredState.containers.map {
+        DesiredContainerState(
           spec: $0.spec, attempt: $0.attempt,
-          stop: .init(graceMilliseconds: 0, generation: orders.generation + 1))
+          stop: .init(graceMilliseconds: 0, generation: desiredState.generation + 1))
       }
-      try pod.folder.write(
+      try pod.directory.write(
         DesiredPodState(
-          generation: orders.generation + 1, containers: containers, isReleased: true))
+          generation: desiredState.generation + 1, containers: containers, isReleased: true))
       let last = try pod.supervisor()
-      #expect(try await last.end(within: .seconds(15)) == .exited(code: 0))
+      #expect(try await last.waitForExit(within: .seconds(15)) == .exited(code: 0))
     }
   }
 }

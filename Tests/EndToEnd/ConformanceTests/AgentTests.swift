@@ -10,25 +10,25 @@ extension Conformance {
   @Suite struct `The node agent` {
     @Test func `makes a pod so, reports it, and removes it with its report`() async throws {
       try await AgentNode.serving { node, _ in
-        try await node.want("u1", "echo hello; exec sleep 60")
+        try await node.putDesiredPod("u1", "echo hello; exec sleep 60")
         let container = try await node.running("u1")
-        let pid = try #require(try node.starts("u1").first)
+        let pid = try #require(try node.startedPIDs("u1").first)
         #expect(container["containerID"]?.string?.hasPrefix("process://\(pid)/") == true)
         let report = try #require(try await node.status("u1"))
         #expect(report["status"]?["phase"]?.string == "Running")
         #expect(report["desiredRevision"]?.int64 ?? 0 > 0)
-        let log = node.folder("u1").logPath(container: "main", attempt: 1)
+        let log = node.directory("u1").logPath(container: "main", attempt: 1)
         try await eventually("the log has the output") {
           try Files.read(log).text.hasSuffix(" stdout F hello\n") ? true : nil
         }
         let own = try await node.get("/nodes/n1/actual/node")
         #expect(own?.contains(#""kind":"Node""#) == true)
-        try await node.unwant("u1")
+        try await node.deleteDesiredPod("u1")
         try await eventually("the report goes") {
           try await node.status("u1") == nil ? true : nil
         }
-        #expect(try node.alive("u1").isEmpty)
-        #expect(!Files.exists(node.folder("u1").path))
+        #expect(try node.livePIDs("u1").isEmpty)
+        #expect(!Files.exists(node.directory("u1").path))
       }
     }
 
@@ -36,25 +36,25 @@ extension Conformance {
     @Test func `without an inotify instance it does all this, too`() async throws {
       let keelson = try AgentNode.keelson(withoutInotify: "instances")
       try await AgentNode.serving(keelson: keelson) { node, _ in
-        try await node.want("u1", "exec sleep 60")
+        try await node.putDesiredPod("u1", "exec sleep 60")
         _ = try await node.running("u1")
         try await node.killAgent()
         try await node.startAgent()
-        try await node.unwant("u1")
+        try await node.deleteDesiredPod("u1")
         try await eventually("the report goes") {
           try await node.status("u1") == nil ? true : nil
         }
-        #expect(try node.alive("u1").isEmpty)
-        #expect(!Files.exists(node.folder("u1").path))
+        #expect(try node.livePIDs("u1").isEmpty)
+        #expect(!Files.exists(node.directory("u1").path))
       }
     }
 
     @Test func `why a pod's supervisor cannot work stands on the pod`() async throws {
       try await AgentNode.serving { node, _ in
         // A folder cannot be a lock.
-        let lock = node.folder("u1").lockPath
-        try Files.makeFolders(lock)
-        try await node.want("u1", "exec sleep 60")
+        let lock = node.directory("u1").lockPath
+        try Files.makeDirectories(lock)
+        try await node.putDesiredPod("u1", "exec sleep 60")
         let waiting = try await node.container("u1", "u1 says why it waits") {
           $0["state"]?["waiting"]?["reason"]?.string == "CreateContainerError"
         }
@@ -68,29 +68,29 @@ extension Conformance {
     @Test func `a pod that is being deleted is stopped and stays reported`() async throws {
       try await AgentNode.serving { node, _ in
         let script = "trap 'exit 5' TERM; while :; do sleep 60 & wait $!; done"
-        try await node.want("u1", script)
+        try await node.putDesiredPod("u1", script)
         _ = try await node.running("u1")
-        try await node.want(
+        try await node.putDesiredPod(
           "u1", script, metadata: [("deletionTimestamp", "2026-11-22T17:30:00Z")])
         let ended = try await node.container("u1", "u1 has ended") {
           $0["state"]?["terminated"] != nil
         }
         #expect(ended["state"]?["terminated"]?["exitCode"]?.int64 == 5)
         #expect(try await node.status("u1")?["status"]?["phase"]?.string == "Failed")
-        #expect(try node.alive("u1").isEmpty)
+        #expect(try node.livePIDs("u1").isEmpty)
       }
     }
 
     @Test func `a failing pod is restarted with growing waits`() async throws {
       try await AgentNode.serving { node, _ in
-        try await node.want("u1", "exit 7")
+        try await node.putDesiredPod("u1", "exit 7")
         let waiting = try await node.container("u1", "u1 waits") {
           $0["restartCount"]?.int64 ?? 0 >= 2
             && $0["state"]?["waiting"]?["reason"]?.string == "CrashLoopBackOff"
         }
         #expect(waiting["lastState"]?["terminated"]?["exitCode"]?.int64 == 7)
         // 0, 0.3, 0.6 and 1.2 s lie between the starts: five within two seconds are too many.
-        let starts = try node.starts("u1").count
+        let starts = try node.startedPIDs("u1").count
         #expect(starts <= 4)
       }
     }
@@ -98,7 +98,7 @@ extension Conformance {
     @Test func `a memory limit is kept, or the node says that it is not`() async throws {
       try await AgentNode.serving { node, _ in
         // tail keeps the last line, which never ends: 200 MB against 50.
-        try await node.want(
+        try await node.putDesiredPod(
           "u1", "head -c 200000000 /dev/zero | tail", policy: "Never", limits: ["memory": "50M"])
         let ended = try await node.container("u1", "u1 has ended") {
           $0["state"]?["terminated"] != nil
@@ -135,7 +135,7 @@ extension Conformance {
         let grant = try await etcdctl.run(["lease", "grant", "3"])
         let other = try #require(grant.output.split(separator: " ").dropFirst().first)
         try await node.run(["put", "/nodes/n1/heartbeat", "", "--lease=\(other)"])
-        try await node.want("u1", "exec sleep 60")
+        try await node.putDesiredPod("u1", "exec sleep 60")
         try await node.startAgent()
         // Fenced: what is desired comes with the session, after the other's lease has ended.
         _ = try await node.running("u1")
@@ -160,8 +160,8 @@ extension Conformance {
       async throws
     {
       try await AgentNode.serving { node, _ in
-        try await node.want("stays", "exec sleep 60")
-        try await node.want(
+        try await node.putDesiredPod("stays", "exec sleep 60")
+        try await node.putDesiredPod(
           "ends", "while [ ! -e '\(node.scratch.path)/go' ]; do sleep 0.05; done; exit 9",
           policy: "Never")
         _ = try await node.running("stays")
@@ -169,7 +169,8 @@ extension Conformance {
         try await node.killAgent()
         _ = try node.scratch.write("go", "")
         try await eventually("the end is on record") { () -> Bool? in
-          guard case .exited? = try node.folder("ends").record()?["main"]?.state else { return nil }
+          guard case .exited? = try node.directory("ends").readObservedState()?["main"]?.state
+          else { return nil }
           return true
         }
         try await node.startAgent()
@@ -178,8 +179,8 @@ extension Conformance {
         }
         #expect(ended["state"]?["terminated"]?["exitCode"]?.int64 == 9)
         _ = try await node.running("stays")
-        #expect(try node.starts("stays").count == 1 && node.starts("ends").count == 1)
-        #expect(try node.alive("stays") == node.starts("stays"))
+        #expect(try node.startedPIDs("stays").count == 1 && node.startedPIDs("ends").count == 1)
+        #expect(try node.livePIDs("stays") == node.startedPIDs("stays"))
       }
     }
 
@@ -190,7 +191,7 @@ extension Conformance {
     ) async throws {
       try await AgentNode.serving { node, _ in
         var random = PRNG(seed: UInt64(seed))
-        try await node.want("u1", "exec sleep 600")
+        try await node.putDesiredPod("u1", "exec sleep 600")
         for _ in 0..<3 {
           let moment = Machine.now() + .microseconds(Int64(random.below(120_000)))
           while Machine.now() < moment { try await Task.sleep(for: .milliseconds(1)) }
@@ -198,7 +199,7 @@ extension Conformance {
             try supervisor.signal(.kill)
           }
           try await node.killAgent()
-          #expect(try node.alive("u1").count <= 1)
+          #expect(try node.livePIDs("u1").count <= 1)
           try await node.startAgent()
         }
         // The report lags behind a kill; once it has caught up it accounts for every start.
@@ -208,8 +209,8 @@ extension Conformance {
           guard $0["state"]?["running"] != nil, let restarts = $0["restartCount"]?.int64 else {
             return false
           }
-          return (try? node.starts("u1").count <= Int(restarts) + 1) == true
-            && (try? node.alive("u1").count) == 1
+          return (try? node.startedPIDs("u1").count <= Int(restarts) + 1) == true
+            && (try? node.livePIDs("u1").count) == 1
         }
       }
     }
@@ -223,11 +224,11 @@ extension Conformance {
             try node.supervisor("u1").flatMap { $0 == lost ? nil : $0 }
           }
         }
-        try await node.want("u1", "exec sleep 60")
+        try await node.putDesiredPod("u1", "exec sleep 60")
         _ = try await node.running("u1")
         try await replaceSupervisor()
         // The process is the agent's child by now.
-        try Process(pid: #require(try node.alive("u1").first)).signal(.user1)
+        try Process(pid: #require(try node.livePIDs("u1").first)).signal(.user1)
         let container = try await node.running("u1", restarts: 1)
         #expect(container["lastState"]?["terminated"]?["exitCode"]?.int64 == 138)
         // The next one was not started by the agent that has to notice its end.
@@ -235,25 +236,25 @@ extension Conformance {
         try await node.startAgent()
         try await replaceSupervisor()
         _ = try await node.running("u1", restarts: 1)
-        #expect(try node.starts("u1").count == 2 && node.alive("u1").count == 1)
+        #expect(try node.startedPIDs("u1").count == 2 && node.livePIDs("u1").count == 1)
       }
     }
 
     @Test func `goes on without the store, also after a restart`() async throws {
       try await AgentNode.serving { node, cluster in
-        try await node.want("u1", "exec sleep 60")
+        try await node.putDesiredPod("u1", "exec sleep 60")
         _ = try await node.running("u1")
         try await cluster.kill(0)
-        let first = try #require(try node.alive("u1").first)
+        let first = try #require(try node.livePIDs("u1").first)
         try Process(pid: first).signal(.kill)
         let second = try await eventually("u1 runs again") {
-          try node.alive("u1").first { $0 != first }
+          try node.livePIDs("u1").first { $0 != first }
         }
         try await node.killAgent()
         try await node.startAgent()
         try Process(pid: second).signal(.kill)
         try await eventually("the new agent starts it again") {
-          try node.alive("u1").first { $0 != first && $0 != second }
+          try node.livePIDs("u1").first { $0 != first && $0 != second }
         }
         try await cluster.start(0)
         try await cluster.awaitHealth(of: 0)
@@ -264,7 +265,8 @@ extension Conformance {
         }
         let restarts = Int(container["restartCount"]?.int64 ?? 0)
         try await eventually("every start has left its line") {
-          try node.starts("u1").count == restarts + 1 && node.alive("u1").count == 1 ? true : nil
+          try node.startedPIDs("u1").count == restarts + 1 && node.livePIDs("u1").count == 1
+            ? true : nil
         }
       }
     }
@@ -278,8 +280,8 @@ extension Conformance {
           return value["kvs"]?[0]?["lease"]?.int64
         }
         let hex = String(lease, radix: 16)
-        let life = try await etcdctl.run(["lease", "timetolive", hex])
-        #expect(life.output.contains("granted with TTL(10s)"))
+        let remaining = try await etcdctl.run(["lease", "timetolive", hex])
+        #expect(remaining.output.contains("granted with TTL(10s)"))
         try await node.killAgent()
         try await eventually("the heartbeat lapses", within: .seconds(20)) {
           let found = try await etcdctl.run(["get", "/nodes/n1/heartbeat"])
@@ -290,10 +292,10 @@ extension Conformance {
 
     @Test func `told to stop it ends at once and leaves its pods running`() async throws {
       try await AgentNode.serving { node, _ in
-        try await node.want("u1", "exec sleep 60")
+        try await node.putDesiredPod("u1", "exec sleep 60")
         _ = try await node.running("u1")
         #expect(try await node.signalAgent(.terminate) == .exited(code: 0))
-        #expect(try node.alive("u1").count == 1)
+        #expect(try node.livePIDs("u1").count == 1)
       }
     }
   }

@@ -5,25 +5,25 @@ import Testing
 extension Conformance {
   /// What people give `keelson apply`: bundles for other systems, folders, URLs.
   @Suite struct `Bundles that people apply` {
-    private struct Setting {
+    private struct Fixture {
       let keelson: Program
-      let folder: ScratchFolder
+      let directory: ScratchDirectory
 
-      func apply(_ arguments: String..., environment: [String] = []) async throws -> Outcome {
+      func apply(_ arguments: String..., environment: [String] = []) async throws -> ProgramResult {
         try await keelson.with([], environment: environment).run(["apply"] + arguments)
       }
     }
 
-    private static func serving(_ body: (Setting) async throws -> Void) async throws {
-      let folder = try ScratchFolder()
+    private static func serving(_ body: (Fixture) async throws -> Void) async throws {
+      let directory = try ScratchDirectory()
       try await StoreCluster.serving(1) { cluster in
         let keelson = try Program.keelson.get().with(
           [], environment: ["KEELSON_ENDPOINTS=\(cluster.endpoints)"])
-        try await body(Setting(keelson: keelson, folder: folder))
+        try await body(Fixture(keelson: keelson, directory: directory))
       }
     }
 
-    private static func map(_ name: String) -> String {
+    private static func configMap(_ name: String) -> String {
       "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: \(name)}\ndata: {a: b}\n"
     }
 
@@ -60,18 +60,18 @@ extension Conformance {
 
     @Test func `a definition and its objects are applied together, shown and deleted`() async throws
     {
-      try await Self.serving { setting in
-        for (wrong, told) in [
+      try await Self.serving { fixture in
+        for (wrong, expectedMessage) in [
           ("colour: red", #"w.yaml:4:8: unknown field "spec.colour""#),
           ("size: big", "spec.size in body must be of type integer"),
         ] {
           let text = String(Self.widgets.split(separator: "color: red").joined(separator: wrong))
-          let refused = try await setting.apply("-f", try setting.folder.write("w.yaml", text))
-          #expect(refused.status == 1 && refused.errors.contains(told), "\(refused)")
+          let rejected = try await fixture.apply("-f", try fixture.directory.write("w.yaml", text))
+          #expect(rejected.status == 1 && rejected.errors.contains(expectedMessage), "\(rejected)")
         }
-        let file = try setting.folder.write("w.yaml", Self.widgets)
+        let file = try fixture.directory.write("w.yaml", Self.widgets)
         for outcome in ["created", "unchanged"] {
-          let applied = try await setting.apply("-f", file)
+          let applied = try await fixture.apply("-f", file)
           #expect(
             applied.output == """
               customresourcedefinition.apiextensions.k8s.io/widgets.shop.example \(outcome)
@@ -79,7 +79,7 @@ extension Conformance {
 
               """, "\(applied)")
         }
-        let keelson = setting.keelson
+        let keelson = fixture.keelson
         #expect(try await keelson.run(["get", "wd"]).output == "NAME   SIZE\na      1\n")
         let deleted = try await keelson.run(["delete", "widget", "a", "--wait=false"])
         #expect(deleted.output == "widget.shop.example \"a\" deleted\n", "\(deleted)")
@@ -90,47 +90,48 @@ extension Conformance {
     }
 
     @Test func `one unknown kind stops the whole, and the rest is taken on request`() async throws {
-      try await Self.serving { setting in
-        let bundle = try setting.folder.write(
-          "bundle.yaml", Self.map("one") + "---\n" + Self.monitor)
-        let refused = try await setting.apply("-f", bundle)
-        #expect(refused.status == 1 && refused.output.isEmpty)
+      try await Self.serving { fixture in
+        let bundle = try fixture.directory.write(
+          "bundle.yaml", Self.configMap("one") + "---\n" + Self.monitor)
+        let rejected = try await fixture.apply("-f", bundle)
+        #expect(rejected.status == 1 && rejected.output.isEmpty)
         #expect(
-          refused.errors == """
+          rejected.errors == """
             error: \(bundle):7:1: kind: no matches for kind "ServiceMonitor" in version \
             "monitoring.coreos.com/v1"
             Nothing was changed. Use --skip-unknown-kinds to process the other objects.
 
             """)
-        let taken = try await setting.apply("--skip-unknown-kinds", "-f", bundle)
+        let taken = try await fixture.apply("--skip-unknown-kinds", "-f", bundle)
         #expect(taken.status == 0 && taken.output == "configmap/one created\n", "\(taken)")
         #expect(taken.errors.hasPrefix("Warning: skipped: \(bundle):7:1: kind: no matches"))
       }
     }
 
     @Test func `two files by a comma, a folder with a kustomization, and -k`() async throws {
-      try await Self.serving { setting in
-        let folder = "\(setting.folder.path)/app"
-        try Files.makeFolders(folder)
-        let one = try setting.folder.write("app/one.yaml", Self.map("one"))
-        let two = try setting.folder.write("app/two.yaml", Self.map("two"))
-        let both = try await setting.apply("-f", "\(one),\(two)")
+      try await Self.serving { fixture in
+        let directory = "\(fixture.directory.path)/app"
+        try Files.makeDirectories(directory)
+        let one = try fixture.directory.write("app/one.yaml", Self.configMap("one"))
+        let two = try fixture.directory.write("app/two.yaml", Self.configMap("two"))
+        let both = try await fixture.apply("-f", "\(one),\(two)")
         #expect(both.output == "configmap/one created\nconfigmap/two created\n", "\(both)")
-        _ = try setting.folder.write("app/kustomization.yaml", "resources: [one.yaml]\n")
-        let refused = try await setting.apply("-f", folder)
+        _ = try fixture.directory.write("app/kustomization.yaml", "resources: [one.yaml]\n")
+        let rejected = try await fixture.apply("-f", directory)
         #expect(
-          refused.errors.hasPrefix("error: \(folder)/kustomization.yaml is a kustomization file")
-            && refused.errors.contains("use -k"), "\(refused)")
-        let rest = try await setting.apply("-f", folder, "--skip-unknown-kinds")
+          rejected.errors.hasPrefix(
+            "error: \(directory)/kustomization.yaml is a kustomization file")
+            && rejected.errors.contains("use -k"), "\(rejected)")
+        let rest = try await fixture.apply("-f", directory, "--skip-unknown-kinds")
         #expect(rest.output == "configmap/one unchanged\nconfigmap/two unchanged\n", "\(rest)")
         // The user's own kubectl builds; this one says what it was asked.
-        let tool = try setting.folder.write(
-          "kubectl", "#!/bin/sh\n[ \"$1 $2\" = \"kustomize \(folder)\" ] && cat $2/one.yaml\n")
+        let tool = try fixture.directory.write(
+          "kubectl", "#!/bin/sh\n[ \"$1 $2\" = \"kustomize \(directory)\" ] && cat $2/one.yaml\n")
         try Files.setMode(tool, 0o755)
-        let built = try await setting.apply(
-          "-k", folder, environment: ["PATH=\(setting.folder.path):/usr/bin:/bin"])
+        let built = try await fixture.apply(
+          "-k", directory, environment: ["PATH=\(fixture.directory.path):/usr/bin:/bin"])
         #expect(built.output == "configmap/one unchanged\n", "\(built)")
-        let missing = try await setting.apply("-k", folder, environment: ["PATH=/nowhere"])
+        let missing = try await fixture.apply("-k", directory, environment: ["PATH=/nowhere"])
         #expect(
           missing.status == 1
             && missing.errors.hasPrefix("error: -k needs kubectl or kustomize on this host"),
@@ -139,28 +140,29 @@ extension Conformance {
     }
 
     @Test func `a manifest by URL, from a server that is verified`() async throws {
-      try await Self.serving { setting in
+      try await Self.serving { fixture in
         let certificates = try await Certificates()
-        _ = try setting.folder.write(
+        _ = try fixture.directory.write(
           "moved.yaml", "HTTP/1.0 302 Found\r\nLocation: there.yaml\r\n\r\n")
-        _ = try setting.folder.write("there.yaml", "HTTP/1.0 200 OK\r\n\r\n" + Self.map("far"))
+        _ = try fixture.directory.write(
+          "there.yaml", "HTTP/1.0 200 OK\r\n\r\n" + Self.configMap("far"))
         let port = try freePorts(1)[0]
         let bash = try Program.bash.get()
         let server = try bash.start(
           [
             "-c",
-            "cd \(setting.folder.path) && exec openssl s_server -HTTP -accept 127.0.0.1:\(port) "
+            "cd \(fixture.directory.path) && exec openssl s_server -HTTP -accept 127.0.0.1:\(port) "
               + "-cert \(certificates.certificate("member-n1")) -key \(certificates.key("member-n1"))",
-          ], in: setting.folder)
+          ], in: fixture.directory)
         try await eventually("the server listens") {
           try server.output().contains("ACCEPT") ? true : nil
         }
         let url = "https://localhost:\(port)/moved.yaml"
-        let stranger = try await setting.apply("-f", url)
+        let stranger = try await fixture.apply("-f", url)
         #expect(stranger.status == 1 && stranger.output.isEmpty, "\(stranger)")
         #expect(stranger.errors.hasPrefix("error: unable to read URL \"\(url)\""), "\(stranger)")
         let trusted = "SSL_CERT_FILE=\(certificates.authority(.client))"
-        let applied = try await setting.apply("-f", url, environment: [trusted])
+        let applied = try await fixture.apply("-f", url, environment: [trusted])
         #expect(applied.output == "configmap/far created\n", "\(applied)")
         try await server.kill()
       }
@@ -169,8 +171,8 @@ extension Conformance {
     @Test func `warnings are the API server's, and a long manifest needs --server-side`()
       async throws
     {
-      try await Self.serving { setting in
-        let pod = try setting.folder.write(
+      try await Self.serving { fixture in
+        let pod = try fixture.directory.write(
           "pod.yaml",
           """
           apiVersion: v1
@@ -183,7 +185,7 @@ extension Conformance {
               resources: {limits: {memory: 128m}}
               env: [{name: A, value: "1"}, {name: A, value: "2"}]
           """)
-        let warned = try await setting.apply("-f", pod)
+        let warned = try await fixture.apply("-f", pod)
         #expect(warned.output == "pod/p created\n")
         #expect(
           warned.errors == """
@@ -193,12 +195,14 @@ extension Conformance {
             dropped when using apply
 
             """)
-        let long = try setting.folder.write(
+        let long = try fixture.directory.write(
           "long.yaml",
-          Self.map("long").replacingLast("b}", with: String(repeating: "x", count: 300_000) + "}"))
-        let refused = try await setting.apply("-f", long)
-        #expect(refused.status == 1 && refused.errors.contains("use --server-side"), "\(refused)")
-        let applied = try await setting.apply("--server-side", "-f", long)
+          Self.configMap("long").replacingLast(
+            "b}", with: String(repeating: "x", count: 300_000) + "}"))
+        let rejected = try await fixture.apply("-f", long)
+        #expect(
+          rejected.status == 1 && rejected.errors.contains("use --server-side"), "\(rejected)")
+        let applied = try await fixture.apply("--server-side", "-f", long)
         #expect(applied.output == "configmap/long serverside-applied\n", "\(applied)")
       }
     }

@@ -7,13 +7,13 @@ extension Conformance {
   /// `keelson apply`, `delete` and `get` against one of our own members: no API server, no
   /// reconcilers.
   @Suite struct `The administrator's commands` {
-    private struct Setting {
+    private struct Fixture {
       let keelson: Program
       let etcdctl: Program
-      let folder: ScratchFolder
+      let directory: ScratchDirectory
 
       func write(_ name: String, _ text: String) throws -> String {
-        try folder.write(name, text)
+        try directory.write(name, text)
       }
 
       /// Every key of the API with its value.
@@ -22,19 +22,19 @@ extension Conformance {
       }
 
       func revision() async throws -> Int64 {
-        let answer = try await etcdctl.run(["get", "none", "-w", "json"])
+        let response = try await etcdctl.run(["get", "none", "-w", "json"])
         return try #require(
-          try JSONValue(parsing: Bytes(answer.output))["header"]?["revision"]?.int64)
+          try JSONValue(parsing: Bytes(response.output))["header"]?["revision"]?.int64)
       }
     }
 
-    private static func serving(_ body: (Setting) async throws -> Void) async throws {
-      let folder = try ScratchFolder()
+    private static func serving(_ body: (Fixture) async throws -> Void) async throws {
+      let directory = try ScratchDirectory()
       try await StoreCluster.serving(1) { cluster in
         let keelson = try Program.keelson.get().with(
           [], environment: ["KEELSON_ENDPOINTS=\(cluster.endpoints)"])
         try await body(
-          Setting(keelson: keelson, etcdctl: try cluster.etcdctl(), folder: folder))
+          Fixture(keelson: keelson, etcdctl: try cluster.etcdctl(), directory: directory))
       }
     }
 
@@ -68,8 +68,8 @@ extension Conformance {
     @Test func `a bad manifest is refused with file, line, path and what was expected`()
       async throws
     {
-      try await Self.serving { setting in
-        let before = try await setting.revision()
+      try await Self.serving { fixture in
+        let before = try await fixture.revision()
         let good = Self.deployment
         let cases: [(name: String, text: String, expected: String)] = [
           (
@@ -108,35 +108,35 @@ extension Conformance {
           ),
         ]
         for bad in cases {
-          let path = try setting.write(bad.name, bad.text)
+          let path = try fixture.write(bad.name, bad.text)
           // A good document before and behind it: neither is written.
-          let other = try setting.write("good.yaml", Self.pod)
-          let run = try await setting.keelson.run(["apply", "-f", other, "-f", path, "-f", other])
+          let other = try fixture.write("good.yaml", Self.pod)
+          let run = try await fixture.keelson.run(["apply", "-f", other, "-f", path, "-f", other])
           #expect(run.status == 1 && run.output.isEmpty, "\(run)")
           #expect(run.errors.contains("/\(bad.expected)"), "\(bad.name): \(run.errors)")
         }
-        let many = try setting.write("many.yaml", Self.pod + "---\n" + cases[2].text)
-        let run = try await setting.keelson.run(["apply", "-f", many])
+        let many = try fixture.write("many.yaml", Self.pod + "---\n" + cases[2].text)
+        let run = try await fixture.keelson.run(["apply", "-f", many])
         #expect(run.status == 1)
         #expect(run.errors.contains("/many.yaml:11:3: "), "\(run.errors)")
-        #expect(try await setting.revision() == before)
-        #expect(try await setting.registry().isEmpty)
+        #expect(try await fixture.revision() == before)
+        #expect(try await fixture.registry().isEmpty)
       }
     }
 
     @Test func `objects are created, configured, left alone, shown and deleted`() async throws {
-      try await Self.serving { setting in
-        let keelson = setting.keelson
-        let file = try setting.write("web.yaml", Self.deployment + "---\n" + Self.pod)
+      try await Self.serving { fixture in
+        let keelson = fixture.keelson
+        let file = try fixture.write("web.yaml", Self.deployment + "---\n" + Self.pod)
         let created = try await keelson.run(["apply", "-f", file])
         #expect(created.output == "deployment.apps/web created\npod/solo created\n", "\(created)")
         let again = try await keelson.run(["apply", "-f", file])
         #expect(again.output == "deployment.apps/web unchanged\npod/solo unchanged\n", "\(again)")
-        let revision = try await setting.revision()
-        _ = try setting.write("web.yaml", Self.deployment.replacing("nginx:1", with: "nginx:2"))
+        let revision = try await fixture.revision()
+        _ = try fixture.write("web.yaml", Self.deployment.replacing("nginx:1", with: "nginx:2"))
         let changed = try await keelson.run(["apply", "-f", file])
         #expect(changed.output == "deployment.apps/web configured\n", "\(changed)")
-        #expect(try await setting.revision() == revision + 1)
+        #expect(try await fixture.revision() == revision + 1)
         let shown = try await keelson.run(["get", "deploy,po"])
         let lines = shown.output.split(separator: "\n", omittingEmptySubsequences: false)
         #expect(lines[0] == "NAME                  READY   UP-TO-DATE   AVAILABLE   AGE")
@@ -163,7 +163,7 @@ extension Conformance {
     }
 
     @Test func `what is not there, and what is no kind`() async throws {
-      try await Self.serving { setting in
+      try await Self.serving { fixture in
         let rows: [(arguments: [String], status: Int32, errors: String)] = [
           (["get", "po", "x"], 1, "Error from server (NotFound): pods \"x\" not found\n"),
           (
@@ -182,32 +182,32 @@ extension Conformance {
           (["get", "po", "-A"], 0, "No resources found\n"),
         ]
         for row in rows {
-          let run = try await setting.keelson.run(row.arguments)
+          let run = try await fixture.keelson.run(row.arguments)
           #expect(run.status == row.status && run.errors == row.errors, "\(row.arguments): \(run)")
         }
-        let missing = try await setting.keelson.run(["apply", "-f", "/no/such/file"])
+        let missing = try await fixture.keelson.run(["apply", "-f", "/no/such/file"])
         #expect(missing.status == 1 && missing.errors.contains("/no/such/file"), "\(missing)")
       }
     }
 
     @Test func `folders, the standard input, lists and deletion by finalizer`() async throws {
-      try await Self.serving { setting in
-        let keelson = setting.keelson
-        let folder = "\(setting.folder.path)/manifests"
-        try Files.makeFolders("\(folder)/deeper")
-        _ = try setting.write("manifests/a.yaml", Self.pod.replacing("solo", with: "a"))
-        _ = try setting.write(
+      try await Self.serving { fixture in
+        let keelson = fixture.keelson
+        let directory = "\(fixture.directory.path)/manifests"
+        try Files.makeDirectories("\(directory)/deeper")
+        _ = try fixture.write("manifests/a.yaml", Self.pod.replacing("solo", with: "a"))
+        _ = try fixture.write(
           "manifests/b.json",
           """
           {"apiVersion": "v1", "kind": "List", "items": [
             {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "b", "finalizers": ["x.y/z"]},
              "spec": {"containers": [{"name": "a", "image": "x"}]}}]}
           """)
-        _ = try setting.write("manifests/notes.txt", "no manifest")
-        _ = try setting.write("manifests/deeper/c.yml", Self.pod.replacing("solo", with: "c"))
-        let flat = try await keelson.run(["apply", "-f", folder])
+        _ = try fixture.write("manifests/notes.txt", "no manifest")
+        _ = try fixture.write("manifests/deeper/c.yml", Self.pod.replacing("solo", with: "c"))
+        let flat = try await keelson.run(["apply", "-f", directory])
         #expect(flat.output == "pod/a created\npod/b created\n", "\(flat)")
-        let deep = try await keelson.run(["apply", "-R", "-f", folder])
+        let deep = try await keelson.run(["apply", "-R", "-f", directory])
         #expect(deep.output == "pod/a unchanged\npod/b unchanged\npod/c created\n", "\(deep)")
         let held = try await keelson.run([
           "delete", "pod", "b", "--wait=true", "--timeout", "200ms",
@@ -232,9 +232,9 @@ extension Conformance {
 
     /// Texts are a kube-apiserver 1.33's.
     @Test func `a quota, limits and classes hold for what is applied`() async throws {
-      try await Self.serving { setting in
-        let keelson = setting.keelson
-        let limits = try setting.write(
+      try await Self.serving { fixture in
+        let keelson = fixture.keelson
+        let limits = try fixture.write(
           "limits.yaml",
           """
           apiVersion: v1
@@ -250,25 +250,25 @@ extension Conformance {
 
           """)
         #expect(try await keelson.run(["apply", "-f", limits]).status == 0)
-        _ = try await setting.etcdctl.run([
+        _ = try await fixture.etcdctl.run([
           "put", "/registry/resourcequotas/default/q", Self.countedQuota,
         ])
-        let solo = try setting.write("solo.yaml", Self.pod)
+        let solo = try fixture.write("solo.yaml", Self.pod)
         let first = try await keelson.run(["apply", "-f", solo])
         #expect(first.output == "pod/solo created\n", "\(first)")
-        let stored = try await setting.etcdctl.run([
+        let stored = try await fixture.etcdctl.run([
           "get", "--print-value-only", "/registry/pods/default/solo",
         ])
         let spec = try JSONValue(parsing: Bytes(stored.output))["spec"]
         #expect(spec?["priority"] == 7)
         #expect(spec?["containers"]?[0]?["resources"]?["limits"] == ["cpu": "500m"])
-        let quota = try await setting.etcdctl.run([
+        let quota = try await fixture.etcdctl.run([
           "get", "--print-value-only", "/registry/resourcequotas/default/q",
         ])
         #expect(
           try JSONValue(parsing: Bytes(quota.output))["status"]?["used"] == ["pods": "1"])
-        let revision = try await setting.revision()
-        let second = try setting.write(
+        let revision = try await fixture.revision()
+        let second = try fixture.write(
           "second.yaml", Self.pod.replacing("solo", with: "second"))
         let refused = try await keelson.run(["apply", "-f", second])
         #expect(refused.status == 1 && refused.output.isEmpty)
@@ -276,7 +276,7 @@ extension Conformance {
           refused.errors.contains(
             "pods \"second\" is forbidden: exceeded quota: q, requested: pods=1, used: pods=1, "
               + "limited: pods=1"), "\(refused)")
-        let large = try setting.write(
+        let large = try fixture.write(
           "large.yaml",
           Self.pod.replacing("image: x", with: "image: x, resources: {limits: {cpu: \"3\"}}")
             .replacing("solo", with: "large"))
@@ -285,46 +285,46 @@ extension Conformance {
           tooLarge.errors.contains(
             "pods \"large\" is forbidden: maximum cpu usage per Container is 2, but limit is 3"),
           "\(tooLarge)")
-        #expect(try await setting.revision() == revision)
+        #expect(try await fixture.revision() == revision)
       }
     }
 
     /// Where somebody makes accounts, a Pod runs as one.
     @Test func `a pod waits for its namespace's account, and is refused without one`() async throws
     {
-      try await Self.serving { setting in
+      try await Self.serving { fixture in
         let account = """
           {"apiVersion":"v1","kind":"ServiceAccount","metadata":{"name":"default",\
           "namespace":"other","uid":"u","creationTimestamp":"2024-01-02T03:04:05Z"}}
           """
-        _ = try await setting.etcdctl.run([
+        _ = try await fixture.etcdctl.run([
           "put", "/registry/serviceaccounts/other/default", account,
         ])
-        let solo = try setting.write("solo.yaml", Self.pod)
-        let refused = try await setting.keelson.run(["apply", "-f", solo])
+        let solo = try fixture.write("solo.yaml", Self.pod)
+        let refused = try await fixture.keelson.run(["apply", "-f", solo])
         #expect(refused.status == 1 && refused.output.isEmpty)
         #expect(
           refused.errors.contains(
             "pods \"solo\" is forbidden: error looking up service account default/default: "
               + "serviceaccount \"default\" not found"), "\(refused)")
-        _ = try await setting.etcdctl.run([
+        _ = try await fixture.etcdctl.run([
           "put", "/registry/serviceaccounts/default/default",
           account.replacing("other", with: "default"),
         ])
-        let applied = try await setting.keelson.run(["apply", "-f", solo])
+        let applied = try await fixture.keelson.run(["apply", "-f", solo])
         #expect(applied.output == "pod/solo created\n", "\(applied)")
       }
     }
 
     @Test func `a watch shows what changes`() async throws {
-      try await Self.serving { setting in
-        let file = try setting.write("solo.yaml", Self.pod)
-        #expect(try await setting.keelson.run(["apply", "-f", file]).status == 0)
-        let watch = try setting.keelson.start(["get", "pods", "-w"], in: setting.folder)
+      try await Self.serving { fixture in
+        let file = try fixture.write("solo.yaml", Self.pod)
+        #expect(try await fixture.keelson.run(["apply", "-f", file]).status == 0)
+        let watch = try fixture.keelson.start(["get", "pods", "-w"], in: fixture.directory)
         try await eventually("the pod is listed") {
           try watch.output().contains("solo") ? true : nil
         }
-        #expect(try await setting.keelson.run(["delete", "-f", file]).status == 0)
+        #expect(try await fixture.keelson.run(["delete", "-f", file]).status == 0)
         try await eventually("its end is shown") {
           try watch.output().split(separator: "\n").count >= 3 ? true : nil
         }

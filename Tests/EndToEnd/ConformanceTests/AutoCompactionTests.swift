@@ -12,7 +12,7 @@ extension Conformance {
     /// Waits until a revision cannot be read any more, and gives what etcdctl says of it.
     @discardableResult
     private func awaitCompaction(
-      behind revision: Int64, of cluster: StoreCluster, within limit: Duration = .seconds(20)
+      past revision: Int64, of cluster: StoreCluster, within limit: Duration = .seconds(20)
     ) async throws -> String {
       let etcdctl = try cluster.etcdctl()
       return try await eventually("revision \(revision) is compacted", within: limit) {
@@ -29,22 +29,22 @@ extension Conformance {
 
     @Test func `is refused by members as etcd refuses it`() async throws {
       let ports = try freePorts(2)
-      func told(_ server: StoreCluster.Server) async throws -> [String] {
+      func errorMessages(_ server: StoreCluster.Server) async throws -> [String] {
         try await StoreCluster.serving(1, server: server, ports: ports, flags: Self.flags) {
           cluster in
           let etcdctl = try cluster.etcdctl()
           for number in 1...5 { _ = try await etcdctl.run(["put", "k", "\(number)"]) }
-          let refusal = try await awaitCompaction(behind: 5, of: cluster)
+          let rejection = try await awaitCompaction(past: 5, of: cluster)
           let watch = try await etcdctl.run(["watch", "k", "--rev", "2"])
           let newest = try await etcdctl.run(["get", "k"])
           return [
-            String(refusal.split(separator: "\n").last ?? ""), watch.output, newest.output,
+            String(rejection.split(separator: "\n").last ?? ""), watch.output, newest.output,
           ]
         }
       }
-      let expected = try await told(.etcd)
+      let expected = try await errorMessages(.etcd)
       #expect(expected[0].contains("required revision has been compacted"))
-      #expect(try await told(.keelson) == expected)
+      #expect(try await errorMessages(.keelson) == expected)
     }
 
     @Test func `is none where the flags are wrong, in etcd's words`() async throws {
@@ -54,17 +54,17 @@ extension Conformance {
         ["--auto-compaction-mode", "revision", "--auto-compaction-retention", "1.5"],
       ]
       for flags in wrong {
-        let folder = try ScratchFolder()
-        let place = ["--data-dir", "\(folder.path)/data"]
-        let theirs = try await Program.etcd.get().run(place + flags)
+        let directory = try ScratchDirectory()
+        let dataFlags = ["--data-dir", "\(directory.path)/data"]
+        let theirs = try await Program.etcd.get().run(dataFlags + flags)
         let words = try #require(
           theirs.errors.firstMatch(
             of: /(unknown auto-compaction-mode "hourly"|error parsing CompactionRetention: .*)/)
         ).1
-        let ours = try await Program.keelson.get().run(["store", "serve"] + place + flags)
+        let ours = try await Program.keelson.get().run(["store", "serve"] + dataFlags + flags)
         #expect(ours.status == 2)
         #expect(ours.errors.contains(words), "\(flags)")
-        #expect(!Files.exists("\(folder.path)/data"))
+        #expect(!Files.exists("\(directory.path)/data"))
       }
     }
 
@@ -78,7 +78,7 @@ extension Conformance {
         for number in 0..<128 {
           let put = try await etcdctl.run(["put", "k\(number % 2)"], input: value)
           guard put.status == 0 else {
-            throw Overdue(what: "put \(number)", seconds: 0, detail: "\(put)")
+            throw ConditionTimeout(what: "put \(number)", seconds: 0, detail: "\(put)")
           }
         }
         #expect(try await etcdctl.run(["alarm", "list"]).output == "")
@@ -105,14 +105,14 @@ extension Conformance {
       }
     }
 
-    private func segmentBytes(_ folder: String) throws -> Int {
+    private func segmentBytes(_ directory: String) throws -> Int {
       var bytes = 0
-      for name in try Files.list(folder) {
-        let path = "\(folder)/\(name)"
+      for name in try Files.list(directory) {
+        let path = "\(directory)/\(name)"
         do {
           let status = try Files.status(path)
           if name.hasSuffix(".segment") { bytes += Int(status.size) }
-          if status.kind == .folder { bytes += try segmentBytes(path) }
+          if status.kind == .directory { bytes += try segmentBytes(path) }
         } catch let error as Errno where error == .notFound {
           // A checkpoint has removed or renamed it since the folder was listed.
         }
@@ -125,7 +125,7 @@ extension Conformance {
     private func restart(_ cluster: StoreCluster) async throws {
       let etcdctl = try cluster.etcdctl()
       for number in 1...3 { _ = try await etcdctl.run(["put", "other", "\(number)"]) }
-      try await awaitCompaction(behind: try await revision(etcdctl) - 1, of: cluster)
+      try await awaitCompaction(past: try await revision(etcdctl) - 1, of: cluster)
       try await cluster.kill(0)
       try await cluster.start(0)
       try await cluster.awaitHealth(of: 0)
@@ -133,25 +133,25 @@ extension Conformance {
 
     @Test func `is missed by a component, which lists anew`() async throws {
       try await StoreCluster.serving(1, flags: Self.flags) { cluster in
-        let scratch = try ScratchFolder()
-        let desk = ObjectDesk(etcdctl: try cluster.etcdctl())
-        try await desk.putNamespace("default")
-        let copy = try await ComponentCopy.start(
+        let scratch = try ScratchDirectory()
+        let objects = StoreObjects(etcdctl: try cluster.etcdctl())
+        try await objects.putNamespace("default")
+        let copy = try await ComponentReplica.start(
           ["controller-manager", "--only", "replicaset,serviceaccount"], on: cluster, in: scratch,
           named: "manager")
-        try await desk.putReplicaSet("web", replicas: 2)
+        try await objects.putReplicaSet("web", replicas: 2)
         try await eventually("two pods", within: .seconds(20)) {
-          try await desk.pods() == ["web": 2] ? true : nil
+          try await objects.pods() == ["web": 2] ? true : nil
         }
         // A later status write would move the watch past the compacted revision.
         try await eventually("the status counts both pods") { () -> Bool? in
-          let stored = try await desk.etcdctl.run(["get", "/registry/replicasets/default/web"])
+          let stored = try await objects.etcdctl.run(["get", "/registry/replicasets/default/web"])
           return stored.output.contains(#""fullyLabeledReplicas":2"#) ? true : nil
         }
         try await restart(cluster)
-        try await desk.putReplicaSet("web", replicas: 5)
+        try await objects.putReplicaSet("web", replicas: 5)
         try await eventually("five pods", within: .seconds(30)) {
-          try await desk.pods() == ["web": 5] ? true : nil
+          try await objects.pods() == ["web": 5] ? true : nil
         }
         let log = try copy.running.errors()
         #expect(log.contains("watch revision was compacted; relisting"))
@@ -161,16 +161,16 @@ extension Conformance {
 
     @Test func `is missed by an agent, which reads anew and keeps its pods`() async throws {
       try await AgentNode.serving(flags: Self.flags) { node, cluster in
-        try await node.want("pod-a", "sleep 1000")
+        try await node.putDesiredPod("pod-a", "sleep 1000")
         try await eventually("the first pod runs") {
-          try node.starts("pod-a").isEmpty ? nil : true
+          try node.startedPIDs("pod-a").isEmpty ? nil : true
         }
         try await restart(cluster)
-        try await node.want("pod-b", "sleep 1000")
+        try await node.putDesiredPod("pod-b", "sleep 1000")
         try await eventually("the second pod runs", within: .seconds(30)) {
-          try node.starts("pod-b").isEmpty ? nil : true
+          try node.startedPIDs("pod-b").isEmpty ? nil : true
         }
-        #expect(try node.starts("pod-a").count == 1)
+        #expect(try node.startedPIDs("pod-a").count == 1)
       }
     }
   }

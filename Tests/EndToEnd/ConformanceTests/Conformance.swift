@@ -6,10 +6,10 @@ import Testing
 @Suite(.serialized, .timeLimit(.minutes(20)))
 enum Conformance {
   /// `KEELSON_WHOLE=1`: all that there is to try, which takes longer than CI has (`.ci/whole`).
-  static let isWhole = Machine.environmentValue("KEELSON_WHOLE") == "1"
+  static let isExhaustive = Machine.environmentValue("KEELSON_WHOLE") == "1"
 
   /// Prints a duration for `Bench/latencybench.py`, which has its bound.
-  static func measured(_ name: String, _ duration: Duration) {
+  static func reportDuration(_ name: String, _ duration: Duration) {
     print("\n@measured \(name) \(duration / .seconds(1))")
   }
 }

@@ -10,10 +10,10 @@ extension Conformance {
     @Test func `lets its clients go in order`() async throws {
       try await StoreCluster.serving(1) { cluster in
         let process = try #require(await cluster.process(0))
-        let begun = ContinuousClock.now
-        try WatchingClient(port: cluster.members[0].clientPort).seeEnd(of: process)
-        #expect(try await cluster.awaitEnd(of: 0) == .exited(code: 0))
-        measured("member-shutdown", ContinuousClock.now - begun)
+        let startTime = ContinuousClock.now
+        try WatchingClient(port: cluster.members[0].clientPort).observeShutdown(of: process)
+        #expect(try await cluster.awaitExit(of: 0) == .exited(code: 0))
+        reportDuration("member-shutdown", ContinuousClock.now - startTime)
       }
     }
   }
@@ -24,7 +24,7 @@ private final class WatchingClient {
   private let loop: EventLoop
   private let client: GRPCClient
   private var messages = 0
-  private var ending: GRPCCallError?
+  private var finalError: GRPCCallError?
 
   init(port: UInt16) throws {
     loop = try EventLoop()
@@ -32,11 +32,11 @@ private final class WatchingClient {
       Endpoint(host: "127.0.0.1", port: port), loop: loop, settings: GRPCClientSettings())
   }
 
-  func seeEnd(of member: RunningProgram) throws {
+  func observeShutdown(of member: RunningProgram) throws {
     let watch = client.start("/etcdserverpb.Watch/Watch", timeout: nil) { [weak self] event in
       switch event {
       case .message: self?.messages += 1
-      case .ended(let error): self?.ending = error
+      case .ended(let error): self?.finalError = error
       case .opened, .writable: break
       }
     }
@@ -49,8 +49,8 @@ private final class WatchingClient {
     ) { _ in }
     #expect(loop.run(atMost: .seconds(10)) { messages == 2 }, "and hears of the write")
     try member.signal(.terminate)
-    #expect(loop.run(atMost: .seconds(10)) { ending != nil })
+    #expect(loop.run(atMost: .seconds(10)) { finalError != nil })
     // Not lost with its connection.
-    #expect(ending == .status(GRPCStatus(.unavailable, "etcdserver: server stopped")))
+    #expect(finalError == .status(GRPCStatus(.unavailable, "etcdserver: server stopped")))
   }
 }

@@ -21,10 +21,10 @@ extension Conformance {
       }
       let expected = try await transcript(.etcd)
       let actual = try await transcript(.keelson)
-      for (left, right) in zip(expected.answers, actual.answers) {
+      for (left, right) in zip(expected.outputs, actual.outputs) {
         #expect(right.answer == left.answer, "etcdctl \(left.step)")
       }
-      #expect(expected.answers.count == actual.answers.count)
+      #expect(expected.outputs.count == actual.outputs.count)
     }
 
     @Test func `watches from a revision with previous values as etcd does`() async throws {
@@ -32,12 +32,12 @@ extension Conformance {
       func watched(_ server: StoreCluster.Server) async throws -> [String] {
         try await StoreCluster.serving(1, server: server, ports: ports) { cluster in
           let etcdctl = try cluster.etcdctl()
-          let folder = try ScratchFolder()
+          let directory = try ScratchDirectory()
           for step in ["put w/a 1", "put w/b 1", "put w/a 2", "del w/b", "put other x"] {
             _ = try await etcdctl.run(Step(step).arguments)
           }
           let watches = try Self.watches.map { line in
-            try etcdctl.start(Step(line).arguments, in: folder)
+            try etcdctl.start(Step(line).arguments, in: directory)
           }
           // Live events behind the history.
           _ = try await etcdctl.run(["put", "w/c", "9"])
@@ -82,13 +82,13 @@ extension Conformance {
     ]
 
     @Test func `an idle watch is told the revision, as etcd tells it`() async throws {
-      func told(_ server: StoreCluster.Server) async throws -> String {
+      func progressOutput(_ server: StoreCluster.Server) async throws -> String {
         let flags = ["--experimental-watch-progress-notify-interval", "150ms"]
         return try await StoreCluster.serving(1, server: server, flags: flags) { cluster in
           let etcdctl = try cluster.etcdctl()
           _ = try await etcdctl.run(["put", "other", "1"])
-          let folder = try ScratchFolder()
-          let watch = try etcdctl.start(["watch", "k", "--progress-notify"], in: folder)
+          let directory = try ScratchDirectory()
+          let watch = try etcdctl.start(["watch", "k", "--progress-notify"], in: directory)
           try await eventually("two notes come") {
             try watch.output().split(separator: "\n").count >= 2 ? true : nil
           }
@@ -96,7 +96,7 @@ extension Conformance {
           return try String(watch.output().split(separator: "\n")[0])
         }
       }
-      #expect(try await told(.keelson) == (try await told(.etcd)))
+      #expect(try await progressOutput(.keelson) == (try await progressOutput(.etcd)))
     }
 
     @Test func `a full quota stops puts until history goes and the alarm is cleared`()
@@ -106,11 +106,11 @@ extension Conformance {
       try await StoreCluster.serving(3, flags: flags) { cluster in
         let etcdctl = try cluster.etcdctl()
         let value = String(repeating: "x", count: 500_000)
-        let refusal = try await eventually("the quota is full") {
+        let rejection = try await eventually("the quota is full") {
           let put = try await etcdctl.run(["put", "k"], input: value)
           return put.status == 0 ? nil : put.errors
         }
-        #expect(refusal.contains("Error: etcdserver: mvcc: database space exceeded"))
+        #expect(rejection.contains("Error: etcdserver: mvcc: database space exceeded"))
         let alarms = try await etcdctl.run(["alarm", "list"])
         #expect(alarms.output.contains(/^memberID:[0-9]+ alarm:NOSPACE/))
         let health = try await cluster.curl().run(["\(cluster.clientURL(0))/health"])
@@ -149,8 +149,8 @@ extension Conformance {
         let granted = try await etcdctl.run(["lease", "grant", "2"])
         let lease = String(try #require(granted.output.split(separator: " ").dropFirst().first))
         #expect(try await etcdctl.run(["put", "leased", "x", "--lease", lease]).output == "OK\n")
-        let folder = try ScratchFolder()
-        let renewing = try etcdctl.start(["lease", "keep-alive", lease], in: folder)
+        let directory = try ScratchDirectory()
+        let renewing = try etcdctl.start(["lease", "keep-alive", lease], in: directory)
         try await eventually("the lease is renewed for longer than it was granted") {
           try renewing.output().split(separator: "\n").count >= 4 ? true : nil
         }

@@ -21,10 +21,10 @@ extension Conformance {
           try await cluster.awaitHealth(of: leader)
           return (killed, resumed)
         }
-        measured("leader-loss", resumed - killed)
+        reportDuration("leader-loss", resumed - killed)
         for index in 0..<3 {
           try await eventually("member \(index) holds every acknowledged write") {
-            try await writers.lost(to: cluster.etcdctl(index)).isEmpty ? true : nil
+            try await writers.lostKeys(to: cluster.etcdctl(index)).isEmpty ? true : nil
           }
         }
       }
@@ -34,12 +34,12 @@ extension Conformance {
     /// does, and connects to another member as soon as its own is gone.
     @Test func `ends no watch when its leader dies`() async throws {
       try await StoreCluster.serving(3) { cluster in
-        let folder = try ScratchFolder()
+        let directory = try ScratchDirectory()
         let etcdctl = try cluster.etcdctl()
         var watches: [RunningProgram] = []
         for number in 0..<8 {
           watches.append(
-            try etcdctl.start(["watch", "w", "--prefix"], in: folder, named: "watch\(number)"))
+            try etcdctl.start(["watch", "w", "--prefix"], in: directory, named: "watch\(number)"))
         }
         for round in 0..<3 {
           try await eventually("every watch tells of round \(round)", within: .seconds(20)) {
@@ -69,7 +69,7 @@ extension Conformance {
         let hashes = try await Self.restartAndHash(cluster)
         #expect(Set(hashes).count == 1)
         for index in 0..<3 {
-          #expect(try await writers.lost(to: cluster.etcdctl(index)) == [])
+          #expect(try await writers.lostKeys(to: cluster.etcdctl(index)) == [])
         }
       }
     }
@@ -125,31 +125,31 @@ extension Conformance {
     @Test func `sends a snapshot to a member that slept through a checkpoint`() async throws {
       try await StoreCluster.serving(3) { cluster in
         let leader = try await cluster.leader()
-        let sleeper = (leader + 1) % 3
-        try await cluster.kill(sleeper)
-        let awake = [0, 1, 2].filter { $0 != sleeper }
+        let lagging = (leader + 1) % 3
+        try await cluster.kill(lagging)
+        let others = [0, 1, 2].filter { $0 != lagging }
         let etcdctl = try cluster.etcdctl(leader)
         let value = String(repeating: "v", count: 1_000_000)
         // More than the 64 MiB of log that stay for a member that is known to lack them.
         for _ in 0..<80 {
           let put = try await etcdctl.run(["put", "large"], input: value)
           guard put.status == 0 else {
-            throw Overdue(what: "a put", seconds: 0, detail: "\(put)")
+            throw ConditionTimeout(what: "a put", seconds: 0, detail: "\(put)")
           }
         }
         try await eventually("both write a checkpoint", within: .seconds(30)) {
           var count = 0
-          for index in awake where await cluster.log(of: index).contains("checkpoint written") {
+          for index in others where await cluster.log(of: index).contains("checkpoint written") {
             count += 1
           }
-          return count == awake.count ? true : nil
+          return count == others.count ? true : nil
         }
         _ = try await etcdctl.run(["put", "after", "the checkpoint"])
-        try await cluster.start(sleeper)
-        try await cluster.awaitHealth(of: sleeper, within: .seconds(30))
-        #expect(await cluster.log(of: sleeper).contains("installed a Raft snapshot"))
+        try await cluster.start(lagging)
+        try await cluster.awaitHealth(of: lagging, within: .seconds(30))
+        #expect(await cluster.log(of: lagging).contains("installed a Raft snapshot"))
         #expect(
-          try await cluster.etcdctl(sleeper).run(["get", "after", "--consistency", "s"]).output
+          try await cluster.etcdctl(lagging).run(["get", "after", "--consistency", "s"]).output
             == "after\nthe checkpoint\n")
         let hashes = try await Self.hashes(cluster)
         #expect(Set(hashes).count == 1)
@@ -160,12 +160,12 @@ extension Conformance {
       // Without a transfer, the put would time out before the next election.
       try await StoreCluster.serving(3, flags: ["--election-timeout=4000"]) { cluster in
         let leader = try await cluster.leader()
-        let begun = ContinuousClock.now
+        let startTime = ContinuousClock.now
         try await cluster.signal(leader, .terminate)
-        #expect(try await cluster.awaitEnd(of: leader) == .exited(code: 0))
+        #expect(try await cluster.awaitExit(of: leader) == .exited(code: 0))
         let other = try cluster.etcdctl((leader + 1) % 3)
         #expect(try await other.run(["put", "k", "v", "--command-timeout=3s"]).status == 0)
-        measured("leader-transfer", ContinuousClock.now - begun)
+        reportDuration("leader-transfer", ContinuousClock.now - startTime)
       }
     }
   }

@@ -16,7 +16,7 @@ extension Conformance {
     @Test func `each node runs its own pods and reports them once`() async throws {
       try await StoreCluster.serving(1) { cluster in
         let etcdctl = try cluster.etcdctl()
-        let scratch = try ScratchFolder()
+        let scratch = try ScratchDirectory()
         let agents = try Program.keelson.get().start(
           [
             "agent", "--hollow", "3", "--node-prefix", "void-", "--seed", "7", "--endpoints",
@@ -51,7 +51,7 @@ extension Conformance {
         ].map { $0?["lease"]?.int64 ?? 0 }
         #expect(Set(leases).count == 2 && !leases.contains(0))
         try agents.signal(.terminate)
-        #expect(try await agents.end(within: .seconds(10)) == .exited(code: 0))
+        #expect(try await agents.waitForExit(within: .seconds(10)) == .exited(code: 0))
       }
     }
 

@@ -6,13 +6,16 @@ extension Conformance {
   /// The pages of `Sources/Programs/Manual/Pages`, as a user reads them.
   @Suite struct `The manual` {
     private static let root = Repository.root
-    private static let folder = "\(root)/Sources/Programs/Manual/Pages"
+    private static let directory = "\(root)/Sources/Programs/Manual/Pages"
 
     /// The path of each page, by topic.
     private static func pages() throws -> [(topic: String, path: String)] {
-      try Files.list(folder).filter { $0 != "aliases.txt" }.flatMap { chapter in
-        try Files.list("\(folder)/\(chapter)").filter { $0.hasSuffix(".md") }.map { file in
-          (file == "README.md" ? chapter : String(file.dropLast(3)), "\(folder)/\(chapter)/\(file)")
+      try Files.list(directory).filter { $0 != "aliases.txt" }.flatMap { chapter in
+        try Files.list("\(directory)/\(chapter)").filter { $0.hasSuffix(".md") }.map { file in
+          (
+            file == "README.md" ? chapter : String(file.dropLast(3)),
+            "\(directory)/\(chapter)/\(file)"
+          )
         }
       }
     }
@@ -83,7 +86,7 @@ extension Conformance {
 
     /// The help of the command that an example calls: of `store lease` rather than of `store`.
     private static func help(
-      on example: [String], _ keelson: Program, cache: inout [[String]: Outcome]
+      on example: [String], _ keelson: Program, cache: inout [[String]: ProgramResult]
     ) async throws -> String {
       var path: [String] = []
       while true {
@@ -101,7 +104,7 @@ extension Conformance {
     @Test func `names commands and flags that there are`() async throws {
       let keelson = try Program.keelson.get()
       var checked = 0
-      var cache: [[String]: Outcome] = [:]
+      var cache: [[String]: ProgramResult] = [:]
       var texts = try (Self.pages().map(\.path) + ["\(Self.root)/README.md"]).map {
         ($0, try Files.read($0).text)
       }

@@ -9,16 +9,16 @@ extension Conformance {
 
     @Test func `is copied once out of the socket and three times behind that`() async throws {
       let cluster = try StoreCluster(members: 3)
-      let library = "\(cluster.folder.path)/copies.so"
+      let library = "\(cluster.directory.path)/copies.so"
       // Wherever the tests are compiled there is this one.
       let compiler = try Program.locate("clang", package: "the Swift toolchain").get()
-      let made = try await compiler.run(
+      let compiled = try await compiler.run(
         ["-O1", "-fno-builtin", "-shared", "-fPIC", "-o", library, Self.source])
-      try #require(made.status == 0, "\(made)")
+      try #require(compiled.status == 0, "\(compiled)")
       do {
         for index in 0..<3 {
           let counting = try Program.locate("env", package: "coreutils").get().with([
-            "LD_PRELOAD=\(library)", "COPIES=\(cluster.folder.path)/copies\(index)",
+            "LD_PRELOAD=\(library)", "COPIES=\(cluster.directory.path)/copies\(index)",
           ])
           try await cluster.start(index, under: counting)
         }
@@ -27,7 +27,7 @@ extension Conformance {
         let value = String(repeating: "Z", count: 1_000_000)
         let put = try await cluster.etcdctl(leader).run(["put", "long"], input: value)
         #expect(put.output == "OK\n", "\(put)")
-        let copies = try Files.read("\(cluster.folder.path)/copies\(leader)").text
+        let copies = try Files.read("\(cluster.directory.path)/copies\(leader)").text
         let copied = copies.split(separator: "\n").compactMap { Int($0) }.reduce(0, +)
         // A few kilobytes more or less: where frames begin and end, and short rests.
         let times = Double(copied) / Double(value.utf8.count)

@@ -6,11 +6,11 @@ extension Conformance {
   /// Clients that ask a member in the moment in which its port opens again.
   @Suite struct `A member that is killed and started again` {
     @Test func `answers wholly or not at all, again and again under writes`() async throws {
-      let kills = Conformance.isWhole ? 100 : 20
+      let kills = Conformance.isExhaustive ? 100 : 20
       try await StoreCluster.serving(3) { cluster in
         let writers = try Writers(cluster.etcdctl())
         let reader = try cluster.etcdctl(2).with(["--dial-timeout", "10s"])
-        var answers = 0
+        var responses = 0
         for _ in 0..<kills {
           try await writers.during {
             let before = writers.acknowledged.count
@@ -23,20 +23,20 @@ extension Conformance {
           try await cluster.start(2)
           try await Self.awaitPort(of: cluster.members[2])
           let watch = try reader.start(
-            ["watch", "written/", "--prefix"], in: cluster.folder, named: "watch")
+            ["watch", "written/", "--prefix"], in: cluster.directory, named: "watch")
           let found = try await reader.run(
             ["get", "written/", "--prefix", "--keys-only", "--consistency", "s"])
           // Another write shows that the watch has begun, for what it tells is in order.
-          let told = try await Self.awaitEvent(of: watch, by: writers)
+          let watchedKeys = try await Self.awaitEvent(of: watch, by: writers)
           try await watch.kill()
           try Files.remove(watch.outputPath)
-          #expect(told.isDisjoint(with: had), "old writes are told as new")
+          #expect(watchedKeys.isDisjoint(with: had), "old writes are told as new")
           guard found.status == 0 else { continue }
-          answers += 1
+          responses += 1
           let missing = had.subtracting(found.output.split(separator: "\n").map(String.init))
           #expect(missing == [])
         }
-        #expect(answers > kills * 9 / 10, "nearly every read is answered")
+        #expect(responses > kills * 9 / 10, "nearly every read is answered")
       }
     }
 

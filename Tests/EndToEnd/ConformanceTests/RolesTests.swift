@@ -21,8 +21,8 @@ extension Conformance {
       let certificates = try await Certificates(users: [
         ("root", "root"), ("n1", "node"), ("n10", "node"), ("guest", "unknown"),
       ])
-      let folder = try ScratchFolder()
-      let roles = try folder.write("roles.json", document)
+      let directory = try ScratchDirectory()
+      let roles = try directory.write("roles.json", document)
       try await StoreCluster.serving(
         3, certificates: certificates, flags: ["--certificate-roles", roles]
       ) { cluster in
@@ -104,10 +104,10 @@ extension Conformance {
         #expect(try await node.run(["get", Self.secret, "--prefix"]).status != 0)
         #expect(try await node.run(["put", Self.secret, "mine"]).status != 0)
 
-        let folder = try ScratchFolder()
+        let directory = try ScratchDirectory()
         let watches = [
-          try node.start(["watch", Self.secret], in: folder),
-          try cluster.keelson(as: "n1").start(["watch", Self.secret], in: folder),
+          try node.start(["watch", Self.secret], in: directory),
+          try cluster.keelson(as: "n1").start(["watch", Self.secret], in: directory),
         ]
         for watch in watches {
           try await eventually("the watch gets the change") {
@@ -117,7 +117,7 @@ extension Conformance {
         }
         #expect(try await root.run(["del", grant]).status == 0)
         for watch in watches {
-          let exit = try await watch.end(within: .seconds(10))
+          let exit = try await watch.waitForExit(within: .seconds(10))
           #expect(exit != .exited(code: 0))
         }
         // etcdctl 3.4 drops the reason of a watch that ends later than it began.
@@ -138,8 +138,8 @@ extension Conformance {
           #expect(
             (outcome.output + outcome.errors).contains("etcdserver: permission denied"), "\(line)")
         }
-        let folder = try ScratchFolder()
-        let watch = try node.start(["watch", "/nodes/n1/desired/", "--prefix"], in: folder)
+        let directory = try ScratchDirectory()
+        let watch = try node.start(["watch", "/nodes/n1/desired/", "--prefix"], in: directory)
         let root = try cluster.etcdctl()
         try await eventually("its own watch gets events") {
           _ = try await root.run(["put", "/nodes/n1/desired/b", "new"])
@@ -174,8 +174,8 @@ extension Conformance {
         let node = try cluster.keelson(as: "n1")
         #expect(try await node.run(["certificate-roles", "get"]).status != 0)
 
-        let folder = try ScratchFolder()
-        let empty = try folder.write("empty.json", "{\"roles\": []}")
+        let directory = try ScratchDirectory()
+        let empty = try directory.write("empty.json", "{\"roles\": []}")
         #expect(try await node.run(["certificate-roles", "apply", empty]).status != 0)
         let etcdctl = try cluster.etcdctl(as: "n1")
         #expect(try await etcdctl.run(["get", "/network/x"]).status == 0)
@@ -187,11 +187,11 @@ extension Conformance {
     }
 
     @Test func `are checked before the member starts`() async throws {
-      let folder = try ScratchFolder()
-      let broken = try folder.write("roles.json", "{\"roles\": [{\"name\": \"root\"}]}")
+      let directory = try ScratchDirectory()
+      let broken = try directory.write("roles.json", "{\"roles\": [{\"name\": \"root\"}]}")
       let cluster = try StoreCluster(members: 1, flags: ["--certificate-roles", broken])
       try await cluster.start(0)
-      #expect(try await cluster.awaitEnd(of: 0) == .exited(code: 1))
+      #expect(try await cluster.awaitExit(of: 0) == .exited(code: 1))
       #expect(await cluster.log(of: 0).contains("is not a valid certificate roles file"))
     }
   }

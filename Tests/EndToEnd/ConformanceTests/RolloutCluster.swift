@@ -7,7 +7,7 @@ import NodeAgent
 /// what a Deployment needs to be rolled out while parts of it are killed.
 actor RolloutCluster {
   nonisolated let store: StoreCluster
-  private let scratch: ScratchFolder
+  private let scratch: ScratchDirectory
   private let etcdctl: Program
   private var programs: [String: RunningProgram] = [:]
   private var starts = 0
@@ -20,7 +20,7 @@ actor RolloutCluster {
 
   private init(_ store: StoreCluster) throws {
     self.store = store
-    scratch = try ScratchFolder()
+    scratch = try ScratchDirectory()
     etcdctl = try store.etcdctl()
   }
 
@@ -31,9 +31,9 @@ actor RolloutCluster {
       do {
         try await cluster.startAll()
         try await body(cluster)
-        try await cluster.end()
+        try await cluster.stopAll()
       } catch {
-        try await cluster.end()
+        try await cluster.stopAll()
         throw error
       }
     }
@@ -113,13 +113,13 @@ actor RolloutCluster {
   /// Writes the next version of the Deployment.
   func rollOut() async throws {
     version += 1
-    let known = try await get("/registry/deployments/default/web")
+    let existing = try await get("/registry/deployments/default/web")
     let first: JSONValue = [
       "name": "web", "namespace": "default", "uid": "deployment-1",
       "creationTimestamp": "2026-11-22T17:30:00Z",
     ]
     // A reconciler's annotations stay, and a change of what is wanted counts.
-    var metadata = known?["metadata"]?.object ?? first.object ?? JSONObject()
+    var metadata = existing?["metadata"]?.object ?? first.object ?? JSONObject()
     metadata["generation"] = .number(
       JSONNumber((metadata["generation"]?.int64 ?? 0) + 1))
     try await put(
@@ -135,7 +135,7 @@ actor RolloutCluster {
        "imagePullPolicy":"IfNotPresent","terminationMessagePath":"/dev/termination-log",
        "terminationMessagePolicy":"File","resources":{},
        "command":["/bin/sleep","\(duration(version))"]}]}}},
-       "status":\(known?["status"]?.text() ?? "{}")}
+       "status":\(existing?["status"]?.text() ?? "{}")}
       """)
   }
 
@@ -143,18 +143,18 @@ actor RolloutCluster {
   private func duration(_ version: Int) -> String { "\(90_000 + version).\(token)" }
 
   /// Waits until the newest version runs as it should, in the store and on the host.
-  func awaitRight(_ what: String) async throws {
+  func awaitConvergence(_ description: String) async throws {
     var last = ""
-    try await eventually(what, within: .seconds(30)) {
+    try await eventually(description, within: .seconds(30)) {
       "\(last)\n\(logs())"
     } _: {
-      last = try await wrong() ?? ""
+      last = try await discrepancy() ?? ""
       return last.isEmpty ? true : nil
     }
   }
 
   /// What is not as it should be; nil where everything is.
-  private func wrong() async throws -> String? {
+  private func discrepancy() async throws -> String? {
     let processes = try processes()
     guard processes == [version: Self.replicas] else {
       return "version \(version), processes by version: \(processes)"
@@ -209,7 +209,7 @@ actor RolloutCluster {
   private func put(_ key: String, _ value: String) async throws {
     let outcome = try await etcdctl.run(["put", key, value])
     guard outcome.status == 0 else {
-      throw Overdue(what: "put \(key)", seconds: 0, detail: outcome.errors)
+      throw ConditionTimeout(what: "put \(key)", seconds: 0, detail: outcome.errors)
     }
   }
 
@@ -230,7 +230,7 @@ actor RolloutCluster {
   }
 
   /// Ends the programs, then every pod as a node that goes down would.
-  private func end() async throws {
+  private func stopAll() async throws {
     for name in programs.keys.sorted() { try await kill(name) }
     for node in Self.nodes {
       while let supervisor = try supervisor(on: node, choice: 0) {

@@ -17,14 +17,14 @@ extension Conformance {
       var random = PRNG(seed: seed)
       try await RolloutCluster.serving { cluster in
         try await cluster.rollOut()
-        try await cluster.awaitRight("the first version runs")
+        try await cluster.awaitConvergence("the first version runs")
         for moment in 0..<Self.moments {
           try await cluster.rollOut()
           let due = Machine.now() + .microseconds(random.below(Self.longestDelay))
           while Machine.now() < due { try await Task.sleep(for: .milliseconds(1)) }
           try await kill(cluster, random.below(100))
           try await repair(cluster)
-          try await cluster.awaitRight("\(part) was killed, moment \(moment)")
+          try await cluster.awaitConvergence("\(part) was killed, moment \(moment)")
         }
       }
     }

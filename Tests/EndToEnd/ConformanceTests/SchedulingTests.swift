@@ -29,15 +29,18 @@ extension Conformance {
     }
 
     private func apply(_ manifests: String..., to cluster: UpCluster) async throws {
-      let outcome = try await cluster.administer(["apply", "-f", "-"], input: manifests.joined())
+      let outcome = try await cluster.runObjectCommand(
+        ["apply", "-f", "-"], input: manifests.joined())
       try #require(outcome.status == 0, "\(outcome)")
     }
 
-    private func awaitAnswer(on name: String, _ words: String, in cluster: UpCluster) async throws {
-      var answer = ""
-      try await eventually("why says \(words)", within: .seconds(30), detail: { answer }) {
-        answer = try await cluster.administer(["why", name, "--all"]).output
-        return answer.contains(words) ? true : nil
+    private func awaitExplanation(on name: String, _ text: String, in cluster: UpCluster)
+      async throws
+    {
+      var explanation = ""
+      try await eventually("why says \(text)", within: .seconds(30), detail: { explanation }) {
+        explanation = try await cluster.runObjectCommand(["why", name, "--all"]).output
+        return explanation.contains(text) ? true : nil
       }
     }
 
@@ -49,7 +52,7 @@ extension Conformance {
         try await cluster.expectSuccess(["up"])
         try await apply(
           pod("low"), pod("crash", command: "exit 3"), budget(minAvailable: 1), to: cluster)
-        try await awaitAnswer(on: "pod/low", "pod/low is ready on node/n1.", in: cluster)
+        try await awaitExplanation(on: "pod/low", "pod/low is ready on node/n1.", in: cluster)
         let high = """
           {"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass",
            "metadata": {"name": "high"}, "value": 9}
@@ -60,16 +63,17 @@ extension Conformance {
             "topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": {"app": "low"}}}]}},
           """
         try await apply(high, pod("high", spec: apart), to: cluster)
-        try await awaitAnswer(on: "pod/high", "the lower-priority pods (default/low)", in: cluster)
+        try await awaitExplanation(
+          on: "pod/high", "the lower-priority pods (default/low)", in: cluster)
         try await apply(budget(minAvailable: 0), to: cluster)
-        try await awaitAnswer(on: "pod/high", "pod/high is ready on node/n1.", in: cluster)
-        #expect(try await cluster.administer(["why", "pod/low"]).status == 1)
-        try await awaitAnswer(on: "pod/crash", "it exited with code 3", in: cluster)
+        try await awaitExplanation(on: "pod/high", "pod/high is ready on node/n1.", in: cluster)
+        #expect(try await cluster.runObjectCommand(["why", "pod/low"]).status == 1)
+        try await awaitExplanation(on: "pod/crash", "it exited with code 3", in: cluster)
       }
     }
 
     @Test func `a mistake in the configuration is told with its line`() async throws {
-      let scratch = try ScratchFolder()
+      let scratch = try ScratchDirectory()
       let path = "\(scratch.path)/scheduler.yaml"
       try Files.replace(path, with: Bytes(Self.configuration + "\n  plugin: {}\n"))
       let outcome = try await Program.keelson.get().run(["scheduler", "--config", path])

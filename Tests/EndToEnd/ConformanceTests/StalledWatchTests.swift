@@ -12,7 +12,7 @@ import Transport
 extension Conformance {
   /// An API server in this process, before a store of its own, on real connections.
   @Suite struct `Watchers that do not read` {
-    private static let mute = 20
+    private static let stalledCount = 20
     private static let objects = 60
     private static let objectBytes = 256 << 10
 
@@ -30,14 +30,14 @@ extension Conformance {
               """)
           try #require(put.status == 0, "\(put)")
         }
-        let crowd = try MuteCrowd(cluster)
-        try crowd.run(mute: Self.mute, objects: Self.objects)
+        let watchers = try StalledWatchers(cluster)
+        try watchers.run(stalledCount: Self.stalledCount, objects: Self.objects)
         // What is sent to one that reads is 15 MiB: for all the others it would be 300.
-        #expect(crowd.read > Self.objects * Self.objectBytes)
-        #expect(crowd.growth < 100 << 20, "\(crowd.growth) bytes more")
-        #expect(crowd.endings.count == Self.mute)
-        for (bytes, isWhole) in crowd.endings {
-          #expect(!isWhole && bytes < Self.objects * Self.objectBytes, "\(bytes) bytes")
+        #expect(watchers.bytesRead > Self.objects * Self.objectBytes)
+        #expect(watchers.growth < 100 << 20, "\(watchers.growth) bytes more")
+        #expect(watchers.endings.count == Self.stalledCount)
+        for (bytes, isComplete) in watchers.endings {
+          #expect(!isComplete && bytes < Self.objects * Self.objectBytes, "\(bytes) bytes")
         }
       }
     }
@@ -45,7 +45,7 @@ extension Conformance {
 }
 
 /// One API server and its clients on one loop.
-private final class MuteCrowd {
+private final class StalledWatchers {
   private let loop: EventLoop
   private let server: APIServer
   private let client: StoreClient
@@ -53,7 +53,7 @@ private final class MuteCrowd {
   private var streams: [HTTPConnection] = []
   private var heads = 0
   /// What the client that reads has got.
-  private(set) var read = 0
+  private(set) var bytesRead = 0
   /// Of each that did not read: what it found once it did, and whether the answer's end was there.
   private(set) var endings: [(bytes: Int, isWhole: Bool)] = []
   /// Of this process, in bytes.
@@ -62,7 +62,7 @@ private final class MuteCrowd {
   init(_ cluster: UpCluster) throws {
     loop = try EventLoop()
     let pki = "\(cluster.path)/pki"
-    let own = TLSCredentials(
+    let credentials = TLSCredentials(
       certificateFile: "\(pki)/api/apiserver-1.crt",
       privateKeyFile: "\(pki)/api/apiserver-1.key")
     var core = APICore.Configuration(entropy: 1)
@@ -70,7 +70,7 @@ private final class MuteCrowd {
     let configuration = APIServerConfiguration(
       core: core, address: SocketAddress(.loopbackV4, port: 0),
       tls: try TLSContext(
-        APIServerConfiguration.settings(own, clients: "\(pki)/api-ca.crt")))
+        APIServerConfiguration.settings(credentials, clients: "\(pki)/api-ca.crt")))
     client = try StoreClient(
       endpoints: try cluster.endpoints(),
       credentials: StoreCredentials(
@@ -86,7 +86,7 @@ private final class MuteCrowd {
       .client(administrator, trustedFile: "\(pki)/api-ca.crt", protocols: ["http/1.1"]))
   }
 
-  private static func resident() throws -> Int {
+  private static func residentBytes() throws -> Int {
     Int(try ProcessStatus.read(pid: Machine.processID)?.residentBytes ?? 0)
   }
 
@@ -99,7 +99,7 @@ private final class MuteCrowd {
   }
 
   /// How many watches the server has, as its metrics say.
-  private func longRunning() throws -> Int? {
+  private func openWatchCount() throws -> Int? {
     let http = HTTPClient(loop: loop, settings: ChannelSettings(tls: tls))
     var page: Result<HTTPResponse, HTTPClientError>?
     let url = try URL("https://localhost:\(server.address.port)/metrics")
@@ -110,40 +110,40 @@ private final class MuteCrowd {
     return line?.split(separator: " ").last.flatMap { Int($0) }
   }
 
-  func run(mute: Int, objects: Int) throws {
+  func run(stalledCount: Int, objects: Int) throws {
     server.start()
     #expect(loop.run(atMost: .seconds(20)) { server.isReady })
-    let before = try Self.resident()
+    let before = try Self.residentBytes()
     watch { [weak self] event in
-      if case .body(let bytes) = event { self?.read += bytes.count }
+      if case .body(let bytes) = event { self?.bytesRead += bytes.count }
     }
-    for number in 1...mute { watch { [weak self] in self?.received($0, mute: number) } }
-    #expect(loop.run(atMost: .seconds(20)) { heads == mute })
-    #expect(try longRunning() == mute + 1)
+    for number in 1...stalledCount { watch { [weak self] in self?.received($0, watcher: number) } }
+    #expect(loop.run(atMost: .seconds(20)) { heads == stalledCount })
+    #expect(try openWatchCount() == stalledCount + 1)
     let clock = ContinuousClock()
     let deadline = clock.now + .seconds(20)
-    while try longRunning() != 1, clock.now < deadline {
-      growth = max(growth, try Self.resident() - before)
+    while try openWatchCount() != 1, clock.now < deadline {
+      growth = max(growth, try Self.residentBytes() - before)
     }
-    #expect(try longRunning() == 1)
+    #expect(try openWatchCount() == 1)
     for stream in streams { stream.resume() }
-    #expect(loop.run(atMost: .seconds(20)) { endings.count == mute })
+    #expect(loop.run(atMost: .seconds(20)) { endings.count == stalledCount })
     for stream in streams { stream.cancel() }
     var hasStopped = false
     server.stop { hasStopped = true }
     #expect(loop.run(atMost: .seconds(20)) { hasStopped })
   }
 
-  private var held: [Int: Int] = [:]
+  private var receivedBytes: [Int: Int] = [:]
 
-  private func received(_ event: HTTPStreamEvent, mute number: Int) {
+  private func received(_ event: HTTPStreamEvent, watcher number: Int) {
     switch event {
     case .head:
       heads += 1
       streams[number].pause()
-    case .body(let bytes): held[number, default: 0] += bytes.count
-    case .end: endings.append((held[number, default: 0], true))
-    case .failed: endings.append((held[number, default: 0], false))
+    case .body(let bytes): receivedBytes[number, default: 0] += bytes.count
+    case .end: endings.append((receivedBytes[number, default: 0], true))
+    case .failed: endings.append((receivedBytes[number, default: 0], false))
     }
   }
 }

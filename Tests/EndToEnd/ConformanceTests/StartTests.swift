@@ -9,7 +9,7 @@ extension Conformance {
       let cluster = try StoreCluster(members: 1)
       let holder = try ListeningSocket(port: cluster.members[0].clientPort)
       try await cluster.start(0)
-      #expect(try await cluster.awaitEnd(of: 0) == .exited(code: 1))
+      #expect(try await cluster.awaitExit(of: 0) == .exited(code: 1))
       #expect(
         await cluster.log(of: 0).contains(
           "listen http://127.0.0.1:\(holder.port): address already in use"))
@@ -44,18 +44,18 @@ extension Conformance {
 
     @Test func `takes etcd's environment, and names of hosts`() async throws {
       let ports = try freePorts(2)
-      let folder = try ScratchFolder()
+      let directory = try ScratchDirectory()
       let member = try Program.keelson.get().with(
         ["store", "serve"],
         environment: [
-          "ETCD_NAME=by-name", "ETCD_DATA_DIR=\(folder.path)/data",
+          "ETCD_NAME=by-name", "ETCD_DATA_DIR=\(directory.path)/data",
           "ETCD_LISTEN_CLIENT_URLS=http://localhost:\(ports[0])",
           "ETCD_ADVERTISE_CLIENT_URLS=http://localhost:\(ports[0])",
           "ETCD_LISTEN_PEER_URLS=http://localhost:\(ports[1])",
           "ETCD_INITIAL_ADVERTISE_PEER_URLS=http://localhost:\(ports[1])",
           "ETCD_INITIAL_CLUSTER=by-name=http://localhost:\(ports[1])",
         ]
-      ).start([], in: folder)
+      ).start([], in: directory)
       let etcdctl = try Program.etcdctl.get().with(
         ["--endpoints", "localhost:\(ports[0])"], environment: ["ETCDCTL_API=3"])
       do {
@@ -96,8 +96,8 @@ extension Conformance {
           _ = try await cluster.etcdctl().run(["put", "k", "\(value)"])
         }
         try await cluster.kill(0)
-        let folder = "\(cluster.members[0].dataDirectory)/wal"
-        let file = "\(folder)/\(try #require(try Files.list(folder).sorted().first))"
+        let directory = "\(cluster.members[0].dataDirectory)/wal"
+        let file = "\(directory)/\(try #require(try Files.list(directory).sorted().first))"
         var bytes = try Files.read(file).array
         // In the middle of what was written, so below what later batches name as durable.
         let written = try #require(bytes.lastIndex { $0 != 0 })
@@ -106,7 +106,7 @@ extension Conformance {
         bytes[middle] ^= 0x40
         try Files.replace(file, with: Bytes(bytes))
         try await cluster.start(0)
-        #expect(try await cluster.awaitEnd(of: 0) == .exited(code: 1))
+        #expect(try await cluster.awaitExit(of: 0) == .exited(code: 1))
         let log = await cluster.log(of: 0)
         #expect(log.contains("is damaged at byte"), "\(log)")
         #expect(log.contains(file))
@@ -118,7 +118,7 @@ extension Conformance {
     @Test func `on a full disk says so and loses nothing`() async throws {
       let cluster = try StoreCluster(members: 1)
       let directory = cluster.members[0].dataDirectory
-      try Files.makeFolder(directory)
+      try Files.makeDirectory(directory)
       let mounted = try await Program.mount.get().run(
         ["-t", "tmpfs", "-o", "size=48m", "tmpfs", directory])
       try #require(mounted.status == 0, "mounting a tmpfs needs root: \(mounted)")
@@ -147,7 +147,7 @@ extension Conformance {
       #expect(exit == .exited(code: 1))
       #expect(await cluster.log(of: 0).contains("no space left on device"))
       #expect(acknowledged > 5)
-      _ = try await cluster.awaitEnd(of: 0)
+      _ = try await cluster.awaitExit(of: 0)
 
       let grown = try await Program.mount.get().run(
         ["-o", "remount,size=400m", directory])
@@ -169,7 +169,7 @@ extension Conformance {
           let garbage = (0..<random.below(3_000)).map { _ in
             UInt8(truncatingIfNeeded: random.next())
           }
-          let file = "\(cluster.folder.path)/garbage"
+          let file = "\(cluster.directory.path)/garbage"
           try Files.replace(file, with: Bytes(starts[round % starts.count] + garbage))
           let member = cluster.members[round % 3]
           for port in [member.clientPort, member.peerPort] {
@@ -221,7 +221,7 @@ extension Conformance {
     @Test func `refuses calls that need a leader while there is none`() async throws {
       try await StoreCluster.serving(3) { cluster in
         // A gRPC message: no compression, three bytes: a RangeRequest of the key "k".
-        let body = "\(cluster.folder.path)/range"
+        let body = "\(cluster.directory.path)/range"
         try Files.replace(body, with: Bytes([0, 0, 0, 0, 3, 0x0A, 1, 0x6B]))
         let call = try Program.nghttp.get().with([
           "--verbose", "-H", "content-type: application/grpc", "-H",
@@ -264,8 +264,8 @@ extension Conformance {
         let url = cluster.clientURL(0)
         let curl = try cluster.curl()
         for (flag, version) in [("--http1.1", "1.1"), ("--http2", "2")] {
-          let answer = try await curl.run([flag, "-w", "%{http_version}", "\(url)/readyz"])
-          #expect(answer.output == "ok\n\(version)")
+          let response = try await curl.run([flag, "-w", "%{http_version}", "\(url)/readyz"])
+          #expect(response.output == "ok\n\(version)")
         }
         let stranger = try await Program.curl.get().run([
           "--silent", "--cacert", certificates.authority(.client), "\(url)/readyz",

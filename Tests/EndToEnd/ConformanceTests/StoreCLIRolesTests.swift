@@ -12,9 +12,9 @@ extension Conformance {
         {"grants": "/nodes/{cn}/grants", "access": "read"}]}]}
       """
 
-    private struct Setting {
+    private struct Fixture {
       let cluster: StoreCluster
-      let folder: ScratchFolder
+      let directory: ScratchDirectory
       let certificates: Certificates
 
       /// Our verbs with the client certificate of `user`.
@@ -30,28 +30,28 @@ extension Conformance {
       }
     }
 
-    private static func serving(_ body: (Setting) async throws -> Void) async throws {
+    private static func serving(_ body: (Fixture) async throws -> Void) async throws {
       let certificates = try await Certificates(users: [("root", "root"), ("n1", "node")])
-      let folder = try ScratchFolder()
-      let flags = ["--certificate-roles", try folder.write("roles.json", document)]
+      let directory = try ScratchDirectory()
+      let flags = ["--certificate-roles", try directory.write("roles.json", document)]
       try await StoreCluster.serving(3, certificates: certificates, flags: flags) { cluster in
-        try await body(Setting(cluster: cluster, folder: folder, certificates: certificates))
+        try await body(Fixture(cluster: cluster, directory: directory, certificates: certificates))
       }
     }
 
     @Test func `the administrator reads and replaces certificate roles, a node does not`()
       async throws
     {
-      try await Self.serving { setting in
-        let root = try setting.keelson(as: "root")
-        let node = try setting.keelson(as: "n1")
+      try await Self.serving { fixture in
+        let root = try fixture.keelson(as: "root")
+        let node = try fixture.keelson(as: "n1")
         let shown = try await root.run(["certificate-roles", "get"])
         #expect(shown.status == 0 && shown.output.contains("/nodes/{cn}/actual/"))
         let json = try await root.run(["certificate-roles", "get", "-w", "json"])
         #expect(json.output.hasPrefix("{\"revision\":"))
         #expect(try await node.run(["put", "/nodes/n1/extra", "1"]).status == 1)
         // A wider role, applied while the members run.
-        let wider = try setting.folder.write(
+        let wider = try fixture.directory.write(
           "wider.json",
           Self.document.replacing(
             "{\"key\": \"/nodes/{cn}/\", \"prefix\": true, \"access\": \"read\"}",
@@ -63,7 +63,7 @@ extension Conformance {
         #expect(applied.status == 0, "\(applied)")
         #expect(applied.output.hasPrefix("certificate roles applied at revision "))
         #expect(try await node.run(["put", "/nodes/n1/extra", "1"]).output == "OK\n")
-        let broken = try setting.folder.write("broken.json", "{\"roles\": [,]}")
+        let broken = try fixture.directory.write("broken.json", "{\"roles\": [,]}")
         let unread = try await root.run(["certificate-roles", "apply", broken])
         #expect(unread.status == 3 && unread.errors.contains("line 1, column 12"))
         let gone = try await root.run(["certificate-roles", "apply", "/no/such/file"])
@@ -72,22 +72,22 @@ extension Conformance {
     }
 
     @Test func `an open watch ends with the reason when its grant goes`() async throws {
-      try await Self.serving { setting in
-        let root = try setting.keelson(as: "root")
-        let node = try setting.keelson(as: "n1")
+      try await Self.serving { fixture in
+        let root = try fixture.keelson(as: "root")
+        let node = try fixture.keelson(as: "n1")
         let secret = "/registry/secrets/ns/db"
         #expect(try await root.run(["put", secret, "s1"]).status == 0)
         #expect(
           try await root.run(["put", "/nodes/n1/grants\(secret)", "-w", "json"]).status == 128)
         #expect(try await root.run(["put", "/nodes/n1/grants\(secret)", ""]).status == 0)
         // A member checks a new watch against the grants that it has applied.
-        for index in 0..<3 { try await setting.cluster.awaitHealth(of: index) }
-        let watch = try node.start(["watch", secret, "--rev=1"], in: setting.folder)
+        for index in 0..<3 { try await fixture.cluster.awaitHealth(of: index) }
+        let watch = try node.start(["watch", secret, "--rev=1"], in: fixture.directory)
         try await eventually("the watch shows the secret") {
           try watch.output() == "PUT\n\(secret)\ns1\n" ? true : nil
         }
         #expect(try await root.run(["del", "/nodes/n1/grants\(secret)"]).output == "1\n")
-        #expect(try await watch.end(within: .seconds(10)) == .exited(code: 5))
+        #expect(try await watch.waitForExit(within: .seconds(10)) == .exited(code: 5))
         #expect(try watch.errors().contains("permission denied"))
         #expect(try await root.run(["put", secret, "s2"]).status == 0)
         #expect(try await node.run(["get", secret]).status == 1)
@@ -96,9 +96,9 @@ extension Conformance {
     }
 
     @Test func `diff shows a node's wishes beside its reports`() async throws {
-      try await Self.serving { setting in
-        let root = try setting.keelson(as: "root")
-        let node = try setting.keelson(as: "n1")
+      try await Self.serving { fixture in
+        let root = try fixture.keelson(as: "root")
+        let node = try fixture.keelson(as: "n1")
         #expect(try await root.run(["diff", "n1"]).status == 1)
         _ = try await root.run(["put", "/nodes/n1/heartbeat", ""])
         let empty = try await root.run(["diff", "n1"])
@@ -121,11 +121,11 @@ extension Conformance {
     }
 
     @Test func `endpoint health and status agree with etcdctl's on our members`() async throws {
-      try await Self.serving { setting in
-        let root = try setting.keelson(as: "root")
-        let etcdctl = try setting.cluster.etcdctl()
+      try await Self.serving { fixture in
+        let root = try fixture.keelson(as: "root")
+        let etcdctl = try fixture.cluster.etcdctl()
         for index in 0..<3 {
-          let member = try setting.cluster.etcdctl(index)
+          let member = try fixture.cluster.etcdctl(index)
           try await eventually("member \(index) lists all addresses") { () -> Bool? in
             let list = try await member.run(["member", "list"]).output
             return list.ranges(of: "https://").count == 6 ? true : nil
@@ -135,8 +135,8 @@ extension Conformance {
           let words = line.split(separator: " ").map { $0 == "''" ? "" : String($0) }
           #expect(try await root.run(words).output == (try await etcdctl.run(words).output))
         }
-        try await setting.cluster.kill(2)
-        for index in 0..<2 { try await setting.cluster.awaitHealth(of: index) }
+        try await fixture.cluster.kill(2)
+        for index in 0..<2 { try await fixture.cluster.awaitHealth(of: index) }
         let health = try await root.run(["endpoint", "health", "--command-timeout=1s"])
         #expect(health.status == 1)
         #expect(health.output.split(separator: "\n").count == 2)
@@ -146,8 +146,8 @@ extension Conformance {
     }
 
     @Test func `the last survivor lists the members, and tells its status`() async throws {
-      try await Self.serving { setting in
-        let root = try setting.keelson(as: "root")
+      try await Self.serving { fixture in
+        let root = try fixture.keelson(as: "root")
         func ids(_ list: String) -> [Substring] {
           list.split(separator: "\n").map { $0.prefix(12) }
         }
@@ -155,7 +155,7 @@ extension Conformance {
           let list = try await root.run(["member", "list"]).output
           return list.ranges(of: "https://").count == 6 ? list : nil
         }
-        for member in [1, 2] { try await setting.cluster.kill(member) }
+        for member in [1, 2] { try await fixture.cluster.kill(member) }
         let listed = try await root.run(["member", "list", "--consistency", "s"])
         #expect(ids(listed.output) == ids(members))
         let status = try await root.run(["endpoint", "status", "--cluster", "--command-timeout=2s"])

@@ -3,7 +3,7 @@ import Linux
 import Testing
 
 /// One call of a store command: its arguments, and what it reads.
-private struct VerbCall: Sendable, CustomStringConvertible {
+private struct StoreInvocation: Sendable, CustomStringConvertible {
   let arguments: [String]
   var input = ""
 
@@ -19,23 +19,23 @@ private struct VerbCall: Sendable, CustomStringConvertible {
 }
 
 /// What a step gave, without what no two runs share: times and the IDs of leases.
-private struct VerbReply: Equatable, Sendable, CustomStringConvertible {
+private struct StoreInvocationResult: Equatable, Sendable, CustomStringConvertible {
   let status: Int32
   let output: String
   /// The lines of standard error that are etcdctl's own: without its client's log and without usage
   /// texts, and without the hints that follow ours.
   let errors: [String]
 
-  init(_ outcome: Outcome, lease: String) {
+  init(_ outcome: ProgramResult, lease: String) {
     status = outcome.status
-    output = VerbReply.settled(outcome.output, lease)
+    output = StoreInvocationResult.normalized(outcome.output, lease)
     errors = outcome.errors.split(separator: "\n").map(String.init).filter { line in
       ["Error:", "Failed to", "watch was"].contains { line.hasPrefix($0) }
         || line.contains("is unhealthy") || line.contains("is healthy")
     }
   }
 
-  private static func settled(_ text: String, _ lease: String) -> String {
+  private static func normalized(_ text: String, _ lease: String) -> String {
     var text = text
     if !lease.isEmpty, let number = Int64(lease, radix: 16) {
       text = text.replacing(lease, with: "LEASE").replacing(String(number), with: "LEASE")
@@ -53,13 +53,13 @@ private struct VerbReply: Equatable, Sendable, CustomStringConvertible {
 
 /// Runs the same steps by etcdctl and by our verbs, each against an etcd that starts empty at the
 /// same addresses (so that its IDs are the same), and compares what they print.
-private func compare(_ steps: [VerbCall]) async throws {
+private func compare(_ steps: [StoreInvocation]) async throws {
   let cluster = try StoreCluster(members: 1, server: .etcd)
   let url = cluster.clientURL(0)
   let etcdctl = try cluster.etcdctl()
   let keelson = try Program.keelson.get().with(
     ["store"], environment: ["KEELSON_ENDPOINTS=\(url)"])
-  var transcripts: [[VerbReply]] = []
+  var transcripts: [[StoreInvocationResult]] = []
   do {
     for program in [etcdctl, keelson] {
       try await cluster.start(0)
@@ -77,16 +77,18 @@ private func compare(_ steps: [VerbCall]) async throws {
   }
 }
 
-private func run(_ steps: [VerbCall], by program: Program) async throws -> [VerbReply] {
+private func run(_ steps: [StoreInvocation], by program: Program) async throws
+  -> [StoreInvocationResult]
+{
   var lease = ""
-  var replies: [VerbReply] = []
+  var replies: [StoreInvocationResult] = []
   for step in steps {
     let arguments = step.arguments.map { $0.replacing("LEASE", with: lease) }
     let outcome = try await program.run(arguments, input: step.input)
     if let grant = outcome.output.firstMatch(of: /lease ([0-9a-f]{16}) granted/) {
       lease = String(grant.1)
     }
-    replies.append(VerbReply(outcome, lease: lease))
+    replies.append(StoreInvocationResult(outcome, lease: lease))
   }
   return replies
 }
@@ -96,22 +98,27 @@ extension Conformance {
   @Suite struct `The store's verbs` {
     @Test func `get, put and del print as etcdctl does`() async throws {
       var steps = [
-        VerbCall("put a 1"), VerbCall("put b 2"), VerbCall("put c/1 {\"x\":1}"),
-        VerbCall("put c/2 é\u{1}\"\\\t<&>"),
-        VerbCall("put c/3 \u{200B}\u{AD}\u{1F600}\u{E000}\u{2028}\u{A0}\u{378}\u{FFFD}\u{7F}"),
-        VerbCall("put stdin", input: "from standard input\n"), VerbCall("put stdin", input: ""),
-        VerbCall("put e ''"), VerbCall("put '' v"), VerbCall("put"), VerbCall("put a 2 extra"),
-        VerbCall("put a 3 --prev-kv"), VerbCall("put a --ignore-value --prev-kv"),
-        VerbCall("put nothing --ignore-value"), VerbCall("put a 3 --ignore-value"),
-        VerbCall("put a 4 --ignore-lease"), VerbCall("put a 4 --lease=zz"),
-        VerbCall("put a 4 --lease=1234"),
-        VerbCall("put a 5 --prev-kv -w json"), VerbCall("put a 6 --prev-kv -w fields"),
+        StoreInvocation("put a 1"), StoreInvocation("put b 2"),
+        StoreInvocation("put c/1 {\"x\":1}"),
+        StoreInvocation("put c/2 é\u{1}\"\\\t<&>"),
+        StoreInvocation(
+          "put c/3 \u{200B}\u{AD}\u{1F600}\u{E000}\u{2028}\u{A0}\u{378}\u{FFFD}\u{7F}"),
+        StoreInvocation("put stdin", input: "from standard input\n"),
+        StoreInvocation("put stdin", input: ""),
+        StoreInvocation("put e ''"), StoreInvocation("put '' v"), StoreInvocation("put"),
+        StoreInvocation("put a 2 extra"),
+        StoreInvocation("put a 3 --prev-kv"), StoreInvocation("put a --ignore-value --prev-kv"),
+        StoreInvocation("put nothing --ignore-value"), StoreInvocation("put a 3 --ignore-value"),
+        StoreInvocation("put a 4 --ignore-lease"), StoreInvocation("put a 4 --lease=zz"),
+        StoreInvocation("put a 4 --lease=1234"),
+        StoreInvocation("put a 5 --prev-kv -w json"),
+        StoreInvocation("put a 6 --prev-kv -w fields"),
       ]
       for format in ["simple", "json", "fields", "table", "protobuf", "yaml"] {
-        steps.append(VerbCall("get a -w \(format)"))
-        steps.append(VerbCall("get c --prefix -w \(format)"))
-        steps.append(VerbCall("get nothing -w \(format)"))
-        steps.append(VerbCall("get c --prefix --hex -w \(format)"))
+        steps.append(StoreInvocation("get a -w \(format)"))
+        steps.append(StoreInvocation("get c --prefix -w \(format)"))
+        steps.append(StoreInvocation("get nothing -w \(format)"))
+        steps.append(StoreInvocation("get c --prefix --hex -w \(format)"))
       }
       steps += [
         "get", "get a c", "get a c extra", "get '' --prefix", "get '' --from-key",
@@ -131,16 +138,16 @@ extension Conformance {
         "del c --prefix -w fields --prev-kv", "del a b c", "del a b --prefix",
         "del a --prefix extra",
         "del '' --from-key", "del '' --prefix -w json", "get '' --prefix",
-      ].map { VerbCall($0) }
+      ].map { StoreInvocation($0) }
       try await compare(steps)
     }
 
     @Test func `transactions read their script and print as etcdctl does`() async throws {
-      func txn(_ script: String, _ flags: String = "") -> VerbCall {
-        VerbCall("txn" + (flags.isEmpty ? "" : " " + flags), input: script)
+      func txn(_ script: String, _ flags: String = "") -> StoreInvocation {
+        StoreInvocation("txn" + (flags.isEmpty ? "" : " " + flags), input: script)
       }
       let branches = "mod(\"a\") > \"0\"\n\nput b 2 --prev-kv\nget a\ndel c --prev-kv\n\nget b\n\n"
-      var steps = [VerbCall("put a 1"), VerbCall("put c 3")]
+      var steps = [StoreInvocation("put a 1"), StoreInvocation("put c 3")]
       for format in ["simple", "json", "fields", "protobuf"] {
         steps.append(txn(branches, "-w \(format)"))
         steps.append(
@@ -160,7 +167,8 @@ extension Conformance {
         txn("mod(\"a\") >\n\n\n\n"), txn("mod a > 0\n\n\n\n"), txn("foo(\"a\") > \"0\"\n\n\n\n"),
         txn("mod(\"a\") > \"x\"\n\n\n\n"), txn("\nfoo a\n\n\n"), txn("\nget\n\n\n"),
         txn("\nput x\n\n\n"), txn("\nput x 1\nput x 2\n\n\n"), txn("\nget a --order=up\n\n\n"),
-        txn("\nput a 1 --lease=zz\n\n\n"), VerbCall("txn extra"), VerbCall("get '' --prefix"),
+        txn("\nput a 1 --lease=zz\n\n\n"), StoreInvocation("txn extra"),
+        StoreInvocation("get '' --prefix"),
       ]
       try await compare(steps)
     }
@@ -187,7 +195,7 @@ extension Conformance {
         "lease revoke LEASE -w json", "lease grant 60", "lease revoke LEASE -w fields",
         "lease list",
       ]
-      try await compare(steps.map { VerbCall($0) })
+      try await compare(steps.map { StoreInvocation($0) })
     }
 
     @Test func `members, endpoints and alarms print as etcdctl does`() async throws {
@@ -203,7 +211,7 @@ extension Conformance {
         "endpoint hashkv --rev 99", "alarm list extra", "alarm disarm extra",
         "endpoint health -w json", "endpoint health -w fields", "endpoint health --cluster -w json",
       ]
-      try await compare(steps.map { VerbCall($0) })
+      try await compare(steps.map { StoreInvocation($0) })
     }
 
     @Test func `an endpoint's status and a full store's alarm print as etcdctl does`() async throws
@@ -218,17 +226,17 @@ extension Conformance {
           try await etcdctl.run(["put", "k", value]).status == 0 ? nil : true
         }
         // A snapshot makes etcd commit its pending writes, which would change its size later.
-        let saved = try await etcdctl.run(["snapshot", "save", "\(cluster.folder.path)/full.db"])
+        let saved = try await etcdctl.run(["snapshot", "save", "\(cluster.directory.path)/full.db"])
         #expect(saved.status == 0, "\(saved)")
         // Reads only: both can ask the same member.
         for line in [
           "alarm list", "alarm list -w json", "endpoint status", "endpoint status -w json",
           "endpoint status -w fields", "endpoint status --cluster", "put a 1", "member list",
         ] {
-          let step = VerbCall(line)
-          let theirs = VerbReply(try await etcdctl.run(step.arguments), lease: "")
-          let ours = VerbReply(try await keelson.run(step.arguments), lease: "")
-          #expect(settledIndexes(ours.output) == settledIndexes(theirs.output), "\(line)")
+          let step = StoreInvocation(line)
+          let theirs = StoreInvocationResult(try await etcdctl.run(step.arguments), lease: "")
+          let ours = StoreInvocationResult(try await keelson.run(step.arguments), lease: "")
+          #expect(maskingRaftIndexes(ours.output) == maskingRaftIndexes(theirs.output), "\(line)")
           #expect(ours.status == theirs.status && ours.errors == theirs.errors, "\(line)")
         }
         // The words are those of etcdctl 3.5; 3.4 overlooks alarms.
@@ -239,7 +247,7 @@ extension Conformance {
     }
 
     /// Without raft indexes, which the store's own upkeep moves.
-    private func settledIndexes(_ text: String) -> String {
+    private func maskingRaftIndexes(_ text: String) -> String {
       text.replacing(/"raft(Applied)?Index":[0-9]+/, with: "INDEX")
         .replacing(/"Raft(Applied)?Index" : [0-9]+/, with: "INDEX")
         .replacing(/, [0-9]+, [0-9]+, memberID/, with: ", INDEXES, memberID")
@@ -251,7 +259,7 @@ extension Conformance {
         let keelson = try Program.keelson.get().with(
           ["store"], environment: ["KEELSON_ENDPOINTS=\(cluster.clientURL(0))"])
         for line in ["put w1 old", "put w1 v1", "put w2 v2", "del w1", "put w3 \u{1}é"] {
-          _ = try await etcdctl.run(VerbCall(line).arguments)
+          _ = try await etcdctl.run(StoreInvocation(line).arguments)
         }
         _ = try await etcdctl.run(["compact", "2"])
         let program = ["--", "sh", "-c", "echo $ETCD_WATCH_REVISION $ETCD_WATCH_KEY"]
@@ -260,20 +268,21 @@ extension Conformance {
           "w1 --rev=3 --prev-kv -w fields", "w1 w3 --rev=2", "w --prefix --hex --rev=2",
         ] {
           for extra in [[], program] {
-            let arguments = ["watch"] + VerbCall(flags).arguments + extra
-            try await compareWatches(arguments, etcdctl, keelson, cluster.folder)
+            let arguments = ["watch"] + StoreInvocation(flags).arguments + extra
+            try await compareWatches(arguments, etcdctl, keelson, cluster.directory)
           }
         }
         let lines = "watch w1 --rev=2\nfoo\nwatch --rev=3 --prefix w2\n\n"
         for step in [
-          VerbCall("watch w --prefix --rev=1"), VerbCall("watch"),
-          VerbCall("watch a b --prefix"),
-          VerbCall("watch -i", input: "foo\n"),
-          VerbCall("watch -i", input: ""), VerbCall("watch -i", input: lines),
+          StoreInvocation("watch w --prefix --rev=1"), StoreInvocation("watch"),
+          StoreInvocation("watch a b --prefix"),
+          StoreInvocation("watch -i", input: "foo\n"),
+          StoreInvocation("watch -i", input: ""), StoreInvocation("watch -i", input: lines),
         ] {
-          let theirs = VerbReply(
+          let theirs = StoreInvocationResult(
             try await etcdctl.run(step.arguments, input: step.input), lease: "")
-          let ours = VerbReply(try await keelson.run(step.arguments, input: step.input), lease: "")
+          let ours = StoreInvocationResult(
+            try await keelson.run(step.arguments, input: step.input), lease: "")
           #expect(ours.status == theirs.status && ours.errors == theirs.errors, "\(step)")
         }
       }
@@ -281,16 +290,16 @@ extension Conformance {
 
     /// Both watch at once. First comes the history, then an event that happens while they watch.
     private func compareWatches(
-      _ arguments: [String], _ etcdctl: Program, _ keelson: Program, _ folder: ScratchFolder
+      _ arguments: [String], _ etcdctl: Program, _ keelson: Program, _ directory: ScratchDirectory
     ) async throws {
-      let theirs = try etcdctl.start(arguments, in: folder)
-      let ours = try keelson.start(arguments, in: folder)
+      let theirs = try etcdctl.start(arguments, in: directory)
+      let ours = try keelson.start(arguments, in: directory)
       do {
-        try await agree(ours, theirs, on: "the history of \(arguments)", beyond: 0)
+        try await awaitSameOutput(ours, theirs, on: "the history of \(arguments)", beyond: 0)
         let length = try theirs.output().utf8.count
         _ = try await etcdctl.run(["put", arguments.contains("w1") ? "w1" : "w2", "live"])
-        try await agree(ours, theirs, on: "the event of \(arguments)", beyond: length)
-      } catch let overdue as Overdue {
+        try await awaitSameOutput(ours, theirs, on: "the event of \(arguments)", beyond: length)
+      } catch let overdue as ConditionTimeout {
         Issue.record("\(overdue)")
       }
       try await theirs.kill()
@@ -298,17 +307,17 @@ extension Conformance {
     }
 
     /// Waits until both have said the same, and more than `length` bytes.
-    private func agree(
+    private func awaitSameOutput(
       _ ours: RunningProgram, _ theirs: RunningProgram, on what: String, beyond length: Int
     ) async throws {
-      func said() -> String {
+      func outputs() -> String {
         do {
           return "ours: \(try ours.output())\netcdctl's: \(try theirs.output())"
         } catch {
           return "\(error)"
         }
       }
-      try await eventually(what, detail: said) {
+      try await eventually(what, detail: outputs) {
         let output = try theirs.output()
         let own = try ours.output()
         return output.utf8.count > length && own == output ? true : nil
@@ -320,12 +329,12 @@ extension Conformance {
     {
       try await StoreCluster.serving(1, server: .etcd) { cluster in
         let keelson = try Program.keelson.get().with(["store"])
-        let folder = try ScratchFolder()
+        let directory = try ScratchDirectory()
         let url = cluster.clientURL(0)
-        _ = try folder.write("client.json", "{\"endpoints\":[\"\(url)\"]}")
+        _ = try directory.write("client.json", "{\"endpoints\":[\"\(url)\"]}")
         let nowhere = "KEELSON_ENDPOINTS=127.0.0.1:1"
-        let file = "KEELSON_DIR=\(folder.path)"
-        let ok = Outcome(status: 0, output: "OK\n", errors: "")
+        let file = "KEELSON_DIR=\(directory.path)"
+        let ok = ProgramResult(status: 0, output: "OK\n", errors: "")
         #expect(try await keelson.run(["put", "a", "1", "--endpoints", url]) == ok)
         #expect(
           try await keelson.with([], environment: ["ETCDCTL_ENDPOINTS=\(url)"])
@@ -339,7 +348,7 @@ extension Conformance {
         #expect(refused.status == 1)
         #expect(refused.errors.hasPrefix("Error: context deadline exceeded\n"))
         #expect(refused.errors.contains("127.0.0.1:1: Connection refused"))
-        _ = try folder.write("client.json", "{\"endpoints\":")
+        _ = try directory.write("client.json", "{\"endpoints\":")
         let broken = try await keelson.with([], environment: [file]).run(["get", "a"])
         #expect(broken.status == 128)
         #expect(broken.errors.contains("client.json: line 1, column 14"))
@@ -366,7 +375,7 @@ extension Conformance {
           "--cert", certificates.certificate("root"), "--key", certificates.key("root"),
         ]
         let trusted = ["--cacert", certificates.authority(.client)]
-        func run(_ arguments: [String]) async throws -> Outcome {
+        func run(_ arguments: [String]) async throws -> ProgramResult {
           try await Program.keelson.get().with(["store"]).run(
             arguments + ["--endpoints", cluster.endpoints, "--command-timeout=2s"])
         }
@@ -400,7 +409,8 @@ extension Conformance {
         var watches: [RunningProgram] = []
         // Clients choose their first member by chance: of six, some are at the one that hangs.
         for _ in 0..<6 {
-          watches.append(try keelson.start(["watch", "k", "--rev=1"] + flags, in: cluster.folder))
+          watches.append(
+            try keelson.start(["watch", "k", "--rev=1"] + flags, in: cluster.directory))
         }
         for watch in watches {
           try await eventually("the watch shows the past") {
@@ -426,8 +436,8 @@ extension Conformance {
       try await StoreCluster.serving(3, server: .etcd) { cluster in
         let keelson = try Program.keelson.get().with(
           ["store"], environment: ["KEELSON_ENDPOINTS=\(cluster.endpoints)"])
-        let folder = try ScratchFolder()
-        let watch = try keelson.start(["watch", "k", "--rev=1"], in: folder)
+        let directory = try ScratchDirectory()
+        let watch = try keelson.start(["watch", "k", "--rev=1"], in: directory)
         for round in 0..<3 {
           let killed = try await cluster.leader()
           try await cluster.kill(killed)

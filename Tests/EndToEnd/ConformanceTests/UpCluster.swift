@@ -6,7 +6,7 @@ import NodeAgentCore
 
 /// A cluster that `keelson up` made in a folder of its own, seen from outside.
 struct UpCluster {
-  let scratch: ScratchFolder
+  let scratch: ScratchDirectory
   let path: String
   private let keelson: Program
 
@@ -15,38 +15,40 @@ struct UpCluster {
   /// `wrap` gives what runs keelson, for another user; the folder `home` in the given one is
   /// theirs.
   static func with(
-    as wrap: (Program, ScratchFolder) async throws -> Program = { keelson, _ in keelson },
+    as wrap: (Program, ScratchDirectory) async throws -> Program = { keelson, _ in keelson },
     _ body: (UpCluster) async throws -> Void
   ) async throws {
-    let scratch = try ScratchFolder()
+    let scratch = try ScratchDirectory()
     let program = try await wrap(try Program.keelson.get(), scratch)
     let cluster = UpCluster(scratch: scratch, path: "\(scratch.path)/home/d", keelson: program)
     do {
       try await body(cluster)
-      try await cluster.end()
+      try await cluster.stop()
     } catch {
-      try await cluster.end()
+      try await cluster.stop()
       throw error
     }
   }
 
   /// A new cluster runs processes, so that no test here asks a registry or changes the host's
   /// network. A later `up` has to remember that.
-  func run(_ arguments: [String], within limit: Duration = .seconds(60)) async throws -> Outcome {
+  func run(_ arguments: [String], within limit: Duration = .seconds(60)) async throws
+    -> ProgramResult
+  {
     let isNew = ["up", "start"].contains(arguments[0]) && !Files.exists("\(path)/cluster.json")
     let runtime = isNew ? ["--runtime", "process"] : []
     return try await keelson.run(arguments + runtime + ["--dir", path], within: limit)
   }
 
   /// A command about objects: it finds the store by the folder's `client.json`.
-  func administer(_ arguments: [String], input: String = "") async throws -> Outcome {
+  func runObjectCommand(_ arguments: [String], input: String = "") async throws -> ProgramResult {
     try await keelson.with([], environment: ["KEELSON_DIR=\(path)"]).run(arguments, input: input)
   }
 
   func expectSuccess(_ arguments: [String]) async throws {
     let outcome = try await run(arguments)
     guard outcome.status == 0 else {
-      throw Overdue(
+      throw ConditionTimeout(
         what: "keelson \(arguments.joined(separator: " "))", seconds: 0,
         detail: "\(outcome)\n\(logs())")
     }
@@ -54,19 +56,19 @@ struct UpCluster {
 
   /// etcdctl at the cluster's endpoints with the certificate of a client.
   func etcdctl(as user: String) throws -> Program {
-    try etcdctl(at: endpoints(), authority: "client-ca", leaf: "clients/\(user)")
+    try etcdctl(at: endpoints(), ca: "client-ca", leaf: "clients/\(user)")
   }
 
   /// Returns etcdctl at the members' ports for nodes, with a node's certificate.
   func etcdctl(asNode node: String) throws -> Program {
     let members = try JSONValue(parsing: Files.read("\(path)/cluster.json"))["members"]?.array ?? []
     let endpoints = members.compactMap { $0["nodePort"]?.int64 }.map { "https://127.0.0.1:\($0)" }
-    return try etcdctl(at: endpoints, authority: "node-ca", leaf: "nodes/\(node)")
+    return try etcdctl(at: endpoints, ca: "node-ca", leaf: "nodes/\(node)")
   }
 
-  private func etcdctl(at endpoints: [String], authority: String, leaf: String) throws -> Program {
+  private func etcdctl(at endpoints: [String], ca: String, leaf: String) throws -> Program {
     let flags = [
-      "--endpoints", endpoints.joined(separator: ","), "--cacert", "\(path)/pki/\(authority).crt",
+      "--endpoints", endpoints.joined(separator: ","), "--cacert", "\(path)/pki/\(ca).crt",
       "--cert", "\(path)/pki/\(leaf).crt", "--key", "\(path)/pki/\(leaf).key",
     ]
     return try Program.etcdctl.get().with(flags, environment: ["ETCDCTL_API=3"])
@@ -94,7 +96,7 @@ struct UpCluster {
   }
 
   /// Members, agents and the supervisor by name, as the folder says.
-  func named() throws -> [String: ProcessIdentity] {
+  func processesByName() throws -> [String: ProcessIdentity] {
     var found: [String: ProcessIdentity] = [:]
     guard Files.exists("\(path)/run") else { return [:] }
     for name in try Files.list("\(path)/run") {
@@ -105,7 +107,7 @@ struct UpCluster {
   }
 
   func processes() throws -> [ProcessIdentity] {
-    try named().values.sorted { $0.pid < $1.pid }
+    try processesByName().values.sorted { $0.pid < $1.pid }
   }
 
   /// Pods' supervisors, whoever they are.
@@ -124,9 +126,9 @@ struct UpCluster {
 
   /// Kills everything at once, the supervisor first.
   func killAll() async throws {
-    let boot = try HostIdentity.boot()
-    let named = try named()
-    let all = [named["supervise"]].compactMap { $0 } + named.values
+    let boot = try HostIdentity.bootID()
+    let processesByName = try processesByName()
+    let all = [processesByName["supervise"]].compactMap { $0 } + processesByName.values
     for process in all where try process.isAlive(boot: boot) {
       try Process(pid: process.pid).signal(.kill)
     }
@@ -137,7 +139,7 @@ struct UpCluster {
   }
 
   /// Waits until two looks a second apart find the same revision.
-  func awaitQuiet() async throws {
+  func awaitNoWrites() async throws {
     let etcdctl = try etcdctl(as: "root")
     var last = ""
     try await eventually("nothing is written any more", within: .seconds(30)) { () -> Bool? in
@@ -159,7 +161,7 @@ struct UpCluster {
     }.joined()
   }
 
-  private func end() async throws {
+  private func stop() async throws {
     guard Files.exists("\(path)/cluster.json") else { return }
     let down = try await run(["down"])
     if down.status != 0 { try await killAll() }

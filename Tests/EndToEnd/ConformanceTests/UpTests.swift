@@ -10,10 +10,10 @@ extension Conformance {
   @Suite struct `keelson up` {
     @Test func `shows the demo to its end, and down --purge leaves nothing`() async throws {
       try await UpCluster.with { cluster in
-        let began = Machine.now()
+        let startTime = Machine.now()
         let up = try await cluster.run(["up", "--demo"], within: .seconds(180))
         #expect(up.status == 0, "\(up)")
-        measured("demo", Machine.now() - began)
+        reportDuration("demo", Machine.now() - startTime)
         for line in [
           "deployment.apps/demo created", "deployment.apps/demo configured",
           "replacement is ready on",
@@ -35,7 +35,7 @@ extension Conformance {
         let down = try await cluster.run(["down", "--purge"])
         #expect(down.status == 0, "\(down)")
         #expect(!Files.exists(cluster.path))
-        for process in processes { #expect(try !process.isAlive(boot: HostIdentity.boot())) }
+        for process in processes { #expect(try !process.isAlive(boot: HostIdentity.bootID())) }
       }
     }
 
@@ -66,11 +66,11 @@ extension Conformance {
     {
       try await UpCluster.with { cluster in
         try await cluster.expectSuccess(["up"])
-        let boot = try HostIdentity.boot()
-        let first = try cluster.named()
+        let boot = try HostIdentity.bootID()
+        let first = try cluster.processesByName()
         for name in ["s2", "n1"] { try Process(pid: #require(first[name]).pid).signal(.kill) }
         try await eventually("both are started again", within: .seconds(20)) { () -> Bool? in
-          let now = try cluster.named()
+          let now = try cluster.processesByName()
           for name in ["s2", "n1"] {
             guard let process = now[name], process != first[name],
               try process.isAlive(boot: boot)
@@ -78,7 +78,7 @@ extension Conformance {
           }
           return try await cluster.run(["status"]).status == 0 ? true : nil
         }
-        let second = try cluster.named()
+        let second = try cluster.processesByName()
         let supervisor = try #require(second["supervise"])
         try Process(pid: supervisor.pid).signal(.kill)
         // A killed process dies when it next gets a processor; `up` would still find it.
@@ -86,13 +86,13 @@ extension Conformance {
           try supervisor.isAlive(boot: boot) ? nil : true
         }
         try await cluster.expectSuccess(["up"])
-        let third = try cluster.named()
+        let third = try cluster.processesByName()
         #expect(third["supervise"] != second["supervise"])
         for name in ["s1", "s2", "s3", "n1"] { #expect(third[name] == second[name]) }
         // Taken over, not only left alone: it is started again after its end.
         try Process(pid: #require(third["n1"]).pid).signal(.kill)
         try await eventually("the adopted agent is started again", within: .seconds(20)) {
-          try cluster.named()["n1"] != third["n1"] ? true : nil
+          try cluster.processesByName()["n1"] != third["n1"] ? true : nil
         }
       }
     }
@@ -157,16 +157,16 @@ extension Conformance {
         // Then every other test here runs without root.
         return try await UpCluster.with { try await $0.expectSuccess(["up", "--members", "1"]) }
       }
-      try await UpCluster.with(as: { keelson, folder in
+      try await UpCluster.with(as: { keelson, directory in
         // A user that owns nothing but this folder, and may not read the build's.
-        try Files.setMode(folder.path, 0o755)
-        let home = "\(folder.path)/home"
-        let made = try await install.run(["-d", "-o", "65534", "-m", "755", home])
-        #expect(made.status == 0, "\(made)")
-        let copied = try await install.run(["-m", "755", keelson.path, "\(folder.path)/keelson"])
+        try Files.setMode(directory.path, 0o755)
+        let home = "\(directory.path)/home"
+        let created = try await install.run(["-d", "-o", "65534", "-m", "755", home])
+        #expect(created.status == 0, "\(created)")
+        let copied = try await install.run(["-m", "755", keelson.path, "\(directory.path)/keelson"])
         #expect(copied.status == 0, "\(copied)")
         return setpriv.with([
-          "--reuid=65534", "--regid=65534", "--clear-groups", "\(folder.path)/keelson",
+          "--reuid=65534", "--regid=65534", "--clear-groups", "\(directory.path)/keelson",
         ])
       }) { cluster in
         try await cluster.expectSuccess(["up", "--members", "1"])
@@ -178,10 +178,10 @@ extension Conformance {
             containers:
             - {name: a, image: none, command: [sleep, "60"], resources: {limits: {memory: 64Mi}}}
           """
-        let applied = try await cluster.administer(["apply", "-f", "-"], input: pod)
+        let applied = try await cluster.runObjectCommand(["apply", "-f", "-"], input: pod)
         #expect(applied.output == "pod/a created\n", "\(applied)")
         try await eventually("the pod runs", within: .seconds(20)) { () -> Bool? in
-          let shown = try await cluster.administer(["get", "pod", "a"])
+          let shown = try await cluster.runObjectCommand(["get", "pod", "a"])
           return shown.output.contains("1/1     Running") ? true : nil
         }
         // The node says which limits it does not keep.
@@ -228,27 +228,27 @@ extension Conformance {
       try await UpCluster.with { cluster in
         try await cluster.expectSuccess(["up", "--nodes", "2"])
         let manifest = try cluster.scratch.write("idle.yaml", Self.idleDeployment)
-        let applied = try await cluster.administer(["apply", "-f", manifest])
+        let applied = try await cluster.runObjectCommand(["apply", "-f", manifest])
         #expect(applied.output == "deployment.apps/idle created\n", "\(applied)")
         try await eventually("its pods run", within: .seconds(30)) {
-          let shown = try await cluster.administer(["get", "deploy", "idle", "--no-headers"])
+          let shown = try await cluster.runObjectCommand(["get", "deploy", "idle", "--no-headers"])
           return shown.output.contains("4/4") ? true : nil
         }
         let processes = try cluster.processes()
-        func used() throws -> Duration {
+        func cpuTimeUsed() throws -> Duration {
           try processes.reduce(.zero) { sum, process in
             sum + (try ProcessStatus.read(pid: process.pid)?.cpuTime ?? .zero)
           }
         }
         // Elections and first reports are over once nothing is written any more.
-        try await cluster.awaitQuiet()
+        try await cluster.awaitNoWrites()
         let ranges = try await cluster.rangesServed()
         #expect(ranges.count == 3)
-        let before = try used()
-        let began = Machine.now()
+        let before = try cpuTimeUsed()
+        let startTime = Machine.now()
         // Nothing is waited for: the time itself is what is measured.
-        try await Task.sleep(for: .seconds(Conformance.isWhole ? 60 : 20))
-        let share = (try used() - before) / (Machine.now() - began)
+        try await Task.sleep(for: .seconds(Conformance.isExhaustive ? 60 : 20))
+        let share = (try cpuTimeUsed() - before) / (Machine.now() - startTime)
         #expect(try await cluster.rangesServed() == ranges)
         // The counters do count.
         #expect(try await cluster.etcdctl(as: "root").run(["get", "no-such-key"]).status == 0)

@@ -47,12 +47,12 @@ import Testing
 
   @Test func `that are broken or too large say how`() throws {
     var writer = SPDYWriter()
-    let swelling: HeaderFields = ["name": Bytes([UInt8](repeating: 0, count: 1 << 20))]
+    let oversized: HeaderFields = ["name": Bytes([UInt8](repeating: 0, count: 1 << 20))]
     let cases: [(Bytes, SPDYError)] = try [
-      (bytes("8002000600000004"), .otherVersion),
+      (bytes("8002000600000004"), .unsupportedVersion),
       (bytes("8003000100ffffff"), .controlFrameTooLarge),
       (bytes("800300030000000400000001"), .frameTooShort),
-      (writer.encode(.open(stream: 1, swelling, isLast: false)), .compression(.outputTooLarge)),
+      (writer.encode(.open(stream: 1, oversized, isLast: false)), .compression(.outputTooLarge)),
     ]
     for (input, error) in cases { #expect(throws: error) { try read(input) } }
   }
@@ -60,14 +60,14 @@ import Testing
   @Test func `that are damaged at random never trap, and read the same however they are cut`()
     throws
   {
-    let sound = try bytes(Self.sample).array
+    let valid = try bytes(Self.sample).array
     var random = PRNG(seed: 1)
     for _ in 0..<3_000 {
-      var damaged = sound
+      var damaged = valid
       damaged[random.below(damaged.count)] = UInt8(random.below(256 as Int))
-      let whole = try? read(Bytes(damaged))
+      let complete = try? read(Bytes(damaged))
       let cut = try? read(Bytes(damaged), inPartsOf: 1 + random.below(9))
-      #expect(whole == cut)
+      #expect(complete == cut)
     }
   }
 }

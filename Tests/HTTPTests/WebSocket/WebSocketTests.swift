@@ -30,10 +30,10 @@ import Testing
     let handshake = try #require(WebSocketHandshake(fields))
     #expect(handshake.subprotocols == ["chat", "superchat"])
     let hash = try bytes("b37a4f2cc0624f1690f64606cf385945b2bec4ea")
-    let answer = handshake.answer(subprotocol: "chat") {
+    let response = handshake.responseFields(subprotocol: "chat") {
       $0 == "dGhlIHNhbXBsZSBub25jZQ==258EAFA5-E914-47DA-95CA-C5AB0DC85B11" ? hash : Bytes()
     }
-    #expect(answer["sec-websocket-accept"] == "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=")
+    #expect(response["sec-websocket-accept"] == "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=")
     for needed in fields.dropLast() {
       let others = HeaderFields(fields.filter { $0 != needed })
       #expect(WebSocketHandshake(others) == nil)
@@ -77,14 +77,14 @@ import Testing
   @Test func `that are damaged at random never trap, and read the same however they are cut`()
     throws
   {
-    let sound = try bytes(Self.sample).array
+    let valid = try bytes(Self.sample).array
     var random = PRNG(seed: 1)
     for _ in 0..<3_000 {
-      var damaged = sound
+      var damaged = valid
       damaged[random.below(damaged.count)] = UInt8(random.below(256 as Int))
-      let whole = try? read(Bytes(damaged))
+      let complete = try? read(Bytes(damaged))
       let cut = try? read(Bytes(damaged), inPartsOf: 1 + random.below(9))
-      #expect(whole == cut)
+      #expect(complete == cut)
     }
   }
 }

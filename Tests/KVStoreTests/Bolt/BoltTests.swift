@@ -18,11 +18,11 @@ import Testing
   private func file(of buckets: Buckets) -> Bytes {
     var plan = BoltPlan()
     for bucket in buckets {
-      plan.begin(bucket: bucket.name)
+      plan.start(bucket: bucket.name)
       for entry in bucket.entries { plan.add(entry) }
     }
     var (writer, buffer) = (BoltWriter(plan), ByteBuffer())
-    writer.begin(into: &buffer)
+    writer.start(into: &buffer)
     for entry in buckets.flatMap(\.entries) { writer.add(entry, into: &buffer) }
     writer.finish(into: &buffer)
     #expect(UInt64(buffer.count) == writer.size)
@@ -54,26 +54,26 @@ import Testing
 
   @Test func `that are cut short, or are none, are refused`() {
     var random = PRNG(seed: 1)
-    let whole = file(of: buckets(entries: 200, &random))
-    for length in stride(from: 0, to: whole.count, by: 4096) {
-      #expect(throws: BoltError.self) { try read(whole.prefix(length)) }
+    let original = file(of: buckets(entries: 200, &random))
+    for length in stride(from: 0, to: original.count, by: 4096) {
+      #expect(throws: BoltError.self) { try read(original.prefix(length)) }
     }
     #expect(throws: BoltError.notBolt) { try read(Bytes(Array(repeating: 7, count: 1 << 16))) }
   }
 
   @Test func `that are damaged trap nobody`() {
     var random = PRNG(seed: 2)
-    let whole = file(of: buckets(entries: 60, &random)).array
-    var refused = 0
+    let original = file(of: buckets(entries: 60, &random)).array
+    var rejected = 0
     for _ in 0..<3_000 {
-      var damaged = whole
+      var damaged = original
       for _ in 0...random.below(6) {
         // What says where things are stands at the start of a page.
-        let place = 4096 * random.below(whole.count / 4096) + random.below(96)
-        damaged[place] = UInt8(truncatingIfNeeded: random.next())
+        let offset = 4096 * random.below(original.count / 4096) + random.below(96)
+        damaged[offset] = UInt8(truncatingIfNeeded: random.next())
       }
-      if (try? read(Bytes(damaged))) == nil { refused += 1 }
+      if (try? read(Bytes(damaged))) == nil { rejected += 1 }
     }
-    #expect(refused > 100)
+    #expect(rejected > 100)
   }
 }

@@ -8,7 +8,7 @@ import Testing
 @testable import MesosCore
 
 @Suite struct `Marathon's calls` {
-  var rig = Rig()
+  var rig = MarathonFixture()
 
   private let shop = """
     {"id": "shop", "groups": [
@@ -40,7 +40,7 @@ import Testing
     #expect(try rig.call("POST", "/v2/groups", shop).status == .conflict)
     #expect(try rig.post(#""id": "/shop/data""#).status == .conflict)
     #expect(try rig.post(#""id": "/shop/data/db/x""#).status == .conflict)
-    #expect(try rig.post(#""id": "/shop/db-data""#).refusedPaths == ["/id"])
+    #expect(try rig.post(#""id": "/shop/db-data""#).rejectedPaths == ["/id"])
   }
 
   @Test mutating func `a damaged deployment stops everything and is named`() throws {
@@ -58,11 +58,11 @@ import Testing
     (#"a in (x, b), c==d\ e"#, true), ("a notin (b)", false), ("a, c notin (b)", true),
   ])
   func `labels select apps`(selector: String, matches: Bool) throws {
-    #expect(try LabelSelector(selector).matches(["a": "b", "c": "d e"]) == matches)
+    #expect(try MarathonLabelSelector(selector).matches(["a": "b", "c": "d e"]) == matches)
   }
 
   @Test(arguments: ["a=b", "a==", "a in (b", ",", "a b", "a==b c"])
   func `a broken selector is refused`(selector: String) {
-    #expect(throws: Refusal.self) { try LabelSelector(selector) }
+    #expect(throws: MarathonError.self) { try MarathonLabelSelector(selector) }
   }
 }

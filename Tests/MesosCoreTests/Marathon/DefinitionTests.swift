@@ -7,7 +7,7 @@ import Testing
 @testable import MesosCore
 
 @Suite struct `App definitions` {
-  var rig = Rig()
+  var rig = MarathonFixture()
 
   @Test(arguments: [
     (#""id": "Shop""#, "/id"), (#""id": "../a""#, "/id"), (#""id": "a/tasks""#, "/id"),
@@ -26,29 +26,32 @@ import Testing
     (#""dependencies": ["/a"]"#, "/dependencies"),
   ])
   mutating func `a mistake is refused by its path`(members: String, path: String) throws {
-    let answer = try rig.post(members)
-    #expect(answer.status == .unprocessableContent)
-    #expect(answer.refusedPaths == [path])
-    #expect(answer.writes.isEmpty)
+    let response = try rig.post(members)
+    #expect(response.status == .unprocessableContent)
+    #expect(response.rejectedPaths == [path])
+    #expect(response.writes.isEmpty)
   }
 
   @Test(arguments: [(1.0, 1.0, 0, 5), (1, 0, 0, 1), (0.5, 0.5, 2, 2), (0, 0, 5, 0)])
-  mutating func `an upgrade keeps the capacity`(least: Double, over: Double, down: Int, up: Int)
+  mutating func `an upgrade keeps the capacity`(
+    minimumHealth: Double, maximumOver: Double, maxUnavailable: Int, maxSurge: Int
+  )
     throws
   {
-    let strategy = #"{"minimumHealthCapacity": \#(least), "maximumOverCapacity": \#(over)}"#
-    let spec = try rig.post(#""instances": 5, "upgradeStrategy": \#(strategy)"#).trials.last?.body[
+    let strategy =
+      #"{"minimumHealthCapacity": \#(minimumHealth), "maximumOverCapacity": \#(maximumOver)}"#
+    let spec = try rig.post(#""instances": 5, "upgradeStrategy": \#(strategy)"#).dryRuns.last?.body[
       "spec"]
     #expect(
       spec?["strategy"]?["rollingUpdate"] == [
-        "maxUnavailable": .whole(down), "maxSurge": .whole(up),
+        "maxUnavailable": .integer(maxUnavailable), "maxSurge": .integer(maxSurge),
       ])
   }
 
   @Test mutating func `sending a file again, or the answer to it, changes nothing`() throws {
-    let created = try rig.call("POST", "/v2/apps", "\u{FEFF}" + Self.rich)
+    let created = try rig.call("POST", "/v2/apps", "\u{FEFF}" + Self.fullApp)
     #expect(created.status == .created)
-    for body in [Self.rich, created.body.text] {
+    for body in [Self.fullApp, created.body.text] {
       let again = try rig.call("PUT", "/v2/apps/a?dryRun=true&partialUpdate=false", body)
       #expect(again.json == ["steps": []])
     }
@@ -62,14 +65,14 @@ import Testing
 
   @Test func `a mutated app is refused, or else can be read back`() throws {
     var random = PRNG(seed: 14)
-    let app = try JSONValue(parsing: Bytes(Self.rich))
+    let app = try JSONValue(parsing: Bytes(Self.fullApp))
     var statuses: Set<UInt16> = []
     for _ in 0..<1000 {
-      var rig = Rig()
+      var rig = MarathonFixture()
       let body = Self.mutated(app, &random).text()
-      let answer = try rig.call("POST", "/v2/apps", body)
-      statuses.insert(answer.status.rawValue)
-      #expect(rig.writtenApps().count == answer.writes.count, "\(body)")
+      let response = try rig.call("POST", "/v2/apps", body)
+      statuses.insert(response.status.rawValue)
+      #expect(rig.writtenApps().count == response.writes.count, "\(body)")
     }
     #expect(statuses == [201, 422])
   }
@@ -82,12 +85,12 @@ import Testing
       if let elements = value.array { return .array(elements.map { mutated($0, &random) }) }
     }
     let odd: [JSONValue] = [
-      .null, true, 0, -1, .whole(Int.max), .real(1e300), "", "é/..", [], [.null], [:], [[:]],
+      .null, true, 0, -1, .integer(Int.max), .real(1e300), "", "é/..", [], [.null], [:], [[:]],
     ]
     return odd[random.below(odd.count)]
   }
 
-  private static let rich = """
+  private static let fullApp = """
     {"id": "a", "args": ["x"], "cpus": 0.10, "mem": 256.0, "instances": 1, "ports": [0],
      "uris": ["https://example.org/a.zip"], "constraints": [["rack", "UNLIKE", "(a|b)"]],
      "env": {"A": "b", "C": {"secret": "s"}}, "secrets": {"s": {"source": "c"}},

@@ -9,18 +9,18 @@ import Testing
   }
 
   /// Returns each framework's number of tasks, when each launches one for every offer that fits.
-  private func fill(_ pool: Resources, with demands: [Resources]) -> [Int] {
-    var candidates = demands.indices.map { Allocator.Candidate(id: "\($0)") }
-    var (counts, free) = (demands.map { _ in 0 }, pool)
+  private func fill(_ pool: Resources, with requests: [Resources]) -> [Int] {
+    var candidates = requests.indices.map { Allocator.Candidate(id: "\($0)") }
+    var (counts, free) = (requests.map { _ in 0 }, pool)
     while true {
       var allocator = Allocator(pool: pool, candidates: candidates)
       guard let chosen = allocator.allocate(free, on: "n1").flatMap(Int.init) else { return counts }
-      if free.covers(demands[chosen]) {
-        free -= demands[chosen]
-        candidates[chosen].allocated += demands[chosen]
+      if free.covers(requests[chosen]) {
+        free -= requests[chosen]
+        candidates[chosen].allocated += requests[chosen]
         counts[chosen] += 1
       } else {
-        candidates[chosen].refused["n1"] = free
+        candidates[chosen].declined["n1"] = free
       }
     }
   }
@@ -34,18 +34,19 @@ import Testing
     for seed in 0..<UInt64(300) {
       var random = PRNG(seed: seed)
       let pool = resources(50 + random.below(200), 50 + random.below(400))
-      let demands = (0..<2 + random.below(4)).map { _ in
+      let requests = (0..<2 + random.below(4)).map { _ in
         resources(1 + random.below(8), 1 + random.below(16))
       }
-      let counts = fill(pool, with: demands)
+      let counts = fill(pool, with: requests)
       func held(by index: Int, plus more: Int = 0) -> Resources {
-        repeatElement(demands[index], count: max(counts[index] + more, 0)).reduce(.zero, +)
+        repeatElement(requests[index], count: max(counts[index] + more, 0)).reduce(.zero, +)
       }
-      let free = demands.indices.reduce(pool) { $0 - held(by: $1) }
-      #expect(!demands.contains(where: free.covers), "seed \(seed)")
-      for own in demands.indices {
+      let free = requests.indices.reduce(pool) { $0 - held(by: $1) }
+      #expect(!requests.contains(where: free.covers), "seed \(seed)")
+      for own in requests.indices {
         let better = held(by: own, plus: 1)
-        #expect(!demands.indices.contains { held(by: $0, plus: -1).covers(better) }, "seed \(seed)")
+        #expect(
+          !requests.indices.contains { held(by: $0, plus: -1).covers(better) }, "seed \(seed)")
       }
     }
   }
@@ -64,7 +65,7 @@ import Testing
 
   @Test func `a filter gives way to a larger offer`() {
     var allocator = Allocator(
-      pool: resources(8, 8), candidates: [.init(id: "a", refused: ["n1": resources(2, 2)])])
+      pool: resources(8, 8), candidates: [.init(id: "a", declined: ["n1": resources(2, 2)])])
     #expect(allocator.allocate(resources(2, 1), on: "n1") == nil)
     #expect(allocator.allocate(resources(3, 1), on: "n1") == "a")
   }

@@ -9,7 +9,7 @@ import ReconcilerKit
 /// A master with a node of four cores, all of which its one framework has just been offered.
 struct MasterRig {
   var master = Master(defaultImage: "busybox", seed: 1)
-  var cache = ObjectCache()
+  var cache = ControllerCache()
   private(set) var now = WallTime(milliseconds: 0)
   private(set) var statuses: [UInt16] = []
   private var events: [JSONValue] = []
@@ -19,25 +19,25 @@ struct MasterRig {
   init(failoverSeconds: JSONValue = 0) {
     for collection in master.collections { cache.apply(.listed([]), to: collection) }
     resizeNode(to: 4)
-    settle()
+    runUntilIdle()
     call("SUBSCRIBE", ["framework_info": ["name": "f", "failover_timeout": failoverSeconds]])
-    settle()
+    runUntilIdle()
   }
 
   /// This is the body of an ACCEPT that launches one task on the first offer.
-  var acceptance: JSONValue {
+  var acceptBody: JSONValue {
     [
-      "offer_ids": [told("offers").first?["offers"]?[0]?["id"] ?? .null],
+      "offer_ids": [sentEvents("offers").first?["offers"]?[0]?["id"] ?? .null],
       "operations": [["type": "LAUNCH", "launch": ["task_infos": [sampleTask]]]],
       "filters": ["refuse_seconds": 1000],
     ]
   }
 
-  var states: [String] { told("update").compactMap { $0["status"]?["state"]?.string } }
+  var states: [String] { sentEvents("update").compactMap { $0["status"]?["state"]?.string } }
 
-  func told(_ kind: String) -> [JSONValue] { events.compactMap { $0[kind] } }
+  func sentEvents(_ kind: String) -> [JSONValue] { events.compactMap { $0[kind] } }
 
-  func pods(in namespace: String) -> [ObservedPod] { ClusterObjects(cache).pods(in: namespace) }
+  func pods(in namespace: String) -> [ObservedPod] { OfferObjects(cache).pods(in: namespace) }
 
   mutating func resizeNode(to cores: Int) {
     let status: JSONValue = [
@@ -51,17 +51,17 @@ struct MasterRig {
     for pod in cache.objects(of: .pods, in: "mesos") {
       cache.apply(.changed(JSONMergePatch.apply(["status": ["phase": phase]], to: pod)), to: .pods)
     }
-    settle()
+    runUntilIdle()
   }
 
   mutating func call(_ type: String, _ body: JSONValue) {
-    let id = told("subscribed").first?["framework_id"] ?? .null
+    let id = sentEvents("subscribed").first?["framework_id"] ?? .null
     let call: JSONValue = ["type": .string(type), "framework_id": id, type.lowercased(): body]
     lastCall += 1
     master.receive(Bytes(call.text()), as: lastCall, from: "me", streamID: streamID, now: now)
   }
 
-  mutating func decide() -> ControllerStep {
+  mutating func reconcile() -> ControllerStep {
     let step = master.reconcile(.everything, in: cache, now: now)
     for effect in master.takeEffects() {
       switch effect {
@@ -75,9 +75,9 @@ struct MasterRig {
   }
 
   /// Carries out the master's writes until it has none. Every pod is bound at once.
-  mutating func settle(after seconds: Int64 = 0) {
+  mutating func runUntilIdle(after seconds: Int64 = 0) {
     now = WallTime(milliseconds: now.milliseconds + seconds * 1000)
-    while let (name, writes) = decide().plans.min(by: { $0.key < $1.key }) {
+    while let (name, writes) = reconcile().plans.min(by: { $0.key < $1.key }) {
       let path = writes[0].path.split(separator: "/").map(String.init)
       let collection: FollowedCollection = path[4] == "pods" ? .pods : .records
       if writes[0].method == "DELETE" {

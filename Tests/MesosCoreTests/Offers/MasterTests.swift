@@ -11,23 +11,23 @@ import Testing
   private var rig = MasterRig(failoverSeconds: 60)
 
   @Test mutating func `the reservation and the answer wait for the task's pod`() {
-    rig.call("ACCEPT", rig.acceptance)
-    let writes = rig.decide().plans.values.joined().map(\.description)
+    rig.call("ACCEPT", rig.acceptBody)
+    let writes = rig.reconcile().plans.values.joined().map(\.description)
     #expect(writes == ["POST /api/v1/namespaces/mesos/pods"])
     #expect(rig.statuses == [])
-    rig.settle()
+    rig.runUntilIdle()
     #expect(rig.statuses == [202])
     #expect(rig.pods(in: "keelson-offers").isEmpty)
   }
 
   @Test mutating func `an offer is rescinded before its reservation ends, and is then void`() {
-    rig.settle(after: 28)
-    #expect(rig.decide().wakeTime == WallTime(milliseconds: 29_000))
-    #expect(rig.told("rescind").isEmpty)
-    rig.settle(after: 1)
-    #expect(rig.told("rescind").count == 1)
-    rig.call("ACCEPT", rig.acceptance)
-    rig.settle()
+    rig.runUntilIdle(after: 28)
+    #expect(rig.reconcile().wakeTime == WallTime(milliseconds: 29_000))
+    #expect(rig.sentEvents("rescind").isEmpty)
+    rig.runUntilIdle(after: 1)
+    #expect(rig.sentEvents("rescind").count == 1)
+    rig.call("ACCEPT", rig.acceptBody)
+    rig.runUntilIdle()
     #expect(rig.states == ["TASK_LOST"])
     #expect(rig.pods(in: "mesos").isEmpty)
   }
@@ -38,8 +38,8 @@ import Testing
     let pod = FollowedCollection.pods.address(of: "large", in: "default").object(["spec": spec])
     rig.cache.apply(.changed(pod), to: .pods)
     rig.resizeNode(to: 6)
-    rig.settle()
-    #expect(rig.told("offers").count == offers)
+    rig.runUntilIdle()
+    #expect(rig.sentEvents("offers").count == offers)
   }
 
   @Test mutating func `no reservation is created in the same second as a waiting pod`() {
@@ -50,54 +50,54 @@ import Testing
       "spec": ["containers": [["resources": ["requests": ["cpu": "4"]]]]],
     ]
     rig.cache.apply(.changed(pod), to: .pods)
-    let offers = rig.acceptance["offer_ids"] ?? .null
+    let offers = rig.acceptBody["offer_ids"] ?? .null
     rig.call("DECLINE", ["offer_ids": offers, "filters": ["refuse_seconds": 0]])
-    rig.settle()
+    rig.runUntilIdle()
     #expect(rig.pods(in: "keelson-offers").isEmpty)
-    #expect(rig.decide().wakeTime == WallTime(milliseconds: 1000))
-    rig.settle(after: 1)
-    #expect(rig.told("offers").count == 2)
+    #expect(rig.reconcile().wakeTime == WallTime(milliseconds: 1000))
+    rig.runUntilIdle(after: 1)
+    #expect(rig.sentEvents("offers").count == 2)
   }
 
   @Test mutating func `an update is repeated, and holds the next back, until acknowledged`() {
-    rig.call("ACCEPT", rig.acceptance)
-    rig.settle()
+    rig.call("ACCEPT", rig.acceptBody)
+    rig.runUntilIdle()
     rig.setPhase("Succeeded")
-    rig.settle(after: 10)
+    rig.runUntilIdle(after: 10)
     #expect(rig.states == ["TASK_RUNNING", "TASK_RUNNING"])
     for podsLeft in [1, 0] {
-      rig.call("ACKNOWLEDGE", rig.told("update").last?["status"] ?? .null)
-      rig.settle()
+      rig.call("ACKNOWLEDGE", rig.sentEvents("update").last?["status"] ?? .null)
+      rig.runUntilIdle()
       #expect(rig.states.last == "TASK_FINISHED")
       #expect(rig.pods(in: "mesos").count == podsLeft)
     }
   }
 
   @Test mutating func `tasks outlive the stream by the failover timeout`() {
-    rig.call("ACCEPT", rig.acceptance)
+    rig.call("ACCEPT", rig.acceptBody)
     rig.master.closed(1, now: rig.now)
-    rig.settle()
-    rig.settle(after: 59)
+    rig.runUntilIdle()
+    rig.runUntilIdle(after: 59)
     #expect(rig.pods(in: "mesos").count == 1)
-    rig.settle(after: 1)
+    rig.runUntilIdle(after: 1)
     #expect(rig.pods(in: "mesos").isEmpty)
     #expect(rig.cache.objects(of: .records).isEmpty)
   }
 
   @Test mutating func `a pod that the API refuses is an error of the task`() throws {
-    rig.call("ACCEPT", rig.acceptance)
-    let subjects = rig.decide().plans.keys
+    rig.call("ACCEPT", rig.acceptBody)
+    let subjects = rig.reconcile().plans.keys
     rig.master.planEnded(
       for: try #require(subjects.first), of: .everything, failure: .init("quota", status: 403))
-    rig.settle()
+    rig.runUntilIdle()
     #expect(rig.states == ["TASK_ERROR"])
     #expect(rig.pods(in: "mesos").isEmpty)
   }
 
   @Test mutating func `a quiet stream has a heartbeat every 15 seconds`() {
-    let before = rig.told("type").count
-    #expect(rig.decide().wakeTime == WallTime(milliseconds: 15_000))
-    rig.settle(after: 15)
-    #expect(rig.told("type").dropFirst(before) == ["HEARTBEAT"])
+    let before = rig.sentEvents("type").count
+    #expect(rig.reconcile().wakeTime == WallTime(milliseconds: 15_000))
+    rig.runUntilIdle(after: 15)
+    #expect(rig.sentEvents("type").dropFirst(before) == ["HEARTBEAT"])
   }
 }

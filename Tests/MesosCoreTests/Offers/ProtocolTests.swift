@@ -41,8 +41,8 @@ let sampleTask: JSONValue = [
     var statuses: Set<UInt16> = []
     for _ in 0..<1000 {
       var rig = start
-      rig.call("ACCEPT", damaged(rig.acceptance, &random))
-      rig.settle()
+      rig.call("ACCEPT", mutated(rig.acceptBody, &random))
+      rig.runUntilIdle()
       #expect(rig.statuses.count == 1)
       #expect(rig.pods(in: "mesos").allSatisfy { (1...4000).contains($0.requests.cpuMilli) })
       statuses.formUnion(rig.statuses)
@@ -50,14 +50,14 @@ let sampleTask: JSONValue = [
     #expect(statuses == [202, 400])
   }
 
-  private func damaged(_ value: JSONValue, _ random: inout PRNG) -> JSONValue {
-    let odd: [JSONValue] = [
-      .null, -1, 5, "1e300", "nan", "", [], [[]], [:], true, .whole(Int64.max),
+  private func mutated(_ value: JSONValue, _ random: inout PRNG) -> JSONValue {
+    let invalidValues: [JSONValue] = [
+      .null, -1, 5, "1e300", "nan", "", [], [[]], [:], true, .integer(Int64.max),
     ]
-    if random.chance(Ratio(1, in: 20)) { return odd[random.below(odd.count)] }
-    if let list = value.array { return .array(list.map { damaged($0, &random) }) }
+    if random.chance(Ratio(1, in: 20)) { return invalidValues[random.below(invalidValues.count)] }
+    if let list = value.array { return .array(list.map { mutated($0, &random) }) }
     guard var object = value.object else { return value }
-    for member in object.members { object[member.name] = .some(damaged(member.value, &random)) }
+    for member in object.members { object[member.name] = .some(mutated(member.value, &random)) }
     return .object(object)
   }
 }

@@ -17,37 +17,37 @@ import Testing
 
   @Test func `is tried again with growing pauses, in order, and across a restart`() throws {
     let rig = try RulerRig()
-    rig.answer = .status(503)
-    try rig.pass(2, load: ["a": 2])
-    try rig.pass(8, load: ["a": 0])
-    #expect(rig.posts.map(\.second) == [1, 2, 4, 8] && rig.complaints.count == 1)
-    rig.answer = .status(200)
+    rig.response = .status(503)
+    try rig.advance(2, load: ["a": 2])
+    try rig.advance(8, load: ["a": 0])
+    #expect(rig.posts.map(\.second) == [1, 2, 4, 8] && rig.reportedErrors.count == 1)
+    rig.response = .status(200)
     try rig.restart()
-    try rig.pass(20)
-    #expect(rig.news.dropFirst(4) == ["10: a firing", "10: a resolved"])
+    try rig.advance(20)
+    #expect(rig.postSummaries.dropFirst(4) == ["10: a firing", "10: a resolved"])
   }
 
   @Test func `is not repeated after a stop that outlasts the samples`() throws {
     let rig = try RulerRig()
-    try rig.pass(2, load: ["a": 2, "b": 2])
+    try rig.advance(2, load: ["a": 2, "b": 2])
     try rig.restart(after: 998)
-    try rig.pass(130, load: ["a": 2])
-    #expect(rig.news == ["1: a firing", "1: b firing", "1120: b resolved"])
+    try rig.advance(130, load: ["a": 2])
+    #expect(rig.postSummaries == ["1: a firing", "1: b firing", "1120: b resolved"])
   }
 
   @Test(arguments: 1...10 as ClosedRange<UInt64>)
   func `comes once for each change, whatever fails`(seed: UInt64) throws {
     var random = PRNG(seed: seed)
     let rig = try RulerRig()
-    var taken: [JSONValue?] = []
-    for turn in 0..<120 {
-      let (isUp, before) = (turn >= 50 || random.chance(Ratio(1, in: 2)), rig.posts.count)
-      rig.answer = isUp ? .status(204) : .failure(reason: "refused")
+    var delivered: [JSONValue?] = []
+    for iteration in 0..<120 {
+      let (isUp, before) = (iteration >= 50 || random.chance(Ratio(1, in: 2)), rig.posts.count)
+      rig.response = isUp ? .status(204) : .failure(reason: "refused")
       if random.chance(Ratio(1, in: 5)) { try rig.restart() }
-      try rig.pass(1, load: ["a": turn < 50 && turn % 10 < 5 ? 2 : 0])
-      if isUp { taken += rig.posts[before...].map { $0.body["status"] } }
+      try rig.advance(1, load: ["a": iteration < 50 && iteration % 10 < 5 ? 2 : 0])
+      if isUp { delivered += rig.posts[before...].map { $0.body["status"] } }
     }
-    #expect(taken == (0..<10).map { $0.isMultiple(of: 2) ? "firing" : "resolved" })
+    #expect(delivered == (0..<10).map { $0.isMultiple(of: 2) ? "firing" : "resolved" })
   }
 
   @Test func `follows routes, and holds a whole group`() throws {
@@ -65,11 +65,13 @@ import Testing
       - {name: pager, webhookConfigs: [{url: "http://pager", sendResolved: false}]}
       """
     let rig = try RulerRig(receivers: receivers)
-    try rig.pass(4, load: ["a": 2, "b": 2, "c": 2])
-    try rig.pass(4, load: ["b": 0])
+    try rig.advance(4, load: ["a": 2, "b": 2, "c": 2])
+    try rig.advance(4, load: ["b": 0])
     #expect(
-      rig.news == ["1: b firing", "1: a firing b firing", "4: b firing", "5: a firing b resolved"])
-    #expect(rig.complaints.map { $0.contains("pagerdutyConfigs: is not supported") } == [true])
+      rig.postSummaries == [
+        "1: b firing", "1: a firing b firing", "4: b firing", "5: a firing b resolved",
+      ])
+    #expect(rig.reportedErrors.map { $0.contains("pagerdutyConfigs: is not supported") } == [true])
   }
 
   @Test(arguments: [("shop", 1), ("bank", 1), ("keelson-monitoring", 1), ("other", 0)])
@@ -82,8 +84,8 @@ import Testing
   @Test func `to an Alertmanager is a list, and comes each minute`() throws {
     let rig = try RulerRig(
       receivers: RulerRig.receivers.replacing("//team", with: "//a/api/v2/alerts"))
-    try rig.pass(70, load: ["a": 2])
-    #expect(rig.news == ["1: a firing", "61: a firing"] && rig.posts[0].body.array != nil)
+    try rig.advance(70, load: ["a": 2])
+    #expect(rig.postSummaries == ["1: a firing", "61: a firing"] && rig.posts[0].body.array != nil)
   }
 
   @Test(arguments: ["", "{", #"{"version":2}"#, #"{"version":1,"groups":{"a":{"b":[{}]}}}"#])
@@ -93,10 +95,10 @@ import Testing
 
   @Test func `links to the monitor, also after a restart`() throws {
     let rig = try RulerRig(rules: "{alert: A, expr: load > 1, labels: {at: '{{ externalURL }}'}}")
-    try rig.pass(1, load: ["a": 2])
-    try rig.pass(0, load: [:])
+    try rig.advance(1, load: ["a": 2])
+    try rig.advance(0, load: [:])
     try rig.restart(after: 998)
-    try rig.pass(130)
+    try rig.advance(130)
     #expect(rig.posts.count == 2)
     for (_, message) in rig.posts {
       let link = message["alerts"]?[0]?["generatorURL"]?.string

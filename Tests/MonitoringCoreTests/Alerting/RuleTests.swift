@@ -6,14 +6,14 @@ import Testing
 @Suite struct `A rule` {
   @Test func `fires after its time, and keeps firing through a dip`() throws {
     let rig = try RulerRig(rules: "{alert: Busy, expr: load > 1, for: 3s, keep_firing_for: 4s}")
-    try rig.pass(3, load: ["a": 2, "b": 2])
+    try rig.advance(3, load: ["a": 2, "b": 2])
     #expect(try rig.values(of: "ALERTS{alertstate='pending'}") == [1, 1])
-    try rig.pass(2, load: ["a": 2, "b": 0])
+    try rig.advance(2, load: ["a": 2, "b": 0])
     #expect(try rig.values(of: "ALERTS") == [1])
-    try rig.pass(3, load: ["a": 0])
-    try rig.pass(1, load: ["a": 2])
-    try rig.pass(10, load: ["a": 0])
-    #expect(rig.news == ["4: a firing", "14: a resolved"])
+    try rig.advance(3, load: ["a": 0])
+    try rig.advance(1, load: ["a": 2])
+    try rig.advance(10, load: ["a": 0])
+    #expect(rig.postSummaries == ["4: a firing", "14: a resolved"])
     #expect(try rig.values(of: "ALERTS") == [])
   }
 
@@ -21,12 +21,12 @@ import Testing
   {
     let first = "{record: double, expr: load * 2, labels: {unit: x}}"
     let rig = try RulerRig(rules: first + ", {record: more, expr: double + 1}")
-    try rig.pass(1, load: ["a": 1])
-    try rig.pass(1, load: ["a": 5])
+    try rig.advance(1, load: ["a": 1])
+    try rig.advance(1, load: ["a": 5])
     #expect(try rig.values(of: "{unit='x'}") == [10, 11])
     try rig.apply(rules: first)
     #expect(try rig.values(of: "{unit='x'}") == [10])
-    try rig.take(.rules([]))
+    try rig.handle(.rules([]))
     #expect(try rig.values(of: "{unit='x'}") == [])
   }
 
@@ -39,11 +39,11 @@ import Testing
     ("{record: a-b, expr: 1}", "not a valid metric name"), ("{expr: 1}", "exactly one of"),
     ("{record: a, expr: load, labels: {host: same}}", "same labelset"),
   ])
-  func `that is wrong is told once and stops no other`(rule: String, words: String) throws {
+  func `that is wrong is told once and stops no other`(rule: String, message: String) throws {
     let rig = try RulerRig(rules: rule + ", {alert: Busy, expr: load > 1}")
-    try rig.pass(5, load: ["a": 2, "b": 0])
-    #expect(rig.complaints.map { $0.contains(words) } == [true], "\(rig.complaints)")
-    #expect(rig.news == ["1: a firing"])
+    try rig.advance(5, load: ["a": 2, "b": 0])
+    #expect(rig.reportedErrors.map { $0.contains(message) } == [true], "\(rig.reportedErrors)")
+    #expect(rig.postSummaries == ["1: a firing"])
     let rules = rig.ruler.rulesPage(type: nil)["groups"]?[0]?["rules"]?.array
     #expect(rules?.map { $0["health"]?.string } == ["err", "ok"])
   }
@@ -51,10 +51,10 @@ import Testing
   @Test func `keeps its alerts through edits, and resolves them when it is removed`() throws {
     let rig = try RulerRig()
     for rules in ["{alert: Busy, expr: 'load >'}", "{alert: Busy, expr: load > 0}", ""] {
-      try rig.pass(2, load: ["a": 2])
+      try rig.advance(2, load: ["a": 2])
       try rig.apply(rules: rules)
     }
-    #expect(rig.news == ["1: a firing", "6: a resolved"])
+    #expect(rig.postSummaries == ["1: a firing", "6: a resolved"])
   }
 
   @Test func `survives any template`() throws {
@@ -65,10 +65,10 @@ import Testing
     var random = PRNG(seed: 1)
     var accepted = 0
     for _ in 0..<2000 {
-      let words = (0...random.below(5)).map { (_: Int) in parts[random.below(parts.count)] }
-      let template = "{{ \(words.joined(separator: " ")) }}"
+      let message = (0...random.below(5)).map { (_: Int) in parts[random.below(parts.count)] }
+      let template = "{{ \(message.joined(separator: " ")) }}"
       let rig = try RulerRig(rules: "{alert: A, expr: 1, annotations: {a: '\(template)'}}")
-      #expect(rig.posts.count + rig.complaints.count == 1, "\(template)")
+      #expect(rig.posts.count + rig.reportedErrors.count == 1, "\(template)")
       accepted += rig.posts.count
     }
     #expect(accepted > 200)

@@ -8,14 +8,14 @@ final class RulerRig {
   private(set) var ruler = Ruler(externalURL: "http://monitor")
   /// The metric has these values, by the label `host`.
   var load: [String: Double] = [:]
-  var answer = Integration.Answer.status(200)
+  var response = Integration.DeliveryResult.status(200)
   private(set) var posts: [(second: Int64, body: JSONValue)] = []
-  private(set) var complaints: [String] = []
+  private(set) var reportedErrors: [String] = []
   private(set) var file = Bytes()
   private var samples: [Labels: [Sample]] = [:]
   private var objects: [Ruler.Event] = []
   private var second: Int64 = 0
-  private var alarm: Instant?
+  private var wakeTime: Instant?
 
   static let receivers = """
     route: {receiver: team}
@@ -27,7 +27,7 @@ final class RulerRig {
   }
 
   /// Tells each post in short: its second, and each alert's host and status.
-  var news: [String] {
+  var postSummaries: [String] {
     posts.map { second, body in
       (body["alerts"]?.array ?? body.array ?? []).reduce("\(second):") {
         "\($0) \($1["labels"]?["host"]?.string ?? "") \($1["status"]?.string ?? "")"
@@ -41,7 +41,7 @@ final class RulerRig {
       .configurations([try Self.object(receivers, in: namespace)]),
       .rules([try Self.object("groups: [{name: a, interval: 1s, rules: [\(rules)]}]")]),
     ]
-    try objects.forEach(take)
+    try objects.forEach(handle)
   }
 
   static func object(_ spec: String, in namespace: String = "shop") throws -> JSONValue {
@@ -49,23 +49,25 @@ final class RulerRig {
     return ["metadata": ["name": "one", "namespace": .string(namespace)], "spec": value]
   }
 
-  func pass(_ seconds: Int, load: [String: Double]? = nil) throws {
+  func advance(_ seconds: Int, load: [String: Double]? = nil) throws {
     self.load = load ?? self.load
     for _ in 0..<seconds {
       second += 1
       for (host, value) in self.load {
         store(["__name__": "load", "host": host], Sample(time: second * 1000, value: value))
       }
-      guard let due = alarm, due <= moment.instant else { continue }
-      alarm = nil
-      try take(.tick)
+      guard let due = wakeTime, due <= moment.instant else { continue }
+      wakeTime = nil
+      try handle(.tick)
     }
   }
 
   func restart(after seconds: Int64 = 0) throws {
     second += seconds
-    (ruler, alarm) = (Ruler(externalURL: "http://monitor", restoring: try SavedAlerts(file)), nil)
-    try objects.forEach(take)
+    (ruler, wakeTime) = (
+      Ruler(externalURL: "http://monitor", restoring: try SavedAlerts(file)), nil
+    )
+    try objects.forEach(handle)
   }
 
   func values(of query: String) throws -> [Double] {
@@ -73,24 +75,24 @@ final class RulerRig {
     return try Query(query).evaluate(in: now...now, step: 1, over: source).map(\.samples[0].value)
   }
 
-  func take(_ event: Ruler.Event) throws {
-    var (effects, answers) = ([Ruler.Effect](), [Ruler.Event]())
+  func handle(_ event: Ruler.Event) throws {
+    var (effects, results) = ([Ruler.Effect](), [Ruler.Event]())
     ruler.step([event], at: moment, into: &effects)
     for effect in effects {
       switch effect {
-      case .evaluate(let evaluation): answers.append(.evaluated(evaluation.run(over: source)))
+      case .evaluate(let evaluation): results.append(.evaluated(evaluation.run(over: source)))
       case .append(let new): new.forEach(store)
-      case .complain(let complaint): complaints.append(complaint.message)
-      case .wake(let instant): alarm = min(instant, alarm ?? instant)
+      case .warn(let warning): reportedErrors.append(warning.message)
+      case .wake(let instant): wakeTime = min(instant, wakeTime ?? instant)
       case .save(let alerts):
         file = alerts.bytes
-        answers.append(.saved)
+        results.append(.saved)
       case .post(let body, let webhook):
         posts.append((second, try JSONValue(parsing: Bytes(body))))
-        answers.append(.posted(to: webhook, answer))
+        results.append(.posted(to: webhook, response))
       }
     }
-    try answers.forEach(take)
+    try results.forEach(handle)
   }
 
   private func store(_ labels: Labels, _ sample: Sample) {

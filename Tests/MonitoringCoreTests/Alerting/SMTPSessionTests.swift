@@ -6,17 +6,17 @@ import Testing
 
 @Suite struct `An SMTP session` {
   @Test func `sends to a recipient whose quoted name has a comma`() throws {
-    var mistakes: [JSONFieldError] = []
+    var errors: [JSONFieldError] = []
     let email = try EmailMessage(
       JSONField(["to": #""Lovelace, Ada" <ada@b>, e@f"#, "from": "c@d", "smarthost": "mail:25"]),
-      mistakes: &mistakes)
+      errors: &errors)
     #expect(email.recipients == ["ada@b", "e@f"])
   }
 
   @Test func `reveals nothing before TLS, whatever the server sends`() throws {
-    var mistakes: [JSONFieldError] = []
+    var errors: [JSONFieldError] = []
     let email = try EmailMessage(
-      JSONField(["to": "a@b", "from": "c@d", "smarthost": "mail:25"]), mistakes: &mistakes)
+      JSONField(["to": "a@b", "from": "c@d", "smarthost": "mail:25"]), errors: &errors)
     let pieces = [
       "220 ", "250-x\r\n", "250 STARTTLS\r\n", "250 AUTH PLAIN\r\n", "354\n", "\r\n", "é",
     ]
@@ -30,8 +30,8 @@ import Testing
         case .startTLS:
           handshakes += 1
           break replies
-        case .finish(let answer):
-          #expect(answer != .delivered)
+        case .finish(let response):
+          #expect(response != .delivered)
           break replies
         }
       }

@@ -3,7 +3,7 @@ import MonitoringCore
 import Testing
 
 @Suite struct `A webhook's target` {
-  private let ordinary = ["10.244.0.5", "192.0.2.1", "fd00::5"].compactMap { IPAddress($0) }
+  private let allowedAddresses = ["10.244.0.5", "192.0.2.1", "fd00::5"].compactMap { IPAddress($0) }
 
   @Test(arguments: [
     "127.0.0.1", "127.9.9.9", "0.0.0.0", "169.254.1.1", "224.0.0.1", "::", "::1", "fe80::1",
@@ -11,10 +11,12 @@ import Testing
   ])
   func `is refused if any of its addresses is local to the host`(text: String) throws {
     let address = try #require(IPAddress(text))
-    #expect(NotificationTarget.refusal(of: ordinary + [address])?.hasPrefix("\(address) ") == true)
+    #expect(
+      NotificationTarget.rejectionReason(of: allowedAddresses + [address])?.hasPrefix("\(address) ")
+        == true)
   }
 
   @Test func `may be a pod or another host`() {
-    #expect(NotificationTarget.refusal(of: ordinary) == nil)
+    #expect(NotificationTarget.rejectionReason(of: allowedAddresses) == nil)
   }
 }

@@ -34,7 +34,9 @@ struct SampleCluster {
     try addEndpoint("fd00::5", family: "IPv6")
   }
 
-  var discovery: Discovery { Discovery(ClusterObjects(collections), interval: .seconds(30)) }
+  var discovery: TargetDiscovery {
+    TargetDiscovery(ClusterObjects(collections), interval: .seconds(30))
+  }
 
   mutating func add(_ collection: ClusterObjects.Collection, _ yaml: String) throws {
     collections[collection.rawValue, default: []] += try YAMLDocument.documents(in: Bytes(yaml))

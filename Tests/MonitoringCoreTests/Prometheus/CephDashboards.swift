@@ -41,23 +41,23 @@ struct CephDashboards {
   ]
 
   init() throws {
-    let folder = try installed(
+    let directory = try installed(
       "/etc/grafana/dashboards/ceph-dashboard", by: "ceph-grafana-dashboards")
     for file in try FileManager.default.contentsOfDirectory(
-      at: folder, includingPropertiesForKeys: nil)
+      at: directory, includingPropertiesForKeys: nil)
     {
       try collect(
         JSONValue(parsing: contents(of: file), options: .init(duplicateMembers: .lastWins)))
     }
   }
 
-  var variableQuestions: [Question] {
+  var variableRequests: [PrometheusAPIRequest] {
     variableQueries.sorted().map { call in
       let arguments = call.dropFirst("label_values(".count).dropLast()
       guard let parts = arguments.wholeMatch(of: /(.*), *(\w+)/) else {
-        return Question("label/\(arguments)/values")
+        return PrometheusAPIRequest("label/\(arguments)/values")
       }
-      return Question("label/\(parts.2)/values", ["match[]": String(parts.1)])
+      return PrometheusAPIRequest("label/\(parts.2)/values", ["match[]": String(parts.1)])
     }
   }
 
@@ -65,7 +65,7 @@ struct CephDashboards {
   func series() throws -> [TimeSeries] {
     let text = queries.union(variableQueries).joined(separator: " ")
     let names = Set(text.matches(of: /(?:ceph|node|haproxy|bonding)_\w+/).map { String($0.0) })
-    var made = MadeUpSeries(seed: 1)
+    var generator = SyntheticSeries(seed: 1)
     for name in names.sorted() {
       var labels: [String: String] = [:]
       for (pattern, more) in Self.labels
@@ -74,34 +74,36 @@ struct CephDashboards {
       }
       for host in ["0", "1", "2"] {
         var own = labels.mapValues { $0.replacing("#", with: host) }
-        made.add(name, own, Self.shape(of: name))
-        if own.updateValue("user", forKey: "mode") != nil { made.add(name, own, .counter()) }
+        generator.add(name, own, Self.shape(of: name))
+        if own.updateValue("user", forKey: "mode") != nil { generator.add(name, own, .counter()) }
       }
     }
     // One panel shows something only while this metric is absent.
-    return made.all.map { series in
+    return generator.all.map { series in
       let isLate = series.labels["__name__"] == "ceph_bluefs_wal_total_bytes"
       return TimeSeries(
         labels: series.labels, samples: Array(series.samples.dropFirst(isLate ? 20 : 0)))
     }
   }
 
-  private static func shape(of name: String) -> MadeUpSeries.Shape {
-    if name.hasSuffix("metadata") || name.contains("occupation") { return .among([1]) }
-    if ["_status", "_up", "_in"].contains(where: name.hasSuffix) { return .among([0, 1, 1]) }
+  private static func shape(of name: String) -> SyntheticSeries.Shape {
+    if name.hasSuffix("metadata") || name.contains("occupation") { return .oneOf([1]) }
+    if ["_status", "_up", "_in"].contains(where: name.hasSuffix) { return .oneOf([0, 1, 1]) }
     // Small rates would be rounded to ties, which Prometheus breaks differently in each run.
     return name.hasPrefix("ceph_osd_stat") ? .gauge(scale: 15e12) : .counter(scale: 1e8)
   }
 
   private mutating func collect(_ value: JSONValue) throws {
-    if let query = value["expr"]?.string, !query.isEmpty { queries.insert(try Self.filled(query)) }
+    if let query = value["expr"]?.string, !query.isEmpty {
+      queries.insert(try Self.substitutingVariables(query))
+    }
     if let query = value["query"]?.string, query.hasPrefix("label_values(") {
-      variableQueries.insert(try Self.filled(query))
+      variableQueries.insert(try Self.substitutingVariables(query))
     }
     for inner in value.array ?? value.object?.members.map(\.value) ?? [] { try collect(inner) }
   }
 
-  private static func filled(_ query: String) throws -> String {
+  private static func substitutingVariables(_ query: String) throws -> String {
     try query.replacing(/\$([a-z_]+)/) { try #require(variables[String($0.1)]) }
   }
 }

@@ -10,21 +10,23 @@ import Testing
       "SUM(a{c='d',b!~`e`} offset 90s)BY(f)", "(a+b)*-c^2", "(-a)^(b-c)", "a-(b-c)", "up +",
       "(a>bool 1e3)[14d:1m]@5", "a/ignoring(b)group_left c", "{__name__='inf'}",
     ]
-    let ofCeph = try CephDashboards().queries.sorted().map { try Query($0).formatted }
-    let questions = (written + ofCeph).map { Question("format_query", ["query": $0]) }
-    try Comparison.exact.run(questions, over: MadeUpSeries.service(seed: 1))
+    let cephQueries = try CephDashboards().queries.sorted().map { try Query($0).formatted }
+    let questions = (written + cephQueries).map {
+      PrometheusAPIRequest("format_query", ["query": $0])
+    }
+    try PrometheusComparison.exact.run(questions, over: SyntheticSeries.service(seed: 1))
   }
 
   @Test func `means what it meant before`() throws {
-    let series = MadeUpSeries.service(seed: 1)
-    func answer(_ query: String) -> String? {
-      let question = Question.instant(query)
-      return QueryAPI.answer(
-        path: question.path, parameters: question.parameters, now: 0, source: series)?.body.text
+    let series = SyntheticSeries.service(seed: 1)
+    func responseBody(_ query: String) -> String? {
+      let request = PrometheusAPIRequest.instant(query)
+      return QueryAPI.handle(
+        path: request.path, parameters: request.parameters, now: 0, source: series)?.body.text
     }
     for seed: UInt64 in 1...200 {
-      let query = QueryGenerator(seed: seed).questions()[0].parameters[0].1
-      #expect(answer(try Query(query).formatted) == answer(query), "\(query)")
+      let query = QueryGenerator(seed: seed).requests()[0].parameters[0].1
+      #expect(responseBody(try Query(query).formatted) == responseBody(query), "\(query)")
     }
   }
 }

@@ -33,7 +33,7 @@ func output(of program: URL, _ arguments: [String]) throws -> Data {
 func contents(of file: URL) throws -> Bytes { Bytes(Array(try Data(contentsOf: file))) }
 
 /// A temporary folder, which is removed with this object.
-final class ScratchFolder {
+final class ScratchDirectory {
   let url = FileManager.default.temporaryDirectory.appending(path: "keelson-\(UUID())")
 
   init() throws {

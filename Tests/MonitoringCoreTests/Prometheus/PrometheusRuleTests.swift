@@ -34,18 +34,18 @@ import Testing
   /// `KEELSON_RULES` names another folder, of rule files or PrometheusRules.
   @Test func `those of Ceph are read, and their templates give the same texts`() throws {
     let path = ProcessInfo.processInfo.environment["KEELSON_RULES"] ?? "/etc/prometheus/ceph"
-    let folder = try installed(path, by: "ceph-prometheus-alerts")
-    var (rules, mistakes) = ([Rule](), [JSONFieldError]())
+    let directory = try installed(path, by: "ceph-prometheus-alerts")
+    var (rules, errors) = ([MonitoringRule](), [JSONFieldError]())
     for file in try FileManager.default.contentsOfDirectory(
-      at: folder, includingPropertiesForKeys: nil)
+      at: directory, includingPropertiesForKeys: nil)
     {
       for document in try YAMLDocument.documents(in: contents(of: file)).map(\.value) {
         let object: JSONValue = ["spec": document["spec"] ?? document]
-        rules += RuleGroup.groups(in: object, mistakes: &mistakes).flatMap(\.rules)
+        rules += RuleGroup.groups(in: object, errors: &errors).flatMap(\.rules)
       }
     }
-    for case .failure(let mistake) in rules.map(\.compiled) { mistakes.append(mistake) }
-    #expect(mistakes == [] && rules.count > 50)
+    for case .failure(let mistake) in rules.map(\.compiled) { errors.append(mistake) }
+    #expect(errors == [] && rules.count > 50)
     let templates = Set(
       rules.flatMap(\.annotations.pairs).map(\.value).filter { $0.contains("{{") })
     print("\(rules.count) rules, \(templates.count) templates")
@@ -82,12 +82,12 @@ import Testing
   }
 
   private func runPromtool(_ rules: [JSONValue], _ test: JSONValue) throws {
-    let folder = try ScratchFolder()
-    defer { withExtendedLifetime(folder) {} }
+    let directory = try ScratchDirectory()
+    defer { withExtendedLifetime(directory) {} }
     let groups: JSONValue = ["groups": [["name": "all", "rules": .array(rules)]]]
-    let path = try folder.write(Bytes(groups.text()), to: "rules.yml")
+    let path = try directory.write(Bytes(groups.text()), to: "rules.yml")
     let tests: JSONValue = ["rule_files": [.string(path)], "tests": [test]]
-    let arguments = ["test", "rules", try folder.write(Bytes(tests.text()), to: "tests.yml")]
+    let arguments = ["test", "rules", try directory.write(Bytes(tests.text()), to: "tests.yml")]
     _ = try output(of: prometheusProgram("promtool"), arguments)
   }
 }

@@ -5,12 +5,13 @@ import Testing
   @Test func `all of Ceph's dashboards get the same answers`() throws {
     let dashboards = try CephDashboards()
     let queries = dashboards.queries.sorted()
-    let instants = queries.map { Question.instant($0) }
-    let others = queries.map { Question.range($0) } + dashboards.variableQuestions
-    let answers = try Comparison.rounded.run(others + instants, over: dashboards.series())
+    let instants = queries.map { PrometheusAPIRequest.instant($0) }
+    let others = queries.map { PrometheusAPIRequest.range($0) } + dashboards.variableRequests
+    let responses = try PrometheusComparison.rounded.run(
+      others + instants, over: dashboards.series())
     #expect(queries.count > 150)
-    for (question, answer) in zip(others, answers) { #expect(answer.hasData, "\(question)") }
-    report(answers, of: queries.count, leastShare: 0.95)
+    for (question, response) in zip(others, responses) { #expect(response.hasData, "\(question)") }
+    report(responses, of: queries.count, minDataFraction: 0.95)
   }
 
   /// `KEELSON_QUERY_SEED` and `KEELSON_QUERIES` choose other samples and queries, and more of them.
@@ -18,12 +19,13 @@ import Testing
     let environment = ProcessInfo.processInfo.environment
     let first = environment["KEELSON_QUERY_SEED"].flatMap { UInt64($0) } ?? 1
     let count = environment["KEELSON_QUERIES"].flatMap { Int($0) } ?? 500
-    let questions = (first...).prefix(count).flatMap { QueryGenerator(seed: $0).questions() }
-    let answers = try Comparison.rounded.run(questions, over: MadeUpSeries.service(seed: first))
-    for (question, answer) in zip(questions, answers) {
-      #expect(answer.status != 400, "\(question)")
+    let requests = (first...).prefix(count).flatMap { QueryGenerator(seed: $0).requests() }
+    let responses = try PrometheusComparison.rounded.run(
+      requests, over: SyntheticSeries.service(seed: first))
+    for (question, response) in zip(requests, responses) {
+      #expect(response.status != 400, "\(question)")
     }
-    report(answers, of: count, leastShare: 0.7)
+    report(responses, of: count, minDataFraction: 0.7)
   }
 
   @Test func `syntax, order and the formats of numbers are the same`() throws {
@@ -58,43 +60,60 @@ import Testing
       """#
     try compare(queries) { $0.status != 200 }
     // For these Keelson names the whole word, what it expects, or the exact column.
-    let reworded = ["1x", "up[5m:1m:1m]", "up)", ""].map { Question.instant($0) }
-    try Comparison.rounded.run(reworded, over: MadeUpSeries.service(seed: 1))
+    let reworded = ["1x", "up[5m:1m:1m]", "up)", ""].map { PrometheusAPIRequest.instant($0) }
+    try PrometheusComparison.rounded.run(reworded, over: SyntheticSeries.service(seed: 1))
   }
 
   @Test func `parameters and lists are the same`() throws {
-    func range(_ start: String, _ end: String, _ step: String, query: String = "info") -> Question {
-      Question("query_range", ["query": query, "start": start, "end": end, "step": step])
+    func range(_ start: String, _ end: String, _ step: String, query: String = "info")
+      -> PrometheusAPIRequest
+    {
+      PrometheusAPIRequest(
+        "query_range", ["query": query, "start": start, "end": end, "step": step])
     }
-    let questions = [
-      Question("query", ["query": "time()", "time": "2024-03-01T01:00:00.25+01:00"]),
-      Question("query", ["query": "vector(1)", "time": "-1.5"]),
-      Question("query", ["query": "1", "time": "noon"]), .instant("up +\n  + *"),
+    let requests = [
+      PrometheusAPIRequest("query", ["query": "time()", "time": "2024-03-01T01:00:00.25+01:00"]),
+      PrometheusAPIRequest("query", ["query": "vector(1)", "time": "-1.5"]),
+      PrometheusAPIRequest("query", ["query": "1", "time": "noon"]), .instant("up +\n  + *"),
       range("2024-02-29T23:50:00Z", "2024-03-01T00:00:00Z", "2m30s"), range("", "1", "1"),
       range("2", "1", "1"), range("1", "2", "0"), range("1", "2", "x"), range("0", "11001", "1"),
       range("0", "11000", "1"), range("1", "2", "1", query: "info[1m]"),
       range("1", "2", "0.25", query: "1"),
-      Question("labels"), Question("labels", ["match[]": "info"]), Question("labels", ["end": "1"]),
-      Question("label/__name__/values"), Question("label/none/values"),
-      Question("label/zone/values", ["match[]": "{job='db'}"]), Question("series"),
-      Question("series", ["match[]": "info", "match[]": "{job='db'}"]),
-      Question("series", ["match[]": "{a=''}"]), Question("series", ["match[]": "info[1m]"]),
-      Question("query_exemplars", ["query": "info"]),
+      PrometheusAPIRequest("labels"), PrometheusAPIRequest("labels", ["match[]": "info"]),
+      PrometheusAPIRequest("labels", ["end": "1"]),
+      PrometheusAPIRequest("label/__name__/values"), PrometheusAPIRequest("label/none/values"),
+      PrometheusAPIRequest("label/zone/values", ["match[]": "{job='db'}"]),
+      PrometheusAPIRequest("series"),
+      PrometheusAPIRequest("series", ["match[]": "info", "match[]": "{job='db'}"]),
+      PrometheusAPIRequest("series", ["match[]": "{a=''}"]),
+      PrometheusAPIRequest("series", ["match[]": "info[1m]"]),
+      PrometheusAPIRequest("query_exemplars", ["query": "info"]),
     ]
-    try Comparison.exact.run(questions, over: MadeUpSeries.service(seed: 1))
+    try PrometheusComparison.exact.run(requests, over: SyntheticSeries.service(seed: 1))
   }
 
   /// The queries are parted by semicolons and lines.
-  private func compare(_ queries: String, expecting isExpected: (Answer) -> Bool) throws {
-    let questions = queries.split(separator: /; |\n/).map { Question.instant(String($0)) }
-    let answers = try Comparison.exact.run(questions, over: MadeUpSeries.service(seed: 1))
-    for (question, answer) in zip(questions, answers) { #expect(isExpected(answer), "\(question)") }
+  private func compare(_ queries: String, expecting isExpected: (PrometheusAPIResponse) -> Bool)
+    throws
+  {
+    let requests = queries.split(separator: /; |\n/).map {
+      PrometheusAPIRequest.instant(String($0))
+    }
+    let responses = try PrometheusComparison.exact.run(
+      requests, over: SyntheticSeries.service(seed: 1))
+    for (question, response) in zip(requests, responses) {
+      #expect(isExpected(response), "\(question)")
+    }
   }
 
   /// Two empty answers agree too easily, so most must have data.
-  private func report(_ answers: [Answer], of queries: Int, leastShare: Double) {
-    let (filled, failed) = (answers.count(where: \.hasData), answers.count { $0.status != 200 })
-    print("\(queries) queries, \(answers.count) answers: \(filled) with data, \(failed) errors")
-    #expect(Double(filled) >= leastShare * Double(answers.count))
+  private func report(
+    _ responses: [PrometheusAPIResponse], of queries: Int, minDataFraction: Double
+  ) {
+    let (withData, failed) = (
+      responses.count(where: \.hasData), responses.count { $0.status != 200 }
+    )
+    print("\(queries) queries, \(responses.count) answers: \(withData) with data, \(failed) errors")
+    #expect(Double(withData) >= minDataFraction * Double(responses.count))
   }
 }

@@ -13,7 +13,7 @@ import Testing
   ]
 
   private func text(_ path: String, _ parameters: (String, String)...) -> String? {
-    QueryAPI.answer(path: path, parameters: parameters, now: 9, source: source)?.body.text
+    QueryAPI.handle(path: path, parameters: parameters, now: 9, source: source)?.body.text
   }
 
   @Test func `federates the latest samples that are not stale`() {

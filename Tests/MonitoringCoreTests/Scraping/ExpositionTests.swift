@@ -5,7 +5,7 @@ import Testing
 @testable import MonitoringCore
 
 @Suite struct `Pages of metrics` {
-  private let rig = ScrapeRig()
+  private let harness = ScrapeHarness()
   private static let page: Bytes = #"""
     # HELP files Open files,\nand a \\.
     # TYPE files gauge
@@ -17,25 +17,27 @@ import Testing
     """#
 
   @Test func `labels, values, times and comments are read`() throws {
-    #expect(rig.scrape(Self.page).failure == nil)
+    #expect(harness.scrape(Self.page).failure == nil)
     let files: Labels = ["__name__": "files", "job": "web", "path": "C:\\a \"b\"\n} #"]
-    #expect(try rig.series("files")[files]?.map(\.value) == [1500])
+    #expect(try harness.series("files")[files]?.map(\.value) == [1500])
     let spaced: Labels = ["__name__": "spaced", "job": "web", "a": "é", "b": "2"]
-    #expect(try rig.series("spaced")[spaced]?.map(\.time) == [1_800_000_000_500])
-    #expect(try rig.values("rule:sum") == [.infinity])
-    #expect(rig.scraper.metadata == ["files": .init(type: "gauge", help: "Open files,\nand a \\.")])
+    #expect(try harness.series("spaced")[spaced]?.map(\.time) == [1_800_000_000_500])
+    #expect(try harness.values("rule:sum") == [.infinity])
+    #expect(
+      harness.scraper.metadata == ["files": .init(type: "gauge", help: "Open files,\nand a \\.")])
   }
 
   @Test func `a page that was saved on Windows is read`() throws {
-    rig.scrape("\u{FEFF}# TYPE a counter\r\na 1\r\n\r\n")
-    #expect(try rig.values("a") == [1])
-    #expect(rig.scraper.metadata["a"]?.type == "counter")
+    harness.scrape("\u{FEFF}# TYPE a counter\r\na 1\r\n\r\n")
+    #expect(try harness.values("a") == [1])
+    #expect(harness.scraper.metadata["a"]?.type == "counter")
   }
 
   @Test func `OpenMetrics has times in seconds, exemplars and an end`() throws {
-    rig.scrape("a_total 1 1800000000.25 # {trace=\"x\"} 0.5\n# EOF\n", isOpenMetrics: true)
-    #expect(try rig.series("a_total").values.joined().map(\.time) == [1_800_000_000_250])
-    #expect(rig.scrape("a_total 1\n", isOpenMetrics: true).failure == .syntax(.missingEnd, line: 1))
+    harness.scrape("a_total 1 1800000000.25 # {trace=\"x\"} 0.5\n# EOF\n", isOpenMetrics: true)
+    #expect(try harness.series("a_total").values.joined().map(\.time) == [1_800_000_000_250])
+    #expect(
+      harness.scrape("a_total 1\n", isOpenMetrics: true).failure == .syntax(.missingEnd, line: 1))
   }
 
   @Test(arguments: [
@@ -50,8 +52,8 @@ import Testing
   )
     throws
   {
-    #expect(rig.scrape(Bytes("good 1\n\n\(line)\n")).failure == .syntax(problem, line: 3))
-    #expect(try rig.values("good") == [])
+    #expect(harness.scrape(Bytes("good 1\n\n\(line)\n")).failure == .syntax(problem, line: 3))
+    #expect(try harness.values("good") == [])
   }
 
   @Test func `decimals are rounded as the standard library rounds them`() {
@@ -64,16 +66,16 @@ import Testing
 
   @Test func `a changed page is read alike with and without a cache`() {
     var random = PRNG(seed: 2)
-    let signs = Array("{}\"\\,=# \n.e0".utf8) + [0, 0xFF]
+    let characters = Array("{}\"\\,=# \n.e0".utf8) + [0, 0xFF]
     var readCount = 0
     for _ in 0..<1500 {
       var page = Self.page.array
       for _ in 0...random.below(3) {
-        page[random.below(page.count)] = signs[random.below(signs.count)]
+        page[random.below(page.count)] = characters[random.below(characters.count)]
       }
       if random.chance(Ratio(1, in: 4)) { page.removeLast(random.below(page.count)) }
-      let failure = rig.scrape(Bytes(page)).failure
-      #expect(failure == ScrapeRig().scrape(Bytes(page)).failure)
+      let failure = harness.scrape(Bytes(page)).failure
+      #expect(failure == ScrapeHarness().scrape(Bytes(page)).failure)
       if failure == nil { readCount += 1 }
     }
     #expect((100..<1400).contains(readCount))

@@ -5,25 +5,27 @@ import Testing
 
 @Suite struct `A scraper` {
   @Test func `marks a series as stale once when it, its page or its target goes`() throws {
-    let rig = ScrapeRig()
-    for page: Bytes in ["a 1\nb 1", "b 2", "b 3", "b 4\na 4", "?", "?", "a 7"] { rig.scrape(page) }
-    rig.scraper.end(at: rig.now, into: &rig.store.writer)
-    #expect(try rig.values("a") == [1, nil, 4, nil, 7, nil])
-    #expect(try rig.values("b") == [1, 2, 3, 4, nil])
-    #expect(try rig.values("up") == [1, 1, 1, 1, 0, 0, 1, nil])
-    #expect(try rig.values("scrape_samples_scraped") == [2, 1, 1, 2, 0, 0, 1, nil])
+    let harness = ScrapeHarness()
+    for page: Bytes in ["a 1\nb 1", "b 2", "b 3", "b 4\na 4", "?", "?", "a 7"] {
+      harness.scrape(page)
+    }
+    harness.scraper.markAllStale(at: harness.now, into: &harness.store.writer)
+    #expect(try harness.values("a") == [1, nil, 4, nil, 7, nil])
+    #expect(try harness.values("b") == [1, 2, 3, 4, nil])
+    #expect(try harness.values("up") == [1, 1, 1, 1, 0, 0, 1, nil])
+    #expect(try harness.values("scrape_samples_scraped") == [2, 1, 1, 2, 0, 0, 1, nil])
   }
 
   @Test func `keeps a series whose labels change their order`() throws {
-    let rig = ScrapeRig()
-    rig.scrape(#"a{x="1",y="2"} 1"#)
-    rig.scrape(#"a{y="2",x="1"} 2"#)
-    #expect(try rig.values("a") == [1, 2])
+    let harness = ScrapeHarness()
+    harness.scrape(#"a{x="1",y="2"} 1"#)
+    harness.scrape(#"a{y="2",x="1"} 2"#)
+    #expect(try harness.values("a") == [1, 2])
   }
 
   @Test func `renames a label that the target has too, unless it honors labels`() throws {
-    let (plain, honoring) = (ScrapeRig(), ScrapeRig { $0.honorsLabels = true })
-    for rig in [plain, honoring] { rig.scrape(#"a{job="x",exported_job="y"} 1"#) }
+    let (plain, honoring) = (ScrapeHarness(), ScrapeHarness { $0.honorsLabels = true })
+    for harness in [plain, honoring] { harness.scrape(#"a{job="x",exported_job="y"} 1"#) }
     #expect(
       try plain.series("a").keys.first
         == ["__name__": "a", "job": "web", "exported_job": "y", "exported_exported_job": "x"])
@@ -32,31 +34,31 @@ import Testing
   }
 
   @Test func `refuses repeated samples and times far from now`() throws {
-    let rig = ScrapeRig()
-    #expect(rig.scrape("a 1\na 2\nb 1 5\nb 2 1900000000000").refusedCount == 3)
-    #expect(try rig.values("a") + rig.values("b") == [1])
-    #expect(ScrapeRig { $0.honorsTimestamps = false }.scrape("b 1 5").refusedCount == 0)
+    let harness = ScrapeHarness()
+    #expect(harness.scrape("a 1\na 2\nb 1 5\nb 2 1900000000000").rejectedCount == 3)
+    #expect(try harness.values("a") + harness.values("b") == [1])
+    #expect(ScrapeHarness { $0.honorsTimestamps = false }.scrape("b 1 5").rejectedCount == 0)
   }
 
   @Test func `counts samples against the limit after relabeling`() throws {
     var step = try Relabeling(.drop, regex: "go_.*")
     step.sourceLabels = ["__name__"]
-    let rig = ScrapeRig { ($0.samplesMax, $0.metricRelabelings) = (1, [step]) }
-    #expect(rig.scrape("a 1\ngo_threads 1").failure == nil)
-    #expect(rig.scrape("a 2\ncargo_tons 1").failure == .tooManySamples(limit: 1))
-    #expect(try rig.values("a") == [1, nil])
+    let harness = ScrapeHarness { ($0.samplesMax, $0.metricRelabelings) = (1, [step]) }
+    #expect(harness.scrape("a 1\ngo_threads 1").failure == nil)
+    #expect(harness.scrape("a 2\ncargo_tons 1").failure == .tooManySamples(limit: 1))
+    #expect(try harness.values("a") == [1, nil])
   }
 
   @Test func `is down while the storage has no room for its series`() throws {
-    let rig = ScrapeRig(seriesMax: 1)
-    #expect(rig.scrape("a 1\nb 1").failure == .tooManySeries(limit: 1))
-    #expect(try rig.values("a") + rig.values("up") == [1, 0])
+    let harness = ScrapeHarness(seriesMax: 1)
+    #expect(harness.scrape("a 1\nb 1").failure == .tooManySeries(limit: 1))
+    #expect(try harness.values("a") + harness.values("up") == [1, 0])
   }
 
   @Test func `gives a punctual scrape its planned time, and a late one the true time`() {
-    let rig = ScrapeRig()
-    let schedule = ScrapeSchedule(rig.scraper.target)
-    let planned = schedule.first(after: rig.now)
+    let harness = ScrapeHarness()
+    let schedule = ScrapeSchedule(harness.scraper.target)
+    let planned = schedule.first(after: harness.now)
     let following = [-1, 1001, 3500, -9500].map { schedule.next(after: planned, now: planned + $0) }
     #expect(following.map { $0 - planned } == [1000, 1000, 4000, -9000])
     let times = [-1, 50, 51].map { schedule.sampleTime(planned: planned, now: planned + $0) }
@@ -88,19 +90,20 @@ import Testing
       step.replacement = "${1}_\(number)"
       return step
     }
-    let rig = ScrapeRig { $0.metricRelabelings = steps }
-    #expect(rig.scrape("a 1\n").failure == .syntax(.tooLong, line: 1))
+    let harness = ScrapeHarness { $0.metricRelabelings = steps }
+    #expect(harness.scrape("a 1\n").failure == .syntax(.tooLong, line: 1))
   }
 
   @Test func `keeps a bounded amount of metadata`() {
-    let rig = ScrapeRig()
-    rig.scrape(Bytes("# HELP a b\n" + String(repeating: "#\n", count: 30_000) + "# HELP c d\na 1"))
-    #expect(Array(rig.scraper.metadata.keys) == ["a"])
+    let harness = ScrapeHarness()
+    harness.scrape(
+      Bytes("# HELP a b\n" + String(repeating: "#\n", count: 30_000) + "# HELP c d\na 1"))
+    #expect(Array(harness.scraper.metadata.keys) == ["a"])
   }
 
   @Test func `is down early if its labels are very long`() {
-    let (rig, long) = (ScrapeRig(seriesMax: 20), String(repeating: "x", count: 15_000))
-    let failures = (1...3).map { rig.scrape(Bytes("a{b=\"\(long)\($0)\"} 1\n")).failure }
+    let (harness, long) = (ScrapeHarness(seriesMax: 20), String(repeating: "x", count: 15_000))
+    let failures = (1...3).map { harness.scrape(Bytes("a{b=\"\(long)\($0)\"} 1\n")).failure }
     #expect(failures == [nil, nil, .tooManySeries(limit: 20)])
   }
 }

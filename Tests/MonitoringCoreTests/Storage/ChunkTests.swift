@@ -5,7 +5,7 @@ import Testing
 @testable import MonitoringCore
 
 @Suite struct `Chunks` {
-  private static let oddValues: [Double] = [
+  private static let specialValues: [Double] = [
     0, -0.0, .nan, .infinity, -.infinity, Sample.staleMarker, .greatestFiniteMagnitude,
     .leastNonzeroMagnitude, 0x1p51, -0x1p63, 0x1p63 - 4096, 0.1 + 0.2,
   ]
@@ -17,7 +17,7 @@ import Testing
     case 2: Double(random.below(20_000) - 10_000) / 100
     case 3: Double(random.below(1 << 30) * 4096)
     case 4: Double(bitPattern: random.next())
-    default: Self.oddValues[random.below(Self.oddValues.count)]
+    default: Self.specialValues[random.below(Self.specialValues.count)]
     }
   }
 
@@ -45,7 +45,7 @@ import Testing
       }
       var read: [Sample] = []
       try Chunk.read(encoded(samples), in: 0 ... .max, into: &read)
-      #expect(read.map(Point.init) == samples.map(Point.init), "seed \(seed)")
+      #expect(read.map(BitExactSample.init) == samples.map(BitExactSample.init), "seed \(seed)")
     }
   }
 
@@ -65,21 +65,21 @@ import Testing
     let samples = (1...40).map {
       Sample(time: $0 * $0, value: value(of: Int($0 / 7), after: 5, &random))
     }
-    let index = LabelIndex((0..<9).map { ["a": "\($0)", "b": "\($0 % 2)"] }).encoded
+    let index = SeriesLabelIndex((0..<9).map { ["a": "\($0)", "b": "\($0 % 2)"] }).encoded
     let chunk = encoded(samples)
-    func changed(_ bytes: Bytes) -> Bytes {
+    func corrupted(_ bytes: Bytes) -> Bytes {
       var array = bytes.array
       array[random.below(array.count)] = UInt8(random.below(256))
       return Bytes(array)
     }
-    var refusals = 0
+    var rejections = 0
     for _ in 0..<2000 {
       var read: [Sample] = []
-      if (try? Chunk.read(changed(chunk), in: 0 ... .max, into: &read)) == nil { refusals += 1 }
-      if let index = try? LabelIndex(decoding: changed(index)) {
+      if (try? Chunk.read(corrupted(chunk), in: 0 ... .max, into: &read)) == nil { rejections += 1 }
+      if let index = try? SeriesLabelIndex(decoding: corrupted(index)) {
         #expect(index.labels(of: index.rows(matching: [])).count == index.count)
       }
     }
-    #expect((1..<2000).contains(refusals))
+    #expect((1..<2000).contains(rejections))
   }
 }

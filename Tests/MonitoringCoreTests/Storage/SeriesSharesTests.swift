@@ -5,7 +5,7 @@ import Testing
 @Suite struct `The shares of the series limit` {
   func fill(_ shares: inout SeriesShares, for owner: String, upTo limit: Int = .max) -> Int {
     var count = 0
-    while count < limit, shares.take(1, for: owner) { count += 1 }
+    while count < limit, shares.allocate(1, for: owner) { count += 1 }
     return count
   }
 

@@ -8,17 +8,17 @@ import Testing
   func `queries over blocks and heads agree with a plain list`(seed: UInt64) throws {
     var random = PRNG(seed: seed)
     func pick<Item>(_ items: Item...) -> Item { items[random.below(items.count)] }
-    let rig = try StorageRig()
-    let start = rig.now
+    let harness = try SeriesStoreHarness()
+    let start = harness.now
     for _ in 0..<900 {
-      rig.append(Double(random.below(1000)), to: ["__name__": "steady"])
+      harness.append(Double(random.below(1000)), to: ["__name__": "steady"])
       let labels: Labels = [
         "__name__": pick("a", "b"), "x": pick("", "a", "é\n"), "y": pick("", "b"),
       ]
-      rig.append(Double(random.below(1000)) / 8, to: labels)
-      rig.pass(seconds: 20)
+      harness.append(Double(random.below(1000)) / 8, to: labels)
+      harness.advance(seconds: 20)
     }
-    #expect(rig.store.blockCount == 2)
+    #expect(harness.store.blockCount == 2)
     for _ in 0..<50 {
       let matchers = try (0..<pick(1, 2, 3)).map { _ in
         try LabelMatcher(
@@ -27,60 +27,64 @@ import Testing
       }
       let first = start + Int64(random.below(900)) * 20_000
       let times = first...first + Int64(random.below(600)) * 20_000
-      let accepted = rig.appended.filter { labels, _ in
+      let accepted = harness.appended.filter { labels, _ in
         matchers.allSatisfy { $0.accepts(labels[$0.name]) }
       }
       let expected = accepted.mapValues { $0.filter { times.contains($0.time) } }
-      #expect(try rig.snapshot.points(matchers, in: times) == expected.filter { !$1.isEmpty })
-      #expect(rig.snapshot.labels(matching: matchers, in: 0 ... .max) == accepted.keys.sorted())
+      #expect(try harness.snapshot.points(matchers, in: times) == expected.filter { !$1.isEmpty })
+      #expect(harness.snapshot.labels(matching: matchers, in: 0 ... .max) == accepted.keys.sorted())
     }
-    #expect(try StorageRig(files: rig.disk.files).snapshot.points() == rig.appended)
+    #expect(try SeriesStoreHarness(files: harness.disk.files).snapshot.points() == harness.appended)
   }
 
   @Test func `a snapshot stays as it was while samples come`() throws {
-    let rig = try StorageRig()
-    rig.scrape(times: 5, every: 1)
-    let (snapshot, before) = (rig.snapshot, rig.appended)
-    rig.scrape(times: 300, every: 30)
+    let harness = try SeriesStoreHarness()
+    harness.scrape(times: 5, every: 1)
+    let (snapshot, before) = (harness.snapshot, harness.appended)
+    harness.scrape(times: 300, every: 30)
     #expect(try snapshot.points() == before)
   }
 
   @Test func `samples are kept for two weeks`() throws {
-    let rig = try StorageRig()
-    rig.scrape(times: 16 * 24, every: 3600)
-    let oldest = try #require(try rig.snapshot.points()[["__name__": "a"]]?.first)
-    #expect((14 * 24...14 * 24 + 2).contains((rig.now - oldest.time) / 3_600_000))
-    #expect(rig.disk.files.count <= 14 * 12 + 2)
+    let harness = try SeriesStoreHarness()
+    harness.scrape(times: 16 * 24, every: 3600)
+    let oldest = try #require(try harness.snapshot.points()[["__name__": "a"]]?.first)
+    #expect((14 * 24...14 * 24 + 2).contains((harness.now - oldest.time) / 3_600_000))
+    #expect(harness.disk.files.count <= 14 * 12 + 2)
   }
 
   @Test func `the oldest blocks go when the files are too large`() throws {
-    let rig = try StorageRig { $0.bytesMax = 4000 }
-    rig.scrape(times: 1000, every: 2)
-    #expect((3000...4000).contains(rig.disk.usedBytes))
-    for (labels, points) in try rig.snapshot.points() {
-      #expect(points == rig.appended[labels]?.suffix(points.count).map(\.self))
+    let harness = try SeriesStoreHarness { $0.bytesMax = 4000 }
+    harness.scrape(times: 1000, every: 2)
+    #expect((3000...4000).contains(harness.disk.usedBytes))
+    for (labels, points) in try harness.snapshot.points() {
+      #expect(points == harness.appended[labels]?.suffix(points.count).map(\.self))
     }
-    #expect(rig.notes.contains { $0.text.contains("size limit") })
+    #expect(harness.logMessages.contains { $0.text.contains("size limit") })
   }
 
   @Test func `series that have ended leave the memory and make room`() throws {
-    let rig = try StorageRig { $0.seriesMax = 10 }
+    let harness = try SeriesStoreHarness { $0.seriesMax = 10 }
     for generation in 0..<5 {
-      for pod in 0..<10 { #expect(rig.append(1, to: ["pod": "\(generation)-\(pod)"]) == .stored) }
-      #expect(rig.append(1, to: ["pod": "one too many"]) == .tooManySeries)
-      rig.pass(seconds: 300)
-      #expect(rig.store.writer.seriesCount == 0)
+      for pod in 0..<10 {
+        #expect(harness.append(1, to: ["pod": "\(generation)-\(pod)"]) == .stored)
+      }
+      #expect(harness.append(1, to: ["pod": "one too many"]) == .tooManySeries)
+      harness.advance(seconds: 300)
+      #expect(harness.store.writer.seriesCount == 0)
     }
-    #expect(try rig.snapshot.points().count == 50)
+    #expect(try harness.snapshot.points().count == 50)
   }
 
   @Test func `samples are taken again soon after the clock is set back`() throws {
-    let rig = try StorageRig()
-    rig.scrape(times: 10, every: 60)
-    rig.now -= 300_000
-    #expect(rig.append(1, to: ["__name__": "a"]) == .outOfOrder)
-    rig.pass(seconds: 2)
-    #expect(rig.append(1, to: ["__name__": "a"]) == .stored)
-    #expect(try rig.snapshot.points() == rig.appended.mapValues { $0.sorted { $0.time < $1.time } })
+    let harness = try SeriesStoreHarness()
+    harness.scrape(times: 10, every: 60)
+    harness.now -= 300_000
+    #expect(harness.append(1, to: ["__name__": "a"]) == .outOfOrder)
+    harness.advance(seconds: 2)
+    #expect(harness.append(1, to: ["__name__": "a"]) == .stored)
+    #expect(
+      try harness.snapshot.points()
+        == harness.appended.mapValues { $0.sorted { $0.time < $1.time } })
   }
 }

@@ -159,7 +159,7 @@ import Testing
 
   @Test func `damaged input is refused, or gives a record that survives encoding`() throws {
     var random = PRNG(seed: 1)
-    func damaged(_ bytes: Bytes) -> Bytes {
+    func corrupted(_ bytes: Bytes) -> Bytes {
       var bytes = bytes.array
       for _ in 0...random.below(3) { bytes[random.below(bytes.count)] ^= 1 << random.below(8) }
       return Bytes(bytes)
@@ -173,11 +173,11 @@ import Testing
         #expect(shorter == nil || shorter?.value == value.prefix(length))
       }
       records += (0..<1000).compactMap { _ in
-        let key = NetworkKey(damaged(record.key.bytes)) ?? record.key
-        return try? NetworkChange(key: key, value: damaged(value))
+        let key = NetworkKey(corrupted(record.key.bytes)) ?? record.key
+        return try? NetworkChange(key: key, value: corrupted(value))
       }
     }
-    for _ in 0..<300 { records += (try? TableFile.records(in: damaged(file))) ?? [] }
+    for _ in 0..<300 { records += (try? TableFile.records(in: corrupted(file))) ?? [] }
     for record in records {
       #expect(try NetworkChange(key: record.key, value: record.value ?? Bytes()) == record)
     }
@@ -193,7 +193,7 @@ import Testing
       (file.text + "\n---\n" + file.text, "object 6 (Service/web): duplicate object"),
     ]
     for (text, words) in cases {
-      let mistake = #expect(throws: TableFile.Mistake.self) {
+      let mistake = #expect(throws: TableFile.ParseError.self) {
         try TableFile.records(in: Bytes(text))
       }
       #expect(mistake?.description.contains(words) == true, "\(text)")

@@ -15,40 +15,40 @@ import Testing
 
   @Test func `carries input, sizes, output and the exit code over channels`() throws {
     let driver = try driver("other, v5.channel.k8s.io")
-    let said: [Bytes] = [
+    let messages: [Bytes] = [
       "\0in", "\u{4}{\"Width\":80,", "\u{4}\"Height\":24}\n", Bytes([255, 0]), "\0late",
     ]
-    for message in said { driver.say(message) }
+    for message in messages { driver.sendMessage(message) }
     #expect(
-      try driver.takeSupervisorFrames()
+      try driver.drainSupervisorFrames()
         == [.open(request), .input("in"), .resize(columns: 80, rows: 24), .inputEnd])
-    driver.say("ping", as: .ping)
+    driver.sendMessage("ping", as: .ping)
     driver.supervisorSends(.output("out"), .errors("unwanted"))
-    #expect(driver.takeMessages() == ["\u{1}", "ping", "\u{1}out"])
+    #expect(driver.drainMessages() == ["\u{1}", "ping", "\u{1}out"])
     driver.supervisorSends(.exited(code: 3))
-    let last = driver.takeMessages()
+    let last = driver.drainMessages()
     try #require(last.count == 2 && last[0][0] == 3 && last[1] == .normalClosure)
     let status = try JSONValue(parsing: last[0].dropFirst(1))
     #expect(status["details"]?["causes"] == [["reason": "ExitCode", "message": "3"]])
     // The client hangs up first.
-    #expect(driver.takeCommands() == [.disconnect] && driver.ending == nil)
-    driver.say("", as: .close)
-    #expect(driver.takeMessages().isEmpty && driver.ending == .clientLeft)
+    #expect(driver.drainCommands() == [.disconnect] && driver.closeReason == nil)
+    driver.sendMessage("", as: .close)
+    #expect(driver.drainMessages().isEmpty && driver.closeReason == .clientDisconnected)
   }
 
   @Test func `speaks base64 to old clients, and says nothing of success`() throws {
     let driver = try driver("base64.channel.k8s.io")
-    driver.say("0aW4=", as: .text)
+    driver.sendMessage("0aW4=", as: .text)
     driver.supervisorSends(.output("out"), .exited(code: 0))
-    #expect(try driver.takeSupervisorFrames() == [.open(request), .input("in")])
-    #expect(driver.takeMessages() == ["1", "1b3V0", .normalClosure])
+    #expect(try driver.drainSupervisorFrames() == [.open(request), .input("in")])
+    #expect(driver.drainMessages() == ["1", "1b3V0", .normalClosure])
   }
 
   @Test func `cuts a long message into frames that a supervisor takes`() throws {
     let driver = try driver("v4.channel.k8s.io")
-    driver.say(Bytes([UInt8](repeating: 0, count: SupervisorFrame.payloadBytesMax + 2)))
+    driver.sendMessage(Bytes([UInt8](repeating: 0, count: SupervisorFrame.payloadBytesMax + 2)))
     var count = 0
-    for case .input(let bytes) in try driver.takeSupervisorFrames() { count += bytes.count }
+    for case .input(let bytes) in try driver.drainSupervisorFrames() { count += bytes.count }
     #expect(count == SupervisorFrame.payloadBytesMax + 1)
   }
 
@@ -56,7 +56,7 @@ import Testing
     for event in [LinkEvent.ended, .closed, .unreachable(reason: "no"), .received("nonsense")] {
       let driver = try driver("v4.channel.k8s.io")
       driver.step(.link(LinkID(0), event))
-      let message = try #require(driver.takeMessages().dropFirst().first)
+      let message = try #require(driver.drainMessages().dropFirst().first)
       #expect(try JSONValue(parsing: message.dropFirst(1))["reason"] == "InternalError")
     }
   }
@@ -64,35 +64,35 @@ import Testing
   @Test func `says why where this side ends it early`() throws {
     let driver = try driver("channel.k8s.io")
     driver.step(.interrupted(reason: "the agent stops"))
-    let words = try #require(driver.takeMessages().dropFirst().first)
-    #expect(words.text.hasSuffix("the agent stops") && driver.ending == .interrupted)
+    let message = try #require(driver.drainMessages().dropFirst().first)
+    #expect(message.text.hasSuffix("the agent stops") && driver.closeReason == .interrupted)
   }
 
   @Test func `begins over SPDY when all streams are open, and loses no early input`() throws {
     let driver = try SessionDriver(
       .command(request), SessionDriver.spdy("v5.channel.k8s.io, v3.channel.k8s.io"))
-    #expect(driver.session.answer["x-stream-protocol-version"] == "v3.channel.k8s.io")
+    #expect(driver.session.responseHeaders["x-stream-protocol-version"] == "v3.channel.k8s.io")
     driver.send(.opening(1, "error"), .opening(3, "stdin"), .data(stream: 3, "in", isLast: true))
     driver.send(.opening(5, "stdin"), .opening(7, "stdout"), .ping(1))
-    #expect(driver.takeCommands().isEmpty)
+    #expect(driver.drainCommands().isEmpty)
     driver.send(.opening(9, "resize"))
-    #expect(try driver.takeSupervisorFrames() == [.open(request), .input("in"), .inputEnd])
+    #expect(try driver.drainSupervisorFrames() == [.open(request), .input("in"), .inputEnd])
     driver.supervisorSends(.output("out"), .exited(code: 0))
     let expected: [SPDYFrame] = [
       .accept(stream: 1), .accept(stream: 3), .reset(stream: 5, status: 3), .accept(stream: 7),
       .ping(1), .accept(stream: 9), .data(stream: 7, "out", isLast: false), .end(1), .end(3),
       .end(7), .end(9),
     ]
-    #expect(try driver.takeFrames() == expected)
+    #expect(try driver.drainFrames() == expected)
   }
 
   @Test func `is refused without a command, a stream or a common protocol`() throws {
     for text in ["output=1", "command=sh", "command=sh&error=1&tty=1"] {
       let query = try #require(URLQuery(ArraySlice(text.utf8)))
-      #expect(throws: StreamRefusal.self) { try StreamPurpose.exec(in: "main", query) }
+      #expect(throws: AgentPortError.self) { try StreamPurpose.exec(in: "main", query) }
     }
     for fields in [SessionDriver.spdy("v5.channel.k8s.io"), SessionDriver.webSocket("chat"), [:]] {
-      #expect(throws: StreamRefusal.self) { try SessionDriver(.command(request), fields) }
+      #expect(throws: AgentPortError.self) { try SessionDriver(.command(request), fields) }
     }
   }
 
@@ -105,8 +105,8 @@ import Testing
     for _ in 0..<5_000 {
       let channel = Bytes([UInt8(truncatingIfNeeded: random.below(7 as Int) - 1)])
       let rest = (0..<random.below(7 as Int)).map { _ in pieces[random.below(pieces.count)] }
-      driver.say(Bytes(joining: [channel] + rest))
+      driver.sendMessage(Bytes(joining: [channel] + rest))
     }
-    #expect(driver.ending == nil && !driver.session.isFinished)
+    #expect(driver.closeReason == nil && !driver.session.isFinished)
   }
 }

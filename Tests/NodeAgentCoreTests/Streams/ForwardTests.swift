@@ -11,53 +11,53 @@ import Testing
   init() throws {
     driver = try SessionDriver(.portForward(ports: []), SessionDriver.spdy("portforward.k8s.io"))
     driver.send(.opening(1, "error"), .end(1), .opening(3, "data"))
-    try #require(driver.takeFrames() == [.accept(stream: 1), .accept(stream: 3)])
-    try #require(driver.takeCommands(3) == [.connect(.port(80))])
+    try #require(driver.drainFrames() == [.accept(stream: 1), .accept(stream: 3)])
+    try #require(driver.drainCommands(3) == [.connect(.port(80))])
   }
 
   @Test func `still answers a client that has ended its side`() throws {
     driver.send(.data(stream: 3, "question", isLast: true))
-    #expect(driver.takeCommands(3) == [.send("question"), .endOutput])
+    #expect(driver.drainCommands(3) == [.send("question"), .endOutput])
     for event in [LinkEvent.received("answer"), .ended] { driver.step(.link(LinkID(3), event)) }
     #expect(
-      try driver.takeFrames() == [.data(stream: 3, "answer", isLast: false), .end(3), .end(1)])
-    #expect(driver.takeCommands(3) == [.disconnect] && !driver.session.isFinished)
+      try driver.drainFrames() == [.data(stream: 3, "answer", isLast: false), .end(3), .end(1)])
+    #expect(driver.drainCommands(3) == [.disconnect] && !driver.session.isFinished)
   }
 
   @Test func `still feeds a pod that has ended its side`() throws {
     driver.step(.link(LinkID(3), .ended))
     driver.send(.data(stream: 3, "more", isLast: true))
-    #expect(try driver.takeFrames() == [.end(3), .end(1)])
-    #expect(driver.takeCommands(3) == [.send("more"), .disconnect])
+    #expect(try driver.drainFrames() == [.end(3), .end(1)])
+    #expect(driver.drainCommands(3) == [.send("more"), .disconnect])
   }
 
   @Test func `has a bound of connections, and a reset makes room`() throws {
-    let bound = ForwardConversation.connectionsMax
+    let bound = PortForwardStreamHandler.connectionsMax
     for pair in 1...bound { driver.send(.opening(UInt32(3 + 2 * pair), "error", pair: pair)) }
     let last = UInt32(3 + 2 * bound)
     #expect(
-      try driver.takeFrames().suffix(2) == [
+      try driver.drainFrames().suffix(2) == [
         .accept(stream: last - 2), .reset(stream: last, status: 3),
       ])
     driver.send(.reset(stream: 3, status: 5), .opening(last + 2, "error"))
-    #expect(try driver.takeFrames() == [.end(3), .end(1), .accept(stream: last + 2)])
+    #expect(try driver.drainFrames() == [.end(3), .end(1), .accept(stream: last + 2)])
   }
 
   @Test func `ends where a client uses a stream's number twice`() {
     driver.send(.opening(5, "error"), .opening(3, "data"))
-    #expect(driver.ending == .badStreamNumber && driver.takeCommands(3).isEmpty)
+    #expect(driver.closeReason == .badStreamNumber && driver.drainCommands(3).isEmpty)
   }
 
   @Test func `has two plain channels that begin with its number`() throws {
     let plain = try SessionDriver(
       .portForward(ports: [80, 256]), SessionDriver.webSocket("v4.channel.k8s.io"))
-    #expect(plain.takeMessages().map(Hex.encode) == ["005000", "015000", "020001", "030001"])
-    plain.say("\u{2}question")
-    #expect(plain.takeCommands(2) == [.connect(.port(256)), .send("question")])
+    #expect(plain.drainMessages().map(Hex.encode) == ["005000", "015000", "020001", "030001"])
+    plain.sendMessage("\u{2}question")
+    #expect(plain.drainCommands(2) == [.connect(.port(256)), .send("question")])
     plain.step(.link(LinkID(0), .unreachable(reason: "refused")))
     for event in [LinkEvent.received("answer"), .ended] { plain.step(.link(LinkID(2), event)) }
     #expect(
-      plain.takeMessages() == [
+      plain.drainMessages() == [
         "\u{1}error forwarding port 80 to pod: refused", "\u{2}answer", .normalClosure,
       ])
   }
@@ -79,7 +79,7 @@ import Testing
         }
       }
       driver.send(.reset(stream: stream, status: 5))
-      let commands = driver.takeCommands(stream)
+      let commands = driver.drainCommands(stream)
       #expect(commands.lastIndex(of: .connect(.port(80))) == 0)
       #expect(commands.firstIndex(of: .disconnect) == commands.count - 1)
     }

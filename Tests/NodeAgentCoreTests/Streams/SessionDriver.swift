@@ -6,7 +6,7 @@ import HTTP
 /// Plays the client and the shell of one session, and gathers what each of them is told.
 final class SessionDriver {
   private(set) var session: StreamSession
-  private(set) var ending: StreamSession.Ending?
+  private(set) var closeReason: StreamSession.CloseReason?
   private var sent: [Bytes] = []
   private var commands: [LinkID: [LinkCommand]] = [:]
   private var writer = SPDYWriter()
@@ -35,13 +35,13 @@ final class SessionDriver {
       switch effect {
       case .send(let bytes): sent.append(bytes)
       case .link(let link, let command): commands[link, default: []].append(command)
-      case .close(let ending): self.ending = ending
+      case .close(let closeReason): self.closeReason = closeReason
       }
     }
   }
 
   /// Sends a WebSocket message under a mask of zeros.
-  func say(_ payload: Bytes, as kind: WebSocketMessage.Kind = .binary) {
+  func sendMessage(_ payload: Bytes, as kind: WebSocketMessage.Kind = .binary) {
     var head = WebSocketMessage(kind, payload).encoded.array.dropLast(payload.count)
     head[1] |= 0x80
     step(.received(Bytes(Array(head) + [0, 0, 0, 0] + payload.array)))
@@ -56,12 +56,12 @@ final class SessionDriver {
   }
 
   /// Returns the payloads of the WebSocket messages since the last call.
-  func takeMessages() -> [Bytes] {
+  func drainMessages() -> [Bytes] {
     defer { sent = [] }
     return sent.map { $0.dropFirst($0[1] < 126 ? 2 : 4) }
   }
 
-  func takeFrames() throws -> [SPDYFrame] {
+  func drainFrames() throws -> [SPDYFrame] {
     defer { sent = [] }
     return try sent.compactMap { bytes in
       var input = bytes
@@ -69,13 +69,13 @@ final class SessionDriver {
     }
   }
 
-  func takeCommands(_ link: UInt32 = 0) -> [LinkCommand] {
+  func drainCommands(_ link: UInt32 = 0) -> [LinkCommand] {
     commands.removeValue(forKey: LinkID(link)) ?? []
   }
 
-  func takeSupervisorFrames() throws -> [SupervisorFrame] {
+  func drainSupervisorFrames() throws -> [SupervisorFrame] {
     var reader = SupervisorFrameReader()
-    return try takeCommands().flatMap { command -> [SupervisorFrame] in
+    return try drainCommands().flatMap { command -> [SupervisorFrame] in
       if case .send(let bytes) = command { try reader.read(bytes) } else { [] }
     }
   }

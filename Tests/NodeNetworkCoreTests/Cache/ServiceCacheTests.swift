@@ -48,14 +48,14 @@ import Testing
 
   @Test mutating func `costs the size of a change with thousands of Services, and stays bounded`() {
     var expected = (0..<5000).map { slice($0, 100) }
-    let whole = save(expected)
+    let fullSize = save(expected)
     var (random, written) = (PRNG(seed: 1), 0)
     for round in 0..<12_000 {
       let index = Int(random.next() % 5000)
       expected[index] = slice(index, 101 + round)
       written += save([expected[index]])
     }
-    #expect(written / 12_000 < 200 && file.count < 3 * whole)
+    #expect(written / 12_000 < 200 && file.count < 3 * fullSize)
     let removed = expected.removeLast()
     save([NetworkChange(removing: removed.key)])
     #expect(load(file) == Set(expected))

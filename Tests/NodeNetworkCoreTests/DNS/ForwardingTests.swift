@@ -16,9 +16,9 @@ import Testing
     ]
     for (answer, seconds) in table {
       let server = ServerUnderTest()
-      _ = server.ask("shop.test") { _ in answer }
+      _ = server.query("shop.test") { _ in answer }
       for left in (0..<seconds).reversed() {
-        let cached = server.ask("SHOP.test") { _ in Answer(.noError) }
+        let cached = server.query("SHOP.test") { _ in Answer(.noError) }
         let ttls = cached.map { ($0.records + $0.authorities).map { Int($0.ttlSeconds) } }
         #expect(cached?.code == answer.code && ttls == (answer.isConclusive ? [left + 1] : []))
         server.now = server.now + .seconds(1)
@@ -29,7 +29,7 @@ import Testing
   }
 
   @Test func `an answer that is not cached is not to be kept by the client either`() {
-    let answer = ServerUnderTest().ask("shop.test") { _ in found(shop, seconds: 1 << 31) }
+    let answer = ServerUnderTest().query("shop.test") { _ in found(shop, seconds: 1 << 31) }
     #expect(answer?.records.map(\.ttlSeconds) == [0])
   }
 
@@ -43,24 +43,24 @@ import Testing
 
   @Test func `a silent upstream goes last for a while, and one that refuses does not`() {
     let server = ServerUnderTest(upstreams: ["silent", "refusing", "good"])
-    func asked(for text: String) -> [String] {
-      var asked: [String] = []
-      let answer = server.ask(text) { attempt in
-        if attempt.lookup.question.type == .a { asked.append(attempt.upstream) }
+    func queriedUpstreams(for text: String) -> [String] {
+      var queriedUpstreams: [String] = []
+      let answer = server.query(text) { attempt in
+        if attempt.lookup.question.type == .a { queriedUpstreams.append(attempt.upstream) }
         return ["refusing": Answer(.refused), "good": found(name(text))][attempt.upstream]
       }
       #expect(answer?.records.count == 1)
-      return asked
+      return queriedUpstreams
     }
-    #expect(asked(for: "a") == ["silent", "refusing", "good"])
-    #expect(asked(for: "b") == ["refusing", "good"])
+    #expect(queriedUpstreams(for: "a") == ["silent", "refusing", "good"])
+    #expect(queriedUpstreams(for: "b") == ["refusing", "good"])
     server.now = server.now + .seconds(30)
-    #expect(asked(for: "c") == ["silent", "refusing", "good"])
+    #expect(queriedUpstreams(for: "c") == ["silent", "refusing", "good"])
   }
 
   @Test func `an upstream that sends questions back is not asked again`() {
     let server = ServerUnderTest()
-    _ = server.ask("shop.test") { attempt in
+    _ = server.query("shop.test") { attempt in
       server.send(attempt.lookup.question, from: 3)
       return nil
     }
@@ -73,7 +73,7 @@ import Testing
     let server = ServerUnderTest()
     for pod in 0..<3 { server.send(Question(shop, .a), from: pod) }
     #expect(server.attempts.count == 1)
-    server.settle { _ in found(shop) }
+    server.answerForwardedQueries { _ in found(shop) }
     #expect(server.answers.map(\.records.count) == [1, 1, 1])
     server.answers = []
     for (pod, flights, failures) in [(0, 500, 10), (1, 1000, 20), (2, 1100, 430)] {
@@ -82,7 +82,7 @@ import Testing
     }
     server.send(Question(name("web.br.svc.cluster.local"), .a), from: 0)
     #expect(server.answers.last?.code == .noError)
-    server.settle { _ in nil }
+    server.answerForwardedQueries { _ in nil }
     server.send(Question(name("later"), .a), from: 0)
     #expect(server.attempts.count == 1)
   }
@@ -90,20 +90,20 @@ import Testing
   @Test func `only the response to the query counts`() throws {
     var exchange = UpstreamQuery(Lookup(question: Question(shop, .a)), id: 7)
     let response = try DNSMessage(decoding: exchange.bytes).response(found(shop))
-    let table: [((inout DNSMessage) -> Void, UpstreamQuery.Verdict)] = [
+    let table: [((inout DNSMessage) -> Void, UpstreamQuery.ResponseOutcome)] = [
       ({ $0.id = 8 }, .ignored), ({ $0.flags = [] }, .ignored), ({ $0.question = nil }, .ignored),
       ({ $0.question?.name = name("shop") }, .ignored), ({ $0.question?.type = .aaaa }, .ignored),
       (
         { ($0.flags, $0.answer) = (.response, Answer(.noError)) }, .answered(Answer(.serverFailure))
       ),
-      ({ $0.answer.code = .formatError }, .askAgain),
+      ({ $0.answer.code = .formatError }, .resend),
       ({ $0.answer.code = .formatError }, .answered(Answer(.formatError))),
-      ({ $0.flags.insert(.truncated) }, .askAgain), ({ _ in }, .answered(found(shop))),
+      ({ $0.flags.insert(.truncated) }, .resend), ({ _ in }, .answered(found(shop))),
     ]
     for (row, (change, expected)) in table.enumerated() {
       var changed = response
       change(&changed)
-      let verdict = exchange.judge(changed.encoded())
+      let verdict = exchange.handleResponse(changed.encoded())
       #expect(verdict == expected, "row \(row)")
     }
     #expect(try DNSMessage(decoding: exchange.bytes).edns == nil && exchange.usesTCP)

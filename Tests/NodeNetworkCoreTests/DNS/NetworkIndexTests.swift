@@ -88,22 +88,24 @@ import Testing
 
   @Test func `a copy that is cut or changed anywhere is refused`() {
     let copy = ServerUnderTest().core.zone.index.encoded()
-    for place in 0..<copy.count {
+    for offset in 0..<copy.count {
       var changed = copy.array
-      changed[place] ^= 1
+      changed[offset] ^= 1
       #expect(NetworkIndex(decoding: Bytes(changed)) == nil)
-      #expect(NetworkIndex(decoding: copy.prefix(place)) == nil)
+      #expect(NetworkIndex(decoding: copy.prefix(offset)) == nil)
     }
   }
 
   @Test func `every odd name in the domain gets an answer`() {
-    let words = ["svc", "pod", "dns", "br", "web", "_", "_tcp", "-", "--", "1-2-3-4", "é", "\0"]
+    let fragments = [
+      "svc", "pod", "dns", "br", "web", "_", "_tcp", "-", "--", "1-2-3-4", "é", "\0",
+    ]
     var random = PRNG(seed: 11)
     let server = ServerUnderTest()
     for round in 0..<2000 {
-      let labels = (0..<round % 5).map { _ in words[random.below(words.count)] + "." }
+      let labels = (0..<round % 5).map { _ in fragments[random.below(fragments.count)] + "." }
       let text = labels.joined() + ["", "br.pod.", "web.br.svc."][round % 3] + "cluster.local"
-      #expect(server.ask(text, RecordType(UInt16(round % 34)))?.isConclusive == true, "\(text)")
+      #expect(server.query(text, RecordType(UInt16(round % 34)))?.isConclusive == true, "\(text)")
     }
   }
 }

@@ -11,12 +11,15 @@ import Testing
 
   /// Searches as resolv.conf(5) says. Returns the owner of the address, and the questions' number.
   func search(
-    _ text: String, at server: ServerUnderTest, likeMusl: Bool, in world: [DomainName: Answer]
+    _ text: String, at server: ServerUnderTest, likeMusl: Bool,
+    in upstreamRecords: [DomainName: Answer]
   ) -> (owner: DomainName?, questionCount: Int) {
     let suffixed = Self.searches.map { text + "." + $0 }
     let steps = name(text).labels.count > 5 ? [text] + suffixed : suffixed + [text]
     for (index, step) in steps.enumerated() {
-      let answer = server.ask(step) { world[$0.lookup.question.name] ?? absent(.noSuchName) }
+      let answer = server.query(step) {
+        upstreamRecords[$0.lookup.question.name] ?? absent(.noSuchName)
+      }
       if let last = answer?.records.last { return (last.type == .a ? last.name : nil, index + 1) }
       if likeMusl, answer?.code != .noSuchName { return (nil, index + 1) }
     }
@@ -32,16 +35,18 @@ import Testing
     var random = PRNG(seed: 5)
     var savedCount = 0
     for round in 0..<60 {
-      var world: [DomainName: Answer] = [:]
+      var upstreamRecords: [DomainName: Answer] = [:]
       for owner in texts.flatMap({ [$0, $0 + ".lan", $0 + ".own"] }).map(name) {
         let kinds = [found(owner), found(owner), absent(.noError), Answer(.serverFailure)]
-        if random.chance(Ratio(1, in: 2)) { world[owner] = kinds[random.below(kinds.count)] }
+        if random.chance(Ratio(1, in: 2)) {
+          upstreamRecords[owner] = kinds[random.below(kinds.count)]
+        }
       }
       let (plain, helping) = (ServerUnderTest(), ServerUnderTest())
       helping.resolver = ResolverConfiguration(searches: Self.searches, options: ["ndots:5"])
       for text in texts {
-        let own = search(text, at: plain, likeMusl: round % 2 == 0, in: world)
-        let helped = search(text, at: helping, likeMusl: round % 2 == 0, in: world)
+        let own = search(text, at: plain, likeMusl: round % 2 == 0, in: upstreamRecords)
+        let helped = search(text, at: helping, likeMusl: round % 2 == 0, in: upstreamRecords)
         #expect(helped.owner == own.owner, "\(text) in round \(round)")
         savedCount += own.questionCount - helped.questionCount
       }
@@ -60,7 +65,7 @@ import Testing
     for (text, code) in table {
       let server = ServerUnderTest()
       server.resolver = ResolverConfiguration(parsing: text)
-      let answer = server.ask("a.b.c.br.svc.cluster.local") { found($0.lookup.question.name) }
+      let answer = server.query("a.b.c.br.svc.cluster.local") { found($0.lookup.question.name) }
       #expect(answer?.code == code, "\(text)")
     }
   }

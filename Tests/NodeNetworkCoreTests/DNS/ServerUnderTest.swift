@@ -34,41 +34,41 @@ final class ServerUnderTest {
     let web = ServiceRecord(clusterIPs: [podAddress(80)])
     zone.index.apply([.service(ServiceName(namespace: "br", name: "web"), web)])
     core = NameServer(zone: zone, clientRanges: pods, seed: 1)
-    take(.upstreamsChanged(upstreams))
+    handle(.upstreamsChanged(upstreams))
   }
 
   func send(_ question: Question, from pod: Int = 2, in namespace: String? = nil, id: UInt16 = 0) {
     let client = NameClient(
-      IPEndpoint(podAddress(pod), port: 1), namespace: namespace, askedAt: now)
-    take(.received(DNSMessage(id: id, flags: [], question: question).encoded(), from: client))
+      IPEndpoint(podAddress(pod), port: 1), namespace: namespace, receivedAt: now)
+    handle(.received(DNSMessage(id: id, flags: [], question: question).encoded(), from: client))
   }
 
   /// Sends a question, and lets `upstream` answer all that is forwarded; nil is silence.
-  func ask(
+  func query(
     _ text: String, _ type: RecordType = .a, upstream: (UpstreamAttempt) -> Answer? = { _ in nil }
   ) -> Answer? {
     send(Question(name(text), type))
-    settle(upstream)
+    answerForwardedQueries(upstream)
     return answers.popLast()
   }
 
-  func settle(_ upstream: (UpstreamAttempt) -> Answer?) {
+  func answerForwardedQueries(_ upstream: (UpstreamAttempt) -> Answer?) {
     while !attempts.isEmpty {
       let attempt = attempts.removeFirst()
-      take(.attemptEnded(attempt, upstream(attempt).map { .answered($0) } ?? .failed(reason: "")))
+      handle(.attemptEnded(attempt, upstream(attempt).map { .answered($0) } ?? .failed(reason: "")))
     }
   }
 
-  private func take(_ event: NameServer.Event) {
+  private func handle(_ event: NameServer.Event) {
     var effects: [NameServer.Effect] = []
     core.step(event, at: now, into: &effects)
     for effect in effects {
       switch effect {
       case .respond(let response, _, _): answers.append(response.answer)
-      case .readResolver(let request): take(.resolverRead(request, resolver))
-      case .ask(let attempt): attempts.append(attempt)
+      case .readResolver(let request): handle(.resolverRead(request, resolver))
+      case .forward(let attempt): attempts.append(attempt)
       case .reportExcess(let address): reported.append(address)
-      case .count, .note: break
+      case .count, .log: break
       }
     }
   }

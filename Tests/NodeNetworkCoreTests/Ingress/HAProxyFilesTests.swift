@@ -12,12 +12,13 @@ import Testing
   {
     let backend = IngressRoute.Backend(
       service: ServiceName(namespace: "shop", name: service), port: "")
-    var stored = IngressRecord(seniority: 1, routes: [.init(host: host, .exact(path), to: backend)])
+    var stored = IngressRecord(
+      createRevision: 1, routes: [.init(host: host, .exact(path), to: backend)])
     stored.certificates = [.init(secret: "tls", hosts: [host], chain: "", key: "")]
     let record = IngressRecord(.object(stored.json))
     var faults: [String: [IngressFault]] = [:]
     let table = RouteTable(
-      ["shop.web": record], verdicts: [record.certificates[0]: .usable(file: "a.pem")],
+      ["shop.web": record], certificateStatuses: [record.certificates[0]: .usable(file: "a.pem")],
       faults: &faults)
     let all = HAProxyFiles(table, endpoints: [:], hasIPv6: true, clusterRanges: []).all
     return Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0.text) })

@@ -17,7 +17,7 @@ import Testing
   private struct Step {
     var endpoints: [String]?
     var records: [String: IngressRecord]?
-    var followed: Int64?
+    var appliedRevision: Int64?
     var write: StoreCallID?
   }
 
@@ -27,30 +27,30 @@ import Testing
     var effects: [IngressCore.Effect] = []
     core.step([event], at: Moment(instant: now, wall: WallTime(milliseconds: 0)), into: &effects)
     var step = Step()
-    for case .serve(let order) in effects {
-      step.records = order.records
-      step.endpoints = (order.endpoints[web] ?? [:]).keys.sorted().map(\.address.description)
+    for case .serve(let command) in effects {
+      step.records = command.records
+      step.endpoints = (command.endpoints[web] ?? [:]).keys.sorted().map(\.address.description)
     }
-    for case .followed(let revision) in effects { step.followed = revision }
+    for case .revisionApplied(let revision) in effects { step.appliedRevision = revision }
     for case .store(.call(let call, .txn)) in effects { step.write = call }
     return step
   }
 
   @discardableResult
   private mutating func list(hasIngress: Bool = true) -> Step {
-    let record = IngressRecord(seniority: 1, routes: [IngressRoute(host: "", .rest, to: web)])
+    let record = IngressRecord(createRevision: 1, routes: [IngressRoute(host: "", .rest, to: web)])
     let value = KeyValue(
       key: "/nodes/n1/desired/ingress/shop.web", value: Bytes(JSONValue.object(record.json).text()))
     let page = RangeResponse(header: ResponseHeader(revision: 1), kvs: hasIngress ? [value] : [])
     step(.start)
-    return step(.store(.answered(StoreCallID(1), .range(page))))
+    return step(.store(.completed(StoreCallID(1), .range(page))))
   }
 
   private func batch(
-    _ ready: String..., ending: [String] = [], at revision: Int64
+    _ ready: String..., terminating: [String] = [], at revision: Int64
   ) -> IngressCore.Event {
-    let endpoints = (ready + ending).compactMap { IPAddress($0) }.map {
-      EndpointsRecord.Endpoint($0, state: ending.contains("\($0)") ? .terminating : .ready)
+    let endpoints = (ready + terminating).compactMap { IPAddress($0) }.map {
+      EndpointsRecord.Endpoint($0, state: terminating.contains("\($0)") ? .terminating : .ready)
     }
     let slice = EndpointsRecord(ports: [NamedPort(number: 80)], endpoints: endpoints)
     return .batch(NetworkBatch([.endpoints(web.service, slice: "a", slice)], revision: revision))
@@ -66,31 +66,31 @@ import Testing
     #expect(list(hasIngress: false).endpoints == [])
     #expect(step(served).write == nil)
     let change = step(batch("10.0.0.1", at: 2))
-    #expect(change.endpoints == nil && change.followed == 2)
+    #expect(change.endpoints == nil && change.appliedRevision == 2)
   }
 
   @Test mutating func `gathers changes behind an order, and confirms only what that held`() {
     list()
-    #expect(step(batch("10.0.0.1", at: 1)).followed == nil)
+    #expect(step(batch("10.0.0.1", at: 1)).appliedRevision == nil)
     #expect(step(batch("10.0.0.2", at: 2)).endpoints == nil)
     step(batch("10.0.0.3", at: 3))
     let next = step(served)
-    #expect(next.followed == 1 && next.endpoints == ["10.0.0.3"])
-    #expect(step(served).followed == 3)
+    #expect(next.appliedRevision == 1 && next.endpoints == ["10.0.0.3"])
+    #expect(step(served).appliedRevision == 3)
   }
 
   @Test mutating func `prefers ready endpoints and one family, and never takes loopback`() {
     list()
-    let mixed = batch("fd00::1", "10.0.0.1", "127.0.0.1", ending: ["10.0.0.2"], at: 1)
+    let mixed = batch("fd00::1", "10.0.0.1", "127.0.0.1", terminating: ["10.0.0.2"], at: 1)
     #expect(step(mixed).endpoints == ["10.0.0.1"])
     step(served)
-    #expect(step(batch(ending: ["fd00::1"], at: 2)).endpoints == ["fd00::1"])
+    #expect(step(batch(terminating: ["fd00::1"], at: 2)).endpoints == ["fd00::1"])
   }
 
   /// Stores a new version of a record, and returns whether haproxy was given it at once.
   private mutating func change(_ name: String, at revision: Int64) -> Bool {
     let record = IngressRecord(
-      seniority: revision, routes: [IngressRoute(host: "", .rest, to: web)])
+      createRevision: revision, routes: [IngressRoute(host: "", .rest, to: web)])
     let value = KeyValue(
       key: Bytes("/nodes/n1/desired/ingress/\(name)"), modRevision: revision,
       value: Bytes(JSONValue.object(record.json).text()))
@@ -105,11 +105,11 @@ import Testing
     step(batch("10.0.0.1", at: 1))
     step(served)
     let alone = (Int64(2)..<100).filter { change("shop.web", at: $0) }
-    let beside = (Int64(100)..<200).filter { change("busy.web", at: $0) }
-    #expect(alone.count == 98 && beside == Array(100..<132))
-    #expect(step(batch("10.0.0.2", at: 200)).records?["busy.web"]?.seniority == 131)
+    let withOthers = (Int64(100)..<200).filter { change("busy.web", at: $0) }
+    #expect(alone.count == 98 && withOthers == Array(100..<132))
+    #expect(step(batch("10.0.0.2", at: 200)).records?["busy.web"]?.createRevision == 131)
     step(served)
-    #expect(step(.tick, after: .seconds(5)).records?["busy.web"]?.seniority == 199)
+    #expect(step(.tick, after: .seconds(5)).records?["busy.web"]?.createRevision == 199)
     step(served)
     let atOnce = [change("busy.web", at: 201), change("shop.web", at: 202)]
     #expect(atOnce == [false, true])
@@ -119,9 +119,9 @@ import Testing
     list()
     step(batch("10.0.0.1", at: 1))
     let failed = step(.failed(reason: "the port is taken"))
-    #expect(failed.endpoints == nil && failed.followed == 1)
+    #expect(failed.endpoints == nil && failed.appliedRevision == 1)
     let write = try #require(failed.write)
-    #expect(step(.store(.answered(write, .refused(.permissionDenied)))).write == nil)
+    #expect(step(.store(.completed(write, .rejected(.permissionDenied)))).write == nil)
     let later = step(.tick, after: .seconds(1))
     #expect(later.endpoints == ["10.0.0.1"] && later.write != nil)
   }

@@ -20,16 +20,16 @@ struct ModelKernel {
     func element(_ fields: [NFTField]) -> NFTElement {
       NFTElement(
         fields.reduce(NFTTuple()) {
-          $1 == .destinationPort ? $0.and(port: target.port) : $0.and(address($1))
+          $1 == .destinationPort ? $0.appending(port: target.port) : $0.appending(address($1))
         })
     }
   }
 
   mutating func commit(_ changes: [NFTChange]) {
-    for change in changes where !make(change) { Issue.record("the kernel refuses \(change)") }
+    for change in changes where !apply(change) { Issue.record("the kernel refuses \(change)") }
   }
 
-  private mutating func make(_ change: NFTChange) -> Bool {
+  private mutating func apply(_ change: NFTChange) -> Bool {
     switch change {
     case .addTable, .deleteTable: false
     case .addSet(let set): sets.updateValue([], forKey: set.name) == nil
@@ -64,7 +64,7 @@ struct ModelKernel {
     case .transport(let transport): packet.transport == transport
     case .destinationPort(let port): packet.target.port == port
     case .destinationPorts(let ports): ports.contains(packet.target.port)
-    case .found(let fields, let set): sets[set.name]?.contains(packet.element(fields)) == true
+    case .isMember(let fields, let set): sets[set.name]?.contains(packet.element(fields)) == true
     default: false
     }
   }

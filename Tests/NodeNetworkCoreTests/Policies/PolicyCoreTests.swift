@@ -8,7 +8,7 @@ import Testing
   private var now = Instant(nanoseconds: 0)
   private var cache: Bytes?
   private let addresses = ["10.0.0.1", "fd00::1"].compactMap { IPAddress($0) }
-  private let wall = KeyValue(key: "/network/policy/policies/x/p", value: #"{"spec":{}}"#)
+  private let denyAll = KeyValue(key: "/network/policy/policies/x/p", value: #"{"spec":{}}"#)
 
   /// Returns the orders and the admissions, in words.
   private mutating func step(_ events: PolicyCore.Event..., after seconds: Int = 0) -> [String] {
@@ -18,40 +18,41 @@ import Testing
     for case .save(let contents) in effects { cache = contents }
     return effects.flatMap { effect -> [String] in
       switch effect {
-      case .write(let orders): orders.map { "\($0) \("\($1)".prefix(while: \.isLetter))" }.sorted()
-      case .admit(let uid, let refusal): ["\(refusal == nil ? "admit" : "refuse") \(uid)"]
-      case .store, .save, .wake, .note: []
+      case .write(let commands):
+        commands.map { "\($0) \("\($1)".prefix(while: \.isLetter))" }.sorted()
+      case .admit(let uid, let rejection): ["\(rejection == nil ? "admit" : "refuse") \(uid)"]
+      case .store, .save, .wake, .log: []
       }
     }
   }
 
   private func list(_ values: KeyValue...) -> PolicyCore.Event {
     let page = RangeResponse(header: ResponseHeader(revision: 5), kvs: values)
-    return .store(.answered(StoreCallID(1), .range(page)))
+    return .store(.completed(StoreCallID(1), .range(page)))
   }
 
   /// Attaches a pod that is named after its namespace.
   private mutating func attach(_ name: String, at addresses: [IPAddress]) -> [String] {
     let text = Bytes(#"{"metadata":{"namespace":"\#(name)"}}"#)
-    return step(.described(uid: name, text), .attached(uid: name, addresses))
+    return step(.podUpdated(uid: name, text), .attached(uid: name, addresses))
   }
 
   @Test mutating func `leaves the kernel alone while no policy selects a pod of the node`() {
-    #expect(step(.start(tables: []), list(wall)) == [])
+    #expect(step(.start(tables: []), list(denyAll)) == [])
     #expect(attach("y", at: addresses) == ["admit y"])
   }
 
   @Test mutating func `admits a pod only when the tables of both families isolate it`() {
     _ = step(.start(tables: []))
     #expect(attach("x", at: addresses) == [])
-    #expect(step(list(wall)) == ["IPv4 synchronize", "IPv6 synchronize"])
+    #expect(step(list(denyAll)) == ["IPv4 synchronize", "IPv6 synchronize"])
     #expect(step(.done([.v4: .current, .v6: .failed("busy")])) == ["IPv6 synchronize"])
     #expect(step(.done([.v6: .current])) == ["admit x"])
-    #expect(step(.addressed(uid: "x", [])) == ["IPv4 remove", "IPv6 remove"])
+    #expect(step(.addressesChanged(uid: "x", [])) == ["IPv4 remove", "IPv6 remove"])
   }
 
   @Test mutating func `refuses only isolated pods while the kernel refuses the table`() {
-    _ = step(.start(tables: []), list(wall))
+    _ = step(.start(tables: []), list(denyAll))
     #expect(attach("x", at: [addresses[0]]) == ["IPv4 synchronize"])
     _ = step(.done([.v4: .failed("no")]))
     #expect(step(.done([.v4: .failed("no")])) == ["refuse x"])
@@ -65,7 +66,7 @@ import Testing
 
   @Test mutating func `without the store keeps an earlier table, and starts no new pod behind it`()
   {
-    _ = step(.addressed(uid: "x", addresses), .start(tables: [.v4]))
+    _ = step(.addressesChanged(uid: "x", addresses), .start(tables: [.v4]))
     #expect(attach("x", at: addresses) == ["admit x"])
     #expect(attach("y", at: [addresses[0].advanced(by: 1)]) == [])
     #expect(step(.tick, after: 3) == ["refuse y"])
@@ -73,7 +74,7 @@ import Testing
   }
 
   @Test mutating func `forgets a policy that a later list lacks`() {
-    _ = step(.start(tables: []), list(wall))
+    _ = step(.start(tables: []), list(denyAll))
     _ = attach("x", at: [addresses[0]])
     _ = step(.done([.v4: .current]), .store(.delivered(StoreWatchID(2), .compacted(oldest: 8))))
     #expect(step(list()) == ["IPv4 remove"])
@@ -81,7 +82,7 @@ import Testing
 
   @Test mutating func `after a reboot without the store isolates pods by the disk cache`() throws {
     let peer = KeyValue(key: "/network/policy/pods/x/peer", value: #"{"addresses":["10.0.9.9"]}"#)
-    _ = step(.start(tables: []), list(wall, peer))
+    _ = step(.start(tables: []), list(denyAll, peer))
     let saved = try #require(cache)
     #expect(!saved.text.contains("10.0.9.9"))
     core = PolicyCore(nameServers: [], entropy: 1)
@@ -93,7 +94,7 @@ import Testing
   }
 
   @Test mutating func `starts no pod with a corrupt disk cache`() throws {
-    _ = step(.start(tables: []), list(wall))
+    _ = step(.start(tables: []), list(denyAll))
     let saved = try #require(cache)
     core = PolicyCore(nameServers: [], entropy: 1)
     _ = step(.start(tables: []), .cached(saved.prefix(saved.count - 1)))

@@ -10,18 +10,18 @@ import Testing
 @Suite struct `A table of network policies` {
   @Test(arguments: IPFamily.allCases)
   func `agrees with the judge after every change, and leaves nothing behind`(family: IPFamily) {
-    var verdicts: [Bool: Int] = [:]
+    var outcomes: [Bool: Int] = [:]
     for seed in 1...10 as ClosedRange<UInt64> {
-      var story = Story(family, seed: seed)
+      var scenario = PolicyScenario(family, seed: seed)
       for _ in 0..<60 {
-        story.change()
-        for _ in 0..<20 { verdicts[story.tryConnection(), default: 0] += 1 }
+        scenario.change()
+        for _ in 0..<20 { outcomes[scenario.tryConnection(), default: 0] += 1 }
       }
-      story.removePolicies()
-      #expect(story.table.isEmpty && story.table.elements.isEmpty)
-      #expect(story.kernel.sets.values.allSatisfy { $0.isEmpty })
+      scenario.removePolicies()
+      #expect(scenario.table.isEmpty && scenario.table.elements.isEmpty)
+      #expect(scenario.kernel.sets.values.allSatisfy { $0.isEmpty })
     }
-    #expect(verdicts[true, default: 0] > 500 && verdicts[false, default: 0] > 500)
+    #expect(outcomes[true, default: 0] > 500 && outcomes[false, default: 0] > 500)
   }
 
   @Test func `keeps long names apart and within the kernel's limit`() {
@@ -40,10 +40,10 @@ import Testing
     for name in names {
       let spec: JSONValue = ["podSelector": [:], "ingress": [["from": [["podSelector": [:]]]]]]
       let policy = NetworkPolicy(namespace: "x", name: name, spec: spec)
-      table.take(.policy(namespace: "x", name: name, policy))
+      table.apply(.policy(namespace: "x", name: name, policy))
     }
     let pod = PolicyPod(
-      namespace: "x", addresses: [Story.address(0, .v4)], labels: [:], ports: [])
+      namespace: "x", addresses: [PolicyScenario.address(0, .v4)], labels: [:], ports: [])
     table.put(pod, in: "x", from: .agent(uid: "u"))
     _ = table.takeChanges()
     #expect(Set(table.layout.sets.map(\.name)).count { $0.hasPrefix("np/x/") } == 4)
@@ -60,7 +60,7 @@ import Testing
 }
 
 /// Random changes of policies, namespaces and pods. The pods of even numbers run on this node.
-private struct Story {
+private struct PolicyScenario {
   private(set) var table: PolicyTable
   private(set) var kernel = ModelKernel()
   private let seed: UInt64
@@ -93,7 +93,7 @@ private struct Story {
 
   mutating func removePolicies() {
     for policy in policies.values {
-      table.take(.policy(namespace: policy.namespace, name: policy.name, nil))
+      table.apply(.policy(namespace: policy.namespace, name: policy.name, nil))
     }
     kernel.commit(table.takeChanges())
   }
@@ -106,35 +106,35 @@ private struct Story {
       source: Self.address(client, family),
       target: IPEndpoint(Self.address(server, family), port: pick([80, 81, 82, 83])),
       transport: pick([.tcp, .tcp, .udp]))
-    let verdict = NetworkPolicyEvaluator(Array(policies.values), namespaces: namespaces).verdict(
+    let decision = NetworkPolicyEvaluator(Array(policies.values), namespaces: namespaces).evaluate(
       direction, from: .init(packet.source, of: pods[client]),
       to: .init(packet.target.address, of: pods[server]), packet.transport, port: packet.target.port
     )
-    let isOwn = (direction == .egress ? client : server).isMultiple(of: 2)
+    let isLocal = (direction == .egress ? client : server).isMultiple(of: 2)
     let isDropped =
       kernel.run(packet, through: direction == .egress ? "leaving" : "entering") == false
-    let isDenied = if case .denied = verdict { isOwn } else { false }
+    let isDenied = if case .denied = decision { isLocal } else { false }
     #expect(isDropped == isDenied, "seed \(seed): \(direction) of \(packet)")
     return isDropped
   }
 
   private mutating func changeOne(_ number: Int) {
     let (namespace, name) = (number < 3 ? "x" : "y", "\(number)")
-    let (labels, isGone) = (["colour": pick(["red", "blue"])], random.chance(Ratio(1, in: 5)))
+    let (labels, isDeleted) = (["colour": pick(["red", "blue"])], random.chance(Ratio(1, in: 5)))
     switch pick(["namespace", "policy", "pod", "pod"]) {
     case "namespace":
-      namespaces[namespace] = isGone ? nil : labels
-      table.take(.namespace(namespace, labels: namespaces[namespace]))
+      namespaces[namespace] = isDeleted ? nil : labels
+      table.apply(.namespace(namespace, labels: namespaces[namespace]))
     case "policy":
       policies[number] =
-        isGone ? nil : NetworkPolicy(namespace: namespace, name: name, spec: spec())
-      table.take(.policy(namespace: namespace, name: name, policies[number]))
+        isDeleted ? nil : NetworkPolicy(namespace: namespace, name: name, spec: spec())
+      table.apply(.policy(namespace: namespace, name: name, policies[number]))
     default:
       let pod = PolicyPod(
         namespace: namespace, addresses: IPFamily.allCases.map { Self.address(number, $0) },
         labels: labels, ports: [NamedPort(name: "web", transport: .tcp, number: pick([80, 83]))])
-      pods[number] = isGone ? nil : pod
-      table.take(PolicyRecord(.pod(namespace: namespace, name: name), value: pods[number]?.record))
+      pods[number] = isDeleted ? nil : pod
+      table.apply(PolicyRecord(.pod(namespace: namespace, name: name), value: pods[number]?.record))
       if number.isMultiple(of: 2) {
         table.put(pods[number], in: namespace, from: .agent(uid: name))
       }
@@ -143,11 +143,14 @@ private struct Story {
 
   private mutating func spec() -> JSONValue {
     let rules = (0..<2).map { _ -> JSONValue in
-      ["from": few(Self.peers), "to": few(Self.peers), "ports": few(Self.ports)]
+      [
+        "from": randomList(Self.peers), "to": randomList(Self.peers),
+        "ports": randomList(Self.ports),
+      ]
     }
     return [
-      "podSelector": pick([Self.red, [:]]), "policyTypes": few(["Ingress", "Egress"]),
-      "ingress": few(rules), "egress": few(rules),
+      "podSelector": pick([Self.red, [:]]), "policyTypes": randomList(["Ingress", "Egress"]),
+      "ingress": randomList(rules), "egress": randomList(rules),
     ]
   }
 
@@ -159,7 +162,7 @@ private struct Story {
     values[random.below(values.count)]
   }
 
-  private mutating func few(_ values: [JSONValue]) -> JSONValue {
+  private mutating func randomList(_ values: [JSONValue]) -> JSONValue {
     .array((0..<pick([0, 1, 1, 2])).map { _ in pick(values) })
   }
 }

@@ -59,7 +59,7 @@ import Testing
       return old?.weight
     }
 
-    func holds(_ row: VirtualService?, at frontend: Frontend, isDrained: Bool) -> Bool {
+    func matches(_ row: VirtualService?, at frontend: Frontend, isDrained: Bool) -> Bool {
       let key = IPVSService.Key(frontend.endpoint, frontend.transport)
       let counted = destinations[key]?.filter {
         isDrained || key.transport == .udp || $0.weight > 0
@@ -74,11 +74,11 @@ import Testing
     let (frontend, broadcast) = (Self.frontends[0], Self.port80(0xC000_02FF))
     // A network of two addresses has no broadcast address (RFC 3021).
     let pair = IPRange(Self.pods[0].address, prefixLength: 31)
-    plan.avoidBroadcasts(of: [IPRange(Self.network.nodeAddress, prefixLength: 24), pair])
+    plan.excludeBroadcasts(of: [IPRange(Self.network.nodeAddress, prefixLength: 24), pair])
     let sound = VirtualService(.clusterIP, backends: Self.pods)
     let odd = VirtualService(.clusterIP, backends: Self.pods + [broadcast])
     try kernel.perform(plan.synchronize([], [:], with: [frontend: odd], now: Self.start))
-    #expect(kernel.holds(sound, at: frontend, isDrained: true))
+    #expect(kernel.matches(sound, at: frontend, isDrained: true))
     for (old, new) in [(odd, sound), (sound, odd)] {
       let commands = plan.apply([TableChange(frontend, old: old, new: new)], now: Self.start)
       #expect(commands.isEmpty)
@@ -114,11 +114,11 @@ import Testing
         try kernel.perform(plan.apply(changes, now: Self.start))
       }
       if random.below(4) == 0 {
-        try kernel.perform(plan.endDrains(kernel.destinations, now: Self.start))
+        try kernel.perform(plan.finishDrains(kernel.destinations, now: Self.start))
         #expect(plan.nextDue == nil)
       }
       let isDrained = plan.nextDue == nil
-      let wrong = Self.frontends.filter { !kernel.holds(table[$0], at: $0, isDrained: isDrained) }
+      let wrong = Self.frontends.filter { !kernel.matches(table[$0], at: $0, isDrained: isDrained) }
       try #require(wrong == [])
     }
     try kernel.perform(IPVSPlan.removal(from: kernel.services))
@@ -137,9 +137,9 @@ import Testing
     let busy = [key: [IPVSDestination(old, weight: 0, connections: 1), .init(new, weight: 1)]]
     let (late, end) = (Self.start + .seconds(899), Self.start + .seconds(900))
     #expect(plan.synchronize(services, busy, with: [frontend: rows[1]], now: late) == [])
-    #expect(plan.endDrains(busy, now: late) == [])
+    #expect(plan.finishDrains(busy, now: late) == [])
     #expect(plan.nextDue == end)
-    #expect(plan.endDrains(busy, now: end) == [.deleteDestination(key, old)])
+    #expect(plan.finishDrains(busy, now: end) == [.deleteDestination(key, old)])
   }
 
   @Test func `a reused port is scheduled anew only where that loses no packet`() {

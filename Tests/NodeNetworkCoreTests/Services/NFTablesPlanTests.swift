@@ -13,10 +13,10 @@ import Testing
     init(_ rows: [Frontend: VirtualService], mode: ProxyMode) {
       var plan = NFTablesPlan(network, mode: mode)
       let elements = plan.load(rows).map { NFTChange.addElements($1, to: $0) }
-      take(plan.layout.creation + elements)
+      apply(plan.layout.creation + elements)
     }
 
-    mutating func take(_ changes: [NFTChange]) {
+    mutating func apply(_ changes: [NFTChange]) {
       for change in changes where !accepts(change) { Issue.record("refused: \(change)") }
     }
 
@@ -54,7 +54,7 @@ import Testing
       IPAddress(.v4, bits: 0x0AF4_0002 + UInt128(number / 2)), port: UInt16(80 + number % 2))
   }
 
-  private func anyService(_ random: inout PRNG) -> VirtualService? {
+  private func randomService(_ random: inout PRNG) -> VirtualService? {
     if random.below(3) == 0 { return nil }
     var service = VirtualService(
       [.clusterIP, .nodePort, .externalIP][random.below(3)],
@@ -75,10 +75,10 @@ import Testing
       var table = Table(rows, mode: mode)
       for _ in 0..<25 {
         let changes = (0..<6).filter { _ in random.below(3) == 0 }.map(frontend).map {
-          TableChange($0, old: rows[$0], new: anyService(&random))
+          TableChange($0, old: rows[$0], new: randomService(&random))
         }
         for change in changes { rows[change.frontend] = change.new }
-        table.take(plan.apply(changes))
+        table.apply(plan.apply(changes))
         try #require(table == Table(rows, mode: mode), "seed \(seed)")
         if random.below(10) == 0 { _ = plan.load(rows) }
       }

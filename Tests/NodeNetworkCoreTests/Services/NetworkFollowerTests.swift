@@ -31,7 +31,7 @@ import Testing
 
   private mutating func list(_ values: [KeyValue], at revision: Int64) -> NetworkBatch? {
     let page = RangeResponse(header: ResponseHeader(revision: revision), kvs: values)
-    return batch(after: .answered(StoreCallID(1), .range(page)))
+    return batch(after: .completed(StoreCallID(1), .range(page)))
   }
 
   private mutating func watch(_ value: KeyValue, deleted: Bool = false) -> NetworkBatch? {
@@ -59,7 +59,7 @@ import Testing
   }
 
   @Test mutating func `goes on after a failed list and after an unreadable record`() {
-    guard case .wake(let due) = step(.store(.answered(StoreCallID(1), .unknown))).last else {
+    guard case .wake(let due) = step(.store(.completed(StoreCallID(1), .unknown))).last else {
       Issue.record("it does not plan another list")
       return
     }

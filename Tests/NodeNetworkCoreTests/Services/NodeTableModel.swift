@@ -88,67 +88,68 @@ struct NodeTableModel {
 
   // MARK: - Drawing
 
-  mutating func drawHostAddresses() -> Set<IPAddress> {
-    hostAddresses = Set(several(of: Self.hosts))
+  mutating func randomHostAddresses() -> Set<IPAddress> {
+    hostAddresses = Set(subset(of: Self.hosts))
     return hostAddresses
   }
 
-  mutating func drawChanges() -> [NetworkChange] {
+  mutating func randomChanges() -> [NetworkChange] {
     (0...random.below(4)).map { _ in
-      let name = ServiceName(namespace: one(of: ["a", "b"]), name: one(of: ["x", "y"]))
+      let name = ServiceName(namespace: pick(of: ["a", "b"]), name: pick(of: ["x", "y"]))
       let isRemoval = random.chance(Ratio(1, in: 5))
       switch random.below(5) {
       case 0:
-        let node = one(of: ["n1", "n2"])
+        let node = pick(of: ["n1", "n2"])
         nodes[node] =
-          isRemoval ? nil : NodeRecord(addresses: [one(of: Self.hosts)], zone: one(of: ["e", "w"]))
+          isRemoval
+          ? nil : NodeRecord(addresses: [pick(of: Self.hosts)], zone: pick(of: ["e", "w"]))
         return .node(node, nodes[node])
       case 1, 2:
-        services[name] = isRemoval ? nil : drawService()
+        services[name] = isRemoval ? nil : randomService()
         return .service(name, services[name])
       default:
-        let slice = one(of: ["1", "2"])
-        slices[name, default: [:]][slice] = isRemoval ? nil : drawSlice()
+        let slice = pick(of: ["1", "2"])
+        slices[name, default: [:]][slice] = isRemoval ? nil : randomSlice()
         return .endpoints(name, slice: slice, slices[name]?[slice])
       }
     }
   }
 
-  private mutating func drawService() -> ServiceRecord {
+  private mutating func randomService() -> ServiceRecord {
     var service = ServiceRecord(
-      clusterIPs: one(of: Self.clusterIPs.map { [$0] } + [[]]), ports: drawPorts())
-    service.externalAddresses = several(of: Self.hosts)
-    service.affinitySeconds = one(of: [nil, 60])
-    service.internalPolicy = one(of: [.cluster, .local])
-    service.externalPolicy = one(of: [.cluster, .local])
-    service.distribution = one(of: [.anywhere, .sameZone, .sameNode])
+      clusterIPs: pick(of: Self.clusterIPs.map { [$0] } + [[]]), ports: randomPorts())
+    service.externalAddresses = subset(of: Self.hosts)
+    service.affinitySeconds = pick(of: [nil, 60])
+    service.internalPolicy = pick(of: [.cluster, .local])
+    service.externalPolicy = pick(of: [.cluster, .local])
+    service.distribution = pick(of: [.anywhere, .sameZone, .sameNode])
     service.isProxied = random.chance(Ratio(9, in: 10))
-    service.creationSeconds = one(of: [1, 2])
+    service.creationSeconds = pick(of: [1, 2])
     return service
   }
 
-  private mutating func drawSlice() -> EndpointsRecord {
-    let endpoints = several(of: Self.pods).map {
+  private mutating func randomSlice() -> EndpointsRecord {
+    let endpoints = subset(of: Self.pods).map {
       EndpointsRecord.Endpoint(
-        $0, state: one(of: [.ready, .terminating]), node: one(of: ["n1", "n2", "n3"]),
-        zone: one(of: ["e", "w"]))
+        $0, state: pick(of: [.ready, .terminating]), node: pick(of: ["n1", "n2", "n3"]),
+        zone: pick(of: ["e", "w"]))
     }
-    return EndpointsRecord(ports: drawPorts(), endpoints: endpoints)
+    return EndpointsRecord(ports: randomPorts(), endpoints: endpoints)
   }
 
-  private mutating func drawPorts() -> [NamedPort] {
+  private mutating func randomPorts() -> [NamedPort] {
     ["a", "b"].map {
       NamedPort(
-        name: $0, transport: one(of: [.tcp, .tcp, .udp]), number: one(of: [80, 30080]),
-        nodePort: one(of: [nil, 30080]))
+        name: $0, transport: pick(of: [.tcp, .tcp, .udp]), number: pick(of: [80, 30080]),
+        nodePort: pick(of: [nil, 30080]))
     }
   }
 
-  private mutating func one<Value>(of values: [Value]) -> Value {
+  private mutating func pick<Value>(of values: [Value]) -> Value {
     values[random.below(values.count)]
   }
 
-  private mutating func several<Value>(of values: [Value]) -> [Value] {
+  private mutating func subset<Value>(of values: [Value]) -> [Value] {
     values.filter { _ in random.chance(Ratio(1, in: 2)) }
   }
 }

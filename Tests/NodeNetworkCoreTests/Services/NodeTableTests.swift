@@ -47,19 +47,19 @@ import Testing
     let near = "nodeName: n2, zone: east"
     let far = "nodeName: n3, zone: west"
     let unready = ", conditions: {ready: false}"
-    let leaving = ", conditions: {ready: false, serving: true, terminating: true}"
+    let terminating = ", conditions: {ready: false, serving: true, terminating: true}"
     let (inner, outer) = ("internalTrafficPolicy: Local", "externalTrafficPolicy: Local")
     let (zone, node) = ("trafficDistribution: PreferClose", "trafficDistribution: PreferSameNode")
     let cases: [(spec: String, endpoints: [String], clusterIP: String, nodePort: String)] = [
-      ("", [here, near + unready, far, far + leaving], " 0.1 0.3", " 0.1 0.3"),
-      ("", [here + unready, far + leaving], " 0.2", " 0.2"),
+      ("", [here, near + unready, far, far + terminating], " 0.1 0.3", " 0.1 0.3"),
+      ("", [here + unready, far + terminating], " 0.2", " 0.2"),
       ("", [here + unready], "", ""),
       (inner, [here, far], " 0.1", " 0.1 0.2"),
       (inner, [far], "", " 0.1"),
       (inner, ["nodeName: twin", ""], " 0.1", " 0.1 0.2"),
-      (outer, [here + leaving, far], " 0.2", " 0.1"),
+      (outer, [here + terminating, far], " 0.2", " 0.1"),
       (zone, [here, near, far], " 0.1 0.2", " 0.1 0.2"),
-      (zone, [near + leaving, far], " 0.2", " 0.2"),
+      (zone, [near + terminating, far], " 0.2", " 0.2"),
       (zone, [near, ""], " 0.1 0.2", " 0.1 0.2"),
       (node, [here, near, far], " 0.1", " 0.1"),
       (node, [near, far], " 0.1", " 0.1"),
@@ -83,11 +83,11 @@ import Testing
 
   @Test func `a node port outranks an external address, and an older Service a newer`() throws {
     let external = "externalIPs: [192.0.2.1, 192.0.2.9]"
-    func made(_ year: Int) -> String { "creationTimestamp: '\(year)-01-01T00:00:00Z'" }
+    func createdIn(_ year: Int) -> String { "creationTimestamp: '\(year)-01-01T00:00:00Z'" }
     let found = try rows(
-      service("a", at: "10.96.0.5", ports: "{port: 30080}", spec: external, meta: made(2021)),
-      service("b", at: "10.96.0.6", ports: "{port: 30080}", spec: external, meta: made(2020)),
-      service("c", at: "10.96.0.7", ports: "{port: 80, nodePort: 30080}", meta: made(2022)),
+      service("a", at: "10.96.0.5", ports: "{port: 30080}", spec: external, meta: createdIn(2021)),
+      service("b", at: "10.96.0.6", ports: "{port: 30080}", spec: external, meta: createdIn(2020)),
+      service("c", at: "10.96.0.7", ports: "{port: 80, nodePort: 30080}", meta: createdIn(2022)),
       slice(1, of: "a"), slice(2, of: "b"), slice(3, of: "c"))
     #expect(found.dropFirst(3) == ["192.0.2.1:30080/TCP 3.1", "192.0.2.9:30080/TCP 2.1"])
   }
@@ -95,7 +95,7 @@ import Testing
   @Test func `some Services and addresses get no row`() throws {
     let dns = service(at: "10.96.0.10", ports: "{port: 53}")
     let balanced = "\nstatus: {loadBalancer: {ingress: [{ip: 192.0.2.9}]}}"
-    let guarded = "type: LoadBalancer, loadBalancerSourceRanges: [192.0.2.0/24]"
+    let restricted = "type: LoadBalancer, loadBalancerSourceRanges: [192.0.2.0/24]"
     let plain = ["10.96.0.5:80/TCP"]
     let cases: [([String], [String])] = try [
       (rows(service(at: "None"), slice()), []),
@@ -104,7 +104,7 @@ import Testing
       (rows(service(meta: "labels: {service.kubernetes.io/headless: ''}")), []),
       (rows(service(spec: "externalIPs: [10.244.0.1, 10.96.0.1, 127.0.0.1, 239.0.0.1]")), plain),
       (rows(service(), slice().replacing("10.244", with: "127.0")), plain),
-      (rows(service(spec: guarded) + balanced), plain + ["192.0.2.9:80/TCP"]),
+      (rows(service(spec: restricted) + balanced), plain + ["192.0.2.9:80/TCP"]),
       (rows(service(spec: "type: LoadBalancer") + balanced), plain + ["192.0.2.9:80/TCP"]),
       (rows(dns), []), (rows(dns, slice()), ["10.96.0.10:53/TCP 0.1"]),
     ]
@@ -139,7 +139,7 @@ import Testing
       for step in 0..<100 {
         let changes =
           step % 10 == 3
-          ? table.setHostAddresses(model.drawHostAddresses()) : table.apply(model.drawChanges())
+          ? table.setHostAddresses(model.randomHostAddresses()) : table.apply(model.randomChanges())
         #expect(Set(changes.map(\.frontend)).count == changes.count)
         for change in changes {
           #expect(change.old == kernel[change.frontend] && change.old != change.new)

@@ -11,17 +11,17 @@ import Testing
 
   /// The effects of one step, by their kind.
   private struct Step {
-    var order: KernelOrder?
-    var announced: Int64?
+    var update: KernelUpdate?
+    var appliedRevision: Int64?
     var call: (id: StoreCallID, call: StoreCall)?
-    var pause: Duration?
+    var delay: Duration?
     var warnings = 0
     var hasStopped = false
   }
 
   private let frontend = Frontend(Self.endpoint("10.96.0.20", 53), .udp)
   private let done = ProxyCore.Event.written(KernelOutcome())
-  private let refused = ProxyCore.Event.writeFailed(reason: "no memory")
+  private let writeFailed = ProxyCore.Event.writeFailed(reason: "no memory")
 
   init() {
     let network = NodeNetwork(
@@ -60,110 +60,111 @@ import Testing
   }
 
   @discardableResult
-  private mutating func step(_ events: ProxyCore.Event..., after pause: Duration = .zero) -> Step {
-    now = now + pause
+  private mutating func step(_ events: ProxyCore.Event..., after delay: Duration = .zero) -> Step {
+    now = now + delay
     var effects: [ProxyCore.Effect] = []
     core.step(events, at: Moment(instant: now, wall: WallTime(milliseconds: 0)), into: &effects)
     return effects.reduce(into: Step()) { step, effect in
       switch effect {
-      case .write(let order): step.order = order
-      case .announce(let revision): step.announced = revision
+      case .write(let update): step.update = update
+      case .revisionApplied(let revision): step.appliedRevision = revision
       case .store(.call(let id, let call)): step.call = (id, call)
       case .store: Issue.record("the core only calls")
-      case .wake(let due): step.pause = due - now
-      case .note: step.warnings += 1
+      case .wake(let due): step.delay = due - now
+      case .log: step.warnings += 1
       case .stopped: step.hasStopped = true
       }
     }
   }
 
   @discardableResult
-  private mutating func begin() -> Step {
+  private mutating func start() -> Step {
     step(batch(2, at: 1))
     return step(done)
   }
 
   @Test mutating func `touches neither kernel nor store before it has a whole list`() {
     let idle = step(.hostAddresses([Self.address("192.0.2.1")]), .tick, after: .seconds(60))
-    #expect(idle.order == nil && idle.call == nil && idle.pause == nil)
+    #expect(idle.update == nil && idle.call == nil && idle.delay == nil)
     let first = step(batch(2, at: 7))
-    #expect(first.order?.services == .synchronize([frontend: row(2)]))
-    #expect(first.call == nil && core.obstacle != nil)
+    #expect(first.update?.services == .synchronize([frontend: row(2)]))
+    #expect(first.call == nil && core.notReadyReason != nil)
     var outcome = KernelOutcome()
     outcome.differences = 30
-    let settled = step(.written(outcome))
-    #expect(settled.announced == 7 && settled.call != nil)
-    #expect(core.obstacle == nil && core.report.repairs == 0)
+    let afterWrite = step(.written(outcome))
+    #expect(afterWrite.appliedRevision == 7 && afterWrite.call != nil)
+    #expect(core.notReadyReason == nil && core.report.repairs == 0)
   }
 
   @Test mutating func `writes cached records, but reports nothing before the store responds`() {
     guard case .batch(let records) = batch(2, at: 0) else { return }
-    #expect(step(.cached(records)).order?.services == .synchronize([frontend: row(2)]))
-    let settled = step(done)
-    #expect(settled.announced == nil && settled.call == nil && core.obstacle == nil)
+    #expect(step(.cached(records)).update?.services == .synchronize([frontend: row(2)]))
+    let afterWrite = step(done)
+    #expect(
+      afterWrite.appliedRevision == nil && afterWrite.call == nil && core.notReadyReason == nil)
     let listed = step(batch(3, at: 7))
-    #expect(listed.order?.services == .apply([TableChange(frontend, old: row(2), new: row(3))]))
-    #expect(listed.call != nil && step(done).announced == 7)
+    #expect(listed.update?.services == .apply([TableChange(frontend, old: row(2), new: row(3))]))
+    #expect(listed.call != nil && step(done).appliedRevision == 7)
   }
 
   @Test mutating func `writes a change at once, and merges those that come meanwhile`() {
-    begin()
-    let grown = step(batch(2, 3, at: 2)).order
+    start()
+    let grown = step(batch(2, 3, at: 2)).update
     #expect(grown?.services == .apply([TableChange(frontend, old: row(2), new: row(2, 3))]))
     #expect(grown?.nodes == nil && grown?.staleFlows == nil)
-    #expect(step(batch(3, at: 3, drains: true), batch(3, 4, at: 4)).order == nil)
-    let merged = step(done).order
+    #expect(step(batch(3, at: 3, drains: true), batch(3, 4, at: 4)).update == nil)
+    let merged = step(done).update
     #expect(merged?.services == .apply([TableChange(frontend, old: row(2, 3), new: row(3, 4))]))
     #expect(merged?.staleFlows != nil && core.report.acknowledged == 0)
     let node = NetworkBatch([.node("n2", NodeRecord())], revision: 5)
-    #expect(step(done, .batch(node)).order?.nodes == ["n2": NodeRecord()])
-    #expect(step(done).announced == 5)
+    #expect(step(done, .batch(node)).update?.nodes == ["n2": NodeRecord()])
+    #expect(step(done).appliedRevision == 5)
     #expect(core.report.acknowledged == 4)
   }
 
   @Test mutating func `acknowledges a drain only once the ingress has followed too`() {
-    begin()
-    step(.ingressFollowed(revision: 1))
+    start()
+    step(.ingressApplied(revision: 1))
     step(batch(3, at: 2, drains: true))
     step(done)
     #expect(core.report.acknowledged < 2)
-    step(.ingressFollowed(revision: 3))
+    step(.ingressApplied(revision: 3))
     #expect(core.report.acknowledged == 2)
   }
 
   @Test mutating func `retries with growing pauses, and acknowledges only after a success`() throws
   {
-    begin()
+    start()
     step(batch(3, at: 2, drains: true))
-    #expect(step(refused).order?.services == .synchronize([frontend: row(3)]))
+    #expect(step(writeFailed).update?.services == .synchronize([frontend: row(3)]))
     #expect(core.report.failure == nil)
-    let short = try #require(step(refused).pause)
-    #expect(step(batch(4, at: 3)).order == nil)
-    #expect(step(.tick, after: short).order?.services == .synchronize([frontend: row(4)]))
-    let again = step(refused)
-    let long = try #require(again.pause)
+    let short = try #require(step(writeFailed).delay)
+    #expect(step(batch(4, at: 3)).update == nil)
+    #expect(step(.tick, after: short).update?.services == .synchronize([frontend: row(4)]))
+    let again = step(writeFailed)
+    let long = try #require(again.delay)
     #expect(long > short && again.warnings == 0)
-    #expect(core.obstacle == "no memory" && core.report.acknowledged == 0)
+    #expect(core.notReadyReason == "no memory" && core.report.acknowledged == 0)
     step(.tick, after: long)
     step(done)
     #expect(core.report.failure == nil && core.report.acknowledged == 3)
   }
 
   @Test mutating func `looks for drift behind the changes, and comes back for drains`() {
-    #expect(begin().pause == .seconds(10))
+    #expect(start().delay == .seconds(10))
     step(batch(3, at: 2), after: .seconds(10))
-    #expect(step(done).order?.services == .check([frontend: row(3)]))
+    #expect(step(done).update?.services == .check([frontend: row(3)]))
     var outcome = KernelOutcome()
     outcome.differences = 2
     outcome.drainDue = now + .seconds(1)
-    #expect(step(.written(outcome)).pause == .seconds(1))
+    #expect(step(.written(outcome)).delay == .seconds(1))
     #expect(core.report.lastDrift?.differences == 2)
-    #expect(step(.tick, after: .seconds(1)).order?.services == .apply([]))
-    #expect(step(done).pause == .seconds(9))
+    #expect(step(.tick, after: .seconds(1)).update?.services == .apply([]))
+    #expect(step(done).delay == .seconds(9))
   }
 
   @Test mutating func `finds the stale flows of an earlier proxy, and spares all others`() throws {
-    let stale = try #require(step(batch(2, at: 1)).order?.staleFlows)
+    let stale = try #require(step(batch(2, at: 1)).update?.staleFlows)
     let nameServer = Self.endpoint("10.96.0.10", 53)
     let flows: [(String, IPEndpoint, IPEndpoint, Bool)] = [
       ("to a present endpoint", frontend.endpoint, pod(2), false),
@@ -180,15 +181,16 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  mutating func `withdraws its report, and ends with or without an answer`(answers: Bool) throws {
-    let grant = try #require(begin().call)
-    let granted = step(.store(.answered(grant.id, .leaseGrant(LeaseGrantResponse(id: 9)))))
+  mutating func `withdraws its report, and ends with or without an answer`(responds: Bool) throws {
+    let grant = try #require(start().call)
+    let granted = step(.store(.completed(grant.id, .leaseGrant(LeaseGrantResponse(id: 9)))))
     let write = try #require(granted.call)
-    let farewell = try #require(step(.stop).call)
-    #expect(farewell.call == .leaseRevoke(id: 9))
-    let waiting = step(.store(.answered(write.id, .unknown)))
+    let revocation = try #require(step(.stop).call)
+    #expect(revocation.call == .leaseRevoke(id: 9))
+    let waiting = step(.store(.completed(write.id, .unknown)))
     let last =
-      answers ? step(.store(.answered(farewell.id, .leaseRevoke))) : step(.tick, after: .seconds(1))
+      responds
+      ? step(.store(.completed(revocation.id, .leaseRevoke))) : step(.tick, after: .seconds(1))
     #expect(!waiting.hasStopped && last.hasStopped)
   }
 }

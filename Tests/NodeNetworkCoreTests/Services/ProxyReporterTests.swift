@@ -15,17 +15,17 @@ import Testing
   }
 
   private mutating func register(under lease: Int64) {
-    expect(.leaseGrant(ttlSeconds: 10), answer: .leaseGrant(LeaseGrantResponse(id: lease)))
-    expect(write(under: lease), answer: done)
+    expect(.leaseGrant(ttlSeconds: 10), response: .leaseGrant(LeaseGrantResponse(id: lease)))
+    expect(write(under: lease), response: done)
     expect(nil)
   }
 
   private mutating func expect(
-    _ call: StoreCall?, answer: StoreResult? = nil, at place: SourceLocation = #_sourceLocation
+    _ call: StoreCall?, response: StoreResult? = nil, at location: SourceLocation = #_sourceLocation
   ) {
-    let made = reporter.callDue(now: now)
-    #expect(made == call, sourceLocation: place)
-    if let answer { reporter.take(answer, now: now, random: &random) }
+    let actual = reporter.nextCall(now: now)
+    #expect(actual == call, sourceLocation: location)
+    if let response { reporter.handle(response, now: now, random: &random) }
   }
 
   private func write(under lease: Int64) -> StoreCall {
@@ -38,29 +38,29 @@ import Testing
   {
     for seconds: Int64 in [10, 10, 0] {
       now = try #require(reporter.nextDue)
-      expect(.leaseKeepAlive(id: 7), answer: .leaseKeepAlive(ttlSeconds: seconds))
+      expect(.leaseKeepAlive(id: 7), response: .leaseKeepAlive(ttlSeconds: seconds))
       if seconds > 0 { expect(nil) }
     }
     register(under: 8)
-    #expect(reporter.farewell == .leaseRevoke(id: 8))
+    #expect(reporter.revokeCall == .leaseRevoke(id: 8))
   }
 
   @Test mutating func `gathers the changes that come during a write`() {
     reporter.report.acknowledge(20)
     expect(write(under: 7))
     for revision: Int64 in [21, 22] { reporter.report.acknowledge(revision) }
-    expect(nil, answer: done)
-    expect(write(under: 7), answer: done)
+    expect(nil, response: done)
+    expect(write(under: 7), response: done)
     expect(nil)
   }
 
   @Test mutating func `overwrites, after a pause, a write whose fate is unknown`() throws {
     reporter.report.failure = "no memory"
-    expect(write(under: 7), answer: .unknown)
+    expect(write(under: 7), response: .unknown)
     reporter.report.failure = nil
     expect(nil)
     now = try #require(reporter.nextDue)
-    expect(write(under: 7), answer: .refused(.leaseNotFound))
+    expect(write(under: 7), response: .rejected(.leaseNotFound))
     register(under: 8)
   }
 }

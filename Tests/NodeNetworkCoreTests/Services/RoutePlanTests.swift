@@ -15,9 +15,9 @@ import Testing
     _ nodes: [String: String], after first: RoutePlan? = nil, tunnel: UInt32? = nil
   ) -> RoutePlan {
     let records = nodes.mapValues { text in
-      let words = text.split(separator: " ").map(String.init)
+      let parts = text.split(separator: " ").map(String.init)
       return NodeRecord(
-        addresses: words.compactMap { IPAddress($0) }, podRanges: words.compactMap { IPRange($0) })
+        addresses: parts.compactMap { IPAddress($0) }, podRanges: parts.compactMap { IPRange($0) })
     }
     let host = RoutePlan.Host(
       entries: first?.additions.map(\.entry) ?? [], addresses: [network.nodeAddress],
@@ -41,7 +41,7 @@ import Testing
       let counts = [next.additions.count, next.deletions.count, next.problems.count]
       let expected = [row.additions, 0, row.problem == nil ? 0 : 1]
       #expect(counts == expected, "\(row.node)")
-      if let words = row.problem { #expect(next.problems.joined().contains(words)) }
+      if let parts = row.problem { #expect(next.problems.joined().contains(parts)) }
     }
   }
 
@@ -66,8 +66,8 @@ import Testing
     for row in table {
       let ranges = RangePlan(
         pods: network.clusterRange, services: network.serviceRange, nodes: IPRange(row.nodes))
-      let objection = ranges.objection(hostNetworks: [row.host].compactMap { IPRange($0) })
-      #expect(objection == row.objection)
+      let conflict = ranges.overlapError(hostNetworks: [row.host].compactMap { IPRange($0) })
+      #expect(conflict == row.objection)
     }
   }
 }

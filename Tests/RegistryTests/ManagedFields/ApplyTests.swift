@@ -61,7 +61,7 @@ struct AppliedObject {
     if let key = transaction.writes.first?.key { stored = history.view[key] }
   }
 
-  mutating func pass(seconds: Int64) {
+  mutating func advanceTime(seconds: Int64) {
     let now = WallTime(milliseconds: history.context.now.milliseconds + seconds * 1000)
     var context = PlanContext(now: now, random: history.context.random)
     context.manager = history.context.manager
@@ -81,16 +81,16 @@ struct AppliedObject {
 }
 
 @Suite struct `Server-side apply` {
-  private func map(_ data: JSONValue, _ more: JSONValue = nil) -> JSONValue {
+  private func configMap(_ data: JSONValue, _ extraFields: JSONValue = nil) -> JSONValue {
     var object: JSONValue = [
       "apiVersion": "v1", "kind": "ConfigMap", "metadata": ["name": "m", "namespace": "default"],
       "data": data,
     ]
-    for member in more.members.members { object = object.with(member.name, member.value) }
+    for member in extraFields.members.members { object = object.with(member.name, member.value) }
     return object
   }
 
-  private func conflict(_ body: () throws -> Void) -> ApplyFailure? {
+  private func applyFailure(_ body: () throws -> Void) -> ApplyFailure? {
     do {
       try body()
       return nil
@@ -101,7 +101,7 @@ struct AppliedObject {
 
   @Test func `a new object's applier owns what it named`() throws {
     var object = AppliedObject(.configMap)
-    try object.apply(map(["a": "1"]))
+    try object.apply(configMap(["a": "1"]))
     #expect(object.entries.count == 1)
     #expect(object.entries[0]["operation"] == "Apply")
     #expect(object.entries[0]["apiVersion"] == "v1")
@@ -112,8 +112,8 @@ struct AppliedObject {
 
   @Test func `what the manifest no longer has goes`() throws {
     var object = AppliedObject(.configMap)
-    try object.apply(map(["a": "1", "b": "2"]))
-    try object.apply(map(["b": "2"]))
+    try object.apply(configMap(["a": "1", "b": "2"]))
+    try object.apply(configMap(["b": "2"]))
     #expect(object.json["data"] == ["b": "2"])
     #expect(object.fields(of: "applier") == #"{"f:data":{"f:b":{}}}"#)
   }
@@ -123,27 +123,27 @@ struct AppliedObject {
   @Test func `a null in a map is the zero of its type`() throws {
     var object = AppliedObject(.configMap)
     for _ in 0..<2 {
-      try object.apply(map(["a": nil, "b": "1"]))
+      try object.apply(configMap(["a": nil, "b": "1"]))
       #expect(object.json["data"] == ["a": "", "b": "1"])
     }
   }
 
   @Test func `what another one has too stays`() throws {
     var object = AppliedObject(.configMap)
-    try object.apply(map(["a": "1", "b": "2"]))
-    try object.apply(map(["a": "1"]), by: "other")
-    try object.apply(map(["b": "2"]))
+    try object.apply(configMap(["a": "1", "b": "2"]))
+    try object.apply(configMap(["a": "1"]), by: "other")
+    try object.apply(configMap(["b": "2"]))
     #expect(object.json["data"] == ["a": "1", "b": "2"])
     #expect(object.fields(of: "other") == #"{"f:data":{"f:a":{}}}"#)
-    try object.apply(map([:]), by: "other")
+    try object.apply(configMap([:]), by: "other")
     #expect(object.json["data"] == ["b": "2"])
   }
 
   // validation.md, section Media types, patches, query options
   @Test func `another value is a conflict`() throws {
     var object = AppliedObject(.configMap)
-    try object.apply(map(["a": "1"]), by: "m1")
-    let failure = conflict { try object.apply(map(["a": "2"]), by: "m2") }
+    try object.apply(configMap(["a": "1"]), by: "m1")
+    let failure = applyFailure { try object.apply(configMap(["a": "2"]), by: "m2") }
     #expect(failure?.message == #"Apply failed with 1 conflict: conflict with "m1": .data.a"#)
     guard case .conflicts(let conflicts) = failure else {
       Issue.record("no conflict")
@@ -152,16 +152,18 @@ struct AppliedObject {
     #expect(conflicts.map(\.message) == [#"conflict with "m1""#])
     #expect(conflicts.map(\.field) == [".data.a"])
     #expect(object.json["data"] == ["a": "1"])
-    try object.apply(map(["a": "2"]), by: "m2", force: true)
+    try object.apply(configMap(["a": "2"]), by: "m2", force: true)
     #expect(object.json["data"] == ["a": "2"])
     #expect(object.fields(of: "m1") == nil)
   }
 
   @Test func `several conflicts are told by manager`() throws {
     var object = AppliedObject(.configMap)
-    try object.apply(map(["a": "1", "b": "1"]), by: "m1")
+    try object.apply(configMap(["a": "1", "b": "1"]), by: "m1")
     try object.update(by: "editor") { $0.edit("data") { $0["c"] = "1" } }
-    let failure = conflict { try object.apply(map(["a": "2", "b": "2", "c": "2"]), by: "m2") }
+    let failure = applyFailure {
+      try object.apply(configMap(["a": "2", "b": "2", "c": "2"]), by: "m2")
+    }
     #expect(
       failure?.message == """
         Apply failed with 3 conflicts: conflicts with "editor" using v1:
@@ -181,7 +183,7 @@ struct AppliedObject {
       $0.edit("spec") { $0["replicas"] = 4 }
     }
     #expect(object.fields(of: "kubectl", subresource: "scale") == #"{"f:spec":{"f:replicas":{}}}"#)
-    let failure = conflict { try object.apply(deployment, by: "kubectl") }
+    let failure = applyFailure { try object.apply(deployment, by: "kubectl") }
     #expect(
       failure?.message == """
         Apply failed with 1 conflict: conflict with "kubectl" with subresource "scale" \
@@ -258,26 +260,26 @@ struct AppliedObject {
 
   @Test func `what changes nothing is not written`() throws {
     var object = AppliedObject(.configMap)
-    try object.apply(map(["a": "1"]))
+    try object.apply(configMap(["a": "1"]))
     let before = object.stored
-    object.pass(seconds: 100)
-    try object.apply(map(["a": "1"]))
+    object.advanceTime(seconds: 100)
+    try object.apply(configMap(["a": "1"]))
     #expect(object.stored?.modRevision == before?.modRevision)
-    try object.apply(map(["a": "1"]), by: "other")
+    try object.apply(configMap(["a": "1"]), by: "other")
     #expect(object.entries.count == 2)
     #expect(object.stored?.modRevision != before?.modRevision)
   }
 
   @Test func `an object without an account has one before the first apply`() throws {
     var object = AppliedObject(.configMap)
-    try object.create(map(["a": "1", "b": "1"]), by: nil)
+    try object.create(configMap(["a": "1", "b": "1"]), by: nil)
     try object.update { $0.edit("data") { $0["c"] = "1" } }
     #expect(object.entries.isEmpty)
-    let failure = conflict { try object.apply(map(["a": "2"])) }
+    let failure = applyFailure { try object.apply(configMap(["a": "2"])) }
     #expect(
       failure?.message
         == #"Apply failed with 1 conflict: conflict with "before-first-apply" using v1: .data.a"#)
-    try object.apply(map(["b": "1"]))
+    try object.apply(configMap(["b": "1"]))
     #expect(
       object.fields(of: "before-first-apply")
         == #"{"f:data":{".":{},"f:a":{},"f:b":{},"f:c":{}}}"#)
@@ -286,14 +288,14 @@ struct AppliedObject {
 
   @Test func `kubectl takes over what it wrote by client-side apply`() throws {
     var object = AppliedObject(.configMap)
-    let manifest = map(["a": "1"])
+    let manifest = configMap(["a": "1"])
     try object.create(
       manifest.with(
         "metadata.annotations",
         ["kubectl.kubernetes.io/last-applied-configuration": .string(manifest.text() + "\n")]),
       by: "kubectl-client-side-apply")
-    #expect(conflict { try object.apply(map(["a": "2"]), by: "another") } != nil)
-    try object.apply(map(["a": "2"]), by: "kubectl")
+    #expect(applyFailure { try object.apply(configMap(["a": "2"]), by: "another") } != nil)
+    try object.apply(configMap(["a": "2"]), by: "kubectl")
     #expect(object.json["data"] == ["a": "2"])
     // Kept up to date, so that the user may go back to client-side apply.
     #expect(
@@ -307,7 +309,7 @@ struct AppliedObject {
 
   @Test func `what somebody changed since client-side apply is a conflict`() throws {
     var object = AppliedObject(.configMap)
-    let manifest = map(["a": "1"])
+    let manifest = configMap(["a": "1"])
     try object.create(
       manifest.with(
         "metadata.annotations",
@@ -315,7 +317,7 @@ struct AppliedObject {
       by: "kubectl-client-side-apply")
     try object.update(by: "editor") { $0.edit("data") { $0["a"] = "9" } }
     #expect(
-      conflict { try object.apply(map(["a": "2"]), by: "kubectl") }?.message
+      applyFailure { try object.apply(configMap(["a": "2"]), by: "kubectl") }?.message
         == #"Apply failed with 1 conflict: conflict with "editor" using v1: .data.a"#)
   }
 
@@ -351,7 +353,7 @@ struct AppliedObject {
   func `a configuration that does not fit is refused`(_ text: String, _ message: String) throws {
     var object = AppliedObject(.configMap)
     let configuration = try JSONValue(text)
-    #expect(conflict { try object.apply(configuration) }?.message == message)
+    #expect(applyFailure { try object.apply(configuration) }?.message == message)
   }
 
   @Test func `an element that comes twice is refused`() throws {
@@ -362,7 +364,7 @@ struct AppliedObject {
        "spec": {"template": {"spec": {"containers": [{"name": "c"}, {"name": "c"}]}}}}
       """)
     #expect(
-      conflict { try object.apply(twice) }?.message == """
+      applyFailure { try object.apply(twice) }?.message == """
         failed to create typed patch object (/ap; apps/v1, Kind=Deployment): \
         .spec.template.spec.containers: duplicate entries for key [name="c"]
         """)
@@ -375,7 +377,7 @@ struct AppliedObject {
     try object.create(
       ["metadata": ["name": "m", "namespace": "default"], "data": ["a": "1", "b": "1"]], by: "one")
     #expect(object.fields(of: "one") == #"{"f:data":{".":{},"f:a":{},"f:b":{}}}"#)
-    object.pass(seconds: 5)
+    object.advanceTime(seconds: 5)
     try object.update(by: "two") { $0.edit("data") { $0["a"] = "2" } }
     #expect(object.fields(of: "one") == #"{"f:data":{".":{},"f:b":{}}}"#)
     #expect(object.fields(of: "two") == #"{"f:data":{"f:a":{}}}"#)
@@ -490,7 +492,7 @@ struct AppliedObject {
     try object.create(
       ["metadata": ["name": "m", "namespace": "default"], "data": ["k": "1"]], by: "m00")
     for number in 0..<12 {
-      object.pass(seconds: 1)
+      object.advanceTime(seconds: 1)
       try object.update(by: number < 10 ? "m0\(number)" : "m\(number)") {
         $0.edit("data") { $0["k\(number)"] = "1" }
       }

@@ -28,7 +28,7 @@ import Testing
     return ratios.sorted()[ratios.count / 2]
   }
 
-  private func account(_ names: [String]) -> JSONObject {
+  private func serviceAccount(_ names: [String]) -> JSONObject {
     let labels = JSONObject(names.map { JSONObject.Member(name: $0, value: "") })
     let json: JSONValue = [
       "apiVersion": "v1", "kind": "ServiceAccount",
@@ -44,7 +44,7 @@ import Testing
       var live: JSONObject?
       for part in [names, Array(names.suffix(names.count / 2))] {
         live = try ManagedFields.apply(
-          account(part), to: live, of: .serviceAccount, by: manager, at: Self.now)
+          serviceAccount(part), to: live, of: .serviceAccount, by: manager, at: Self.now)
       }
       #expect(live?["secrets"]?.array?.count == names.count / 2)
     }
@@ -61,7 +61,7 @@ import Testing
           "fieldsType": "FieldsV1", "fieldsV1": ["f:metadata": ["f:annotations": .object(fields)]],
         ]
       }
-      var object = account(names)
+      var object = serviceAccount(names)
       object.edit("metadata") { $0["managedFields"] = .array(entries) }
       ManagedFields.record(manager, from: nil, to: &object, of: .serviceAccount, at: Self.now)
       #expect(object["metadata"]?["managedFields"]?.array?.count == 10)

@@ -22,22 +22,22 @@ private struct OwnershipModel {
 
   /// Keys that others have with another value.
   mutating func apply(
-    by name: String, _ wanted: [String: String], force: Bool
+    by name: String, _ desired: [String: String], force: Bool
   ) -> Set<String> {
     var next = self
-    let changed = Set(wanted.keys.filter { values[$0] != wanted[$0] })
+    let changed = Set(desired.keys.filter { values[$0] != desired[$0] })
     let others = next.owned.filter { $0.key != name }
     let conflicts = others.values.reduce(into: Set<String>()) {
       $0.formUnion($1.intersection(changed))
     }
     guard conflicts.isEmpty || force else { return conflicts }
-    let lost = next.owned[name, default: []].subtracting(wanted.keys)
+    let lost = next.owned[name, default: []].subtracting(desired.keys)
     for key in lost where !others.values.contains(where: { $0.contains(key) }) {
       next.values[key] = nil
     }
     for manager in others.keys { next.owned[manager]?.subtract(changed) }
-    for (key, value) in wanted { next.values[key] = value }
-    next.owned[name] = Set(wanted.keys)
+    for (key, value) in desired { next.values[key] = value }
+    next.owned[name] = Set(desired.keys)
     self = next
     return []
   }
@@ -49,18 +49,19 @@ private struct OwnershipModel {
     var random = PRNG(seed: seed)
     var object = AppliedObject(.configMap)
     var model = OwnershipModel()
-    #expect(try applied(&object, model.values, "base", false) == [])
+    #expect(try applyValues(&object, model.values, "base", false) == [])
     for step in 0..<30 {
       let keys = ["a", "b", "c", "d"]
       let key = keys[random.below(4)]
       let value = "\(random.below(3))"
       if random.chance(Ratio(3, in: 5)) {
-        var wanted: [String: String] = [:]
-        for key in keys where random.chance(Ratio(1, in: 2)) { wanted[key] = "\(random.below(3))" }
+        var desired: [String: String] = [:]
+        for key in keys where random.chance(Ratio(1, in: 2)) { desired[key] = "\(random.below(3))" }
         let name = "m\(random.below(3))"
         let force = random.chance(Ratio(1, in: 3))
-        let expected = model.apply(by: name, wanted, force: force)
-        #expect(try applied(&object, wanted, name, force) == expected, "seed \(seed) step \(step)")
+        let expected = model.apply(by: name, desired, force: force)
+        #expect(
+          try applyValues(&object, desired, name, force) == expected, "seed \(seed) step \(step)")
       } else {
         let isRemoval = random.chance(Ratio(1, in: 3))
         let name = "u\(random.below(2))"
@@ -74,11 +75,11 @@ private struct OwnershipModel {
   }
 
   /// The keys of the conflicts.
-  private func applied(
-    _ object: inout AppliedObject, _ wanted: [String: String], _ name: String, _ force: Bool
+  private func applyValues(
+    _ object: inout AppliedObject, _ desired: [String: String], _ name: String, _ force: Bool
   ) throws -> Set<String> {
     let data = JSONObject(
-      wanted.sorted { $0.key < $1.key }
+      desired.sorted { $0.key < $1.key }
         .map { JSONObject.Member(name: $0.key, value: .string($0.value)) })
     do {
       try object.apply(

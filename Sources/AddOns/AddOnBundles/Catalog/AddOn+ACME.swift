@@ -38,7 +38,7 @@ extension AddOn {
       objects: [
         ObjectAddress("v1", "Namespace", name: account.namespace).object(),
         ObjectAddress("v1", "Secret", namespace: account.namespace, name: account.name).object(),
-      ] + RBAC.rights(of: "acme", rules),
+      ] + RBAC.grant(of: "acme", rules),
       process: AddOnProcess(
         arguments: ["acme", "--kubeconfig", context.kubeconfig, "--acme-server", context["server"]]
           + options),

@@ -22,10 +22,10 @@ private struct MarathonBundle: SchemaParts {
   private let namespace = "marathon"
 
   var bundle: AddOnBundle {
-    let door = AddOnServerParts(addOn: "marathon", context: context)
+    let server = AddOnServerParts(addOn: "marathon", context: context)
     let objects = [
       [ObjectAddress("v1", "Namespace", name: namespace).object(), Self.deployment.definition],
-      door.objects, RBAC.rights(of: "marathon", in: namespace, processRules),
+      server.objects, RBAC.grant(of: "marathon", in: namespace, processRules),
       RBAC.account("viewer", in: namespace, [deployments(["get", "list", "watch"])]),
       RBAC.account(
         "operator", in: namespace,
@@ -34,12 +34,12 @@ private struct MarathonBundle: SchemaParts {
     return AddOnBundle(
       objects: objects.flatMap(\.self),
       process: AddOnProcess(
-        arguments: ["marathon-server", "--image", context["image"]] + door.arguments,
-        healthURL: door.url + "/ping"),
-      serverNames: door.serverNames,
+        arguments: ["marathon-server", "--image", context["image"]] + server.arguments,
+        healthURL: server.url + "/ping"),
+      serverNames: server.serverNames,
       hints: [
         "Get a token:   TOKEN=$(kubectl -n \(namespace) create token operator)",
-        "Call the API:  curl --cacert \(door.authorityFile) -u :$TOKEN \(door.url)/v2/apps",
+        "Call the API:  curl --cacert \(server.caFile) -u :$TOKEN \(server.url)/v2/apps",
         "Run an app:    keelson help marathon",
       ])
   }
@@ -59,16 +59,16 @@ private struct MarathonBundle: SchemaParts {
     return CustomKind(
       kind: "MarathonDeployment", spec: object(spec, required: ["version"]),
       status: object(["phase": text, "stepsDone": integer]),
-      more: ["additionalPrinterColumns": columns])
+      extraFields: ["additionalPrinterColumns": columns])
   }
 
   private var processRules: JSONValue {
-    let keeping: JSONValue = ["list", "watch", "create", "patch", "delete"]
+    let manageVerbs: JSONValue = ["list", "watch", "create", "patch", "delete"]
     return [
       deployments(["list", "watch", "create", "delete"]),
       RBAC.rule("keelson.dev", ["marathondeployments/status"], ["update"]),
-      RBAC.rule("apps", ["deployments"], keeping),
-      RBAC.rule("", ["services", "persistentvolumeclaims"], keeping),
+      RBAC.rule("apps", ["deployments"], manageVerbs),
+      RBAC.rule("", ["services", "persistentvolumeclaims"], manageVerbs),
       RBAC.rule("", ["pods"], ["list", "watch", "patch", "delete"]),
     ]
   }

@@ -54,7 +54,7 @@ private struct MonitoringBundle {
 
   var bundle: AddOnBundle {
     let login = requiresToken ? "-u :TOKEN " : ""
-    let forPods = context.hostAddress.map { _ in
+    let inClusterHint = context.hostAddress.map { _ in
       "Grafana data source:   http://prometheus.\(namespace):9090"
     }
     return AddOnBundle(
@@ -63,10 +63,10 @@ private struct MonitoringBundle {
           ClusterAlerts.object(in: namespace)
         ],
       process: AddOnProcess(
-        arguments: arguments, healthPath: proxyPath + "/-/ready", callsStore: true),
+        arguments: arguments, healthPath: proxyPath + "/-/ready", needsStoreCertificate: true),
       hints: [
         "Query from this host:  curl \(login)'127.0.0.1:\(context.port)/api/v1/query?query=up'",
-        forPods,
+        inClusterHint,
         "Scrape your own pods:  keelson help monitoring",
         "Set up alerts:         keelson help alerts",
       ].compactMap(\.self))
@@ -76,18 +76,18 @@ private struct MonitoringBundle {
 
   private var arguments: [String] {
     let hosts = ["127.0.0.1", context.hostAddress].compactMap(\.self)
-    let (pki, components) = (context.certificateFolder, context.components)
-    var words = [
-      "monitor", "--kubeconfig", context.kubeconfig, "--data-dir", context.dataFolder,
-      "--cluster-dir", context.clusterFolder,
+    let (pki, components) = (context.certificateDirectory, context.components)
+    var flags = [
+      "monitor", "--kubeconfig", context.kubeconfig, "--data-dir", context.dataDirectory,
+      "--cluster-dir", context.clusterDirectory,
       "--listen", hosts.map { "\($0):\(context.port)" }.joined(separator: ","),
       "--allow", components.clientRanges.joined(separator: ","),
       "--target", components.targets.joined(separator: ","),
       "--job-tls", "apiserver=\(pki)/ca.crt,\(pki)/api.crt,\(pki)/api.key",
       "--job-tls", "kube-etcd=\(pki)/store-ca.crt,\(pki)/store.crt,\(pki)/store.key",
     ]
-    words += components.nodeTargets.flatMap { ["--node-target", $0] }
-    return words + context.settings.sorted(by: <).flatMap { ["--" + $0, $1] }
+    flags += components.nodeTargets.flatMap { ["--node-target", $0] }
+    return flags + context.settings.sorted(by: <).flatMap { ["--" + $0, $1] }
   }
 
   // MARK: - The ways to it
@@ -95,12 +95,12 @@ private struct MonitoringBundle {
   /// Pods come by the EndpointSlice, and the API server's proxy by the ConfigMap.
   private var service: [JSONValue] {
     let service = ObjectAddress("v1", "Service", namespace: namespace, name: "prometheus")
-    let exception = ObjectAddress(
+    let proxyConfigMap = ObjectAddress(
       "v1", "ConfigMap", namespace: "kube-system", name: "host-service.\(namespace).prometheus")
     let address = "\(context.hostAddress ?? "127.0.0.1"):\(context.port)"
     return [
       service.object(["spec": ["ports": [["name": "web", "port": 9090]]]]),
-      exception.object(["data": ["web": .string(address)]]),
+      proxyConfigMap.object(["data": ["web": .string(address)]]),
     ] + (context.hostAddress.map { [endpoints(at: $0)] } ?? [])
   }
 
@@ -143,7 +143,7 @@ private struct MonitoringBundle {
   }
 
   private var roles: [JSONValue] {
-    let reading: JSONValue = [
+    let readRule: JSONValue = [
       "apiGroups": [""], "resources": ["services/proxy"], "resourceNames": ["prometheus:9090"],
       "verbs": ["get", "create"],
     ]
@@ -152,8 +152,8 @@ private struct MonitoringBundle {
     let group: JSONValue = "rbac.authorization.k8s.io"
     let autoscaler = ObjectAddress(
       "rbac.authorization.k8s.io/v1", "RoleBinding", namespace: namespace, name: "autoscaler")
-    return RBAC.rights(of: "monitoring", rules) + [
-      reader.object(["rules": [reading]]),
+    return RBAC.grant(of: "monitoring", rules) + [
+      reader.object(["rules": [readRule]]),
       autoscaler.object([
         "roleRef": ["apiGroup": group, "kind": "Role", "name": "metrics-reader"],
         "subjects": [
@@ -164,19 +164,19 @@ private struct MonitoringBundle {
   }
 
   private var rules: JSONValue {
-    func watching(_ group: JSONValue, _ resources: JSONValue) -> JSONValue {
+    func watchRule(_ group: JSONValue, _ resources: JSONValue) -> JSONValue {
       ["apiGroups": [group], "resources": resources, "verbs": ["list", "watch"]]
     }
     return [
-      watching("", ["nodes", "namespaces", "pods", "services"]),
+      watchRule("", ["nodes", "namespaces", "pods", "services"]),
       // A monitor of any namespace may name its credentials. Only the named ones are asked for.
-      watching("", ["secrets", "configmaps"]),
-      watching("discovery.k8s.io", ["endpointslices"]),
-      watching("apps", ["deployments", "replicasets", "statefulsets", "daemonsets"]),
-      watching("", ["resourcequotas", "persistentvolumeclaims", "persistentvolumes"]),
-      watching("autoscaling", ["horizontalpodautoscalers"]),
-      watching("policy", ["poddisruptionbudgets"]),
-      watching("batch", ["jobs", "cronjobs"]), watching(.string(MonitoringKinds.group), ["*"]),
+      watchRule("", ["secrets", "configmaps"]),
+      watchRule("discovery.k8s.io", ["endpointslices"]),
+      watchRule("apps", ["deployments", "replicasets", "statefulsets", "daemonsets"]),
+      watchRule("", ["resourcequotas", "persistentvolumeclaims", "persistentvolumes"]),
+      watchRule("autoscaling", ["horizontalpodautoscalers"]),
+      watchRule("policy", ["poddisruptionbudgets"]),
+      watchRule("batch", ["jobs", "cronjobs"]), watchRule(.string(MonitoringKinds.group), ["*"]),
       ["apiGroups": [""], "resources": ["nodes/proxy"], "verbs": ["get"]],
       ["apiGroups": [""], "resources": ["events"], "verbs": ["create"]],
       RBAC.rule("authentication.k8s.io", ["tokenreviews"], ["create"]),

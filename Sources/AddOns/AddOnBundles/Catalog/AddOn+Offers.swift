@@ -19,25 +19,27 @@ extension AddOn {
 private struct OffersBundle {
   let context: AddOnContext
 
-  private let own = OfferNames.ownNamespace
-  private let tasks = OfferNames.taskNamespace
+  private let systemNamespace = OfferNames.ownNamespace
+  private let taskNamespace = OfferNames.taskNamespace
   private let podRule: JSONValue = [
     "apiGroups": [""], "resources": ["pods"], "verbs": ["create", "delete"],
   ]
 
   var bundle: AddOnBundle {
-    let door = AddOnServerParts(addOn: "offers", context: context)
-    let namespaces = [own, tasks].map { ObjectAddress("v1", "Namespace", name: $0).object() }
-    let account = RBAC.account("framework", in: tasks, [podRule])
+    let server = AddOnServerParts(addOn: "offers", context: context)
+    let namespaces = [systemNamespace, taskNamespace].map {
+      ObjectAddress("v1", "Namespace", name: $0).object()
+    }
+    let account = RBAC.account("framework", in: taskNamespace, [podRule])
     return AddOnBundle(
-      objects: namespaces + priorityClasses + door.objects + rights + account,
+      objects: namespaces + priorityClasses + server.objects + rbacObjects + account,
       process: AddOnProcess(
-        arguments: ["offers", "--image=\(context["image"])"] + door.arguments,
-        healthURL: door.url + "/health"),
-      serverNames: door.serverNames,
+        arguments: ["offers", "--image=\(context["image"])"] + server.arguments,
+        healthURL: server.url + "/health"),
+      serverNames: server.serverNames,
       hints: [
-        "The master:   \(door.url)", "Its CA:       \(door.authorityFile)",
-        "Get a token:  kubectl -n \(tasks) create token framework --duration=720h",
+        "The master:   \(server.url)", "Its CA:       \(server.caFile)",
+        "Get a token:  kubectl -n \(taskNamespace) create token framework --duration=720h",
         "Example:      keelson help offers",
       ])
   }
@@ -54,16 +56,16 @@ private struct OffersBundle {
     }
   }
 
-  private var rights: [JSONValue] {
-    let reading: JSONValue = [
+  private var rbacObjects: [JSONValue] {
+    let readRule: JSONValue = [
       "apiGroups": [""], "resources": ["namespaces", "nodes", "pods"], "verbs": ["list", "watch"],
     ]
-    let records: JSONValue = [
+    let configMapRule: JSONValue = [
       "apiGroups": [""], "resources": ["configmaps"],
       "verbs": ["list", "watch", "create", "patch", "delete"],
     ]
-    return RBAC.rights(of: "offers", [reading])
-      + RBAC.rights(of: "offers", in: own, [podRule, records])
-      + RBAC.rights(of: "offers", in: tasks, [podRule])
+    return RBAC.grant(of: "offers", [readRule])
+      + RBAC.grant(of: "offers", in: systemNamespace, [podRule, configMapRule])
+      + RBAC.grant(of: "offers", in: taskNamespace, [podRule])
   }
 }

@@ -22,7 +22,7 @@ extension AddOn {
       PackedProgram(name: "/usr/lib/git-core/git-remote-https", package: "git"),
     ],
     preferredPort: 5443, prerequisites: [.registry],
-    withdrawal: .deleting(FollowedCollection("batch/v1", "Job", label: Toolbox.label))
+    cleanup: .deleting(FollowedCollection("batch/v1", "Job", label: Toolbox.label))
   ) { PipelinesBundle(context: $0).bundle }
 }
 
@@ -44,11 +44,11 @@ private struct PipelinesBundle {
   var bundle: AddOnBundle {
     let arguments = [
       "pipeline", "serve", "--kubeconfig", context.kubeconfig,
-      "--listen", "\(host):\(context.port)", "--cert-dir", context.certificateFolder,
+      "--listen", "\(host):\(context.port)", "--cert-dir", context.certificateDirectory,
     ]
     return AddOnBundle(
       objects: [ObjectAddress("v1", "Namespace", name: namespace).object()]
-        + PipelineKinds.definitions + processRights + userRights + gateway + [toolbox.configMap],
+        + PipelineKinds.definitions + processRBAC + userRBAC + gateway + [toolbox.configMap],
       process: AddOnProcess(arguments: arguments), serverNames: [Toolbox.gateway],
       service: (service, 443),
       hints: [
@@ -72,15 +72,15 @@ private struct PipelinesBundle {
       slice.object([
         "metadata": ["labels": ["kubernetes.io/service-name": "gateway"]], "addressType": "IPv4",
         "endpoints": [["addresses": [.string(host)], "conditions": ["ready": true]]],
-        "ports": [["name": "https", "port": .whole(Int64(context.port))]],
+        "ports": [["name": "https", "port": .integer(Int64(context.port))]],
       ]),
     ]
   }
 
   // MARK: - Rights
 
-  private var processRights: [JSONValue] {
-    let everywhere: JSONValue = [
+  private var processRBAC: [JSONValue] {
+    let clusterRules: JSONValue = [
       RBAC.rule("keelson.dev", ["pipelines"], ["list", "watch"]),
       RBAC.rule("keelson.dev", ["releases"], ["list", "watch", "create", "delete"]),
       RBAC.rule("keelson.dev", ["pipelines/status", "releases/status"], ["update"]),
@@ -93,18 +93,18 @@ private struct PipelinesBundle {
       RBAC.rule("authentication.k8s.io", ["tokenreviews"], ["create"]),
     ]
     let secret = AddOn.registrySecret
-    let password = RBAC.rule("", ["secrets"], ["get"]).merging([
+    let secretRule = RBAC.rule("", ["secrets"], ["get"]).merging([
       "resourceNames": [.string(secret.name)]
     ])
-    return RBAC.rights(of: "pipelines", everywhere)
-      + RBAC.rights(of: "pipelines", in: secret.namespace, [password])
+    return RBAC.grant(of: "pipelines", clusterRules)
+      + RBAC.grant(of: "pipelines", in: secret.namespace, [secretRule])
   }
 
   /// The roles `view` and `edit` cover the new kinds, and everybody may read the toolbox.
-  private var userRights: [JSONValue] {
-    let reading = RBAC.rule("", ["configmaps"], ["get", "list", "watch"])
-    let everybody: JSONValue = ["kind": "Group", "name": "system:authenticated"]
+  private var userRBAC: [JSONValue] {
+    let readRule = RBAC.rule("", ["configmaps"], ["get", "list", "watch"])
+    let allUsers: JSONValue = ["kind": "Group", "name": "system:authenticated"]
     return RBAC.userRoles(of: "pipelines", ["pipelines", "releases"])
-      + RBAC.role("toolbox", in: namespace, [reading], for: everybody)
+      + RBAC.role("toolbox", in: namespace, [readRule], for: allUsers)
   }
 }

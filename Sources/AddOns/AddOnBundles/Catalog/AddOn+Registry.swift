@@ -75,7 +75,7 @@ private struct RegistryBundle {
     let data = [".dockerconfigjson": credentials, "password": context.password]
     return AddOn.registrySecret.object([
       "type": "kubernetes.io/dockerconfigjson",
-      "data": JSONValue(textsByName: data.mapValues { Base64.encode(Bytes($0)) }),
+      "data": JSONValue(stringMap: data.mapValues { Base64.encode(Bytes($0)) }),
     ])
   }
 
@@ -119,7 +119,7 @@ private struct RegistryBundle {
         ["name": "storage", "persistentVolumeClaim": ["claimName": "registry"]],
         [
           "name": "tls",
-          "hostPath": ["path": .string(context.certificateFolder), "type": "Directory"],
+          "hostPath": ["path": .string(context.certificateDirectory), "type": "Directory"],
         ],
         ["name": "secret", "secret": ["secretName": "registry"]],
         ["name": "scratch", "emptyDir": ["medium": "Memory"]],

@@ -5,14 +5,14 @@ import KubeClientCore
 extension AddOn {
   static let rollouts = AddOn(
     name: "rollouts", version: 1, summary: "Blue-green and canary rollouts with automatic rollback",
-    withdrawal: Withdrawal(
-      collections: FollowedCollection.ofRollouts, writes: RolloutController.withdrawal)
+    cleanup: Cleanup(
+      collections: FollowedCollection.ofRollouts, writes: RolloutController.cleanupWrites)
   ) { context in
-    let steering = ObjectAddress.steeringSwitch.object()
+    let replicaOverrideSwitch = ObjectAddress.replicaOverrideSwitch.object()
     return AddOnBundle(
-      objects: [RolloutParts.kind.definition, steering]
+      objects: [RolloutParts.kind.definition, replicaOverrideSwitch]
         + RBAC.userRoles(of: "rollouts", RolloutParts.resources)
-        + RBAC.rights(of: "rollouts", RolloutParts.rules),
+        + RBAC.grant(of: "rollouts", RolloutParts.rules),
       process: AddOnProcess(
         arguments: ["rollout", "controller", "--kubeconfig", context.kubeconfig]),
       hints: [
@@ -31,12 +31,12 @@ private enum RolloutParts: SchemaParts {
     let spec = object([
       "replicas": ["type": "integer", "minimum": 0, "default": 1], "selector": openObject(),
       "template": openObject(), "strategy": openObject(), "workloadRef": openObject(),
-      "paused": truth, "minReadySeconds": integer, "revisionHistoryLimit": integer,
+      "paused": boolean, "minReadySeconds": integer, "revisionHistoryLimit": integer,
       "progressDeadlineSeconds": integer,
     ])
     return CustomKind(
       kind: "Rollout", shortNames: ["ro"], spec: spec, status: openObject(),
-      more: ["subresources": ["scale": scale], "additionalPrinterColumns": columns])
+      extraFields: ["subresources": ["scale": scale], "additionalPrinterColumns": columns])
   }
 
   private static let columns: JSONValue = [
@@ -50,15 +50,15 @@ private enum RolloutParts: SchemaParts {
   static let resources: JSONValue = ["rollouts", "rollouts/status", "rollouts/scale"]
 
   static var rules: JSONValue {
-    func following(_ group: JSONValue, _ resource: JSONValue, and verbs: [JSONValue]) -> JSONValue {
+    func watchRule(_ group: JSONValue, _ resource: JSONValue, and verbs: [JSONValue]) -> JSONValue {
       ["apiGroups": [group], "resources": [resource], "verbs": .array(["list", "watch"] + verbs)]
     }
     return [
       RBAC.rule(
         "keelson.dev", resources, ["get", "list", "watch", "create", "update", "patch", "delete"]),
-      following("apps", "deployments", and: ["create", "patch"]),
-      following("apps", "replicasets", and: []), following("", "services", and: ["patch"]),
-      following("batch", "jobs", and: ["create", "delete"]),
+      watchRule("apps", "deployments", and: ["create", "patch"]),
+      watchRule("apps", "replicasets", and: []), watchRule("", "services", and: ["patch"]),
+      watchRule("batch", "jobs", and: ["create", "delete"]),
       ["apiGroups": [""], "resources": ["events"], "verbs": ["create"]],
       [
         "apiGroups": [""], "resources": ["services/proxy"], "resourceNames": ["prometheus:9090"],

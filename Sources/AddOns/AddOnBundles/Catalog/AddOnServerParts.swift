@@ -10,12 +10,12 @@ struct AddOnServerParts {
   var url: String { "https://\(context["address"]):\(context.port)" }
 
   /// Clients verify the door by this CA.
-  var authorityFile: String { context.folder + "/ca.crt" }
+  var caFile: String { context.directory + "/ca.crt" }
 
   var serverNames: [String] { ["localhost"] + hosts }
 
   var arguments: [String] {
-    ["--kubeconfig", context.kubeconfig, "--cert-dir", context.certificateFolder]
+    ["--kubeconfig", context.kubeconfig, "--cert-dir", context.certificateDirectory]
       + hosts.flatMap { ["--listen", "\($0):\(context.port)"] }
   }
 

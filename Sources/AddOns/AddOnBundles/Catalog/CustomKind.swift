@@ -12,7 +12,7 @@ struct CustomKind: SchemaParts {
   /// With this schema the kind has the subresource `status`.
   var status: JSONValue?
   /// These further fields of the version, such as `additionalPrinterColumns`, are merged in.
-  var more: JSONValue = [:]
+  var extraFields: JSONValue = [:]
 
   /// The CustomResourceDefinition.
   var definition: JSONValue {
@@ -25,12 +25,12 @@ struct CustomKind: SchemaParts {
       "apiextensions.k8s.io/v1", "CustomResourceDefinition", name: "\(plural).\(group)")
     return address.object([
       "spec": [
-        "group": .string(group), "scope": "Namespaced", "names": names, "versions": [served],
+        "group": .string(group), "scope": "Namespaced", "names": names, "versions": [servedVersion],
       ]
     ])
   }
 
-  private var served: JSONValue {
+  private var servedVersion: JSONValue {
     // Merging leaves out what is null.
     let schema = Self.object(["spec": spec, "status": status ?? .null], required: ["spec"])
     let fields: JSONValue = [
@@ -38,6 +38,6 @@ struct CustomKind: SchemaParts {
       "schema": ["openAPIV3Schema": schema],
       "subresources": status.map { _ in ["status": [:]] } ?? .null,
     ]
-    return JSONMergePatch.apply(fields, to: more)
+    return JSONMergePatch.apply(fields, to: extraFields)
   }
 }

@@ -41,7 +41,7 @@ enum GatewayKinds: SchemaParts {
       group: GatewayAPI.group, kind: kind, shortNames: shortNames, categories: ["gateway-api"],
       spec: spec,
       status: columns.isEmpty ? .none : .some(openObject()),
-      more: ["additionalPrinterColumns": .array(columns + [age])]
+      extraFields: ["additionalPrinterColumns": .array(columns + [age])]
     ).definition
     // The same storage versions as upstream, so that its definitions can replace these.
     let stored = kind == "ReferenceGrant" ? "v1beta1" : "v1"
@@ -67,29 +67,31 @@ enum GatewayKinds: SchemaParts {
   private static let duration = text.merging(["pattern": "^([0-9]{1,5}(ms|s|m|h)){1,4}$"])
 
   private static func list(_ item: JSONValue, upTo count: Int) -> JSONValue {
-    list(of: item).merging(["maxItems": .whole(count)])
+    list(of: item).merging(["maxItems": .integer(count)])
   }
 
   /// Describes a choice, whose first value is the default.
-  private static func choice(_ values: JSONValue...) -> JSONValue {
+  private static func enumeration(_ values: JSONValue...) -> JSONValue {
     text.merging(["enum": .array(values), "default": values[0]])
   }
 
-  private static func reference(_ kind: JSONValue, group: String = "", _ more: JSONValue = [:])
+  private static func reference(
+    _ kind: JSONValue, group: String = "", _ extraFields: JSONValue = [:]
+  )
     -> JSONValue
   {
     let fields: JSONValue = [
       "group": text.merging(["default": .string(group)]), "kind": text.merging(["default": kind]),
       "name": name, "namespace": name,
     ]
-    return object(fields.merging(more), required: ["name"])
+    return object(fields.merging(extraFields), required: ["name"])
   }
 
   // MARK: - Specs
 
   private static var gateway: JSONValue {
     let tls = object([
-      "mode": choice("Terminate", "Passthrough"),
+      "mode": enumeration("Terminate", "Passthrough"),
       "certificateRefs": list(reference("Secret"), upTo: 64),
       "options": openObject(), "frontendValidation": openObject(),
     ])
@@ -97,7 +99,7 @@ enum GatewayKinds: SchemaParts {
       "matchLabels": map(of: text), "matchExpressions": list(of: openObject()),
     ])
     let allowed = object([
-      "namespaces": object(["from": choice("Same", "All", "Selector"), "selector": selector]),
+      "namespaces": object(["from": enumeration("Same", "All", "Selector"), "selector": selector]),
       "kinds": list(object(["group": text, "kind": name], required: ["kind"]), upTo: 8),
     ])
     let listener = object(
@@ -136,12 +138,12 @@ enum GatewayKinds: SchemaParts {
 
   private static let comparisons = list(
     object(
-      ["type": choice("Exact", "RegularExpression"), "name": name, "value": value],
+      ["type": enumeration("Exact", "RegularExpression"), "name": name, "value": value],
       required: ["name", "value"]), upTo: 16)
 
   private static let httpMatch = object([
     "path": object([
-      "type": choice("PathPrefix", "Exact", "RegularExpression"),
+      "type": enumeration("PathPrefix", "Exact", "RegularExpression"),
       "value": text.merging(["default": "/", "maxLength": 1024]),
     ]),
     "headers": comparisons, "queryParams": comparisons,
@@ -150,7 +152,7 @@ enum GatewayKinds: SchemaParts {
 
   private static let grpcMatch = object([
     "method": object([
-      "type": choice("Exact", "RegularExpression"), "service": name, "method": name,
+      "type": enumeration("Exact", "RegularExpression"), "service": name, "method": name,
     ]), "headers": comparisons,
   ])
 
@@ -163,7 +165,7 @@ enum GatewayKinds: SchemaParts {
     let redirect = object([
       "scheme": text.merging(["enum": ["http", "https"]]), "hostname": hostname, "port": port,
       "path": path,
-      "statusCode": choice(302, 301, 303, 307, 308).merging(integer),
+      "statusCode": enumeration(302, 301, 303, 307, 308).merging(integer),
     ])
     return openObject(
       [

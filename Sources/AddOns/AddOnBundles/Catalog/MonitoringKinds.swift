@@ -30,7 +30,7 @@ enum MonitoringKinds: SchemaParts {
     ])
     let endpoint = openObject([
       "port": text, "scheme": text, "path": text, "interval": text, "scrapeTimeout": text,
-      "honorLabels": truth, "honorTimestamps": truth, "params": map(of: list(of: text)),
+      "honorLabels": boolean, "honorTimestamps": boolean, "params": map(of: list(of: text)),
       "relabelings": list(of: step), "metricRelabelings": list(of: step),
     ])
     // This one is closed, since a selector with a misspelt field would select everything.
@@ -42,7 +42,7 @@ enum MonitoringKinds: SchemaParts {
     ]
     let fields: JSONValue = [
       "selector": selector,
-      "namespaceSelector": openObject(["any": truth, "matchNames": list(of: text)]),
+      "namespaceSelector": openObject(["any": boolean, "matchNames": list(of: text)]),
       "jobLabel": text, "podTargetLabels": list(of: text), "sampleLimit": ["type": "integer"],
       endpoints: list(of: endpoint),
     ]
@@ -73,7 +73,9 @@ enum MonitoringKinds: SchemaParts {
       "receiver": text, "groupBy": list(of: text), "matchers": list(of: matcher),
       "repeatInterval": text, "routes": list(of: openObject(["receiver": text])),
     ])
-    let webhook = openObject(["url": text, "sendResolved": truth, "maxAlerts": ["type": "integer"]])
+    let webhook = openObject([
+      "url": text, "sendResolved": boolean, "maxAlerts": ["type": "integer"],
+    ])
     let receiver = openObject(
       ["name": text, "webhookConfigs": list(of: webhook)], required: ["name"])
     return openObject(["route": route, "receivers": list(of: receiver)])

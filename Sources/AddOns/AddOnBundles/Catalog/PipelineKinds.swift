@@ -9,10 +9,10 @@ enum PipelineKinds: SchemaParts {
   static let definitions = [
     CustomKind(
       kind: "Pipeline", spec: pipeline, status: openObject(),
-      more: version(nameLength: 30, firstColumn: column("Release", ".status.release"))),
+      extraFields: version(nameLength: 30, firstColumn: column("Release", ".status.release"))),
     CustomKind(
       kind: "Release", spec: release, status: openObject(),
-      more: version(nameLength: 36, firstColumn: column("Author", ".status.commit.author"))),
+      extraFields: version(nameLength: 36, firstColumn: column("Author", ".status.commit.author"))),
   ].map(\.definition)
 
   private static let pipeline = object(
@@ -25,7 +25,7 @@ enum PipelineKinds: SchemaParts {
 
   private static let source = object(
     [
-      "url": checked(
+      "url": withValidation(
         text.merging(["maxLength": 2048]), "self.matches('^((https?|ssh|git)://|[^-/@][^/@]*@)')",
         "must begin with https://, http://, ssh://, git:// or USER@HOST:"),
       "branch": revision, "secretName": text, "pollSeconds": number(0...86_400, default: 30),
@@ -33,7 +33,7 @@ enum PipelineKinds: SchemaParts {
 
   private static let build = object([
     "context": text, "dockerfile": text, "target": text, "args": map(of: text), "secretName": text,
-    "noCache": truth,
+    "noCache": boolean,
     "resources": openObject(),
   ])
 
@@ -54,7 +54,7 @@ enum PipelineKinds: SchemaParts {
       "name": text, "container": text,
     ], required: ["name"])
 
-  private static let notify = checked(
+  private static let notify = withValidation(
     object([
       "url": text.merging(["pattern": #"^https?://\S+$"#]), "secretName": text,
       "phases": list(of: text.merging(["enum": ["Failed", "Succeeded", "Superseded"]]))
@@ -63,8 +63,9 @@ enum PipelineKinds: SchemaParts {
 
   private static let release = object(
     [
-      "pipeline": checked(name(length: 30), "self == oldSelf", "cannot be changed"),
-      "revision": checked(revision, "self == oldSelf", "cannot be changed"), "approved": truth,
+      "pipeline": withValidation(name(length: 30), "self == oldSelf", "cannot be changed"),
+      "revision": withValidation(revision, "self == oldSelf", "cannot be changed"),
+      "approved": boolean,
     ], required: ["pipeline"])
 
   private static let revision = text.merging([
@@ -79,12 +80,12 @@ enum PipelineKinds: SchemaParts {
     -> JSONValue
   {
     integer.merging([
-      "minimum": .whole(range.lowerBound),
-      "maximum": .whole(range.upperBound), "default": value,
+      "minimum": .integer(range.lowerBound),
+      "maximum": .integer(range.upperBound), "default": value,
     ])
   }
 
-  private static func checked(_ schema: JSONValue, _ rule: JSONValue, _ message: JSONValue)
+  private static func withValidation(_ schema: JSONValue, _ rule: JSONValue, _ message: JSONValue)
     -> JSONValue
   {
     schema.merging(["x-kubernetes-validations": [["rule": rule, "message": message]]])

@@ -10,7 +10,7 @@ enum RBAC {
   }
 
   /// Gives these rights to the process of the named add-on, in one namespace or in all.
-  static func rights(of addOn: String, in namespace: String? = nil, _ rules: JSONValue)
+  static func grant(of addOn: String, in namespace: String? = nil, _ rules: JSONValue)
     -> [JSONValue]
   {
     let user = AddOn.user(of: addOn)

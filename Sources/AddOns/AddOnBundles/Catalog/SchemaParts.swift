@@ -5,7 +5,7 @@ protocol SchemaParts {}
 
 extension SchemaParts {
   static var text: JSONValue { ["type": "string"] }
-  static var truth: JSONValue { ["type": "boolean"] }
+  static var boolean: JSONValue { ["type": "boolean"] }
   static var integer: JSONValue { ["type": "integer"] }
 
   /// kubectl refuses a field that this object does not name.

@@ -7,7 +7,7 @@ import Linux
 
 /// The program of a build pod. It builds the stages that the target needs, and pushes the image.
 public final class ImageBuilder {
-  private let recipe: BuildRecipe
+  private let spec: BuildSpec
   private let file: Dockerfile
   private let context: SourceTree
   private let cache: LayerCache
@@ -24,21 +24,21 @@ public final class ImageBuilder {
 
   private static let authFile = "/tmp/auth.json"
 
-  public init(_ recipe: BuildRecipe, directory: String, report: @escaping (String) -> Void) throws {
+  public init(_ spec: BuildSpec, directory: String, report: @escaping (String) -> Void) throws {
     let path =
-      recipe.dockerfile.hasPrefix(bytes: "/")
-      ? recipe.dockerfile : "\(directory)/\(recipe.dockerfile)"
+      spec.dockerfile.hasPrefix(bytes: "/")
+      ? spec.dockerfile : "\(directory)/\(spec.dockerfile)"
     guard Files.exists(path) else {
-      throw BuildFailure("there is no \(recipe.dockerfile) in \(directory)")
+      throw BuildFailure("there is no \(spec.dockerfile) in \(directory)")
     }
-    (self.recipe, self.report, context) = (recipe, report, SourceTree(root: directory))
+    (self.spec, self.report, context) = (spec, report, SourceTree(root: directory))
     file = try Dockerfile(Files.read(path).text)
     // The client has already filtered an upload.
     if path != BuildContext.uploadedDockerfile {
       try context.remove(ignoredBy: BuildContext.rules(in: directory, dockerfile: path))
     }
     cache = try LayerCache(
-      path: "/layers/" + recipe.repository.split(byte: "/").suffix(1).joined(), report: report)
+      path: "/layers/" + spec.repository.split(byte: "/").suffix(1).joined(), report: report)
   }
 
   public func run() throws -> BuildResult {
@@ -48,16 +48,16 @@ public final class ImageBuilder {
   }
 
   private func buildAndPush() throws -> BuildResult {
-    guard let target = recipe.target.map(file.stage(named:)) ?? file.lastStage else {
-      throw BuildFailure("the Dockerfile has no stage \(recipe.target ?? "")")
+    guard let target = spec.target.map(file.stage(named:)) ?? file.lastStage else {
+      throw BuildFailure("the Dockerfile has no stage \(spec.target ?? "")")
     }
     let (id, plan) = try stage(target)
-    let destination = "docker://\(Toolbox.gateway)/\(recipe.repository):\(recipe.tag)"
+    let destination = "docker://\(Toolbox.gateway)/\(spec.repository):\(spec.tag)"
     try Tool.run(
       registryCommand("push") + [
         "--retry=10", "--format=v2s2", "--digestfile=/tmp/digest", id, destination,
       ])
-    let image = "\(ClusterRegistry.name)/\(recipe.repository)@\(try Files.read("/tmp/digest").text)"
+    let image = "\(ClusterRegistry.name)/\(spec.repository)@\(try Files.read("/tmp/digest").text)"
     return BuildResult(image: image, port: plan.port, hasVolume: plan.hasVolume)
   }
 
@@ -66,20 +66,20 @@ public final class ImageBuilder {
     guard started.insert(index).inserted else {
       throw BuildFailure("the stages depend on each other")
     }
-    var plan = try StagePlan(stage: index, of: file, arguments: recipe.arguments)
-    var id = try explaining("FROM \(plan.base)", line: plan.line) {
+    var plan = try StagePlan(stage: index, of: file, arguments: spec.arguments)
+    var id = try withErrorContext("FROM \(plan.base)", line: plan.line) {
       let parent = try file.stage(named: plan.base).flatMap { $0 < index ? try stage($0) : nil }
       var base = try parent?.id ?? pull(plan.base, platform: plan.platform)
       var configuration = try self.configuration(of: base)
       if !configuration.at("OnBuild").elements.isEmpty {
-        base = try runner(for: plan.triggerStep, on: base).runTriggers(arguments: recipe.arguments)
+        base = try runner(for: plan.triggerStep, on: base).runTriggers(arguments: spec.arguments)
         configuration = try self.configuration(of: base)
       }
       try plan.complete(on: configuration, parent: parent?.plan)
       return try removingVolumes(from: base, configuration)
     }
     for step in plan.steps {
-      id = try explaining(step.title, line: step.line, runner(for: step, on: id).run)
+      id = try withErrorContext(step.title, line: step.line, runner(for: step, on: id).run)
     }
     stages[index] = (id, plan)
     return (id, plan)
@@ -87,7 +87,7 @@ public final class ImageBuilder {
 
   private func runner(for step: BuildStep, on parent: String) -> StepRunner {
     StepRunner(
-      step: step, parent: parent, context: context, cache: cache, usesCache: !recipe.ignoresCache,
+      step: step, parent: parent, context: context, cache: cache, usesCache: !spec.ignoresCache,
       resolve: resolve, report: report)
   }
 
@@ -156,7 +156,8 @@ public final class ImageBuilder {
     ]
   }
 
-  private func explaining(_ title: String, line: Int, _ body: () throws -> String) throws -> String
+  private func withErrorContext(_ title: String, line: Int, _ body: () throws -> String) throws
+    -> String
   {
     do { return try body() } catch {
       if error is Dockerfile.Failure || error is StepFailure { throw error }

@@ -34,7 +34,7 @@ final class LayerCache {
       }
     }
     for name in ["steps", "tmp", "probe/lower", "probe/upper", "probe/work"] {
-      try Files.makeFolders("\(path)/\(name)", mode: 0o755)
+      try Files.makeDirectories("\(path)/\(name)", mode: 0o755)
     }
     try Files.replace(path + "/busy", with: Bytes())
     let probe =
@@ -45,7 +45,7 @@ final class LayerCache {
       "env", "TMPDIR=\(path)/tmp", "XDG_DATA_HOME=\(path)", "buildah", "--root=\(path)/storage",
       "--storage-driver=\(driver)",
     ]
-    try Files.makeFolders("/var/lib/containers")
+    try Files.makeDirectories("/var/lib/containers")
     try Files.makeLink("/var/lib/containers/cache", to: path)
   }
 
@@ -56,13 +56,13 @@ final class LayerCache {
   }
 
   /// Returns the image that was made from these inputs before, or else makes it.
-  func image(for inputs: [String], isReusable: Bool = true, make: () throws -> String) throws -> (
+  func image(for inputs: [String], isReusable: Bool = true, build: () throws -> String) throws -> (
     id: String, isCached: Bool
   ) {
     let key = Digest.hash(Bytes((buildah + inputs).joined(separator: "\0")), .sha256)
     let file = "\(path)/steps/\(Hex.encode(key))"
     if isReusable, Files.exists(file) { return (try Files.read(file).text, true) }
-    let id = try make()
+    let id = try build()
     try Files.replace(file, with: Bytes(id))
     return (id, false)
   }

@@ -18,7 +18,9 @@ struct SourceTree {
           status.kind == .link
           ? try Files.linkTarget("\(root)/\(path)")
           : status.kind == .file ? try checksum(of: path) : ""
-        digest.update(Bytes("\(path)\0\(status.kind)\0\(status.mode)\0\(content)\0"))
+        // The digest identifies stored images, so the spelling of a kind must not change.
+        let kind = status.kind == .directory ? "folder" : "\(status.kind)"
+        digest.update(Bytes("\(path)\0\(kind)\0\(status.mode)\0\(content)\0"))
         return true
       }
     }
@@ -50,7 +52,7 @@ struct SourceTree {
           let depth =
             copy.keepsParents
             ? base.count
-            : ContextPath.parts(of: top).count - (path == top && status.kind != .folder ? 1 : 0)
+            : ContextPath.parts(of: top).count - (path == top && status.kind != .directory ? 1 : 0)
           let relative = parts.dropFirst(depth).joined(separator: "/")
           if !relative.isEmpty, excludes.ignores(relative) {
             return excludes.mayHaveExceptions(below: relative)
@@ -73,7 +75,7 @@ struct SourceTree {
   func remove(ignoredBy rules: IgnoreRules) throws {
     try walk("") { path, status in
       guard !path.isEmpty, rules.ignores(path),
-        status.kind != .folder || !rules.mayHaveExceptions(below: path)
+        status.kind != .directory || !rules.mayHaveExceptions(below: path)
       else { return true }
       try Files.removeTree("\(root)/\(path)")
       return false
@@ -88,7 +90,7 @@ struct SourceTree {
       hasWildcard = hasWildcard || pattern != nil
       paths = try paths.flatMap { path -> [String] in
         if try isLink(path) { return [path] }
-        guard try status(path).kind == .folder else { return [] }
+        guard try status(path).kind == .directory else { return [] }
         guard part == "**" else {
           return try Files.list("\(root)/\(path)").sorted().filter {
             $0.hasBytes(of: part) || pattern?.ignores($0) == true
@@ -96,7 +98,7 @@ struct SourceTree {
         }
         var directories: [String] = []
         try walk(path) { below, status in
-          if status.kind == .folder { directories.append(below) }
+          if status.kind == .directory { directories.append(below) }
           return true
         }
         return directories
@@ -113,7 +115,7 @@ struct SourceTree {
     var stack = [top]
     while let path = stack.popLast() {
       let status = try status(path)
-      guard try visit(path, status), status.kind == .folder else { continue }
+      guard try visit(path, status), status.kind == .directory else { continue }
       stack += try Files.list("\(root)/\(path)").sorted(by: >).map { Self.join(path, $0) }
     }
   }

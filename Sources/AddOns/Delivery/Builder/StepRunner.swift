@@ -42,7 +42,7 @@ struct StepRunner {
         run.mounts[index]["from"] = try resolve(from)
       } else if mount["type"] == "bind" {
         inputs.append(try context.digest(of: [mount["source"] ?? ""]))
-      } else if mount["type"] == "secret", let id = mount["id"], BuildRecipe.isSecretID(id),
+      } else if mount["type"] == "secret", let id = mount["id"], BuildSpec.isSecretID(id),
         let file = ["/work/secrets/\(id)", "/secrets/\(id)"].first(where: Files.exists)
       {
         flags.append("--secret=id=\(id),src=\(file)")
@@ -72,7 +72,7 @@ struct StepRunner {
     }
     guard binds.contains(where: { $1["rw"] != nil }) else { return nil }
     try Files.removeTree(Self.staging)
-    try Files.makeFolder(Self.staging, mode: 0o755)
+    try Files.makeDirectory(Self.staging, mode: 0o755)
     for (index, mount) in binds {
       let container = try mount["from"].map {
         try Tool.output(of: cache.buildah + ["from", "--pull-never", $0])
@@ -95,7 +95,7 @@ struct StepRunner {
     var copy = action
     copy.from = try copy.from.map(resolve)
     try Files.removeTree(Self.staging)
-    try Files.makeFolder(Self.staging, mode: 0o755)
+    try Files.makeDirectory(Self.staging, mode: 0o755)
     let settings =
       [copy.instruction(copying: []), copy.mode ?? "", "\(copy.keepsParents)"] + copy.excludes
     switch copy.source {

@@ -9,12 +9,12 @@ enum Tool {
   }
 
   /// Runs a program whose output goes to the build's log.
-  static func run(_ words: [String]) throws { try run(words, output: 1) }
+  static func run(_ command: [String]) throws { try run(command, output: 1) }
 
   /// Runs a program and returns its output.
-  static func output(of words: [String]) throws -> String {
+  static func output(of command: [String]) throws -> String {
     let file = try Files.open("/tmp/output", [.write, .create, .truncate], mode: 0o600)
-    try run(words, output: file.rawValue)
+    try run(command, output: file.rawValue)
     try file.close()
     return String(try Files.read("/tmp/output").text.trimmed)
   }
@@ -24,11 +24,11 @@ enum Tool {
     try run(["sh", "-euo", "pipefail", "-c", script, "sh"] + arguments)
   }
 
-  private static func run(_ words: [String], output: Int32) throws {
-    guard let path = Process.find(words[0], path: Machine.environmentValue("PATH") ?? "") else {
-      throw BuildFailure("the toolbox does not contain \(words[0])")
+  private static func run(_ command: [String], output: Int32) throws {
+    guard let path = Process.find(command[0], path: Machine.environmentValue("PATH") ?? "") else {
+      throw BuildFailure("the toolbox does not contain \(command[0])")
     }
-    var program = ProcessSpecification(path, Array(words.dropFirst()))
+    var program = ProcessSpecification(path, Array(command.dropFirst()))
     program.descriptors = [nil, output, 1]
     let code = try Process.spawn(program).wait().shellCode
     guard code == 0 else { throw Exit(code: Int32(code)) }

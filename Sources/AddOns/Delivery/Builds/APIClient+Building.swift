@@ -20,14 +20,14 @@ extension APIClient {
   ///
   /// The build may take an hour. The caller needs the rights of the role `edit` in the namespace.
   public func buildImage(
-    _ recipe: BuildRecipe, from context: BuildContext, in namespace: String,
+    _ spec: BuildSpec, from context: BuildContext, in namespace: String,
     progress: (String) -> Void
   ) async throws -> BuildResult {
-    _ = try ImageReference("\(ClusterRegistry.name)/\(namespace)/\(recipe.repository)")
-    let job = try await startBuild(of: recipe, in: namespace, progress: progress)
+    _ = try ImageReference("\(ClusterRegistry.name)/\(namespace)/\(spec.repository)")
+    let job = try await startBuild(of: spec, in: namespace, progress: progress)
     let run: StepRun?
     do {
-      run = try await followStep(job, tell: progress) { pod, container in
+      run = try await followStep(job, report: progress) { pod, container in
         guard container == "receive" else { return }
         progress("sending \(context.summary)")
         try await attach(to: container, ofPod: pod, sending: context.archive)
@@ -41,7 +41,7 @@ extension APIClient {
     guard case .failed(let reason, _) = run?.outcome else {
       throw BuildFailure("\(job) was deleted before the build completed")
     }
-    throw BuildFailure("failed to build \(context.folder): \(reason)")
+    throw BuildFailure("failed to build \(context.directory): \(reason)")
   }
 
   /// Reads the toolbox, and throws if the add-on `pipelines` is not enabled.
@@ -57,12 +57,12 @@ extension APIClient {
         + "on a control plane host, run: keelson addon enable pipelines")
   }
 
-  private func startBuild(of recipe: BuildRecipe, in namespace: String, progress: (String) -> Void)
+  private func startBuild(of spec: BuildSpec, in namespace: String, progress: (String) -> Void)
     async throws
     -> ObjectAddress
   {
     let toolbox = try await toolbox()
-    var sent = recipe
+    var sent = spec
     sent.dockerfile = BuildContext.uploadedDockerfile
     var step = StepJob(
       "build", containers: [toolbox.receiver, toolbox.builder(of: sent, namespace: namespace)])

@@ -10,7 +10,7 @@ extension APIClient {
   /// Returns nil if the Job is gone.
   @discardableResult
   public func followStep(
-    _ job: ObjectAddress, tell: (String) -> Void,
+    _ job: ObjectAddress, report: (String) -> Void,
     prepare: (_ pod: String, _ container: String) async throws -> Void = { _, _ in }
   ) async throws -> StepRun? {
     let pods = ObjectAddress("v1", "Pod", namespace: job.namespace, name: "").collectionPath
@@ -20,28 +20,30 @@ extension APIClient {
       // Only an Event tells that a quota or a policy refuses the pod.
       "\(events)?fieldSelector=type%3DWarning,involvedObject.name%3D\(job.name)",
     ]
-    var told: Set<String> = []
+    var reported: Set<String> = []
     for try await objects in snapshots(of: paths) {
       guard let found = objects[0].first else { return nil }
       let run = StepRun(job: found, pods: objects[1])
       let pod = "\(pods)/\(run.podName ?? "")"
-      for container in run.startedContainers where told.insert(pod + container).inserted {
+      for container in run.startedContainers where reported.insert(pod + container).inserted {
         try await prepare(pod, container)
-        await tellLog("\(pod)/log?follow=true&container=\(container)", to: tell)
+        await streamLog("\(pod)/log?follow=true&container=\(container)", to: report)
       }
-      guard case .running(let hindrance) = run.outcome else { return run }
-      let refusal = run.podName == nil ? objects[2].first?["message"]?.string : nil
-      if let text = hindrance ?? refusal, told.insert(text).inserted { tell("waiting: \(text)") }
+      guard case .running(let waitingReason) = run.outcome else { return run }
+      let rejection = run.podName == nil ? objects[2].first?["message"]?.string : nil
+      if let text = waitingReason ?? rejection, reported.insert(text).inserted {
+        report("waiting: \(text)")
+      }
     }
     return nil
   }
 
   /// The step goes on without its log, so a failure here is only told.
-  private func tellLog(_ path: String, to tell: (String) -> Void) async {
+  private func streamLog(_ path: String, to report: (String) -> Void) async {
     do {
-      for try await line in lines(of: path) { tell(line) }
+      for try await line in lines(of: path) { report(line) }
     } catch {
-      tell("the log stream was interrupted: \(error)")
+      report("the log stream was interrupted: \(error)")
     }
   }
 }

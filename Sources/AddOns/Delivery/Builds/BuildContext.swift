@@ -7,7 +7,7 @@ import Linux
 /// The files of a folder that a build needs, as a tar whose parts are read when they are sent.
 public struct BuildContext {
   private var parts: [APIClient.InputPart] = []
-  let folder: String
+  let directory: String
   private let dockerfile: Bytes
   private let rules: IgnoreRules
   private var fileCount = 0
@@ -19,20 +19,20 @@ public struct BuildContext {
   private static let filesMax = 500_000
 
   /// `inline` is the text of a Dockerfile that is used instead of the file.
-  public init(folder: String, dockerfile: String, inline: String? = nil) throws {
-    let path = dockerfile.hasPrefix(bytes: "/") ? dockerfile : "\(folder)/\(dockerfile)"
-    self.folder = folder
+  public init(directory: String, dockerfile: String, inline: String? = nil) throws {
+    let path = dockerfile.hasPrefix(bytes: "/") ? dockerfile : "\(directory)/\(dockerfile)"
+    self.directory = directory
     self.dockerfile = try inline.map { Bytes($0) } ?? reading(path) { try Files.read($0) }
     _ = try Dockerfile(self.dockerfile.text)
-    rules = try Self.rules(in: folder, dockerfile: path)
-    add(TarWriter.folder(TarPath("secrets"), mode: 0o700))
-    add(TarWriter.folder(TarPath("source"), mode: 0o755))
+    rules = try Self.rules(in: directory, dockerfile: path)
+    add(TarWriter.directory(TarPath("secrets"), mode: 0o700))
+    add(TarWriter.directory(TarPath("source"), mode: 0o755))
     try addContents(of: "")
   }
 
-  static func rules(in folder: String, dockerfile: String) throws -> IgnoreRules {
+  static func rules(in directory: String, dockerfile: String) throws -> IgnoreRules {
     let files = [
-      dockerfile + ".dockerignore", folder + "/.containerignore", folder + "/.dockerignore",
+      dockerfile + ".dockerignore", directory + "/.containerignore", directory + "/.dockerignore",
     ]
     return try files.first(where: Files.exists).map { path in
       try reading(path) { try IgnoreRules(Files.read($0).text) }
@@ -53,7 +53,7 @@ public struct BuildContext {
   }
 
   private mutating func addSecret(_ id: String, _ content: Bytes) throws {
-    guard BuildRecipe.isSecretID(id) else {
+    guard BuildSpec.isSecretID(id) else {
       throw BuildFailure("the secret ID \"\(id)\" must consist of letters, digits and -_.")
     }
     add(Self.entry("secrets/" + id, content))
@@ -61,7 +61,7 @@ public struct BuildContext {
 
   /// The whole archive. The Dockerfile comes last, so that an incomplete upload is not built.
   var archive: [APIClient.InputPart] {
-    let ending = Bytes(joining: [Self.entry("Dockerfile", dockerfile), TarWriter.ending])
+    let ending = Bytes(joining: [Self.entry("Dockerfile", dockerfile), TarWriter.endOfArchive])
     return parts + [{ ending }]
   }
 
@@ -74,15 +74,15 @@ public struct BuildContext {
 
   /// `prefix` is empty, or a subfolder's relative path with a slash at its end.
   private mutating func addContents(of prefix: String) throws {
-    for name in try reading("\(folder)/\(prefix)", { try Files.list($0) }).sorted() {
+    for name in try reading("\(directory)/\(prefix)", { try Files.list($0) }).sorted() {
       let relative = prefix + name
       let isIgnored = rules.ignores(relative)
       if isIgnored, !rules.mayHaveExceptions(below: relative) { continue }
-      let (path, entry) = ("\(folder)/\(relative)", TarPath("source/" + relative))
+      let (path, entry) = ("\(directory)/\(relative)", TarPath("source/" + relative))
       let status = try reading(path) { try Files.status($0, followLinks: false) }
-      if status.kind == .folder {
+      if status.kind == .directory {
         // The receiver has no capability to fill a folder that is read-only.
-        if !isIgnored { add(TarWriter.folder(entry, mode: status.mode & 0o777 | 0o700)) }
+        if !isIgnored { add(TarWriter.directory(entry, mode: status.mode & 0o777 | 0o700)) }
         try addContents(of: relative + "/")
       } else if status.kind == .link, !isIgnored {
         add(TarWriter.link(entry, to: try reading(path, Files.linkTarget)))
@@ -97,7 +97,7 @@ public struct BuildContext {
     sizeBytes += status.size
     guard fileCount <= Self.filesMax, sizeBytes <= Self.gibibytesMax << 30 else {
       throw BuildFailure(
-        "the build context \(folder) exceeds the limit of \(Self.filesMax) files "
+        "the build context \(directory) exceeds the limit of \(Self.filesMax) files "
           + "or \(Self.gibibytesMax) GiB; "
           + "exclude unneeded files in .dockerignore")
     }

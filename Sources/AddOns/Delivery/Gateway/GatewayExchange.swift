@@ -17,8 +17,8 @@ final class GatewayExchange: ChannelDelegate {
   private let gateway: RegistryGateway
   private var parser = HTTP1Parser(role: .server)
   private var request: GatewayRequest?
-  private var isRequestWhole = false
-  private var isAnswering = false
+  private var isRequestComplete = false
+  private var isResponding = false
   /// The part of the body that has not been passed on yet.
   private var body = ByteBuffer()
   private var deadline: LoopTimer?
@@ -28,12 +28,12 @@ final class GatewayExchange: ChannelDelegate {
 
   init(gateway: RegistryGateway) {
     self.gateway = gateway
-    end(after: Self.headTimeout)
+    setTimeout(after: Self.headTimeout)
   }
 
   func forward(head: Bytes) {
     guard pod != nil, let host = SocketHost(ClusterRegistry.address) else { return }
-    end(after: Self.transferTimeout)
+    setTimeout(after: Self.transferTimeout)
     do {
       registry = try Channel(
         to: SocketAddress(host, port: 443), serverName: ClusterRegistry.name, loop: gateway.loop,
@@ -41,37 +41,37 @@ final class GatewayExchange: ChannelDelegate {
       registry?.write(head)
       registry?.write(&body)
     } catch {
-      refuse(because: error)
+      reject(because: error)
     }
   }
 
-  func refuse(_ refusal: GatewayRequest.Refusal) {
-    if !isAnswering { pod?.write(refusal.encoded) }
+  func reject(_ rejection: GatewayRequest.Rejection) {
+    if !isResponding { pod?.write(rejection.encoded) }
     pod?.resumeReading()
     pod?.close()
   }
 
-  private func refuse(because error: any Error) {
-    refuse(.init(.serviceUnavailable, "the registry is not responding: \(error)"))
+  private func reject(because error: any Error) {
+    reject(.init(.serviceUnavailable, "the registry is not responding: \(error)"))
   }
 
-  private func end(after time: Duration?) {
+  private func setTimeout(after timeout: Duration?) {
     if let deadline { gateway.loop.cancel(deadline) }
-    deadline = time.map { gateway.loop.schedule(after: $0) { [self] in pod?.abort() } }
+    deadline = timeout.map { gateway.loop.schedule(after: $0) { [self] in pod?.abort() } }
   }
 
-  private func take(_ event: HTTP1Event) {
+  private func handle(_ event: HTTP1Event) {
     switch event {
     case .request(let head):
       let request = GatewayRequest(head)
       self.request = request
       pod?.pauseReading()
-      gateway.judge(request, of: self)
+      gateway.authorize(request, of: self)
     case .body(let part): request?.write(part, into: &body)
     case .end:
       request?.write(nil, into: &body)
-      isRequestWhole = true
-    case .failed(let error): refuse(.init(error.status, "the request is malformed"))
+      isRequestComplete = true
+    case .failed(let error): reject(.init(error.status, "the request is malformed"))
     case .response: preconditionFailure("a server's parser reads requests")
     }
   }
@@ -84,13 +84,13 @@ final class GatewayExchange: ChannelDelegate {
 
   func received(_ bytes: Bytes, on channel: Channel) {
     guard channel === pod else {
-      isAnswering = true
+      isResponding = true
       pod?.send(bytes)
       return
     }
     var events: [HTTP1Event] = []
     parser.receive(bytes, into: &events)
-    for event in events where !isRequestWhole { take(event) }
+    for event in events where !isRequestComplete { handle(event) }
     registry?.write(&body)
   }
 
@@ -102,10 +102,10 @@ final class GatewayExchange: ChannelDelegate {
   }
 
   func closed(_ channel: Channel, because reason: ChannelCloseReason) {
-    guard channel === pod else { return refuse(because: reason) }
+    guard channel === pod else { return reject(because: reason) }
     pod = nil
     registry.take()?.abort()
-    end(after: nil)
+    setTimeout(after: nil)
     gateway.connectionEnded(from: channel.peerAddress.host)
   }
 }

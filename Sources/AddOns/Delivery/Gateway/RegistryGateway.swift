@@ -27,15 +27,15 @@ public final class RegistryGateway {
 
   /// The folder has `ca.crt`, `serving.crt` and `serving.key`, and the Secret has the password.
   public init(
-    certificates folder: String, secret: ObjectAddress, client: APIClient, loop: EventLoop,
+    certificates directory: String, secret: ObjectAddress, client: APIClient, loop: EventLoop,
     logger: Logger
   ) throws {
     let credentials = TLSCredentials(
-      certificateFile: folder + "/serving.crt", privateKeyFile: folder + "/serving.key")
+      certificateFile: directory + "/serving.crt", privateKeyFile: directory + "/serving.key")
     podSettings = ChannelSettings(
       tls: try TLSContext(.server(credentials, protocols: ["http/1.1"])))
     var settings = ChannelSettings(
-      tls: try TLSContext(.client(trustedFile: folder + "/ca.crt", protocols: ["http/1.1"])))
+      tls: try TLSContext(.client(trustedFile: directory + "/ca.crt", protocols: ["http/1.1"])))
     // The registry pauses while its garbage is collected.
     settings.handshakeTimeout = .seconds(300)
     registrySettings = settings
@@ -64,7 +64,7 @@ public final class RegistryGateway {
   }
 
   /// Asks the API who is calling, and has the exchange forward or refuse the request.
-  func judge(_ request: GatewayRequest, of exchange: GatewayExchange) {
+  func authorize(_ request: GatewayRequest, of exchange: GatewayExchange) {
     let exchange = LoopBound(exchange, on: loop)
     Task(executorPreference: loop) { [client, secret] in
       do {
@@ -76,8 +76,8 @@ public final class RegistryGateway {
         }
         exchange.value.forward(head: request.forwardedHead(password: password))
       } catch {
-        exchange.value.refuse(
-          error as? GatewayRequest.Refusal ?? .init(.serviceUnavailable, "\(error)"))
+        exchange.value.reject(
+          error as? GatewayRequest.Rejection ?? .init(.serviceUnavailable, "\(error)"))
       }
     }
   }

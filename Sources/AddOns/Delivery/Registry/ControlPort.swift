@@ -8,10 +8,10 @@ import Transport
 
 /// Serves `POST /collect` over HTTPS, to the cluster's administrators alone.
 final class ControlPort: HTTPServerDelegate {
-  private let collector: GarbageCollector
+  private let collector: RegistryGarbageCollector
   private var server: HTTPServer?
 
-  init(collector: GarbageCollector, loop: EventLoop, logger: Logger) throws {
+  init(collector: RegistryGarbageCollector, loop: EventLoop, logger: Logger) throws {
     self.collector = collector
     let certificates = PodLayout.certificates
     let credentials = TLSCredentials(
@@ -53,7 +53,7 @@ final class ControlPort: HTTPServerDelegate {
   func callOpened(_ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer)
     -> CallAdmission
   {
-    .refuse(GRPCStatus(.unimplemented, "this port is only for 'keelson registry collect'"))
+    .reject(GRPCStatus(.unimplemented, "this port is only for 'keelson registry collect'"))
   }
 
   func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {}

@@ -32,15 +32,17 @@ public struct RegistryClient: Sendable {
 
   /// Pushes an image of the folder under the path and tag of `name`. Blobs that the repository has
   /// already are not sent again.
-  public func push(_ image: StoredImage, of folder: ImageDirectory, as name: ImageReference)
+  public func push(_ image: StoredImage, of directory: ImageDirectory, as name: ImageReference)
     async throws
   {
     let repository = "\(Self.origin)/v2/\(name.path)"
     for digest in image.layers + [image.id] {
       let known = try await send("HEAD", "\(repository)/blobs/\(digest)")
-      if known.status != .ok { try await upload(folder.blob(digest), as: digest, to: repository) }
+      if known.status != .ok {
+        try await upload(directory.blob(digest), as: digest, to: repository)
+      }
     }
-    let manifest = try Files.read(folder.blob(image.manifest))
+    let manifest = try Files.read(directory.blob(image.manifest))
     let type = try JSONValue(parsing: manifest)["mediaType"]?.string ?? ImageManifest.mediaType
     try await send("PUT", "\(repository)/manifests/\(name.version)", body: manifest, as: type)
   }
@@ -48,13 +50,13 @@ public struct RegistryClient: Sendable {
   /// Each answer says where the upload goes on (OCI distribution, "Pushing a blob in chunks").
   private func upload(_ path: String, as digest: ContentDigest, to repository: String) async throws
   {
-    func next(after answer: HTTPResponse) -> String { answer.fields["location"]?.text ?? "" }
+    func next(after response: HTTPResponse) -> String { response.fields["location"]?.text ?? "" }
     let file = try Files.open(path, .read)
-    var answer = try await send("POST", repository + "/blobs/uploads/")
+    var response = try await send("POST", repository + "/blobs/uploads/")
     while case let part = try file.read(Self.partBytes), !part.isEmpty {
-      answer = try await send("PATCH", next(after: answer), body: part)
+      response = try await send("PATCH", next(after: response), body: part)
     }
-    try await send("PUT", "\(next(after: answer))&digest=\(digest)")
+    try await send("PUT", "\(next(after: response))&digest=\(digest)")
   }
 
   /// Throws at a refusal, except at that of a HEAD, which has no text to tell.
@@ -67,18 +69,18 @@ public struct RegistryClient: Sendable {
     var fields = HeaderFields()
     fields.append("authorization", authorization)
     fields.append("content-type", Bytes(type))
-    let answer: HTTPResponse
+    let response: HTTPResponse
     do {
-      answer = try await http.send(
+      response = try await http.send(
         method, URL(url), fields: fields, body: body, timeout: Self.timeout)
     } catch {
       throw ImageError.connection(
         subject: subject, reason: "\(error); run 'keelson addon list' to check the registry add-on")
     }
-    guard answer.status.rawValue < 300 || method == "HEAD" else {
-      throw ImageError.refused(
-        subject: subject, status: answer.status.rawValue, detail: answer.body.text)
+    guard response.status.rawValue < 300 || method == "HEAD" else {
+      throw ImageError.rejected(
+        subject: subject, status: response.status.rawValue, detail: response.body.text)
     }
-    return answer
+    return response
   }
 }

@@ -10,31 +10,32 @@ public final class RegistryPod {
   private let loop: EventLoop
   private let logger: Logger
   private let storage = RegistryStorage(PodLayout.storage)
-  private let collector: GarbageCollector
+  private let collector: RegistryGarbageCollector
   private let password: Bytes
   private var servers: [ServerRole: ServerProcess] = [:]
   /// These servers were asked to end, and are finishing their requests.
-  private var dismissed: Set<ServerRole> = []
-  private var renewal: LoopTimer?
+  private var terminating: Set<ServerRole> = []
+  private var restartTimer: LoopTimer?
   private var isStopping = false
   private var failure: (any Error)?
 
   /// A renewal replaces several files, and the servers should see them all at once.
-  private static let settlingTime = Duration.milliseconds(500)
+  private static let debounceDelay = Duration.milliseconds(500)
 
   /// Throws if the password cannot be read, as outside of the add-on's pod.
   public init(retention: Retention, loop: EventLoop, logger: Logger) throws {
     self.loop = loop
     self.logger = logger
     password = try Files.read(PodLayout.password)
-    collector = GarbageCollector(storage: storage, retention: retention, loop: loop, logger: logger)
+    collector = RegistryGarbageCollector(
+      storage: storage, retention: retention, loop: loop, logger: logger)
   }
 
   /// Serves until SIGTERM, and throws if a server ends unasked. Without an interval, garbage is
   /// collected on demand only.
   public func run(collectingEvery interval: Duration?) throws {
     // A pod that was deleted by force may still be writing.
-    let lock = try Files.open(PodLayout.storage, [.read, .folder])
+    let lock = try Files.open(PodLayout.storage, [.read, .directory])
     try lock.lock()
     Signal.pipe.ignore()
     let signals = try SignalSource([.child, .terminate, .interrupt], loop: loop, handler: received)
@@ -94,22 +95,22 @@ public final class RegistryPod {
   // MARK: - Events
 
   private func received(_ signal: Signal) {
-    if signal == .child { return endingOnFailure(reap) }
+    if signal == .child { return stoppingOnFailure(reap) }
     isStopping = true
-    endingOnFailure(dismissServers)
+    stoppingOnFailure(terminateServers)
   }
 
   /// docker-registry reads its certificate and its CAs only when it starts.
   private func certificatesChanged() {
-    if let renewal { loop.cancel(renewal) }
-    renewal = loop.schedule(after: Self.settlingTime) { [self] in
+    if let restartTimer { loop.cancel(restartTimer) }
+    restartTimer = loop.schedule(after: Self.debounceDelay) { [self] in
       logger.info("certificates changed; restarting the registry servers")
-      endingOnFailure(dismissServers)
+      stoppingOnFailure(terminateServers)
     }
   }
 
-  private func dismissServers() throws {
-    for (role, server) in servers where dismissed.insert(role).inserted {
+  private func terminateServers() throws {
+    for (role, server) in servers where terminating.insert(role).inserted {
       try server.process.signal(.terminate)
     }
   }
@@ -119,7 +120,7 @@ public final class RegistryPod {
       guard let exit = try server.process.poll() else { continue }
       try server.readLog()
       servers[role] = nil
-      guard dismissed.remove(role) != nil else {
+      guard terminating.remove(role) != nil else {
         throw RegistryError.programFailed(
           "the registry \(role.rawValue) process", status: exit.shellCode)
       }
@@ -127,7 +128,7 @@ public final class RegistryPod {
     }
   }
 
-  private func endingOnFailure(_ work: () throws -> Void) {
+  private func stoppingOnFailure(_ work: () throws -> Void) {
     do {
       try work()
     } catch {

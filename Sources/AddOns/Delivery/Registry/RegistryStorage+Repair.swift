@@ -22,16 +22,16 @@ extension RegistryStorage {
     }
     // A blob gets its first link only when it is whole.
     let linked = Set(links.map(\.digest))
-    let halves = try blobs().filter { try !linked.contains($0.digest) && !isWhole($0) }
-    for blob in halves { try Files.removeTree(blob.path) }
-    return torn.map(\.0) + halves.map(\.data)
+    let partial = try blobs().filter { try !linked.contains($0.digest) && !isComplete($0) }
+    for blob in partial { try Files.removeTree(blob.path) }
+    return torn.map(\.0) + partial.map(\.data)
   }
 
   private func isEmpty(_ file: String) throws -> Bool {
     try Files.exists(file) && Files.status(file).size == 0
   }
 
-  private func isWhole(_ blob: Entry) throws -> Bool {
+  private func isComplete(_ blob: Entry) throws -> Bool {
     guard try Files.status(blob.data).size <= Self.manifestBytesMax else { return true }
     return ContentDigest(sha256: Digest.hash(try Files.read(blob.data), .sha256)) == blob.digest
   }

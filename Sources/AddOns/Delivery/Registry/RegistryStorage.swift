@@ -22,8 +22,8 @@ struct RegistryStorage {
     var data: String { path + "/data" }
   }
 
-  init(_ folder: String) {
-    root = folder + "/docker/registry/v2"
+  init(_ directory: String) {
+    root = directory + "/docker/registry/v2"
   }
 
   /// Notes on disk that a client counts on this blob, so that the next pod knows it too.
@@ -33,16 +33,18 @@ struct RegistryStorage {
     try Files.setTimes(blob(digest).data, seconds: seconds, nanoseconds: rest * 1_000_000)
   }
 
-  func inventory() throws -> Inventory {
-    var inventory = Inventory()
+  func inventory() throws -> RegistryInventory {
+    var inventory = RegistryInventory()
     for blob in try blobs() { inventory.blobs[blob.digest] = try time(of: blob.data) }
     for revision in try revisions()
     where Files.exists(revision.link) && inventory.blobs[revision.digest] != nil {
       let text = try Files.read(blob(revision.digest).data)
-      inventory.manifests[revision.digest] = try Inventory.references(of: revision.digest, in: text)
+      inventory.manifests[revision.digest] = try RegistryInventory.references(
+        of: revision.digest, in: text)
     }
     inventory.tags = try tags().map {
-      Inventory.Tag(current: try target(of: currentLink(of: $0)), history: try history(of: $0))
+      RegistryInventory.Tag(
+        current: try target(of: currentLink(of: $0)), history: try history(of: $0))
     }
     return inventory
   }
@@ -74,9 +76,9 @@ struct RegistryStorage {
 
   /// Lists the folders of all links but the tags' current ones, those of manifests first.
   func links() throws -> [Entry] {
-    let folders =
+    let directories =
       try tags().map { $0 + "/index/sha256" } + repositories().map { $0 + "/_layers/sha256" }
-    return try revisions() + folders.flatMap(entries)
+    return try revisions() + directories.flatMap(entries)
   }
 
   /// Lists the folders of all repositories' tags.
@@ -101,21 +103,21 @@ struct RegistryStorage {
   }
 
   /// A repository's name may have slashes, and none of its parts begins with an underscore.
-  private func repositories(below folder: String? = nil) throws -> [String] {
-    let folder = folder ?? root + "/repositories"
-    let inner = try children(of: folder).filter { !$0.hasPrefix(folder + "/_") }
+  private func repositories(below directory: String? = nil) throws -> [String] {
+    let directory = directory ?? root + "/repositories"
+    let inner = try children(of: directory).filter { !$0.hasPrefix(directory + "/_") }
     return try inner + inner.flatMap { try repositories(below: $0) }
   }
 
-  private func entries(in folder: String) throws -> [Entry] {
-    try children(of: folder).compactMap { path in
+  private func entries(in directory: String) throws -> [Entry] {
+    try children(of: directory).compactMap { path in
       ContentDigest("sha256:" + path.suffix(64)).map { Entry(digest: $0, path: path) }
     }
   }
 
-  private func children(of folder: String) throws(Errno) -> [String] {
+  private func children(of directory: String) throws(Errno) -> [String] {
     do {
-      return try Files.list(folder).map { "\(folder)/\($0)" }
+      return try Files.list(directory).map { "\(directory)/\($0)" }
     } catch .notFound {
       return []
     }

@@ -27,7 +27,7 @@ final class ServerProcess {
     self.storage = storage
     self.logger = logger
     source = try ReadSource(try log.duplicate(), loop: loop) { [weak self] outcome in
-      if case .success(let bytes) = outcome { self?.take(bytes) }
+      if case .success(let bytes) = outcome { self?.handleLog(bytes) }
     }
   }
 
@@ -50,18 +50,18 @@ final class ServerProcess {
   /// Reads all that is in the pipe now.
   func readLog() throws(Errno) {
     do throws(Errno) {
-      while case let bytes = try log.read(64 << 10), !bytes.isEmpty { take(bytes) }
+      while case let bytes = try log.read(64 << 10), !bytes.isEmpty { handleLog(bytes) }
     } catch {
       guard error == .wouldBlock else { throw error }
     }
   }
 
-  private func take(_ bytes: Bytes) {
+  private func handleLog(_ bytes: Bytes) {
     var effects: [RequestLog.Effect] = []
     requests.receive(bytes, at: Machine.now(), into: &effects)
     for effect in effects {
       switch effect {
-      case .note(let text): logger.info(text)
+      case .log(let text): logger.info(text)
       case .markUsed(let digest):
         do {
           try storage.markUsed(digest)

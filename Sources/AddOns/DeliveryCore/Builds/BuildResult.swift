@@ -22,7 +22,7 @@ public struct BuildResult: Sendable {
   }
 
   public var message: String {
-    (["image": .string(image), "port": .whole(port), "volume": .bool(hasVolume)] as JSONValue)
+    (["image": .string(image), "port": .integer(port), "volume": .bool(hasVolume)] as JSONValue)
       .text()
   }
 }

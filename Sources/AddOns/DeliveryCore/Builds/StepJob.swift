@@ -36,7 +36,7 @@ public struct StepJob: Sendable {
     }
   }
 
-  public static let sourceFolder = "/work/source"
+  public static let sourceDirectory = "/work/source"
 
   public init(_ step: String, containers: [JSONValue]) {
     self.step = step
@@ -60,7 +60,7 @@ public struct StepJob: Sendable {
   }
 
   private func deadline(plus seconds: Int64) -> JSONValue {
-    timeoutSeconds.map { .whole($0 + seconds) } ?? .null
+    timeoutSeconds.map { .integer($0 + seconds) } ?? .null
   }
 
   private func pod(on nodes: [String]) -> JSONValue {

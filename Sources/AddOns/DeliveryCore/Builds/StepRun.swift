@@ -17,11 +17,13 @@ public struct StepRun: Sendable {
 
   /// `pods` may include those of other Jobs.
   public init(job: JSONValue, pods: [JSONValue]) {
-    func birth(_ pod: JSONValue) -> String { pod.at("metadata", "creationTimestamp").string ?? "" }
+    func creationTime(_ pod: JSONValue) -> String {
+      pod.at("metadata", "creationTimestamp").string ?? ""
+    }
     let uid = job.at("metadata", "uid")
     let own = pods.filter { $0.at("metadata", "ownerReferences")[0]?["uid"] == uid }
     self.job = job
-    pod = own.max { birth($0) < birth($1) } ?? .null
+    pod = own.max { creationTime($0) < creationTime($1) } ?? .null
   }
 
   public var podName: String? { pod.at("metadata", "name").string }
@@ -41,12 +43,12 @@ public struct StepRun: Sendable {
     let phase = pod.at("status", "phase")
     if phase == "Succeeded" { return .succeeded }
     if phase == "Failed", pod.condition("DisruptionTarget")["status"] != "True" { return failure }
-    guard pod.isNull else { return .running(waitingFor: hindrance) }
+    guard pod.isNull else { return .running(waitingFor: waitingReason) }
     if job.condition("Failed")["reason"] == "DeadlineExceeded" {
       return .failed(reason: "the Job's pod did not start before the timeout")
     }
-    let isOver = !job.condition("Failed").isNull || !job.condition("Complete").isNull
-    return isOver ? .failed(reason: "the Job's pod was deleted") : .running(waitingFor: nil)
+    let isFinished = !job.condition("Failed").isNull || !job.condition("Complete").isNull
+    return isFinished ? .failed(reason: "the Job's pod was deleted") : .running(waitingFor: nil)
   }
 
   private var allStatuses: [JSONValue] {
@@ -60,14 +62,14 @@ public struct StepRun: Sendable {
     return allStatuses.filter { status in !sidecars.contains { $0["name"] == status["name"] } }
   }
 
-  private var hindrance: String? {
+  private var waitingReason: String? {
     let waits = allStatuses.map { $0.at("state", "waiting") } + [pod.condition("PodScheduled")]
     return waits.compactMap { $0["message"]?.string }.first
   }
 
   private var failure: StepOutcome {
-    let culprit = statuses.first { $0.at("state", "terminated", "exitCode").int64 ?? 0 != 0 }
-    let (name, end) = (culprit?["name"]?.string ?? "", culprit?.at("state", "terminated"))
+    let failedStatus = statuses.first { $0.at("state", "terminated", "exitCode").int64 ?? 0 != 0 }
+    let (name, end) = (failedStatus?["name"]?.string ?? "", failedStatus?.at("state", "terminated"))
     let reason =
       if pod.at("status", "reason") == "DeadlineExceeded" {
         "timed out after \(pod.at("spec", "activeDeadlineSeconds").text()) s"

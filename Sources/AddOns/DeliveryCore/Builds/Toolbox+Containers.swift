@@ -30,12 +30,12 @@ extension Toolbox {
 
   /// Makes the container `build`, which builds a folder of the source and pushes the image. Its
   /// result is a `BuildResult`.
-  public func builder(of recipe: BuildRecipe, folder: String = ".", namespace: String) -> JSONValue
-  {
+  public func builder(of spec: BuildSpec, directory: String = ".", namespace: String) -> JSONValue {
     let variables = [
       "KEELSON": program ?? "", "REGISTRIES": registries,
     ]
-    let flags = recipe.flags(namespace: namespace) + ["--context=\(StepJob.sourceFolder)/\(folder)"]
+    let flags =
+      spec.flags(namespace: namespace) + ["--context=\(StepJob.sourceDirectory)/\(directory)"]
     let builder = container(
       "build", script: Self.buildScript, variables: variables,
       volumes: [.work, .layers, .registry, .secrets, .logins])

@@ -56,7 +56,8 @@ public struct Toolbox: Hashable, Sendable {
       cacheClaim(in: namespace),
       [
         "metadata": [
-          "labels": [Self.label: "cache"], "annotations": [VolumeOrder.unlimitedAnnotation: "true"],
+          "labels": [Self.label: "cache"],
+          "annotations": [DesiredVolumeState.unlimitedAnnotation: "true"],
         ],
         "spec": [
           "storageClassName": "local-path", "accessModes": ["ReadWriteOnce"],

@@ -22,7 +22,7 @@ struct Expansion {
     return try expansion.read(until: nil, depth: 0)
   }
 
-  private mutating func take(_ character: Unicode.Scalar) -> Bool {
+  private mutating func consume(_ character: Unicode.Scalar) -> Bool {
     guard rest.first == UInt8(ascii: character) else { return false }
     rest.removeFirst()
     return true
@@ -58,17 +58,17 @@ struct Expansion {
   }
 
   private mutating func variable(depth: Int) throws(Dockerfile.Failure) -> String {
-    let hasBraces = take("{")
+    let hasBraces = consume("{")
     let letters = rest.prefix { $0 < 0x80 && Unicode.Scalar($0).properties.isIDContinue }
     rest.removeFirst(letters.count)
     let name = String(decoding: letters, as: UTF8.self)
     let value = variables[name] ?? ""
-    if !hasBraces || take("}") { return name.isEmpty ? "$" : value }
-    let isSet = take(":") ? !value.isEmpty : variables[name] != nil
-    guard let sign = "-+?#%/".unicodeScalars.first(where: { take($0) }) else {
+    if !hasBraces || consume("}") { return name.isEmpty ? "$" : value }
+    let isSet = consume(":") ? !value.isEmpty : variables[name] != nil
+    guard let sign = "-+?#%/".unicodeScalars.first(where: { consume($0) }) else {
       throw instruction.failure("invalid substitution of the variable \(name)")
     }
-    let isDoubled = "#%/".unicodeScalars.contains(sign) && take(sign)
+    let isDoubled = "#%/".unicodeScalars.contains(sign) && consume(sign)
     let word = try read(until: sign == "/" ? "/" : "}", depth: depth)
     switch sign {
     case "-": return isSet ? value : word

@@ -56,17 +56,17 @@ struct Instruction: Sendable {
     return all
   }
 
-  private init(_ whole: String, line: Int, escape: UInt8, rest lines: inout ArraySlice<String>)
+  private init(_ source: String, line: Int, escape: UInt8, rest lines: inout ArraySlice<String>)
     throws(Dockerfile.Failure)
   {
-    var words = Self.rawWords(whole, escape: escape)[...]
+    var words = Self.rawWords(source, escape: escape)[...]
     (self.line, self.escape, verb) = (line, escape, words.popFirst()?.uppercased() ?? "")
     while let flag = words.first?.removingPrefix("--"), !flag.isEmpty {
       let (name, value) = flag.split(atFirst: "=") ?? (flag[...], "true")
       flags.append((String(name), String(value)))
       words.removeFirst()
     }
-    text = words.first.map { String(whole[$0.startIndex...].trimmed) } ?? ""
+    text = words.first.map { String(source[$0.startIndex...].trimmed) } ?? ""
     guard let allowed = Self.allowedFlags[verb] else { throw failure("unknown instruction") }
     if let flag = flags.first(where: { !allowed.contains($0.name) }) {
       throw failure("the flag --\(flag.name) is not supported")

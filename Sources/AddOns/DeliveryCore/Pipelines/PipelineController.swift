@@ -12,12 +12,12 @@ public struct PipelineController: Controller, Sendable {
     .rollouts.optional, .caches, .accounts, .namespaces,
   ]
   /// The reasons why the API rejected the last plans, by their objects' paths.
-  private var refusals: [WorkKey: [String: String]] = [:]
+  private var rejections: [WorkKey: [String: String]] = [:]
 
   public init() {}
 
   /// A key is that of a pipeline, or of a release that no pipeline has processed yet.
-  public func keys(old: StoredObject?, new: StoredObject?, in cache: ObjectCache) -> [WorkKey] {
+  public func keys(old: StoredObject?, new: StoredObject?, in cache: ControllerCache) -> [WorkKey] {
     guard let key = (new ?? old)?.objectKey else { return [] }
     let (pipelines, releases) = (Pipeline.collection.storeKind, Release.collection.storeKind)
     if key.kind == pipelines {
@@ -29,40 +29,40 @@ public struct PipelineController: Controller, Sendable {
     if key.kind == .configMap {
       return (cache.view.objects(pipelines) + cache.view.objects(releases)).map { .key($0.key) }
     }
-    let namespaces = [key.namespace, cache.tester(in: key.namespace)].compactMap(\.self)
+    let namespaces = [key.namespace, cache.allowedTestSource(in: key.namespace)].compactMap(\.self)
     return namespaces.flatMap { cache.view.objects(pipelines, in: $0) }.map { .key($0.key) }
       + (key.kind == releases ? [.object(key)] : [])
   }
 
   public mutating func planEnded(for subject: String, of key: WorkKey, failure: APIFailure?) {
     if let failure, [400, 403, 422].contains(failure.status) {
-      refusals[key, default: [:]][subject] = failure.description
+      rejections[key, default: [:]][subject] = failure.description
     } else {
-      refusals[key]?[subject] = nil
+      rejections[key]?[subject] = nil
     }
   }
 
-  public mutating func reconcile(_ key: WorkKey, in cache: ObjectCache, now: WallTime)
+  public mutating func reconcile(_ key: WorkKey, in cache: ControllerCache, now: WallTime)
     -> ControllerStep
   {
     var step = ControllerStep()
     defer {
-      let kept = (refusals[key] ?? [:]).filter { step.plans[$0.key] != nil }
-      refusals[key] = kept.isEmpty ? nil : kept
+      let remaining = (rejections[key] ?? [:]).filter { step.plans[$0.key] != nil }
+      rejections[key] = remaining.isEmpty ? nil : remaining
     }
     let published = cache.object(of: .toolboxes, named: Toolbox.address.name)
-    guard case .key(.object(let place)) = key, let stored = cache.view[place],
+    guard case .key(.object(let objectKey)) = key, let stored = cache.view[objectKey],
       !stored.meta.isBeingDeleted,
       let toolbox = published.flatMap(Toolbox.init)
     else { return step }
     let object = JSONValue.object(stored.json)
-    if place.kind == Pipeline.collection.storeKind {
+    if objectKey.kind == Pipeline.collection.storeKind {
       let view = PipelineView(pipeline: Pipeline(object), toolbox: toolbox, cache: cache, now: now)
-      decide(view, refusals: refusals[key] ?? [:], into: &step)
+      decide(view, rejections: rejections[key] ?? [:], into: &step)
     } else if object.at("status").isNull {
       var orphan = Release(object)
       let pipeline = cache.object(
-        of: Pipeline.collection, named: orphan.pipelineName, in: place.namespace)
+        of: Pipeline.collection, named: orphan.pipelineName, in: objectKey.namespace)
       guard pipeline?.isBeingDeleted != false else { return step }
       orphan.status.message = "Pipeline \(orphan.pipelineName) not found in this namespace"
       step.plans[orphan.address.path] = orphan.statusWrites
@@ -71,7 +71,7 @@ public struct PipelineController: Controller, Sendable {
   }
 
   private func decide(
-    _ view: PipelineView, refusals: [String: String], into step: inout ControllerStep
+    _ view: PipelineView, rejections: [String: String], into step: inout ControllerStep
   ) {
     let pipeline = view.pipeline
     let releases = pipeline.releases(
@@ -80,13 +80,15 @@ public struct PipelineController: Controller, Sendable {
     for (index, release) in releases.enumerated() where !release.object.isBeingDeleted {
       let subject = release.address.path
       step.plans[subject] =
-        ReleasePlan(release, turn: queue.turn(at: index), refusal: refusals[subject], in: view)
+        ReleasePlan(
+          release, decision: queue.decision(at: index), rejection: rejections[subject], in: view
+        )
         .writes
     }
     if view.cacheClaim == nil {
       step.plans["cache"] = [view.toolbox.creatingCache(in: pipeline.namespace)]
     }
-    let plan = PipelinePlan(view, releases: releases, refusal: refusals[pipeline.address.path])
+    let plan = PipelinePlan(view, releases: releases, rejection: rejections[pipeline.address.path])
     step.plans[pipeline.address.path] = plan.writes
     if let time = plan.wakeTime { step.wake(at: time) }
   }

@@ -30,28 +30,28 @@ struct PipelinePlan {
   private var pipeline: Pipeline { view.pipeline }
   private var watcherName: String { pipeline.object.jobName(for: "watch-\(watch.round)") }
 
-  init(_ view: PipelineView, releases: [Release], refusal: String?) {
+  init(_ view: PipelineView, releases: [Release], rejection: String?) {
     let (object, stored) = (view.pipeline.object, view.pipeline.object.at("status", "watch"))
     self.view = view
     self.releases = releases
     watch = Watch(
       round: stored["round"]?.int64 ?? 0, commit: stored["commit"]?.string,
       failure: stored["failure"]?.string)
-    var hindrance = refusal
+    var blocker = rejection
     if object.at("status", "observedGeneration") != object.at("metadata", "generation") {
       nextRound(failure: nil)
     } else if let run = view.run(ofJob: watcherName) {
-      take(run)
-      if case .running(let text?) = run.outcome { hindrance = text }
+      handle(run)
+      if case .running(let text?) = run.outcome { blocker = text }
     }
-    let status = status(problem: hindrance ?? watch.failure)
+    let status = status(problem: blocker ?? watch.failure)
     if status != object.at("status") {
-      writes.append(.status(pipeline.address, status, seen: object))
+      writes.append(.status(pipeline.address, status, observed: object))
     }
     replaceWatchers()
   }
 
-  private mutating func take(_ run: StepRun) {
+  private mutating func handle(_ run: StepRun) {
     switch run.outcome {
     case .running: break
     case .succeeded:
@@ -76,8 +76,8 @@ struct PipelinePlan {
 
   private var retryTime: WallTime {
     let text = view.object(of: .jobs, named: watcherName)?.at("metadata", "creationTimestamp")
-    let began = text?.string.flatMap(WallTime.init(rfc3339:))?.milliseconds ?? 0
-    return WallTime(milliseconds: began + Self.retryMilliseconds)
+    let createdAt = text?.string.flatMap(WallTime.init(rfc3339:))?.milliseconds ?? 0
+    return WallTime(milliseconds: createdAt + Self.retryMilliseconds)
   }
 
   private mutating func nextRound(failure: String?) {
@@ -107,9 +107,9 @@ struct PipelinePlan {
     return (shown?.status.json ?? .null).merging([
       "observedGeneration": pipeline.object.at("metadata", "generation"),
       "release": .text(shown?.name), "message": .text(message),
-      "lastNumber": .whole(pipeline.lastNumber(of: releases)),
+      "lastNumber": .integer(pipeline.lastNumber(of: releases)),
       "watch": [
-        "round": .whole(watch.round), "commit": .text(watch.commit),
+        "round": .integer(watch.round), "commit": .text(watch.commit),
         "failure": .text(watch.failure),
       ],
     ])

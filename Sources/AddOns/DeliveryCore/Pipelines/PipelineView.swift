@@ -7,7 +7,7 @@ import KubeClientCore
 struct PipelineView {
   let pipeline: Pipeline
   let toolbox: Toolbox
-  let cache: ObjectCache
+  let cache: ControllerCache
   let now: WallTime
 
   var jobs: PipelineJobs { PipelineJobs(pipeline: pipeline, toolbox: toolbox) }
@@ -41,7 +41,7 @@ struct PipelineView {
   func create(_ job: StepJob, named name: String, owner: JSONValue) -> APIWrite {
     .create(
       FollowedCollection.jobs.address(of: name, in: pipeline.namespace),
-      job.fields(with: toolbox).merging(owner.ownership))
+      job.fields(with: toolbox).merging(owner.ownerMetadata))
   }
 
   /// All Events are about the pipeline, so that `kubectl describe` tells its whole story.
@@ -60,9 +60,9 @@ extension FollowedCollection {
   static let pods = Self("v1", "Pod", label: Toolbox.label)
 }
 
-extension ObjectCache {
+extension ControllerCache {
   /// Returns the namespace whose pipelines may run their tests in this one.
-  func tester(in namespace: String) -> String? {
+  func allowedTestSource(in namespace: String) -> String? {
     object(of: .namespaces, named: namespace)?.annotation(Pipeline.testsAnnotation)
   }
 }

@@ -12,22 +12,24 @@ struct ReleasePlan {
   private var release: Release
   private let view: PipelineView
   /// The API has refused the last plan with these words.
-  private let refusal: String?
+  private let rejection: String?
 
-  init(_ seen: Release, turn: ReleaseQueue.Turn, refusal: String?, in view: PipelineView) {
-    release = seen
+  init(
+    _ stored: Release, decision: ReleaseQueue.Decision, rejection: String?, in view: PipelineView
+  ) {
+    release = stored
     self.view = view
-    self.refusal = refusal
-    switch turn {
-    case .expired: writes = [.delete(seen.address)]
-    case .behind(let other): release.status.message = "waiting for \(other), an earlier release"
-    case .overtaken(let other): giveWay(to: other)
-    case .free: if seen.status.phase.isFinal { notify() } else { advance() }
+    self.rejection = rejection
+    switch decision {
+    case .expired: writes = [.delete(stored.address)]
+    case .waiting(let other): release.status.message = "waiting for \(other), an earlier release"
+    case .superseded(let other): supersede(by: other)
+    case .proceed: if stored.status.phase.isFinal { notify() } else { advance() }
     }
-    guard release.status != seen.status else { return }
+    guard release.status != stored.status else { return }
     writes += release.statusWrites
     let phase = release.status.phase
-    if phase != seen.status.phase, phase != .running {
+    if phase != stored.status.phase, phase != .running {
       writes.append(view.event(phase.rawValue, release.report, isWarning: phase == .failed))
     }
   }
@@ -39,29 +41,30 @@ struct ReleasePlan {
     release.status.stages = stages.map { release.status[$0] }
     guard let index = release.status.stages.firstIndex(where: { $0.phase != .succeeded }) else {
       let verb = stages.last == .deploy ? "deployed" : "delivered"
-      return end(.succeeded, "\(verb) \(release.status.image ?? "")")
+      return finish(.succeeded, "\(verb) \(release.status.image ?? "")")
     }
     let stage = stages[index]
     var record = release.status.stages[index]
     record.startTime = record.startTime ?? view.now
-    switch work(on: stage, record: &record) {
-    case .running(let hindrance):
+    switch runStage(on: stage, record: &record) {
+    case .running(let blocker):
       record.phase = stage == .approve ? .awaitingApproval : .running
       release.status.phase = record.phase
-      release.status.message = hindrance ?? "running \(stage.name)"
+      release.status.message = blocker ?? "running \(stage.name)"
     case .succeeded:
       record.phase = .succeeded
       release.status.phase = .running
     case .failed(let reason, let lastLines):
       record.phase = .failed
       release.status.lastLines = lastLines
-      end(.failed, "\(stage.name) failed: \(reason)")
+      finish(.failed, "\(stage.name) failed: \(reason)")
     }
     if record.phase.isFinal { record.endTime = view.now }
     release.status.stages[index] = record
   }
 
-  private mutating func work(on stage: Pipeline.Stage, record: inout StageRecord) -> StepOutcome {
+  private mutating func runStage(on stage: Pipeline.Stage, record: inout StageRecord) -> StepOutcome
+  {
     let job: StepJob
     switch stage {
     case .build: job = view.buildJob(release)
@@ -81,7 +84,7 @@ struct ReleasePlan {
       return run(test: job, named: name, in: view.pipeline.testNamespace)
     }
     if stage == .build, let run = view.run(ofJob: name) {
-      release.status.commit = run.result(of: "fetch").flatMap(Commit.init(log:))
+      release.status.commit = run.result(of: "fetch").flatMap(GitCommit.init(log:))
       release.status.image = run.result(of: "build").map { BuildResult($0).image }
     }
     return run(job, named: name)
@@ -95,7 +98,7 @@ struct ReleasePlan {
     -> StepOutcome
   {
     // Otherwise the author of a pipeline could read the Secrets of any namespace.
-    guard view.cache.tester(in: namespace) == view.pipeline.namespace else {
+    guard view.cache.allowedTestSource(in: namespace) == view.pipeline.namespace else {
       return .failed(
         reason: "the namespace \(namespace) must exist and have the annotation "
           + "\(Pipeline.testsAnnotation)=\(view.pipeline.namespace)")
@@ -109,7 +112,7 @@ struct ReleasePlan {
   }
 
   private mutating func attempt(_ write: APIWrite) -> StepOutcome {
-    if let refusal { return .failed(reason: refusal) }
+    if let rejection { return .failed(reason: rejection) }
     writes.append(write)
     return .running(waitingFor: nil)
   }
@@ -122,9 +125,9 @@ struct ReleasePlan {
     guard let object = view.object(of: collection, named: address.name) else {
       return .running(waitingFor: "waiting for \(address) to be created")
     }
-    let workload = Workload(
+    let workload = DeployTarget(
       object, rollout: view.object(of: .rollouts.optional, named: address.name))
-    if let kind = workload.leadingKind {
+    if let kind = workload.primaryKind {
       return .failed(reason: "\(address) is managed by a \(kind); set deploy.kind to \(kind)")
     }
     let names = workload.containerNames
@@ -142,16 +145,16 @@ struct ReleasePlan {
 
   // MARK: - The end
 
-  private mutating func giveWay(to successor: String) {
+  private mutating func supersede(by successor: String) {
     let open = release.status.stages.firstIndex { $0.startTime != nil && $0.endTime == nil }
     if let open {
       release.status.stages[open].phase = .superseded
       release.status.stages[open].endTime = view.now
     }
-    end(.superseded, "superseded by \(successor)")
+    finish(.superseded, "superseded by \(successor)")
   }
 
-  private mutating func end(_ phase: ReleasePhase, _ message: String) {
+  private mutating func finish(_ phase: ReleasePhase, _ message: String) {
     release.status.phase = phase
     release.status.message = message
     if view.pipeline.spec.at("notify", "phases").elements.contains(.string(phase.rawValue)) {

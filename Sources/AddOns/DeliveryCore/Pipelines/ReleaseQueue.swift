@@ -6,10 +6,10 @@ struct ReleaseQueue {
   private let releases: [Release]
   private let historyLimit: Int
 
-  enum Turn: Equatable {
-    case free
-    case behind(String)
-    case overtaken(by: String)
+  enum Decision: Equatable {
+    case proceed
+    case waiting(String)
+    case superseded(by: String)
     /// The release is too old to be kept.
     case expired
   }
@@ -20,26 +20,26 @@ struct ReleaseQueue {
     self.historyLimit = historyLimit
   }
 
-  func turn(at index: Int) -> Turn {
+  func decision(at index: Int) -> Decision {
     let (status, newer) = (releases[index].status, releases[(index + 1)...])
-    if status.isAtRest, newer.count(where: \.status.isAtRest) >= historyLimit {
+    if status.isIdle, newer.count(where: \.status.isIdle) >= historyLimit {
       // The last success is the record of what runs.
       let isLive = status.phase == .succeeded && !newer.contains { $0.status.phase == .succeeded }
       if !isLive { return .expired }
     }
-    guard !status.phase.isFinal else { return .free }
+    guard !status.phase.isFinal else { return .proceed }
     if let successor = newer.first(where: { $0.status[.deploy].phase != .pending }) {
-      return .overtaken(by: successor.name)
+      return .superseded(by: successor.name)
     }
-    guard status.phase == .pending else { return .free }
-    return releases[..<index].last(where: \.status.needsJobs).map { .behind($0.name) } ?? .free
+    guard status.phase == .pending else { return .proceed }
+    return releases[..<index].last(where: \.status.needsJobs).map { .waiting($0.name) } ?? .proceed
   }
 }
 
 extension ReleaseStatus {
   fileprivate var needsJobs: Bool { !phase.isFinal && self[.deliver].phase != .succeeded }
 
-  fileprivate var isAtRest: Bool {
+  fileprivate var isIdle: Bool {
     (phase.isFinal || phase == .awaitingApproval) && notification != .running
   }
 }

@@ -12,13 +12,13 @@ public struct GatewayRequest: Sendable {
   /// A token for this audience is of no use at the API server.
   public static let audience = "keelson.dev/registry"
 
-  private static let passedFields: Set<Bytes> = [
+  private static let forwardedFields: Set<Bytes> = [
     "host", "accept", "range", "content-type", "content-length", "content-range",
     "transfer-encoding",
   ]
 
   /// The gateway answers a request by itself.
-  public struct Refusal: Error, Hashable, Sendable {
+  public struct Rejection: Error, Hashable, Sendable {
     public let status: StatusCode
     let message: String
 
@@ -33,10 +33,10 @@ public struct GatewayRequest: Sendable {
       let fields: HeaderFields = [
         "content-type": "application/json", "www-authenticate": #"Basic realm="keelson""#,
       ]
-      var answer = ByteBuffer()
+      var response = ByteBuffer()
       HTTP1Writer.writeResponse(
-        status, fields, body: Bytes(body.text()), keepAlive: false, into: &answer)
-      return answer.take()
+        status, fields, body: Bytes(body.text()), keepAlive: false, into: &response)
+      return response.take()
     }
   }
 
@@ -45,12 +45,12 @@ public struct GatewayRequest: Sendable {
   }
 
   /// Returns the TokenReview that tells who is calling. The token comes as the password.
-  public func review() throws(Refusal) -> JSONValue {
+  public func review() throws(Rejection) -> JSONValue {
     let words = head.fields["authorization"]?.text.split(byte: " ") ?? []
     guard words.count == 2, words[0] == "Basic", let login = Base64.decode(String(words[1])),
       let token = login.text.split(byte: ":").last
     else {
-      throw Refusal(.unauthorized, "log in with a pod's service account token as the password")
+      throw Rejection(.unauthorized, "log in with a pod's service account token as the password")
     }
     return [
       "apiVersion": "authentication.k8s.io/v1", "kind": "TokenReview",
@@ -59,13 +59,13 @@ public struct GatewayRequest: Sendable {
   }
 
   /// Throws unless the answered review names a caller who may make this request.
-  public func authorize(by review: JSONValue) throws(Refusal) {
+  public func authorize(by review: JSONValue) throws(Rejection) {
     let status = review["status"]
     let user = status?["user"]?["username"]?.string?.split(byte: ":") ?? []
     guard status?["authenticated"] == true, status?["audiences"] == [.string(Self.audience)],
       user.count == 4, user.starts(with: ["system", "serviceaccount"])
     else {
-      throw Refusal(.unauthorized, "the token is not valid for the audience \(Self.audience)")
+      throw Rejection(.unauthorized, "the token is not valid for the audience \(Self.audience)")
     }
     let namespace = user[2]
     let isAllowed =
@@ -75,14 +75,14 @@ public struct GatewayRequest: Sendable {
       default: false
       }
     guard isAllowed else {
-      throw Refusal(
+      throw Rejection(
         .forbidden, "this pod may only pull images and push to repositories under \(namespace)/")
     }
   }
 
   /// Returns the head that goes to the registry, which then takes no further request.
   public func forwardedHead(password: Bytes) -> Bytes {
-    var fields = HeaderFields(head.fields.filter { Self.passedFields.contains($0.name) })
+    var fields = HeaderFields(head.fields.filter { Self.forwardedFields.contains($0.name) })
     let login = Base64.encode(Bytes("\(ServerRole.user):\(password.text)"))
     fields.append("authorization", Bytes("Basic \(login)"))
     fields.append("connection", "close")

@@ -16,7 +16,7 @@ public struct RequestLog: Sendable {
     /// A client has asked for this blob or manifest, or has brought it.
     case markUsed(ContentDigest)
     /// This belongs in the pod's own log.
-    case note(String)
+    case log(String)
   }
 
   private struct Request: Sendable {
@@ -57,20 +57,20 @@ public struct RequestLog: Sendable {
       let line = Bytes(unfinishedLine + part)
       unfinishedLine = []
       do {
-        take(try JSONValue(parsing: line), at: now, into: &effects)
+        handle(try JSONValue(parsing: line), at: now, into: &effects)
       } catch {
-        effects.append(.note(line.text))
+        effects.append(.log(line.text))
       }
     }
     unfinishedLine += parts.last ?? []
   }
 
-  private mutating func take(_ entry: JSONValue, at now: Instant, into effects: inout [Effect]) {
+  private mutating func handle(_ entry: JSONValue, at now: Instant, into effects: inout [Effect]) {
     let message = entry["msg"]?.string ?? ""
     guard let id = entry["http.request.id"]?.string,
       let method = entry["http.request.method"]?.string,
       let target = entry["http.request.uri"]?.string
-    else { return effects.append(.note(message)) }
+    else { return effects.append(.log(message)) }
     let request = Request(method: method, target: target, seenAt: now)
     if message == "authorized request" {
       open[id] = request
@@ -79,7 +79,7 @@ public struct RequestLog: Sendable {
       if open.removeValue(forKey: id) == nil, (200..<300).contains(status) { isComplete = false }
       if request.changesManifest || status >= 500 {
         let detail = entry["err.detail"]?.string.map { " " + $0 } ?? ""
-        effects.append(.note("\(method) \(request.path): \(status)\(detail)"))
+        effects.append(.log("\(method) \(request.path): \(status)\(detail)"))
       }
     } else {
       return

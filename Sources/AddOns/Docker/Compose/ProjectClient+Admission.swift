@@ -11,11 +11,11 @@ extension ProjectClient {
   static let quotaDelayMax = Duration.seconds(15)
 
   /// Returns the reason why the server would refuse an object, after deleting the one it replaces.
-  func refusal(of object: JSONValue, isReplacement: Bool) async -> String? {
+  func rejectionReason(of object: JSONValue, isReplacement: Bool) async -> String? {
     // Its own name may be in use.
-    let trial = object.merging(["metadata": ["name": "compose-trial"]])
+    let dryRunObject = object.merging(["metadata": ["name": "compose-trial"]])
     do {
-      try await client.create(trial, in: trial.address.collectionPath + "?dryRun=All")
+      try await client.create(dryRunObject, in: dryRunObject.address.collectionPath + "?dryRun=All")
       return nil
     } catch {
       if isReplacement, error.isQuotaFull { return nil }

@@ -6,7 +6,7 @@ import KubeClientCore
 import Linux
 
 extension ProjectClient {
-  public enum BuildChoice: Sendable {
+  public enum BuildPolicy: Sendable {
     case never, missing, all
   }
 
@@ -23,22 +23,22 @@ extension ProjectClient {
   /// Builds images in the cluster, and returns the project with their references. `prepare` runs
   /// before the first build, if there is one.
   public func build(
-    _ project: Project, _ choice: BuildChoice, options: BuildOptions,
+    _ project: Project, _ policy: BuildPolicy, options: BuildOptions,
     prepare: () async throws -> Void
   )
     async throws -> Project
   {
     var images = BuiltImages(stored: try await client.get(BuiltImages.address(in: name).path))
     var done: Set<Build> = []
-    for service in project.services where choice != .never {
+    for service in project.services where policy != .never {
       guard let build = service.build, !done.contains(build),
-        choice == .all || service.isAlwaysBuilt || images[build] == nil
+        policy == .all || service.isAlwaysBuilt || images[build] == nil
       else { continue }
       // People copy a project's compose file without its sources, and Docker pulls the image then.
-      if choice == .missing, let image = service.image, build.inlineDockerfile == nil,
+      if policy == .missing, let image = service.image, build.inlineDockerfile == nil,
         !Files.exists(build.dockerfilePath)
       {
-        tell("\(service.name) uses image \(image) because \(build.dockerfilePath) does not exist")
+        report("\(service.name) uses image \(image) because \(build.dockerfilePath) does not exist")
         continue
       }
       if done.isEmpty { try await prepare() }
@@ -48,8 +48,8 @@ extension ProjectClient {
     }
     var built = project
     images.assign(to: &built)
-    if let bare = built.services.first(where: { $0.image == nil }) {
-      throw bare.field.refusal("the image has not been built; run `keelson compose build`")
+    if let unbuilt = built.services.first(where: { $0.image == nil }) {
+      throw unbuilt.field.error("the image has not been built; run `keelson compose build`")
     }
     return built
   }
@@ -57,27 +57,27 @@ extension ProjectClient {
   private func image(from build: Build, for service: Service, _ options: BuildOptions) async throws
     -> String
   {
-    var recipe = BuildRecipe(repository: ObjectName.label(service.original ?? service.name))
-    recipe.dockerfile = build.dockerfile
-    recipe.arguments = build.arguments.merging(options.arguments) { $1 }
-    recipe.ignoresCache = build.ignoresCache || options.ignoresCache
-    recipe.target = build.target
+    var spec = BuildSpec(repository: ObjectName.label(service.original ?? service.name))
+    spec.dockerfile = build.dockerfile
+    spec.arguments = build.arguments.merging(options.arguments) { $1 }
+    spec.ignoresCache = build.ignoresCache || options.ignoresCache
+    spec.target = build.target
     do {
       var context = try BuildContext(
-        folder: build.context, dockerfile: build.dockerfile, inline: build.inlineDockerfile)
+        directory: build.context, dockerfile: build.dockerfile, inline: build.inlineDockerfile)
       for (id, source) in build.secrets {
         switch source {
         case .file(let path): try context.addSecret(id, file: path)
         case .variable(let name): try context.addSecret(id, variable: name, in: options.environment)
         }
       }
-      let image = try await client.buildImage(recipe, from: context, in: name) {
+      let image = try await client.buildImage(spec, from: context, in: name) {
         buildLog("\(service.name) | \($0)")
       }.image
-      tell("\(service.name) built: \(image)")
+      report("\(service.name) built: \(image)")
       return image
     } catch {
-      throw (service.field["build"] ?? service.field).refusal("\(error)")
+      throw (service.field["build"] ?? service.field).error("\(error)")
     }
   }
 }

@@ -13,7 +13,7 @@ extension ProjectClient {
     do {
       if let pod = workload.placeholderWithCopy { try await reserve(pod, waitsForQuota: true) }
     } catch let failure as APIFailure {
-      throw workload.lossOfFiles(if: "started", failure)
+      throw workload.fileLossError(if: "started", failure)
     }
     try await remove([workload.address])
   }
@@ -24,7 +24,7 @@ extension ProjectClient {
     do {
       try await reserve(pod, waitsForQuota: false)
     } catch let failure as APIFailure {
-      if !failure.isQuotaFull { throw workload.lossOfFiles(if: change, failure) }
+      if !failure.isQuotaFull { throw workload.fileLossError(if: change, failure) }
     }
   }
 
@@ -32,14 +32,14 @@ extension ProjectClient {
   func reserveFiles(ofStopped workload: ServiceWorkload) async throws {
     guard let pod = workload.placeholder, try await !updatePlaceholder(pod) else { return }
     if workload.isStopped {
-      tell(
+      report(
         "warning: \(workload.name) has lost its files outside of volumes "
           + "if pod \(pod.name) has been missing for five minutes")
     }
     do {
       try await reserve(pod, waitsForQuota: true)
     } catch let failure as APIFailure {
-      throw Finding(
+      throw ComposeFinding(
         at: workload.name,
         "stopped, and loses its files outside of volumes unless `start` or another `stop` "
           + "succeeds within five minutes: \(failure)")
@@ -71,8 +71,8 @@ extension ProjectClient {
 }
 
 extension ServiceWorkload {
-  fileprivate func lossOfFiles(if change: String, _ failure: APIFailure) -> Finding {
-    Finding(
+  fileprivate func fileLossError(if change: String, _ failure: APIFailure) -> ComposeFinding {
+    ComposeFinding(
       at: name,
       "not \(change), because it could lose its files (`compose rm --stop` discards them): "
         + "\(failure)")

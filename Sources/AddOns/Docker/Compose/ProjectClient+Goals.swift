@@ -7,8 +7,8 @@ import Linux
 import Objects
 
 extension ProjectClient {
-  /// Waits for a goal. An error starts with `place`.
-  func reach(_ goal: Goal, at place: String, named name: String? = nil) async throws {
+  /// Waits for a goal. An error starts with `location`.
+  func waitFor(_ goal: Goal, at location: String, named name: String? = nil) async throws {
     let deadline = Machine.now() + min(goal.healthTimeout ?? timeout, timeout)
     var interval = goal.failureLimit?.time ?? timeout
     var progress: Goal.Progress
@@ -25,11 +25,12 @@ extension ProjectClient {
       }
     } while !progress.isFinal && Machine.now() < deadline
     switch progress {
-    case .reached(let state): tell("\(name ?? place) \(state)")
-    case .failed(let reason): throw Finding(at: place, "not \(goal.word): \(reason)")
+    case .reached(let state): report("\(name ?? location) \(state)")
+    case .failed(let reason): throw ComposeFinding(at: location, "not \(goal.stateName): \(reason)")
     case .waiting(let state):
-      throw Finding(
-        at: place, "timed out waiting for the service to be \(goal.word); last status: \(state)")
+      throw ComposeFinding(
+        at: location,
+        "timed out waiting for the service to be \(goal.stateName); last status: \(state)")
     }
   }
 
@@ -41,15 +42,16 @@ extension ProjectClient {
       return .failed("the service has been stopped or removed")
     }
     // A terminating pod can delay its successor, and counts against a quota.
-    guard !workload.containers.contains(where: \.isLeaving) else { return progress }
-    return await refusal(of: workload.pod, isReplacement: false).map { .failed($0) } ?? progress
+    guard !workload.containers.contains(where: \.isTerminating) else { return progress }
+    return await rejectionReason(of: workload.pod, isReplacement: false).map { .failed($0) }
+      ?? progress
   }
 
   /// Returns the message of a health check that has failed so often. Only Events have that count.
   private func checkFailure(of goal: Goal, atLeast count: Int64) async throws -> String? {
     for pod in try await client.list(path("pods", of: [goal.service]))
     where pod.condition("Ready")["status"] != "True" && !pod.isBeingDeleted {
-      let events = try await visible(
+      let events = try await listIfPermitted(
         "/api/v1/namespaces/\(pod.namespace)/events?fieldSelector=reason%3DUnhealthy,involvedObject.uid%3D\(pod.uid)"
       )
       if events.reduce(0, { $0 + ($1["count"]?.int64 ?? 1) }) >= count {
@@ -68,15 +70,15 @@ extension ProjectClient {
         if case .failed = $0 { true } else { false }
       }
       if case .failed(let reason) = early {
-        throw Finding(at: workload.name, "not \(goal.word): \(reason)")
+        throw ComposeFinding(at: workload.name, "not \(goal.stateName): \(reason)")
       }
-      try await reach(goal, at: workload.name)
+      try await waitFor(goal, at: workload.name)
     }
     // A service may have failed while another was still starting.
     let containers = try await client.list(path("pods", of: [])).map(Container.init)
     for goal in workloads.map({ Goal(.healthy, of: $0) }) {
       if case .failed(let reason) = goal.progress(containers) {
-        throw Finding(at: goal.service, "not \(goal.word): \(reason)")
+        throw ComposeFinding(at: goal.service, "not \(goal.stateName): \(reason)")
       }
     }
   }

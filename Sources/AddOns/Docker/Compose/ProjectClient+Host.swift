@@ -7,21 +7,23 @@ import Linux
 extension ProjectClient {
   /// Returns the node of that name, or else the one that has an address of this host, if any does.
   public func node(named name: String?) async throws -> HostNode? {
-    let nodes = try await visible("/api/v1/nodes").map(HostNode.init)
+    let nodes = try await listIfPermitted("/api/v1/nodes").map(HostNode.init)
     guard let name else { return nodes.first(where: \.isThisHost) }
     guard let node = nodes.first(where: { $0.name == name }) else {
-      throw Finding(at: "--node", "node \(name) not found; list the nodes with `kubectl get nodes`")
+      throw ComposeFinding(
+        at: "--node", "node \(name) not found; list the nodes with `kubectl get nodes`")
     }
     return node
   }
 
   /// Returns the problems in the cluster or on the host that prevent the project from starting.
-  public func obstacles(to translation: Translation) async throws -> [Finding] {
-    var findings = try await inventory().obstacles(to: translation) + bindFindings(translation)
+  public func preflightErrors(to translation: Translation) async throws -> [ComposeFinding] {
+    var findings =
+      try await inventory().preflightErrors(to: translation) + bindFindings(translation)
     for service in translation.project.services {
       if translation.node?.supportsContainerOptions != true {
         findings += service.singleNodeFields.map {
-          $0.refusal("needs a node with Keelson 0.1.13 or later; select one with --node")
+          $0.error("needs a node with Keelson 0.1.13 or later; select one with --node")
         }
       }
       guard let name = service.runtimeClass else { continue }
@@ -29,37 +31,38 @@ extension ProjectClient {
         == nil
       {
         findings.append(
-          service.field.refusal("unknown runtime \(name); create a RuntimeClass with this name"))
+          service.field.error("unknown runtime \(name); create a RuntimeClass with this name"))
       }
     }
     guard let node = translation.node else { return findings }
-    let pods = try await visible("/api/v1/pods?fieldSelector=spec.nodeName%3D\(node.name)")
+    let pods = try await listIfPermitted("/api/v1/pods?fieldSelector=spec.nodeName%3D\(node.name)")
     findings += translation.portConflicts(with: pods)
     guard node.isThisHost else { return findings }
     // A host port is a rule, which would take the connections away from a server such as sshd.
     findings += translation.portConflicts(holder: "a process on this host") { port in
       let host = port.hostAddress.flatMap { SocketHost($0) } ?? .anyV4
-      return port.transport == "TCP" && host.refusal(ofPort: port.published ?? 0) == .addressInUse
+      return port.transport == "TCP"
+        && host.listenError(ofPort: port.published ?? 0) == .addressInUse
     }
     return findings
   }
 
-  private func bindFindings(_ translation: Translation) -> [Finding] {
+  private func bindFindings(_ translation: Translation) -> [ComposeFinding] {
     translation.project.services.flatMap { service in
       service.mounts.compactMap { mount in
         guard case .host(let path, let mustExist) = mount.source else { return nil }
         guard let node = translation.node else {
-          return service.field.refusal(
+          return service.field.error(
             "cannot mount \(path): this host is not a cluster node; select a node with --node")
         }
         let isMissing = mustExist && node.isThisHost && !Files.exists(path)
-        return isMissing ? service.field.refusal("bind source path does not exist: \(path)") : nil
+        return isMissing ? service.field.error("bind source path does not exist: \(path)") : nil
       }
     }
   }
 
   /// A user with rights in one namespace alone sees nothing beyond it.
-  func visible(_ path: String) async throws(APIFailure) -> [JSONValue] {
+  func listIfPermitted(_ path: String) async throws(APIFailure) -> [JSONValue] {
     do {
       return try await client.list(path)
     } catch {
@@ -73,13 +76,13 @@ extension HostNode {
   /// Only the host that has an address can listen at it.
   fileprivate var isThisHost: Bool {
     guard let address, let host = SocketHost(address) else { return false }
-    return host.refusal(ofPort: 0) == nil
+    return host.listenError(ofPort: 0) == nil
   }
 }
 
 extension SocketHost {
   /// Returns the reason why a server could not listen here now.
-  fileprivate func refusal(ofPort port: Int) -> Errno? {
+  fileprivate func listenError(ofPort port: Int) -> Errno? {
     do {
       _ = try Socket.listen(on: SocketAddress(self, port: UInt16(clamping: port)))
       return nil

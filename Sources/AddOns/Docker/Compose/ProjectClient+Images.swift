@@ -18,7 +18,7 @@ extension ProjectClient {
     }
     var mounted = volumes
     try mounted.mount(inspected)
-    for warning in mounted.warnings { tell("warning: \(warning)") }
+    for warning in mounted.warnings { report("warning: \(warning)") }
     return mounted.translation
   }
 
@@ -40,15 +40,17 @@ extension ProjectClient {
           let report = try await inspect(
             users[0], with: images.inspectionPod(for: users[0], pulls: true))
         else {
-          throw users[0].field.refusal("cannot pull the image")
+          throw users[0].field.error("cannot pull the image")
         }
         for workload in inventory.workloads
         where users.contains(where: { $0.objectName == workload.address.name }) {
-          if let write = workload.noting(pulled: report.id) { try await client.perform(write) }
+          if let write = workload.outdatedWrite(pulled: report.id) {
+            try await client.perform(write)
+          }
         }
-        tell("\(users[0].image ?? "") pulled")
-      } catch let finding as Finding where ignoresFailures {
-        tell("warning: \(finding)")
+        self.report("\(users[0].image ?? "") pulled")
+      } catch let finding as ComposeFinding where ignoresFailures {
+        report("warning: \(finding)")
       }
     }
   }
@@ -57,7 +59,7 @@ extension ProjectClient {
   private func inspect(_ service: Service, with pod: JSONValue) async throws -> ImageReport? {
     func warn(_ reason: String) {
       let message = "cannot read the image's VOLUME paths (\(reason)); list them under `volumes`"
-      tell("warning: \(service.field.warning(message))")
+      report("warning: \(service.field.warning(message))")
     }
     do {
       // An interrupted command may have left this pod.
@@ -77,7 +79,7 @@ extension ProjectClient {
     if let report = ImageReport(pod: latest) { return report }
     let container = Container(pod: latest)
     guard container.isFinished else {
-      throw service.field.refusal("not started: \(container.statusText)")
+      throw service.field.error("not started: \(container.statusText)")
     }
     warn("the Keelson version on node \(container.node) is too old to report them")
     return nil

@@ -8,7 +8,9 @@ import Objects
 extension ProjectClient {
   /// Deletes a helper pod, but not a user's pod of the same name.
   func removeHelper(_ pod: ObjectAddress) async throws {
-    if try await client.get(pod.path)?.label(Mark.project) == name { try await remove([pod]) }
+    if try await client.get(pod.path)?.label(ComposeMetadata.project) == name {
+      try await remove([pod])
+    }
   }
 
   /// Restarts the services that restart with one that has started since `before` was read.
@@ -20,7 +22,7 @@ extension ProjectClient {
       before: before, after: all, includingExited: includingExited)
     for workload in dependents {
       guard workload.keepsFiles else {
-        tell("warning: \(workload.name) was not restarted, because it would lose its files")
+        report("warning: \(workload.name) was not restarted, because it would lose its files")
         continue
       }
       try await awaitDependencies(of: workload, among: all)
@@ -34,14 +36,14 @@ extension ProjectClient {
     for other in all {
       guard let condition = workload.dependencies[other.address.name], condition != .started
       else { continue }
-      try await reach(Goal(condition, of: other), at: other.name)
+      try await waitFor(Goal(condition, of: other), at: other.name)
     }
   }
 
   /// Starts services in dependency order. `all` contains the services that they wait for.
   public func start(_ workloads: [ServiceWorkload], among all: [ServiceWorkload]) async throws {
     for group in ServiceWorkload.inStartOrder(workloads) {
-      try await independently(group) { workload in
+      try await applyInParallel(group) { workload in
         try await awaitDependencies(of: workload, among: all)
         try await start(workload, keepsRunning: workload.isActive && !workload.isStuck)
       }
@@ -52,19 +54,19 @@ extension ProjectClient {
   public func restart(_ workloads: [ServiceWorkload]) async throws {
     for group in ServiceWorkload.inStartOrder(workloads) {
       // The restart of an earlier group can end containers of this one.
-      try await independently(self.workloads(group.map(\.address.name))) { workload in
+      try await applyInParallel(self.workloads(group.map(\.address.name))) { workload in
         guard workload.isActive, !workload.isStuck, !workload.hasExitedReplica else {
           return try await start(workload, keepsRunning: false)
         }
-        try await release(hold(workload), of: workload)
-        try await reach(Goal(.started, of: workload), at: workload.name)
+        try await resume(suspend(workload), of: workload)
+        try await waitFor(Goal(.started, of: workload), at: workload.name)
       }
     }
   }
 
   /// Changes services in parallel. A failure cancels no other change, which could leave a service
   /// stopped or without its placeholder.
-  func independently(
+  func applyInParallel(
     _ workloads: [ServiceWorkload],
     _ change: @escaping @Sendable (ServiceWorkload) async throws -> Void
   ) async throws {
@@ -79,28 +81,28 @@ extension ProjectClient {
       for await case let failure? in tasks { failures.append(failure) }
       return failures
     }
-    for failure in failures.dropLast() { tell("Error: \(failure)") }
+    for failure in failures.dropLast() { report("Error: \(failure)") }
     if let failure = failures.last { throw failure }
   }
 
   private func start(_ workload: ServiceWorkload, keepsRunning: Bool) async throws {
     if keepsRunning {
-      try await release(workload.containers, of: workload)
+      try await resume(workload.containers, of: workload)
     } else if workload.startsByReplacement {
-      if let reason = await refusal(of: workload.starting.body, isReplacement: true) {
-        throw Finding(at: workload.name, "not started: \(reason)")
+      if let reason = await rejectionReason(of: workload.startWrite.body, isReplacement: true) {
+        throw ComposeFinding(at: workload.name, "not started: \(reason)")
       }
       try await removeKeepingFiles(workload)
-      try await createWaitingForQuota(workload.starting.body)
+      try await createWaitingForQuota(workload.startWrite.body)
     } else {
-      try await client.perform(workload.starting)
+      try await client.perform(workload.startWrite)
     }
-    try await reach(Goal(.started, of: workload), at: workload.name)
+    try await waitFor(Goal(.started, of: workload), at: workload.name)
     try await removeHelper(workload.placeholderAddress)
   }
 
   /// Has the nodes stop the containers without restarting them, and returns their final states.
-  func hold(_ workload: ServiceWorkload) async throws -> [Container] {
+  func suspend(_ workload: ServiceWorkload) async throws -> [Container] {
     for container in workload.containers where !container.isFinished {
       try await annotate(container, stop: .text(graceSeconds ?? workload.graceSeconds))
     }
@@ -108,18 +110,18 @@ extension ProjectClient {
     var extended = self
     extended.timeout = .seconds(graceSeconds ?? workload.graceSeconds) + .seconds(60)
     return try await extended.wait(for: workload, toBe: "stopped") {
-      !names.contains($0.pod) || !$0.isRunning && ($0.isHeld || $0.isFinished)
+      !names.contains($0.pod) || !$0.isRunning && ($0.isSuspended || $0.isFinished)
     }
   }
 
   /// Lets held containers start again. An interrupted command can also leave such containers.
-  func release(_ containers: [Container], of workload: ServiceWorkload) async throws {
-    let held = containers.filter { $0.isHeld && !$0.isFinished }
-    guard !held.isEmpty else { return }
-    for container in held { try await annotate(container, stop: .null) }
+  func resume(_ containers: [Container], of workload: ServiceWorkload) async throws {
+    let suspended = containers.filter { $0.isSuspended && !$0.isFinished }
+    guard !suspended.isEmpty else { return }
+    for container in suspended { try await annotate(container, stop: .null) }
     _ = try await wait(for: workload, toBe: "restarted") { current in
       current.isStuck || current.isRunning || current.isFinished
-        || !held.contains { ($0.pod, $0.restarts) == (current.pod, current.restarts) }
+        || !suspended.contains { ($0.pod, $0.restarts) == (current.pod, current.restarts) }
     }
   }
 
@@ -134,13 +136,13 @@ extension ProjectClient {
   }
 
   func wait(
-    for workload: ServiceWorkload, toBe state: String, until holds: (Container) -> Bool
+    for workload: ServiceWorkload, toBe state: String, until condition: (Container) -> Bool
   ) async throws -> [Container] {
     let pods = try await client.wait(
       for: path("pods", of: [workload.address.name]), within: timeout
-    ) { $0.map(Container.init).allSatisfy(holds) }
+    ) { $0.map(Container.init).allSatisfy(condition) }
     guard let pods else {
-      throw Finding(
+      throw ComposeFinding(
         at: workload.name,
         "timed out waiting for the containers to be \(state); "
           + "check that their node is ready and runs this version of Keelson")
@@ -152,7 +154,7 @@ extension ProjectClient {
   public func exitCode(of workload: ServiceWorkload) async throws -> Int {
     let container = try await wait(for: workload, toBe: "finished", until: \.isFinished).first
     guard let code = container?.exitCode else {
-      throw Finding(at: workload.name, container?.statusText ?? "the container was deleted")
+      throw ComposeFinding(at: workload.name, container?.statusText ?? "the container was deleted")
     }
     return code
   }

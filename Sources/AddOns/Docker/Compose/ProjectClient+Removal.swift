@@ -7,17 +7,17 @@ import KubeClientCore
 extension ProjectClient {
   /// Removes these services, and keeps their named volumes.
   public func down(_ services: [String], withAnonymousVolumes: Bool = false) async throws {
-    try await carryOut(
+    try await execute(
       RemovalPlan(services: services, in: inventory(), withAnonymousVolumes: withAnonymousVolumes))
   }
 
   /// Removes the declared objects, or the whole project if `declared` is nil.
   public func down(_ declared: Declarations?, withVolumes: Bool, withOrphans: Bool) async throws {
-    try await carryOut(
+    try await execute(
       RemovalPlan(declared, in: inventory(), withVolumes: withVolumes, withOrphans: withOrphans))
   }
 
-  private func carryOut(_ plan: RemovalPlan) async throws {
+  private func execute(_ plan: RemovalPlan) async throws {
     let removed = try await workloads().filter { plan.removals.contains($0.address) }
     // An application shuts down before its database does.
     for group in ServiceWorkload.inStartOrder(removed).reversed() {
@@ -25,45 +25,50 @@ extension ProjectClient {
       try await remove(group.map(\.address))
     }
     try await remove(plan.removals)
-    for address in plan.removals { tell("removed \(address)") }
-    plan.notes.forEach(tell)
+    for address in plan.removals { report("removed \(address)") }
+    plan.messages.forEach(report)
   }
 
   /// Deletes the build cache, unless the namespace was not created for the project.
   public func removeBuildCache() async throws {
-    guard try await client.get(namespace.path)?.label(Mark.project) == name else { return }
+    guard try await client.get(namespace.path)?.label(ComposeMetadata.project) == name else {
+      return
+    }
     let claims = try await client.list(
       "\(namespace.path)/persistentvolumeclaims?labelSelector=\(Toolbox.label)")
     try await remove(
       claims.map { ObjectAddress("v1", "PersistentVolumeClaim", namespace: name, name: $0.name) })
   }
 
-  /// Removes the namespace if `up` created it, and if `occupant` finds nothing in it.
-  public func removeNamespace(occupant: () async throws -> String?) async throws {
+  /// Removes the namespace if `up` created it, and if `remainingObject` finds nothing in it.
+  public func removeNamespace(remainingObject: () async throws -> String?) async throws {
     guard let found = try await client.get(namespace.path) else {
-      return tell("project \(name) not found")
+      return report("project \(name) not found")
     }
-    guard found["metadata"]?["labels"]?[Mark.project]?.string == name else { return }
-    if let kept = try await occupant() {
-      return tell("kept \(namespace): it still contains \(kept)")
+    guard found["metadata"]?["labels"]?[ComposeMetadata.project]?.string == name else { return }
+    if let remaining = try await remainingObject() {
+      return report("kept \(namespace): it still contains \(remaining)")
     }
     try await remove([namespace])
-    tell("removed \(namespace)")
+    report("removed \(namespace)")
   }
 
   /// Returns once the objects are gone. Pods end first, while they still have their names, their
   /// policies and their files.
   func remove(_ addresses: [ObjectAddress]) async throws {
-    let workloads = addresses.filter { Inventory.workloadKinds.contains($0.kind) }
+    let workloads = addresses.filter { ProjectInventory.workloadKinds.contains($0.kind) }
     for address in workloads { try await client.perform(.delete(address)) }
-    for address in workloads { try await awaitNone(path("pods", of: [address.name]), of: address) }
+    for address in workloads {
+      try await awaitDeletion(path("pods", of: [address.name]), of: address)
+    }
     let others = addresses.filter { !workloads.contains($0) }
     for address in others { try await client.perform(.delete(address)) }
-    for address in others { try await awaitNone(address.watchPath, of: address) }
+    for address in others { try await awaitDeletion(address.watchPath, of: address) }
   }
 
-  private func awaitNone(_ path: String, of address: ObjectAddress) async throws {
+  private func awaitDeletion(_ path: String, of address: ObjectAddress) async throws {
     guard try await client.wait(for: path, within: timeout, until: \.isEmpty) == nil else { return }
-    throw Finding(at: "\(address)", "timed out waiting for deletion; run `keelson why` for details")
+    throw ComposeFinding(
+      at: "\(address)", "timed out waiting for deletion; run `keelson why` for details")
   }
 }

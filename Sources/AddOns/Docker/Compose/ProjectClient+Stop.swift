@@ -10,7 +10,7 @@ extension ProjectClient {
       for workload in group where keepingFiles && workload.isActive {
         try await reserveFiles(ofActive: workload, before: "stopped")
       }
-      try await independently(group.filter { $0.isActive || $0.isStopped }) {
+      try await applyInParallel(group.filter { $0.isActive || $0.isStopped }) {
         try await stop($0, keepingFiles: keepingFiles)
       }
     }
@@ -18,12 +18,12 @@ extension ProjectClient {
 
   private func stop(_ workload: ServiceWorkload, keepingFiles: Bool) async throws {
     if workload.isActive {
-      try await client.perform(workload.stopping(after: hold(workload)))
-      _ = try await wait(for: workload, toBe: "stopped") { $0.isFinished && !$0.isLeaving }
+      try await client.perform(workload.stopWrite(after: suspend(workload)))
+      _ = try await wait(for: workload, toBe: "stopped") { $0.isFinished && !$0.isTerminating }
     }
     // A service without pods has no files that this command could lose.
     let hadNoPod = workload.isActive && workload.containers.isEmpty
     if keepingFiles, !hadNoPod { try await reserveFiles(ofStopped: workload) }
-    if workload.isActive { tell("\(workload.name) stopped") }
+    if workload.isActive { report("\(workload.name) stopped") }
   }
 }

@@ -14,15 +14,15 @@ public struct ProjectClient: Sendable {
   public var timeout = Duration.seconds(600)
   /// The seconds between SIGTERM and SIGKILL, in place of each service's `stop_grace_period`.
   public var graceSeconds: Int?
-  /// Receives the lines of a build's log. By default they go to `tell`.
+  /// Receives the lines of a build's log. By default they go to `report`.
   public var buildLog: @Sendable (String) -> Void
-  let tell: @Sendable (String) -> Void
+  let report: @Sendable (String) -> Void
 
-  /// `tell` gets lines of progress and warnings.
-  public init(_ client: APIClient, name: String, tell: @escaping @Sendable (String) -> Void) {
+  /// `report` gets lines of progress and warnings.
+  public init(_ client: APIClient, name: String, report: @escaping @Sendable (String) -> Void) {
     self.client = client
     self.name = name
-    (self.tell, buildLog) = (tell, tell)
+    (self.report, buildLog) = (report, report)
   }
 
   /// The same client without progress messages.
@@ -32,9 +32,9 @@ public struct ProjectClient: Sendable {
 
   /// Returns the path of these services' pods or Services, or with no names of all the project's.
   func path(_ plural: String, of services: [String]) -> String {
-    let choice = services.isEmpty ? "" : "%20in%20(\(services.joined(separator: ",")))"
+    let filter = services.isEmpty ? "" : "%20in%20(\(services.joined(separator: ",")))"
     return
-      "\(namespace.path)/\(plural)?labelSelector=\(Mark.project)%3D\(name),\(Mark.service)\(choice)"
+      "\(namespace.path)/\(plural)?labelSelector=\(ComposeMetadata.project)%3D\(name),\(ComposeMetadata.service)\(filter)"
   }
 
   public func path(of container: Container) -> String { "\(namespace.path)/pods/\(container.pod)" }
@@ -46,54 +46,55 @@ public struct ProjectClient: Sendable {
 
   /// Returns the workloads with these object names, or with no names all of them.
   public func workloads(_ names: [String] = []) async throws -> [ServiceWorkload] {
-    try await inventory(of: Inventory.workloadKinds + ["Pod"]).workloads.filter {
+    try await inventory(of: ProjectInventory.workloadKinds + ["Pod"]).workloads.filter {
       names.isEmpty || names.contains($0.address.name)
     }
   }
 
-  func inventory(of kinds: [String]? = nil) async throws -> Inventory {
-    var inventory = Inventory(project: name)
+  func inventory(of kinds: [String]? = nil) async throws -> ProjectInventory {
+    var inventory = ProjectInventory(project: name)
     for collection in inventory.collections where kinds?.contains(collection.kind) != false {
-      inventory.take(try await client.list(collection.collectionPath), of: collection)
+      inventory.add(try await client.list(collection.collectionPath), of: collection)
     }
     return inventory
   }
 
   /// Throws if the namespace is used by a project whose name as written differs.
   public func checkOwner(is givenName: String) async throws {
-    var inventory = Inventory(project: name)
+    var inventory = ProjectInventory(project: name)
     for collection in inventory.collections
-    where (Inventory.workloadKinds + ["PersistentVolumeClaim"]).contains(collection.kind) {
-      inventory.take(try await visible(collection.collectionPath), of: collection)
+    where (ProjectInventory.workloadKinds + ["PersistentVolumeClaim"]).contains(collection.kind) {
+      inventory.add(try await listIfPermitted(collection.collectionPath), of: collection)
     }
     guard let other = inventory.project(otherThan: givenName) else { return }
-    throw Finding(
+    throw ComposeFinding(
       at: "project \(givenName)",
       "namespace \(name) belongs to project \(other); choose another name with -p NAME")
   }
 
   /// Creates the namespace. An existing one gains a label only if it was created for the project.
-  public func makeNamespace(for translation: Translation) async throws {
-    let wanted = translation.namespaceObject
+  public func createNamespace(for translation: Translation) async throws {
+    let desired = translation.namespaceObject
     if let found = try await client.get(namespace.path), found.object != nil {
-      guard found.label(Mark.project) == name, found.label(Mark.sharing) == nil,
-        wanted.label(Mark.sharing) != nil
+      guard found.label(ComposeMetadata.project) == name,
+        found.label(ComposeMetadata.sharing) == nil,
+        desired.label(ComposeMetadata.sharing) != nil
       else { return }
     }
-    try await apply(wanted)
-    guard wanted.label(Mark.sharing) != nil else { return }
-    tell(
+    try await apply(desired)
+    guard desired.label(ComposeMetadata.sharing) != nil else { return }
+    report(
       "warning: NetworkPolicies do not apply to static addresses or shared namespaces; "
-        + "namespace \(name) now allows both with the label \(Mark.sharing)")
+        + "namespace \(name) now allows both with the label \(ComposeMetadata.sharing)")
   }
 
-  /// With `isTrial` the server only says whether it would take the object.
-  public func apply(_ object: JSONValue, isTrial: Bool = false) async throws(APIFailure) {
+  /// With `dryRun` the server only says whether it would take the object.
+  public func apply(_ object: JSONValue, dryRun: Bool = false) async throws(APIFailure) {
     let write = APIWrite.apply(object.address, [:], manager: "keelson-compose")
-    let answer = try await client.send(
-      "PATCH", write.path + (isTrial ? "&dryRun=All" : ""), contentType: write.contentType,
+    let response = try await client.send(
+      "PATCH", write.path + (dryRun ? "&dryRun=All" : ""), contentType: write.contentType,
       body: Bytes(object.text()))
-    _ = try JSONValue(answer: answer.body, status: Int(answer.status.rawValue))
+    _ = try JSONValue(response: response.body, status: Int(response.status.rawValue))
   }
 
   /// Creates the workload, or replaces a Deployment. Applying would refuse a container's port that
@@ -112,7 +113,7 @@ public struct ProjectClient: Sendable {
     } else if address.kind != "Job" {
       let response = try await client.send(
         "PUT", address.path, contentType: "application/json", body: Bytes(workload.text()))
-      _ = try JSONValue(answer: response.body, status: Int(response.status.rawValue))
+      _ = try JSONValue(response: response.body, status: Int(response.status.rawValue))
     }
   }
 }

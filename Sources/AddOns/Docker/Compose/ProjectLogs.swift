@@ -15,21 +15,23 @@ public struct ProjectLogs: Sendable {
   public var sinceTime: String?
   public var prefix: @Sendable (Container) -> String = { "\($0.pod) | " }
 
-  private let access: ProjectClient
+  private let projectClient: ProjectClient
   private let pods: String
   private let output: @Sendable (String) -> Void
 
   /// No names stand for all services.
   public init(
-    of services: [String], by access: ProjectClient, output: @escaping @Sendable (String) -> Void
+    of services: [String], by projectClient: ProjectClient,
+    output: @escaping @Sendable (String) -> Void
   ) {
-    self.access = access
+    self.projectClient = projectClient
     self.output = output
-    pods = access.path("pods", of: services)
+    pods = projectClient.path("pods", of: services)
   }
 
   public func show() async throws {
-    for container in try await access.client.list(pods).map(Container.init) where container.hasRun {
+    for container in try await projectClient.client.list(pods).map(Container.init)
+    where container.hasRun {
       await copy(container, follows: false)
     }
   }
@@ -37,10 +39,13 @@ public struct ProjectLogs: Sendable {
   /// Prints the last lines that the nodes have kept of stopped containers.
   public func show(stopped containers: [Container]) async throws {
     for container in containers {
-      let query = try GoneQuery(namespace: access.name, name: container.pod) { _ in nil }
-      let pod = try await access.client.get(query.apiTarget).flatMap(GoneList.init)?.pods.first
+      let query = try DeletedPodQuery(namespace: projectClient.name, name: container.pod) { _ in nil
+      }
+      let pod = try await projectClient.client.get(query.apiTarget).flatMap(DeletedPodList.init)?
+        .pods.first
       guard let log = pod?.containers.first?.attempts.max(by: { $0.number < $1.number })?.log else {
-        access.tell("warning: the log of the stopped container \(container.pod) is not available")
+        projectClient.report(
+          "warning: the log of the stopped container \(container.pod) is not available")
         continue
       }
       for line in log.split(byte: "\n").suffix(tailLines ?? .max) {
@@ -51,13 +56,13 @@ public struct ProjectLogs: Sendable {
 
   /// Follows new pods and restarts too, until all containers have ended or the task is cancelled.
   ///
-  /// If a container of the `decisive` services exits first, its log is printed to the end and its
+  /// If a container of the `exitServices` services exits first, its log is printed to the end and its
   /// exit code is returned.
   @discardableResult
-  public func follow(untilExitOf decisive: [String] = []) async throws -> Int? {
+  public func follow(untilExitOf exitServices: [String] = []) async throws -> Int? {
     try await withThrowingTaskGroup(of: Container.self) { group -> Int? in
       var followedRuns: [String: Int] = [:]
-      for try await lists in access.client.snapshots(of: [pods]) {
+      for try await lists in projectClient.client.snapshots(of: [pods]) {
         let containers = lists[0].map(Container.init)
         for container in containers where container.hasRun {
           let followed = followedRuns.updateValue(container.restarts, forKey: container.pod)
@@ -68,7 +73,7 @@ public struct ProjectLogs: Sendable {
             }
           }
         }
-        for last in containers where decisive.contains(last.service) && !last.isLeaving {
+        for last in containers where exitServices.contains(last.service) && !last.isTerminating {
           guard case .exited(let code) = last.state else { continue }
           while let copied = try await group.next() {
             if (copied.pod, copied.restarts) == (last.pod, last.restarts) { group.cancelAll() }
@@ -77,7 +82,7 @@ public struct ProjectLogs: Sendable {
         }
         guard !awaitsMore, containers.allSatisfy(\.isFinished) else { continue }
         // A Deployment has no pod for a moment while it replaces one.
-        if try await !access.inventory().hasServer { break }
+        if try await !projectClient.inventory().hasServer { break }
       }
       return nil
     }
@@ -87,12 +92,13 @@ public struct ProjectLogs: Sendable {
     var query = "follow=\(follows)&timestamps=\(showsTimes)"
     if let tailLines { query += "&tailLines=\(tailLines)" }
     if let sinceTime { query += "&sinceTime=\(sinceTime)" }
-    let log = "\(access.namespace.path)/pods/\(container.pod)/log"
+    let log = "\(projectClient.namespace.path)/pods/\(container.pod)/log"
     do {
-      let lines = access.client.lines(of: "\(log)?\(query)")
+      let lines = projectClient.client.lines(of: "\(log)?\(query)")
       for try await line in lines { output(prefix(container) + line) }
     } catch {
-      access.tell("warning: the log stream of pod \(container.pod) was interrupted: \(error)")
+      projectClient.report(
+        "warning: the log stream of pod \(container.pod) was interrupted: \(error)")
     }
   }
 }

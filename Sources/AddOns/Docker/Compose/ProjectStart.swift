@@ -15,18 +15,18 @@ public struct ProjectStart: Sendable {
   /// Whether existing volumes are expanded to the translation's size.
   public var resizesVolumes = false
 
-  private let access: ProjectClient
+  private let projectClient: ProjectClient
   private var translation: Translation
-  private let inventory: Inventory
+  private let inventory: ProjectInventory
   private let workloads: [ServiceWorkload]
   private var untouched: [ServiceWorkload] = []
   /// The workloads that are deleted only just before they are created again, to keep their files.
   private var rerun: [ObjectAddress] = []
 
-  public init(_ translation: Translation, by access: ProjectClient) async throws {
-    self.access = access
+  public init(_ translation: Translation, by projectClient: ProjectClient) async throws {
+    self.projectClient = projectClient
     self.translation = translation
-    inventory = try await access.inventory()
+    inventory = try await projectClient.inventory()
     workloads = inventory.workloads
   }
 
@@ -41,7 +41,7 @@ public struct ProjectStart: Sendable {
   }
 
   /// Like `keepRunningServices`, but throws if a stopped or scaled service would be recreated.
-  public mutating func forbidRecreation(scaling names: [String]) throws(Finding) {
+  public mutating func forbidRecreation(scaling names: [String]) throws(ComposeFinding) {
     let scaled = workloads.filter {
       names.contains($0.name) && $0.replicas != project.service(named: $0.name)?.replicas
     }
@@ -49,7 +49,7 @@ public struct ProjectStart: Sendable {
     for workload in workloads where workload.isActive || workload.keepsFiles {
       guard let service = project.service(named: workload.name), filesName(of: service) == nil
       else { continue }
-      throw service.field.refusal(
+      throw service.field.error(
         "`up` would recreate its containers; omit --no-recreate, "
           + "or start them unchanged with `keelson compose start`")
     }
@@ -59,35 +59,37 @@ public struct ProjectStart: Sendable {
 
   public mutating func run() async throws {
     for service in project.services { try await check(service) }
-    translation = try await access.mount(
+    translation = try await projectClient.mount(
       ImageVolumes(translation, in: inventory, recreates: recreates))
     try checkHealthDependencies()
     if resizesVolumes { try await resizeVolumes() }
     let orphans = inventory.orphans(of: project)
     if !removesOrphans, let first = orphans.first {
-      access.tell("warning: found orphan service \(first.name); remove it with --remove-orphans")
+      projectClient.report(
+        "warning: found orphan service \(first.name); remove it with --remove-orphans")
     }
     let stale = inventory.stale(for: translation, recreating: recreates)
     let unchanged = Set(project.services.filter { filesName(of: $0) != nil }.map(\.objectName))
     rerun = workloads.map(\.address).filter { stale.contains($0) && unchanged.contains($0.name) }
-    try await access.remove(stale.filter { !rerun.contains($0) } + (removesOrphans ? orphans : []))
-    for object in translation.supportingObjects { try await access.apply(object) }
+    try await projectClient.remove(
+      stale.filter { !rerun.contains($0) } + (removesOrphans ? orphans : []))
+    for object in translation.supportingObjects { try await projectClient.apply(object) }
     // Services may share a volume, so none starts before all volumes have their files.
     try await prepareVolumes()
     try await startInOrder()
-    try await access.restartDependents(since: workloads)
+    try await projectClient.restartDependents(since: workloads)
     if translation.hasUnlimitedVolumes { try await reportSizeLimits() }
     let names = project.services.map(\.objectName) + untouched.map(\.address.name)
-    if awaitsHealth { try await access.awaitHealth(of: access.workloads(names)) }
+    if awaitsHealth { try await projectClient.awaitHealth(of: projectClient.workloads(names)) }
   }
 
-  private func checkHealthDependencies() throws(Finding) {
+  private func checkHealthDependencies() throws(ComposeFinding) {
     for dependency in project.services.flatMap(\.dependencies)
     where dependency.condition == .healthy && dependency.isRequired {
       guard let other = project.service(named: dependency.service), other.healthCheck == nil,
         other.replicas > 0
       else { continue }
-      throw other.field.refusal(
+      throw other.field.error(
         "another service waits for it to be healthy, but it has no health check; "
           + "add `healthcheck`, "
           + "or use --force-recreate if an earlier release ignored the image's HEALTHCHECK")
@@ -97,15 +99,18 @@ public struct ProjectStart: Sendable {
   private func resizeVolumes() async throws {
     for claim in translation.claims {
       guard let (request, isUnlimited) = inventory.size(ofClaim: claim),
-        let wanted = Quantity(json: .string(translation.volumeSize))
+        let desired = Quantity(json: .string(translation.volumeSize))
       else { continue }
-      if wanted > request {
-        try await access.client.patch(claim.address.path, merging: ["spec": claim.at("spec")])
-        access.tell(
-          "requested \(wanted) for volume \(claim.name); see `kubectl get pvc -n \(access.name)`")
+      if desired > request {
+        try await projectClient.client.patch(
+          claim.address.path, merging: ["spec": claim.at("spec")])
+        projectClient.report(
+          "requested \(desired) for volume \(claim.name); see `kubectl get pvc -n \(projectClient.name)`"
+        )
       }
-      if isUnlimited || wanted < request {
-        access.tell("warning: --volume-size cannot limit the existing volume \(claim.name)")
+      if isUnlimited || desired < request {
+        projectClient.report(
+          "warning: --volume-size cannot limit the existing volume \(claim.name)")
       }
     }
   }
@@ -114,58 +119,62 @@ public struct ProjectStart: Sendable {
   private func reportSizeLimits() async throws {
     for claim in translation.claims where !inventory.has(claim) {
       guard
-        let name = try await access.client.get(claim.address.path)?.at("spec", "volumeName").string
+        let name = try await projectClient.client.get(claim.address.path)?.at("spec", "volumeName")
+          .string
       else { continue }
-      let volume = try await access.visible(
+      let volume = try await projectClient.listIfPermitted(
         ObjectAddress("v1", "PersistentVolume", name: name).watchPath
       ).first
       guard volume?.annotation("keelson.dev/size-not-enforced") == nil else { continue }
       let verb = volume == nil ? "may be" : "is"
-      access.tell(
+      projectClient.report(
         "volume \(claim.name) \(verb) limited to \(translation.volumeSize); see --volume-size")
     }
   }
 
   /// Throws if a claim that the project would use belongs to a volume with another name.
-  public func checkNames() throws(Finding) {
+  public func checkNames() throws(ComposeFinding) {
     if let conflict = inventory.nameConflicts(with: translation).first { throw conflict }
   }
 
   /// Makes the claims that are missing, and gives them their images' files.
   public func prepareVolumes() async throws {
     // A claim may have been enlarged since, and cannot shrink.
-    for claim in translation.claims where !inventory.has(claim) { try await access.apply(claim) }
+    for claim in translation.claims where !inventory.has(claim) {
+      try await projectClient.apply(claim)
+    }
     for (claim, patch) in inventory.namePatches(for: translation) {
-      try await access.client.patch(claim.path, merging: patch)
+      try await projectClient.client.patch(claim.path, merging: patch)
     }
     for service in project.services { try await seedVolumes(of: service) }
   }
 
   /// Asks the server before anything that runs is touched.
-  private func check(_ service: Service) async throws(Finding) {
-    let wanted = translation.workload(of: service)
-    let exists = workloads.contains { $0.address == wanted.address }
-    if let reason = await access.refusal(of: wanted, isReplacement: exists) {
-      throw service.field.refusal(reason)
+  private func check(_ service: Service) async throws(ComposeFinding) {
+    let desired = translation.workload(of: service)
+    let exists = workloads.contains { $0.address == desired.address }
+    if let reason = await projectClient.rejectionReason(of: desired, isReplacement: exists) {
+      throw service.field.error(reason)
     }
     // Pod Security admits every workload, and refuses only its pods.
-    let pod = ObjectAddress("v1", "Pod", namespace: access.name, name: wanted.name)
-      .object(wanted.at("spec", "template"))
+    let pod = ObjectAddress("v1", "Pod", namespace: projectClient.name, name: desired.name)
+      .object(desired.at("spec", "template"))
     if exists, service.replicas > 0,
-      let reason = await access.refusal(of: pod, isReplacement: true),
+      let reason = await projectClient.rejectionReason(of: pod, isReplacement: true),
       reason.contains(bytes: "violates PodSecurity")
     {
-      throw service.field.refusal("not started: \(reason); see 'keelson help pod-security'")
+      throw service.field.error("not started: \(reason); see 'keelson help pod-security'")
     }
   }
 
   /// Services that do not depend on each other start side by side.
   private func startInOrder() async throws {
     try await withThrowingTaskGroup(of: String.self) { group in
-      var begun: Set<String> = []
+      var launched: Set<String> = []
       var started: Set<String> = []
       while true {
-        for service in project.services(after: started) where begun.insert(service.name).inserted {
+        for service in project.services(after: started) where launched.insert(service.name).inserted
+        {
           group.addTask {
             try await start(service)
             return service.name
@@ -181,40 +190,42 @@ public struct ProjectStart: Sendable {
     for dependency in service.dependencies where dependency.condition != .started {
       do {
         if let other = project.service(named: dependency.service) {
-          try await reach(dependency.condition, of: other)
+          try await waitFor(dependency.condition, of: other)
         } else if let other = untouched.first(where: { $0.name == dependency.service }) {
-          try await access.reach(Goal(dependency.condition, of: other), at: other.name)
+          try await projectClient.waitFor(Goal(dependency.condition, of: other), at: other.name)
         }
-      } catch let finding as Finding where !dependency.isRequired {
-        access.tell("warning: \(finding)")
+      } catch let finding as ComposeFinding where !dependency.isRequired {
+        projectClient.report("warning: \(finding)")
       }
     }
     let existing = workloads.first { $0.address.name == service.objectName }
     let name = filesName(of: service) ?? Hex.digits(Machine.randomWord())
-    let wanted = translation.controllableWorkload(of: service, filesName: name)
+    let desired = translation.controllableWorkload(of: service, filesName: name)
     if let existing, rerun.contains(existing.address) {
-      try await access.removeKeepingFiles(existing)
-    } else if let existing, filesName(of: service) != nil, existing.update(to: wanted) == nil {
-      try await access.reserveFiles(ofActive: existing, before: "updated")
+      try await projectClient.removeKeepingFiles(existing)
+    } else if let existing, filesName(of: service) != nil, existing.update(to: desired) == nil {
+      try await projectClient.reserveFiles(ofActive: existing, before: "updated")
     }
     for write in existing?.preferringCurrentReplicas(to: service.replicas) ?? [] {
-      do { try await access.client.perform(write) } catch { if error.status != 404 { throw error } }
+      do { try await projectClient.client.perform(write) } catch {
+        if error.status != 404 { throw error }
+      }
     }
-    try await access.write(workload: wanted, over: existing)
-    if let existing { try await access.release(existing.containers, of: existing) }
+    try await projectClient.write(workload: desired, over: existing)
+    if let existing { try await projectClient.resume(existing.containers, of: existing) }
     if let existing, filesName(of: service) != nil { warn(aboutReplicasOf: existing, as: service) }
-    try await reach(.started, of: service)
-    if let existing { try await access.removeHelper(existing.placeholderAddress) }
+    try await waitFor(.started, of: service)
+    if let existing { try await projectClient.removeHelper(existing.placeholderAddress) }
   }
 
   private func warn(aboutReplicasOf existing: ServiceWorkload, as service: Service) {
     if existing.removesAnyReplica(scalingTo: service.replicas) {
-      access.tell(
+      projectClient.report(
         "warning: scaling down can remove any replica of \(service.name); "
           + "to recover its files outside of volumes, scale up to \(existing.replicas) again")
     }
     guard !rerun.contains(existing.address) else { return }
-    do { try existing.checkReplicas() } catch { access.tell("warning: \(error)") }
+    do { try existing.checkReplicas() } catch { projectClient.report("warning: \(error)") }
   }
 
   /// Returns the name of the existing containers' files, unless the containers are recreated.
@@ -223,36 +234,39 @@ public struct ProjectStart: Sendable {
     return existing?.filesName(keptFor: service, in: translation)
   }
 
-  private func reach(_ condition: Dependency.Condition, of service: Service) async throws {
+  private func waitFor(_ condition: Dependency.Condition, of service: Service) async throws {
     let goal = Goal(condition, of: service, workload: translation.workload(of: service))
-    try await access.reach(goal, at: "\(service.field.place): \(service.name)", named: service.name)
+    try await projectClient.waitFor(
+      goal, at: "\(service.field.location): \(service.name)", named: service.name)
   }
 
   private func seedVolumes(of service: Service) async throws {
     let mounts = inventory.unseededMounts(of: service)
     let pod = translation.seedPod(of: service, for: mounts)
     if mounts.isEmpty { return }
-    access.tell("\(service.name) initializing volumes")
-    try await access.apply(pod)
+    projectClient.report("\(service.name) initializing volumes")
+    try await projectClient.apply(pod)
     var seeder = Container(pod: pod)
-    _ = try await access.client.wait(for: pod.address.watchPath, within: access.timeout) { pods in
+    _ = try await projectClient.client.wait(
+      for: pod.address.watchPath, within: projectClient.timeout
+    ) { pods in
       seeder = Container(pod: pods.first ?? pod)
       return seeder.isStuck || seeder.isFinished
     }
-    try await access.remove([pod.address])
+    try await projectClient.remove([pod.address])
     guard seeder.isFinished else {
-      throw service.field.refusal(
+      throw service.field.error(
         "cannot initialize the new volumes: the pod that copies files from the image did not finish"
           + "; its status is \"\(seeder.statusText)\"")
     }
     if seeder.state != .exited(code: 0) {
       let message =
         "failed to copy the image's files into the new volumes; the image needs `sh` and `cp`"
-      access.tell("warning: \(service.field.warning(message))")
+      projectClient.report("warning: \(service.field.warning(message))")
     }
     for volume in mounts.compactMap(\.volume) {
-      let mark: JSONValue = ["metadata": ["annotations": [Mark.seeded: "true"]]]
-      try await access.client.patch(inventory.claim(of: volume).path, merging: mark)
+      let mark: JSONValue = ["metadata": ["annotations": [ComposeMetadata.seeded: "true"]]]
+      try await projectClient.client.patch(inventory.claim(of: volume).path, merging: mark)
     }
   }
 }

@@ -6,7 +6,7 @@ import KubeClientCore
 extension SwarmSession {
   /// Stores a new secret or config, and returns its ID.
   public func create(_ file: SwarmFile) async throws -> String {
-    try await claim(namespace: SwarmMark.home)
+    try await ensureNamespace(named: SwarmMetadata.defaultNamespace)
     do {
       let stored = try await client.create(file.object, in: file.address.collectionPath)
       return SwarmFile(file.kind, object: stored).id
@@ -22,7 +22,7 @@ extension SwarmSession {
 
   /// Creates or replaces a stack's secret or config, and returns it as it was stored.
   func store(_ file: SwarmFile) async throws -> SwarmFile {
-    try await claim(namespace: SwarmMark.home)
+    try await ensureNamespace(named: SwarmMetadata.defaultNamespace)
     let stored = try await client.apply(
       file.object, at: file.address.path, manager: "keelson-stack")
     return SwarmFile(file.kind, object: stored)

@@ -28,6 +28,6 @@ extension SwarmSession {
   }
 
   func repairMesh(in state: SwarmState) async throws {
-    for write in RoutingMesh(state).repairs { try await client.perform(write) }
+    for write in RoutingMesh(state).repairWrites { try await client.perform(write) }
   }
 }

@@ -7,7 +7,7 @@ extension SwarmSession {
   public enum Change: Sendable { case creation, update, rollback }
 
   /// Writes the service's objects, and does not wait for its tasks.
-  public func deploy(_ spec: ServiceSpec, as change: Change) async throws -> ServicePlan {
+  public func deploy(_ spec: SwarmServiceSpec, as change: Change) async throws -> ServicePlan {
     let state = try await state()
     let plan = try ServicePlan(spec, in: state, isRollback: change == .rollback)
     if change == .creation, plan.existing != nil {
@@ -15,7 +15,7 @@ extension SwarmSession {
     }
     try await check(plan)
     try await repairMesh(in: state)
-    try await carryOut(plan)
+    try await execute(plan)
     return plan
   }
 
@@ -30,23 +30,23 @@ extension SwarmSession {
     try await delete(state().parts(of: service.spec))
   }
 
-  public func logs(of spec: ServiceSpec, output: @escaping @Sendable (String) -> Void)
+  public func logs(of spec: SwarmServiceSpec, output: @escaping @Sendable (String) -> Void)
     -> ProjectLogs
   {
-    ProjectLogs(of: [spec.workload.name], by: access(spec.namespace), output: output)
+    ProjectLogs(of: [spec.workload.name], by: projectClient(spec.namespace), output: output)
   }
 
   /// Asks the server whether it would take the workload.
   func check(_ plan: ServicePlan) async throws {
-    try await claim(namespace: plan.spec.namespace)
-    try await ProjectStart(plan.translation, by: access(plan.spec.namespace)).checkNames()
-    try await access(plan.spec.namespace).apply(plan.workload, isTrial: true)
+    try await ensureNamespace(named: plan.spec.namespace)
+    try await ProjectStart(plan.translation, by: projectClient(plan.spec.namespace)).checkNames()
+    try await projectClient(plan.spec.namespace).apply(plan.workload, dryRun: true)
   }
 
-  func carryOut(_ plan: ServicePlan) async throws {
-    let access = access(plan.spec.namespace)
-    try await ProjectStart(plan.translation, by: access).prepareVolumes()
+  func execute(_ plan: ServicePlan) async throws {
+    let projectClient = projectClient(plan.spec.namespace)
+    try await ProjectStart(plan.translation, by: projectClient).prepareVolumes()
     try await delete(plan.obsolete)
-    for object in plan.supportingObjects + [plan.workload] { try await access.apply(object) }
+    for object in plan.supportingObjects + [plan.workload] { try await projectClient.apply(object) }
   }
 }

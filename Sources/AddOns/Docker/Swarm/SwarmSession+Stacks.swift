@@ -18,7 +18,7 @@ extension SwarmSession {
     try await remove(orphans, in: before)
     for file in stack.files {
       if !before.files.contains(where: { $0.address == file.address }) {
-        say("Creating \(file.kind.rawValue) \(file.name)")
+        output("Creating \(file.kind.rawValue) \(file.name)")
       }
       try state.put(try await store(file))
     }
@@ -26,10 +26,10 @@ extension SwarmSession {
     let plans = try state.plans(for: stack.specs)
     for plan in plans {
       let name = plan.spec.name
-      say(
+      output(
         plan.existing.map { "Updating service \(name) (id: \($0.id))" }
           ?? "Creating service \(name)")
-      try await carryOut(plan)
+      try await execute(plan)
     }
     return plans
   }
@@ -42,14 +42,14 @@ extension SwarmSession {
     if services.isEmpty, files.isEmpty { warn("Nothing found in stack: \(name)") }
     try await remove(services, in: state)
     for file in files {
-      say("Removing \(file.kind.rawValue) \(file.name)")
+      output("Removing \(file.kind.rawValue) \(file.name)")
       try await remove(file)
     }
   }
 
   private func remove(_ services: [SwarmService], in state: SwarmState) async throws {
     for service in services {
-      say("Removing service \(service.name)")
+      output("Removing service \(service.name)")
       try await delete(state.parts(of: service.spec))
     }
   }

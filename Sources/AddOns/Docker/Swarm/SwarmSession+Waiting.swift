@@ -10,21 +10,22 @@ extension SwarmSession {
   /// of a new service may fail for a while, as until their database is up.
   public func converge(_ plan: ServicePlan, within limit: Duration, isQuiet: Bool) async throws {
     let name = plan.spec.name
-    switch try await watch(plan.spec, for: limit, endsAtFailure: plan.isUpdate, isQuiet: isQuiet) {
-    case .converged: if !isQuiet { say("verify: Service \(name) converged") }
-    case .underWay: throw SwarmError.notConverged(service: name)
+    switch try await watch(plan.spec, for: limit, stopsAtFailure: plan.isUpdate, isQuiet: isQuiet) {
+    case .converged: if !isQuiet { output("verify: Service \(name) converged") }
+    case .inProgress: throw SwarmError.notConverged(service: name)
     case .reverted: throw SwarmError.reverted(service: name)
     case .failing(let task, let reason):
       let rollsBack = plan.spec.rollsBackOnFailure && !plan.isRollback
       if rollsBack {
-        _ = try await watch(rollBack(name).spec, for: limit, endsAtFailure: false, isQuiet: isQuiet)
+        _ = try await watch(
+          rollBack(name).spec, for: limit, stopsAtFailure: false, isQuiet: isQuiet)
       }
       throw SwarmError.updateFailed(task: task, reason: reason, isRolledBack: rollsBack)
     }
   }
 
   /// Waits until no task of these services is left.
-  public func awaitEnd(of services: [SwarmService], within limit: Duration) async throws {
+  public func awaitTermination(of services: [SwarmService], within limit: Duration) async throws {
     for spec in services.map(\.spec) {
       guard try await client.wait(for: pods(of: spec), within: limit, until: \.isEmpty) != nil
       else {
@@ -35,11 +36,13 @@ extension SwarmSession {
     }
   }
 
-  private func watch(_ spec: ServiceSpec, for limit: Duration, endsAtFailure: Bool, isQuiet: Bool)
+  private func watch(
+    _ spec: SwarmServiceSpec, for limit: Duration, stopsAtFailure: Bool, isQuiet: Bool
+  )
     async throws
     -> Convergence.Outcome
   {
-    var told: Set<String> = []
+    var printed: Set<String> = []
     for try await lists in client.snapshots(
       of: [spec.workload.watchPath, pods(of: spec)], for: limit)
     {
@@ -47,17 +50,17 @@ extension SwarmSession {
         throw SwarmError.notFound(noun: "service", name: spec.name)
       }
       let convergence = Convergence(of: try SwarmService(workload), pods: lists[1])
-      for line in convergence.lines where !isQuiet && told.insert(line).inserted { say(line) }
+      for line in convergence.lines where !isQuiet && printed.insert(line).inserted { output(line) }
       switch convergence.outcome {
-      case .underWay: continue
-      case .failing where !endsAtFailure: continue
+      case .inProgress: continue
+      case .failing where !stopsAtFailure: continue
       case .failing, .converged, .reverted: return convergence.outcome
       }
     }
-    return .underWay
+    return .inProgress
   }
 
-  private func pods(of spec: ServiceSpec) -> String {
+  private func pods(of spec: SwarmServiceSpec) -> String {
     "/api/v1/namespaces/\(spec.namespace)/pods?labelSelector=\(spec.selector)"
   }
 }

@@ -7,26 +7,26 @@ import KubeClientCore
 /// that was cut short is simply repeated.
 public struct SwarmSession: Sendable {
   public let client: APIClient
-  let say: @Sendable (String) -> Void
+  let output: @Sendable (String) -> Void
   let warn: @Sendable (String) -> Void
 
-  /// `say` gets the lines that Docker prints on its standard output, and `warn` all others.
+  /// `output` gets the lines that Docker prints on its standard output, and `warn` all others.
   public init(
-    _ client: APIClient, say: @escaping @Sendable (String) -> Void,
+    _ client: APIClient, output: @escaping @Sendable (String) -> Void,
     warn: @escaping @Sendable (String) -> Void
   ) {
     self.client = client
-    self.say = say
+    self.output = output
     self.warn = warn
   }
 
   public func nodes() async throws -> [SwarmNode] { SwarmNode.all(try await list("v1", "Node")) }
 
   public func services() async throws -> [SwarmService] {
-    let network = try await list("v1", "Service", labelled: SwarmMark.managed)
+    let network = try await list("v1", "Service", labelled: SwarmMetadata.managed)
     var services: [SwarmService] = []
     for kind in ["Deployment", "DaemonSet"] {
-      for workload in try await list("apps/v1", kind, labelled: SwarmMark.managed) {
+      for workload in try await list("apps/v1", kind, labelled: SwarmMetadata.managed) {
         do {
           services.append(try SwarmService(workload, networkServices: network))
         } catch {
@@ -42,13 +42,15 @@ public struct SwarmSession: Sendable {
   }
 
   public func tasks(of services: [SwarmService]) async throws -> [SwarmTask] {
-    let pods = try await list("v1", "Pod", labelled: SwarmMark.managed)
+    let pods = try await list("v1", "Pod", labelled: SwarmMetadata.managed)
     return services.flatMap { SwarmTask.all(of: $0, among: pods) }
   }
 
   public func files(_ kind: SwarmFile.Kind) async throws -> [SwarmFile] {
-    try await list("v1", kind.objectKind, in: SwarmMark.home, labelled: SwarmMark.original)
-      .map { SwarmFile(kind, object: $0) }
+    try await list(
+      "v1", kind.objectKind, in: SwarmMetadata.defaultNamespace, labelled: SwarmMetadata.original
+    )
+    .map { SwarmFile(kind, object: $0) }
   }
 
   func state() async throws -> SwarmState {
@@ -57,28 +59,29 @@ public struct SwarmSession: Sendable {
     state.services = try await services()
     state.networkServices = try await list("v1", "Service")
     state.supportingObjects = try await list(
-      "networking.k8s.io/v1", "NetworkPolicy", labelled: SwarmMark.managed)
+      "networking.k8s.io/v1", "NetworkPolicy", labelled: SwarmMetadata.managed)
     for kind in SwarmFile.Kind.allCases {
       state.files += try await files(kind)
-      state.supportingObjects += try await list("v1", kind.objectKind, labelled: SwarmMark.copyOf)
+      state.supportingObjects += try await list(
+        "v1", kind.objectKind, labelled: SwarmMetadata.copyOf)
     }
     return state
   }
 
   /// Makes the namespace. One that serves anything else is refused, so that nothing is taken over.
-  func claim(namespace name: String) async throws {
+  func ensureNamespace(named name: String) async throws {
     let address = ObjectAddress("v1", "Namespace", name: name)
-    guard let present = try await client.get(address.path) else {
-      return try await access(name).apply(
-        address.object(["metadata": ["labels": [SwarmMark.managed: ""]]]))
+    guard let existing = try await client.get(address.path) else {
+      return try await projectClient(name).apply(
+        address.object(["metadata": ["labels": [SwarmMetadata.managed: ""]]]))
     }
-    guard present["metadata"]?["labels"]?[SwarmMark.managed]?.string != nil else {
+    guard existing["metadata"]?["labels"]?[SwarmMetadata.managed]?.string != nil else {
       throw SwarmError.foreignNamespace(name)
     }
   }
 
-  func access(_ namespace: String) -> ProjectClient {
-    ProjectClient(client, name: namespace, tell: warn)
+  func projectClient(_ namespace: String) -> ProjectClient {
+    ProjectClient(client, name: namespace, report: warn)
   }
 
   func delete(_ addresses: [ObjectAddress]) async throws {

@@ -31,17 +31,17 @@ extension JSONValue {
 
   var objectLabels: [String: String] { self[at: "metadata.labels"].entries }
 
-  /// This is the object's `SwarmMark.record`, or null if that cannot be read.
+  /// This is the object's `SwarmMetadata.record`, or null if that cannot be read.
   var record: JSONValue {
     get {
-      let text = self[at: "metadata.annotations"][key: SwarmMark.record].plainText
+      let text = self[at: "metadata.annotations"][key: SwarmMetadata.record].plainText
       let record = (try? JSONValue(parsing: Bytes(text))) ?? .null
       return record[at: "version"] == 1 ? record : .null
     }
     set {
       var record = newValue
       record[at: "version"] = 1
-      self[at: "metadata.annotations"][key: SwarmMark.record] = .string(record.text())
+      self[at: "metadata.annotations"][key: SwarmMetadata.record] = .string(record.text())
     }
   }
 }

@@ -8,7 +8,7 @@ import Transport
 
 /// The readers of `/v2/events`.
 final class EventStreams {
-  private var readers: [(call: FrontCall, types: Set<String>)] = []
+  private var readers: [(call: AddOnCall, types: Set<String>)] = []
   private var heartbeat: RepeatingTimer?
 
   init(loop: EventLoop) {
@@ -19,18 +19,18 @@ final class EventStreams {
   }
 
   /// Sends all further events of these types to the call. No types stand for all.
-  func attach(_ call: FrontCall, types: Set<String>) {
+  func attach(_ call: AddOnCall, types: Set<String>) {
     let address = call.request.peer.host
     call.onClose = { [self] in
       readers.removeAll { $0.call === call }
-      publish([Event(reader: address, isAttached: false)])
+      publish([MarathonEvent(reader: address, isAttached: false)])
     }
-    call.beginStream(["content-type": "text/event-stream", "cache-control": "no-cache"])
+    call.startStream(["content-type": "text/event-stream", "cache-control": "no-cache"])
     readers.append((call, types))
-    publish([Event(reader: address, isAttached: true)])
+    publish([MarathonEvent(reader: address, isAttached: true)])
   }
 
-  func publish(_ events: [Event]) {
+  func publish(_ events: [MarathonEvent]) {
     guard !readers.isEmpty else { return }
     for event in events {
       let text = event.encoded(at: Machine.wallTime())

@@ -10,13 +10,13 @@ import MesosCore
 public import Transport
 
 /// The shell around `Marathon`: it answers reads at once, and makes changes one after another.
-public final class MarathonServer: FrontService {
+public final class MarathonServer: AddOnService {
   private let controller: APIController<Marathon>
   private let events: EventStreams
   private let client: APIClient
   private let loop: EventLoop
   /// The first of these is being carried out.
-  private var changes: [(call: FrontCall, request: Request)] = []
+  private var changes: [(call: AddOnCall, request: MarathonRequest)] = []
 
   private static let changesMax = 256
 
@@ -32,17 +32,17 @@ public final class MarathonServer: FrontService {
     controller.start()
   }
 
-  public func rights(for request: HTTPRequest) -> [AccessRight] {
-    func right(to verb: String) -> AccessRight {
-      AccessRight(verb, "marathondeployments", group: "keelson.dev", in: Marathon.namespace)
+  public func permissions(for request: HTTPRequest) -> [AccessPermission] {
+    func right(to verb: String) -> AccessPermission {
+      AccessPermission(verb, "marathondeployments", group: "keelson.dev", in: Marathon.namespace)
     }
     if request.path == "/ping" { return [] }
     if request.method == "GET" { return [right(to: "list")] }
     // An app can do all that a pod can, so nobody gains a right by coming this way.
-    return [right(to: "create"), AccessRight("create", "pods", in: Marathon.namespace)]
+    return [right(to: "create"), AccessPermission("create", "pods", in: Marathon.namespace)]
   }
 
-  public func serve(_ call: FrontCall) {
+  public func serve(_ call: AddOnCall) {
     let sent = call.request
     guard controller.hasListed else {
       return call.respond(
@@ -57,37 +57,38 @@ public final class MarathonServer: FrontService {
     }
     let caller = Caller(
       user: call.user, address: sent.peer.host, method: sent.method.text, path: path)
-    let request = Request(caller, query: query, authority: sent.authority.text, body: sent.body)
+    let request = MarathonRequest(
+      caller, query: query, authority: sent.authority.text, body: sent.body)
     switch (sent.method.text, path) {
     case (_, "/ping"): call.respond(.ok, ["content-type": "text/plain"], body: "pong")
     case ("GET", "/v2/events"): events.attach(call, types: Set(query.values(of: "event_type")))
-    case ("GET", _): call.respond(answer(request))
+    case ("GET", _): call.respond(handle(request))
     case _ where changes.count >= Self.changesMax:
       call.respond(
         MarathonResponse(.serviceUnavailable, message: "too many pending changes; try again"))
     default:
       changes.append((call, request))
-      if changes.count == 1 { beginChange() }
+      if changes.count == 1 { startChange() }
     }
   }
 
-  private func answer(_ request: Request) -> MarathonResponse {
-    controller.decisions.answer(request, from: controller.cache, now: Machine.wallTime())
+  private func handle(_ request: MarathonRequest) -> MarathonResponse {
+    controller.decisions.response(request, from: controller.cache, now: Machine.wallTime())
   }
 
   /// A conflict says that the cache was behind, so the request is decided again a few times.
-  private func beginChange(retries: Int = 3) {
+  private func startChange(retries: Int = 3) {
     guard let request = changes.first?.request else { return }
-    let (answer, server) = (answer(request), LoopBound(self, on: loop))
+    let (response, server) = (handle(request), LoopBound(self, on: loop))
     Task(executorPreference: loop) { [client] in
       do throws(APIFailure) {
-        for trial in answer.trials { try await client.perform(trial.dryRun) }
-        for write in answer.writes {
+        for dryRunWrite in response.dryRuns { try await client.perform(dryRunWrite.dryRun) }
+        for write in response.writes {
           if let object = try await client.perform(write) {
-            server.value.controller.take(written: object)
+            server.value.controller.recordWrite(result: object)
           }
         }
-        server.value.endChange(with: answer)
+        server.value.finishChange(with: response)
       } catch {
         server.value.failChange(error, retries: retries)
       }
@@ -96,20 +97,20 @@ public final class MarathonServer: FrontService {
 
   private func failChange(_ failure: APIFailure, retries: Int) {
     guard failure.status == 409, retries > 0 else {
-      return endChange(with: MarathonResponse(failure: failure))
+      return finishChange(with: MarathonResponse(failure: failure))
     }
-    loop.schedule(after: .milliseconds(100)) { [self] in beginChange(retries: retries - 1) }
+    loop.schedule(after: .milliseconds(100)) { [self] in startChange(retries: retries - 1) }
   }
 
-  private func endChange(with answer: MarathonResponse) {
+  private func finishChange(with response: MarathonResponse) {
     let call = changes.removeFirst().call
-    beginChange()
-    call.respond(answer)
+    startChange()
+    call.respond(response)
   }
 }
 
-extension FrontCall {
-  fileprivate func respond(_ answer: MarathonResponse) {
-    respond(answer.status, answer.fields, body: answer.body)
+extension AddOnCall {
+  fileprivate func respond(_ response: MarathonResponse) {
+    respond(response.status, response.fields, body: response.body)
   }
 }

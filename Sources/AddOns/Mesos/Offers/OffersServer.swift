@@ -8,9 +8,9 @@ import MesosCore
 public import Transport
 
 /// The shell around a `Master`: it serves Mesos' scheduler API on the loop's thread.
-public final class OffersServer: FrontService {
+public final class OffersServer: AddOnService {
   private let controller: APIController<Master>
-  private var calls: [CallID: FrontCall] = [:]
+  private var calls: [CallID: AddOnCall] = [:]
   private var lastCall: CallID = 0
 
   /// Begins to follow the cluster at once. A task that names no image runs in `defaultImage`.
@@ -22,16 +22,16 @@ public final class OffersServer: FrontService {
   }
 
   /// A framework does nothing with its tasks that its user could not do with kubectl.
-  public func rights(for request: HTTPRequest) -> [AccessRight] {
+  public func permissions(for request: HTTPRequest) -> [AccessPermission] {
     guard request.path != "/health" else { return [] }
-    return ["create", "delete"].map { AccessRight($0, "pods", in: OfferNames.taskNamespace) }
+    return ["create", "delete"].map { AccessPermission($0, "pods", in: OfferNames.taskNamespace) }
   }
 
-  public func serve(_ call: FrontCall) {
+  public func serve(_ call: AddOnCall) {
     guard call.request.path != "/health" else {
       return call.respond(controller.decisions.hasRecovered ? .ok : .serviceUnavailable)
     }
-    if let (status, message) = call.request.refusal { return call.respond(status, text: message) }
+    if let (status, message) = call.request.rejection { return call.respond(status, text: message) }
     lastCall += 1
     calls[lastCall] = call
     call.onClose = { [self, id = lastCall] in
@@ -52,7 +52,7 @@ public final class OffersServer: FrontService {
       case .respond(let id, let status, let message):
         calls.removeValue(forKey: id)?.respond(status, text: message)
       case .beginStream(let id, let streamID):
-        calls[id]?.beginStream([
+        calls[id]?.startStream([
           "content-type": "application/json", "mesos-stream-id": Bytes(streamID),
         ])
       case .send(let id, let events): calls[id]?.send(RecordIO.encode(events))
@@ -64,7 +64,7 @@ public final class OffersServer: FrontService {
 
 extension HTTPRequest {
   /// This is the answer to a request that is no call of the scheduler API in JSON.
-  fileprivate var refusal: (status: UInt16, message: String)? {
+  fileprivate var rejection: (status: UInt16, message: String)? {
     guard path == "/api/v1/scheduler" || path == "/master/api/v1/scheduler" else {
       return (404, "only /api/v1/scheduler is served")
     }
@@ -77,7 +77,7 @@ extension HTTPRequest {
   }
 }
 
-extension FrontCall {
+extension AddOnCall {
   fileprivate func respond(_ status: UInt16, text: String) {
     respond(
       StatusCode(rawValue: status), ["content-type": "text/plain; charset=utf-8"],

@@ -5,7 +5,7 @@ import KubeClientCore
 /// Short ways to write JSON. A missing value becomes null, which `canonical` leaves out.
 extension JSONValue {
   static func real(_ number: Double) -> JSONValue {
-    if let exact = Int(exactly: number) { return .whole(exact) }
+    if let exact = Int(exactly: number) { return .integer(exact) }
     return JSONNumber(number).map(JSONValue.number) ?? .null
   }
 

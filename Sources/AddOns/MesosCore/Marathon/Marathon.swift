@@ -16,13 +16,13 @@ public struct Marathon: Controller {
   public let collections: [FollowedCollection] = [
     .history, .workloads, .services, .claims, .taskPods,
   ]
-  private var view: ClusterView
-  private var told: Report?
+  private var view: MarathonView
+  private var lastReport: MarathonReport?
 
   /// `defaultImage` fetches artifacts, and runs an app that names no image.
-  public init(defaultImage: String) { view = ClusterView(defaultImage: defaultImage) }
+  public init(defaultImage: String) { view = MarathonView(defaultImage: defaultImage) }
 
-  public mutating func reconcile(_ key: WorkKey, in cache: ObjectCache, now: WallTime)
+  public mutating func reconcile(_ key: WorkKey, in cache: ControllerCache, now: WallTime)
     -> ControllerStep
   {
     view.observe(cache)
@@ -30,24 +30,28 @@ public struct Marathon: Controller {
   }
 
   /// Decides on a request. The writes of one answer must be in the cache before the next change.
-  public mutating func answer(_ request: Request, from cache: ObjectCache, now: WallTime)
+  public mutating func response(
+    _ request: MarathonRequest, from cache: ControllerCache, now: WallTime
+  )
     -> MarathonResponse
   {
     view.observe(cache)
-    if let damage = view.damage { return MarathonResponse(.serviceUnavailable, message: damage) }
+    if let corruption = view.corruption {
+      return MarathonResponse(.serviceUnavailable, message: corruption)
+    }
     do {
-      var answer = try Call(request: request, view: view, now: now).answer()
-      if request.flag("dryRun") == true { answer.writes = [] }
-      return answer
+      var response = try MarathonCall(request: request, view: view, now: now).handle()
+      if request.flag("dryRun") == true { response.writes = [] }
+      return response
     } catch {
       return MarathonResponse(error.body, status: error.status)
     }
   }
 
   /// Returns the events since the last call of this function.
-  public mutating func takeEvents(now: WallTime) -> [Event] {
-    let report = Report(view: view, now: now)
-    defer { told = report }
-    return told.map(report.events) ?? []
+  public mutating func takeEvents(now: WallTime) -> [MarathonEvent] {
+    let report = MarathonReport(view: view, now: now)
+    defer { lastReport = report }
+    return lastReport.map(report.events) ?? []
   }
 }

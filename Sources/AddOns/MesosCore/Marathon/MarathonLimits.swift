@@ -9,6 +9,6 @@ enum MarathonLimits {
   /// A deployment is one object, and the store takes 1.5 MiB.
   static let deploymentBytesMax = 1 << 20
   /// Every version from so many deployments back can be restored.
-  static let deploymentsKept = 1000
-  static let refusedFieldsMax = 50
+  static let deploymentsRetained = 1000
+  static let invalidFieldsMax = 50
 }

@@ -14,9 +14,9 @@ final class QueryPort: HTTPServerDelegate {
 
   /// These make the `data` of the answers at their paths, on the loop. They throw for a wrong
   /// parameter.
-  var pages: [String: (Parameters) throws -> JSONValue] = [:]
+  var handlers: [String: (Parameters) throws -> JSONValue] = [:]
   /// Verifies the tokens of clients; nil if none are required.
-  var tokens: TokenCheck?
+  var tokens: TokenReviewer?
   var nodeAddresses: Set<IPAddress> = []
   private(set) var addresses: [SocketAddress] = []
   private let allowedClients: [IPRange]
@@ -25,7 +25,7 @@ final class QueryPort: HTTPServerDelegate {
   private var server: HTTPServer?
 
   /// The permission that a request through the API server needs too.
-  private static let reading = AccessRight(
+  private static let readPermission = AccessPermission(
     "get", "services/proxy", named: "prometheus:9090", in: "keelson-monitoring")
   private static let plainText = "text/plain; version=0.0.4; charset=utf-8"
 
@@ -54,17 +54,18 @@ final class QueryPort: HTTPServerDelegate {
   func received(_ request: HTTPRequest, on stream: HTTPStreamID) {
     guard isAllowed(request.peer.address.host.address) else {
       let advice = "connect through the API server, or see --allow in 'keelson help monitoring'"
-      return say(.forbidden, "\(request.peer.host) is outside the cluster: \(advice)\n", on: stream)
+      return sendText(
+        .forbidden, "\(request.peer.host) is outside the cluster: \(advice)\n", on: stream)
     }
     guard ["GET", "HEAD", "POST"].contains(request.method) else {
-      return say(.methodNotAllowed, "Method Not Allowed\n", on: stream)
+      return sendText(.methodNotAllowed, "Method Not Allowed\n", on: stream)
     }
     if ["/-/ready", "/-/healthy"].contains(request.path.text) {
-      return say(.ok, "ok\n", on: stream)
+      return sendText(.ok, "ok\n", on: stream)
     }
     guard let tokens else { return route(request, on: stream) }
-    tokens.check(request.fields, for: [Self.reading]) { [self] verdict in
-      guard case .failure(let failure) = verdict else { return route(request, on: stream) }
+    tokens.check(request.fields, for: [Self.readPermission]) { [self] result in
+      guard case .failure(let failure) = result else { return route(request, on: stream) }
       let fields: HeaderFields = [
         "content-type": Bytes(Self.plainText),
         "www-authenticate": #"Basic realm="keelson-monitor""#,
@@ -78,9 +79,9 @@ final class QueryPort: HTTPServerDelegate {
   private func route(_ request: HTTPRequest, on stream: HTTPStreamID) {
     switch request.path.text {
     case "/":
-      say(.ok, "This is a Prometheus-compatible API. Try api/v1/query?query=up.\n", on: stream)
-    case "/metrics": say(.ok, registry.render(), on: stream)
-    case let path: answer(request, at: path, on: stream)
+      sendText(.ok, "This is a Prometheus-compatible API. Try api/v1/query?query=up.\n", on: stream)
+    case "/metrics": sendText(.ok, registry.render(), on: stream)
+    case let path: handleQuery(request, at: path, on: stream)
     }
   }
 
@@ -91,18 +92,20 @@ final class QueryPort: HTTPServerDelegate {
       || allowedClients.contains { $0.contains(client) }
   }
 
-  private func answer(_ request: HTTPRequest, at path: String, on stream: HTTPStreamID) {
+  private func handleQuery(_ request: HTTPRequest, at path: String, on stream: HTTPStreamID) {
     guard let parameters = Self.parameters(of: request) else {
       return send(QueryAPI.badRequest("a parameter is not percent-encoded UTF-8"), on: stream)
     }
     do {
-      if let page = pages[path] { return send(QueryAPI.success(try page(parameters)), on: stream) }
+      if let handler = handlers[path] {
+        return send(QueryAPI.success(try handler(parameters)), on: stream)
+      }
     } catch {
       return send(QueryAPI.badRequest("\(error)"), on: stream)
     }
-    queries.submit(path, parameters, for: stream) { [self] answer in
-      guard let answer else { return say(.notFound, "404 page not found\n", on: stream) }
-      send(answer, as: QueryAPI.contentType(of: path), on: stream)
+    queries.submit(path, parameters, for: stream) { [self] response in
+      guard let response else { return sendText(.notFound, "404 page not found\n", on: stream) }
+      send(response, as: QueryAPI.contentType(of: path), on: stream)
     }
   }
 
@@ -121,16 +124,16 @@ final class QueryPort: HTTPServerDelegate {
     return parameters
   }
 
-  private func say(_ status: StatusCode, _ text: String, on stream: HTTPStreamID) {
+  private func sendText(_ status: StatusCode, _ text: String, on stream: HTTPStreamID) {
     send((Int(status.rawValue), Bytes(text)), as: Self.plainText, on: stream)
   }
 
   private func send(
-    _ answer: QueryAPI.Answer, as type: String = "application/json", on stream: HTTPStreamID
+    _ response: QueryAPI.Response, as type: String = "application/json", on stream: HTTPStreamID
   ) {
     let fields: HeaderFields = ["content-type": Bytes(type), "x-content-type-options": "nosniff"]
     server?.respond(
-      StatusCode(rawValue: UInt16(answer.status)), fields, body: answer.body, on: stream)
+      StatusCode(rawValue: UInt16(response.status)), fields, body: response.body, on: stream)
   }
 
   // MARK: - No calls
@@ -138,7 +141,7 @@ final class QueryPort: HTTPServerDelegate {
   func callOpened(_ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer)
     -> CallAdmission
   {
-    .refuse(GRPCStatus(.unimplemented, "this port only serves the Prometheus HTTP API"))
+    .reject(GRPCStatus(.unimplemented, "this port only serves the Prometheus HTTP API"))
   }
 
   func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {}

@@ -10,7 +10,7 @@ final class QueryQueue {
   private var waiting: [Query] = []
   private var runningCount = 0
   /// The log has heard of these damaged parts.
-  private var toldFailures: Set<String> = []
+  private var loggedFailures: Set<String> = []
   private let durations: Histogram
   private let workers: WorkerPool
   private let storage: StorageHost
@@ -21,7 +21,7 @@ final class QueryQueue {
     let path: String
     let parameters: QueryPort.Parameters
     let stream: HTTPStreamID
-    let completion: (QueryAPI.Answer?) -> Void
+    let completion: (QueryAPI.Response?) -> Void
   }
 
   private static let runningMax = 4
@@ -43,7 +43,7 @@ final class QueryQueue {
   /// `completion` gets nil if the API has no such path.
   func submit(
     _ path: String, _ parameters: QueryPort.Parameters, for stream: HTTPStreamID,
-    completion: @escaping (QueryAPI.Answer?) -> Void
+    completion: @escaping (QueryAPI.Response?) -> Void
   ) {
     guard waiting.count < Self.waitingMax else {
       return completion(
@@ -69,12 +69,12 @@ final class QueryQueue {
     loop.offload(to: workers) {
       path == "/api/v1/status/tsdb"
         ? QueryAPI.success(StatusEndpoints.storage(snapshot.headContents()))
-        : QueryAPI.answer(path: path, parameters: parameters, now: now, source: snapshot)
-    } completion: { [self] answer in
+        : QueryAPI.handle(path: path, parameters: parameters, now: now, source: snapshot)
+    } completion: { [self] response in
       if path.hasPrefix("/api/v1/query") { durations.observe(Machine.now() - start) }
       let warnings = snapshot.failures.map { "some samples are missing from the result: \($0)" }
-      for warning in warnings where toldFailures.insert(warning).inserted { logger.warn(warning) }
-      query.completion(answer.map { QueryAPI.adding(warnings, to: $0) })
+      for warning in warnings where loggedFailures.insert(warning).inserted { logger.warn(warning) }
+      query.completion(response.map { QueryAPI.adding(warnings, to: $0) })
       runningCount -= 1
       runNext()
     }

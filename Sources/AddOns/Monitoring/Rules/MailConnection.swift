@@ -8,7 +8,7 @@ import Transport
 /// The connection that carries one `SMTPSession`. Its timeout keeps it alive until it finishes.
 final class MailConnection: ChannelDelegate {
   /// Receives the result, and whether the server was reachable.
-  typealias Completion = (Integration.Answer, _ wasConnected: Bool) -> Void
+  typealias Completion = (Integration.DeliveryResult, _ wasConnected: Bool) -> Void
 
   private var session: SMTPSession
   private let tls: TargetTLS
@@ -53,9 +53,9 @@ final class MailConnection: ChannelDelegate {
       } catch {
         fail("\(error)")
       }
-    case .finish(let answer):
+    case .finish(let result):
       channel.write("QUIT\r\n")
-      completion.take()?(answer, true)
+      completion.take()?(result, true)
     }
   }
 

@@ -9,7 +9,7 @@ import Transport
 
 /// Sends notifications. They are rare, so each has its own lookup and connection.
 final class NotificationSender {
-  typealias Completion = (Integration.Answer) -> Void
+  typealias Completion = (Integration.DeliveryResult) -> Void
 
   /// These threads look names up and make TLS handshakes.
   private let dialers: WorkerPool
@@ -93,8 +93,8 @@ final class NotificationSender {
         message.completion(.failure(reason: "\(DialError.unresolved(error))"))
       case .success(let (addresses, proxyAddresses)):
         let all = (addresses + proxyAddresses).map(\.host.address)
-        if !isPrivileged, let refusal = NotificationTarget.refusal(of: all) {
-          return message.completion(.failure(reason: refusal))
+        if !isPrivileged, let rejection = NotificationTarget.rejectionReason(of: all) {
+          return message.completion(.failure(reason: rejection))
         }
         let endpoints =
           proxy == nil
@@ -118,8 +118,8 @@ final class NotificationSender {
     session.message = message.body
     let connection = MailConnection(
       session, tls: tls, serverName: target.tls.serverName ?? target.url.host
-    ) { [self] answer, wasConnected in
-      guard !wasConnected, addresses.count > 1 else { return message.completion(answer) }
+    ) { [self] result, wasConnected in
+      guard !wasConnected, addresses.count > 1 else { return message.completion(result) }
       sendMail(message, to: target, at: addresses.dropFirst())
     }
     connection.connect(to: address, loop: loop, workers: dialers)
@@ -132,8 +132,8 @@ final class NotificationSender {
     guard let endpoint = endpoints.first else { return message.completion(Self.unresolved(target)) }
     var tls: TargetTLS?
     if target.url.scheme == "https" {
-      guard let made = Self.tls(of: target, for: message) else { return }
-      tls = made
+      guard let created = Self.tls(of: target, for: message) else { return }
+      tls = created
     }
     let request = message.request ?? target.request(body: message.body)
     let server = HTTPClient.Server(
@@ -166,7 +166,7 @@ final class NotificationSender {
       return message.completion(.failure(reason: error.description))
     }
     message.completion(
-      message.integration.answer(
+      message.integration.deliveryResult(
         status: Int(response.status.rawValue), body: try? JSONValue(parsing: response.body),
         retryAfter: RetryPolicy.retryAfter(response.fields, now: Machine.wallTime())))
   }
@@ -181,7 +181,7 @@ final class NotificationSender {
     }
   }
 
-  private static func unresolved(_ target: NotificationTarget) -> Integration.Answer {
+  private static func unresolved(_ target: NotificationTarget) -> Integration.DeliveryResult {
     .failure(reason: "cannot resolve \(target.address.host) to an IP address")
   }
 }

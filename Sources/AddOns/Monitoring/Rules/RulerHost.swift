@@ -15,7 +15,7 @@ final class RulerHost {
   /// With two threads one slow group does not hold up the others.
   private let evaluators: WorkerPool
   private let writer: WorkerPool
-  private let poster: NotificationSender
+  private let sender: NotificationSender
   private let file: String
   private let storage: StorageHost
   private let client: APIClient
@@ -25,29 +25,30 @@ final class RulerHost {
   private static let stopTimeMax = Duration.seconds(3)
 
   init(
-    folder: String, externalURL: String, storage: StorageHost, client: APIClient, loop: EventLoop,
+    directory: String, externalURL: String, storage: StorageHost, client: APIClient,
+    loop: EventLoop,
     logger: Logger
   )
     throws(Errno)
   {
-    file = folder + "/alerts.json"
+    file = directory + "/alerts.json"
     let saved = Self.restore(file, logger: logger)
     host = CoreHost(Ruler(externalURL: externalURL, restoring: saved), on: loop)
     evaluators = try WorkerPool(threads: 2)
     writer = try WorkerPool(threads: 1)
-    poster = try NotificationSender(client: client, loop: loop)
+    sender = try NotificationSender(client: client, loop: loop)
     self.storage = storage
     self.client = client
     self.loop = loop
     self.logger = logger
-    host.carryOut { [unowned self] in perform($0) }
+    host.setEffectHandler { [unowned self] in perform($0) }
     follow("/apis/monitoring.coreos.com/v1/prometheusrules") { .rules($0) }
     follow("/apis/monitoring.coreos.com/v1alpha1/alertmanagerconfigs") { .configurations($0) }
   }
 
   func serve(on port: QueryPort) {
-    port.pages["/api/v1/alerts"] = { [host] _ in host.core.alertsPage }
-    port.pages["/api/v1/rules"] = { [host] parameters in
+    port.handlers["/api/v1/alerts"] = { [host] _ in host.core.alertsPage }
+    port.handlers["/api/v1/rules"] = { [host] parameters in
       host.core.rulesPage(type: parameters.first { $0.0 == "type" }?.1)
     }
   }
@@ -73,8 +74,8 @@ final class RulerHost {
   private func follow(_ path: String, as event: @escaping @Sendable ([JSONValue]) -> Ruler.Event) {
     let host = LoopBound(host, on: loop)
     let watch = Task(executorPreference: loop) { [client, loop, logger] in
-      var (copy, isInterrupted, hasListed) = (CollectionCopy(), false, false)
-      for await change in client.follow(path) {
+      var (copy, isInterrupted, hasListed) = (CollectionCache(), false, false)
+      for await change in client.watchCollection(path) {
         if case .interrupted(let failure) = change {
           if !isInterrupted {
             logger.warn(
@@ -90,7 +91,7 @@ final class RulerHost {
           (isInterrupted, hasListed) = (false, true)
           ProcessProblems.set([], of: path)
           copy.apply(change)
-          loop.submit { [objects = copy.objects] in host.value.take(event(objects)) }
+          loop.submit { [objects = copy.objects] in host.value.enqueue(event(objects)) }
         }
       }
     }
@@ -103,13 +104,13 @@ final class RulerHost {
       host.wake(at: instant)
       ProcessProblems.set(host.core.problems, of: "notifications")
     case .save(let alerts): save(alerts)
-    case .complain(let complaint): tell(complaint)
+    case .warn(let warning): report(warning)
     case .evaluate(let evaluation):
       let snapshot = storage.snapshot()
       loop.offload(to: evaluators) {
         evaluation.run(over: snapshot)
       } completion: { [host] in
-        host.take(.evaluated($0))
+        host.enqueue(.evaluated($0))
       }
     case .append(let samples):
       for (labels, sample) in samples {
@@ -118,9 +119,9 @@ final class RulerHost {
       }
     case .post(let body, let webhook):
       unfinishedCount += 1
-      poster.post(body, to: webhook) { [self] answer in
+      sender.post(body, to: webhook) { [self] result in
         unfinishedCount -= 1
-        host.take(.posted(to: webhook, answer))
+        host.enqueue(.posted(to: webhook, result))
       }
     }
   }
@@ -135,17 +136,17 @@ final class RulerHost {
       }
     } completion: { [self] in
       unfinishedCount -= 1
-      host.take(.saved)
+      host.enqueue(.saved)
     }
   }
 
-  private func tell(_ complaint: Complaint) {
-    logger.warn(complaint.message, ["object": complaint.origin.description])
-    let path = "/api/v1/namespaces/\(complaint.origin.namespace)/events"
+  private func report(_ warning: AlertingWarning) {
+    logger.warn(warning.message, ["object": warning.origin.description])
+    let path = "/api/v1/namespaces/\(warning.origin.namespace)/events"
     // The task needs no owner, since the request's timeout ends it.
     Task(executorPreference: loop) { [client, logger] in
       do {
-        try await client.create(complaint.event(at: Machine.wallTime()), in: path)
+        try await client.create(warning.event(at: Machine.wallTime()), in: path)
       } catch {
         logger.warn(
           "failed to create an Event that reports a rule or notification problem",

@@ -33,18 +33,19 @@ final class MetricsFetcher {
   ) {
     switch target.source {
     case .builtIn(let name): builtInPages[name]?(completion)
-    case .apiServer(let path): ask(path, timeout: target.settings.effectiveTimeout, completion)
+    case .apiServer(let path):
+      fetchThroughAPIServer(path, timeout: target.settings.effectiveTimeout, completion)
     case .url(let url):
       do {
         connection = try connection ?? connect(to: url, target.settings)
         connection?.fetch { completion(Self.page(from: $0)) }
       } catch {
-        completion(.failure(.noPage(reason: "invalid TLS configuration: \(error)")))
+        completion(.failure(.requestFailed(reason: "invalid TLS configuration: \(error)")))
       }
     }
   }
 
-  func forgetTLS(but used: Set<ScrapeTLS>) {
+  func removeTLSContexts(except used: Set<ScrapeTLS>) {
     contexts = contexts.filter { used.contains($0.key) }
   }
 
@@ -58,7 +59,9 @@ final class MetricsFetcher {
     return TargetConnection(to: url, settings, over: channel, loop: loop)
   }
 
-  private func ask(_ path: String, timeout: Duration, _ completion: @escaping (Outcome) -> Void) {
+  private func fetchThroughAPIServer(
+    _ path: String, timeout: Duration, _ completion: @escaping (Outcome) -> Void
+  ) {
     guard let client else { preconditionFailure("only a cluster's nodes are asked this way") }
     let completion = LoopBound(completion, on: loop)
     // The task needs no owner, since the timeout ends it.
@@ -68,15 +71,15 @@ final class MetricsFetcher {
         let response = try await client.send("GET", path, timeout: timeout)
         outcome = MetricsFetcher.page(from: .success(response))
       } catch {
-        outcome = .failure(.noPage(reason: "\(error)"))
+        outcome = .failure(.requestFailed(reason: "\(error)"))
       }
       loop.submit { completion.value(outcome) }
     }
   }
 
-  private static func page(from answer: HTTPClient.Outcome) -> Outcome {
+  private static func page(from result: HTTPClient.Outcome) -> Outcome {
     Result { () throws(ScrapeFailure) in
-      let response = try answer.mapError { ScrapeFailure.noPage(reason: "\($0)") }.get()
+      let response = try result.mapError { ScrapeFailure.requestFailed(reason: "\($0)") }.get()
       return try ScrapeResponse(
         status: response.status, fields: response.fields, body: response.body)
     }

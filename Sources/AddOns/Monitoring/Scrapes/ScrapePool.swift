@@ -9,13 +9,13 @@ final class ScrapePool {
   let fetcher: MetricsFetcher
   /// Called when a target begins to fail for a reason that its owner must be told.
   var onProblem: (DiscoveryProblem) -> Void = { _ in }
-  private var running: [ScrapeTarget.Identity: Running] = [:]
-  private let figures: ScrapeMetrics
+  private var running: [ScrapeTarget.Identity: ScrapeLoop] = [:]
+  private let metrics: ScrapeMetrics
   private let storage: StorageHost
   private let loop: EventLoop
   private let logger: Logger
 
-  private final class Running {
+  private final class ScrapeLoop {
     var scraper: Scraper
     let schedule: ScrapeSchedule
     var timer: LoopTimer?
@@ -33,7 +33,7 @@ final class ScrapePool {
     logger: Logger
   ) throws(Errno) {
     fetcher = try MetricsFetcher(client: client, loop: loop)
-    figures = ScrapeMetrics(registry)
+    metrics = ScrapeMetrics(registry)
     self.storage = storage
     self.loop = loop
     self.logger = logger
@@ -44,19 +44,19 @@ final class ScrapePool {
 
   /// Scrapes these targets from now on, and no others. Of two with one identity the first counts.
   func scrape(_ targets: [ScrapeTarget]) {
-    let wanted = Dictionary(targets.map { ($0.identity, $0) }) { first, _ in first }
-    for (identity, old) in running where wanted[identity] != old.scraper.target {
+    let desired = Dictionary(targets.map { ($0.identity, $0) }) { first, _ in first }
+    for (identity, old) in running where desired[identity] != old.scraper.target {
       stop(old)
-      storage.write { old.scraper.end(at: now, into: &$0) }
+      storage.write { old.scraper.markAllStale(at: now, into: &$0) }
       running[identity] = nil
     }
-    for (identity, target) in wanted where running[identity] == nil {
-      let new = Running(target)
+    for (identity, target) in desired where running[identity] == nil {
+      let new = ScrapeLoop(target)
       running[identity] = new
-      plan(new, at: new.schedule.first(after: now))
+      scheduleScrape(new, at: new.schedule.first(after: now))
     }
-    figures.targets.set(running.count)
-    fetcher.forgetTLS(but: Set(targets.map(\.settings.tls)))
+    metrics.targets.set(running.count)
+    fetcher.removeTLSContexts(except: Set(targets.map(\.settings.tls)))
   }
 
   /// No series is marked as stale, so that graphs have no gap if the monitor is soon back.
@@ -64,29 +64,29 @@ final class ScrapePool {
     for target in running.values { stop(target) }
   }
 
-  private func stop(_ target: Running) {
+  private func stop(_ target: ScrapeLoop) {
     target.isStopped = true
     target.connection?.close()
     if let timer = target.timer { loop.cancel(timer) }
   }
 
-  private func plan(_ target: Running, at planned: Int64) {
+  private func scheduleScrape(_ target: ScrapeLoop, at planned: Int64) {
     target.timer = loop.schedule(after: .milliseconds(max(0, planned - now))) { [self] in
       let (time, start) = (target.schedule.sampleTime(planned: planned, now: now), Machine.now())
       fetcher.fetch(target.scraper.target, over: &target.connection) { [self] outcome in
         guard !target.isStopped else { return }
         store(outcome, of: target, at: time, took: Machine.now() - start)
-        plan(target, at: target.schedule.next(after: time, now: now))
+        scheduleScrape(target, at: target.schedule.next(after: time, now: now))
       }
     }
   }
 
   private func store(
-    _ outcome: MetricsFetcher.Outcome, of target: Running, at time: Int64, took: Duration
+    _ outcome: MetricsFetcher.Outcome, of target: ScrapeLoop, at time: Int64, took: Duration
   ) {
     let last = target.scraper.lastScrape
     let report = storage.write { target.scraper.store(outcome, at: time, took: took, into: &$0) }
-    figures.count(report)
+    metrics.count(report)
     let source = target.scraper.target.source
     switch (last?.failure, report.failure) {
     case (nil, let failure?): logger.warn("target is down", ["target": source, "reason": failure])
@@ -101,10 +101,10 @@ final class ScrapePool {
     for namespace in report.fullNamespaces.subtracting(last?.fullNamespaces ?? []).sorted() {
       onProblem(.tooManySeries(in: namespace))
     }
-    if report.refusedCount > 0, last?.refusedCount ?? 0 == 0 {
+    if report.rejectedCount > 0, last?.rejectedCount ?? 0 == 0 {
       logger.warn(
         "dropped samples with duplicate or out-of-range timestamps",
-        ["target": source, "count": report.refusedCount])
+        ["target": source, "count": report.rejectedCount])
     }
   }
 }

@@ -43,18 +43,18 @@ final class TargetTLS {
     let description = "cert must be a PEM certificate, and keySecret its unencrypted private key"
   }
 
-  init(_ wanted: ScrapeTLS) throws {
+  init(_ configuration: ScrapeTLS) throws {
     var settings = TLSSettings.client(trustedFile: nil, protocols: ["http/1.1"])
-    switch wanted.trust {
+    switch configuration.trust {
     case .system: break
     case .file(let path): settings.trustedFile = path
     case .pem(let text): settings.trustedPEM = text
-    case .anybody: settings.verification = .none
+    case .skipVerification: settings.verification = .none
     }
-    let text = if case .pem(let text) = wanted.identity { text } else { Bytes() }
+    let text = if case .pem(let text) = configuration.identity { text } else { Bytes() }
     let keyFile = try Files.seal(text, named: "credentials")
     let path = "/proc/self/fd/\(keyFile.rawValue)"
-    switch wanted.identity {
+    switch configuration.identity {
     case nil: break
     case .files(let certificate, let key):
       settings.credentials = TLSCredentials(certificateFile: certificate, privateKeyFile: key)

@@ -28,12 +28,12 @@ extension JSONField {
     }
   }
 
-  /// Returns a duration, or nil if there is none or a wrong one, which is added to `mistakes`.
-  func milliseconds(atLeast least: Int64 = 0, mistakes: inout [JSONFieldError]) -> Int64? {
+  /// Returns a duration, or nil if there is none or a wrong one, which is added to `errors`.
+  func milliseconds(atLeast least: Int64 = 0, errors: inout [JSONFieldError]) -> Int64? {
     do {
       return try milliseconds(atLeast: least)
     } catch {
-      mistakes.append(error.causing("The default is used"))
+      errors.append(error.withConsequence("The default is used"))
       return nil
     }
   }
@@ -47,13 +47,13 @@ extension JSONField {
 
   /// Tells the author that the members which are not among the known ones have no effect.
   func ignored(beside known: [String]) -> [JSONFieldError] {
-    unsupported(beside: known).map { $0.causing("The field is ignored") }
+    unsupported(beside: known).map { $0.withConsequence("The field is ignored") }
   }
 }
 
 extension JSONFieldError {
   /// Adds a sentence that says what the monitor does about the mistake.
-  func causing(_ consequence: String) -> JSONFieldError {
+  func withConsequence(_ consequence: String) -> JSONFieldError {
     JSONFieldError(path: path, reason: "\(reason). \(consequence).")
   }
 }

@@ -11,10 +11,10 @@ struct ParsedObjects<Value> {
   mutating func update(
     _ objects: [JSONValue], by parse: (JSONValue, inout [JSONFieldError]) -> Value
   )
-    -> (changed: [Value], complaints: [Complaint])
+    -> (changed: [Value], complaints: [AlertingWarning])
   {
     let before = entries
-    var (changed, complaints) = ([Value](), [Complaint]())
+    var (changed, warnings) = ([Value](), [AlertingWarning]())
     entries = [:]
     for object in objects {
       let origin = Origin(object)
@@ -24,15 +24,15 @@ struct ParsedObjects<Value> {
         entries[origin.description] = known
         continue
       }
-      var mistakes: [JSONFieldError] = []
-      let value = parse(object, &mistakes)
+      var errors: [JSONFieldError] = []
+      let value = parse(object, &errors)
       entries[origin.description] = (origin, object["spec"], value)
       changed.append(value)
       // The last ones are kept, since the mistake that silences a whole configuration comes last.
-      complaints += mistakes.suffix(Complaint.countMax).map {
-        Complaint(origin: origin, reason: .invalid, message: "\($0)")
+      warnings += errors.suffix(AlertingWarning.countMax).map {
+        AlertingWarning(origin: origin, reason: .invalid, message: "\($0)")
       }
     }
-    return (changed, complaints)
+    return (changed, warnings)
   }
 }

@@ -25,7 +25,7 @@ extension ScheduledGroup {
     ]
   }
 
-  private func page(of rule: Rule) -> JSONValue {
+  private func page(of rule: MonitoringRule) -> JSONValue {
     let own = state.rules[rule.key]
     var page = JSONObject()
     page["type"] = rule.isAlerting ? "alerting" : "recording"

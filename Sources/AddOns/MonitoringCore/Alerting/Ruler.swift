@@ -18,7 +18,7 @@ public struct Ruler: Core {
     /// These are all AlertmanagerConfigs.
     case configurations([JSONValue])
     case evaluated(GroupEvaluation.Outcome)
-    case posted(to: Integration, Integration.Answer)
+    case posted(to: Integration, Integration.DeliveryResult)
     case saved
   }
 
@@ -30,7 +30,7 @@ public struct Ruler: Core {
     case post(String, to: Integration)
     /// The shell answers by `saved`, even if it has failed.
     case save(SavedAlerts)
-    case complain(Complaint)
+    case warn(AlertingWarning)
     case wake(at: Instant)
   }
 
@@ -56,11 +56,11 @@ public struct Ruler: Core {
 
   public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
     let now = moment.wall.milliseconds
-    for event in events { take(event, now: now, into: &effects) }
+    for event in events { handle(event, now: now, into: &effects) }
     // Before the rules are known, every alert would seem to have resolved.
     guard restored == nil else { return }
     for key in groups.keys.sorted() {
-      if let evaluation = groups[key]?.begin(now: now, externalURL: externalURL) {
+      if let evaluation = groups[key]?.startEvaluation(now: now, externalURL: externalURL) {
         effects.append(.evaluate(evaluation))
       }
     }
@@ -77,19 +77,19 @@ public struct Ruler: Core {
     }
   }
 
-  private mutating func take(_ event: Event, now: Int64, into effects: inout [Effect]) {
+  private mutating func handle(_ event: Event, now: Int64, into effects: inout [Effect]) {
     switch event {
     case .tick: break
     case .saved: isSaving = false
     case .rules(let objects): replaceRules(objects, now: now, into: &effects)
     case .evaluated(let outcome): finish(outcome, now: now, into: &effects)
     case .configurations(let objects):
-      effects += configurations.update(objects, by: Routing.init).complaints.map(Effect.complain)
+      effects += configurations.update(objects, by: Routing.init).complaints.map(Effect.warn)
       notifier.configure(configurations.values)
       (needsRouting, needsSaving) = (true, true)
-    case .posted(let webhook, let answer):
-      if let complaint = notifier.finish(webhook, answer, now: now) {
-        effects.append(.complain(complaint))
+    case .posted(let webhook, let result):
+      if let warning = notifier.finish(webhook, result, now: now) {
+        effects.append(.warn(warning))
       }
       needsSaving = true
     }
@@ -98,8 +98,8 @@ public struct Ruler: Core {
   private mutating func replaceRules(
     _ objects: [JSONValue], now: Int64, into effects: inout [Effect]
   ) {
-    let (changed, complaints) = ruleObjects.update(objects, by: RuleGroup.groups)
-    effects += complaints.map(Effect.complain)
+    let (changed, warnings) = ruleObjects.update(objects, by: RuleGroup.groups)
+    effects += warnings.map(Effect.warn)
     for group in changed.joined() {
       let state = restored?.state(of: group, now: now) ?? GroupState()
       groups[group.key, default: ScheduledGroup(group, state: state, now: now)].replace(
@@ -127,8 +127,8 @@ public struct Ruler: Core {
       needsSaving = true
     }
     effects.append(.append(outcome.samples))
-    let complaints = group.finish(with: outcome.state, now: now)
-    effects += complaints.prefix(Complaint.countMax).map(Effect.complain)
+    let warnings = group.finish(with: outcome.state, now: now)
+    effects += warnings.prefix(AlertingWarning.countMax).map(Effect.warn)
     groups[outcome.groupKey] = group
   }
 

@@ -47,7 +47,7 @@ public struct SavedAlerts: Sendable {
       guard var alerts = groups[group.key]?.rules[rule.key]?.alerts else { continue }
       var grace = Self.graceMilliseconds
       if case .success(let compiled) = rule.compiled { grace += compiled.keepFiringMilliseconds }
-      for index in alerts.indices { alerts[index].keptUntil = now + grace }
+      for index in alerts.indices { alerts[index].keepFiringUntil = now + grace }
       state.rules[rule.key] = RuleState(alerts: alerts, series: alerts.map(\.series))
     }
     return state
@@ -77,7 +77,7 @@ extension Outbox {
   fileprivate init(saved field: JSONField) throws(JSONFieldError) {
     var groups: [Labels: Group] = [:]
     for saved in field["groups"].elements {
-      var group = Group(toldAt: try saved["toldAt"].time())
+      var group = Group(notifiedAt: try saved["toldAt"].time())
       for alert in try saved["alerts"].elements.map(Alert.init) {
         group.alerts[alert.labels] = alert
       }
@@ -87,13 +87,13 @@ extension Outbox {
   }
 
   fileprivate var saved: JSONValue {
-    let told: [JSONValue] = groups.sortedByKey.map { labels, group in
+    let savedGroups: [JSONValue] = groups.sortedByKey.map { labels, group in
       [
-        "labels": JSONValue(labels: labels), "toldAt": JSONValue(time: group.toldAt),
+        "labels": JSONValue(labels: labels), "toldAt": JSONValue(time: group.notifiedAt),
         "alerts": .array(group.alerts.valuesByKey.map(\.saved)),
       ]
     }
-    return ["groups": .array(told), "messages": .array(messages.map(JSONValue.string))]
+    return ["groups": .array(savedGroups), "messages": .array(messages.map(JSONValue.string))]
   }
 }
 

@@ -7,7 +7,7 @@ import PromQL
 /// Jobs and labels are named as the Helm chart of Prometheus names them, which dashboards rely on.
 struct AnnotatedObject {
   let object: ClusterObject
-  let role: Role
+  let role: DiscoveryRole
   /// Whether the object's series may name another namespace and job, as those of an exporter do.
   let isTrusted: Bool
 
@@ -21,7 +21,7 @@ struct AnnotatedObject {
 
   private static let prefix = "prometheus.io/"
 
-  static func asksForScrapes(_ object: ClusterObject) -> Bool {
+  static func hasScrapeAnnotation(_ object: ClusterObject) -> Bool {
     object.json.text("metadata", "annotations", prefix + "scrape").lowercased() == "true"
   }
 
@@ -31,11 +31,12 @@ struct AnnotatedObject {
 
   private var job: String { role == .pod ? "kubernetes-pods" : "kubernetes-service-endpoints" }
 
-  func targets(among candidates: Candidates, interval: Duration) throws(Objection) -> [ScrapeTarget]
+  func targets(among candidates: ScrapeCandidates, interval: Duration) throws(DiscoveryError)
+    -> [ScrapeTarget]
   {
     let template = try template(interval: interval)
     var targets: [ScrapeTarget] = []
-    for candidate in try chosen(from: candidates.of(object, as: role)) {
+    for candidate in try selected(from: candidates.of(object, as: role)) {
       var labels = Labels(object.labels.sorted(by: <).map { ($0.asLabelName, $1) })
       labels["job"] = job
       labels["namespace"] = object.namespace
@@ -47,11 +48,13 @@ struct AnnotatedObject {
     return targets
   }
 
-  private func template(interval usual: Duration) throws(Objection) -> TargetTemplate {
+  private func template(interval defaultInterval: Duration) throws(DiscoveryError) -> TargetTemplate
+  {
     let interval = try Duration.parse(
       self["interval"], of: Self.prefix + "interval", in: ScrapeSettings.intervals)
     var template = TargetTemplate(
-      pool: job, settings: ScrapeSettings(interval: interval ?? usual), scheme: self["scheme"],
+      pool: job, settings: ScrapeSettings(interval: interval ?? defaultInterval),
+      scheme: self["scheme"],
       path: self["path"])
     template.settings.honorsLabels = true
     template.settings.enforcedLabels = isTrusted ? [] : ["job", "namespace"]
@@ -63,20 +66,21 @@ struct AnnotatedObject {
   }
 
   /// The port's annotation is a number or a name. Without it every declared port is scraped.
-  private func chosen(from all: [Candidate]) throws(Objection) -> [Candidate] {
-    let wanted = self["port"]
-    if UInt16(wanted) != nil {
+  private func selected(from all: [ScrapeCandidate]) throws(DiscoveryError) -> [ScrapeCandidate] {
+    let requestedPort = self["port"]
+    if UInt16(requestedPort) != nil {
       var seen: Set<String> = []
       var each = all.filter { seen.insert($0.pod?.name ?? $0.address).inserted }
-      for index in each.indices { each[index].port = wanted }
+      for index in each.indices { each[index].port = requestedPort }
       return each
     }
     let named = all.filter {
-      !$0.port.isEmpty && ["", $0.servicePortName, $0.containerPort.text("name")].contains(wanted)
+      !$0.port.isEmpty
+        && ["", $0.servicePortName, $0.containerPort.text("name")].contains(requestedPort)
     }
     guard all.isEmpty || !named.isEmpty else {
-      throw Objection(
-        "the annotation \(Self.prefix)port is \(GoText.quoted(wanted)), "
+      throw DiscoveryError(
+        "the annotation \(Self.prefix)port is \(GoText.quoted(requestedPort)), "
           + "which is not a port number or the name of a declared port")
     }
     return named

@@ -54,7 +54,7 @@ public struct DiscoveryProblem: Hashable, Sendable {
 }
 
 /// Says to the author of an object why it gives no targets.
-struct Objection: Error {
+struct DiscoveryError: Error {
   let message: String
 
   init(_ message: String) {

@@ -47,7 +47,7 @@ public struct NotificationTarget: Sendable {
 
   /// Returns the reason why an ordinary namespace's webhook must not be called, or nil if it may.
   /// The addresses are all that its host's name resolves to.
-  public static func refusal(of addresses: [IPAddress]) -> String? {
+  public static func rejectionReason(of addresses: [IPAddress]) -> String? {
     addresses.first { !$0.isOpenToAllNamespaces }.map {
       "\($0) is a local address of the monitoring host: "
         + "only an AlertmanagerConfig in the namespace keelson-monitoring may use it"
@@ -66,22 +66,24 @@ public struct NotificationTarget: Sendable {
       urlSecret: entry["urlSecret"] ?? entry["apiURL"], namespace: namespace,
       in: objects)
     if let path = objects.firstUnlisted(credentials.paths.sorted()) { return .needs(path: path) }
-    do throws(Objection) {
+    do throws(DiscoveryError) {
       var settings = ScrapeSettings(interval: .zero)
-      try credentials.complete(&settings)
+      try credentials.apply(&settings)
       // A URL may hold a token, so the message does not repeat it.
       let text = try credentials.url() ?? entry.text("url")
       guard let url = email?.server ?? URL(scraping: text),
         let port = url.effectivePort
       else {
-        throw Objection(
+        throw DiscoveryError(
           "the webhook URL is invalid; use the form http[s]://HOST[:PORT]/PATH, "
             + "and put any user name and password in httpConfig.basicAuth")
       }
       let service = ServiceName(url.host, seenFrom: namespace)
       if let path = objects.firstUnlisted(service?.paths ?? []) { return .needs(path: path) }
       let address = try service?.endpoint(for: port, among: objects) ?? (url.host, port)
-      let mail = try email.map { email throws(Objection) in try session(email, entry, credentials) }
+      let mail = try email.map { email throws(DiscoveryError) in
+        try session(email, entry, credentials)
+      }
       return .found(
         NotificationTarget(
           url: url, address: address, authorization: settings.authorization, tls: settings.tls,
@@ -92,17 +94,17 @@ public struct NotificationTarget: Sendable {
   }
 
   private static func session(_ email: EmailMessage, _ entry: JSONValue, _ credentials: Credentials)
-    throws(Objection) -> SMTPSession
+    throws(DiscoveryError) -> SMTPSession
   {
     let (username, password) = (entry.text("authUsername"), try credentials.password())
     let encryption: SMTPSession.Encryption =
       email.server.port == 465 ? .implicit : entry["requireTLS"] == false ? .none : .startTLS
     guard !username.isEmpty else { return SMTPSession(email, encryption: encryption, login: nil) }
     guard let password else {
-      throw Objection("authUsername requires authPassword: {name: SECRET, key: KEY}")
+      throw DiscoveryError("authUsername requires authPassword: {name: SECRET, key: KEY}")
     }
     guard encryption != .none else {
-      throw Objection("refusing to send the password without TLS; remove requireTLS: false")
+      throw DiscoveryError("refusing to send the password without TLS; remove requireTLS: false")
     }
     return SMTPSession(
       email, encryption: encryption, login: (entry.text("authIdentity"), username, password))
@@ -132,7 +134,7 @@ private struct ServiceName {
   var paths: [String] { [servicePath, slicesPath] }
 
   /// Returns a ready endpoint behind the Service's port, or nil if there is no such Service.
-  func endpoint(for port: UInt16, among objects: ClusterObjects) throws(Objection)
+  func endpoint(for port: UInt16, among objects: ClusterObjects) throws(DiscoveryError)
     -> (host: String, port: UInt16)?
   {
     guard let spec = objects.objects(at: servicePath)?.first?.spec else { return nil }
@@ -145,7 +147,7 @@ private struct ServiceName {
         return (host, port)
       }
     }
-    throw Objection("Service \(name) has no ready endpoint for port \(port)")
+    throw DiscoveryError("Service \(name) has no ready endpoint for port \(port)")
   }
 }
 

@@ -17,7 +17,9 @@ struct TargetTemplate {
   private static let parameterPrefix = "__param_"
 
   /// Returns nil if a relabeling drops the candidate.
-  func target(for candidate: Candidate, labels given: Labels) throws(Objection) -> ScrapeTarget? {
+  func target(for candidate: ScrapeCandidate, labels given: Labels) throws(DiscoveryError)
+    -> ScrapeTarget?
+  {
     var all = given
     all["__address__"] = candidate.authority
     all["__scheme__"] = scheme.isEmpty ? "http" : scheme.lowercased()
@@ -34,11 +36,13 @@ struct TargetTemplate {
     return ScrapeTarget(pool: pool, source: .url(url), labels: labels, settings: settings)
   }
 
-  private func relabeled(_ labels: Labels) throws(Objection) -> Labels? {
-    do { return try labels.relabeled(by: relabelings) } catch { throw Objection(error.description) }
+  private func relabeled(_ labels: Labels) throws(DiscoveryError) -> Labels? {
+    do { return try labels.relabeled(by: relabelings) } catch {
+      throw DiscoveryError(error.description)
+    }
   }
 
-  private func url(from labels: Labels) throws(Objection) -> URL {
+  private func url(from labels: Labels) throws(DiscoveryError) -> URL {
     var query = URLQuery()
     for pair in labels.pairs where pair.name.hasPrefix(Self.parameterPrefix) {
       let name = String(pair.name.dropFirst(Self.parameterPrefix.count))
@@ -47,18 +51,20 @@ struct TargetTemplate {
     let path = labels["__metrics_path__"].drop { $0 == "/" }
     let text = "\(labels["__scheme__"])://\(labels["__address__"])/\(path)\(query.encoded)"
     guard let url = URL(scraping: text) else {
-      throw Objection("the scrape URL \(GoText.quoted(text)) is not a valid HTTP or HTTPS URL")
+      throw DiscoveryError("the scrape URL \(GoText.quoted(text)) is not a valid HTTP or HTTPS URL")
     }
     return url
   }
 
   /// The monitor runs on a control host. Whoever may write to one namespace must not make it call
   /// that host's loopback, or an address that has nothing to do with the namespace's objects.
-  private static func check(_ host: String, belongsTo candidate: Candidate) throws(Objection) {
+  private static func check(_ host: String, belongsTo candidate: ScrapeCandidate)
+    throws(DiscoveryError)
+  {
     let status = candidate.pod?.status ?? .null
     guard let address = IPAddress(host), [candidate.address, status.text("hostIP")].contains(host)
     else {
-      throw Objection(
+      throw DiscoveryError(
         "the host in the __address__ label is \(host); it must be the IP address "
           + "of the endpoint or of its node")
     }
@@ -66,7 +72,7 @@ struct TargetTemplate {
     let isOwnLoopback = address.isLoopback && host == status.text("podIP")
     guard isOwnLoopback || address.isOpenToAllNamespaces
     else {
-      throw Objection(
+      throw DiscoveryError(
         "\(host) is not an allowed address for a scrape target; "
           + "loopback, link-local, multicast and cloud metadata addresses are blocked")
     }
@@ -76,12 +82,12 @@ struct TargetTemplate {
 extension Duration {
   /// Reads the value of a field or an annotation, and returns nil if it is empty.
   static func parse(_ text: String, of field: String, in range: ClosedRange<Duration>)
-    throws(Objection) -> Duration?
+    throws(DiscoveryError) -> Duration?
   {
     guard !text.isEmpty else { return nil }
     guard let duration = Duration(goText: text), range.contains(duration) else {
       let least = range.lowerBound < .seconds(1) ? "1ms" : "1s"
-      throw Objection(
+      throw DiscoveryError(
         "\(field) is \(GoText.quoted(text)): expected a duration from \(least) to 24h")
     }
     return duration

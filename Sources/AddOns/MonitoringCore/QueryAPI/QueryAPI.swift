@@ -5,7 +5,7 @@ public import PromQL
 /// Answers the part of Prometheus' HTTP API that reads samples, as Prometheus 2.42 does.
 public enum QueryAPI {
   /// The status is that of HTTP.
-  public typealias Answer = (status: Int, body: Bytes)
+  public typealias Response = (status: Int, body: Bytes)
 
   /// Grafana chooses its requests by the version, so it names the Prometheus whose API this is.
   private static let buildInformation: JSONValue = [
@@ -17,10 +17,10 @@ public enum QueryAPI {
   ///
   /// The parameters are those of the posted form and of the URL, decoded. The present time counts
   /// milliseconds since 1970. A query may compute for seconds, within `QueryLimits`.
-  public static func answer(
+  public static func handle(
     path: String, parameters: [(String, String)], now: Int64, source: some SeriesSource
-  ) -> Answer? {
-    let request = Request(parameters: parameters, now: now, source: source)
+  ) -> Response? {
+    let request = QueryAPIRequest(parameters: parameters, now: now, source: source)
     do {
       return switch path {
       case "/api/v1/query": (200, try request.instantQuery())
@@ -36,7 +36,7 @@ public enum QueryAPI {
       }
     } catch let error as BadRequest {
       return badRequest(error.description)
-    } catch let error as EvaluationError {
+    } catch let error as QueryEvaluationError {
       return failure(422, type: "execution", error.description)
     } catch {
       return failure(500, type: "internal", "\(error)")
@@ -49,29 +49,29 @@ public enum QueryAPI {
   }
 
   /// Puts data into the envelope that all answers of the API have.
-  public static func success(_ data: JSONValue) -> Answer {
+  public static func success(_ data: JSONValue) -> Response {
     let envelope: JSONValue = ["status": "success", "data": data]
     return (200, Bytes(envelope.text()))
   }
 
   /// Refuses a request whose parameters are wrong.
-  public static func badRequest(_ message: String) -> Answer {
+  public static func badRequest(_ message: String) -> Response {
     failure(400, type: "bad_data", message)
   }
 
   /// Refuses a request that may be made again later.
-  public static func unavailable(_ message: String) -> Answer {
+  public static func unavailable(_ message: String) -> Response {
     failure(503, type: "unavailable", message)
   }
 
   /// Puts warnings into an answer's envelope. An answer in plain text has no place for them.
-  public static func adding(_ warnings: [String], to answer: Answer) -> Answer {
-    guard !warnings.isEmpty, answer.body.hasPrefix("{\"") else { return answer }
+  public static func adding(_ warnings: [String], to response: Response) -> Response {
+    guard !warnings.isEmpty, response.body.hasPrefix("{\"") else { return response }
     let start = "{\"warnings\":\(JSONValue.array(warnings.map(JSONValue.string)).text()),"
-    return (answer.status, Bytes(joining: [Bytes(start), answer.body.dropFirst(1)]))
+    return (response.status, Bytes(joining: [Bytes(start), response.body.dropFirst(1)]))
   }
 
-  private static func failure(_ status: Int, type: JSONValue, _ message: String) -> Answer {
+  private static func failure(_ status: Int, type: JSONValue, _ message: String) -> Response {
     let envelope: JSONValue = ["status": "error", "errorType": type, "error": .string(message)]
     return (status, Bytes(envelope.text()))
   }

@@ -8,7 +8,7 @@ public struct Relabeling: Equatable, Sendable {
   public var separator = ";"
   public var targetLabel = ""
   public var replacement = "$1"
-  private let regex: WholeMatch
+  private let regex: AnchoredRegex
 
   /// The raw values are Prometheus' names.
   public enum Action: String, CaseIterable, Sendable {
@@ -44,7 +44,7 @@ public struct Relabeling: Equatable, Sendable {
     }
   }
 
-  private struct WholeMatch: Equatable {
+  private struct AnchoredRegex: Equatable {
     let text: String
     let pattern: CapturingPattern
 
@@ -62,7 +62,7 @@ public struct Relabeling: Equatable, Sendable {
   /// The regular expression has to match a whole value.
   public init(_ action: Action, regex: String = "(.*)") throws(PatternError) {
     self.action = action
-    self.regex = WholeMatch(text: regex, pattern: try CapturingPattern("^(?:\(regex))$"))
+    self.regex = AnchoredRegex(text: regex, pattern: try CapturingPattern("^(?:\(regex))$"))
   }
 
   /// Returns false if the target or the series is to be dropped.

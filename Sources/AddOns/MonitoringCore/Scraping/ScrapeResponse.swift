@@ -25,7 +25,7 @@ public struct ScrapeResponse: Sendable {
       let isCompressed = fields["content-encoding"] == "gzip"
       self.body = isCompressed ? try Inflater.inflate(body, .gzip, bytesMax: Self.bytesMax) : body
     } catch {
-      throw .noPage(reason: "cannot decompress the gzip response: \(error)")
+      throw .requestFailed(reason: "cannot decompress the gzip response: \(error)")
     }
   }
 }
@@ -33,7 +33,7 @@ public struct ScrapeResponse: Sendable {
 /// The reason why a scrape has failed.
 public enum ScrapeFailure: Error, Equatable, Sendable, CustomStringConvertible {
   /// The request failed, for the reason that its client gave.
-  case noPage(reason: String)
+  case requestFailed(reason: String)
   case status(StatusCode, location: String?)
   case syntax(SyntaxProblem, line: Int)
   case tooManySamples(limit: Int)
@@ -42,7 +42,7 @@ public enum ScrapeFailure: Error, Equatable, Sendable, CustomStringConvertible {
 
   public var description: String {
     switch self {
-    case .noPage(let reason): reason
+    case .requestFailed(let reason): reason
     case .status(let status, nil): "server returned HTTP status \(status.rawValue) \(status.reason)"
     case .status(_, let location?): "redirects are not supported; scrape \(location) directly"
     case .syntax(let problem, let line): "invalid metrics at line \(line): \(problem.rawValue)"

@@ -130,7 +130,7 @@ public struct ScrapeTLS: Hashable, Sendable {
     case file(String)
     case pem(Bytes)
     /// The user has asked that the certificate is not checked.
-    case anybody
+    case skipVerification
   }
 
   /// The monitor's own certificate and key.

@@ -24,7 +24,7 @@ public struct Scraper: Sendable {
     /// The namespaces for whose series on one of the cluster's own targets there was no room.
     public fileprivate(set) var fullNamespaces: Set<String> = []
     fileprivate var scrapedCount = 0
-    fileprivate var keptCount = 0
+    fileprivate var postRelabelingCount = 0
     fileprivate var addedCount = 0
 
     fileprivate static let metrics = [
@@ -32,18 +32,18 @@ public struct Scraper: Sendable {
       "scrape_samples_post_metric_relabeling", "scrape_series_added",
     ]
 
-    public var refusedCount: Int { outOfOrderCount + outOfBoundsCount }
+    public var rejectedCount: Int { outOfOrderCount + outOfBoundsCount }
 
     fileprivate var values: [Double] {
       [
-        failure == nil ? 1 : 0, seconds, Double(scrapedCount), Double(keptCount),
+        failure == nil ? 1 : 0, seconds, Double(scrapedCount), Double(postRelabelingCount),
         Double(addedCount),
       ]
     }
   }
 
-  private struct Reading {
-    let place: Int
+  private struct ParsedSample {
+    let cacheIndex: Int
     let value: Double
     let ownTime: Int64?
   }
@@ -72,8 +72,8 @@ public struct Scraper: Sendable {
   ) -> Report {
     var report = Report(time: time, seconds: Double(duration.nanoseconds / 1000) / 1e6)
     do {
-      let readings = try read(try outcome.get(), counting: &report)
-      append(readings, counting: &report, to: &writer)
+      let samples = try read(try outcome.get(), counting: &report)
+      append(samples, counting: &report, to: &writer)
     } catch {
       report.failure = error
       cache.beginPage()
@@ -87,7 +87,7 @@ public struct Scraper: Sendable {
   }
 
   /// Marks all series as stale, since the target is gone.
-  public mutating func end(at now: Int64, into writer: inout SeriesWriter) {
+  public mutating func markAllStale(at now: Int64, into writer: inout SeriesWriter) {
     guard let lastScrape else { return }
     let marker = Sample(time: max(now, lastScrape.time + 1), value: Sample.staleMarker)
     cache.beginPage()
@@ -96,12 +96,12 @@ public struct Scraper: Sendable {
   }
 
   private mutating func read(_ page: ScrapeResponse, counting report: inout Report)
-    throws(ScrapeFailure) -> [Reading]
+    throws(ScrapeFailure) -> [ParsedSample]
   {
     let text = page.body.array
     var reader = ExpositionReader(text, isOpenMetrics: page.isOpenMetrics)
-    var (readings, comments) = ([Reading](), [Range<Int>]())
-    readings.reserveCapacity(cache.count)
+    var (samples, comments) = ([ParsedSample](), [Range<Int>]())
+    samples.reserveCapacity(cache.count)
     cache.beginPage()
     do {
       while report.scrapedCount <= ScrapeSettings.linesMax, let line = try reader.next() {
@@ -110,42 +110,44 @@ public struct Scraper: Sendable {
         case .sample(let series, let value, let time):
           report.scrapedCount += 1
           let knownCount = cache.count
-          guard let place = try cache.place(of: page.body[series], in: target) else { continue }
+          guard let cacheIndex = try cache.entryIndex(of: page.body[series], in: target) else {
+            continue
+          }
           report.addedCount += cache.count - knownCount
-          readings.append(Reading(place: place, value: value, ownTime: time))
+          samples.append(ParsedSample(cacheIndex: cacheIndex, value: value, ownTime: time))
         }
       }
     } catch {
       throw .syntax(error, line: reader.lineNumber)
     }
-    report.keptCount = readings.count
+    report.postRelabelingCount = samples.count
     try checkLimits(of: report)
     if report.addedCount > 0 { metadata = MetricMetadata.all(in: comments.map { text[$0] }) }
-    return readings
+    return samples
   }
 
   private func checkLimits(of report: Report) throws(ScrapeFailure) {
     let (linesMax, samplesMax) = (ScrapeSettings.linesMax, target.settings.samplesMax)
     guard report.scrapedCount <= linesMax else { throw .tooManySamples(limit: linesMax) }
-    guard report.keptCount <= samplesMax else { throw .tooManySamples(limit: samplesMax) }
+    guard report.postRelabelingCount <= samplesMax else { throw .tooManySamples(limit: samplesMax) }
   }
 
   private mutating func append(
-    _ readings: [Reading], counting report: inout Report, to writer: inout SeriesWriter
+    _ samples: [ParsedSample], counting report: inout Report, to writer: inout SeriesWriter
   ) {
-    for reading in readings {
-      let ownTime = target.settings.honorsTimestamps ? reading.ownTime : nil
-      let sample = Sample(time: ownTime ?? report.time, value: reading.value)
+    for parsed in samples {
+      let ownTime = target.settings.honorsTimestamps ? parsed.ownTime : nil
+      let sample = Sample(time: ownTime ?? report.time, value: parsed.value)
       guard Self.timeOffsets.contains(sample.time - report.time) else {
         report.outOfBoundsCount += 1
         continue
       }
-      switch cache.append(sample, at: reading.place, hasOwnTime: ownTime != nil, to: &writer) {
+      switch cache.append(sample, at: parsed.cacheIndex, hasOwnTime: ownTime != nil, to: &writer) {
       case .stored, nil: break
       case .outOfOrder: report.outOfOrderCount += 1
       case .tooManySeries
-      where target.origin == nil && cache.owner(at: reading.place) != SeriesShares.cluster:
-        report.fullNamespaces.insert(cache.owner(at: reading.place))
+      where target.origin == nil && cache.owner(at: parsed.cacheIndex) != SeriesShares.cluster:
+        report.fullNamespaces.insert(cache.owner(at: parsed.cacheIndex))
       case .tooManySeries: report.failure = .tooManySeries(limit: writer.seriesMax)
       }
     }

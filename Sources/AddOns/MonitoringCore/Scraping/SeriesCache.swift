@@ -7,8 +7,8 @@ import PromQL
 /// found by one comparison with the entry that followed the last time.
 struct SeriesCache {
   private var entries: [Entry] = []
-  private var places: [Bytes: Int] = [:]
-  private var lastPlace: Int?
+  private var indexByText: [Bytes: Int] = [:]
+  private var lastIndex: Int?
   private var pageNumber = 0
 
   private struct Entry {
@@ -26,21 +26,22 @@ struct SeriesCache {
   /// All entries count as missing until `place(of:)` finds them again.
   mutating func beginPage() {
     pageNumber += 1
-    lastPlace = nil
+    lastIndex = nil
   }
 
   /// Returns the entry of a series, or nil if it is dropped. A place holds until `endPage`.
-  mutating func place(of text: Bytes, in target: borrowing ScrapeTarget) throws(SyntaxProblem)
+  mutating func entryIndex(of text: Bytes, in target: borrowing ScrapeTarget) throws(SyntaxProblem)
     -> Int?
   {
-    var place = lastPlace.map { entries[$0].successor } ?? 0
-    if place >= entries.count || entries[place].text != text {
-      place = if let known = places[text] { known } else { try add(text.array, of: target) }
-      if let lastPlace { entries[lastPlace].successor = place }
+    var entryIndex = lastIndex.map { entries[$0].successor } ?? 0
+    if entryIndex >= entries.count || entries[entryIndex].text != text {
+      entryIndex =
+        if let known = indexByText[text] { known } else { try add(text.array, of: target) }
+      if let lastIndex { entries[lastIndex].successor = entryIndex }
     }
-    lastPlace = place
-    entries[place].lastPage = pageNumber
-    return entries[place].series == nil ? nil : place
+    lastIndex = entryIndex
+    entries[entryIndex].lastPage = pageNumber
+    return entries[entryIndex].series == nil ? nil : entryIndex
   }
 
   /// The text is a copy, since a slice would keep its whole page in memory.
@@ -49,34 +50,34 @@ struct SeriesCache {
     let series = try target.storedLabels(for: exposed).map {
       SeriesHandle($0, namespace: target.owner(of: $0))
     }
-    places[Bytes(text)] = count
+    indexByText[Bytes(text)] = count
     entries.append(Entry(text: Bytes(text), series: series, successor: count + 1))
     return count - 1
   }
 
-  func owner(at place: Int) -> String { entries[place].series?.namespace ?? SeriesShares.cluster }
+  func owner(at index: Int) -> String { entries[index].series?.namespace ?? SeriesShares.cluster }
 
   /// As in Prometheus, a series whose samples bring their own time gets no stale marker.
   mutating func append(
-    _ sample: Sample, at place: Int, hasOwnTime: Bool, to writer: inout SeriesWriter
+    _ sample: Sample, at index: Int, hasOwnTime: Bool, to writer: inout SeriesWriter
   ) -> SeriesWriter.Outcome? {
-    let outcome = entries[place].series?.append(sample, to: &writer)
-    entries[place].isLive = !hasOwnTime && outcome != .tooManySeries
+    let outcome = entries[index].series?.append(sample, to: &writer)
+    entries[index].isLive = !hasOwnTime && outcome != .tooManySeries
     return outcome
   }
 
   /// Marks the missing series as stale. They are forgotten once they are a quarter of all.
   mutating func endPage(at time: Int64, into writer: inout SeriesWriter) {
     var missingCount = 0
-    for place in entries.indices where entries[place].lastPage != pageNumber {
+    for index in entries.indices where entries[index].lastPage != pageNumber {
       missingCount += 1
-      guard entries[place].isLive else { continue }
-      entries[place].isLive = false
-      _ = entries[place].series?.append(Sample(time: time, value: Sample.staleMarker), to: &writer)
+      guard entries[index].isLive else { continue }
+      entries[index].isLive = false
+      _ = entries[index].series?.append(Sample(time: time, value: Sample.staleMarker), to: &writer)
     }
     guard missingCount > count / 4 else { return }
     entries = entries.filter { $0.lastPage == pageNumber }
-    places = Dictionary(uniqueKeysWithValues: zip(entries.map(\.text), entries.indices))
+    indexByText = Dictionary(uniqueKeysWithValues: zip(entries.map(\.text), entries.indices))
   }
 }
 

@@ -46,8 +46,8 @@ public struct TargetEndpoints {
       let labels = scraper.target.labels
       guard matchers.allSatisfy({ $0.accepts(labels[$0.name]) }) else { continue }
       let target = JSONValue(labels: labels)
-      let wanted = scraper.metadata.filter { [nil, $0.key].contains(parameters["metric"]) }
-      for (name, metadata) in wanted.sorted(by: { $0.key < $1.key }) {
+      let selected = scraper.metadata.filter { [nil, $0.key].contains(parameters["metric"]) }
+      for (name, metadata) in selected.sorted(by: { $0.key < $1.key }) {
         var entry = Self.fields(of: metadata)
         entry["target"] = target
         if parameters["metric"] == nil { entry["metric"] = .string(name) }

@@ -6,7 +6,7 @@ import PromQL
 struct Head {
   /// Heads are numbered in the order of their making. The log and the block bear the same number.
   let number: Int
-  private(set) var index = LabelIndex()
+  private(set) var index = SeriesLabelIndex()
   /// This is nil until the first sample.
   private(set) var times: ClosedRange<Int64>?
   /// While a query holds a copy of the head, an append copies one page instead of all rows.
@@ -66,8 +66,8 @@ struct Head {
 
   /// Returns the code of the value, or nil if the sample is not later than the row's last one.
   mutating func append(_ sample: Sample, to row: Int) -> ValueCodec.Code? {
-    let (page, place) = row.quotientAndRemainder(dividingBy: Self.rowsPerPage)
-    guard let code = pages[page][place].append(sample) else { return nil }
+    let (page, offset) = row.quotientAndRemainder(dividingBy: Self.rowsPerPage)
+    guard let code = pages[page][offset].append(sample) else { return nil }
     let known = times ?? sample.time...sample.time
     times = min(known.lowerBound, sample.time)...max(known.upperBound, sample.time)
     return code

@@ -21,15 +21,15 @@ struct SeriesShares {
   static func isWithinShare(used: Int, free: Int) -> Bool { used <= 4 * free }
 
   /// Returns false if the owner has no room for a series of this size.
-  mutating func take(_ size: Int, for owner: String) -> Bool {
-    let (own, kept) = (used[owner] ?? 0, reserved[owner] ?? 0)
+  mutating func allocate(_ size: Int, for owner: String) -> Bool {
+    let (own, reservation) = (used[owner] ?? 0, reserved[owner] ?? 0)
     let free = capacity - committed
     guard
-      own < kept
+      own < reservation
         || free > 0 && (owner == Self.cluster || Self.isWithinShare(used: own, free: free))
     else { return false }
     used[owner] = own + size
-    committed += max(own + size, kept) - max(own, kept)
+    committed += max(own + size, reservation) - max(own, reservation)
     return true
   }
 

@@ -22,7 +22,7 @@ public struct SeriesWriter: Sendable {
   private var batch = LogBatch()
   private var rows: [Labels: Int] = [:]
   private var shares: SeriesShares
-  private var hasRefused = false
+  private var hasRejectedSeries = false
   /// A head takes no more series than this.
   public let seriesMax: Int
   /// This many samples were stored since the process began.
@@ -40,7 +40,7 @@ public struct SeriesWriter: Sendable {
     head = Head(number: headNumber)
     self.seriesMax = seriesMax
     let (capacity, overflow) = seriesMax.multipliedReportingOverflow(
-      by: 4 * StorageLimits.labelBytesPerSeries)
+      by: 4 * SeriesStorageLimits.labelBytesPerSeries)
     shares = SeriesShares(capacity: (overflow ? .max : capacity) / 4)
   }
 
@@ -48,7 +48,7 @@ public struct SeriesWriter: Sendable {
   public var seriesCount: Int { head.count }
 
   /// Whether the head has reached its limit, or has refused a series.
-  var isFull: Bool { hasRefused || head.count >= seriesMax }
+  var isFull: Bool { hasRejectedSeries || head.count >= seriesMax }
 
   @discardableResult
   public mutating func append(_ sample: Sample, to series: inout SeriesHandle) -> Outcome {
@@ -63,9 +63,9 @@ public struct SeriesWriter: Sendable {
   }
 
   private mutating func add(_ series: SeriesHandle) -> Int? {
-    let size = max(series.labels.byteCount, StorageLimits.labelBytesPerSeries)
-    guard series.ignoresLimit || shares.take(size, for: series.namespace) else {
-      hasRefused = true
+    let size = max(series.labels.byteCount, SeriesStorageLimits.labelBytesPerSeries)
+    guard series.ignoresLimit || shares.allocate(size, for: series.namespace) else {
+      hasRejectedSeries = true
       return nil
     }
     let row = head.add(series.labels)
@@ -82,9 +82,9 @@ public struct SeriesWriter: Sendable {
   }
 
   /// Begins the next head, and returns the present one.
-  mutating func takeHead() -> Head {
+  mutating func rotateHead() -> Head {
     precondition(batch.isEmpty, "the log has all samples of a head that ends")
-    (shares, hasRefused) = (shares.next, false)
+    (shares, hasRejectedSeries) = (shares.next, false)
     defer { (head, rows, batch) = (Head(number: head.number + 1), [:], LogBatch()) }
     return head
   }

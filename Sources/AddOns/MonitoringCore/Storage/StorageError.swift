@@ -26,7 +26,7 @@ public enum StorageError: Error, Equatable, Sendable, CustomStringConvertible {
   }
 }
 
-extension Note {
+extension LogMessage {
   init(_ error: StorageError, consequence: String) {
     self.init(isWarning: true, text: consequence, fields: [["reason", error.description]])
   }

@@ -5,9 +5,9 @@ public import Base
 /// No log is ever continued. Each becomes a block, so a torn tail needs no repair.
 public struct StorageRecovery {
   /// These tell of samples that are lost.
-  public private(set) var notes: [Note] = []
-  private(set) var blocks: [Block] = []
-  private(set) var heads: [EndedHead] = []
+  public private(set) var notes: [LogMessage] = []
+  private(set) var blocks: [SeriesBlock] = []
+  private(set) var heads: [SealedHead] = []
   private(set) var garbage: [FilePath] = []
   private(set) var nextNumber = 1
 
@@ -21,12 +21,12 @@ public struct StorageRecovery {
     do {
       for name in try disk.list(nil) {
         let path = FilePath(name)
-        if var block = Block(name: name) {
+        if var block = SeriesBlock(name: name) {
           block.byteCount = Int(try disk.size(path))
           blocks.append(block)
-        } else if let number = LogFile.number(inName: name) {
+        } else if let number = SeriesLogFile.number(inName: name) {
           logs.append((number, try disk.read(path, offset: 0, count: Int(try disk.size(path)))))
-        } else if path == Block.unfinishedPath {
+        } else if path == SeriesBlock.unfinishedPath {
           garbage.append(path)
         }
       }
@@ -35,17 +35,19 @@ public struct StorageRecovery {
     }
     blocks.sort { $0.number < $1.number }
     nextNumber = ((blocks.map(\.number) + logs.map(\.number)).max() ?? 0) + 1
-    for log in logs.sorted(by: { $0.number < $1.number }) { try take(log.file, number: log.number) }
+    for log in logs.sorted(by: { $0.number < $1.number }) {
+      try recoverLog(log.file, number: log.number)
+    }
   }
 
-  private mutating func take(_ file: Bytes, number: Int) throws(StorageError) {
-    let log = LogFile(number: number, durableBytes: file.count)
+  private mutating func recoverLog(_ file: Bytes, number: Int) throws(StorageError) {
+    let log = SeriesLogFile(number: number, durableBytes: file.count)
     var head = Head(number: number)
     if !blocks.contains(where: { $0.number == number }) {
       try replay(file, at: log.path, into: &head)
     }
     guard let times = head.times else { return garbage.append(log.path) }
-    heads.append(EndedHead(head: head, times: times, log: log))
+    heads.append(SealedHead(head: head, times: times, log: log))
   }
 
   private mutating func replay(_ file: Bytes, at path: FilePath, into head: inout Head)
@@ -63,7 +65,7 @@ public struct StorageRecovery {
       let failure = StorageError(error, in: path, at: offset)
       guard error == .damaged else { throw failure }
       let loss = "lost the samples in the last \(file.count - offset) bytes of a write-ahead log"
-      notes.append(Note(failure, consequence: loss))
+      notes.append(LogMessage(failure, consequence: loss))
     }
   }
 }

@@ -7,12 +7,12 @@ struct Columns {
   private(set) var owners: [Int]
   /// Column n begins at `starts[n]` and ends at the next one's start.
   private var starts: [Int]
-  private let steps: Steps
+  private let steps: EvaluationSteps
   /// No step outside of these has a value.
   let occupied: Range<Int>
 
   /// Sorts by counting, in a time that is linear in the samples and the occupied steps.
-  init(_ members: [TimeSeries], at steps: Steps) {
+  init(_ members: [TimeSeries], at steps: EvaluationSteps) {
     let first = members.compactMap { $0.samples.first?.time }.min().map(steps.index(at:)) ?? 0
     let last = members.compactMap { $0.samples.last?.time }.max().map(steps.index(at:)) ?? -1
     self.steps = steps
@@ -51,7 +51,9 @@ struct Columns {
 
 extension Evaluator {
   /// Makes the columns and charges for their steps, which may be many more than their samples.
-  func columns(of members: [TimeSeries], at steps: Steps) throws(EvaluationError) -> Columns {
+  func columns(of members: [TimeSeries], at steps: EvaluationSteps) throws(QueryEvaluationError)
+    -> Columns
+  {
     let columns = Columns(members, at: steps)
     try charge(columns.occupied.count * Cost.storedSample)
     return columns

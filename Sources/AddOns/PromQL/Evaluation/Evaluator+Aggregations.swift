@@ -1,6 +1,6 @@
 /// Evaluates `sum`, `topk` and their like, one group at a time.
 extension Evaluator {
-  func aggregate(_ aggregation: Aggregation, at steps: Steps) throws -> [TimeSeries] {
+  func aggregate(_ aggregation: Aggregation, at steps: EvaluationSteps) throws -> [TimeSeries] {
     let (kind, arguments) = (aggregation.kind, aggregation.arguments)
     let parameter = kind.parameter == .scalar ? try scalars(of: arguments[0], at: steps) : []
     let input = try series(of: arguments[arguments.count - 1], at: steps)
@@ -24,7 +24,7 @@ extension Evaluator {
     case .quantile: return try reduce { values, step in values.quantile(parameter[step]) }
     case .countValues:
       let name = arguments[0].string
-      guard Labels.isPlain(name: name) else { throw EvaluationError.invalidLabelName(name) }
+      guard Labels.isPlain(name: name) else { throw QueryEvaluationError.invalidLabelName(name) }
       groups = try groups.flatMap { try split($0.members, key: $0.key, byValueInto: name) }
         .grouped { $0 }
       return try reduce { values, _ in Double(values.count) }
@@ -36,7 +36,7 @@ extension Evaluator {
     }
   }
 
-  private static func count(_ parameter: Double) throws(EvaluationError) -> Int {
+  private static func count(_ parameter: Double) throws(QueryEvaluationError) -> Int {
     guard let count = Int(exactly: parameter.rounded(.towardZero)) else {
       throw .countOverflow(parameter)
     }
@@ -45,21 +45,22 @@ extension Evaluator {
 
   /// Keeps at each step the first samples in the order of their values.
   private func extremes(
-    of members: [TimeSeries], counts: [Int], isDescending: Bool, at steps: Steps
+    of members: [TimeSeries], counts: [Int], isDescending: Bool, at steps: EvaluationSteps
   )
     throws -> [TimeSeries]
   {
     let columns = try columns(of: members, at: steps)
-    var kept = members.map { TimeSeries(labels: $0.labels, samples: []) }
+    var selected = members.map { TimeSeries(labels: $0.labels, samples: []) }
     for step in columns.occupied {
       let column = columns[step]
-      try charge(Function.Effort.sorting.units(for: column.count))
+      try charge(Function.Complexity.sorting.units(for: column.count))
       let ranking = column.indices.sorted { column[$0].ranks(before: column[$1], isDescending) }
       for index in ranking.prefix(counts[step]) {
-        kept[columns.owners[index]].samples.append(Sample(time: steps[step], value: column[index]))
+        selected[columns.owners[index]].samples.append(
+          Sample(time: steps[step], value: column[index]))
       }
     }
-    return kept.filter { !$0.samples.isEmpty }.sortedByValue(isDescending: isDescending)
+    return selected.filter { !$0.samples.isEmpty }.sortedByValue(isDescending: isDescending)
   }
 
   /// Makes a series for each value of each member. Its labels are `key` and the value as a text.

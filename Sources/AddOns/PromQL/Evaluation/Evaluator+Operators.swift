@@ -1,6 +1,6 @@
 /// Evaluates binary operators. Series are paired once by their labels, and then step by step.
 extension Evaluator {
-  func combine(_ operation: BinaryOperation, at steps: Steps) throws -> [TimeSeries] {
+  func combine(_ operation: BinaryOperation, at steps: EvaluationSteps) throws -> [TimeSeries] {
     let left = try series(of: operation.left, at: steps)
     let right = try series(of: operation.right, at: steps)
     if operation.right.type == .scalar {

@@ -2,7 +2,8 @@
 extension Evaluator {
   /// Evaluates an instant selector: at each step the latest sample, unless it is old or stale.
   func select(
-    _ matchers: [LabelMatcher], _ timing: Timing, at steps: Steps, value: (Sample) -> Double
+    _ matchers: [LabelMatcher], _ timing: Timing, at steps: EvaluationSteps,
+    value: (Sample) -> Double
   ) throws -> [TimeSeries] {
     let window = window(of: QueryLimits.lookbackMilliseconds, timing, at: steps)
     return try mapSeries(of: .stored(matchers), in: window.times) { samples in
@@ -14,7 +15,7 @@ extension Evaluator {
   }
 
   /// Returns the samples of a range vector, for a query whose value is that vector.
-  func samples(of range: RangeVector, at steps: Steps) throws -> [TimeSeries] {
+  func samples(of range: RangeVector, at steps: EvaluationSteps) throws -> [TimeSeries] {
     let times = window(of: range.milliseconds, range.timing, at: steps).times
     return try mapSeries(of: range.origin, in: times) { samples in
       samples.filter { !$0.isStale && times.contains($0.time) }
@@ -23,7 +24,8 @@ extension Evaluator {
 
   /// Reduces each series' window at each step to one value. Empty windows are left out.
   func reduce(
-    _ range: RangeVector, at steps: Steps, by value: (Window, _ step: Int) throws -> Double?
+    _ range: RangeVector, at steps: EvaluationSteps,
+    by value: (Window, _ step: Int) throws -> Double?
   )
     throws -> [TimeSeries]
   {
@@ -40,7 +42,9 @@ extension Evaluator {
     }
   }
 
-  private func window(of milliseconds: Int64, _ timing: Timing, at steps: Steps) -> SlidingWindow {
+  private func window(of milliseconds: Int64, _ timing: Timing, at steps: EvaluationSteps)
+    -> SlidingWindow
+  {
     let anchor: Int64? =
       switch timing.anchor {
       case nil: nil
@@ -67,7 +71,7 @@ extension Evaluator {
     switch origin {
     case .stored(let matchers): try source.forEachSeries(matching: matchers, in: times, add)
     case .subquery(let inner, let interval):
-      for series in try series(of: inner, at: Steps(multiplesOf: interval, in: times)) {
+      for series in try series(of: inner, at: EvaluationSteps(multiplesOf: interval, in: times)) {
         try add(series.labels, series.samples)
       }
     }

@@ -27,7 +27,7 @@ final class Evaluator {
   }
 
   /// Evaluates a scalar or an instant vector. No series is empty, and no two have equal labels.
-  func series(of expression: Expression, at steps: Steps) throws -> [TimeSeries] {
+  func series(of expression: QueryExpression, at steps: EvaluationSteps) throws -> [TimeSeries] {
     guard !steps.isEmpty else { return [] }
     let heldBefore = heldSamples
     // Any node may need an array with one entry for each step.
@@ -41,11 +41,13 @@ final class Evaluator {
   }
 
   /// Returns a scalar's value at each step.
-  func scalars(of expression: Expression, at steps: Steps) throws -> [Double] {
+  func scalars(of expression: QueryExpression, at steps: EvaluationSteps) throws -> [Double] {
     try series(of: expression, at: steps)[0].samples.map { $0.value }
   }
 
-  private func evaluate(_ expression: Expression, at steps: Steps) throws -> [TimeSeries] {
+  private func evaluate(_ expression: QueryExpression, at steps: EvaluationSteps) throws
+    -> [TimeSeries]
+  {
     switch expression {
     case .number(let number): Self.scalar(at: steps) { _ in number }
     case .selector(let matchers, let timing): try select(matchers, timing, at: steps) { $0.value }
@@ -58,16 +60,17 @@ final class Evaluator {
     }
   }
 
-  static func scalar(at steps: Steps, _ value: (_ time: Int64) -> Double) -> [TimeSeries] {
+  static func scalar(at steps: EvaluationSteps, _ value: (_ time: Int64) -> Double) -> [TimeSeries]
+  {
     [TimeSeries(labels: [:], samples: steps.map { Sample(time: $0, value: value($0)) })]
   }
 
-  func hold(samples count: Int) throws(EvaluationError) {
+  func hold(samples count: Int) throws(QueryEvaluationError) {
     heldSamples += count
     guard heldSamples <= limits.samplesMax else { throw .tooManySamples(limit: limits.samplesMax) }
   }
 
-  func charge(_ units: Int) throws(EvaluationError) {
+  func charge(_ units: Int) throws(QueryEvaluationError) {
     work += units
     guard work <= limits.workMax else { throw .tooMuchWork }
   }

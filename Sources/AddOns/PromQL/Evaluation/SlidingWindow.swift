@@ -1,6 +1,6 @@
 /// The span of time that a selector looks at, as it moves from step to step. All are milliseconds.
 struct SlidingWindow {
-  let steps: Steps
+  let steps: EvaluationSteps
   let length: Int64
   /// With `@` the window does not move, but ends at this time less the offset.
   let anchor: Int64?

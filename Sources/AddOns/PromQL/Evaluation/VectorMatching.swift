@@ -4,7 +4,7 @@
 /// followed by that of its successor.
 struct VectorMatching {
   let operation: BinaryOperation
-  let steps: Steps
+  let steps: EvaluationSteps
   let evaluator: Evaluator
 
   private var modifiers: BinaryOperation.Modifiers { operation.modifiers }
@@ -12,35 +12,36 @@ struct VectorMatching {
   private var isSwapped: Bool { modifiers.cardinality == .oneToMany }
 
   /// Keeps the samples that have a match at their step, or those that have none.
-  func samples(of vector: [TimeSeries], matchedIn other: [TimeSeries], are wanted: Bool) throws
+  func samples(of vector: [TimeSeries], matchedIn other: [TimeSeries], are isMatched: Bool) throws
     -> [TimeSeries]
   {
-    var kept = vector
-    let places = places(in: vector)
+    var result = vector
+    let indicesByKey = indicesByKey(in: vector)
     let partners = Dictionary(grouping: other) { modifiers.matching.key(of: $0.labels) }
-    for (key, indices) in places {
+    for (key, indices) in indicesByKey {
       let columns = try evaluator.columns(of: partners[key] ?? [], at: steps)
       for index in indices {
-        kept[index].samples.removeAll { columns[steps.index(at: $0.time)].isEmpty == wanted }
+        result[index].samples.removeAll { columns[steps.index(at: $0.time)].isEmpty == isMatched }
       }
     }
-    return kept.filter { !$0.samples.isEmpty }
+    return result.filter { !$0.samples.isEmpty }
   }
 
   /// Applies the operator to each pair. The result has the order of the side with many series.
   func join(_ left: [TimeSeries], _ right: [TimeSeries]) throws -> [TimeSeries] {
     let (many, one) = isSwapped ? (right, left) : (left, right)
-    let places = places(in: many)
+    let indicesByKey = indicesByKey(in: many)
     let sizes = many.sizes(at: steps)
     var results = [[TimeSeries]](repeating: [], count: many.count)
     for (key, partners) in one.grouped(by: modifiers.matching.key) {
       let columns = try evaluator.columns(of: partners, at: steps)
       // Prometheus overlooks duplicates at the steps where the other side is empty.
       if let step = columns.occupied.first(where: { columns[$0].count > 1 && sizes[$0] > 0 }) {
-        let twins = columns[step].indices.map { partners[columns.owners[$0]].labels }
-        throw EvaluationError.manyToMany(key: key, isOnLeft: isSwapped, twins[0], twins[1])
+        let duplicates = columns[step].indices.map { partners[columns.owners[$0]].labels }
+        throw QueryEvaluationError.manyToMany(
+          key: key, isOnLeft: isSwapped, duplicates[0], duplicates[1])
       }
-      let indices = places[key] ?? []
+      let indices = indicesByKey[key] ?? []
       for index in indices { results[index] = try pair(many[index], with: partners, columns) }
       if indices.count > 1 { try checkUnique(indices.flatMap { results[$0] }) }
     }
@@ -48,7 +49,7 @@ struct VectorMatching {
   }
 
   /// Lists the indices of the series by the labels that they are matched on.
-  private func places(in vector: [TimeSeries]) -> [Labels: [Int]] {
+  private func indicesByKey(in vector: [TimeSeries]) -> [Labels: [Int]] {
     Dictionary(grouping: vector.indices) { modifiers.matching.key(of: vector[$0].labels) }
   }
 
@@ -83,7 +84,7 @@ struct VectorMatching {
   }
 
   /// Checks the results that have one key in common.
-  private func checkUnique(_ results: [TimeSeries]) throws(EvaluationError) {
+  private func checkUnique(_ results: [TimeSeries]) throws(QueryEvaluationError) {
     guard modifiers.cardinality == .oneToOne else {
       _ = try results.merged(or: .ambiguousGrouping)
       return
@@ -95,7 +96,7 @@ struct VectorMatching {
 
 extension [TimeSeries] {
   /// Counts for each step the series that have a sample there.
-  func sizes(at steps: Steps) -> [Int] {
+  func sizes(at steps: EvaluationSteps) -> [Int] {
     var sizes = [Int](repeating: 0, count: steps.count)
     for series in self {
       for sample in series.samples { sizes[steps.index(at: sample.time)] += 1 }

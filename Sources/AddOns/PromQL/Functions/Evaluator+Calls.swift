@@ -1,6 +1,7 @@
 /// Evaluates calls of functions.
 extension Evaluator {
-  func call(_ function: Function, _ arguments: [Expression], at steps: Steps) throws -> [TimeSeries]
+  func call(_ function: Function, _ arguments: [QueryExpression], at steps: EvaluationSteps) throws
+    -> [TimeSeries]
   {
     switch function.body {
     case .ofValue(let value): try map(arguments, at: steps, by: value)
@@ -21,7 +22,9 @@ extension Evaluator {
     }
   }
 
-  private func map(_ arguments: [Expression], at steps: Steps, by value: Function.OfValue) throws
+  private func map(
+    _ arguments: [QueryExpression], at steps: EvaluationSteps, by value: Function.OfValue
+  ) throws
     -> [TimeSeries]
   {
     // A function of dates that is given no vector tells of the present.
@@ -35,7 +38,7 @@ extension Evaluator {
   }
 
   private func reduce(
-    _ arguments: [Expression], _ effort: Function.Effort, at steps: Steps,
+    _ arguments: [QueryExpression], _ effort: Function.Complexity, at steps: EvaluationSteps,
     by value: Function.OfWindow
   ) throws -> [TimeSeries] {
     let scalars = try scalars(among: arguments, at: steps)
@@ -47,11 +50,15 @@ extension Evaluator {
     return try reduced.withoutNames()
   }
 
-  private func scalars(among arguments: [Expression], at steps: Steps) throws -> [[Double]] {
+  private func scalars(among arguments: [QueryExpression], at steps: EvaluationSteps) throws
+    -> [[Double]]
+  {
     try arguments.filter { $0.type == .scalar }.map { try scalars(of: $0, at: steps) }
   }
 
-  private func onlyValue(of vector: Expression, at steps: Steps) throws -> [TimeSeries] {
+  private func onlyValue(of vector: QueryExpression, at steps: EvaluationSteps) throws
+    -> [TimeSeries]
+  {
     let columns = try columns(of: try series(of: vector, at: steps), at: steps)
     return Self.scalar(at: steps) { time in
       let column = columns[steps.index(at: time)]
@@ -60,14 +67,17 @@ extension Evaluator {
   }
 
   /// Only a selector's samples have times of their own. Computed ones have that of their step.
-  private func timestamps(of vector: Expression, at steps: Steps) throws -> [TimeSeries] {
+  private func timestamps(of vector: QueryExpression, at steps: EvaluationSteps) throws
+    -> [TimeSeries]
+  {
     guard case .selector(let matchers, let timing) = vector else {
       return try series(of: vector, at: steps).mapValues { $0.time.inSeconds }
     }
     return try select(matchers, timing, at: steps) { $0.time.inSeconds }.mapValues { $0.value }
   }
 
-  private func absence(of vector: Expression, at steps: Steps) throws -> [TimeSeries] {
+  private func absence(of vector: QueryExpression, at steps: EvaluationSteps) throws -> [TimeSeries]
+  {
     let present =
       vector.type == .matrix
       ? try reduce(vector.range, at: steps) { _, _ in 1 } : try series(of: vector, at: steps)
@@ -78,7 +88,7 @@ extension Evaluator {
   }
 }
 
-extension Expression {
+extension QueryExpression {
   /// A selector asks for these labels by `=`, and has no later matcher for them.
   fileprivate var requiredLabels: Labels {
     var matchers: [LabelMatcher] = []

@@ -3,10 +3,12 @@ import Regex
 /// Evaluates `label_replace` and `label_join`. Nested calls can double a label again and again, so
 /// its bytes are charged before they are made.
 extension Evaluator {
-  func replaceLabel(_ arguments: [Expression], at steps: Steps) throws -> [TimeSeries] {
+  func replaceLabel(_ arguments: [QueryExpression], at steps: EvaluationSteps) throws
+    -> [TimeSeries]
+  {
     let (template, name, text) = (arguments[2].string, arguments[3].string, arguments[4].string)
     guard let pattern = try? CapturingPattern("^(?:\(text))$") else {
-      throw EvaluationError.invalidPattern(text)
+      throw QueryEvaluationError.invalidPattern(text)
     }
     let references = template.count { $0 == "$" }
     return try setLabel(arguments, in: "label_replace", at: steps) { labels in
@@ -17,7 +19,8 @@ extension Evaluator {
     }
   }
 
-  func joinLabels(_ arguments: [Expression], at steps: Steps) throws -> [TimeSeries] {
+  func joinLabels(_ arguments: [QueryExpression], at steps: EvaluationSteps) throws -> [TimeSeries]
+  {
     let (separator, names) = (arguments[2].string, arguments.dropFirst(3).map(\.string))
     return try setLabel(arguments, in: "label_join", at: steps) { labels in
       let parts = names.map { labels[$0] }
@@ -30,12 +33,12 @@ extension Evaluator {
 
   /// The first two arguments are the vector and the label's name. Nil leaves a series as it is.
   private func setLabel(
-    _ arguments: [Expression], in function: String, at steps: Steps,
+    _ arguments: [QueryExpression], in function: String, at steps: EvaluationSteps,
     to value: (Labels) throws -> String?
   ) throws -> [TimeSeries] {
     let name = arguments[1].string
     guard Labels.isPlain(name: name) else {
-      throw EvaluationError.invalidDestination(name, function: function)
+      throw QueryEvaluationError.invalidDestination(name, function: function)
     }
     var vector = try series(of: arguments[0], at: steps)
     for index in vector.indices {

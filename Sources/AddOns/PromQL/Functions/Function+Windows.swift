@@ -30,7 +30,7 @@ extension Function {
   private static let smoothing = Function(
     [.matrix, .scalar, .scalar], .ofWindow(.linear) { try $0.smoothed(by: $1[0], trend: $1[1]) })
 
-  private static func window(_ effort: Effort, _ value: @escaping @Sendable (Window) -> Double?)
+  private static func window(_ effort: Complexity, _ value: @escaping @Sendable (Window) -> Double?)
     -> Function
   {
     Function([.matrix], .ofWindow(effort) { window, _ in value(window) })

@@ -2,9 +2,9 @@
 struct Function: Sendable {
   private(set) var name = ""
   /// The last parameter's type is also that of any further arguments.
-  let parameters: [ValueType]
+  let parameters: [QueryValueType]
   let argumentCounts: ClosedRange<Int>
-  let result: ValueType
+  let result: QueryValueType
   let body: Body
 
   /// A call's scalar arguments, at one step.
@@ -22,14 +22,14 @@ struct Function: Sendable {
     /// Maps each sample of an instant vector. Nil drops the sample.
     case ofValue(OfValue)
     /// Reduces each window of a range vector. Nil gives no sample.
-    case ofWindow(Effort, OfWindow)
+    case ofWindow(Complexity, OfWindow)
     case sort(isDescending: Bool)
     case time, pi, scalar, vector, timestamp, lastOverTime, absent
     case labelReplace, labelJoin, histogramQuantile
   }
 
   /// Says how the work for one window grows with its samples.
-  enum Effort {
+  enum Complexity {
     case constant, linear, sorting
 
     func units(for count: Int) -> Int {
@@ -42,7 +42,8 @@ struct Function: Sendable {
   }
 
   init(
-    _ parameters: [ValueType], counts: ClosedRange<Int>? = nil, result: ValueType = .vector,
+    _ parameters: [QueryValueType], counts: ClosedRange<Int>? = nil,
+    result: QueryValueType = .vector,
     _ body: Body
   ) {
     self.parameters = parameters

@@ -86,7 +86,9 @@ struct Window {
   }
 
   /// Smooths by Holt's linear method. Both factors lie between 0 and 1.
-  func smoothed(by factor: Double, trend trendFactor: Double) throws(EvaluationError) -> Double? {
+  func smoothed(by factor: Double, trend trendFactor: Double) throws(QueryEvaluationError)
+    -> Double?
+  {
     if factor <= 0 || factor >= 1 { throw .smoothingFactor(factor) }
     if trendFactor <= 0 || trendFactor >= 1 { throw .trendFactor(trendFactor) }
     guard let second = values.dropFirst().first else { return nil }

@@ -13,11 +13,11 @@ enum Elementary {
   /// Whole powers are made by squaring, so that `1024 ^ 3` is exact.
   static func pow(_ base: Double, _ exponent: Double) -> Double {
     if exponent == 0 || base == 1 || (base == -1 && exponent.isInfinite) { return 1 }
-    guard let whole = UInt64(exactly: exponent.magnitude.rounded(.down)) else {
+    guard let integerPart = UInt64(exactly: exponent.magnitude.rounded(.down)) else {
       return exp(exponent * log(base.magnitude))
     }
-    let fraction = exponent.magnitude - Double(whole)
-    var (result, square, bits) = (1.0, base, whole)
+    let fraction = exponent.magnitude - Double(integerPart)
+    var (result, square, bits) = (1.0, base, integerPart)
     if fraction != 0 {
       if base == 0 || base.isInfinite { square = base.magnitude }
       result = fraction == 0.5 ? square.squareRoot() : exp(fraction * log(square))

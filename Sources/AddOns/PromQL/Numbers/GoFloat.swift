@@ -56,9 +56,9 @@ private struct DecimalDigits {
   /// A number is a whole one times a power of two, and to halve is to multiply by five tenths.
   init(exactly number: Double) {
     let width = number.significandWidth
-    let whole = UInt64(number.significand * Double(1 << width))
+    let integerPart = UInt64(number.significand * Double(1 << width))
     let exponent = number.exponent - width
-    digits = String(whole).utf8.map { $0 - UInt8(ascii: "0") }
+    digits = String(integerPart).utf8.map { $0 - UInt8(ascii: "0") }
     point = digits.count + min(0, exponent)
     for _ in 0..<abs(exponent) { multiply(by: exponent > 0 ? 2 : 5) }
     trim()
@@ -68,16 +68,16 @@ private struct DecimalDigits {
   mutating func round(toDigits count: Int) {
     guard count < digits.count else { return }
     let isTie = self[count] == 5 && digits.count == count + 1
-    let goesUp = isTie ? self[count - 1] % 2 == 1 : self[count] >= 5
+    let roundsUp = isTie ? self[count - 1] % 2 == 1 : self[count] >= 5
     digits.removeLast(digits.count - max(0, count))
-    if goesUp { multiply(by: 1, adding: 1) }
+    if roundsUp { multiply(by: 1, adding: 1) }
     trim()
   }
 
   func fixed(places: Int?) -> String {
     let places = places ?? digits.count - point
-    let whole = point > 0 ? text(0..<point) : "0"
-    return places > 0 ? whole + "." + text(point..<(point + places)) : whole
+    let integerPart = point > 0 ? text(0..<point) : "0"
+    return places > 0 ? integerPart + "." + text(point..<(point + places)) : integerPart
   }
 
   func scientific(places: Int?) -> String {

@@ -23,9 +23,9 @@ public struct Labels: Hashable, Comparable, Sendable {
   public subscript(name: String) -> String {
     get { pairs.first { $0.name == name }?.value ?? "" }
     set {
-      let place = pairs.firstIndex { $0.name >= name } ?? pairs.count
-      if place < pairs.count, pairs[place].name == name { pairs.remove(at: place) }
-      if !newValue.isEmpty { pairs.insert(Pair(name: name, value: newValue), at: place) }
+      let index = pairs.firstIndex { $0.name >= name } ?? pairs.count
+      if index < pairs.count, pairs[index].name == name { pairs.remove(at: index) }
+      if !newValue.isEmpty { pairs.insert(Pair(name: name, value: newValue), at: index) }
     }
   }
 

@@ -2,8 +2,8 @@
 struct BinaryOperation: Sendable {
   let kind: Kind
   let modifiers: Modifiers
-  let left: Expression
-  let right: Expression
+  let left: QueryExpression
+  let right: QueryExpression
 
   struct Modifiers {
     /// With `bool` a comparison gives 0 or 1, instead of dropping samples.
@@ -77,7 +77,7 @@ struct BinaryOperation: Sendable {
     case greater = ">"
     case atLeast = ">="
 
-    func holds(_ left: Double, _ right: Double) -> Bool {
+    func evaluate(_ left: Double, _ right: Double) -> Bool {
       switch self {
       case .equal: left == right
       case .unequal: left != right
@@ -98,12 +98,12 @@ struct BinaryOperation: Sendable {
     }
   }
 
-  /// Combines two values. A comparison that filters gives `kept` if it holds, and otherwise nil.
-  func apply(_ left: Double, _ right: Double, keeping kept: Double) -> Double? {
+  /// Combines two values. A comparison that filters gives `value` if it holds, and otherwise nil.
+  func apply(_ left: Double, _ right: Double, keeping value: Double) -> Double? {
     switch kind {
     case .arithmetic(let arithmetic): arithmetic.apply(left, right)
-    case .comparison(let test) where modifiers.returnsBool: test.holds(left, right) ? 1 : 0
-    case .comparison(let test): test.holds(left, right) ? kept : nil
+    case .comparison(let test) where modifiers.returnsBool: test.evaluate(left, right) ? 1 : 0
+    case .comparison(let test): test.evaluate(left, right) ? value : nil
     case .set: preconditionFailure("set operators look at no values")
     }
   }

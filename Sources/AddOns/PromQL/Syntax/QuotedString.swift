@@ -22,14 +22,14 @@ public enum QuotedString {
   ]
 
   /// Takes a literal from `rest`, whose first byte is the opening quote, and returns its value.
-  public static func take(from rest: inout ArraySlice<UInt8>) throws(Failure) -> String {
+  public static func read(from rest: inout ArraySlice<UInt8>) throws(Failure) -> String {
     let quote = rest.removeFirst()
     let isRaw = quote == UInt8(ascii: "`")
     var value: [UInt8] = []
     while let byte = rest.popFirst(), isRaw || byte != UInt8(ascii: "\n") {
       if byte == quote { return String(decoding: value, as: UTF8.self) }
       if byte == UInt8(ascii: "\\"), !isRaw, let next = rest.first {
-        value += next == quote ? [rest.removeFirst()] : try takeEscape(from: &rest)
+        value += next == quote ? [rest.removeFirst()] : try readEscape(from: &rest)
       } else {
         value.append(byte)
       }
@@ -37,7 +37,7 @@ public enum QuotedString {
     throw .unterminated(isRaw: isRaw)
   }
 
-  private static func takeEscape(from rest: inout ArraySlice<UInt8>) throws(Failure) -> [UInt8] {
+  private static func readEscape(from rest: inout ArraySlice<UInt8>) throws(Failure) -> [UInt8] {
     func number<Number: FixedWidthInteger>(digits: Int, radix: Int) throws(Failure) -> Number {
       let text = String(decoding: rest.prefix(digits), as: UTF8.self)
       guard text.allSatisfy(\.isHexDigit), let number = Number(text, radix: radix) else {

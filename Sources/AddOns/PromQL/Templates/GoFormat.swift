@@ -14,7 +14,7 @@ struct GoFormat {
         result.append(character)
         continue
       }
-      result += GoFormat(takingFrom: &rest)?.text(takingFrom: &unused) ?? "%!(NOVERB)"
+      result += GoFormat(consuming: &rest)?.text(consuming: &unused) ?? "%!(NOVERB)"
     }
     guard !unused.isEmpty else { return result }
     return result + "%!(EXTRA \(unused.map { "\($0.typeName)=\($0)" }.joined(separator: ", ")))"
@@ -27,21 +27,21 @@ struct GoFormat {
     }.joined()
   }
 
-  private init?(takingFrom rest: inout Substring) {
+  private init?(consuming rest: inout Substring) {
     /// Three digits are enough, and keep the text short.
-    func take(anyOf characters: String) -> Substring {
-      let taken = rest.prefix(3).prefix(while: characters.contains)
-      rest.removeFirst(taken.count)
-      return taken
+    func consume(anyOf characters: String) -> Substring {
+      let consumed = rest.prefix(3).prefix(while: characters.contains)
+      rest.removeFirst(consumed.count)
+      return consumed
     }
-    flags = take(anyOf: "+-0 ")
-    width = Int(take(anyOf: "0123456789")) ?? 0
-    precision = take(anyOf: ".").isEmpty ? nil : Int(take(anyOf: "0123456789")) ?? 0
+    flags = consume(anyOf: "+-0 ")
+    width = Int(consume(anyOf: "0123456789")) ?? 0
+    precision = consume(anyOf: ".").isEmpty ? nil : Int(consume(anyOf: "0123456789")) ?? 0
     guard let verb = rest.popFirst() else { return nil }
     self.verb = verb
   }
 
-  private func text(takingFrom arguments: inout ArraySlice<TemplateValue>) -> String {
+  private func text(consuming arguments: inout ArraySlice<TemplateValue>) -> String {
     if verb == "%" { return "%" }
     guard let value = arguments.popFirst() else { return "%!\(verb)(MISSING)" }
     return unpadded(value).map(padded) ?? "%!\(verb)(\(value.typeName)=\(value))"

@@ -16,9 +16,13 @@ enum Humanize {
   static func percentage(_ ratio: Double) -> String { short(ratio * 100) + "%" }
 
   static func duration(_ seconds: Double) -> String {
-    guard let whole = Int(exactly: seconds.magnitude.rounded(.down)) else { return short(seconds) }
-    guard whole >= 60 else { return decimal(seconds) + "s" }
-    let counts = [whole / 86_400, whole / 3600 % 24, whole / 60 % 60, whole % 60]
+    guard let totalSeconds = Int(exactly: seconds.magnitude.rounded(.down)) else {
+      return short(seconds)
+    }
+    guard totalSeconds >= 60 else { return decimal(seconds) + "s" }
+    let counts = [
+      totalSeconds / 86_400, totalSeconds / 3600 % 24, totalSeconds / 60 % 60, totalSeconds % 60,
+    ]
     let parts = zip(counts, "dhms").drop { $0.0 == 0 }.map { "\($0)\($1)" }
     return (seconds < 0 ? "-" : "") + parts.joined(separator: " ")
   }

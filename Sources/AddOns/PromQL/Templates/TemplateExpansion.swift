@@ -38,7 +38,7 @@ struct TemplateExpansion {
           try run(body, dot: kind == .with ? value : dot, binding: head, to: [value])
         }
       }
-      try step(making: output)
+      try step(producing: output)
     }
   }
 
@@ -81,7 +81,7 @@ struct TemplateExpansion {
         throw TemplateError.argumentCount(function: name, got: terms.count)
       }
       let result = try call(function, terms, dot: dot)
-      if case .text(let text) = result { try step(making: text) }
+      if case .text(let text) = result { try step(producing: text) }
       return result
     }
   }
@@ -110,7 +110,7 @@ struct TemplateExpansion {
     }
   }
 
-  private mutating func step(making text: String) throws(TemplateError) {
+  private mutating func step(producing text: String) throws(TemplateError) {
     stepsLeft -= 1
     guard stepsLeft > 0, text.utf8.count <= TemplateError.bytesMax else { throw .tooLarge }
   }

@@ -22,7 +22,7 @@ struct TemplateFunction: Sendable {
   /// The methods that have arguments. The receiver is passed as the last one.
   static let methods: [String: TemplateFunction] = [
     "Format": date,
-    "Remove": taking(2) {
+    "Remove": withArguments(2) {
       let names = Set(try $0[0].elements().map(\.element.description))
       let pairs = try $0[1].elements().map { ($0.key.description, $0.element.description) }
       return .labels(Labels(pairs.filter { !names.contains($0.0) }))
@@ -34,43 +34,49 @@ struct TemplateFunction: Sendable {
   private static let ofGo: [String: TemplateFunction] = [
     "and": TemplateFunction(argumentCounts: 1...argumentsMax, body: .first(isTrue: false)),
     "or": TemplateFunction(argumentCounts: 1...argumentsMax, body: .first(isTrue: true)),
-    "not": taking(1) { .bool(!$0[0].isTrue) },
-    "eq": taking(atLeast: 2) { .bool(try $0.dropFirst().contains(where: $0[0].isSame)) },
-    "ne": taking(2) { .bool(try !$0[0].isSame(as: $0[1])) },
-    "lt": taking(2) { .bool(try $0[0].isLess(than: $0[1])) },
-    "le": taking(2) { .bool(try $0[0].isAtMost($0[1])) },
-    "gt": taking(2) { .bool(try !$0[0].isAtMost($0[1])) },
-    "ge": taking(2) { .bool(try !$0[0].isLess(than: $0[1])) },
-    "len": taking(1) {
+    "not": withArguments(1) { .bool(!$0[0].isTrue) },
+    "eq": withArguments(atLeast: 2) { .bool(try $0.dropFirst().contains(where: $0[0].isSame)) },
+    "ne": withArguments(2) { .bool(try !$0[0].isSame(as: $0[1])) },
+    "lt": withArguments(2) { .bool(try $0[0].isLess(than: $0[1])) },
+    "le": withArguments(2) { .bool(try $0[0].isAtMost($0[1])) },
+    "gt": withArguments(2) { .bool(try !$0[0].isAtMost($0[1])) },
+    "ge": withArguments(2) { .bool(try !$0[0].isLess(than: $0[1])) },
+    "len": withArguments(1) {
       .integer($0[0].isText ? "\($0[0])".utf8.count : try $0[0].elements().count)
     },
-    "index": taking(2) { try $0[0].element(at: $0[1]) },
-    "print": taking(atLeast: 0) { .text(GoFormat.joined($0)) },
-    "println": taking(atLeast: 0) { .text($0.map(\.description).joined(separator: " ") + "\n") },
-    "printf": taking(atLeast: 1) { .text(GoFormat.text(try $0[0].asText(), $0.dropFirst())) },
+    "index": withArguments(2) { try $0[0].element(at: $0[1]) },
+    "print": withArguments(atLeast: 0) { .text(GoFormat.joined($0)) },
+    "println": withArguments(atLeast: 0) {
+      .text($0.map(\.description).joined(separator: " ") + "\n")
+    },
+    "printf": withArguments(atLeast: 1) {
+      .text(GoFormat.text(try $0[0].asText(), $0.dropFirst()))
+    },
     "urlquery": TemplateFunction(argumentCounts: 0...argumentsMax, body: .urlQuery),
   ]
 
   private static let ofPrometheus: [String: TemplateFunction] = [
     "query": TemplateFunction(argumentCounts: 1...1, body: .query),
-    "first": taking(1) { try $0[0].element(at: .integer(0)) },
-    "label": taking(2) { try $0[1].field("Labels").element(at: $0[0]) },
-    "value": taking(1) { try $0[0].field("Value") },
-    "sortByLabel": taking(2) { try sorted($0[1], byLabel: $0[0]) },
+    "first": withArguments(1) { try $0[0].element(at: .integer(0)) },
+    "label": withArguments(2) { try $0[1].field("Labels").element(at: $0[0]) },
+    "value": withArguments(1) { try $0[0].field("Value") },
+    "sortByLabel": withArguments(2) { try sorted($0[1], byLabel: $0[0]) },
     "humanize": ofNumber(Humanize.decimal),
     "humanize1024": ofNumber(Humanize.binary),
     "humanizeDuration": ofNumber(Humanize.duration),
     "humanizePercentage": ofNumber(Humanize.percentage),
     "humanizeTimestamp": ofNumber(Humanize.timestamp),
-    "parseDuration": taking(1) { try seconds(of: $0[0].asText()) },
+    "parseDuration": withArguments(1) { try seconds(of: $0[0].asText()) },
     "toUpper": ofText { $0.uppercased() },
     "toLower": ofText { $0.lowercased() },
     "title": ofText(titled),
     "safeHtml": ofText { $0 },
     "stripPort": ofText { try replacing(#"^(?:\[(.*)\]|([^:]*)):[^:]*$"#, with: "$1$2", in: $0) },
     "stripDomain": ofText(withoutDomain),
-    "match": taking(2) { .bool(try Pattern($0[0].asText()).matches(in: Bytes($0[1].asText()))) },
-    "reReplaceAll": taking(3) {
+    "match": withArguments(2) {
+      .bool(try Pattern($0[0].asText()).matches(in: Bytes($0[1].asText())))
+    },
+    "reReplaceAll": withArguments(3) {
       .text(try replacing($0[0].asText(), with: $0[1].asText(), in: $0[2].asText()))
     },
     "graphLink": ofText { "/graph?g0.expr=\(queryEscaped($0))&g0.tab=0" },
@@ -80,11 +86,11 @@ struct TemplateFunction: Sendable {
 
   private static let ofAlertmanager: [String: TemplateFunction] = [
     "date": date,
-    "stringSlice": taking(atLeast: 0) { .list(try $0.map { .text(try $0.asText()) }) },
+    "stringSlice": withArguments(atLeast: 0) { .list(try $0.map { .text(try $0.asText()) }) },
     "trimSpace": ofText { try replacing(#"^\s+|\s+$"#, with: "", in: $0) },
   ]
 
-  private static let date = taking(2) {
+  private static let date = withArguments(2) {
     guard let time = WallTime(rfc3339: try $0[1].asText()) else {
       throw TemplateError.wrongType(expected: "time", got: $0[1].typeName)
     }
@@ -92,14 +98,14 @@ struct TemplateFunction: Sendable {
   }
 
   private static let ofDocker: [String: TemplateFunction] = [
-    "json": taking(1) { .text($0[0].asJSON.text()) },
-    "join": taking(2) {
+    "json": withArguments(1) { .text($0[0].asJSON.text()) },
+    "join": withArguments(2) {
       // Alertmanager puts the separator first, and Docker last.
       let (list, separator) = $0[0].isText ? ($0[1], $0[0]) : ($0[0], $0[1])
       return .text(
         try list.elements().map(\.element.description).joined(separator: separator.asText()))
     },
-    "split": taking(2) {
+    "split": withArguments(2) {
       let parts = try $0[0].asText().split(
         separator: $0[1].asText(), omittingEmptySubsequences: false)
       return .list(parts.map { .text(String($0)) })
@@ -108,22 +114,23 @@ struct TemplateFunction: Sendable {
     "lower": ofText { $0.lowercased() },
   ]
 
-  private static func taking(_ count: Int, _ body: @escaping Plain) -> TemplateFunction {
+  private static func withArguments(_ count: Int, _ body: @escaping Plain) -> TemplateFunction {
     TemplateFunction(argumentCounts: count...count, body: .plain(body))
   }
 
-  private static func taking(atLeast count: Int, _ body: @escaping Plain) -> TemplateFunction {
+  private static func withArguments(atLeast count: Int, _ body: @escaping Plain) -> TemplateFunction
+  {
     TemplateFunction(argumentCounts: count...argumentsMax, body: .plain(body))
   }
 
   private static func ofNumber(_ body: @escaping @Sendable (Double) -> String) -> TemplateFunction {
-    taking(1) { .text(body(try $0[0].asNumber())) }
+    withArguments(1) { .text(body(try $0[0].asNumber())) }
   }
 
   private static func ofText(_ body: @escaping @Sendable (String) throws -> String)
     -> TemplateFunction
   {
-    taking(1) { .text(try body($0[0].asText())) }
+    withArguments(1) { .text(try body($0[0].asText())) }
   }
 
   private static func sorted(_ samples: TemplateValue, byLabel name: TemplateValue) throws
@@ -166,8 +173,8 @@ struct TemplateFunction: Sendable {
   static func queryEscaped(_ text: String) -> String {
     text.utf8.map { byte in
       let character = Character(Unicode.Scalar(byte))
-      let isKept = character.isLetter || character.isNumber || "-_.~".contains(character)
-      if character.isASCII, isKept { return String(character) }
+      let isUnreserved = character.isLetter || character.isNumber || "-_.~".contains(character)
+      if character.isASCII, isUnreserved { return String(character) }
       return character == " " ? "+" : "%" + Hex.encode(Bytes([byte])).uppercased()
     }.joined()
   }

@@ -19,10 +19,10 @@ struct TemplateLexer {
   mutating func tokens() throws(TemplateError) -> [Token] {
     var tokens: [Token] = []
     while !rest.isEmpty {
-      var text = take(upTo: "{{")
-      let hasAction = take("{{")
+      var text = consume(upTo: "{{")
+      let hasAction = consume("{{")
       // Without the space the minus belongs to a number.
-      if rest.dropFirst().first.map(Self.spaces.contains) == true, take("-") {
+      if rest.dropFirst().first.map(Self.spaces.contains) == true, consume("-") {
         while text.last.map(Self.spaces.contains) == true { text.removeLast() }
       }
       tokens.append(.text(String(decoding: text, as: UTF8.self)))
@@ -33,19 +33,19 @@ struct TemplateLexer {
 
   private mutating func action() throws(TemplateError) -> [Token] {
     skipSpaces()
-    if take("/*") {
-      _ = take(upTo: "*/")
-      guard take("*/"), takeEnd() else { throw .unclosed("comment") }
+    if consume("/*") {
+      _ = consume(upTo: "*/")
+      guard consume("*/"), consumeActionEnd() else { throw .unclosed("comment") }
       return []
     }
     var tokens = [Token.word("{{")]
-    while !takeEnd() { tokens.append(try token()) }
+    while !consumeActionEnd() { tokens.append(try token()) }
     return tokens + [.word("}}")]
   }
 
-  private mutating func takeEnd() -> Bool {
+  private mutating func consumeActionEnd() -> Bool {
     skipSpaces()
-    guard take("-}}") else { return take("}}") }
+    guard consume("-}}") else { return consume("}}") }
     skipSpaces()
     return true
   }
@@ -54,12 +54,12 @@ struct TemplateLexer {
     guard let first = rest.first else { throw .unclosed("action") }
     if "\"`".utf8.contains(first) {
       do {
-        return .string(try QuotedString.take(from: &rest))
+        return .string(try QuotedString.read(from: &rest))
       } catch {
         throw .unexpected("string: \(error)")
       }
     }
-    if let sign = Self.signs.first(where: { take($0) }) { return .word(sign) }
+    if let sign = Self.signs.first(where: { consume($0) }) { return .word(sign) }
     // A closing parenthesis keeps the fields that follow it, as in `(first .).Value`.
     let end = rest.dropFirst().prefix { !" \t\r\n:=|,()}\"`".utf8.contains($0) }.endIndex
     defer { rest = rest[end...] }
@@ -68,15 +68,15 @@ struct TemplateLexer {
 
   private mutating func skipSpaces() { rest = rest.drop(while: Self.spaces.contains) }
 
-  private mutating func take(_ sign: String) -> Bool {
+  private mutating func consume(_ sign: String) -> Bool {
     guard rest.starts(with: sign.utf8) else { return false }
     rest.removeFirst(sign.utf8.count)
     return true
   }
 
-  private mutating func take(upTo sign: String) -> ArraySlice<UInt8> {
-    let whole = rest
+  private mutating func consume(upTo sign: String) -> ArraySlice<UInt8> {
+    let start = rest
     while !rest.isEmpty, !rest.starts(with: sign.utf8) { rest.removeFirst() }
-    return whole[..<rest.startIndex]
+    return start[..<rest.startIndex]
   }
 }

@@ -40,15 +40,15 @@ struct TemplateParser {
     defer { variables.removeSubrange(outerCount...) }
     let (head, body) = (try pipeline(depth: depth), try nodes(depth: depth))
     var otherwise: [Template.Node] = []
-    if take("else") {
+    if consume("else") {
       // An `else if` shares the `end` of its `if`.
       if let chained = try control(depth: depth + 1) {
         return .control(kind, head, body: body, otherwise: [chained])
       }
-      guard take("}}") else { throw unexpected }
+      guard consume("}}") else { throw unexpected }
       otherwise = try nodes(depth: depth)
     }
-    guard take("end"), take("}}") else { throw .unclosed("{{ \(kind.rawValue) }}") }
+    guard consume("end"), consume("}}") else { throw .unclosed("{{ \(kind.rawValue) }}") }
     return .control(kind, head, body: body, otherwise: otherwise)
   }
 
@@ -60,7 +60,7 @@ struct TemplateParser {
       rest.removeFirst(2)
     }
     let term = try commands(depth: depth)
-    guard take("}}") else { throw unexpected }
+    guard consume("}}") else { throw unexpected }
     if sign == ":=" { variables += names }
     if let name = names.first(where: { !variables.contains($0) }) { throw .undefinedVariable(name) }
     return Template.Pipeline(variables: names, isDeclaration: sign == ":=", term: term)
@@ -80,7 +80,7 @@ struct TemplateParser {
       guard input == nil else { throw .undefinedFunction(name) }
       term = try methodCall(on: operand(depth: depth), depth: depth)
     }
-    return take("|") ? try commands(depth: depth + 1, input: term) : term
+    return consume("|") ? try commands(depth: depth + 1, input: term) : term
   }
 
   private var isAtEndOfCommand: Bool { word() == "|" || word() == "}}" || word().hasPrefix(")") }
@@ -104,7 +104,7 @@ struct TemplateParser {
   }
 
   private mutating func operand(depth: Int) throws(TemplateError) -> Template.Term {
-    if take("(") {
+    if consume("(") {
       let inner = try commands(depth: depth + 1)
       guard word() == ")" || word().hasPrefix(").") else { throw .unclosed("left paren") }
       return try fields(of: inner)
@@ -144,7 +144,7 @@ struct TemplateParser {
     if case .word(let word) = rest.dropFirst(distance).first { word } else { "" }
   }
 
-  private mutating func take(_ expected: String) -> Bool {
+  private mutating func consume(_ expected: String) -> Bool {
     guard word() == expected else { return false }
     rest.removeFirst()
     return true

@@ -4,8 +4,8 @@ extension ByteBuffer {
     precondition(range.lowerBound >= 0 && range.upperBound <= count, "range out of bounds")
     var crc = CRC32C(continuing: checksum)
     // Safety: the pointer lives only during the call, and the range lies within it.
-    unsafe withUnsafeBytes { whole in
-      unsafe crc.update(unsafe: UnsafeRawBufferPointer(rebasing: whole[range]))
+    unsafe withUnsafeBytes { buffer in
+      unsafe crc.update(unsafe: UnsafeRawBufferPointer(rebasing: buffer[range]))
     }
     return crc.value
   }

@@ -117,9 +117,9 @@ public struct ByteBuffer: Sendable {
   /// Hands out what was written, without a copy, and starts anew.
   @inlinable
   public mutating func take() -> Bytes {
-    var taken: [UInt8] = []
-    swap(&taken, &storage)
-    return Bytes(taken)
+    var contents: [UInt8] = []
+    swap(&contents, &storage)
+    return Bytes(contents)
   }
 
   /// What was written so far, shared: the next write copies.

@@ -50,12 +50,12 @@ public struct ByteReader {
   public mutating func readVarint() throws(ByteReaderError) -> UInt64 {
     let (first, length) = (offset, min(remaining, 10))
     var value: UInt64 = 0
-    for place in 0..<length {
-      let byte = bytes.storage[bytes.start &+ first &+ place]
-      value |= UInt64(byte & 0x7F) &<< (7 &* place)
+    for position in 0..<length {
+      let byte = bytes.storage[bytes.start &+ first &+ position]
+      value |= UInt64(byte & 0x7F) &<< (7 &* position)
       guard byte < 0x80 else { continue }
-      guard place < 9 || byte <= 1 else { break }
-      offset = first + place + 1
+      guard position < 9 || byte <= 1 else { break }
+      offset = first + position + 1
       return value
     }
     throw length == 10 ? .varintTooLong(offset: first) : .truncated(offset: bytes.count, needed: 1)

@@ -44,10 +44,10 @@ public struct Bytes: Sendable {
       self = pieces[0]
       return
     }
-    var whole: [UInt8] = []
-    whole.reserveCapacity(pieces.reduce(0) { $0 + $1.count })
-    for piece in pieces { whole += piece.storage[piece.start..<piece.start + piece.count] }
-    self.init(whole)
+    var buffer: [UInt8] = []
+    buffer.reserveCapacity(pieces.reduce(0) { $0 + $1.count })
+    for piece in pieces { buffer += piece.storage[piece.start..<piece.start + piece.count] }
+    self.init(buffer)
   }
 
   @inlinable public var isEmpty: Bool { count == 0 }
@@ -96,8 +96,8 @@ public struct Bytes: Sendable {
     _ body: (UnsafeRawBufferPointer) throws -> Result
   ) rethrows -> Result {
     // Safety: the pointer lives only as long as the borrowed storage.
-    unsafe try storage.withUnsafeBytes { whole in
-      unsafe try body(UnsafeRawBufferPointer(rebasing: whole[start..<start + count]))
+    unsafe try storage.withUnsafeBytes { buffer in
+      unsafe try body(UnsafeRawBufferPointer(rebasing: buffer[start..<start + count]))
     }
   }
 

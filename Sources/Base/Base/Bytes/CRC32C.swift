@@ -21,10 +21,10 @@ public struct CRC32C: Sendable {
 
   /// A quicker way to the same sums, such as an instruction of the processor.
   // Safety: a program sets it once, before it has a second thread.
-  nonisolated(unsafe) public static var quickerStep: Step?
+  nonisolated(unsafe) public static var acceleratedStep: Step?
 
   public mutating func update(unsafe bytes: UnsafeRawBufferPointer) {
-    if let step = unsafe Self.quickerStep {
+    if let step = unsafe Self.acceleratedStep {
       return state = unsafe step(state, bytes.baseAddress, bytes.count)
     }
     var crc = state
@@ -35,11 +35,13 @@ public struct CRC32C: Sendable {
       while offset + 16 <= bytes.count {
         // Only the first four bytes wait for the sum so far.
         var sum: UInt32 = 0
-        for place in 4..<16 { sum ^= unsafe table[(15 - place) * 256 + Int(bytes[offset + place])] }
+        for position in 4..<16 {
+          sum ^= unsafe table[(15 - position) * 256 + Int(bytes[offset + position])]
+        }
         let first = unsafe bytes.loadUnaligned(fromByteOffset: offset, as: UInt32.self)
         let mixed = first.littleEndian ^ crc
-        for place in 0..<4 {
-          sum ^= unsafe table[(15 - place) * 256 + Int((mixed &>> (8 * place)) & 0xFF)]
+        for position in 0..<4 {
+          sum ^= unsafe table[(15 - position) * 256 + Int((mixed &>> (8 * position)) & 0xFF)]
         }
         crc = sum
         offset += 16

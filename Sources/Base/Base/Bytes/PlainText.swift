@@ -8,30 +8,30 @@ extension [UInt8] {
   public func plainTextEnd(from start: Int) -> Int {
     // Safety: every load ends at or before the borrowed bytes' end.
     unsafe withUnsafeBytes { text in
-      var place = start
-      while place + 8 <= text.count {
-        let word = unsafe text.loadUnaligned(fromByteOffset: place, as: UInt64.self)
+      var offset = start
+      while offset + 8 <= text.count {
+        let word = unsafe text.loadUnaligned(fromByteOffset: offset, as: UInt64.self)
         let ends = PlainText.ends(in: UInt64(littleEndian: word))
-        if ends != 0 { return place + ends.trailingZeroBitCount / 8 }
-        place += 8
+        if ends != 0 { return offset + ends.trailingZeroBitCount / 8 }
+        offset += 8
       }
-      while place < text.count, unsafe PlainText.ends(in: UInt64(text[place])) & 0x80 == 0 {
-        place += 1
+      while offset < text.count, unsafe PlainText.ends(in: UInt64(text[offset])) & 0x80 == 0 {
+        offset += 1
       }
-      return place
+      return offset
     }
   }
 
   /// Does the same as `plainTextEnd`, but passes over characters beyond ASCII.
   @inlinable
   public func unescapedTextEnd(from start: Int) -> Int {
-    var place = plainTextEnd(from: start)
-    while place < count, self[place] >= 0x80 {
+    var offset = plainTextEnd(from: start)
+    while offset < count, self[offset] >= 0x80 {
       // Such characters come in runs.
-      repeat { place += 1 } while place < count && self[place] >= 0x80
-      place = plainTextEnd(from: place)
+      repeat { offset += 1 } while offset < count && self[offset] >= 0x80
+      offset = plainTextEnd(from: offset)
     }
-    return place
+    return offset
   }
 }
 

@@ -46,7 +46,7 @@ public struct FlagSet: Sendable {
   ) {
     precondition(find(name) == nil, "flag declared twice")
     precondition(letter == nil || find(letter: letter) == nil, "letter declared twice")
-    if let expected = FlagValue.complaint(about: defaultText, as: kind), !defaultText.isEmpty {
+    if let expected = FlagValue.validationError(of: defaultText, as: kind), !defaultText.isEmpty {
       preconditionFailure("default of --\(name) is not \(expected)")
     }
     flags.append(
@@ -89,7 +89,7 @@ public struct FlagSet: Sendable {
       }
       try values.set(flag.name, flag.kind, to: value, from: .commandLine)
     }
-    try takeDefaults(from: environment, into: &values)
+    try applyEnvironment(from: environment, into: &values)
     return values
   }
 
@@ -119,7 +119,7 @@ public struct FlagSet: Sendable {
     return environmentPrefixes.map { $0 + upper }
   }
 
-  private func takeDefaults(
+  private func applyEnvironment(
     from environment: [String: String], into values: inout FlagValues
   ) throws(FlagError) {
     for flag in flags where !values.isGiven(flag.name) {

@@ -51,24 +51,24 @@ public struct FlagValues: Sendable {
 
   /// Empty where neither given nor defaulted.
   public func text(_ name: String) -> String {
-    only(name, .text)
+    lastValue(name, .text)
   }
 
   /// Returns nil if the flag is missing or empty.
   public func givenText(_ flag: String) -> String? { text(flag).isEmpty ? nil : text(flag) }
 
   public func boolean(_ name: String) -> Bool {
-    FlagValue.boolean(only(name, .boolean)) ?? false
+    FlagValue.boolean(lastValue(name, .boolean)) ?? false
   }
 
   /// Zero where neither given nor defaulted.
   public func integer(_ name: String) -> Int64 {
-    Int64(only(name, .integer)) ?? 0
+    Int64(lastValue(name, .integer)) ?? 0
   }
 
   /// Zero where neither given nor defaulted.
   public func duration(_ name: String) -> Duration {
-    Duration(goText: only(name, .duration)) ?? .zero
+    Duration(goText: lastValue(name, .duration)) ?? .zero
   }
 
   public func repeated(_ name: String) -> [String] {
@@ -83,7 +83,7 @@ public struct FlagValues: Sendable {
   mutating func set(
     _ name: String, _ kind: FlagSet.Kind, to value: String, from source: FlagSource
   ) throws(FlagError) {
-    if let expected = FlagValue.complaint(about: value, as: kind) {
+    if let expected = FlagValue.validationError(of: value, as: kind) {
       throw .invalidValue(flag: name, value: value, source: source, expected: expected)
     }
     if kind == .repeated, sources[name] != nil {
@@ -94,7 +94,7 @@ public struct FlagValues: Sendable {
     sources[name] = source
   }
 
-  private func only(_ name: String, _ kind: FlagSet.Kind) -> String {
+  private func lastValue(_ name: String, _ kind: FlagSet.Kind) -> String {
     precondition(kinds[name] == kind, "--\(name) is not declared as \(kind)")
     return texts[name]?.last ?? ""
   }
@@ -103,7 +103,7 @@ public struct FlagValues: Sendable {
 /// How the texts of values are read.
 enum FlagValue {
   /// What a value of this kind should have been; nil where `text` is one.
-  static func complaint(about text: String, as kind: FlagSet.Kind) -> String? {
+  static func validationError(of text: String, as kind: FlagSet.Kind) -> String? {
     let isValid =
       switch kind {
       case .text, .repeated: true

@@ -19,10 +19,10 @@ public enum Spelling {
     var (older, above) = ([Int](), Array(0...target.count))
     for (line, byte) in source.enumerated() {
       var row = [line + 1]
-      for (column, wanted) in target.enumerated() {
-        let replaced = above[column] + (byte == wanted ? 0 : 1)
+      for (column, targetByte) in target.enumerated() {
+        let replaced = above[column] + (byte == targetByte ? 0 : 1)
         let isSwap =
-          line > 0 && column > 0 && byte == target[column - 1] && source[line - 1] == wanted
+          line > 0 && column > 0 && byte == target[column - 1] && source[line - 1] == targetByte
         let swapped = isSwap ? older[column - 1] + 1 : .max
         row.append(min(replaced, swapped, row[column] + 1, above[column + 1] + 1))
       }

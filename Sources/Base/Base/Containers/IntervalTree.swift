@@ -108,9 +108,9 @@ public struct IntervalTree<Payload: Equatable> {
       let right = remove(start, end, payload, &removed, below: self[node: index].right)
       self[node: index].right = right
     } else {
-      guard let place = self[node: index].payloads.firstIndex(of: payload) else { return index }
+      guard let position = self[node: index].payloads.firstIndex(of: payload) else { return index }
       removed = true
-      self[node: index].payloads.remove(at: place)
+      self[node: index].payloads.remove(at: position)
       if self[node: index].payloads.isEmpty {
         let joined = join(self[node: index].left, self[node: index].right)
         nodes[index] = nil

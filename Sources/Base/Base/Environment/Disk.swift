@@ -15,15 +15,15 @@ public struct FilePath: Hashable, Comparable, Sendable, ExpressibleByStringLiter
   public static func < (left: FilePath, right: FilePath) -> Bool { left.text < right.text }
 
   /// The folder that holds this file; nil at the top.
-  public var folder: FilePath? {
+  public var directory: FilePath? {
     text.split(atLast: "/").map { FilePath(String($0.before)) }
   }
 }
 
 /// One step on a disk. Steps of one submission run in order; the first failure ends it.
 public enum DiskOperation: Equatable, Sendable {
-  /// Makes the folder and those above it; none of it is durable before `syncFolder` of its parent.
-  case makeFolder(FilePath)
+  /// Makes the folder and those above it; none of it is durable before `syncDirectory` of its parent.
+  case makeDirectory(FilePath)
   /// Makes the file, or empties it, and fills it with `size` zero bytes that are allocated.
   case create(FilePath, size: Int)
   /// Writes at a byte offset; the file exists.
@@ -32,7 +32,7 @@ public enum DiskOperation: Equatable, Sendable {
   case sync(FilePath)
   /// fsync of a folder (nil is the data directory): names made, renamed or removed in it are
   /// durable.
-  case syncFolder(FilePath?)
+  case syncDirectory(FilePath?)
   case rename(FilePath, to: FilePath)
   case remove(FilePath)
 
@@ -67,7 +67,7 @@ public protocol Disk: AnyObject {
   func submit(_ operations: [DiskOperation], token: DiskToken)
 
   /// Names in a folder, sorted; empty where the folder does not exist. Blocks.
-  func list(_ folder: FilePath?) throws(DiskError) -> [String]
+  func list(_ directory: FilePath?) throws(DiskError) -> [String]
   /// The file's length in bytes. Blocks.
   func size(_ file: FilePath) throws(DiskError) -> UInt64
   /// Up to `count` bytes from `offset`; fewer only at the end of the file. Blocks.

@@ -60,7 +60,7 @@ public struct IPRange: Hashable, Comparable, Sendable, LosslessStringConvertible
   }
 
   /// Cuts the range into parts of a longer prefix and picks one; nil where there are too few.
-  public func part(_ index: Int, prefixLength length: UInt8) -> IPRange? {
+  public func subnet(_ index: Int, prefixLength length: UInt8) -> IPRange? {
     guard (prefixLength...family.addressBits).contains(length), let index = UInt128(exactly: index),
       index >> (length - prefixLength) == 0
     else { return nil }

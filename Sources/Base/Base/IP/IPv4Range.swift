@@ -34,7 +34,7 @@ public struct IPv4Range: Hashable, Sendable, LosslessStringConvertible {
   }
 
   /// Cuts the range into parts of a longer prefix and picks one; nil where there are too few.
-  public func part(_ index: Int, prefixLength length: UInt8) -> IPv4Range? {
+  public func subnet(_ index: Int, prefixLength length: UInt8) -> IPv4Range? {
     guard (prefixLength...32).contains(length), (0..<1 << (length - prefixLength)).contains(index)
     else { return nil }
     let start = first.bits + UInt32(index << (32 - length))

@@ -12,7 +12,7 @@ public struct RangePlan: Hashable, Sendable {
 
   /// Says which of the ranges overlap each other, or would cut the host off from one of its
   /// networks; nil where none does.
-  public func objection(hostNetworks: [IPRange]) -> String? {
+  public func overlapError(hostNetworks: [IPRange]) -> String? {
     var own = [(name: "the pod range", range: pods), (name: "the service range", range: services)]
     if let nodes { own.append(("the node range", nodes)) }
     let all = own + hostNetworks.map { (name: "the host's network", range: $0) }

@@ -66,7 +66,7 @@ public struct KeyTree: ~Copyable {
     for (index, leaf) in leaves.enumerated() {
       unsafe keys[index].withUnsafeBytes { key in
         guard let position = unsafe leaf.likelyPosition(key) else { return }
-        unsafe hints.note(key, in: leaf, at: position)
+        unsafe hints.record(key, in: leaf, at: position)
         entries.append((leaf, position))
         unsafe prefetch.add(leaf.keys + position, bytes: 1)
         unsafe prefetch.add(leaf.values + position, bytes: 1)
@@ -125,7 +125,7 @@ public struct KeyTree: ~Copyable {
     }
     count -= 1
     generation += 1
-    hints.forget()
+    hints.removeAll()
     return removed
   }
 
@@ -160,12 +160,12 @@ public struct KeyTree: ~Copyable {
       return Cursor(
         leaf: nil, position: 0, endLeaf: nil, endPosition: 0, generation: generation)
     }
-    let (leaf, position) = place(start)
+    let (leaf, position) = locate(start)
     guard let end else {
       return Cursor(
         leaf: leaf, position: position, endLeaf: nil, endPosition: 0, generation: generation)
     }
-    let (endLeaf, endPosition) = place(end)
+    let (endLeaf, endPosition) = locate(end)
     return Cursor(
       leaf: leaf, position: position, endLeaf: endLeaf, endPosition: endPosition,
       generation: generation)
@@ -211,7 +211,7 @@ public struct KeyTree: ~Copyable {
     return node
   }
 
-  private func place(_ key: Bytes) -> (KeyTreeNode, Int) {
+  private func locate(_ key: Bytes) -> (KeyTreeNode, Int) {
     // Safety: the key's bytes are borrowed for the search.
     unsafe key.withUnsafeBytes { key in
       let leaf = unsafe leaf(for: key)
@@ -247,7 +247,7 @@ extension KeyTree {
     unsafe node.counts[position] = child.counted
     node.counted += change.delta
     guard let split else { return nil }
-    return insertChild(split, behind: position, in: node)
+    return insertChild(split, after: position, in: node)
   }
 
   private mutating func setInLeaf(
@@ -297,7 +297,7 @@ extension KeyTree {
   }
 
   private mutating func insertChild(
-    _ split: Split, behind position: Int, in node: KeyTreeNode
+    _ split: Split, after position: Int, in node: KeyTreeNode
   ) -> Split? {
     // Safety: positions stay below the counts of the nodes that they index.
     let value = unsafe UInt64(UInt(bitPattern: split.right.raw))
@@ -316,8 +316,8 @@ extension KeyTree {
     node.refreshHeads()
     right.refreshHeads()
     let target = position + 1 > node.count ? right : node
-    let place = target == node ? position + 1 : position + 1 - node.count
-    target.insert(split.separator, value, counting: counting, at: place)
+    let targetPosition = target == node ? position + 1 : position + 1 - node.count
+    target.insert(split.separator, value, counting: counting, at: targetPosition)
     node.recount()
     right.recount()
     return Split(separator: separator, right: right)

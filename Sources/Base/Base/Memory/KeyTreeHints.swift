@@ -14,12 +14,12 @@ struct KeyTreeHints {
   /// The table has two to the power of this many slots.
   private static let slotBits: UInt64 = 8
 
-  mutating func note(_ key: UnsafeRawBufferPointer, in leaf: KeyTreeNode, at position: Int) {
+  mutating func record(_ key: UnsafeRawBufferPointer, in leaf: KeyTreeNode, at position: Int) {
     if table.isEmpty { table += repeatElement(nil, count: 1 << Self.slotBits) }
     table[unsafe Self.slot(of: key)] = Hint(leaf: leaf, position: position)
   }
 
-  mutating func forget() {
+  mutating func removeAll() {
     if !table.isEmpty { table.removeAll(keepingCapacity: true) }
   }
 

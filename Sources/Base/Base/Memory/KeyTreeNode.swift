@@ -136,8 +136,8 @@
       block &+= unsafe heads[last] < head ? 8 : 0
     }
     var position = block
-    for place in block..<max(block, min(block + 7, count)) {
-      position &+= unsafe heads[place] < head ? 1 : 0
+    for candidate in block..<max(block, min(block + 7, count)) {
+      position &+= unsafe heads[candidate] < head ? 1 : 0
     }
     return position
   }

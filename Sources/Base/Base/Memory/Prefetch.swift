@@ -19,7 +19,7 @@
   }
 
   /// Takes a number that was read only to have it in the caches.
-  public mutating func keep(_ number: Int64) {
+  public mutating func consume(_ number: Int64) {
     sum &+= UInt8(truncatingIfNeeded: number)
   }
 

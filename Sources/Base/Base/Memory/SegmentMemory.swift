@@ -44,7 +44,7 @@
   }
 
   /// Whether the block holds just these bytes.
-  public func holds(_ file: any MappedFile) -> Bool {
+  public func hasSameContents(_ file: any MappedFile) -> Bool {
     // Safety: both ends are as long as the counts say; the pointers live only during the
     // comparison.
     let bytes = unsafe file.bytes

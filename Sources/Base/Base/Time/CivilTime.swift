@@ -47,13 +47,13 @@ extension CivilTime: CustomStringConvertible {
     var text: [UInt8] = []
     text.reserveCapacity(30)
     Self.write(Int(year), digits: 4, into: &text)
-    Self.write(month, digits: 2, behind: "-", into: &text)
-    Self.write(day, digits: 2, behind: "-", into: &text)
-    Self.write(hour, digits: 2, behind: "T", into: &text)
-    Self.write(minute, digits: 2, behind: ":", into: &text)
-    Self.write(second, digits: 2, behind: ":", into: &text)
+    Self.write(month, digits: 2, after: "-", into: &text)
+    Self.write(day, digits: 2, after: "-", into: &text)
+    Self.write(hour, digits: 2, after: "T", into: &text)
+    Self.write(minute, digits: 2, after: ":", into: &text)
+    Self.write(second, digits: 2, after: ":", into: &text)
     if fractionDigits > 0 {
-      Self.write(millisecond, digits: 3, behind: ".", into: &text)
+      Self.write(millisecond, digits: 3, after: ".", into: &text)
       for _ in 3..<fractionDigits { text.append(UInt8(ascii: "0")) }
     }
     text.append(UInt8(ascii: "Z"))
@@ -62,7 +62,7 @@ extension CivilTime: CustomStringConvertible {
 
   /// Writes a number in `digits` digits, or in more where it needs them.
   private static func write(
-    _ number: Int, digits: Int, behind mark: Unicode.Scalar? = nil, into text: inout [UInt8]
+    _ number: Int, digits: Int, after mark: Unicode.Scalar? = nil, into text: inout [UInt8]
   ) {
     if let mark { text.append(UInt8(ascii: mark)) }
     if number < 0 { text.append(UInt8(ascii: "-")) }

@@ -13,10 +13,10 @@ extension Duration {
     func skip(_ symbol: Unicode.Scalar) -> Bool {
       rest.first == UInt8(ascii: symbol) && rest.popFirst() != nil
     }
-    func take(while matches: (UInt8) -> Bool) -> String {
-      let taken = rest.prefix(while: matches)
-      rest = rest[taken.endIndex...]
-      return String(decoding: taken, as: UTF8.self)
+    func consume(while matches: (UInt8) -> Bool) -> String {
+      let consumed = rest.prefix(while: matches)
+      rest = rest[consumed.endIndex...]
+      return String(decoding: consumed, as: UTF8.self)
     }
     func isDigit(_ byte: UInt8) -> Bool { (0x30...0x39).contains(byte) }
 
@@ -25,11 +25,11 @@ extension Duration {
     if rest.elementsEqual("0".utf8) { rest.append(UInt8(ascii: "s")) }
     var total: Int128 = 0
     repeat {
-      let whole = take(while: isDigit)
-      let fraction = skip(".") ? take(while: isDigit).prefix(19) : ""
-      let name = take { !isDigit($0) && $0 != UInt8(ascii: ".") }
-      guard !whole.isEmpty || !fraction.isEmpty, let unit = Self.nanosecondsByUnit[name],
-        let count = UInt64("0" + whole), let numerator = UInt64("0\(fraction)")
+      let integerPart = consume(while: isDigit)
+      let fraction = skip(".") ? consume(while: isDigit).prefix(19) : ""
+      let name = consume { !isDigit($0) && $0 != UInt8(ascii: ".") }
+      guard !integerPart.isEmpty || !fraction.isEmpty, let unit = Self.nanosecondsByUnit[name],
+        let count = UInt64("0" + integerPart), let numerator = UInt64("0\(fraction)")
       else { return nil }
       let denominator: Int128 = fraction.reduce(1) { power, _ in power * 10 }
       total += Int128(count) * unit

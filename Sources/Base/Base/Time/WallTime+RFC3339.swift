@@ -11,14 +11,14 @@ extension WallTime {
   /// millisecond are dropped; a leap second counts as the second before it.
   public init?(rfc3339 text: String) {
     var digits = DateDigits(Array(text.utf8))
-    guard let year = digits.number(4), digits.take("-"), let month = digits.number(2),
-      digits.take("-"), let day = digits.number(2), digits.take("T") || digits.take("t"),
-      let hour = digits.number(2), digits.take(":"), let minute = digits.number(2),
-      digits.take(":"), let second = digits.number(2), (1...12).contains(month),
+    guard let year = digits.number(4), digits.consume("-"), let month = digits.number(2),
+      digits.consume("-"), let day = digits.number(2), digits.consume("T") || digits.consume("t"),
+      let hour = digits.number(2), digits.consume(":"), let minute = digits.number(2),
+      digits.consume(":"), let second = digits.number(2), (1...12).contains(month),
       (1...Self.days(inMonth: month, of: year)).contains(day), hour < 24, minute < 60, second <= 60
     else { return nil }
     var milliseconds: Int64 = 0
-    if digits.take(".") {
+    if digits.consume(".") {
       guard let fraction = digits.fraction() else { return nil }
       milliseconds = fraction
     }
@@ -55,7 +55,7 @@ private struct DateDigits {
 
   var isAtEnd: Bool { rest.isEmpty }
 
-  mutating func take(_ character: Unicode.Scalar) -> Bool {
+  mutating func consume(_ character: Unicode.Scalar) -> Bool {
     guard let first = rest.first, UInt32(first) == character.value else { return false }
     rest = rest.dropFirst()
     return true
@@ -87,9 +87,9 @@ private struct DateDigits {
 
   /// Minutes east of UTC.
   mutating func offset() -> Int64? {
-    if take("Z") || take("z") { return 0 }
-    let isWest = take("-")
-    guard isWest || take("+"), let hours = number(2), take(":"), let minutes = number(2),
+    if consume("Z") || consume("z") { return 0 }
+    let isWest = consume("-")
+    guard isWest || consume("+"), let hours = number(2), consume(":"), let minutes = number(2),
       hours < 24, minutes < 60
     else { return nil }
     return (hours * 60 + minutes) * (isWest ? -1 : 1)

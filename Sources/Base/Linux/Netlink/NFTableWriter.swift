@@ -40,7 +40,7 @@ public struct NFTableWriter: ~Copyable {
       }
     }
     let contents = layout.sets.flatMap {
-      NFTChange.turning([], into: elements[$0.name] ?? [], in: $0.name)
+      NFTChange.diff([], to: elements[$0.name] ?? [], in: $0.name)
     }
     let clearing: [NFTChange] = try findTable() == nil ? [] : [.deleteTable]
     return try commit(clearing + [.addTable] + layout.creation + contents)
@@ -69,20 +69,20 @@ public struct NFTableWriter: ~Copyable {
     toward layout: NFTLayout, _ elements: [String: [NFTElement]]
   ) throws(Errno) -> [NFTChange]? {
     guard let table = try findTable() else { return nil }
-    var answers = [table]
+    var replies = [table]
     for request in NFTQuery.layout(of: name, family: family) {
-      answers += try kernel.dump(request) { $0 }
+      replies += try kernel.dump(request) { $0 }
     }
     let repairs: [NFTChange]?
     do {
-      repairs = try NFTListing(of: name, family: family, from: answers).changes(toward: layout)
+      repairs = try NFTListing(of: name, family: family, from: replies).changes(toward: layout)
     } catch {
       throw .badMessage
     }
     guard var repairs else { return nil }
-    for set in layout.sets where !set.isLearned {
+    for set in layout.sets where !set.isDynamic {
       let found = repairs.contains(.addSet(set)) ? [] : try read(set)
-      repairs += NFTChange.turning(found, into: elements[set.name] ?? [], in: set.name)
+      repairs += NFTChange.diff(found, to: elements[set.name] ?? [], in: set.name)
     }
     return repairs
   }
@@ -91,18 +91,18 @@ public struct NFTableWriter: ~Copyable {
   /// would never succeed. A write to this set shows in the generation, and is found the next time.
   private mutating func read(_ set: NFTSet) throws(Errno) -> [NFTElement] {
     let request = NFTQuery.elements(of: set.name, in: name, family: family)
-    return Array(try kernel.dump(request, despiteChanges: true, NFTElement.all).joined())
+    return Array(try kernel.dump(request, ignoringChanges: true, NFTElement.all).joined())
   }
 
   private mutating func findTable() throws(Errno) -> NetlinkMessage? {
     do {
-      return try kernel.answer(to: NFTQuery.table(named: name, family: family))
+      return try kernel.reply(to: NFTQuery.table(named: name, family: family))
     } catch .notFound {
       return nil
     }
   }
 
   private mutating func currentGeneration() throws(Errno) -> UInt32 {
-    try kernel.answer(to: NFTQuery.generation, NFTQuery.generation(in:))
+    try kernel.reply(to: NFTQuery.generation, NFTQuery.generation(in:))
   }
 }

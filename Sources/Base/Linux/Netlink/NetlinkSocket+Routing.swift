@@ -4,13 +4,13 @@ public import Netlink
 /// Questions about links, addresses and routes, for a socket of the family `.route`.
 extension NetlinkSocket {
   /// 198.51.100.1 is nobody's (RFC 5737), so the way to it is the host's way out.
-  private static let faraway = IPAddress(.v4, bits: 0xC633_6401)
+  private static let externalProbeAddress = IPAddress(.v4, bits: 0xC633_6401)
   private static let ethernetMTU: UInt32 = 1500
   private static let packetBytesMax: UInt32 = 65535
 
   public mutating func link(named name: String) throws(Errno) -> NetworkLink? {
     do {
-      return try answer(to: NetworkLink.find(named: name), NetworkLink.init)
+      return try reply(to: NetworkLink.find(named: name), NetworkLink.init)
     } catch .noDevice {
       return nil
     }
@@ -42,15 +42,17 @@ extension NetlinkSocket {
   /// Finds the route that a packet would take; nil where there is no way.
   public mutating func route(to address: IPAddress) -> NetworkRoute? {
     // Each kind of unreachable destination has its own error.
-    try? answer(to: NetworkRoute.find(to: address), NetworkRoute.init)
+    try? reply(to: NetworkRoute.find(to: address), NetworkRoute.init)
   }
 
   /// Returns the address under which the host sends to the outside; nil where it has no way out.
-  public mutating func outwardAddress() -> IPv4Address? { route(to: Self.faraway)?.source?.ipv4 }
+  public mutating func defaultSourceAddress() -> IPv4Address? {
+    route(to: Self.externalProbeAddress)?.source?.ipv4
+  }
 
   /// Returns the MTU of the host's way out, or Ethernet's where it has none.
-  public mutating func outwardMTU() throws(Errno) -> UInt32 {
-    guard let route = route(to: Self.faraway), let index = route.linkIndex else {
+  public mutating func defaultRouteMTU() throws(Errno) -> UInt32 {
+    guard let route = route(to: Self.externalProbeAddress), let index = route.linkIndex else {
       return Self.ethernetMTU
     }
     return min(route.mtu ?? .max, try mtu(ofLink: index))
@@ -62,11 +64,11 @@ extension NetlinkSocket {
     guard
       let index = try addresses(address.family).first(where: { $0.address == address })?.linkIndex,
       index != NetworkLink.loopbackIndex
-    else { return try outwardMTU() }
+    else { return try defaultRouteMTU() }
     return try mtu(ofLink: index)
   }
 
   private mutating func mtu(ofLink index: UInt32) throws(Errno) -> UInt32 {
-    min(try answer(to: NetworkLink.find(index: index), NetworkLink.init).mtu, Self.packetBytesMax)
+    min(try reply(to: NetworkLink.find(index: index), NetworkLink.init).mtu, Self.packetBytesMax)
   }
 }

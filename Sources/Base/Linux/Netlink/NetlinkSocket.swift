@@ -19,11 +19,11 @@ public struct NetlinkSocket: ~Copyable {
   /// this. Only a single entry can make one larger.
   private static let datagramBytes = 32768
   private static let dumpAttemptsMax = 20
-  private static let answerSecondsMax: Int32 = 10
+  private static let replyTimeoutSeconds: Int32 = 10
 
   public init(_ family: Family) throws(Errno) {
     descriptor = FileDescriptor(
-      owning: try check(clinux_netlink_open(family.rawValue, Self.answerSecondsMax)))
+      owning: try check(clinux_netlink_open(family.rawValue, Self.replyTimeoutSeconds)))
   }
 
   /// Sends changes in one datagram and throws the first error. The kernel goes on after an error,
@@ -39,53 +39,53 @@ public struct NetlinkSocket: ~Copyable {
     guard !batch.isEmpty else { return }
     try send(batch.bytes)
     // The kernel has done the work by the time the write returns, so no acknowledgement is needed.
-    let (answers, isComplete) = try takePending()
-    for answer in answers {
-      if let failure = try Self.failure(in: answer), !ignored.contains(failure) { throw failure }
+    let (replies, isComplete) = try receivePending()
+    for reply in replies {
+      if let failure = try Self.failure(in: reply), !ignored.contains(failure) { throw failure }
     }
     guard isComplete else { throw .noBufferSpace }
   }
 
   /// Asks a question that has one answer, and decodes that.
-  public mutating func answer<Value>(
-    to request: NetlinkMessage, _ read: (NetlinkMessage) throws -> Value
+  public mutating func reply<Value>(
+    to request: NetlinkMessage, _ decode: (NetlinkMessage) throws -> Value
   ) throws(Errno) -> Value {
-    let message = try answer(to: request)
-    return try Self.reading { try read(message) }
+    let message = try reply(to: request)
+    return try Self.decoding { try decode(message) }
   }
 
   /// Asks a question that has one answer.
-  public mutating func answer(to request: NetlinkMessage) throws(Errno) -> NetlinkMessage {
-    var answer: NetlinkMessage?
-    try exchange([request]) { answer = $0 }
-    guard let answer else { throw .badMessage }
-    return answer
+  public mutating func reply(to request: NetlinkMessage) throws(Errno) -> NetlinkMessage {
+    var reply: NetlinkMessage?
+    try exchange([request]) { reply = $0 }
+    guard let reply else { throw .badMessage }
+    return reply
   }
 
   /// Reads a whole table and keeps the entries of which `read` makes something.
   ///
   /// Where the kernel says that the table changed meanwhile, the reading begins again, unless the
-  /// caller takes it `despiteChanges`. After 20 attempts it throws `Errno.interrupted`.
+  /// caller takes it `ignoringChanges`. After 20 attempts it throws `Errno.interrupted`.
   public mutating func dump<Entry>(
-    _ request: NetlinkMessage, despiteChanges: Bool = false,
-    _ read: (NetlinkMessage) throws -> Entry?
+    _ request: NetlinkMessage, ignoringChanges: Bool = false,
+    _ decode: (NetlinkMessage) throws -> Entry?
   ) throws(Errno) -> [Entry] {
     for _ in 1..<Self.dumpAttemptsMax {
       do {
-        return try dumpOnce(request, despiteChanges: despiteChanges, read)
+        return try dumpOnce(request, ignoringChanges: ignoringChanges, decode)
       } catch .interrupted {
         continue
       }
     }
-    return try dumpOnce(request, despiteChanges: despiteChanges, read)
+    return try dumpOnce(request, ignoringChanges: ignoringChanges, decode)
   }
 
   private mutating func dumpOnce<Entry>(
-    _ request: NetlinkMessage, despiteChanges: Bool, _ read: (NetlinkMessage) throws -> Entry?
+    _ request: NetlinkMessage, ignoringChanges: Bool, _ decode: (NetlinkMessage) throws -> Entry?
   ) throws(Errno) -> [Entry] {
     var entries: [Entry] = []
-    try exchange([request], despiteChanges: despiteChanges) { message throws(Errno) in
-      if let entry = try Self.reading({ try read(message) }) { entries.append(entry) }
+    try exchange([request], ignoringChanges: ignoringChanges) { message throws(Errno) in
+      if let entry = try Self.decoding({ try decode(message) }) { entries.append(entry) }
     }
     return entries
   }
@@ -95,13 +95,13 @@ public struct NetlinkSocket: ~Copyable {
   /// The descriptor, for an event loop to watch.
   public var rawValue: Int32 { descriptor.rawValue }
 
-  /// Subscribes to a group of notifications. Such a socket serves for `takePending` alone.
+  /// Subscribes to a group of notifications. Such a socket serves for `receivePending` alone.
   public func join(group: UInt32) throws(Errno) {
     _ = try check(clinux_netlink_join(rawValue, group))
   }
 
   /// Reads all that has arrived, without waiting. It is incomplete if the socket has overflowed.
-  public func takePending() throws(Errno) -> (messages: [NetlinkMessage], isComplete: Bool) {
+  public func receivePending() throws(Errno) -> (messages: [NetlinkMessage], isComplete: Bool) {
     var messages: [NetlinkMessage] = []
     var isComplete = true
     while true {
@@ -118,24 +118,24 @@ public struct NetlinkSocket: ~Copyable {
   // MARK: - Datagrams
 
   private mutating func exchange(
-    _ requests: [NetlinkMessage], despiteChanges: Bool = false,
+    _ requests: [NetlinkMessage], ignoringChanges: Bool = false,
     _ visit: (NetlinkMessage) throws(Errno) -> Void
   ) throws(Errno) {
     guard !requests.isEmpty else { return }
     try send(requests)
     // All answers are read even after a failure, so that none is left for the next exchange.
     var failure: Errno?
-    var isOver = false
-    while !isOver {
+    var isDone = false
+    while !isDone {
       for message in try receive(waiting: true) {
         // An exchange that ran out of time may have left its answers behind.
         guard sequence &- message.sequence < requests.count else { continue }
-        let verdict = try Self.reading(message.verdict)
-        isOver = verdict != nil && message.sequence == sequence
+        let status = try Self.decoding(message.statusCode)
+        isDone = status != nil && message.sequence == sequence
         do throws(Errno) {
-          if message.flags.contains(.dumpInterrupted), !despiteChanges { throw .interrupted }
+          if message.flags.contains(.dumpInterrupted), !ignoringChanges { throw .interrupted }
           if let failure = try Self.failure(in: message) { throw failure }
-          if verdict == nil { try visit(message) }
+          if status == nil { try visit(message) }
         } catch {
           failure = failure ?? error
         }
@@ -166,15 +166,15 @@ public struct NetlinkSocket: ~Copyable {
   private func receive(waiting: Bool) throws(Errno) -> [NetlinkMessage] {
     let bytes = Int(try check(clinux_netlink_next_size(rawValue, waiting)))
     let datagram = try descriptor.read(waiting ? max(bytes, Self.datagramBytes) : bytes)
-    return try Self.reading { try NetlinkMessage.all(in: datagram) }
+    return try Self.decoding { try NetlinkMessage.all(in: datagram) }
   }
 
   private static func failure(in message: NetlinkMessage) throws(Errno) -> Errno? {
-    guard let code = try reading(message.verdict), code != 0 else { return nil }
-    return Errno(rawValue: code, explanation: try reading(message.explanation))
+    guard let code = try decoding(message.statusCode), code != 0 else { return nil }
+    return Errno(rawValue: code, explanation: try decoding(message.explanation))
   }
 
-  private static func reading<Value>(_ decode: () throws -> Value) throws(Errno) -> Value {
+  private static func decoding<Value>(_ decode: () throws -> Value) throws(Errno) -> Value {
     do {
       return try decode()
     } catch {

@@ -11,8 +11,9 @@ extension NetworkLink {
     guard hardwareAddress.count == 6 else { return }
     let octets = SocketHost.v4(address.bits).octets
     let requestForIPv4OverEthernet: [UInt8] = [0, 1, 8, 0, 6, 4, 0, 1]
-    let nobody = [UInt8](repeating: 0, count: 6)
-    let packet = requestForIPv4OverEthernet + hardwareAddress + octets + nobody + octets
+    let unknownHardwareAddress = [UInt8](repeating: 0, count: 6)
+    let packet =
+      requestForIPv4OverEthernet + hardwareAddress + octets + unknownHardwareAddress + octets
     // Safety: the kernel reads the array during the call.
     _ = try check(unsafe clinux_broadcast(Int32(index), Self.arpEtherType, packet, packet.count))
   }

@@ -7,7 +7,7 @@ public struct TrackedFlow: Equatable, Sendable {
   /// The destination of its first packet, before any translation.
   public let destination: IPEndpoint
   /// The source that its answers have: the destination after translation.
-  public let responder: IPEndpoint
+  public let replySource: IPEndpoint
   private let key: [NetlinkAttribute]
 
   private enum Request {
@@ -65,10 +65,12 @@ public struct TrackedFlow: Equatable, Sendable {
     guard let original = fields[type: Field.originalTuple],
       let reply = fields[type: Field.replyTuple]
     else { throw .malformed }
-    guard let forth = try Tuple(original), let back = try Tuple(reply) else { return nil }
-    transport = forth.transport
-    destination = forth.destination
-    responder = back.source
+    guard let originalDirection = try Tuple(original), let replyDirection = try Tuple(reply) else {
+      return nil
+    }
+    transport = originalDirection.transport
+    destination = originalDirection.destination
+    replySource = replyDirection.source
     key = [original, fields[type: Field.zone]].compactMap { $0 }
   }
 

@@ -16,29 +16,29 @@ public enum IPVSListing {
     var table: [IPVSService.Key: [IPVSDestination]] = [:]
     var service: IPVSService.Key?
     for line in text.array.split(separator: UInt8(ascii: "\n")) {
-      let words = line.split(separator: UInt8(ascii: " "))
-      guard words.count >= 2 else { throw .malformed }
-      let endpoint = endpoint(words[1])
-      if string(words[0]) != "->" {
-        service = IPProtocol(string(words[0])).flatMap { transport in
+      let columns = line.split(separator: UInt8(ascii: " "))
+      guard columns.count >= 2 else { throw .malformed }
+      let endpoint = endpoint(columns[1])
+      if string(columns[0]) != "->" {
+        service = IPProtocol(string(columns[0])).flatMap { transport in
           endpoint.map { IPVSService.Key($0, transport) }
         }
       } else if let service, let endpoint {
-        guard words.count == 6, let weight = UInt32(string(words[3])),
-          let active = Int32(string(words[4])), let inactive = Int32(string(words[5]))
+        guard columns.count == 6, let weight = UInt32(string(columns[3])),
+          let active = Int32(string(columns[4])), let inactive = Int32(string(columns[5]))
         else { throw .malformed }
         table[service, default: []].append(
           IPVSDestination(
-            endpoint, weight: weight, isTranslated: string(words[2]) == "Masq",
+            endpoint, weight: weight, isTranslated: string(columns[2]) == "Masq",
             connections: Int(active) + Int(inactive)))
       }
     }
     return table
   }
 
-  private static func endpoint(_ word: ArraySlice<UInt8>) -> IPEndpoint? {
-    guard let port = UInt16(string(word.suffix(4)), radix: 16) else { return nil }
-    let host = word.dropLast(5)
+  private static func endpoint(_ column: ArraySlice<UInt8>) -> IPEndpoint? {
+    guard let port = UInt16(string(column.suffix(4)), radix: 16) else { return nil }
+    let host = column.dropLast(5)
     let address =
       host.count == 8
       ? UInt32(string(host), radix: 16).map { IPAddress.v4(IPv4Address(bits: $0)) }
@@ -46,7 +46,7 @@ public enum IPVSListing {
     return address.map { IPEndpoint($0, port: port) }
   }
 
-  private static func string(_ word: ArraySlice<UInt8>) -> String {
-    String(decoding: word, as: UTF8.self)
+  private static func string(_ column: ArraySlice<UInt8>) -> String {
+    String(decoding: column, as: UTF8.self)
   }
 }

@@ -51,11 +51,11 @@ public struct NFTChain: Equatable, Sendable {
   }
 
   private func declaration(type: String, _ hook: Hook, _ priority: Int32) -> [NetlinkAttribute] {
-    let place: [NetlinkAttribute] = [
+    let hookFields: [NetlinkAttribute] = [
       .init(Field.hookNumber, word: hook.rawValue), .init(Field.hookPriority, word: priority),
     ]
     return [
-      .init(Field.name, text: name), .init(Field.hook, nesting: place),
+      .init(Field.name, text: name), .init(Field.hook, nesting: hookFields),
       .init(Field.policy, word: NFTExpression.Verdict.accept.rawValue),
       .init(Field.type, text: type),
     ]

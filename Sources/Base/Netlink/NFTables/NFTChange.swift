@@ -17,14 +17,14 @@ public enum NFTChange: Equatable, Sendable {
 
   /// Lists the changes that turn one content of a set into another. `old` may repeat an element,
   /// as a dump does while the kernel resizes the set.
-  public static func turning(
-    _ old: [NFTElement], into new: [NFTElement], in set: String
+  public static func diff(
+    _ old: [NFTElement], to new: [NFTElement], in set: String
   ) -> [NFTChange] {
     var (deleted, added) = (old, new)
     if !old.isEmpty {
-      var unwanted = Set(old)
-      added = new.filter { unwanted.remove($0) == nil }
-      deleted = unwanted.isEmpty ? [] : old.filter { unwanted.remove($0) != nil }
+      var obsolete = Set(old)
+      added = new.filter { obsolete.remove($0) == nil }
+      deleted = obsolete.isEmpty ? [] : old.filter { obsolete.remove($0) != nil }
     }
     return (deleted.isEmpty ? [] : [.deleteElements(deleted, from: set)])
       + (added.isEmpty ? [] : [.addElements(added, to: set)])

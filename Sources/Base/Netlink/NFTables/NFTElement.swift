@@ -11,18 +11,20 @@ public struct NFTTuple: Hashable, Sendable {
 
   public init() {}
 
-  public func and(_ address: IPAddress) -> Self {
+  public func appending(_ address: IPAddress) -> Self {
     let bits = address.bits
     return (0..<address.family.addressBytes / 4).reversed().reduce(self) {
-      $0.and(number: UInt32(truncatingIfNeeded: bits >> (32 * $1)).byteSwapped)
+      $0.appending(number: UInt32(truncatingIfNeeded: bits >> (32 * $1)).byteSwapped)
     }
   }
 
-  public func and(_ transport: IPProtocol) -> Self { and(number: UInt32(transport.rawValue)) }
+  public func appending(_ transport: IPProtocol) -> Self {
+    appending(number: UInt32(transport.rawValue))
+  }
 
-  public func and(port: UInt16) -> Self { and(number: UInt32(port.byteSwapped)) }
+  public func appending(port: UInt16) -> Self { appending(number: UInt32(port.byteSwapped)) }
 
-  public func and(number: UInt32) -> Self {
+  public func appending(number: UInt32) -> Self {
     precondition(count < Self.countMax, "too many fields for a tuple")
     var longer = self
     longer.words[count] = number
@@ -44,7 +46,7 @@ public struct NFTTuple: Hashable, Sendable {
     else { throw .malformed }
     self.init()
     for offset in stride(from: 0, to: bytes.count, by: 4) {
-      self = and(number: try bytes.number(at: offset))
+      self = appending(number: try bytes.number(at: offset))
     }
   }
 

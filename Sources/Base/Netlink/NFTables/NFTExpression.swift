@@ -42,7 +42,7 @@ struct NFTExpression {
     case transport = 16
   }
 
-  enum Tracked: UInt32 {
+  enum ConntrackKey: UInt32 {
     case state = 0
     case destinationPort = 12
     case ipv4Destination = 20
@@ -61,14 +61,14 @@ struct NFTExpression {
     Self("meta", [1: register(index), 2: key.rawValue])
   }
 
-  static var connectionState: Self { Self("ct", [1: first, 2: Tracked.state.rawValue]) }
+  static var connectionState: Self { Self("ct", [1: first, 2: ConntrackKey.state.rawValue]) }
 
-  static func original(_ key: Tracked, into index: Int) -> Self {
+  static func original(_ key: ConntrackKey, into index: Int) -> Self {
     let direction: UInt8 = 0
     return Self("ct", [1: register(index), 2: key.rawValue], [.init(3, number: direction)])
   }
 
-  static func draw(below bound: UInt32, into index: Int) -> Self {
+  static func random(below bound: UInt32, into index: Int) -> Self {
     let offset: UInt32 = 0
     return Self("numgen", [1: register(index), 2: bound, 3: randomGenerator, 4: offset])
   }
@@ -115,7 +115,7 @@ struct NFTExpression {
   }
 
   /// Matches the packets above a rate per second.
-  static func above(_ rate: UInt32, burst: UInt32) -> Self {
+  static func rateExceeds(_ rate: UInt32, burst: UInt32) -> Self {
     let (seconds, packets, inverted): (UInt64, UInt32, UInt32) = (1, 0, 1)
     return Self(
       "limit", [3: burst, 4: packets, 5: inverted],
@@ -164,12 +164,12 @@ struct NFTExpression {
     let (offset, length) = (family.offset(of: .destination), UInt32(family.addressBytes))
     // The header of IPv6 has no checksum of its own.
     let (internetChecksum, checksumOffset): (UInt32, UInt32) = family == .v4 ? (1, 10) : (0, 0)
-    let transportToo: UInt32 = 1
+    let updatesTransportChecksum: UInt32 = 1
     return Self(
       "payload",
       [
         2: Header.network.rawValue, 3: offset, 4: length, 5: first, 6: internetChecksum,
-        7: checksumOffset, 8: transportToo,
+        7: checksumOffset, 8: updatesTransportChecksum,
       ])
   }
 

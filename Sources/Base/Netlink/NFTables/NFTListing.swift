@@ -15,14 +15,14 @@ public struct NFTListing {
   private static let tableFlagsField: UInt16 = 2
 
   /// Reads the answers to `NFTQuery.table` and `NFTQuery.layout`, which may cover other tables too.
-  public init(of table: String, family: IPFamily, from answers: [NetlinkMessage])
+  public init(of table: String, family: IPFamily, from replies: [NetlinkMessage])
     throws(NetlinkError)
   {
     self.family = family
-    for answer in answers {
-      let fields = try answer.nftFields()
+    for reply in replies {
+      let fields = try reply.nftFields()
       guard fields[type: NetlinkAttribute.tableName]?.text == table else { continue }
-      let type = NFTMessageType(rawValue: answer.type)
+      let type = NFTMessageType(rawValue: reply.type)
       if type == .newTable {
         hasFlags = try fields[type: Self.tableFlagsField]?.word() ?? 0 != 0
       } else if type == .newSet, let name = fields[type: NFTSet.Field.name] {
@@ -45,14 +45,14 @@ public struct NFTListing {
   /// - Throws: An error if the kernel's attributes cannot be read.
   public func changes(toward layout: NFTLayout) throws(NetlinkError) -> [NFTChange]? {
     if hasFlags { return nil }
-    for set in layout.sets where try sets[set.name]?.confirm(set.declaration(family)) == false {
+    for set in layout.sets where try sets[set.name]?.matches(set.declaration(family)) == false {
       return nil
     }
     var intact: Set<String> = []
     for chain in layout.chains {
-      guard let found = chains[chain.name] else { continue }
-      let hasHook = found[type: NFTChain.Field.hook] != nil
-      guard hasHook == (chain.entry != .jump), try found.confirm(chain.declaration) else {
+      guard let actual = chains[chain.name] else { continue }
+      let hasHook = actual[type: NFTChain.Field.hook] != nil
+      guard hasHook == (chain.entry != .jump), try actual.matches(chain.declaration) else {
         return nil
       }
       if try hasRules(of: chain) { intact.insert(chain.name) }
@@ -63,11 +63,11 @@ public struct NFTListing {
   }
 
   private func hasRules(of chain: NFTChain) throws(NetlinkError) -> Bool {
-    let found = rules[chain.name] ?? []
-    let wanted = chain.rules.map { $0.flatMap { $0.expressions(family) } }
-    guard found.map(\.count) == wanted.map(\.count) else { return false }
-    for (found, wanted) in zip(found.joined(), wanted.joined()) {
-      guard try found.nested().confirm(wanted.attributes) else { return false }
+    let actual = rules[chain.name] ?? []
+    let desired = chain.rules.map { $0.flatMap { $0.expressions(family) } }
+    guard actual.map(\.count) == desired.map(\.count) else { return false }
+    for (actual, desired) in zip(actual.joined(), desired.joined()) {
+      guard try actual.nested().matches(desired.attributes) else { return false }
     }
     return true
   }

@@ -37,8 +37,8 @@ public enum NFTQuery {
     NetlinkMessage(type: NFTMessageType.getGeneration.rawValue, header: Netfilter.header(nil))
   }
 
-  public static func generation(in answer: NetlinkMessage) throws(NetlinkError) -> UInt32 {
-    guard let field = try answer.nftFields()[type: generationField] else { throw .malformed }
+  public static func generation(in reply: NetlinkMessage) throws(NetlinkError) -> UInt32 {
+    guard let field = try reply.nftFields()[type: generationField] else { throw .malformed }
     return try field.word()
   }
 

@@ -8,7 +8,7 @@ public struct NFTSet: Hashable, Sendable {
   /// The most elements that the set takes; nil for any number.
   public let capacity: UInt32?
   /// Tells whether rules fill the set, with elements that expire. Otherwise a program does.
-  public let isLearned: Bool
+  public let isDynamic: Bool
 
   /// The kernel's `NFTA_SET_` numbers.
   enum Field {
@@ -34,7 +34,7 @@ public struct NFTSet: Hashable, Sendable {
 
   public init(
     _ name: String, key: [NFTField], value: [NFTField] = [], capacity: UInt32? = nil,
-    isLearned: Bool = false
+    isDynamic: Bool = false
   ) {
     precondition(
       max(key.words(.v6), value.words(.v6)) <= NFTTuple.countMax, "too many fields for a tuple")
@@ -42,18 +42,19 @@ public struct NFTSet: Hashable, Sendable {
     self.key = key
     self.value = value
     self.capacity = capacity
-    self.isLearned = isLearned
+    self.isDynamic = isDynamic
   }
 
   func declaration(_ family: IPFamily) -> [NetlinkAttribute] {
-    var flags = isLearned ? Flag.dynamic | Flag.timeout : 0
+    var flags = isDynamic ? Flag.dynamic | Flag.timeout : 0
     var fields: [NetlinkAttribute] = [
-      .init(Field.name, text: name), .init(Field.keyType, word: NFTTypeNotes.type(of: key, family)),
+      .init(Field.name, text: name),
+      .init(Field.keyType, word: NFTTypeMetadata.type(of: key, family)),
       .init(Field.keyLength, word: 4 * key.words(family)),
     ]
     if !value.isEmpty {
       flags |= Flag.map
-      fields.append(.init(Field.valueType, word: NFTTypeNotes.type(of: value, family)))
+      fields.append(.init(Field.valueType, word: NFTTypeMetadata.type(of: value, family)))
       fields.append(.init(Field.valueLength, word: 4 * value.words(family)))
     }
     if let capacity {

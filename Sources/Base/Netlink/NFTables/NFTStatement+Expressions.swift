@@ -27,14 +27,14 @@ extension NFTStatement {
       [.connectionState, .mask(state.rawValue), .compare(.unequal, UInt32(0))]
     case .destinationIsLocal: [.routeKind(of: .destination), .isLocalRoute]
     case .sourceIsLocal: [.routeKind(of: .source), .isLocalRoute]
-    case .found(let key, let set): key.loads(family) + [.lookUp(in: set)]
-    case .learn(let key, let value, let set, let seconds):
+    case .isMember(let key, let set): key.loads(family) + [.lookUp(in: set)]
+    case .updateElement(let key, let value, let set, let seconds):
       (key + value).loads(family) + [.change(set, .update, seconds: seconds, family)]
     case .exceeds(let key, let rate, let burst, let set):
       key.loads(family) + [
-        .change(set, .update, seconds: 60, family, evaluating: .above(rate, burst: burst))
+        .change(set, .update, seconds: 60, family, evaluating: .rateExceeds(rate, burst: burst))
       ]
-    case .forget(let key, let set):
+    case .deleteElement(let key, let set):
       // The kernel demands a value for a map, although it does not look at it.
       (key + set.value).loads(family) + [.change(set, .delete, seconds: 0, family)]
     case .rewriteDestination(let key, let map):
@@ -79,7 +79,7 @@ extension NFTField {
     case .originalAddress:
       .original(family == .v4 ? .ipv4Destination : .ipv6Destination, into: index)
     case .originalPort: .original(.destinationPort, into: index)
-    case .draw(let bound): .draw(below: bound, into: index)
+    case .random(let bound): .random(below: bound, into: index)
     }
   }
 
@@ -88,8 +88,8 @@ extension NFTField {
     -> [NFTExpression]
   {
     let first = range.first.octets
-    let (bytes, oddBits) = Int(range.prefixLength).quotientAndRemainder(dividingBy: 8)
-    if bytes > 0, oddBits == 0 {
+    let (bytes, remainingBits) = Int(range.prefixLength).quotientAndRemainder(dividingBy: 8)
+    if bytes > 0, remainingBits == 0 {
       return [load(range.family, prefixBytes: bytes), .compare(relation, Array(first[..<bytes]))]
     }
     return [load(range.family), .mask(range.mask.octets), .compare(relation, first)]
@@ -108,7 +108,7 @@ extension Sequence<NFTField> {
     reduce(0) { count, field in
       switch field {
       case .sourceAddress, .destinationAddress, .originalAddress: count + family.addressBytes / 4
-      case .transport, .destinationPort, .originalPort, .draw: count + 1
+      case .transport, .destinationPort, .originalPort, .random: count + 1
       }
     }
   }

@@ -15,7 +15,7 @@ public enum NFTField: Hashable, Sendable {
   /// `ct original proto-dst`, which `nft` accepts only after a match of one transport protocol.
   case originalPort
   /// `numgen random mod 3`
-  case draw(below: UInt32)
+  case random(below: UInt32)
 }
 
 /// A match or an action within a rule. Each comment shows how `nft` spells it. Addresses must be of
@@ -40,15 +40,15 @@ public enum NFTStatement: Equatable, Sendable {
   /// `fib saddr type local`
   case sourceIsLocal
   /// `KEY @set`
-  case found([NFTField], in: NFTSet)
+  case isMember([NFTField], in: NFTSet)
 
   /// `update @set { KEY timeout 60s : VALUE }`. An element that exists keeps its value.
-  case learn([NFTField], value: [NFTField] = [], in: NFTSet, seconds: UInt32)
+  case updateElement([NFTField], value: [NFTField] = [], in: NFTSet, seconds: UInt32)
   /// `update @set { KEY timeout 60s limit rate over 5/second burst 9 packets }`. It matches the
   /// packets that exceed the rate, which is measured for each key.
   case exceeds([NFTField], perSecond: UInt32, burst: UInt32, in: NFTSet)
   /// `delete @set { KEY : VALUE }`
-  case forget([NFTField], in: NFTSet)
+  case deleteElement([NFTField], in: NFTSet)
   /// `ip daddr set KEY map @map`, which changes this packet alone. It matches if the key is there.
   case rewriteDestination([NFTField], by: NFTSet)
   /// `ip daddr set ct original ip daddr`
@@ -76,7 +76,7 @@ public enum NFTStatement: Equatable, Sendable {
   public enum ConnectionState: UInt32, Sendable {
     case invalid = 1
     /// `established,related`
-    case known = 6
+    case establishedOrRelated = 6
     case new = 8
   }
 }

@@ -28,9 +28,9 @@ public struct NFTTransaction {
     case .addSet(let set):
       // The kernel demands an id, although the rules name their sets.
       let id = NetlinkAttribute(NFTSet.Field.id, word: batch.count)
-      let notes = NetlinkAttribute(
-        NFTSet.Field.userData, bytes: NFTTypeNotes.userData(of: set, family))
-      let fields = set.declaration(family) + [id, notes]
+      let userData = NetlinkAttribute(
+        NFTSet.Field.userData, bytes: NFTTypeMetadata.userData(of: set, family))
+      let fields = set.declaration(family) + [id, userData]
       write(.newSet, [.create, .exclusive]) { $0.write(fields) }
     case .deleteSet(let name): write(.deleteSet) { $0.attribute(NFTSet.Field.name, text: name) }
     case .addChain(let chain):

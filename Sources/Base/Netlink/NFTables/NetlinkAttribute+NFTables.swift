@@ -21,16 +21,16 @@ extension [NetlinkAttribute] {
   ///
   /// The bytes cannot be compared: the kernel lists attributes in an order of its own, leaves
   /// zeros out, and adds handles and defaults that differ between its versions.
-  func confirm(_ written: [NetlinkAttribute]) throws(NetlinkError) -> Bool {
-    for wanted in written {
-      let number = wanted.type & ~NetlinkAttribute.nestedFlag
-      let isConfirmed =
+  func matches(_ written: [NetlinkAttribute]) throws(NetlinkError) -> Bool {
+    for expected in written {
+      let number = expected.type & ~NetlinkAttribute.nestedFlag
+      let isMatch =
         switch self[type: number] {
-        case nil: wanted.value.array.allSatisfy { $0 == 0 }
-        case let found? where number == wanted.type: found.value == wanted.value
-        case let nest?: try nest.nested().confirm(wanted.nested())
+        case nil: expected.value.array.allSatisfy { $0 == 0 }
+        case let found? where number == expected.type: found.value == expected.value
+        case let nest?: try nest.nested().matches(expected.nested())
         }
-      guard isConfirmed else { return false }
+      guard isMatch else { return false }
     }
     return true
   }

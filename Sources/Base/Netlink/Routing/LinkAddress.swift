@@ -8,7 +8,7 @@ public struct LinkAddress: Equatable, Sendable {
   /// Tells whether the address means something beyond its link.
   public let isGlobal: Bool
   /// Tells whether an IPv6 address is deprecated, or made up for privacy (RFC 8981).
-  public let isFleeting: Bool
+  public let isTemporaryOrDeprecated: Bool
 
   static let localField: UInt16 = 2
   /// IPv6 names the own address here, unless the link has a single peer.
@@ -16,18 +16,19 @@ public struct LinkAddress: Equatable, Sendable {
   private static let getRequest: UInt16 = 22
   private static let headerBytes = 8
   /// The kernel's `IFA_F_TEMPORARY` and `IFA_F_DEPRECATED`.
-  private static let fleetingFlags: UInt8 = 0x21
+  private static let temporaryOrDeprecatedFlags: UInt8 = 0x21
 
   /// Reads an answer to `list`.
   public init(_ message: NetlinkMessage) throws(NetlinkError) {
     let fields = try message.attributes(after: Self.headerBytes)
-    guard let own = fields[type: Self.localField] ?? fields[type: Self.addressField] else {
+    guard let local = fields[type: Self.localField] ?? fields[type: Self.addressField] else {
       throw .malformed
     }
-    address = try own.address()
+    address = try local.address()
     prefixLength = message.payload[1]
     guard prefixLength <= address.family.addressBits else { throw .malformed }
-    isFleeting = address.family == .v6 && message.payload[2] & Self.fleetingFlags != 0
+    isTemporaryOrDeprecated =
+      address.family == .v6 && message.payload[2] & Self.temporaryOrDeprecatedFlags != 0
     isGlobal = message.payload[3] < NetworkRoute.Scope.link.rawValue
     linkIndex = try message.payload.number(at: 4)
   }

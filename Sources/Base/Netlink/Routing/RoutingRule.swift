@@ -2,12 +2,12 @@ public import Base
 
 /// A rule by which certain packets try another table of routes first; ip-rule(8).
 public struct RoutingRule: Hashable, Sendable {
-  public let packets: Packets
+  public let selector: Selector
   public let table: UInt8
   /// Rules are tried from the lowest number on. The main table's has 32766.
   public let priority: UInt32
 
-  public enum Packets: Hashable, Sendable {
+  public enum Selector: Hashable, Sendable {
     case from(IPRange)
     case toRange(IPRange)
     case to(IPEndpoint, IPProtocol)
@@ -31,8 +31,8 @@ public struct RoutingRule: Hashable, Sendable {
   private static let headerBytes = 12
   private static let lookUpAction: UInt8 = 1
 
-  public init(_ packets: Packets, table: UInt8, priority: UInt32) {
-    self.packets = packets
+  public init(_ selector: Selector, table: UInt8, priority: UInt32) {
+    self.selector = selector
     self.table = table
     self.priority = priority
   }
@@ -43,16 +43,16 @@ public struct RoutingRule: Hashable, Sendable {
     let header = message.payload
     if let source = try fields[type: Field.source]?.address() {
       guard header[2] <= source.family.addressBits else { throw .malformed }
-      packets = .from(IPRange(source, prefixLength: header[2]))
+      selector = .from(IPRange(source, prefixLength: header[2]))
     } else if let address = try fields[type: Field.destination]?.address(),
       let port = try fields[type: Field.destinationPorts]?.number(UInt16.self),
       let number = try fields[type: Field.transport]?.number(UInt8.self),
       let transport = IPProtocol(rawValue: number)
     {
-      packets = .to(IPEndpoint(address, port: port), transport)
+      selector = .to(IPEndpoint(address, port: port), transport)
     } else if let address = try fields[type: Field.destination]?.address() {
       guard header[1] <= address.family.addressBits else { throw .malformed }
-      packets = .toRange(IPRange(address, prefixLength: header[1]))
+      selector = .toRange(IPRange(address, prefixLength: header[1]))
     } else {
       return nil
     }
@@ -71,7 +71,7 @@ public struct RoutingRule: Hashable, Sendable {
   public var deletion: NetlinkMessage { request(Request.delete, []) }
 
   private var family: IPFamily {
-    switch packets {
+    switch selector {
     case .from(let range), .toRange(let range): range.family
     case .to(let endpoint, _): endpoint.address.family
     }
@@ -80,7 +80,7 @@ public struct RoutingRule: Hashable, Sendable {
   private func request(_ type: UInt16, _ flags: NetlinkMessage.Flags) -> NetlinkMessage {
     let prefixLengths: (destination: UInt8, source: UInt8)
     let fields: [NetlinkAttribute]
-    switch packets {
+    switch selector {
     case .from(let senders):
       prefixLengths = (0, senders.prefixLength)
       fields = [.init(Field.source, address: senders.first)]

@@ -19,20 +19,24 @@ extension Command {
   ) {
     .ofCluster("keelson addon list", operands: "[NAME...]")
   } run: { flags, arguments in
-    runOnCluster(flags, arguments) { values, plan, folder, loop in
+    runOnCluster(flags, arguments) { values, plan, directory, loop in
       let named = try values.operands.map(AddOn.named)
       var listing = AddOnListing()
       for addOn in named.isEmpty ? AddOn.all : named {
-        let host = AddOnHost(addOn: addOn, plan: plan, folder: folder)
+        let host = AddOnHost(addOn: addOn, plan: plan, directory: directory)
         let session = try AddOnSession(host, timeout: .zero, loop: loop)
         let record = try await session.objects.record()
-        var trouble: String?
-        if let record, record.state == .enabled { trouble = try await session.trouble(of: record) }
-        listing.add(addOn, record: record, trouble: trouble)
+        var problem: String?
+        if let record, record.state == .enabled {
+          problem = try await session.healthProblem(of: record)
+        }
+        listing.add(addOn, record: record, failure: problem)
       }
-      say(TextTable.kubectl.text(listing.overview), terminator: "")
-      if !named.isEmpty { say("\n" + TextTable.kubectl.text(listing.settings), terminator: "") }
-      if !listing.notes.isEmpty { say("\n" + listing.notes.joined(separator: "\n")) }
+      printOutput(TextTable.kubectl.text(listing.overview), terminator: "")
+      if !named.isEmpty {
+        printOutput("\n" + TextTable.kubectl.text(listing.settings), terminator: "")
+      }
+      if !listing.notes.isEmpty { printOutput("\n" + listing.notes.joined(separator: "\n")) }
       return listing.isHealthy ? 0 : 1
     }
   }
@@ -72,7 +76,7 @@ extension Command {
     _ flags: FlagSet, _ arguments: [String],
     _ change: @escaping @Sendable (AddOnSession, FlagValues) async throws -> Void
   ) -> Int32 {
-    runOnCluster(flags, arguments) { values, plan, folder, loop in
+    runOnCluster(flags, arguments) { values, plan, directory, loop in
       guard values.operands.count == 1 else {
         throw BadFlag(
           "expected one add-on name; available add-ons: "
@@ -82,7 +86,7 @@ extension Command {
       guard timeout > .zero, timeout <= .seconds(3600) else {
         throw BadFlag("--timeout must be greater than 0 and at most 1h")
       }
-      let host = AddOnHost(addOn: try .named(values.operands[0]), plan: plan, folder: folder)
+      let host = AddOnHost(addOn: try .named(values.operands[0]), plan: plan, directory: directory)
       try await change(try AddOnSession(host, timeout: timeout, loop: loop), values)
       return 0
     }

@@ -7,42 +7,46 @@ import Linux
 
 extension AddOnHost {
   /// Lists the certificates that the bundle needs.
-  func leaves(of bundle: AddOnBundle) -> [Leaf] {
-    var leaves: [Leaf] = []
+  func leafCertificates(of bundle: AddOnBundle) -> [LeafCertificateSpec] {
+    var leafCertificates: [LeafCertificateSpec] = []
     if let process = bundle.process {
-      leaves.append(leaf("api", at: .api))
-      if process.callsStore { leaves.append(leaf("store", at: .storeClients)) }
+      leafCertificates.append(leaf("api", at: .api))
+      if process.needsStoreCertificate { leafCertificates.append(leaf("store", at: .storeClients)) }
     }
     if !bundle.serverNames.isEmpty {
       var serving = leaf("serving", at: .api)
       serving.usage = .server
       serving.hostNames = bundle.serverNames.filter { IPv4Address($0) == nil }
       serving.addresses = bundle.serverNames.filter { IPv4Address($0) != nil }
-      leaves.append(serving)
+      leafCertificates.append(serving)
     }
-    return leaves
+    return leafCertificates
   }
 
-  private func leaf(_ name: String, at domain: TrustDomain) -> Leaf {
-    Leaf(name: "addons/\(addOn.name)/\(name)", domain: domain, user: AddOn.user(of: addOn.name))
+  private func leaf(_ name: String, at domain: TrustDomain) -> LeafCertificateSpec {
+    LeafCertificateSpec(
+      name: "addons/\(addOn.name)/\(name)", domain: domain, user: AddOn.user(of: addOn.name))
   }
 
   /// Brings the kubeconfig and the copies of the CAs up to date. They are copies so that a pod can
   /// mount them without seeing the rest of `pki`.
   func updateTrust(of bundle: AddOnBundle) throws {
     func copy(_ domain: TrustDomain, to target: String) throws {
-      try Files.update(target, to: try Files.read(plan.trusted(domain, in: folder)), mode: 0o644)
+      try Files.update(
+        target, to: try Files.read(plan.caBundlePath(domain, in: directory)), mode: 0o644)
     }
-    try copy(.api, to: certificateFolder + "/ca.crt")
+    try copy(.api, to: certificateDirectory + "/ca.crt")
     try copy(.api, to: path + "/ca.crt")
     guard let process = bundle.process, let server = plan.apiServers.first else { return }
-    if process.callsStore { try copy(.storeClients, to: certificateFolder + "/store-ca.crt") }
-    try Files.update(kubeconfig, to: access(to: server).encoded)
+    if process.needsStoreCertificate {
+      try copy(.storeClients, to: certificateDirectory + "/store-ca.crt")
+    }
+    try Files.update(kubeconfig, to: makeKubeconfig(to: server).encoded)
   }
 
   /// The kubeconfig names files, so that a running process gets their renewed contents.
-  private func access(to server: ClusterAPIServer) -> Kubeconfig {
-    func file(_ name: String) -> JSONValue { .string("\(certificateFolder)/\(name)") }
+  private func makeKubeconfig(to server: ClusterAPIServer) -> Kubeconfig {
+    func file(_ name: String) -> JSONValue { .string("\(certificateDirectory)/\(name)") }
     let name = JSONValue.string(Kubeconfig.name)
     let cluster: JSONValue = [
       "server": .string(server.url), "certificate-authority": file("ca.crt"),

@@ -10,7 +10,7 @@ import NodeAgentCore
 extension AddOnHost {
   /// No registry can have this host name (RFC 2606), so no pull ever replaces the image.
   private var repository: String { "keelson.invalid/addons/\(addOn.name)" }
-  private var images: ImageDirectory { ImageDirectory(folder.images) }
+  private var images: ImageDirectory { ImageDirectory(directory.images) }
 
   /// Finds the programs of the add-on's image, and throws unless this host can make and run it.
   func programsToPack() throws -> [String] {

@@ -15,18 +15,18 @@ import Linux
 public struct AddOnHost {
   let addOn: AddOn
   let plan: ClusterPlan
-  let folder: ClusterDirectory
+  let directory: ClusterDirectory
 
-  public init(addOn: AddOn, plan: ClusterPlan, folder: ClusterDirectory) {
+  public init(addOn: AddOn, plan: ClusterPlan, directory: ClusterDirectory) {
     self.addOn = addOn
     self.plan = plan
-    self.folder = folder
+    self.directory = directory
   }
 
-  var path: String { "\(folder.addOns)/\(addOn.name)" }
-  var dataFolder: String { path + "/data" }
+  var path: String { "\(directory.addOns)/\(addOn.name)" }
+  var dataDirectory: String { path + "/data" }
   var kubeconfig: String { path + "/kubeconfig" }
-  var certificateFolder: String { "\(folder.pki)/addons/\(addOn.name)" }
+  var certificateDirectory: String { "\(directory.pki)/addons/\(addOn.name)" }
   var processName: String { "addon-" + addOn.name }
   /// This file exists while the host runs the add-on only in place of another host.
   var standbyMarker: String { path + "/standby" }
@@ -35,11 +35,11 @@ public struct AddOnHost {
   /// Lists the add-ons of this host with their bundles. One whose file is damaged must not hold up
   /// the cluster, so it is left out here, and `keelson addon list` tells of it.
   static func enabled(
-    _ plan: ClusterPlan, in folder: ClusterDirectory
+    _ plan: ClusterPlan, in directory: ClusterDirectory
   ) -> [(host: AddOnHost, bundle: AddOnBundle)] {
     guard plan.roles.contains(.controlPlane) else { return [] }
     return AddOn.all.compactMap { addOn in
-      let host = AddOnHost(addOn: addOn, plan: plan, folder: folder)
+      let host = AddOnHost(addOn: addOn, plan: plan, directory: directory)
       guard case .success(let installation?) = Result(catching: host.installation) else {
         return nil
       }
@@ -72,14 +72,14 @@ public struct AddOnHost {
   /// Gathers all facts but the image, which only the objects need.
   func context(_ installation: AddOnInstallation) -> AddOnContext {
     var context = AddOnContext()
-    context.clusterFolder = folder.path
-    context.folder = path
-    context.dataFolder = dataFolder
+    context.clusterDirectory = directory.path
+    context.directory = path
+    context.dataDirectory = dataDirectory
     context.kubeconfig = kubeconfig
-    context.certificateFolder = certificateFolder
-    context.hostAddress = plan.outerAddress(in: folder)?.description
+    context.certificateDirectory = certificateDirectory
+    context.hostAddress = plan.routableAddress(in: directory)?.description
     context.nodes = plan.nodes
-    context.components = plan.monitoredComponents(in: folder)
+    context.components = plan.monitoredComponents(in: directory)
     context.port = installation.port
     context.password = installation.password
     context.settings = addOn.values(with: installation.choices)
@@ -88,25 +88,31 @@ public struct AddOnHost {
 
   /// Writes the add-on's files. From now on the host's upkeep makes and renews its certificates.
   func install(_ installation: AddOnInstallation, bundle: AddOnBundle) throws {
-    if bundle.process != nil { try Files.makeFolders(dataFolder) }
+    if bundle.process != nil { try Files.makeDirectories(dataDirectory) }
     try Files.update(installationFile, to: installation.encoded)
     for (name, text) in bundle.files { try Files.update("\(path)/\(name)", to: Bytes(text)) }
   }
 
   /// Takes the add-on out of this host's plan, so that nothing starts or renews it any more.
-  func withdraw() throws {
-    try folder.withFilesLocked { try Files.removeTree(installationFile) }
+  func deregister() throws {
+    try directory.withFilesLocked { try Files.removeTree(installationFile) }
   }
 
   /// Removes the files of an add-on that was withdrawn and whose process has ended.
   func removeFiles(purges: Bool) throws {
-    let own = Files.exists(path) ? try Files.list(path).map { "\(path)/\($0)" } : []
-    let log = folder.log(of: processName)
-    let elsewhere = [certificateFolder, log, log + ".1", folder.dismissal(of: processName)]
-    for entry in own + elsewhere where purges || entry != dataFolder { try Files.removeTree(entry) }
-    for parent in [dataFolder, path, folder.addOns, Files.folder(of: certificateFolder)]
+    let addOnFiles = Files.exists(path) ? try Files.list(path).map { "\(path)/\($0)" } : []
+    let log = directory.log(of: processName)
+    let otherFiles = [
+      certificateDirectory, log, log + ".1", directory.restartMarker(of: processName),
+    ]
+    for entry in addOnFiles + otherFiles where purges || entry != dataDirectory {
+      try Files.removeTree(entry)
+    }
+    for parent in [
+      dataDirectory, path, directory.addOns, Files.directory(of: certificateDirectory),
+    ]
     where try Files.exists(parent) && Files.list(parent).isEmpty {
-      try Files.removeFolder(parent)
+      try Files.removeDirectory(parent)
     }
   }
 }

@@ -15,7 +15,7 @@ struct AddOnObjects {
   let deadline: Instant
 
   /// An object that was not removed, and the reason.
-  typealias Kept = (address: ObjectAddress, reason: String)
+  typealias RetainedObject = (address: ObjectAddress, reason: String)
 
   private var recordAddress: ObjectAddress { AddOnRecord.address(of: addOn) }
   var timeLeft: Duration { max(.seconds(1), deadline - Machine.now()) }
@@ -46,15 +46,16 @@ struct AddOnObjects {
 
   /// Watches an object until it meets the condition, and returns false at the deadline. The
   /// condition gets nil while there is no such object.
-  func wait(for address: ObjectAddress, until holds: (JSONValue?) -> Bool) async throws -> Bool {
-    try await api.wait(for: address.watchPath, within: timeLeft) { holds($0.first) } != nil
+  func wait(for address: ObjectAddress, until condition: (JSONValue?) -> Bool) async throws -> Bool
+  {
+    try await api.wait(for: address.watchPath, within: timeLeft) { condition($0.first) } != nil
   }
 
   // MARK: - Removal
 
-  func carryOut(_ withdrawal: AddOn.Withdrawal) async throws {
-    var cache = ObjectCache()
-    for collection in withdrawal.collections {
+  func performCleanup(_ cleanup: AddOn.Cleanup) async throws {
+    var cache = ControllerCache()
+    for collection in cleanup.collections {
       do {
         cache.apply(.listed(try await api.list(collection.path)), to: collection)
       } catch {
@@ -62,25 +63,25 @@ struct AddOnObjects {
         guard error.status == 404 else { throw error }
       }
     }
-    for write in withdrawal.writes(cache) { _ = try await api.perform(write) }
+    for write in cleanup.writes(cache) { _ = try await api.perform(write) }
   }
 
   /// Removes those of the objects that are the add-on's own, the last one first, and returns those
   /// that have to stay. Only a purge takes claims.
-  func remove(_ addresses: [ObjectAddress], purges: Bool) async throws -> [Kept] {
-    var kept: [Kept] = []
+  func remove(_ addresses: [ObjectAddress], purges: Bool) async throws -> [RetainedObject] {
+    var retained: [RetainedObject] = []
     let ordered = addresses.filter(\.holdsObjects) + addresses.filter { !$0.holdsObjects }
     for address in ordered.reversed() {
       guard let object = try await api.get(address.path), object.belongs(to: addOn) else {
         continue
       }
       if let reason = try await reasonToKeep(object, at: address, purges: purges) {
-        kept.append((address, reason))
+        retained.append((address, reason))
       } else {
         try await delete(object, at: address)
       }
     }
-    return kept.reversed()
+    return retained.reversed()
   }
 
   private func reasonToKeep(
@@ -90,7 +91,7 @@ struct AddOnObjects {
     switch address.kind {
     case "PersistentVolumeClaim": return purges ? nil : "contains data; use --purge to delete it"
     case "Namespace":
-      return try await api.occupant(ofNamespace: address.name).map { "still contains \($0)" }
+      return try await api.remainingObject(ofNamespace: address.name).map { "still contains \($0)" }
     case "CustomResourceDefinition":
       return try await hasObjects(definition: object)
         ? "custom resources of this kind still exist" : nil
@@ -102,15 +103,15 @@ struct AddOnObjects {
   private func delete(_ object: JSONValue, at address: ObjectAddress) async throws {
     let ownsPods = object["spec"]?["template"] != nil
     try await api.delete(address.path + (ownsPods ? "?propagationPolicy=Foreground" : ""))
-    try await awaitEnd(of: address)
+    try await waitForDeletion(of: address)
     guard let name = object["spec"]?["volumeName"]?.string else { return }
     let volume = ObjectAddress("v1", "PersistentVolume", name: name)
     if try await api.get(volume.path)?["spec"]?["persistentVolumeReclaimPolicy"] == "Delete" {
-      try await awaitEnd(of: volume)
+      try await waitForDeletion(of: volume)
     }
   }
 
-  private func awaitEnd(of address: ObjectAddress) async throws {
+  private func waitForDeletion(of address: ObjectAddress) async throws {
     if try await wait(for: address, until: { $0 == nil }) { return }
     throw CommandError(
       "timed out waiting for \(address) to be deleted",
@@ -128,7 +129,7 @@ struct AddOnObjects {
 
 extension APIClient {
   /// Names an object of any kind that would be lost with the namespace.
-  public func occupant(ofNamespace namespace: String) async throws -> String? {
+  public func remainingObject(ofNamespace namespace: String) async throws -> String? {
     let groups = try await get("/apis")?["groups"]?.array ?? []
     let versions = ["v1"] + groups.compactMap { $0["preferredVersion"]?["groupVersion"]?.string }
     for root in versions.map(ObjectAddress.root(of:)) {
@@ -138,8 +139,8 @@ extension APIClient {
           Set(resource["verbs"]?.array ?? []).isSuperset(of: ["list", "delete"])
         else { continue }
         let objects = try await list("\(root)/namespaces/\(namespace)/\(plural)")
-        let occupant = objects.first { $0.keepsNamespace(asKind: kind) }
-        if let name = occupant?["metadata"]?["name"]?.string { return "the \(kind) \(name)" }
+        let remainingObject = objects.first { $0.blocksNamespaceRemoval(asKind: kind) }
+        if let name = remainingObject?["metadata"]?["name"]?.string { return "the \(kind) \(name)" }
       }
     }
     return nil

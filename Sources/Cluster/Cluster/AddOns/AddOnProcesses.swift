@@ -6,53 +6,54 @@ import Linux
 /// Has the supervisor run the processes of the add-ons that are enabled on this host.
 struct AddOnProcesses {
   let plan: ClusterPlan
-  let folder: ClusterDirectory
+  let directory: ClusterDirectory
 
   static let grace = Duration.seconds(10)
 
   /// These name the processes of all add-ons, since an interrupted `disable` may leave one.
   var names: [String] {
-    AddOn.all.map { AddOnHost(addOn: $0, plan: plan, folder: folder).processName }
+    AddOn.all.map { AddOnHost(addOn: $0, plan: plan, directory: directory).processName }
   }
 
   /// The processes that are to run, by name, each with its command line behind `keelson`.
-  var wanted: [(name: String, arguments: [String])] {
-    AddOnHost.enabled(plan, in: folder).compactMap { host, bundle in
+  var desired: [(name: String, arguments: [String])] {
+    AddOnHost.enabled(plan, in: directory).compactMap { host, bundle in
       bundle.process.map {
-        (host.processName, UnprivilegedStart.requested(for: $0.arguments, in: folder))
+        (host.processName, UnprivilegedStart.requested(for: $0.arguments, in: directory))
       }
     }
   }
 
   /// Brings the add-ons' rows of the supervisor's table up to date, and leaves all others alone.
   func updateTable() throws {
-    let files = ClusterFiles(folder: folder)
-    try folder.withFilesLocked {
+    let files = ClusterFiles(directory: directory)
+    try directory.withFilesLocked {
       var table = try files.table()
-      let fresh = try ClusterCommands(plan, folder: folder, program: table.program).table
-      table.rows = table.rows.filter { !$0.isAddOn } + fresh.rows.filter(\.isAddOn)
+      let desiredTable = try ClusterCommands(plan, directory: directory, program: table.program)
+        .table
+      table.rows = table.rows.filter { !$0.isAddOn } + desiredTable.rows.filter(\.isAddOn)
       try files.write(table, of: plan)
     }
   }
 
   /// Ends the processes whose arguments have changed. The supervisor starts them again.
-  func endOutdated() throws {
-    let processes = try ClusterProcesses(folder: folder)
-    for (name, arguments) in wanted {
+  func stopOutdated() throws {
+    let processes = try ClusterProcesses(directory: directory)
+    for (name, arguments) in desired {
       guard let running = try RunningCommand(try processes.process(name)),
         running.arguments != arguments
       else { continue }
-      try processes.dismiss(running.process, named: name)
-      _ = try processes.end([running.process], grace: Self.grace)
+      try processes.requestRestart(running.process, named: name)
+      _ = try processes.terminate([running.process], grace: Self.grace)
     }
   }
 
   /// Takes the process of a withdrawn add-on out of the table, and ends it for good.
   func stop(_ name: String) throws {
     try updateTable()
-    let processes = try ClusterProcesses(folder: folder)
-    _ = try processes.end([try processes.process(name)].compactMap(\.self), grace: Self.grace)
-    try Files.removeTree(folder.identity(of: name))
-    try CrashCount(of: name, in: folder).remove()
+    let processes = try ClusterProcesses(directory: directory)
+    _ = try processes.terminate([try processes.process(name)].compactMap(\.self), grace: Self.grace)
+    try Files.removeTree(directory.pidFile(of: name))
+    try CrashCount(of: name, in: directory).remove()
   }
 }

@@ -8,31 +8,34 @@ extension AddOnSession {
   /// Removes all that the add-on has made. Its data stays unless `purges` is set, and so does
   /// whatever holds a user's objects. It may be cut short and repeated.
   func disable(purges: Bool) async throws {
-    let lock = try await takeLock()
+    let lock = try await acquireLock()
     try await checkDependents()
-    let earlier = try await ownRecord()
+    let existingRecord = try await recordForUpdate()
     // After the store was restored from a backup, the host may have more than the record says.
-    var record = earlier ?? AddOnRecord(addOn, host: hostName)
+    var record = existingRecord ?? AddOnRecord(addOn, host: hostName)
     record.state = .disabling
-    if earlier != nil { try await objects.save(record) }
+    if existingRecord != nil { try await objects.save(record) }
 
-    try host.withdraw()
+    try host.deregister()
     try processes.stop(host.processName)
-    try await HostPorts.publish(to: StoreAccess(plan: plan, folder: folder, loop: loop))
-    if let withdrawal = addOn.withdrawal { try await objects.carryOut(withdrawal) }
-    let kept = try await objects.remove(record.objects, purges: purges)
+    try await ReservedHostPorts.publish(
+      to: StoreAccess(plan: plan, directory: directory, loop: loop))
+    if let withdrawal = addOn.cleanup { try await objects.performCleanup(withdrawal) }
+    let retained = try await objects.remove(record.objects, purges: purges)
     try await removeImages()
     try host.removeFiles(purges: purges)
 
-    report(kept)
-    let hasData = Files.exists(host.dataFolder)
-    if hasData { steps.done("kept", "\(host.dataFolder): contains data; use --purge to delete it") }
-    if kept.isEmpty, !hasData {
+    reportRetained(retained)
+    let hasData = Files.exists(host.dataDirectory)
+    if hasData {
+      steps.done("kept", "\(host.dataDirectory): contains data; use --purge to delete it")
+    }
+    if retained.isEmpty, !hasData {
       try await objects.removeRecord()
       steps.done(addOn.name, "is disabled and completely removed")
     } else {
       record.state = .disabled
-      record.objects = kept.map(\.address)
+      record.objects = retained.map(\.address)
       try await objects.save(record)
       steps.done(addOn.name, "is disabled")
     }
@@ -50,7 +53,7 @@ extension AddOnSession {
 
   /// A node lets go of an image a moment after the pod has left the API.
   private func removeImages() async throws {
-    try await loop.awaiting(within: objects.timeLeft) {
+    try await loop.pollUntil(within: objects.timeLeft) {
       CommandError(
         "cannot delete the image of the add-on \(addOn.name): a pod still uses it",
         advice: "find the pod with 'keelson get pods -A', delete it, then run the command again")

@@ -14,17 +14,17 @@ extension AddOnSession {
     for other in try addOn.prerequisites.map(session) where try await !other.isEnabled() {
       try await other.enable(assigning: [])
     }
-    let lock = try await takeLock()
+    let lock = try await acquireLock()
     try checkProgram()
-    let earlier = try await ownRecord()
-    var record = earlier ?? AddOnRecord(addOn, host: hostName)
+    let existingRecord = try await recordForUpdate()
+    var record = existingRecord ?? AddOnRecord(addOn, host: hostName)
     var installation = try host.installation() ?? host.newInstallation()
     installation.choices = try addOn.choices(after: assignments, earlier: record.choices)
     var context = host.context(installation)
     // The first plan is made without the image, so that a refusal leaves nothing behind.
     var changes = try await changes(to: addOn.bundle(context), from: record)
     record.begin(changes, on: hostName)
-    try await objects.save(record, isNew: earlier == nil)
+    try await objects.save(record, isNew: existingRecord == nil)
 
     if !programs.isEmpty {
       try host.buildImage(of: programs, into: &context.image)
@@ -33,11 +33,12 @@ extension AddOnSession {
     }
     let bundle = addOn.bundle(context)
     try host.install(installation, bundle: bundle)
-    try await HostPorts.publish(to: StoreAccess(plan: plan, folder: folder, loop: loop))
-    _ = try await HostUpkeep(plan: plan, folder: folder, loop: loop).run()
-    let kept = try await carryOut(changes)
+    try await ReservedHostPorts.publish(
+      to: StoreAccess(plan: plan, directory: directory, loop: loop))
+    _ = try await HostCertificateSync(plan: plan, directory: directory, loop: loop).run()
+    let retained = try await applyChanges(changes)
     try runProcess(of: bundle)
-    record.finish(changes, keeping: kept, choices: installation.choices)
+    record.finish(changes, keeping: retained, choices: installation.choices)
     try await objects.save(record)
     try lock.unlock()
 
@@ -49,7 +50,7 @@ extension AddOnSession {
 
   /// An older supervisor would not renew the add-on's certificates.
   private func checkProgram() throws {
-    let supervisor = try RunningCommand(try ClusterProcesses(folder: folder).supervisor())
+    let supervisor = try RunningCommand(try ClusterProcesses(directory: directory).supervisor())
     guard try supervisor?.runs(try Machine.executablePath()) == true else {
       throw CommandError(
         "this keelson binary differs from the binary that the cluster is running",
@@ -66,8 +67,8 @@ extension AddOnSession {
   }
 
   /// Returns the outdated objects that had to stay.
-  private func carryOut(_ changes: EnablingPlan) async throws -> [ObjectAddress] {
-    for address in changes.borrowed {
+  private func applyChanges(_ changes: EnablingPlan) async throws -> [ObjectAddress] {
+    for address in changes.reused {
       steps.done("found", "\(address) already exists and is not managed by the add-on")
     }
     for (address, object) in changes.applied {
@@ -75,17 +76,17 @@ extension AddOnSession {
       // The next objects may be of a kind that this one defines.
       if address.holdsObjects { try await awaitHealth(of: address) }
     }
-    let kept = try await objects.remove(changes.pruned, purges: false)
-    let prunedCount = changes.pruned.count - kept.count
+    let retained = try await objects.remove(changes.pruned, purges: false)
+    let prunedCount = changes.pruned.count - retained.count
     steps.done("objects", "\(changes.applied.count) applied, \(prunedCount) pruned")
-    report(kept)
-    return kept.map(\.address)
+    reportRetained(retained)
+    return retained.map(\.address)
   }
 
   private func runProcess(of bundle: AddOnBundle) throws {
     guard bundle.process != nil else { return try processes.stop(host.processName) }
     try processes.updateTable()
-    try processes.endOutdated()
-    steps.done("process", "\(host.processName), logging to \(folder.log(of: host.processName))")
+    try processes.stopOutdated()
+    steps.done("process", "\(host.processName), logging to \(directory.log(of: host.processName))")
   }
 }

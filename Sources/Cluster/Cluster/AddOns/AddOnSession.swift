@@ -11,23 +11,23 @@ public struct AddOnSession {
   let host: AddOnHost
   let objects: AddOnObjects
   let loop: EventLoop
-  let steps = Steps()
+  let steps = StepPrinter()
 
   var addOn: AddOn { host.addOn }
   var plan: ClusterPlan { host.plan }
-  var folder: ClusterDirectory { host.folder }
-  var processes: AddOnProcesses { AddOnProcesses(plan: plan, folder: folder) }
+  var directory: ClusterDirectory { host.directory }
+  var processes: AddOnProcesses { AddOnProcesses(plan: plan, directory: directory) }
   /// A record names this host so.
   var hostName: String { plan.membership?.host.name ?? "" }
 
   /// Throws unless this is a control host on which the cluster runs.
   public init(_ host: AddOnHost, timeout: Duration, loop: EventLoop) throws {
     try host.plan.requireControlPlane()
-    guard try ClusterProcesses(folder: host.folder).isSupervised() else {
+    guard try ClusterProcesses(directory: host.directory).isSupervised() else {
       throw CommandError(
         "the cluster is not running on this host", advice: "start it with 'keelson up'")
     }
-    let api = try APIClient(kubeconfig: host.folder.kubeconfig, loop: loop)
+    let api = try APIClient(kubeconfig: host.directory.kubeconfig, loop: loop)
     objects = AddOnObjects(addOn: host.addOn.name, api: api, deadline: Machine.now() + timeout)
     self.host = host
     self.loop = loop
@@ -35,16 +35,16 @@ public struct AddOnSession {
 
   /// Makes a session for another add-on, with the same deadline.
   func session(for other: AddOn) throws -> AddOnSession {
-    let host = AddOnHost(addOn: other, plan: plan, folder: folder)
+    let host = AddOnHost(addOn: other, plan: plan, directory: directory)
     return try AddOnSession(host, timeout: objects.timeLeft, loop: loop)
   }
 
   func isEnabled() async throws -> Bool { try await objects.record()?.state == .enabled }
 
   /// Waits until no other command changes what runs on this host.
-  func takeLock() async throws -> FileDescriptor {
-    let lock = try Files.open(folder.upLock, [.write, .create], mode: 0o600)
-    try await loop.awaiting(within: objects.timeLeft) {
+  func acquireLock() async throws -> FileDescriptor {
+    let lock = try Files.open(directory.upLock, [.write, .create], mode: 0o600)
+    try await loop.pollUntil(within: objects.timeLeft) {
       CommandError(
         "another keelson up, upgrade or addon command is in progress",
         advice: "wait for it to finish")
@@ -56,9 +56,9 @@ public struct AddOnSession {
 
   /// Reads the record in order to change it, and throws if that is another host's business. The
   /// add-on of a host that has left the cluster is anybody's.
-  func ownRecord() async throws -> AddOnRecord? {
+  func recordForUpdate() async throws -> AddOnRecord? {
     guard let record = try await objects.record() else { return nil }
-    guard !plan.others(with: .controlPlane).contains(where: { $0.name == record.host }) else {
+    guard !plan.otherServers(with: .controlPlane).contains(where: { $0.name == record.host }) else {
       throw CommandError(
         "the add-on \(addOn.name) is installed on the host \(record.host)",
         advice: "run this command on that host; if the host is permanently lost, "
@@ -67,7 +67,7 @@ public struct AddOnSession {
     return record
   }
 
-  func report(_ kept: [AddOnObjects.Kept]) {
-    for (address, reason) in kept { steps.done("kept", "\(address): \(reason)") }
+  func reportRetained(_ retained: [AddOnObjects.RetainedObject]) {
+    for (address, reason) in retained { steps.done("kept", "\(address): \(reason)") }
   }
 }

@@ -16,14 +16,14 @@ extension HostStore {
   }
 
   /// Returns the enabled add-ons that have a Deployment without a ready pod.
-  func failedAddOns() async throws -> [ClusterSnapshot.FailedAddOn] {
-    var failed: [ClusterSnapshot.FailedAddOn] = []
+  func failedAddOns() async throws -> [HealthSnapshot.FailedAddOn] {
+    var failed: [HealthSnapshot.FailedAddOn] = []
     for record in try await addOnRecords() where record.state == .enabled {
       for address in record.objects where address.kind == "Deployment" {
         let key = "/registry/deployments/\(address.namespace ?? "")/\(address.name)"
         let object = try await client.get(Bytes(key)).flatMap { try? JSONValue(parsing: $0.value) }
         guard object?["status"]?["readyReplicas"]?.int64 ?? 0 == 0,
-          let reason = address.trouble(of: object)
+          let reason = address.unhealthyReason(of: object)
         else { continue }
         failed.append(.init(name: record.name, reason: reason, command: address.whyCommand))
       }

@@ -10,24 +10,25 @@ import KubeClientCore
 
 extension RegistryClient {
   /// Makes a client that acts as the cluster's administrator, and throws if there is no registry.
-  public init(plan: ClusterPlan, folder: ClusterDirectory, loop: EventLoop) async throws {
+  public init(plan: ClusterPlan, directory: ClusterDirectory, loop: EventLoop) async throws {
     try plan.requireControlPlane()
-    let api = try APIClient(kubeconfig: folder.kubeconfig, loop: loop)
+    let api = try APIClient(kubeconfig: directory.kubeconfig, loop: loop)
     let secret = try await api.get(AddOn.registrySecret.path)
     guard let password = secret?["data"]?["password"]?.string.flatMap(Base64.decode) else {
       throw CommandError(
         "the registry add-on is not enabled", advice: "run 'keelson addon enable registry'")
     }
-    try self.init(tls: plan.registryAccess(in: folder), password: password.text, loop: loop)
+    try self.init(tls: plan.registryAccess(in: directory), password: password.text, loop: loop)
   }
 }
 
 extension ClusterPlan {
   /// Returns the files by which a command on this host and the cluster's registry trust each other.
-  public func registryAccess(in folder: ClusterDirectory) -> TLSSettings {
+  public func registryAccess(in directory: ClusterDirectory) -> TLSSettings {
     let leaf = "api/" + (apiServers.isEmpty ? nodes.first ?? "" : "kubernetes-admin")
     let credentials = TLSCredentials(
-      certificateFile: folder.certificate(leaf), privateKeyFile: folder.key(leaf))
-    return .client(credentials, trustedFile: trusted(.api, in: folder), protocols: ["http/1.1"])
+      certificateFile: directory.certificate(leaf), privateKeyFile: directory.key(leaf))
+    return .client(
+      credentials, trustedFile: caBundlePath(.api, in: directory), protocols: ["http/1.1"])
   }
 }

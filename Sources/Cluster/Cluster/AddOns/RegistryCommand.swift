@@ -17,8 +17,9 @@ extension Command {
   ) {
     .ofCluster("keelson registry collect")
   } run: { flags, arguments in
-    runOnCluster(flags, arguments) { _, plan, folder, loop in
-      say(try await RegistryClient(plan: plan, folder: folder, loop: loop).collectGarbage())
+    runOnCluster(flags, arguments) { _, plan, directory, loop in
+      printOutput(
+        try await RegistryClient(plan: plan, directory: directory, loop: loop).collectGarbage())
       return 0
     }
   }
@@ -51,7 +52,7 @@ extension Command {
           .run(collectingEvery: time("collect-every"))
         return 0
       } catch {
-        complain(
+        printError(
           "Error: cannot run the registry server: \(error)\n  -> this command works only in the "
             + "registry pod; to start the registry, run 'keelson addon enable registry'")
         return 1

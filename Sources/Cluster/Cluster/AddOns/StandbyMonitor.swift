@@ -22,17 +22,17 @@ struct StandbyMonitor {
     guard plan.roles.contains(.controlPlane),
       let addOn = AddOn.all.first(where: { $0.name == "monitoring" })
     else { return nil }
-    let host = AddOnHost(addOn: addOn, plan: plan, folder: directory)
+    let host = AddOnHost(addOn: addOn, plan: plan, directory: directory)
     let isStandby = Files.exists(host.standbyMarker)
     guard try isStandby || host.installation() == nil else { return Self.interval }
-    let store = HostStore(try StoreAccess(plan: plan, folder: directory, loop: loop).client())
+    let store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
     let (record, live) = try await store.closing { () -> (AddOnRecord?, Set<String>) in
       let record = try await store.addOnRecords().first { $0.name == addOn.name }
       return (record, record == nil ? [] : try await Elections.read(store.client).hosts)
     }
     let owner = record?.state == .enabled || record?.state == .enabling ? record?.host : nil
     switch decision.step(
-      own: plan.hostName, owner: owner, liveHosts: live, isRunning: isStandby, at: loop.now)
+      localHost: plan.hostName, owner: owner, liveHosts: live, isRunning: isStandby, at: loop.now)
     {
     case nil: break
     case .start:
@@ -45,31 +45,34 @@ struct StandbyMonitor {
 
   /// Each step can be repeated after an interruption.
   private func start(_ host: AddOnHost, _ record: AddOnRecord) async throws {
-    guard try ClusterProcesses(folder: directory).process(host.processName) == nil else { return }
-    let lock = try takeLock()
+    guard try ClusterProcesses(directory: directory).process(host.processName) == nil else {
+      return
+    }
+    let lock = try acquireLock()
     logger.warn(
       "starting a standby monitor, because the monitor's host is down", ["host": record.host])
-    try Files.makeFolders(host.path)
+    try Files.makeDirectories(host.path)
     try Files.update(host.standbyMarker, to: Bytes())
     var installation = try host.installation() ?? host.newInstallation()
     installation.choices = record.choices
     try host.install(installation, bundle: host.addOn.bundle(host.context(installation)))
-    _ = try await HostUpkeep(plan: host.plan, folder: directory, loop: loop).run()
-    try AddOnProcesses(plan: host.plan, folder: directory).updateTable()
+    _ = try await HostCertificateSync(plan: host.plan, directory: directory, loop: loop).run()
+    try AddOnProcesses(plan: host.plan, directory: directory).updateTable()
     try lock.unlock()
   }
 
   /// The data stays, because it may be that of an earlier installation on this host.
   private func stop(_ host: AddOnHost) throws {
-    let lock = try takeLock()
+    let lock = try acquireLock()
     logger.info("stopping the standby monitor")
-    try host.withdraw()
-    try AddOnProcesses(plan: host.plan, folder: directory).stop(host.processName)
+    try host.deregister()
+    try AddOnProcesses(plan: host.plan, directory: directory).stop(host.processName)
     try host.removeFiles(purges: false)
     try lock.unlock()
   }
 
-  private func takeLock() throws -> FileDescriptor {
-    try ClusterStart(folder: directory, loop: loop, options: try .none(), steps: Steps()).takeLock()
+  private func acquireLock() throws -> FileDescriptor {
+    try ClusterStart(directory: directory, loop: loop, options: try .none(), steps: StepPrinter())
+      .acquireLock()
   }
 }

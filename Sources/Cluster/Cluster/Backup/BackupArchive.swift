@@ -33,7 +33,9 @@ final class BackupArchive {
   }
 
   /// Reads and verifies the whole file. Prints the progress if `steps` is given.
-  convenience init(path: String, name: String? = nil, passphrase: BackupPassphrase?, steps: Steps?)
+  convenience init(
+    path: String, name: String? = nil, passphrase: BackupPassphrase?, steps: StepPrinter?
+  )
     throws
   {
     var keys: [BackupKeyParameters: PassphraseCipher] = [:]
@@ -48,14 +50,17 @@ final class BackupArchive {
   }
 
   init(
-    path: String, name: String, makeKey: ((BackupKeyParameters) -> PassphraseCipher)?, steps: Steps?
+    path: String, name: String, makeKey: ((BackupKeyParameters) -> PassphraseCipher)?,
+    steps: StepPrinter?
   ) throws {
     let reader = try BackupReader(path: path, name: name, makeKey: makeKey, steps: steps)
     var entries: [Entry] = []
     var files: [String: Bytes] = [:]
     var index: VolumeIndex?
     var omitted: [String] = []
-    var (entry, contents, room) = (Entry(path: ""), ByteBuffer(), Self.clusterFilesBytesMax)
+    var (entry, contents, remainingBytes) = (
+      Entry(path: ""), ByteBuffer(), Self.clusterFilesBytesMax
+    )
     manifest = try reader.read(step: "verifying") { event in
       let isClusterFile = entry.path.hasPrefix(bytes: BackupFormat.clusterPrefix)
       let (isIndex, isOmissions) = (
@@ -66,8 +71,10 @@ final class BackupArchive {
       case .contents(let bytes):
         entry.sizeBytes += UInt64(bytes.count)
         guard isClusterFile || isIndex || isOmissions else { return }
-        room -= bytes.count
-        guard room >= 0 else { throw BackupArchiveError.damaged("\(entry.path) is too large") }
+        remainingBytes -= bytes.count
+        guard remainingBytes >= 0 else {
+          throw BackupArchiveError.damaged("\(entry.path) is too large")
+        }
         contents.write(bytes)
       case .end:
         entries.append(entry)
@@ -84,12 +91,14 @@ final class BackupArchive {
   /// Reads the file again, and passes on the entries whose paths start with `prefix`. Throws at
   /// the end if the file has changed, so the caller must not commit anything before it returns.
   func read(prefix: String, _ body: (BackupDecoder.Event) throws -> Void) throws {
-    var isWanted = false
-    let again = try reader.read(step: "extracting") { event in
-      if case .begin(let path) = event { isWanted = path.hasPrefix(bytes: prefix) }
-      if isWanted { try body(event) }
+    var isSelected = false
+    let rereadManifest = try reader.read(step: "extracting") { event in
+      if case .begin(let path) = event { isSelected = path.hasPrefix(bytes: prefix) }
+      if isSelected { try body(event) }
     }
-    guard again == manifest else { throw CommandError("\(name) changed while it was being read") }
+    guard rereadManifest == manifest else {
+      throw CommandError("\(name) changed while it was being read")
+    }
   }
 }
 
@@ -99,10 +108,11 @@ private final class BackupReader {
   let makeKey: ((BackupKeyParameters) -> PassphraseCipher)?
   private let name: String
   private let file: FileDescriptor
-  private let steps: Steps?
+  private let steps: StepPrinter?
 
   init(
-    path: String, name: String, makeKey: ((BackupKeyParameters) -> PassphraseCipher)?, steps: Steps?
+    path: String, name: String, makeKey: ((BackupKeyParameters) -> PassphraseCipher)?,
+    steps: StepPrinter?
   ) throws {
     do throws(Errno) {
       file = try Files.open(path, [.read, .nonblocking])
@@ -122,20 +132,20 @@ private final class BackupReader {
     do {
       while true {
         var events: [BackupDecoder.Event] = []
-        let piece = try piece(at: offset)
-        let manifest = piece.isEmpty ? try decoder.finish(into: &events) : nil
-        try decoder.receive(piece, into: &events)
+        let chunk = try chunk(at: offset)
+        let manifest = chunk.isEmpty ? try decoder.finish(into: &events) : nil
+        try decoder.receive(chunk, into: &events)
         try events.forEach(body)
         if let manifest { return manifest }
-        offset += UInt64(piece.count)
-        progress.add(piece.count)
+        offset += UInt64(chunk.count)
+        progress.add(chunk.count)
       }
     } catch let error as BackupArchiveError {
       throw CommandError("cannot read the backup \(name): \(error)", advice: error.advice)
     }
   }
 
-  private func piece(at offset: UInt64) throws -> Bytes {
+  private func chunk(at offset: UInt64) throws -> Bytes {
     do {
       return try file.read(1 << 20, at: offset)
     } catch {

@@ -21,12 +21,12 @@ extension Command {
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
-      onLoop { loop in
+      runOnEventLoop { loop in
         guard values.operands.count <= 1 else { throw BadFlag("expected at most one file") }
-        let steps = Steps()
+        let steps = StepPrinter()
         if values.boolean("verify") {
           guard let path = values.operands.first else { throw BadFlag("--verify: expected a file") }
-          say(
+          printOutput(
             try BackupSource.open(path, values: values, steps: steps).verify(steps: steps).summary)
           return 0
         }
@@ -49,12 +49,12 @@ extension Command {
         steps.heading(archive.summary)
         archive.omittedVolumes?.warn(about: "the backup")
         if passphrase == nil, (try? directory.storeKey()) != nil {
-          complain(
+          printError(
             "Warning: the store is encrypted at rest, but this backup is not; use --passphrase-file"
           )
         }
         for reason in archive.omittedHostData {
-          complain("Warning: the backup does not contain \(reason)")
+          printError("Warning: the backup does not contain \(reason)")
         }
         if stopped == nil { await backup.recordManual(archive) }
         return archive.omittedVolumes?.failure == nil && archive.omittedHostData.isEmpty ? 0 : 1
@@ -68,9 +68,9 @@ private func backupPath(_ operand: String?, isEncrypted: Bool) throws -> String 
   guard operand != "-" else { throw BadFlag("a backup cannot be written to standard output") }
   let path = operand ?? "."
   switch (try? Files.status(path))?.kind {
-  case .folder:
+  case .directory:
     let time = Machine.wallTime().rfc3339.filter { $0 != "-" && $0 != ":" }
-    return try resolvedFolder(path) + "/keelson-\(time).tar" + (isEncrypted ? ".enc" : "")
+    return try resolvedDirectory(path) + "/keelson-\(time).tar" + (isEncrypted ? ".enc" : "")
   case nil, .file: return try absolutePath(path)
   default: throw CommandError("cannot create the backup \(path): it is not a regular file")
   }
@@ -80,11 +80,12 @@ extension BackupArchive {
   /// Describes the archive to the user.
   var summary: String {
     func size(_ prefix: String) -> String {
-      mebibytes(entries.filter { $0.path.hasPrefix(bytes: prefix) }.reduce(0) { $0 + $1.sizeBytes })
+      formatMebibytes(
+        entries.filter { $0.path.hasPrefix(bytes: prefix) }.reduce(0) { $0 + $1.sizeBytes })
     }
     let volumeBytes = entries.filter { !$0.path.hasPrefix(bytes: HostData.prefix) }
       .filter { $0.path.hasPrefix(bytes: BackupFormat.volumesPrefix) }.map(\.sizeBytes)
-    let volumes = volumeBytes.isEmpty ? "not included" : mebibytes(volumeBytes.reduce(0, +))
+    let volumes = volumeBytes.isEmpty ? "not included" : formatMebibytes(volumeBytes.reduce(0, +))
     let data = hostData.map { "\($0) (\(size($0.entryPrefix)))" }.joined(separator: ", ")
     let omitted = omittedVolumes.map { "; incomplete, without \($0.text)" } ?? ""
     let plan = try? ClusterPlan(decoding: clusterFiles["cluster.json"] ?? Bytes())
@@ -94,7 +95,7 @@ extension BackupArchive {
     let protection =
       isEncrypted ? "yes" : "no; the file contains all Secrets and the private keys of the CAs"
     return """
-      Backup:     \(name) (\(mebibytes(sizeBytes)), verified)
+      Backup:     \(name) (\(formatMebibytes(sizeBytes)), verified)
       Created:    \(manifest.created.rfc3339) on \(manifest.host) by Keelson \(manifest.version)
       Store:      revision \(manifest.revision), \(size(BackupFormat.snapshotPath))\(storeKey)
       Files:      \(clusterFiles.count) keys, certificates and settings from \(manifest.directory)

@@ -5,13 +5,13 @@ import Linux
 /// Prints how many bytes a long operation has processed, every two seconds.
 struct BackupProgress {
   private let step: String
-  private let steps: Steps?
+  private let steps: StepPrinter?
   private let totalBytes: UInt64?
   private var bytes: UInt64 = 0
   private var printed = Machine.now()
 
   /// Prints nothing if `steps` is nil.
-  init(_ step: String, steps: Steps?, totalBytes: UInt64? = nil) {
+  init(_ step: String, steps: StepPrinter?, totalBytes: UInt64? = nil) {
     (self.step, self.steps, self.totalBytes) = (step, steps, totalBytes)
   }
 
@@ -19,6 +19,7 @@ struct BackupProgress {
     bytes += UInt64(count)
     guard Machine.now() - printed >= .seconds(2) else { return }
     printed = Machine.now()
-    steps?.done(step, mebibytes(bytes) + (totalBytes.map { " of " + mebibytes($0) } ?? ""))
+    steps?.done(
+      step, formatMebibytes(bytes) + (totalBytes.map { " of " + formatMebibytes($0) } ?? ""))
   }
 }

@@ -19,7 +19,9 @@ final class BackupSource {
   }
 
   /// Opens the backup that a command's argument names: a file or an `s3://` URL.
-  static func open(_ argument: String, values: FlagValues, steps: Steps) throws -> BackupSource {
+  static func open(_ argument: String, values: FlagValues, steps: StepPrinter) throws
+    -> BackupSource
+  {
     let passphrase = try values.backupPassphrase()
     let source =
       try S3Backup(argument, values: values)?.download(steps: steps)
@@ -34,7 +36,7 @@ final class BackupSource {
     return source
   }
 
-  func verify(steps: Steps?) throws -> BackupArchive {
+  func verify(steps: StepPrinter?) throws -> BackupArchive {
     try BackupArchive(path: file.procPath, name: name, passphrase: passphrase, steps: steps)
   }
 }

@@ -10,7 +10,7 @@ final class BackupWriter {
   private let partialPath: String
   private let file: FileDescriptor
   private let key: PassphraseCipher?
-  private let steps: Steps?
+  private let steps: StepPrinter?
   private var encoder: BackupEncoder
   private var progress: BackupProgress
   /// Whether a write fails if it would use the `BackupReserve`.
@@ -32,7 +32,8 @@ final class BackupWriter {
   /// The suffix of an archive that is being written, or whose writer was killed.
   static let partialSuffix = ".partial"
 
-  init(path: String, manifest: BackupManifest, passphrase: BackupPassphrase?, steps: Steps?) throws
+  init(path: String, manifest: BackupManifest, passphrase: BackupPassphrase?, steps: StepPrinter?)
+    throws
   {
     let parameters = BackupKeyParameters(salt: SecureRandom.bytes(BackupKeyParameters.saltBytes))
     let key = passphrase.map { PassphraseCipher($0, parameters) }
@@ -81,7 +82,7 @@ final class BackupWriter {
     } else {
       try writing { () throws(Errno) in try Files.remove(partialPath) }
     }
-    try writing { () throws(Errno) in try Files.syncFolder(Files.folder(of: path)) }
+    try writing { () throws(Errno) in try Files.syncDirectory(Files.directory(of: path)) }
     return archive
   }
 
@@ -94,7 +95,9 @@ final class BackupWriter {
 
   private func flush() throws {
     for piece in encoder.takeOutput() {
-      if keepsReserve { try BackupReserve.check(writing: piece.count, to: Files.folder(of: path)) }
+      if keepsReserve {
+        try BackupReserve.check(writing: piece.count, to: Files.directory(of: path))
+      }
       try writing { () throws(Errno) in try file.write(piece) }
     }
   }

@@ -21,11 +21,12 @@ extension ClusterBackup {
     let put = PutRequest(
       key: Bytes(BackupRecord.key(of: host) + "/manual"), value: Bytes(record.json.text()))
     do {
-      let access = StoreAccess(plan: plan, folder: directory, loop: loop)
+      let access = StoreAccess(plan: plan, directory: directory, loop: loop)
       let store = HostStore(try access.client(timeout: .seconds(2)))
       _ = try await store.closing { try await store.client.put(put) }
     } catch {
-      complain("Warning: the backup is complete, but it cannot be recorded in the store: \(error)")
+      printError(
+        "Warning: the backup is complete, but it cannot be recorded in the store: \(error)")
     }
   }
 }

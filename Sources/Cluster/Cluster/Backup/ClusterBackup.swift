@@ -16,7 +16,7 @@ struct ClusterBackup {
   /// Whether an existing file is replaced.
   var overwrites = false
   /// Prints the progress, if set.
-  var steps: Steps?
+  var steps: StepPrinter?
   /// Whether the backup fails instead of using the `BackupReserve`.
   var keepsReserve = false
 
@@ -24,7 +24,7 @@ struct ClusterBackup {
   /// The client URLs of a `StoppedStore`, to use instead of the cluster's members.
   var endpoints: [String]?
 
-  private var access: StoreAccess { StoreAccess(plan: plan, folder: directory, loop: loop) }
+  private var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
 
   /// `addEntries` can add entries below `BackupFormat.volumesPrefix`. It gets the client URLs of
   /// the store.
@@ -32,7 +32,7 @@ struct ClusterBackup {
     to path: String, addEntries: (BackupWriter, [String]) async throws -> Void = { _, _ in }
   ) async throws -> BackupArchive {
     // Only a control plane host can decrypt the private keys of the CAs.
-    if !plan.hasAuthorityKeys { try plan.requireControlPlane() }
+    if !plan.hasCAKeys { try plan.requireControlPlane() }
     if !overwrites { try BackupWriter.requireUnused(path) }
     let (endpoint, revision) = try await newestMember()
     let manifest = BackupManifest(
@@ -54,7 +54,7 @@ struct ClusterBackup {
     try await addEntries(writer, endpoints == nil ? plan.endpoints : [endpoint])
     if includesHostData {
       try HostDataBackup(plan: plan, directory: directory, steps: steps)
-        .write(to: writer, on: Files.folder(of: path))
+        .write(to: writer, on: Files.directory(of: path))
     }
     return try writer.finish(overwrites: overwrites)
   }
@@ -88,10 +88,10 @@ struct ClusterBackup {
     let (snapshot, digest) = (client.backup(), Digest(.sha256))
     // The checksum is the last message, so a message is hashed only when another one follows.
     var last = Bytes()
-    while let piece = try await snapshot.next() {
-      try write(piece)
+    while let chunk = try await snapshot.next() {
+      try write(chunk)
       digest.update(last)
-      last = piece
+      last = chunk
     }
     guard last == digest.finish() else {
       throw CommandError(
@@ -107,7 +107,7 @@ struct ClusterBackup {
       let path = "\(directory.path)/\(name)"
       let depth = name.split(byte: "/").count
       do throws(Errno) {
-        if try Files.status(path).kind == .folder {
+        if try Files.status(path).kind == .directory {
           let isNeeded =
             depth == 1 || name.hasPrefix(bytes: "addons/") && depth == 2
             || depth < 8 && BackupFormat.includes(clusterFile: name + "/file")
@@ -124,7 +124,7 @@ struct ClusterBackup {
       do throws(Errno) {
         files.append((file.entry, try Files.read(file.path)))
       } catch {
-        complain("Warning: cannot back up \(file.path), which --\(file.flag) names: \(error)")
+        printError("Warning: cannot back up \(file.path), which --\(file.flag) names: \(error)")
       }
     }
     let names = Set(files.map(\.name))
@@ -141,6 +141,6 @@ extension ClusterPlan {
   /// The files without which a restored cluster would not have its CAs.
   var filesRequiredInBackup: [String] {
     guard membership == nil else { return ["pki/cluster.key", "pki/authorities.json"] }
-    return domains.flatMap { ["pki/\($0.authority).crt", "pki/\($0.authority).key"] }
+    return domains.flatMap { ["pki/\($0.caName).crt", "pki/\($0.caName).key"] }
   }
 }

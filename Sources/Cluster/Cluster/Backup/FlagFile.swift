@@ -16,9 +16,10 @@ struct FlagFile {
   var entry: String { Self.entryPrefix + flag }
 
   static func all(of plan: ClusterPlan) -> [FlagFile] {
-    let given = plan.apiServerFlags + (plan.nodes.isEmpty ? [] : plan.nodeSettings.agentFlags)
+    let configuredFlags =
+      plan.apiServerFlags + (plan.nodes.isEmpty ? [] : plan.nodeSettings.agentFlags)
     return flags.compactMap { flag in
-      guard let path = given.compactMap({ $0.removingPrefix("--\(flag)=") }).last,
+      guard let path = configuredFlags.compactMap({ $0.removingPrefix("--\(flag)=") }).last,
         path.hasPrefix(bytes: "/")
       else { return nil }
       return FlagFile(flag: flag, path: String(path))

@@ -17,12 +17,12 @@ final class StoppedStore {
   private let lock: FileDescriptor
   private var processes: [Process] = []
 
-  private var path: String { access.folder.run + "/stopped-store" }
+  private var path: String { access.directory.run + "/stopped-store" }
 
   /// Returns nil unless the host is stopped, has store data, and reaches no running member.
   init?(ifNeededBy backup: ClusterBackup) async throws {
     let (plan, directory) = (backup.plan, backup.directory)
-    let running = try ClusterProcesses(folder: directory)
+    let running = try ClusterProcesses(directory: directory)
     let members = plan.members.filter { MemberData(path: directory.data(of: $0.name)).exists }
     func isStopped() throws -> Bool {
       try !running.isSupervised()
@@ -32,10 +32,10 @@ final class StoppedStore {
     var others = backup
     others.endpoints = plan.otherEndpoints
     if (try? await others.newestMember()) != nil { return nil }
-    access = StoreAccess(plan: plan, folder: directory, loop: backup.loop)
+    access = StoreAccess(plan: plan, directory: directory, loop: backup.loop)
     lock = try ClusterStart(
-      folder: directory, loop: backup.loop, options: try .none(), steps: Steps()
-    ).takeLock()
+      directory: directory, loop: backup.loop, options: try .none(), steps: StepPrinter()
+    ).acquireLock()
     // The host may have started before the lock was taken.
     guard try isStopped() else { return nil }
     do {
@@ -47,7 +47,7 @@ final class StoppedStore {
     }
     backup.steps?.done("store", "the host is stopped; reading a copy of its data")
     if !plan.otherEndpoints.isEmpty {
-      complain("Warning: if this host stopped before the others, it lacks their last writes")
+      printError("Warning: if this host stopped before the others, it lacks their last writes")
     }
   }
 
@@ -65,7 +65,7 @@ final class StoppedStore {
       "--listen-peer-urls": peer, "--initial-advertise-peer-urls": peer,
       "--initial-cluster": "\(member.name)=\(peer)", "--listen-node-urls": "https://127.0.0.1:0",
     ]
-    let table = try ClusterCommands(access.plan, folder: access.folder).table
+    let table = try ClusterCommands(access.plan, directory: access.directory).table
     let original = table[member.name]?.arguments ?? []
     let arguments = zip(original, original.dropFirst()).map { flags[$0] ?? $1 }
     let log = try Files.open(data + ".log", [.write, .create])
@@ -79,14 +79,14 @@ final class StoppedStore {
   }
 
   private func copyData(of member: ClusterPlan.Member) throws -> String {
-    let (source, target) = (access.folder.data(of: member.name), "\(path)/\(member.name)")
-    try Files.makeFolders(target)
+    let (source, target) = (access.directory.data(of: member.name), "\(path)/\(member.name)")
+    try Files.makeDirectories(target)
     // The store ignores --force-new-cluster if it finds the file `rescued`.
     let names = try Files.list(source).filter { MemberData.isCurrent($0) && $0 != "rescued" }
     let cp = ProcessSpecification(
       "/bin/cp", ["--archive", "--reflink=auto"] + names.map { "\(source)/\($0)" } + [target])
-    let run = try ProgramRun(cp, input: Bytes(), patience: .seconds(3600))
-    guard run.hasSucceeded else { throw CommandError("cannot copy \(source): \(run.complaint)") }
+    let run = try SubprocessRun(cp, input: Bytes(), timeout: .seconds(3600))
+    guard run.hasSucceeded else { throw CommandError("cannot copy \(source): \(run.errorSummary)") }
     return target
   }
 
@@ -96,12 +96,12 @@ final class StoppedStore {
       let lastLine = (try? Files.read(log))?.text.split(byte: "\n").last ?? ""
       return CommandError(
         "cannot read the data of the stopped store: \(reason)\n  | \(lastLine)",
-        advice: "if the store is encrypted, check \(access.folder.key("store-encryption")); "
+        advice: "if the store is encrypted, check \(access.directory.key("store-encryption")); "
           + "otherwise take the backup on another host")
     }
     let store = HostStore(try access.client([url], timeout: .seconds(1)))
     _ = try await store.closing {
-      try await access.loop.awaiting(within: .seconds(120), failure) { () -> Bool? in
+      try await access.loop.pollUntil(within: .seconds(120), failure) { () -> Bool? in
         if try process.poll() != nil {
           processes.removeLast()
           reason = "the store member has exited"

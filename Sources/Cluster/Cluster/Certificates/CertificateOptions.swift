@@ -6,7 +6,7 @@ import JSON
 /// The flags of `up` that say how long certificates last. Nil leaves a term as it is.
 struct CertificateOptions {
   private let leafValidity: Duration?
-  private let authorityValidity: Duration?
+  private let caValidity: Duration?
 
   static func declare(in flags: inout FlagSet) {
     flags.declare(
@@ -15,18 +15,21 @@ struct CertificateOptions {
   }
 
   init(_ values: FlagValues) {
-    func given(_ name: String) -> Duration? { values.isGiven(name) ? values.duration(name) : nil }
-    leafValidity = given("certificate-validity")
-    authorityValidity = given("ca-validity")
+    func durationIfGiven(_ name: String) -> Duration? {
+      values.isGiven(name) ? values.duration(name) : nil
+    }
+    leafValidity = durationIfGiven("certificate-validity")
+    caValidity = durationIfGiven("ca-validity")
   }
 
-  func apply(to terms: inout CertificateTerms) throws(BadFlag) {
-    if let leafValidity { terms.leafValidity = leafValidity }
-    if let authorityValidity { terms.authorityValidity = authorityValidity }
-    if let objection = terms.objection {
-      let (leaf, authority) = (Self.text(terms.leafValidity), Self.text(terms.authorityValidity))
+  func apply(to settings: inout CertificateValidity) throws(BadFlag) {
+    if let leafValidity { settings.leafValidity = leafValidity }
+    if let caValidity { settings.caValidity = caValidity }
+    if let validationError = settings.validationError {
+      let (leaf, authority) = (Self.text(settings.leafValidity), Self.text(settings.caValidity))
       throw BadFlag(
-        "cannot use --certificate-validity \(leaf) and --ca-validity \(authority): \(objection)")
+        "cannot use --certificate-validity \(leaf) and --ca-validity \(authority): \(validationError)"
+      )
     }
   }
 
@@ -37,20 +40,20 @@ struct CertificateOptions {
 }
 
 /// The terms stand in `cluster.json`, in seconds.
-extension CertificateTerms {
+extension CertificateValidity {
   /// Fails if the value is not one that `json` gives.
   init?(_ json: JSONValue) {
     guard let leaf = json["leafSeconds"]?.int64, let authority = json["authoritySeconds"]?.int64
     else { return nil }
     self.init()
-    (leafValidity, authorityValidity) = (.seconds(leaf), .seconds(authority))
-    guard objection == nil else { return nil }
+    (leafValidity, caValidity) = (.seconds(leaf), .seconds(authority))
+    guard validationError == nil else { return nil }
   }
 
   var json: JSONValue {
     [
       "leafSeconds": .number(JSONNumber(leafValidity.components.seconds)),
-      "authoritySeconds": .number(JSONNumber(authorityValidity.components.seconds)),
+      "authoritySeconds": .number(JSONNumber(caValidity.components.seconds)),
     ]
   }
 }

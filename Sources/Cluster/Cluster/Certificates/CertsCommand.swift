@@ -16,12 +16,12 @@ extension Command {
     summary: "List certificates; exit 1 if any is invalid or overdue for renewal.",
     flags: { .ofCluster("keelson certs list") },
     run: { flags, arguments in
-      runOnCluster(flags, arguments) { _, plan, folder, _ in
-        let table = try folder.withFilesLocked {
-          try CertificateTable(plan, folder: folder, now: Machine.wallTime())
+      runOnCluster(flags, arguments) { _, plan, directory, _ in
+        let table = try directory.withFilesLocked {
+          try CertificateTable(plan, directory: directory, now: Machine.wallTime())
         }
-        say(table.text, terminator: "")
-        return table.isSound ? 0 : 1
+        printOutput(table.text, terminator: "")
+        return table.isHealthy ? 0 : 1
       }
     })
 
@@ -29,12 +29,14 @@ extension Command {
     "renew", summary: "Renew all certificates and their keys now, except the CAs.",
     flags: { .ofCluster("keelson certs renew") },
     run: { flags, arguments in
-      runOnCluster(flags, arguments) { _, plan, folder, loop in
-        try checkOwner(of: folder)
-        let outcome = try await HostUpkeep(plan: plan, folder: folder, loop: loop).run(
-          renewsAll: true)
-        tell(outcome)
-        say("Issued \(outcome.made) certificates. The previous certificates are not revoked.")
+      runOnCluster(flags, arguments) { _, plan, directory, loop in
+        try checkOwner(of: directory)
+        let outcome = try await HostCertificateSync(plan: plan, directory: directory, loop: loop)
+          .run(
+            renewsAll: true)
+        printSteps(outcome)
+        printOutput(
+          "Issued \(outcome.issuedCount) certificates. The previous certificates are not revoked.")
         return 0
       }
     })
@@ -42,29 +44,30 @@ extension Command {
   private static let certsRotate = Command(
     "rotate-ca",
     summary: "Rotate the CAs in three steps; each run performs the next step.",
-    operands: .words(TrustDomain.allCases.map(\.authority)),
+    operands: .words(TrustDomain.allCases.map(\.caName)),
     flags: {
       var flags = FlagSet.ofCluster(
         "keelson certs rotate-ca",
-        operands: "[\(TrustDomain.allCases.map(\.authority).joined(separator: "|"))]...")
+        operands: "[\(TrustDomain.allCases.map(\.caName).joined(separator: "|"))]...")
       flags.declare(
         "force", .boolean,
         help: "continue even if hosts have not applied the previous step and lose access")
       return flags
     },
     run: { flags, arguments in
-      runOnCluster(flags, arguments) { values, plan, folder, loop in
-        let named = try values.operands.map { try domain(ofAuthority: $0, in: plan) }
-        try checkOwner(of: folder)
-        let outcome = try await HostUpkeep(plan: plan, folder: folder, loop: loop)
+      runOnCluster(flags, arguments) { values, plan, directory, loop in
+        let named = try values.operands.map { try domain(ofCA: $0, in: plan) }
+        try checkOwner(of: directory)
+        let outcome = try await HostCertificateSync(plan: plan, directory: directory, loop: loop)
           .rotate(Set(named.isEmpty ? plan.domains : named), isForced: values.boolean("force"))
-        tell(outcome)
+        printSteps(outcome)
         let steps = outcome.steps.filter { $0.domain == plan.domain(for: .api) }.map(\.step)
         if steps.contains(.introduce) {
-          say("Update every copy of the kubeconfig, then run this command again.")
+          printOutput("Update every copy of the kubeconfig, then run this command again.")
         } else if steps.contains(.promote) {
-          say("Update every copy of the kubeconfig, and reissue user certificates.")
-          say("Then run this command again to reject all certificates signed by the old CA.")
+          printOutput("Update every copy of the kubeconfig, and reissue user certificates.")
+          printOutput(
+            "Then run this command again to reject all certificates signed by the old CA.")
         }
         return 0
       }
@@ -74,46 +77,48 @@ extension Command {
     "replace-ca", summary: "Replace the CAs that have expired or are not valid yet.",
     flags: { .ofCluster("keelson certs replace-ca") },
     run: { flags, arguments in
-      runOnCluster(flags, arguments) { _, plan, folder, loop in
-        try checkOwner(of: folder)
-        let outcome = try await HostUpkeep(plan: plan, folder: folder, loop: loop)
+      runOnCluster(flags, arguments) { _, plan, directory, loop in
+        try checkOwner(of: directory)
+        let outcome = try await HostCertificateSync(plan: plan, directory: directory, loop: loop)
           .replaceInvalidAuthorities()
-        let replaced = outcome.steps.filter { $0.step == .promote }.map(\.domain.authority)
+        let replaced = outcome.steps.filter { $0.step == .promote }.map(\.domain.caName)
         guard !replaced.isEmpty else {
-          say("All CAs are valid, so none was replaced. See 'keelson certs rotate-ca'.")
+          printOutput("All CAs are valid, so none was replaced. See 'keelson certs rotate-ca'.")
           return 0
         }
         // A host agent uploads newer CAs only when it connects or when the store changes.
-        _ = try Reconnection(directory: folder, loop: loop).restartHostAgent()
-        say("Replaced \(replaced.commaSeparated). Update every copy of the kubeconfig.")
-        say(
+        _ = try Reconnection(directory: directory, loop: loop).restartHostAgent()
+        printOutput("Replaced \(replaced.commaSeparated). Update every copy of the kubeconfig.")
+        printOutput(
           plan.membership == nil
             ? "Run 'keelson up' to start the cluster."
-            : "Copy \(folder.authoritiesFile) to all other hosts, then run 'keelson up' on each host."
+            : "Copy \(directory.sharedCAsFile) to all other hosts, then run 'keelson up' on each host."
         )
         return 0
       }
     })
 
-  private static func checkOwner(of folder: ClusterDirectory) throws {
-    let owner = try Files.status(folder.clusterFile).owner
+  private static func checkOwner(of directory: ClusterDirectory) throws {
+    let owner = try Files.status(directory.clusterFile).owner
     guard owner == Machine.userID else {
       throw CommandError(
-        "the cluster in \(folder.path) is owned by the user with UID \(owner), "
+        "the cluster in \(directory.path) is owned by the user with UID \(owner), "
           + "who would not be able to read the files that this command creates",
         advice: "run this command as that user")
     }
   }
 
-  private static func tell(_ outcome: CertificateUpkeep.Outcome) {
-    for (domain, step) in outcome.steps { say("\(domain.authority): \(step.result)") }
+  private static func printSteps(_ outcome: CertificateSync.Outcome) {
+    for (domain, step) in outcome.steps {
+      printOutput("\(domain.caName): \(step.resultDescription)")
+    }
   }
 
-  private static func domain(ofAuthority name: String, in plan: ClusterPlan) throws(BadFlag)
+  private static func domain(ofCA name: String, in plan: ClusterPlan) throws(BadFlag)
     -> TrustDomain
   {
     guard let domain = TrustDomain(rawValue: name), plan.domains.contains(domain) else {
-      let names = plan.domains.map(\.authority).joined(separator: ", ")
+      let names = plan.domains.map(\.caName).joined(separator: ", ")
       throw BadFlag("unknown CA \"\(name)\": expected \(names)")
     }
     return domain

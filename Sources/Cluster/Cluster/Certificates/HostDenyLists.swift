@@ -8,14 +8,14 @@ import Linux
 /// from the host history, which a restore of the store does not change.
 struct HostDenyLists {
   let plan: ClusterPlan
-  let folder: ClusterDirectory
+  let directory: ClusterDirectory
 
   /// Also writes empty lists, because a server rechecks a connection only if its list exists.
   func write() throws {
-    try folder.withFilesLocked {
-      let history = try HostHistory(in: folder)
+    try directory.withFilesLocked {
+      let history = try HostHistory(in: directory)
       var empty = DenyList()
-      empty.hostNames = history.removed.sorted().map(Leaf.hostName(ofUID:))
+      empty.hostNames = history.removed.sorted().map(LeafCertificateSpec.hostName(ofUID:))
       var lists: [TrustDomain: DenyList] = [:]
       for revocation in history.revocations.values.sorted(by: { $0.time < $1.time }) {
         let backdating = CertificateProfile.backdating.milliseconds
@@ -25,35 +25,36 @@ struct HostDenyLists {
         }
       }
       for domain in plan.domains {
-        let path = DenyList.path(forTrustedFile: plan.trusted(domain, in: folder))
+        let path = DenyList.path(forTrustedFile: plan.caBundlePath(domain, in: directory))
         try Files.update(path, to: (lists[domain] ?? empty).encoded, mode: 0o644)
       }
     }
   }
 
-  private func revokedLeaves(_ revocation: HostRevocation) -> [Leaf] {
-    let own = leaves(ofHost: revocation.name, roles: revocation.roles)
-    if revocation.includesSharedNames { return own }
+  private func revokedLeaves(_ revocation: HostRevocation) -> [LeafCertificateSpec] {
+    let hostLeaves = leaves(ofHost: revocation.name, roles: revocation.roles)
+    if revocation.includesSharedNames { return hostLeaves }
     // A CN is shared if a host with another name has it too.
     let shared = Set(leaves(ofHost: "_", roles: revocation.roles).map(\.user))
-    return own.filter { !shared.contains($0.user) }
+    return hostLeaves.filter { !shared.contains($0.user) }
   }
 
-  private func leaves(ofHost name: String, roles: HostRoles) -> [Leaf] {
+  private func leaves(ofHost name: String, roles: HostRoles) -> [LeafCertificateSpec] {
     var other = plan
-    other.place(
-      Membership(
+    other.setMembership(
+      HostMembership(
         host: Host(name: name, address: .loopback, roles: roles),
         hostNetwork: IPv4Range(.loopback, prefixLength: 32)))
-    return Leaf.all(of: other, in: folder, withAddOns: false).filter(\.isRevocable)
+    return LeafCertificateSpec.all(of: other, in: directory, withAddOns: false).filter(
+      \.isRevocable)
   }
 }
 
 extension HostStore {
   /// Returns a description of the access that a removed host has lost, and of what it keeps.
-  func revocationNotice(for host: Host, in folder: ClusterDirectory) async throws -> String {
+  func revocationNotice(for host: Host, in directory: ClusterDirectory) async throws -> String {
     let records = try await records()
-    let hosts = try records.allHosts(historyIn: folder)
+    let hosts = try records.allHosts(historyIn: directory)
     let outdated = hosts.hosts.filter { records.reports[$0.uid] == nil }.map(\.name)
     var lines = ["Its certificates are revoked, and its open connections are closed."]
     if !outdated.isEmpty {

@@ -26,8 +26,8 @@ extension Command {
       return flags
     },
     run: { flags, arguments in
-      runOnCluster(flags, arguments) { values, plan, folder, loop in
-        let issuer = try ReconcilerCertificate(values, plan: plan, cluster: folder)
+      runOnCluster(flags, arguments) { values, plan, directory, loop in
+        let issuer = try ReconcilerCertificate(values, plan: plan, cluster: directory)
         try await issuer.issue(loop: loop)
         return 0
       }
@@ -69,7 +69,7 @@ private struct ReconcilerCertificate {
           + "choose a prefix without it")
     }
     (self.plan, self.cluster, role) = (plan, cluster, "reconciler:" + name)
-    directory = try resolvedFolder(values.givenText("out") ?? name)
+    directory = try resolvedDirectory(values.givenText("out") ?? name)
     // The client.json of a cluster's directory must not be replaced.
     if Files.exists(directory + "/client.json"), !Files.exists("\(directory)/\(Self.files.key)") {
       throw BadFlag(
@@ -83,26 +83,26 @@ private struct ReconcilerCertificate {
     // The lock also keeps two runs of this command from losing each other's role.
     let lock = try Files.open(cluster.pkiLock, [.write, .create], mode: 0o600)
     try lock.lock()
-    guard Files.exists(cluster.key(domain.authority)),
-      let authorities = try TrustDomainAuthorities(
+    guard Files.exists(cluster.key(domain.caName)),
+      let authorities = try TrustDomainCAs(
         reading: domain, from: PKIDirectory(cluster: cluster))
     else {
       throw CommandError(
         "cannot issue the certificate: this host does not have the CA's private key",
         advice: "run this command on a control plane host")
     }
-    let leaf = Leaf(name: role, domain: domain, user: role, groups: [role])
+    let leaf = LeafCertificateSpec(name: role, domain: domain, user: role, groups: [role])
     let pair = try authorities.signer.issue(
-      leaf.profile(at: Machine.wallTime(), validity: plan.certificateTerms.leafValidity))
-    let client = try StoreAccess(plan: plan, folder: cluster, loop: loop).client()
+      leaf.profile(at: Machine.wallTime(), validity: plan.certificateValidity.leafValidity))
+    let client = try StoreAccess(plan: plan, directory: cluster, loop: loop).client()
     try await addRole(client)
     await client.close()
     try write(pair)
     try lock.unlock()
-    say(
+    printOutput(
       "Issued a certificate for the role \(role), valid until \(pair.certificate.notAfter.rfc3339)."
     )
-    say("To use the certificate, run the reconciler with KEELSON_DIR set to \(directory).")
+    printOutput("To use the certificate, run the reconciler with KEELSON_DIR set to \(directory).")
   }
 
   private func addRole(_ client: StoreClient) async throws {
@@ -116,13 +116,13 @@ private struct ReconcilerCertificate {
     let permissions = [
       (keys.desired, "read"), (keys.actual, "readwrite"), (keys.state, "readwrite"),
     ]
-    let wanted: JSONValue = [
+    let desiredRole: JSONValue = [
       "name": .string(role),
       "permissions": .array(
         permissions.map { ["key": .string($0.text), "prefix": true, "access": .string($1)] }),
     ]
     if let existing = roles.first(where: { $0["name"]?.string == role }) {
-      guard existing != wanted else { return }
+      guard existing != desiredRole else { return }
       // Replacing the role would change the access of certificates that are in use.
       throw CommandError(
         "the certificate role \(role) (the access rules for this reconciler) "
@@ -145,23 +145,23 @@ private struct ReconcilerCertificate {
             + "(see 'keelson help roles')")
       }
     }
-    let updated: JSONValue = ["roles": .array(roles + [wanted])]
+    let updated: JSONValue = ["roles": .array(roles + [desiredRole])]
     _ = try await client.applyCertificateRoles(document: Bytes(updated.text(.indented) + "\n"))
   }
 
   private func write(_ pair: CertifiedKey) throws {
-    let endpoints = try JSONValue(parsing: plan.clientFile(folder: cluster))["endpoints"] ?? []
+    let endpoints = try JSONValue(parsing: plan.clientFile(directory: cluster))["endpoints"] ?? []
     let clientFile: JSONValue = [
       "endpoints": endpoints, "cacert": .string(Self.files.authority),
       "cert": .string(Self.files.certificate), "key": .string(Self.files.key),
     ]
     let contents = [
       (Self.files.key, try pair.key.pem()), (Self.files.certificate, try pair.certificate.pem()),
-      (Self.files.authority, try Files.read(plan.trusted(.storeClients, in: cluster))),
+      (Self.files.authority, try Files.read(plan.caBundlePath(.storeClients, in: cluster))),
       ("client.json", Bytes(clientFile.text(.indented) + "\n")),
     ]
     do {
-      try Files.makeFolders(directory)
+      try Files.makeDirectories(directory)
       for (name, bytes) in contents { try Files.replace("\(directory)/\(name)", with: bytes) }
     } catch {
       throw CommandError("cannot write to \(directory): \(error)", advice: "choose another --out")

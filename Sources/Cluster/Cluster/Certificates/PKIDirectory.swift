@@ -13,16 +13,18 @@ struct PKIDirectory {
   /// Service accounts' tokens are signed with a key of this name.
   static let serviceAccounts = "service-accounts"
 
-  private static let removal = "delete the file so that it is regenerated"
+  private static let deletionAdvice = "delete the file so that it is regenerated"
   private static let bundles = ParsedFiles { try Certificate.all(inPEM: $0) }
   private static let keys = ParsedFiles { try PrivateKey(pem: $0) }
 
   /// Reads the certificates of one file, of which a missing file has none.
-  func certificates(_ name: String, ifDamaged advice: String = removal) throws -> [Certificate] {
+  func certificates(_ name: String, ifDamaged advice: String = deletionAdvice) throws
+    -> [Certificate]
+  {
     try read(cluster.certificate(name), advice, Self.bundles) ?? []
   }
 
-  func key(_ name: String, ifDamaged advice: String = removal) throws -> PrivateKey? {
+  func key(_ name: String, ifDamaged advice: String = deletionAdvice) throws -> PrivateKey? {
     try read(cluster.key(name), advice, Self.keys)
   }
 
@@ -50,26 +52,27 @@ struct PKIDirectory {
   /// Replaces a leaf and its key. `TLSContext` relies on the order of these steps to find a
   /// matching pair at any time. Other readers hold the lock of `withFilesLocked`.
   func write(_ pair: CertifiedKey, as name: String) throws {
-    let draft = name + TLSCredentials.pendingSuffix
-    try write(pair.key, as: draft)
+    let pendingName = name + TLSCredentials.pendingSuffix
+    try write(pair.key, as: pendingName)
     // The component that uses the key must be able to read its replacement.
     if let old = try? Files.status(cluster.key(name)), old.owner != Machine.userID {
-      try Files.setOwner(cluster.key(draft), user: old.owner, group: old.group)
+      try Files.setOwner(cluster.key(pendingName), user: old.owner, group: old.group)
     }
-    try write([pair.certificate], as: draft)
-    try move(cluster.key(draft), to: cluster.key(name))
-    try move(cluster.certificate(draft), to: cluster.certificate(name))
+    try write([pair.certificate], as: pendingName)
+    try move(cluster.key(pendingName), to: cluster.key(name))
+    try move(cluster.certificate(pendingName), to: cluster.certificate(name))
   }
 
   /// Completes a replacement that was cut short between its two renames. That matters for a leaf by
   /// which its successor has to be asked for.
   func finishReplacement(of name: String) throws {
-    let draft = name + TLSCredentials.pendingSuffix
+    let pendingName = name + TLSCredentials.pendingSuffix
     try cluster.withFilesLocked {
-      guard Files.exists(cluster.certificate(draft)), !Files.exists(cluster.key(draft)) else {
+      guard Files.exists(cluster.certificate(pendingName)), !Files.exists(cluster.key(pendingName))
+      else {
         return
       }
-      try move(cluster.certificate(draft), to: cluster.certificate(name))
+      try move(cluster.certificate(pendingName), to: cluster.certificate(name))
     }
   }
 
@@ -82,11 +85,11 @@ struct PKIDirectory {
   }
 
   /// Makes the key that signs tokens, and its public half, where one of them is missing.
-  func completeTokenKey() throws {
+  func ensureServiceAccountKey() throws {
     let name = Self.serviceAccounts
-    let known = try key(name)
-    if known != nil, Files.exists(cluster.publicKey(name)) { return }
-    let key = try known ?? PrivateKey.generate()
+    let existing = try key(name)
+    if existing != nil, Files.exists(cluster.publicKey(name)) { return }
+    let key = try existing ?? PrivateKey.generate()
     try write(key, as: name)
     try write(cluster.publicKey(name), mode: 0o644) { try PublicKey(of: key).pem() }
   }
@@ -113,7 +116,7 @@ struct PKIDirectory {
 
   private func write(_ path: String, mode: UInt32, _ encode: () throws -> Bytes) throws {
     do {
-      try Files.makeFolders(Files.folder(of: path))
+      try Files.makeDirectories(Files.directory(of: path))
       try Files.replace(path, with: try encode(), mode: mode)
     } catch {
       throw CommandError("cannot write \(path): \(error)")
@@ -123,8 +126,8 @@ struct PKIDirectory {
 
 extension Certificate {
   /// A certificate's validity begins before its making, for the sake of clocks that are behind.
-  var lifetime: Lifetime {
+  var lifetime: CertificateLifetime {
     let start = notBefore.milliseconds + CertificateProfile.backdating.milliseconds
-    return Lifetime(start: WallTime(milliseconds: start), end: notAfter)
+    return CertificateLifetime(start: WallTime(milliseconds: start), end: notAfter)
   }
 }

@@ -12,7 +12,7 @@ public enum TrustDomain: String, CaseIterable, Sendable {
   case common = "ca"
 
   /// The name of the authority's files in `pki`.
-  var authority: String { rawValue }
+  var caName: String { rawValue }
 
   var title: String {
     switch self {
@@ -28,13 +28,13 @@ public enum TrustDomain: String, CaseIterable, Sendable {
 
 extension ClusterPlan {
   /// The trust domains that have an authority in this cluster.
-  var domains: [TrustDomain] { TrustDomain.allCases.filter { ($0 == .common) == hasOneAuthority } }
+  var domains: [TrustDomain] { TrustDomain.allCases.filter { ($0 == .common) == hasSingleCA } }
 
   /// Returns the trust domain whose authority serves this one.
-  func domain(for kind: TrustDomain) -> TrustDomain { hasOneAuthority ? .common : kind }
+  func domain(for kind: TrustDomain) -> TrustDomain { hasSingleCA ? .common : kind }
 
   /// Returns the file of the authorities that are trusted at a trust domain.
-  public func trusted(_ kind: TrustDomain, in folder: ClusterDirectory) -> String {
-    folder.certificate(domain(for: kind).authority)
+  public func caBundlePath(_ kind: TrustDomain, in directory: ClusterDirectory) -> String {
+    directory.certificate(domain(for: kind).caName)
   }
 }

@@ -22,7 +22,7 @@ struct ClusterChecks {
       }
       return results.isEmpty ? [.passed("'keelson status' finds no problems")] : results
     }
-    guard (try? ClusterProcesses(folder: directory).isSupervised()) == true else { return }
+    guard (try? ClusterProcesses(directory: directory).isSupervised()) == true else { return }
     await report.check("privileges") { try privileges() }
     await report.check("hosts") { try hosts() }
     await report.check("pod network") {
@@ -65,15 +65,17 @@ struct ClusterChecks {
   }
 
   private func ports(on host: Host) -> [UInt16] {
-    let member = ClusterPlan.Member(of: host, hasNodePort: !plan.hasOneAuthority)
+    let member = ClusterPlan.Member(of: host, hasNodePort: !plan.hasSingleCA)
     var ports: [UInt16] = []
     if host.roles.contains(.store) {
       ports.append(plan.roles.isServer ? member.clientPort : member.portForNodes(at: host.address))
       if plan.roles.contains(.store) { ports.append(member.peerPort) }
     }
-    if host.roles.contains(.controlPlane) { ports += [Membership.apiPort, Membership.keeperPort] }
+    if host.roles.contains(.controlPlane) {
+      ports += [HostMembership.apiPort, HostMembership.hostAgentPort]
+    }
     if host.roles.contains(.node), plan.roles.contains(.controlPlane) {
-      ports.append(Membership.agentPort)
+      ports.append(HostMembership.agentPort)
     }
     return ports
   }

@@ -13,7 +13,7 @@ extension Command {
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
-      onLoop { loop in
+      runOnEventLoop { loop in
         let directory = try ClusterDirectory(clusterPath(values))
         let plan = try ClusterPlan.read(directory)
         if values.boolean("production") {
@@ -28,13 +28,13 @@ extension Command {
           )
           .run(into: &report)
           if values.boolean("production") {
-            let store = StoreAccess(plan: plan, folder: directory, loop: loop)
+            let store = StoreAccess(plan: plan, directory: directory, loop: loop)
             await ProductionChecks(store: store).run(into: &report)
           }
         } else {
           report.add("cluster", [.passed("none in \(directory.path); 'keelson up' creates one")])
         }
-        say("\n" + report.summary)
+        printOutput("\n" + report.summary)
         return report.failureCount == 0 ? 0 : 1
       }
     }

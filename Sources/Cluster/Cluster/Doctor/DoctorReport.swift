@@ -9,10 +9,10 @@ enum CheckResult {
   case failed(String, fix: String)
 
   /// Passes with `text` if the condition holds, and otherwise fails with `problem` or that text.
-  static func expect(_ holds: Bool, _ text: String, else problem: String? = nil, fix: String)
+  static func expect(_ condition: Bool, _ text: String, else problem: String? = nil, fix: String)
     -> CheckResult
   {
-    holds ? .passed(text) : .failed(problem ?? text, fix: fix)
+    condition ? .passed(text) : .failed(problem ?? text, fix: fix)
   }
 }
 
@@ -58,7 +58,7 @@ struct DoctorReport {
       text + String(repeating: " ", count: max(1, width - text.count))
     }
     let lines = text.split(byte: "\n").map(String.init) + (fix.isEmpty ? [] : ["-> " + fix])
-    say(
+    printOutput(
       padded(status, statusWidth) + padded(name, nameWidth)
         + lines.joined(separator: "\n" + padded("", statusWidth + nameWidth)))
   }

@@ -46,7 +46,7 @@ struct HostChecks {
     }
     var planned = plan ?? ClusterPlan(token: "", members: [], nodes: [])
     planned.nodeSettings.runtime = .containers
-    var findings = try HostPreflight(plan: planned, folder: directory).nodeProblems().map {
+    var findings = try HostPreflight(plan: planned, directory: directory).nodeProblems().map {
       CheckResult.failed($0.message, fix: $0.advice)
     }
     if findings.isEmpty, plan?.network.isOn == false {
@@ -60,10 +60,10 @@ struct HostChecks {
 
   private func disk() throws -> [CheckResult] {
     var path = directory.path
-    while !Files.exists(path), path.utf8.count > 1 { path = Files.folder(of: path) }
+    while !Files.exists(path), path.utf8.count > 1 { path = Files.directory(of: path) }
     let disk = try HostHealth.Disk(measuring: path)
     let (free, total) = (UInt64(disk.availableBytes), UInt64(disk.totalBytes))
-    let text = "\(mebibytes(free)) of \(mebibytes(total)) free in \(path)"
+    let text = "\(formatMebibytes(free)) of \(formatMebibytes(total)) free in \(path)"
     let fix = "free up disk space; pods are evicted when the disk is almost full"
     // The cluster checks report the disk of an existing cluster.
     if plan != nil { return disk.isAlmostFull ? [] : [.passed(text)] }
@@ -74,11 +74,11 @@ struct HostChecks {
   /// Finds other programs on the ports of components that are not running.
   private func ports() throws -> [CheckResult] {
     guard let plan else { return [] }
-    let processes = try ClusterProcesses(folder: directory)
-    let taken = try plan.listeners.filter {
+    let processes = try ClusterProcesses(directory: directory)
+    let usedPorts = try plan.listeners.filter {
       try processes.process($0.process) == nil && !Socket.isFree($0.port, at: .loopbackV4)
     }
-    return taken.map {
+    return usedPorts.map {
       .failed(
         "port \($0.port), required by \($0.process), is in use",
         fix: "stop the process that 'ss -ltnp sport = :\($0.port)' shows")
@@ -91,7 +91,7 @@ struct HostChecks {
     if plan == nil { planned.network.isOn = true }
     guard planned.membership != nil || planned.network.isOn else { return [] }
     let rules = try ClusterTraffic(planned, directory: directory).rules
-    let updates = try FirewallTable.present().map { try $0.table.update(to: rules) }
+    let updates = try FirewallTable.detect().map { try $0.table.update(to: rules) }
       .filter { !$0.rules.isEmpty }
     guard !updates.isEmpty else {
       return [.passed("no iptables, ufw or firewalld rules drop packets by default")]
@@ -105,7 +105,7 @@ struct HostChecks {
             + "or run 'keelson up --firewall-rules on'")
       ]
     }
-    guard plan != nil, try ClusterProcesses(folder: directory).isSupervised() else {
+    guard plan != nil, try ClusterProcesses(directory: directory).isSupervised() else {
       return [.passed("the host uses \(names); 'keelson up' adds the rules that the cluster needs")]
     }
     let outdated = updates.filter { $0.script != nil }

@@ -32,8 +32,8 @@ struct ProductionChecks {
           fix: "create the cluster with 'keelson init'; see 'keelson help hosts'")
       ]
     }
-    let stores = plan.others(with: .store).count + (plan.roles.contains(.store) ? 1 : 0)
-    let servers = plan.others(with: .controlPlane).count + 1
+    let stores = plan.otherServers(with: .store).count + (plan.roles.contains(.store) ? 1 : 0)
+    let servers = plan.otherServers(with: .controlPlane).count + 1
     return [
       .expect(
         stores == 3 || stores == 5, "store hosts: \(stores)",
@@ -49,8 +49,8 @@ struct ProductionChecks {
   }
 
   private func boot() throws -> [CheckResult] {
-    let wanted = "/etc/systemd/system/multi-user.target.wants"
-    let units = Files.exists(wanted) ? try Files.list(wanted) : []
+    let wantsDirectory = "/etc/systemd/system/multi-user.target.wants"
+    let units = Files.exists(wantsDirectory) ? try Files.list(wantsDirectory) : []
     return [
       .expect(
         units.contains { $0 == "keelson.service" || $0.hasPrefix(bytes: "keelson@") },
@@ -79,7 +79,8 @@ struct ProductionChecks {
     return [
       destination,
       .expect(
-        try settings.passphrase != nil || store.folder.storeKey() != nil, "backups are encrypted",
+        try settings.passphrase != nil || store.directory.storeKey() != nil,
+        "backups are encrypted",
         else: "backups are not encrypted",
         fix: "run 'keelson backups config --passphrase-file FILE'"),
       settings.includesVolumes
@@ -94,9 +95,10 @@ struct ProductionChecks {
     guard plan.roles.contains(.store) else { return [] }
     return [
       .expect(
-        try store.folder.storeKey() != nil, "this host has a key for the store's files",
+        try store.directory.storeKey() != nil, "this host has a key for the store's files",
         else: "the store's files on this host are not encrypted",
-        fix: "run '(umask 077; openssl rand -base64 32 > \(store.folder.key("store-encryption"))); "
+        fix:
+          "run '(umask 077; openssl rand -base64 32 > \(store.directory.key("store-encryption"))); "
           + "keelson down; keelson up'")
     ]
   }
@@ -116,7 +118,7 @@ struct ProductionChecks {
     let isOff = Self.value(of: "host-processes", in: plan.nodeSettings.agentFlags) == "off"
     let command = command(
       setting: ["host-processes=off"], with: "--agent-flag", saved: plan.nodeSettings.agentFlags)
-    let hasToken = try JoinTokenExpiry(store.folder).isInFuture()
+    let hasToken = try JoinTokenExpiry(store.directory).isInFuture()
     return [
       .expect(
         isOff, "pods cannot run directly on this host", else: "pods can run directly on this host",
@@ -129,7 +131,7 @@ struct ProductionChecks {
 
   /// The add-on runs on one host. `WorkloadChecks` finds out whether any host has it.
   private func monitoring() throws -> [CheckResult] {
-    let host = AddOnHost(addOn: try .named("monitoring"), plan: plan, folder: store.folder)
+    let host = AddOnHost(addOn: try .named("monitoring"), plan: plan, directory: store.directory)
     guard let installation = try host.installation() else { return [] }
     return [
       .expect(
@@ -142,11 +144,11 @@ struct ProductionChecks {
   /// `keelson up` replaces all saved flags of a component, so its command repeats the others.
   private func command(setting flags: [String], with option: String, saved: [String]) -> String {
     let names = flags.map { $0.prefix { $0 != "=" } }
-    let kept = saved.map { String($0.dropFirst(2)) }.filter { flag in
+    let otherFlags = saved.map { String($0.dropFirst(2)) }.filter { flag in
       plan.membership == nil && !names.contains(flag.prefix { $0 != "=" })
     }
     return (plan.membership == nil ? "keelson up" : "keelson settings set")
-      + (kept + flags).compactMap { $0.split(atFirst: "=") }.map {
+      + (otherFlags + flags).compactMap { $0.split(atFirst: "=") }.map {
         " \(option) \($0.before)=\(String($0.after).shellWord)"
       }.joined()
   }

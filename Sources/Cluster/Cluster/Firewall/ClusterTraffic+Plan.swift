@@ -14,13 +14,13 @@ extension ClusterTraffic {
       try $0.host.installation()?.port
     }.filter { $0 != 0 }
     podPorts = plan.apiServers.map(\.port) + addOnPorts
-    if !plan.nodes.isEmpty { podPorts.append(Membership.agentPort) }
+    if !plan.nodes.isEmpty { podPorts.append(HostMembership.agentPort) }
     let hosts = try plan.otherHosts(in: directory)
     self.hosts = hosts.map { IPRange(only: .v4($0.address)) }
     if plan.membership != nil {
       addPeers(hosts, of: plan, addOnPorts: addOnPorts)
       if try plan.roles.contains(.controlPlane) && JoinTokenExpiry(directory).isInFuture() {
-        joinPort = Membership.keeperPort
+        joinPort = HostMembership.hostAgentPort
       }
     }
     guard let network = plan.activeNetwork(in: directory) else { return }
@@ -48,24 +48,25 @@ extension ClusterTraffic {
 
   /// All hosts get the same lists, because the rules also accept outgoing connections.
   private mutating func addPeers(_ hosts: [Host], of plan: ClusterPlan, addOnPorts: [UInt16]) {
-    guard let own = plan.membership?.host else { return }
+    guard let localHost = plan.membership?.host else { return }
     func ranges(_ hosts: [Host]) -> [IPRange] { hosts.map { IPRange(only: .v4($0.address)) } }
-    let member = ClusterPlan.Member(of: own, hasNodePort: !plan.hasOneAuthority)
+    let member = ClusterPlan.Member(of: localHost, hasNodePort: !plan.hasSingleCA)
     let tcp = [
-      member.portForNodes(at: own.address), Membership.apiPort, Membership.keeperPort,
-      Membership.agentPort,
+      member.portForNodes(at: localHost.address), HostMembership.apiPort,
+      HostMembership.hostAgentPort,
+      HostMembership.agentPort,
     ]
     peers = [
       Peers(
         "the cluster's hosts", ranges: ranges(hosts), tcp: tcp + addOnPorts,
         udp: plan.network.overlay.udpPorts, acceptsIPIP: plan.network.overlay == .ipip)
     ]
-    guard own.roles.isServer else { return }
+    guard localHost.roles.isServer else { return }
     peers.append(
       Peers(
         "store and control plane hosts", ranges: ranges(hosts.filter(\.roles.isServer)),
         tcp: [member.clientPort, member.peerPort],
-        udp: plan.membership?.apiAddress == nil ? [] : [Membership.keeperPort]))
+        udp: plan.membership?.apiAddress == nil ? [] : [HostMembership.hostAgentPort]))
   }
 }
 

@@ -18,9 +18,10 @@ final class FirewallMonitor {
   private var verified: [FirewallTable: State] = [:]
   private var lastErrors: [FirewallTable?: String] = [:]
   /// The errors that have occurred twice in a row. A firewall's restart can cause a single one.
-  private var lastingErrors: [FirewallTable?: Problem] = [:] {
+  private var persistentErrors: [FirewallTable?: Problem] = [:] {
     didSet {
-      ProcessProblems.set(lastingErrors.values.sorted { $0.message < $1.message }, of: "firewall")
+      ProcessProblems.set(
+        persistentErrors.values.sorted { $0.message < $1.message }, of: "firewall")
     }
   }
 
@@ -55,14 +56,14 @@ final class FirewallMonitor {
     guard Machine.userID == 0 else { return }
     generation = NFTablesReader.generation()
     loggingErrors(of: nil) {
-      let tables = try FirewallTable.present()
-      lastingErrors = lastingErrors.filter { error in
+      let tables = try FirewallTable.detect()
+      persistentErrors = persistentErrors.filter { error in
         error.key == nil || tables.contains { $0.table == error.key }
       }
       guard !tables.isEmpty, let plan = try ClusterPlan.read(directory) else { return }
       let firewall = HostFirewall(plan: plan, directory: directory)
-      guard firewall.isManaged else { return lastingErrors = [:] }
-      let rules = try firewall.wantedRules()
+      guard firewall.isManaged else { return persistentErrors = [:] }
+      let rules = try firewall.desiredRules()
       for (table, version) in tables where verified[table] != State(version: version, rules: rules)
       {
         // After an error, this delays the next attempt until the next full check.
@@ -84,13 +85,14 @@ final class FirewallMonitor {
   private func loggingErrors(of table: FirewallTable?, _ body: () throws -> Void) {
     do {
       try body()
-      (lastErrors[table], lastingErrors[table]) = (nil, nil)
+      (lastErrors[table], persistentErrors[table]) = (nil, nil)
     } catch {
       guard lastErrors.updateValue("\(error)", forKey: table) != "\(error)" else {
-        let known = error as? CommandError
-        lastingErrors[table] = Problem(
-          .other, "cannot update the host firewall: \(known?.message ?? "\(error)")",
-          fix: [known?.advice ?? "", "see 'keelson help firewalls'"].filter { !$0.isEmpty }[0])
+        let commandError = error as? CommandError
+        persistentErrors[table] = Problem(
+          .other, "cannot update the host firewall: \(commandError?.message ?? "\(error)")",
+          fix: [commandError?.advice ?? "", "see 'keelson help firewalls'"].filter { !$0.isEmpty }[
+            0])
         return
       }
       logger.warn(

@@ -17,19 +17,19 @@ enum FirewallTable: Hashable {
 
   /// Finds the tables without starting a process. Each comes with a version that changes when its
   /// rules change, or with nil for iptables-legacy, whose changes cannot be detected.
-  static func present() throws(Errno) -> [(table: FirewallTable, version: [Bytes]?)] {
+  static func detect() throws(Errno) -> [(table: FirewallTable, version: [Bytes]?)] {
     var found: [(table: FirewallTable, version: [Bytes]?)] = []
-    let own = FirewallChain.allCases.map(\.rawValue)
+    let keelsonChains = FirewallChain.allCases.map(\.rawValue)
     for family in IPFamily.allCases {
       let path = "/proc/net/\(family == .v4 ? "ip" : "ip6")_tables_names"
       if Files.exists(path), try Files.read(path).text.split(byte: "\n").contains("filter") {
         found.append((.iptables(family, isLegacy: true), nil))
       }
       let version = try NFTablesReader.version(
-        of: FirewallChain.hooks + own, in: "filter", family: family)
+        of: FirewallChain.hooks + keelsonChains, in: "filter", family: family)
       if !version.isEmpty { found.append((.iptables(family, isLegacy: false), version)) }
     }
-    let chains = FirewallChain.hooks.map(FirewalldListing.baseChain) + own
+    let chains = FirewallChain.hooks.map(FirewalldListing.baseChain) + keelsonChains
     let version = try NFTablesReader.version(
       of: chains + FirewalldPolicy.allCases.map(\.chain), in: FirewalldListing.table, family: nil)
     guard !version.isEmpty else { return found }
@@ -70,19 +70,19 @@ enum FirewallTable: Hashable {
   static func run(_ names: [String], of package: String, _ arguments: [String], input: String = "")
     throws -> String
   {
-    guard let path = names.compactMap({ Process.find($0, path: ProgramRun.searchPath) }).first
+    guard let path = names.compactMap({ Process.find($0, path: SubprocessRun.searchPath) }).first
     else {
       throw CommandError(
         "the program \(names[0]) was not found",
         advice: "install the package \(package)")
     }
-    let run = try ProgramRun(
-      ProcessSpecification(path, arguments), input: Bytes(input), patience: Self.timeout)
-    guard run.hasSucceeded else { throw CommandError("\(path) failed: \(run.complaint)") }
+    let run = try SubprocessRun(
+      ProcessSpecification(path, arguments), input: Bytes(input), timeout: Self.timeout)
+    guard run.hasSucceeded else { throw CommandError("\(path) failed: \(run.errorSummary)") }
     // A truncated listing would hide Keelson's jumps, which would then be added repeatedly.
-    guard run.output.count < ProgramRun.keptBytesMax else {
+    guard run.output.count < SubprocessRun.outputBytesMax else {
       throw CommandError(
-        "the output of \(path) exceeds \(mebibytes(UInt64(ProgramRun.keptBytesMax)))",
+        "the output of \(path) exceeds \(formatMebibytes(UInt64(SubprocessRun.outputBytesMax)))",
         advice: "remove unused firewall rules, or use --firewall-rules off")
     }
     return run.output.text

@@ -8,13 +8,13 @@ struct FirewalldClient {
   private static let directory = "/etc/firewalld"
 
   func update(to rules: [FirewallRule]) throws -> FirewallUpdate {
-    var present: [FirewalldPolicy: [String]] = [:]
+    var existing: [FirewalldPolicy: [String]] = [:]
     for policy in try loadedPolicies() {
-      present[policy] = try run("--policy=\(policy.rawValue)", "--list-rich-rules")
+      existing[policy] = try run("--policy=\(policy.rawValue)", "--list-rich-rules")
         .split(byte: "\n").filter { $0.hasPrefix("rule ") }.map(String.init)
     }
     let zones = try run("--get-active-zones")
-    return FirewalldPolicy.update(from: present, activeZones: zones, to: rules)
+    return FirewalldPolicy.update(from: existing, activeZones: zones, to: rules)
   }
 
   func apply(_ script: String) throws {
@@ -39,7 +39,7 @@ struct FirewalldClient {
       + [("zones", FirewalldPolicy.zone, FirewalldPolicy.zoneFileText)]
     for (kind, name, text) in files {
       let path = "\(Self.directory)/\(kind)/\(name).xml"
-      try Files.makeFolders("\(Self.directory)/\(kind)", mode: 0o750)
+      try Files.makeDirectories("\(Self.directory)/\(kind)", mode: 0o750)
       if !Files.exists(path) { try Files.replace(path, with: Bytes(text), mode: 0o644) }
     }
     let unsaved = FirewalldPolicy.unsavedSettings(

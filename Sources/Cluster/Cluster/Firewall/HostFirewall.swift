@@ -18,7 +18,7 @@ struct HostFirewall {
       && (plan.membership != nil || plan.network.isOn)
   }
 
-  func wantedRules() throws -> [FirewallRule] {
+  func desiredRules() throws -> [FirewallRule] {
     isManaged ? try ClusterTraffic(plan, directory: directory).rules : []
   }
 
@@ -26,35 +26,35 @@ struct HostFirewall {
   /// update cannot restore older rules.
   func synchronize(_ table: FirewallTable) throws -> FirewallUpdate {
     try change(table) {
-      try HostFirewall(plan: try .existing(in: directory), directory: directory).wantedRules()
+      try HostFirewall(plan: try .existing(in: directory), directory: directory).desiredRules()
     }
   }
 
   /// Adds, updates or removes the rules in all tables, and prints the result. A failure is only a
   /// warning, because the administrator may have allowed the traffic already.
-  func synchronize(steps: Steps?) {
+  func synchronize(steps: StepPrinter?) {
     do {
       guard isManaged else { return try remove(steps: steps) }
       var updates: [FirewallUpdate] = []
-      for (table, _) in try FirewallTable.present() {
+      for (table, _) in try FirewallTable.detect() {
         do {
           updates.append(try synchronize(table))
         } catch {
-          complain("Warning: cannot add the cluster's rules to the host firewall: \(error)")
+          printError("Warning: cannot add the cluster's rules to the host firewall: \(error)")
         }
       }
       for (index, line) in Self.summary(of: updates).enumerated() {
         steps?.done(index == 0 ? "firewall" : "", line)
       }
     } catch {
-      complain("Warning: cannot update the host firewall: \(error)")
+      printError("Warning: cannot update the host firewall: \(error)")
     }
   }
 
   /// Removes the rules from all tables.
-  func remove(steps: Steps?) throws {
+  func remove(steps: StepPrinter?) throws {
     guard Files.exists(marker) else { return }
-    let updates = try FirewallTable.present().map { try change($0.table) { [] } }
+    let updates = try FirewallTable.detect().map { try change($0.table) { [] } }
     try Files.removeTree(marker)
     let changed = updates.filter { $0.script != nil }
     if !changed.isEmpty {

@@ -24,7 +24,7 @@ struct JoinTokenExpiry {
 
   /// Updates the file from the tokens in the store.
   func update(from store: HostStore) async throws {
-    let latest = try await store.grants().values.map(\.end.milliseconds).max() ?? 0
+    let latest = try await store.grants().values.map(\.expiry.milliseconds).max() ?? 0
     try directory.withFilesLocked { try Files.update(path, to: Bytes("\(latest)")) }
   }
 }

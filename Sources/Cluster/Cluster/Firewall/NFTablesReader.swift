@@ -17,7 +17,7 @@ enum NFTablesReader {
   static func generation() -> UInt32? {
     do throws(Errno) {
       var kernel = try NetlinkSocket(.netfilter)
-      return try kernel.answer(to: NFTQuery.generation, NFTQuery.generation(in:))
+      return try kernel.reply(to: NFTQuery.generation, NFTQuery.generation(in:))
     } catch {
       return nil
     }
@@ -37,7 +37,7 @@ enum NFTablesReader {
       let request = NetlinkMessage(
         type: getChain, header: header, [tableName, NetlinkAttribute(3, text: chain)])
       do throws(Errno) {
-        let policy = try kernel.answer(to: request) { try field(5, of: $0)?.value }
+        let policy = try kernel.reply(to: request) { try field(5, of: $0)?.value }
         version += [Bytes(chain), policy ?? Bytes()]
       } catch {
         guard error == .notFound else { throw error }
@@ -45,7 +45,7 @@ enum NFTablesReader {
       }
       let rules = NetlinkMessage(
         type: getRule, flags: .dump, header: header, [tableName, NetlinkAttribute(2, text: chain)])
-      version += try kernel.dump(rules, despiteChanges: true) { try field(3, of: $0)?.value }
+      version += try kernel.dump(rules, ignoringChanges: true) { try field(3, of: $0)?.value }
     }
     return version
   }
@@ -55,7 +55,7 @@ enum NFTablesReader {
     var kernel = try NetlinkSocket(.netfilter)
     let request = NetlinkMessage(
       type: getTable, header: Bytes([1, 0, 0, 0]), [NetlinkAttribute(1, text: table)])
-    let flags = try kernel.answer(to: request) { try field(2, of: $0)?.value.array ?? [] }
+    let flags = try kernel.reply(to: request) { try field(2, of: $0)?.value.array ?? [] }
     return (flags.last ?? 0) & 2 != 0
   }
 
@@ -68,7 +68,7 @@ enum NFTablesReader {
     for (family, number): (String, UInt8) in [("inet", 1), ("ip", 2), ("ip6", 10)] {
       let request = NetlinkMessage(
         type: getChain, flags: .dump, header: Bytes([number, 0, 0, 0]), [])
-      names += try kernel.dump(request, despiteChanges: true) { message -> String? in
+      names += try kernel.dump(request, ignoringChanges: true) { message -> String? in
         guard try field(5, of: message)?.value == Bytes([0, 0, 0, 0]),
           let table = try field(1, of: message)?.text, let chain = try field(3, of: message)?.text,
           family == "inet" || table != "filter" || !FirewallChain.hooks.contains(chain)
@@ -88,7 +88,7 @@ enum NFTablesReader {
       let request = NFTQuery.elements(
         of: set, in: NFTablesPlan.tableName(for: .ipvs), family: family)
       do throws(Errno) {
-        keys += try kernel.dump(request, despiteChanges: true, elementKeys).joined()
+        keys += try kernel.dump(request, ignoringChanges: true, elementKeys).joined()
       } catch {
         guard error == .notFound else { throw error }
       }

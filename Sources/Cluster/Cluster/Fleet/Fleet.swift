@@ -8,14 +8,14 @@ import Linux
 /// Makes the hosts of an inventory what it says, one after the other: observe, decide, change, and
 /// observe again.
 struct Fleet {
-  private let inventory: Inventory
+  private let inventory: FleetInventory
   let hosts: [RemoteHost]
   private let program: Bytes
   private let files: [String: Bytes]
   private var plan: FleetPlan
   /// This host makes the tokens.
   private var registrar: RemoteHost?
-  private let steps = Steps()
+  private let steps = StepPrinter()
   private(set) var changeCount = 0
   private(set) var failed: [String] = []
 
@@ -24,39 +24,40 @@ struct Fleet {
     func read(_ file: String) throws -> Bytes {
       do { return try Files.read(file) } catch { throw BadFlag("cannot read \(file): \(error)") }
     }
-    let base = Files.folder(of: try absolutePath(path))
-    func local(_ file: String) -> String {
+    let base = Files.directory(of: try absolutePath(path))
+    func resolvePath(_ file: String) -> String {
       if file.hasPrefix("~/") { return (Machine.environmentValue("HOME") ?? "") + file.dropFirst() }
       return file.hasPrefix(bytes: "/") ? file : base + "/" + file
     }
     do {
-      inventory = try Inventory(try read(path))
+      inventory = try FleetInventory(try read(path))
       _ = try ClusterOptions(try FlagSet.ofInit.parse(inventory.clusterFlags))
-    } catch let fault as JSONFieldError {
-      throw BadFlag("\(path): \(fault.description)")
+    } catch let fieldError as JSONFieldError {
+      throw BadFlag("\(path): \(fieldError.description)")
     } catch let error as FlagError {
       throw BadFlag("\(path): cluster: \(error)")
     }
     let settings = inventory.ssh
     let ssh = try RemoteHost.ssh(options: [
-      ("-F", settings.config.map(local)), ("-i", settings.key.map(local)), ("-l", settings.user),
+      ("-F", settings.config.map(resolvePath)), ("-i", settings.key.map(resolvePath)),
+      ("-l", settings.user),
       ("-p", settings.port.map(String.init)),
     ])
     hosts = inventory.entries.map { RemoteHost(entry: $0, ssh: ssh) }
-    program = try read(try inventory.program.map(local) ?? Machine.executablePath())
-    files = try inventory.files.mapValues { try read(local($0)) }
+    program = try read(try inventory.program.map(resolvePath) ?? Machine.executablePath())
+    files = try inventory.files.mapValues { try read(resolvePath($0)) }
     func digest(_ bytes: Bytes) -> String { Hex.encode(Digest.hash(bytes, .sha256)) }
     plan = FleetPlan(
       program: digest(program), files: files.mapValues(digest), unit: digest(RemoteHost.unit))
   }
 
-  /// With `onlyTelling` nothing is changed.
-  mutating func run(onlyTelling: Bool) throws {
-    var findings: [String: FleetPlan.Finding] = [:]
+  /// With `isDryRun` nothing is changed.
+  mutating func run(isDryRun: Bool) throws {
+    var observations: [String: FleetPlan.HostState] = [:]
     for host in hosts {
-      attempt(on: host) { findings[host.name] = try $0.inspect(host) }
+      attempt(on: host) { observations[host.name] = try $0.inspect(host) }
     }
-    let clusters = hosts.compactMap { findings[$0.name]?.report?.cluster }
+    let clusters = hosts.compactMap { observations[$0.name]?.report?.cluster }
     // A host that was set up alone by mistake must not outvote the others.
     plan.cluster = clusters.max { first, second in
       clusters.count { $0 == first } < clusters.count { $0 == second }
@@ -68,15 +69,15 @@ struct Fleet {
         advice: "fix the errors on \(failed.joined(separator: ", ")), then run the command again")
     }
     // Those that are in the cluster come first: the others need them to join.
-    let joined = hosts.filter { findings[$0.name]?.hasCluster == true }
-    if !onlyTelling { startStopped(joined, findings) }
-    for host in joined + hosts.filter({ findings[$0.name]?.hasCluster == false }) {
-      guard let finding = findings[host.name] else { continue }
+    let joined = hosts.filter { observations[$0.name]?.hasCluster == true }
+    if !isDryRun { startStopped(joined, observations) }
+    for host in joined + hosts.filter({ observations[$0.name]?.hasCluster == false }) {
+      guard let observation = observations[host.name] else { continue }
       let failedBefore = failed.count
       attempt(on: host) { fleet in
-        if onlyTelling { try fleet.tell(host, finding) } else { try fleet.settle(host) }
+        if isDryRun { try fleet.printChanges(host, observation) } else { try fleet.reconcile(host) }
       }
-      if !onlyTelling, host.entry.host.roles.isServer, failed.count > failedBefore {
+      if !isDryRun, host.entry.host.roles.isServer, failed.count > failedBefore {
         throw CommandError(
           "failed to apply the changes to \(host.name); skipping the remaining hosts "
             + "to protect the store and the control plane")
@@ -86,10 +87,10 @@ struct Fleet {
 
   /// Starts stopped members together, because none becomes ready without a quorum.
   private mutating func startStopped(
-    _ joined: [RemoteHost], _ findings: [String: FleetPlan.Finding]
+    _ joined: [RemoteHost], _ observations: [String: FleetPlan.HostState]
   ) {
     let stopped = joined.filter { host in
-      guard let report = findings[host.name]?.report, report.cluster == plan.cluster else {
+      guard let report = observations[host.name]?.report, report.cluster == plan.cluster else {
         return false
       }
       return report.stopped.contains(ClusterPlan.Member(of: report.host).name)
@@ -100,7 +101,7 @@ struct Fleet {
         steps.done(host.name, "store member is also not running: run keelson up")
         changeCount += 1
       } catch {
-        // `settle` retries this host later and reports the error.
+        // `reconcile` retries this host later and reports the error.
         continue
       }
     }
@@ -111,38 +112,41 @@ struct Fleet {
       try body(&self)
     } catch {
       failed.append(host.name)
-      complain("Error: \(host.name): \((error as? CommandError)?.message ?? "\(error)")")
+      printError("Error: \(host.name): \((error as? CommandError)?.message ?? "\(error)")")
     }
   }
 
-  private func inspect(_ host: RemoteHost) throws -> FleetPlan.Finding {
+  private func inspect(_ host: RemoteHost) throws -> FleetPlan.HostState {
     try host.inspect(files: files.keys.sorted())
   }
 
-  private mutating func tell(_ host: RemoteHost, _ finding: FleetPlan.Finding) throws {
-    for change in plan.changes(for: host.entry.host, found: finding) {
+  private mutating func printChanges(_ host: RemoteHost, _ observation: FleetPlan.HostState) throws
+  {
+    for change in plan.changes(for: host.entry.host, observed: observation) {
       if case .conflict(let reason) = change { throw CommandError(reason) }
-      if change == .found { plan.cluster = "" }
+      if change == .initialize { plan.cluster = "" }
       steps.done(host.name, change.description)
       changeCount += 1
     }
   }
 
-  private mutating func settle(_ host: RemoteHost) throws {
+  private mutating func reconcile(_ host: RemoteHost) throws {
     var done: Set<FleetPlan.Change> = []
     while true {
-      let finding = try inspect(host)
-      plan.cluster = plan.cluster ?? finding.report?.cluster
-      guard let change = plan.changes(for: host.entry.host, found: finding).first else { break }
+      let observation = try inspect(host)
+      plan.cluster = plan.cluster ?? observation.report?.cluster
+      guard let change = plan.changes(for: host.entry.host, observed: observation).first else {
+        break
+      }
       guard done.insert(change).inserted else {
         throw CommandError(
           "the host still does not match the inventory file; "
             + "this step ran but did not fix the problem: \"\(change)\""
         )
       }
-      try carryOut(change, on: host)
-      if finding.service == nil, [.found, .join].contains(change) {
-        complain("Warning: \(host.name) does not use systemd, so Keelson does not start at boot")
+      try apply(change, on: host)
+      if observation.service == nil, [.initialize, .join].contains(change) {
+        printError("Warning: \(host.name) does not use systemd, so Keelson does not start at boot")
       }
       steps.done(host.name, change.description)
       changeCount += 1
@@ -150,14 +154,14 @@ struct Fleet {
     if registrar == nil, host.entry.host.roles.contains(.controlPlane) { registrar = host }
   }
 
-  private func carryOut(_ change: FleetPlan.Change, on host: RemoteHost) throws {
-    let own = host.entry.host
+  private func apply(_ change: FleetPlan.Change, on host: RemoteHost) throws {
+    let target = host.entry.host
     switch change {
     case .installProgram:
       try host.install(program: program)
     case .copy(let file, _):
-      try host.write(files[file] ?? Bytes(), to: "\(RemoteHost.folder)/\(file)", mode: "600")
-    case .found:
+      try host.write(files[file] ?? Bytes(), to: "\(RemoteHost.directory)/\(file)", mode: "600")
+    case .initialize:
       try host.run(
         "keelson init \(host.identityFlags) "
           + inventory.clusterFlags.map(\.shellWord).joined(separator: " ")
@@ -169,7 +173,7 @@ struct Fleet {
       }
       // The host may have lost its disk. Older programs lack --replace, and ignore its variable.
       let line = try registrar.run(
-        "KEELSON_REPLACE=\(own.name) keelson token create --ttl 2m --roles \(own.roles)")
+        "KEELSON_REPLACE=\(target.name) keelson token create --ttl 2m --roles \(target.roles)")
       try host.join(registrar.entry.host.address, tokenIn: line)
     case .start: try host.run("keelson up")
     case .enableService: try host.enableService()

@@ -26,7 +26,7 @@ extension Command {
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
-      onLoop { loop in
+      runOnEventLoop { loop in
         guard let file = values.operands.first else {
           throw BadFlag("expected an inventory file; see 'keelson help fleet' for an example")
         }
@@ -44,16 +44,16 @@ extension Command {
       FlagSet(command: "keelson fleet \(name)", operands: "FILE")
     } run: { flags, arguments in
       runCommand(flags, arguments) { values in
-        onLoop { _ in
+        runOnEventLoop { _ in
           guard values.operands.count == 1 else {
             throw BadFlag("expected one inventory file; see 'keelson help fleet' for an example")
           }
           var fleet = try Fleet(inventory: values.operands[0])
-          try fleet.run(onlyTelling: name == "plan")
+          try fleet.run(isDryRun: name == "plan")
           let count = "\(fleet.changeCount) change\(fleet.changeCount == 1 ? "" : "s")"
           let failed =
             fleet.failed.isEmpty ? "" : "; failed: " + fleet.failed.joined(separator: ", ")
-          say(count + (name == "plan" ? " planned" : "") + failed)
+          printOutput(count + (name == "plan" ? " planned" : "") + failed)
           return fleet.failed.isEmpty ? 0 : 1
         }
       }

@@ -11,7 +11,7 @@ struct FleetReboot {
   /// The limit for each drain, each boot and each recovery.
   let timeout: Duration
   let loop: EventLoop
-  private let steps = Steps()
+  private let steps = StepPrinter()
 
   private static let readBootID = "echo keelson-boot $(cat /proc/sys/kernel/random/boot_id)"
 
@@ -26,16 +26,20 @@ struct FleetReboot {
     if let unknown = names.first(where: { name in !hosts.contains { $0.name == name } }) {
       throw BadFlag("the inventory file has no host \"\(unknown)\"")
     }
-    guard let control = hosts.first(where: { $0.entry.host.roles.contains(.controlPlane) }) else {
+    guard let controlPlaneHost = hosts.first(where: { $0.entry.host.roles.contains(.controlPlane) })
+    else {
       throw BadFlag("the inventory file has no control plane host")
     }
     let selected = hosts.filter { names.isEmpty || names.contains($0.name) }
-    let before = try check(on: control)
+    let before = try check(on: controlPlaneHost)
     for host in selected { try requireRebootable(host, before) }
     for host in selected {
-      if let reason = try check(on: control).degradation { throw Self.degraded(reason, host) }
+      if let reason = try check(on: controlPlaneHost).degradation {
+        throw Self.degraded(reason, host)
+      }
       try await reboot(
-        host, control: control, drains: before.downtime(without: host.entry.host) == nil)
+        host, controlPlaneHost: controlPlaneHost,
+        drains: before.downtime(without: host.entry.host) == nil)
     }
   }
 
@@ -59,40 +63,41 @@ struct FleetReboot {
       advice: "fix the problems that 'keelson status' shows, then run the command again")
   }
 
-  private func reboot(_ host: RemoteHost, control: RemoteHost, drains: Bool) async throws {
+  private func reboot(_ host: RemoteHost, controlPlaneHost: RemoteHost, drains: Bool) async throws {
     let isNode = host.entry.host.roles.contains(.node)
     if isNode, drains {
-      try control.run(
+      try controlPlaneHost.run(
         "keelson hosts __drain \(host.name) --timeout \(timeout.goText)",
         timeout: timeout + .seconds(60))
       steps.done(host.name, "drained")
     }
     let boot = try bootID(of: host)
     // The connection may end before the command returns.
-    var last = ""
-    do { try host.run("systemctl reboot") } catch { last = Self.message(error) }
-    try await loop.awaiting(within: timeout, every: .seconds(2)) {
-      stopped(at: host, "it has not booted again" + (last.isEmpty ? "" : ": " + last))
+    var lastError = ""
+    do { try host.run("systemctl reboot") } catch { lastError = Self.message(error) }
+    try await loop.pollUntil(within: timeout, every: .seconds(2)) {
+      timeoutError(
+        at: host, "it has not booted again" + (lastError.isEmpty ? "" : ": " + lastError))
     } _: {
       (try? bootID(of: host)).flatMap { $0 == boot ? nil : true }
     }
     steps.done(host.name, "rebooted")
-    try await loop.awaiting(within: timeout, every: .seconds(2)) {
-      stopped(at: host, last)
+    try await loop.pollUntil(within: timeout, every: .seconds(2)) {
+      timeoutError(at: host, lastError)
     } _: { () -> Bool? in
       do {
-        guard let reason = try check(on: control).degradation else { return true }
-        last = reason
+        guard let reason = try check(on: controlPlaneHost).degradation else { return true }
+        lastError = reason
       } catch {
-        last = Self.message(error)
+        lastError = Self.message(error)
       }
       return nil
     }
-    if isNode { try control.run("keelson hosts __uncordon \(host.name)") }
+    if isNode { try controlPlaneHost.run("keelson hosts __uncordon \(host.name)") }
     steps.done(host.name, "the cluster is healthy")
   }
 
-  private func stopped(at host: RemoteHost, _ reason: String) -> CommandError {
+  private func timeoutError(at host: RemoteHost, _ reason: String) -> CommandError {
     CommandError(
       "timed out waiting for \(host.name): \(reason)",
       advice: "fix the host, run 'kubectl uncordon \(host.name)', and name the remaining hosts in "
@@ -105,8 +110,8 @@ struct FleetReboot {
   }
 
   /// A login may print a greeting before the output.
-  private func check(on control: RemoteHost) throws -> RebootCheck {
-    let output = try control.run("echo keelson-status; keelson status -o json || true")
+  private func check(on controlPlaneHost: RemoteHost) throws -> RebootCheck {
+    let output = try controlPlaneHost.run("echo keelson-status; keelson status -o json || true")
     let lines = output.split(byte: "\n").drop { $0 != "keelson-status" }.dropFirst()
     return RebootCheck(
       status: (try? JSONValue(parsing: Bytes(lines.joined(separator: "\n")))) ?? .null)

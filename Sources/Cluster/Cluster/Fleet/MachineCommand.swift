@@ -30,9 +30,9 @@ extension Command {
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
       guard !values.boolean("no-join") else {
-        return onLoop { _ in
+        return runOnEventLoop { _ in
           try RemoteHost(values).install()
-          say("Next, run 'keelson swarm init' or 'keelson swarm join' on that host.")
+          printOutput("Next, run 'keelson swarm init' or 'keelson swarm join' on that host.")
           return 0
         }
       }
@@ -40,9 +40,10 @@ extension Command {
         let (host, membership) = (try RemoteHost(values), try plan.requireMembership())
         try plan.requireControlPlane()
         try host.install()
-        let line = try await Tokens(plan: plan, folder: directory, loop: loop).joinCommand(
-          roles: host.entry.host.roles, lasting: .seconds(120))
-        say(try host.join(membership.host.address, tokenIn: line), terminator: "")
+        let line = try await JoinTokenIssuer(plan: plan, directory: directory, loop: loop)
+          .joinCommand(
+            roles: host.entry.host.roles, ttl: .seconds(120))
+        printOutput(try host.join(membership.host.address, tokenIn: line), terminator: "")
         return 0
       }
     }
@@ -60,18 +61,18 @@ extension RemoteHost {
       throw BadFlag("expected NAME and an IPv4 address in --generic-ip-address")
     }
     let host = Host(name: values.operands[0], address: address, roles: try values.roles())
-    if let objection = host.objection { throw BadFlag(objection) }
+    if let validationError = host.validationError { throw BadFlag(validationError) }
     let options = [
       ("-F", "ssh-config"), ("-i", "generic-ssh-key"), ("-l", "generic-ssh-user"),
       ("-p", "generic-ssh-port"),
     ]
     self.init(
-      entry: Inventory.Entry(host: host, destination: "\(address)"),
+      entry: FleetInventory.Entry(host: host, destination: "\(address)"),
       ssh: try Self.ssh(options: options.map { ($0, values.givenText($1)) }))
   }
 
   fileprivate func install() throws {
-    let steps = Steps()
+    let steps = StepPrinter()
     guard try !inspect(files: []).hasCluster else {
       throw CommandError(
         "\(entry.destination) already belongs to a cluster",

@@ -53,7 +53,7 @@ struct NodeDrain {
     if try await api.get(path)?["spec"]?["unschedulable"] != true { try await setCordon(true) }
     var blocked = ""
     do {
-      try await loop.awaiting(within: timeout, every: .seconds(1)) {
+      try await loop.pollUntil(within: timeout, every: .seconds(1)) {
         CommandError("timed out draining \(node): \(blocked)", advice: "the host was not rebooted")
       } _: {
         guard let reason = try await evictPods() else { return Optional(true) }
@@ -86,7 +86,8 @@ struct NodeDrain {
   private func evictPods() async throws -> String? {
     var reason: String?
     let selector = PercentEncoding.encoded("spec.nodeName=" + node)
-    for pod in try await api.list("/api/v1/pods?fieldSelector=" + selector) where Self.moves(pod) {
+    for pod in try await api.list("/api/v1/pods?fieldSelector=" + selector)
+    where Self.isEvictable(pod) {
       let metadata = pod["metadata"]
       let (namespace, name) = (
         metadata?["namespace"]?.string ?? "", metadata?["name"]?.string ?? ""
@@ -107,7 +108,7 @@ struct NodeDrain {
     return reason
   }
 
-  private static func moves(_ pod: JSONValue) -> Bool {
+  private static func isEvictable(_ pod: JSONValue) -> Bool {
     let owner = pod["metadata"]?["ownerReferences"]?.array?.first { $0["controller"] == true }
     return owner.map { $0["kind"] != "DaemonSet" && $0["kind"] != "Node" } == true
       && !["Succeeded", "Failed"].contains(pod["status"]?["phase"]?.string)

@@ -8,11 +8,11 @@ import NodeAgentCore
 
 /// One host of an inventory, reached by the user's own ssh. Commands run there as root.
 struct RemoteHost {
-  let entry: Inventory.Entry
+  let entry: FleetInventory.Entry
   /// The path of ssh, and its flags.
   let ssh: [String]
 
-  static let folder = "/var/lib/keelson"
+  static let directory = "/var/lib/keelson"
   /// It comes before the package's in every PATH, systemd's too.
   static let programPath = "/usr/local/bin/keelson"
   /// It takes precedence over the package's unit, as the binary does.
@@ -35,12 +35,12 @@ struct RemoteHost {
   }
 
   func install(program: Bytes) throws {
-    try write(program, to: Self.programPath, mode: "755", trial: #""$new" version"#)
+    try write(program, to: Self.programPath, mode: "755", validation: #""$new" version"#)
   }
 
   /// The unit takes over the running cluster.
   func enableService() throws {
-    try run("umask 022; mkdir -p \(Files.folder(of: Self.unitPath))")
+    try run("umask 022; mkdir -p \(Files.directory(of: Self.unitPath))")
     try write(Self.unit, to: Self.unitPath, mode: "644")
     try run("systemctl daemon-reload; systemctl reenable keelson; systemctl start keelson")
   }
@@ -60,63 +60,65 @@ struct RemoteHost {
     let script = "set -e; export PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; " + line
     let command = #"$(test "$(id -u)" = 0 || echo sudo -n) sh -c "# + script.shellWord
     let arguments = ssh.dropFirst() + ["--", entry.destination, command]
-    let run: ProgramRun
+    let run: SubprocessRun
     do {
-      run = try ProgramRun(
-        ProcessSpecification(ssh[0], Array(arguments)), input: input, patience: timeout)
+      run = try SubprocessRun(
+        ProcessSpecification(ssh[0], Array(arguments)), input: input, timeout: timeout)
     } catch {
       throw CommandError(error.message)
     }
     guard run.hasSucceeded else {
-      let said = run.errors.text.split(whereSeparator: \.isNewline).suffix(12).map { "\n  | \($0)" }
+      let errorLines = run.errors.text.split(whereSeparator: \.isNewline).suffix(12).map {
+        "\n  | \($0)"
+      }
       throw CommandError(
-        "ssh \(entry.destination) exited with code \(run.exit.shellCode)" + said.joined())
+        "ssh \(entry.destination) exited with code \(run.exit.shellCode)" + errorLines.joined())
     }
     return run.output.text
   }
 
   /// Each fact stands behind a word of ours, so that a login's greeting does no harm.
-  func inspect(files: [String]) throws -> FleetPlan.Finding {
-    func digest(of path: String, as word: String) -> String {
-      "if [ -f \(path) ]; then echo keelson-\(word) $(sha256sum < \(path)); fi"
+  func inspect(files: [String]) throws -> FleetPlan.HostState {
+    func digest(of path: String, as marker: String) -> String {
+      "if [ -f \(path) ]; then echo keelson-\(marker) $(sha256sum < \(path)); fi"
     }
     let lines =
       [digest(of: #""$(command -v keelson)""#, as: "program")]
-      + files.enumerated().map { digest(of: "\(Self.folder)/\($1)".shellWord, as: "file-\($0)") }
+      + files.enumerated().map { digest(of: "\(Self.directory)/\($1)".shellWord, as: "file-\($0)") }
       + [
         digest(of: Self.unitPath, as: "unit"),
         "if [ -d /run/systemd/system ]; then echo keelson-service "
           + "$(systemctl is-enabled keelson 2> /dev/null) $(systemctl is-active keelson); fi",
-        "if [ -f \(Self.folder)/cluster.json ]; then echo keelson-report \"$(keelson hosts __report)\"; fi",
+        "if [ -f \(Self.directory)/cluster.json ]; then echo keelson-report \"$(keelson hosts __report)\"; fi",
       ]
-    var facts: [Substring: Substring] = [:]
+    var values: [Substring: Substring] = [:]
     for line in try run(lines.joined(separator: "; ")).split(whereSeparator: \.isNewline) {
-      let word = line.prefix { $0 != " " }
-      facts[word] = line.dropFirst(word.count + 1)
+      let marker = line.prefix { $0 != " " }
+      values[marker] = line.dropFirst(marker.count + 1)
     }
-    func digest(_ word: String) -> String? {
-      facts["keelson-\(word)"].map { String($0.prefix(64)) }
+    func digest(_ marker: String) -> String? {
+      values["keelson-\(marker)"].map { String($0.prefix(64)) }
     }
-    var finding = FleetPlan.Finding()
-    finding.program = digest("program")
-    for (index, file) in files.enumerated() { finding.files[file] = digest("file-\(index)") }
-    finding.service = facts["keelson-service"].map {
+    var observation = FleetPlan.HostState()
+    observation.program = digest("program")
+    for (index, file) in files.enumerated() { observation.files[file] = digest("file-\(index)") }
+    observation.service = values["keelson-service"].map {
       FleetPlan.Service(unit: digest("unit"), isEnabledAndActive: $0 == "enabled active")
     }
-    finding.hasCluster = facts["keelson-report"] != nil
-    finding.report = facts["keelson-report"].flatMap {
-      HostReport(try? JSONValue(parsing: Bytes(String($0))))
+    observation.hasCluster = values["keelson-report"] != nil
+    observation.report = values["keelson-report"].flatMap {
+      FleetHostReport(try? JSONValue(parsing: Bytes(String($0))))
     }
-    return finding
+    return observation
   }
 
-  /// Replaces a file as a whole, or not at all. `trial` is a shell's line that has to pass before,
+  /// Replaces a file as a whole, or not at all. `validation` is a shell's line that has to pass before,
   /// with the new file in `$new`.
-  func write(_ bytes: Bytes, to path: String, mode: String, trial: String = "true") throws {
-    let new = (Files.folder(of: path) + "/.keelson-fleet.new").shellWord
+  func write(_ bytes: Bytes, to path: String, mode: String, validation: String = "true") throws {
+    let new = (Files.directory(of: path) + "/.keelson-fleet.new").shellWord
     try run(
-      "umask 077; new=\(new); trap 'rm -f \"$new\"' EXIT; mkdir -p \(Files.folder(of: path).shellWord); "
-        + "cat > \"$new\"; test $(wc -c < \"$new\") = \(bytes.count); chmod \(mode) \"$new\"; \(trial); "
+      "umask 077; new=\(new); trap 'rm -f \"$new\"' EXIT; mkdir -p \(Files.directory(of: path).shellWord); "
+        + "cat > \"$new\"; test $(wc -c < \"$new\") = \(bytes.count); chmod \(mode) \"$new\"; \(validation); "
         + "sync \"$new\"; mv \"$new\" \(path.shellWord)",
       input: bytes)
   }

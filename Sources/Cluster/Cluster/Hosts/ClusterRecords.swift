@@ -23,7 +23,7 @@ struct ClusterRecords: Sendable {
   private(set) var hosts = HostRecords()
   private(set) var settings: SealedSettings?
   private(set) var settingsLockHolder: String?
-  private(set) var authorities: SharedAuthorities?
+  private(set) var authorities: SharedCAs?
   private(set) var revision: Int64 = 0
 
   var hostList: HostList { hosts.list }
@@ -51,7 +51,7 @@ struct ClusterRecords: Sendable {
   private mutating func update(_ key: Bytes, to value: Bytes?) {
     let json = value.flatMap { try? JSONValue(parsing: $0) }
     func name(after prefix: String) -> String? { key.text.removingPrefix(prefix).map { "\($0)" } }
-    if key == Self.authoritiesKey { authorities = SharedAuthorities(json) }
+    if key == Self.authoritiesKey { authorities = SharedCAs(json) }
     if key == Self.settingsKey { settings = SealedSettings(json) }
     if key == Self.settingsLockKey { settingsLockHolder = value?.text }
     if let uid = name(after: Self.removedPrefix) {

@@ -2,7 +2,7 @@ import ClusterCore
 import CommandKit
 
 /// Returns the decision of a lifecycle plan, and throws its refusal as a `CommandError`.
-func planned<Decision>(_ decide: () throws -> Decision) throws -> Decision {
+func withCommandErrors<Decision>(_ decide: () throws -> Decision) throws -> Decision {
   do {
     return try decide()
   } catch let error as LifecycleError {

@@ -9,7 +9,7 @@ import Linux
 /// Keeps this host's record in the store, which loses it when it is restored from an older backup.
 struct HostRegistration {
   let plan: ClusterPlan
-  let folder: ClusterDirectory
+  let directory: ClusterDirectory
   let loop: EventLoop
 
   /// The error for a host that is no longer part of the cluster and must not run.
@@ -22,23 +22,23 @@ struct HostRegistration {
     let membership = try plan.requireMembership()
     return RegistrationPlan(
       host: membership.host, servers: membership.servers, list: records.hostList,
-      history: try HostHistory(in: folder, adding: records))
+      history: try HostHistory(in: directory, adding: records))
   }
 
   /// Returns a description of the change.
   func perform(_ step: RegistrationPlan.Step, _ records: ClusterRecords, _ store: HostStore)
     async throws -> String
   {
-    let own = try plan.requireMembership().host
-    let client = BootstrapClient(folder: folder, loop: loop)
+    let localHost = try plan.requireMembership().host
+    let client = BootstrapClient(directory: directory, loop: loop)
     let updated = "updated this host's address and roles in the host list"
     switch step {
     case .register(let host):
       try checkAuthorities(records)
       do {
-        try await store.registerAgain(host, historyIn: folder)
-      } catch let refusal as HostList.Refusal {
-        throw Rejected(message: refusal.message)
+        try await store.registerAgain(host, historyIn: directory)
+      } catch let rejection as HostList.Rejection {
+        throw Rejected(message: rejection.message)
       }
     case .requestRegistration(let conflict):
       do {
@@ -47,15 +47,16 @@ struct HostRegistration {
         throw conflict.map { Rejected(message: $0.message) } ?? error
       }
     case .announce:
-      try await HostJoin(plan: plan, folder: folder, loop: loop, steps: Steps()).announce()
+      try await HostJoin(plan: plan, directory: directory, loop: loop, steps: StepPrinter())
+        .announce()
       return "announced this host's servers again"
     case .update:
-      _ = try await store.change(to: own, in: plan, historyIn: folder, loop: loop)
+      _ = try await store.change(to: localHost, in: plan, historyIn: directory, loop: loop)
       return updated
     case .requestUpdate:
-      _ = try await client.change(to: own, token: nil, plan)
+      _ = try await client.change(to: localHost, token: nil, plan)
       return updated
-    case .reject(let refusal): throw Rejected(message: refusal.message)
+    case .reject(let rejection): throw Rejected(message: rejection.message)
     }
     return "registered this host again because the store had no record of it"
   }
@@ -64,12 +65,12 @@ struct HostRegistration {
   /// host, so this asks the bootstrap servers.
   func isRemoved() async throws -> Bool {
     let uid = try plan.requireMembership().host.uid
-    if try HostHistory(in: folder).removed.contains(uid) { return true }
-    return await BootstrapClient(folder: folder, loop: loop).isRemoved(plan)
+    if try HostHistory(in: directory).removed.contains(uid) { return true }
+    return await BootstrapClient(directory: directory, loop: loop).isRemoved(plan)
   }
 
   private func checkAuthorities(_ records: ClusterRecords) throws {
-    guard let key = try SymmetricKey.ofCluster(in: folder) else { return }
+    guard let key = try SymmetricKey.ofCluster(in: directory) else { return }
     do {
       _ = try records.authorities?.signers(key: key)
     } catch {
@@ -81,33 +82,34 @@ struct HostRegistration {
 }
 
 extension HostStore {
-  /// Writes the record of a host that the store has lost. Throws `HostList.Refusal` if the host was
+  /// Writes the record of a host that the store has lost. Throws `HostList.Rejection` if the host was
   /// removed or conflicts with another.
-  func registerAgain(_ host: Host, historyIn folder: ClusterDirectory) async throws {
+  func registerAgain(_ host: Host, historyIn directory: ClusterDirectory) async throws {
     _ = try await update { records in
-      try HostHistory(in: folder, adding: records).record(registering: host, in: records.hostList)
+      try HostHistory(in: directory, adding: records).record(
+        registering: host, in: records.hostList)
     }
   }
 }
 
 extension ClusterRecords {
   /// Returns the cluster's hosts, including those that have yet to register again after a restore.
-  func allHosts(historyIn folder: ClusterDirectory) throws -> HostList {
-    try HostHistory(in: folder, adding: self).includingMissing(hostList)
+  func allHosts(historyIn directory: ClusterDirectory) throws -> HostList {
+    try HostHistory(in: directory, adding: self).includingMissing(hostList)
   }
 }
 
 extension HostHistory {
   /// Reads this host's history, and adds the store's records.
-  init(in folder: ClusterDirectory, adding records: ClusterRecords = ClusterRecords()) throws {
-    let path = folder.hostHistoryFile
+  init(in directory: ClusterDirectory, adding records: ClusterRecords = ClusterRecords()) throws {
+    let path = directory.hostHistoryFile
     let stored = Files.exists(path) ? try Files.read(path) : Bytes()
     self.init(try? JSONValue(parsing: stored))
     record(records.hosts)
   }
 
   /// Only the host agent writes the file, so this takes no lock.
-  func save(in folder: ClusterDirectory) throws {
-    try Files.update(folder.hostHistoryFile, to: Bytes(json.text(.indented) + "\n"))
+  func save(in directory: ClusterDirectory) throws {
+    try Files.update(directory.hostHistoryFile, to: Bytes(json.text(.indented) + "\n"))
   }
 }

@@ -113,9 +113,9 @@ struct HostStore {
   }
 
   func members(for host: Host) async throws -> MemberPlan {
-    let own = ClusterPlan.Member(of: host)
+    let member = ClusterPlan.Member(of: host)
     return MemberPlan(
-      name: own.name, peerURL: own.peerURL(at: host.address),
+      name: member.name, peerURL: member.peerURL(at: host.address),
       members: try await client.memberList().members.map {
         MemberPlan.Entry(id: $0.id, name: $0.name, peerURLs: $0.peerURLs)
       })
@@ -148,30 +148,30 @@ struct HostStore {
 
   // MARK: - Authorities
 
-  func authorities() async throws -> (SharedAuthorities, revision: Int64) {
+  func sharedCAs() async throws -> (SharedCAs, revision: Int64) {
     guard let entry = try await client.get(ClusterRecords.authoritiesKey),
-      let authorities = SharedAuthorities(try? JSONValue(parsing: entry.value))
+      let sharedCAs = SharedCAs(try? JSONValue(parsing: entry.value))
     else {
       throw CommandError(
         "the cluster's CA certificates are missing from the store",
         advice: "to upload them, run 'keelson up' on the host where you ran 'keelson init'")
     }
-    return (authorities, entry.modRevision)
+    return (sharedCAs, entry.modRevision)
   }
 
   /// Returns false where the key is no longer of that revision. Revision 0 means that there is
   /// none.
-  func replace(authoritiesOf revision: Int64, with next: SharedAuthorities) async throws -> Bool {
+  func replace(casAtRevision revision: Int64, with next: SharedCAs) async throws -> Bool {
     let key = ClusterRecords.authoritiesKey
     return try await put(
       next.json, at: key, if: Compare(target: .mod, key: key, targetUnion: .modRevision(revision)))
   }
 
   /// Stores the CAs of a host unless the store has the same or a later generation.
-  func upload(_ own: SharedAuthorities) async throws {
-    let (stored, revision) = try await authorities()
-    guard own.generation > stored.generation else { return }
-    _ = try await replace(authoritiesOf: revision, with: own)
+  func upload(_ localCAs: SharedCAs) async throws {
+    let (stored, revision) = try await sharedCAs()
+    guard localCAs.generation > stored.generation else { return }
+    _ = try await replace(casAtRevision: revision, with: localCAs)
   }
 
   private func put(_ value: JSONValue, at key: Bytes, if condition: Compare) async throws -> Bool {

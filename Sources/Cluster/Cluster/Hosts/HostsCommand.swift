@@ -16,13 +16,13 @@ extension Command {
   private static let hostsList = Command("list", summary: "List the hosts and their roles.") {
     .ofCluster("keelson hosts list")
   } run: { flags, arguments in
-    runOnCluster(flags, arguments) { _, plan, folder, loop in
+    runOnCluster(flags, arguments) { _, plan, directory, loop in
       _ = try plan.requireMembership()
-      let store = HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
+      let store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
       let records = try await store.records()
       let listed = records.hostList
-      let rows = try records.allHosts(historyIn: folder).hosts.map { host in
-        let pods = plan.nodeSettings.clusterRange.part(host.podRangeIndex, prefixLength: 24)
+      let rows = try records.allHosts(historyIn: directory).hosts.map { host in
+        let pods = plan.nodeSettings.clusterRange.subnet(host.podRangeIndex, prefixLength: 24)
         let joining = host.roles.isServer && !host.isServing ? " (joining)" : ""
         let roles =
           "\(host.roles)" + (listed[host.name]?.uid == host.uid ? joining : " (not registered)")
@@ -31,12 +31,13 @@ extension Command {
           host.roles.contains(.node) ? pods?.description ?? "-" : "-",
         ]
       }
-      say(TextTable.kubectl.text([["NAME", "ADDRESS", "ROLES", "PODS"]] + rows), terminator: "")
-      let health = try await ClusterObserver(plan: plan, directory: folder, loop: loop).health()
+      printOutput(
+        TextTable.kubectl.text([["NAME", "ADDRESS", "ROLES", "PODS"]] + rows), terminator: "")
+      let health = try await ClusterObserver(plan: plan, directory: directory, loop: loop).health()
       for finding in health.findings where finding.severity != .info {
-        complain("Warning: \(finding.message)")
+        printError("Warning: \(finding.message)")
       }
-      if health.needsAction { complain("Run 'keelson status' for the fixes.") }
+      if health.needsAction { printError("Run 'keelson status' for the fixes.") }
       return 0
     }
   }
@@ -51,25 +52,26 @@ extension Command {
         + "that host then stop")
     return flags
   } run: { flags, arguments in
-    runOnCluster(flags, arguments) { values, plan, folder, loop in
+    runOnCluster(flags, arguments) { values, plan, directory, loop in
       guard values.operands.count == 1 else { throw BadFlag("expected the name of one host") }
       let name = values.operands[0]
-      let own = try plan.requireMembership().host
-      if name != own.name { try plan.requireControlPlane() }
-      let store = HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
-      let hosts = try await store.records().allHosts(historyIn: folder)
+      let localHost = try plan.requireMembership().host
+      if name != localHost.name { try plan.requireControlPlane() }
+      let store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
+      let hosts = try await store.records().allHosts(historyIn: directory)
       let isRunning =
-        values.boolean("force") || name == own.name
+        values.boolean("force") || name == localHost.name
         ? false : try await store.isSendingHeartbeats(name, loop: loop)
-      let host = try planned {
-        try HostRemovalPlan.record(named: name, in: hosts, own: own, isRunning: isRunning)
+      let host = try withCommandErrors {
+        try HostRemovalPlan.record(
+          named: name, in: hosts, localHost: localHost, isRunning: isRunning)
       }
       let volumes = try await store.localVolumes(of: host)
       try await store.remove(host)
-      say("host \(name) removed")
-      say(try await store.revocationNotice(for: host, in: folder))
-      HostRemovalPlan.toleranceWarning(removing: host, from: hosts).map { complain($0) }
-      HostRemovalPlan.volumesWarning(removing: host, volumes: volumes).map { complain($0) }
+      printOutput("host \(name) removed")
+      printOutput(try await store.revocationNotice(for: host, in: directory))
+      HostRemovalPlan.toleranceWarning(removing: host, from: hosts).map { printError($0) }
+      HostRemovalPlan.volumesWarning(removing: host, volumes: volumes).map { printError($0) }
       return 0
     }
   }
@@ -79,26 +81,30 @@ extension Command {
   ) {
     .ofCluster("keelson hosts __report")
   } run: { flags, arguments in
-    runOnCluster(flags, arguments) { _, plan, folder, loop in
-      var report = HostReport(host: try plan.requireMembership().host, cluster: plan.token)
+    runOnCluster(flags, arguments) { _, plan, directory, loop in
+      var report = FleetHostReport(host: try plan.requireMembership().host, cluster: plan.token)
       report.host.isServing = plan.membership?.isAnnounced == true
-      let replacement = ProcessReplacement(plan: plan, folder: folder, loop: loop)
+      let replacement = ProcessReplacement(plan: plan, directory: directory, loop: loop)
       // What the keeper is starting anew is no drift.
-      let lock = try await replacement.takeLock()
+      let lock = try await replacement.acquireLock()
       let (processes, table) = (
-        try ClusterProcesses(folder: folder), try ClusterCommands(plan, folder: folder).table
+        try ClusterProcesses(directory: directory),
+        try ClusterCommands(plan, directory: directory).table
       )
       report.stopped = try table.rows.map(\.name).filter { try processes.process($0) == nil }
       if try !processes.isSupervised() { report.stopped.insert("supervise", at: 0) }
-      report.outdated = try Upgrade(plan: plan, folder: folder, loop: loop).outdated().map(\.name)
-      report.unsound = try folder.withFilesLocked {
-        try Leaf.all(of: plan, in: folder).map(\.name).filter {
-          try PKIDirectory(cluster: folder).leaf($0).map { $0.lifetime.end <= Machine.wallTime() }
+      report.outdated = try Upgrade(plan: plan, directory: directory, loop: loop).outdated().map(
+        \.name)
+      report.invalidCertificates = try directory.withFilesLocked {
+        try LeafCertificateSpec.all(of: plan, in: directory).map(\.name).filter {
+          try PKIDirectory(cluster: directory).leaf($0).map {
+            $0.lifetime.end <= Machine.wallTime()
+          }
             ?? true
         }
       }
       try lock.unlock()
-      say(report.json.text())
+      printOutput(report.json.text())
       return 0
     }
   }

@@ -28,7 +28,7 @@ struct PodRoutes {
     var gateways: [IPRange: IPAddress] = [:]
     for host in try plan.otherHosts(in: directory)
     where host.roles.contains(.node) && hostNetwork.contains(host.address) {
-      guard let range = plan.clusterRanges[0].part(host.podRangeIndex, prefixLength: 24) else {
+      guard let range = plan.clusterRanges[0].subnet(host.podRangeIndex, prefixLength: 24) else {
         continue
       }
       gateways[range] = .v4(host.address)

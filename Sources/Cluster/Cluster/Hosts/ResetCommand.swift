@@ -16,19 +16,19 @@ extension Command {
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
-      onLoop { loop in
-        let folder = try ClusterDirectory(clusterPath(values))
-        guard let plan = try ClusterPlan.read(folder) else {
-          say("There is no cluster in \(folder.path), so there is nothing to reset.")
-          if Files.exists(folder.resetMarker) {
-            try handleKeptData(in: folder, purges: values.boolean("purge"))
+      runOnEventLoop { loop in
+        let directory = try ClusterDirectory(clusterPath(values))
+        guard let plan = try ClusterPlan.read(directory) else {
+          printOutput("There is no cluster in \(directory.path), so there is nothing to reset.")
+          if Files.exists(directory.resetMarker) {
+            try handleRetainedData(in: directory, purges: values.boolean("purge"))
           }
           return 0
         }
         let reset = HostReset(
-          plan: plan, folder: folder, loop: loop, isForced: values.boolean("force"),
+          plan: plan, directory: directory, loop: loop, isForced: values.boolean("force"),
           purges: values.boolean("purge"))
-        try await reset.run(folderNamed: clusterPath(values))
+        try await reset.run(directoryNamed: clusterPath(values))
         return 0
       }
     }
@@ -36,35 +36,35 @@ extension Command {
 }
 
 /// Lists or deletes the data that an earlier reset kept.
-private func handleKeptData(in folder: ClusterDirectory, purges: Bool) throws {
-  let steps = Steps()
-  for directory in try folder.dataDirectories() {
-    if purges { try Mounts.removeTree(directory) }
-    steps.done(purges ? "data deleted" : "data kept", directory)
+private func handleRetainedData(in directory: ClusterDirectory, purges: Bool) throws {
+  let steps = StepPrinter()
+  for dataDirectory in try directory.dataDirectories() {
+    if purges { try Mounts.removeTree(dataDirectory) }
+    steps.done(purges ? "data deleted" : "data kept", dataDirectory)
   }
-  if purges { try Files.remove(folder.resetMarker) }
+  if purges { try Files.remove(directory.resetMarker) }
 }
 
 /// One run of `keelson reset`. Without `--force`, nothing is stopped unless the cluster can run
 /// without this host.
 private struct HostReset {
   let plan: ClusterPlan
-  let folder: ClusterDirectory
+  let directory: ClusterDirectory
   let loop: EventLoop
   let isForced: Bool
   let purges: Bool
-  let steps = Steps()
+  let steps = StepPrinter()
 
-  func run(folderNamed given: String) async throws {
+  func run(directoryNamed pathArgument: String) async throws {
     var (record, hosts): (Host?, HostList) = (nil, HostList())
     try await unlessForced {
       hosts = try await currentHosts()
-      record = try planned {
+      record = try withCommandErrors {
         try HostRemovalPlan.record(leaving: try plan.requireMembership().host, in: hosts)
       }
     }
-    if plan.membership != nil { folder.setUsed(true) }
-    let stop = ClusterStop(plan: plan, folder: folder, steps: steps)
+    if plan.membership != nil { directory.setUsed(true) }
+    let stop = ClusterStop(plan: plan, directory: directory, steps: steps)
     for step in HostRemovalPlan.resetSteps(of: plan.membership?.host, record: record) {
       switch step {
       case .stopComponents: try stop.stopAllButStore()
@@ -73,23 +73,23 @@ private struct HostReset {
           let store = try store()
           try await store.closing { try await store.remove(host) }
           steps.done("cluster", "removed \(host.name)")
-          HostRemovalPlan.toleranceWarning(removing: host, from: hosts).map { complain($0) }
+          HostRemovalPlan.toleranceWarning(removing: host, from: hosts).map { printError($0) }
         }
       case .requestRemoval(let host):
         try await unlessForced {
-          try await BootstrapClient(folder: folder, loop: loop).leave(plan)
+          try await BootstrapClient(directory: directory, loop: loop).leave(plan)
           steps.done("cluster", "removed \(host.name)")
         }
       case .stopStore: try stop.stopStore()
-      case .deleteFiles: try stop.purge(namedAs: given, keepsData: !purges)
+      case .deleteFiles: try stop.purge(namedAs: pathArgument, keepsData: !purges)
       }
     }
-    guard try !folder.dataDirectories().isEmpty else { return }
-    try Files.update(folder.resetMarker, to: Bytes())
+    guard try !directory.dataDirectories().isEmpty else { return }
+    try Files.update(directory.resetMarker, to: Bytes())
     steps.heading(
       "PVCs get their volumes back if this host rejoins its cluster under the same name.")
-    say("To use a volume with another PVC: keelson help storage")
-    say("To delete the data: keelson reset --purge --dir \(folder.path.shellWord)")
+    printOutput("To use a volume with another PVC: keelson help storage")
+    printOutput("To delete the data: keelson reset --purge --dir \(directory.path.shellWord)")
   }
 
   /// Returns the cluster's hosts, or none if the cluster has removed this host already.
@@ -98,7 +98,7 @@ private struct HostReset {
       throw CommandError(
         "this host runs a single-host cluster, so a reset would delete the cluster")
     }
-    let registration = HostRegistration(plan: plan, folder: folder, loop: loop)
+    let registration = HostRegistration(plan: plan, directory: directory, loop: loop)
     if try await registration.isRemoved() { return HostList() }
     let store = try store()
     return try await store.closing {
@@ -119,7 +119,8 @@ private struct HostReset {
   /// This host's own member ends when it is removed.
   private func store() throws -> HostStore {
     let endpoints = plan.roles.isServer && !plan.otherEndpoints.isEmpty ? plan.otherEndpoints : nil
-    return HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client(endpoints))
+    return HostStore(
+      try StoreAccess(plan: plan, directory: directory, loop: loop).client(endpoints))
   }
 
   private func unlessForced(_ body: () async throws -> Void) async throws {
@@ -127,7 +128,7 @@ private struct HostReset {
       try await body()
     } catch {
       let reason =
-        (error as? CommandError)?.message ?? (error as? HostList.Refusal)?.message
+        (error as? CommandError)?.message ?? (error as? HostList.Rejection)?.message
         ?? "the store is not responding: \(error)"
       guard isForced else {
         let risk =

@@ -28,7 +28,7 @@ public enum SidecarDefaults {
     guard !manualFlags.contains(where: isGiven), node.map(NodeKeys.isValidName) ?? true else {
       return arguments
     }
-    if let notice = LocalStore.missingNotice(on: .process) { complain(notice) }
+    if let notice = LocalStore.missingNotice(on: .process) { printError(notice) }
     guard let directory = try? ClusterDirectory(ClusterDirectory.defaultPath),
       let store = try? ClusterPlan.read(directory), store.isStoreOnly
     else { return arguments }
@@ -41,7 +41,7 @@ public enum SidecarDefaults {
       throw CommandError("this host's proxy belongs to the node \(first); omit --node")
     }
     let plan = try sidecars.prepare(node: node, needsNetwork: role == nil)
-    let rows = try ClusterCommands(plan, folder: directory).table.rows.filter {
+    let rows = try ClusterCommands(plan, directory: directory).table.rows.filter {
       $0.arguments.dropFirst().first == command.name
     }
     guard let row = rows.first(where: { $0.name == node }) ?? rows.first else {
@@ -50,15 +50,15 @@ public enum SidecarDefaults {
     try record(role?.rawValue ?? row.name, hasReplicas: role != nil, in: directory)
     try lock.unlock()
     var defaults = command.name == "agent" ? ["--api-server-optional"] : []
-    var isKept = true
-    for word in row.arguments.dropFirst(2) {
-      if let flag = word.removingPrefix("--") {
+    var keepsFlag = true
+    for argument in row.arguments.dropFirst(2) {
+      if let flag = argument.removingPrefix("--") {
         let name = String(flag.split(atFirst: "=")?.before ?? flag[...])
-        isKept =
-          !isGiven(name) && word != UnprivilegedStart.flag
+        keepsFlag =
+          !isGiven(name) && argument != UnprivilegedStart.flag
           && !(role != nil && supervisedFlags.contains(name))
       }
-      if isKept { defaults.append(word) }
+      if keepsFlag { defaults.append(argument) }
     }
     return defaults + arguments
   }
@@ -68,11 +68,11 @@ public enum SidecarDefaults {
   private static func record(_ name: String, hasReplicas: Bool, in directory: ClusterDirectory)
     throws
   {
-    if !hasReplicas, let other = try ClusterProcesses(folder: directory).process(name) {
+    if !hasReplicas, let other = try ClusterProcesses(directory: directory).process(name) {
       throw CommandError(
         "\(name) is already running beside the store in \(directory.path), with PID \(other.pid)")
     }
-    guard let own = try ProcessIdentity.current() else { throw Errno.noProcess }
-    try Files.replace(directory.identity(of: name), with: own.line)
+    guard let identity = try ProcessIdentity.current() else { throw Errno.noProcess }
+    try Files.replace(directory.pidFile(of: name), with: identity.line)
   }
 }

@@ -49,24 +49,25 @@ struct SidecarPlan {
     plan.network.hostNodeCount = max(1, plan.nodes.count)
     func record(_ plan: ClusterPlan) throws { try Files.update(file, to: plan.encoded) }
     if needsNetwork {
-      let stands = try recorded?.activeNetwork(in: directory)?.stands() == true
+      let networkExists = try recorded?.activeNetwork(in: directory)?.exists() == true
       try NetworkPlanning(
-        folder: directory, options: .none(), earlier: stands ? recorded : store, steps: Steps()
-      ).settle(&plan, record: record)
-      HostFirewall(plan: plan, directory: directory).synchronize(steps: Steps())
+        directory: directory, options: .none(), earlier: networkExists ? recorded : store,
+        steps: StepPrinter()
+      ).setUp(&plan, record: record)
+      HostFirewall(plan: plan, directory: directory).synchronize(steps: StepPrinter())
     } else {
       try record(plan)
     }
-    _ = try CertificateUpkeep(plan: plan, folder: directory).run()
+    _ = try CertificateSync(plan: plan, directory: directory).run()
     return plan
   }
 
   /// Removes the default node if no agent has run it, since the proxy and DNS serve the first node.
   private func removeUnusedNode(from plan: inout ClusterPlan, for node: String) throws {
     guard store.isStandaloneStore, let first = plan.nodes.first,
-      !Files.exists(directory.identity(of: first))
+      !Files.exists(directory.pidFile(of: first))
     else { return }
-    let processes = try ClusterProcesses(folder: directory)
+    let processes = try ClusterProcesses(directory: directory)
     let daemons = plan.activeNetwork(in: directory)?.daemons ?? []
     guard try daemons.allSatisfy({ try processes.process($0.name) == nil }) else {
       throw CommandError(
@@ -97,16 +98,16 @@ struct SidecarPlan {
   ///
   /// A controller manager or scheduler keeps running. It stays recorded for the store's next start,
   /// unless the store `becomesCluster` and gets its own.
-  func remove(becomesCluster: Bool = false, steps: Steps) throws {
-    let processes = try ClusterProcesses(folder: directory)
+  func remove(becomesCluster: Bool = false, steps: StepPrinter) throws {
+    let processes = try ClusterProcesses(directory: directory)
     for name in ClusterComponent.Role.allCases.map(\.rawValue)
     where try becomesCluster || processes.process(name) == nil {
-      try Files.removeTree(directory.identity(of: name))
+      try Files.removeTree(directory.pidFile(of: name))
     }
     guard var plan = try read() else { return }
     plan.members = []
     if !plan.nodes.isEmpty {
-      let stop = ClusterStop(plan: plan, folder: directory, steps: steps)
+      let stop = ClusterStop(plan: plan, directory: directory, steps: steps)
       try stop.stopProcesses()
       try stop.stopStore()
     }

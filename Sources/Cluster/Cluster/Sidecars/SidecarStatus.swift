@@ -17,24 +17,24 @@ struct SidecarStatus {
   private static let requestsMax = 200
 
   /// A sidecar that was started on this host.
-  typealias Entry = (sidecar: ClusterSnapshot.Sidecar, process: ProcessStatus?)
+  typealias Entry = (sidecar: HealthSnapshot.Sidecar, process: ProcessStatus?)
 
   /// An agent that is older than this has had the time to send its first heartbeat.
   private static let heartbeatSecondsMax: Int64 = 15
 
   /// Returns the sidecars that were started on this host, except the elected ones that work.
-  func local(_ stored: StoredState, loop: EventLoop) async throws -> [Entry] {
+  func local(_ stored: StoredHostState, loop: EventLoop) async throws -> [Entry] {
     guard store.isStoreOnly else { return [] }
-    let processes = try ClusterProcesses(folder: directory)
+    let processes = try ClusterProcesses(directory: directory)
     var entries: [Entry] = []
     // `isHung` returns nil if the read that it depends on has failed.
     func add(
-      _ name: String, _ command: String, _ finding: Finding.ID,
+      _ name: String, _ command: String, _ finding: HealthFinding.ID,
       isHung: (ProcessStatus) async throws -> Bool?
     ) async throws {
-      guard Files.exists(directory.identity(of: name)) else { return }
+      guard Files.exists(directory.pidFile(of: name)) else { return }
       let process = try processes.process(name)
-      var sidecar = ClusterSnapshot.Sidecar(name, command: command, finding: finding)
+      var sidecar = HealthSnapshot.Sidecar(name, command: command, finding: finding)
       if let process {
         sidecar.state = try await isHung(process).map { $0 ? .notResponding : .running } ?? .unknown
       }
@@ -48,7 +48,7 @@ struct SidecarStatus {
       let name = role.rawValue
       let isCandidate = stored.sidecars?.contains { $0.first?.hasPrefix(bytes: name + "-") == true }
       if isCandidate == true { continue }
-      let finding: Finding.ID = role == .scheduler ? .schedulerDown : .controllerManagerDown
+      let finding: HealthFinding.ID = role == .scheduler ? .schedulerDown : .controllerManagerDown
       try await add(name, name, finding) { isOverdue($0) ? isCandidate.map { !$0 } : false }
     }
     guard let plan = try SidecarPlan(store: store, directory: directory).read() else {
@@ -56,7 +56,8 @@ struct SidecarStatus {
     }
     for server in plan.apiServers {
       try await add(server.name, "apiserver", .apiServerDown) { _ in
-        try await ReadinessProbe(plan: plan, folder: directory, loop: loop).timesOut(at: server.url)
+        try await ReadinessProbe(plan: plan, directory: directory, loop: loop).timesOut(
+          at: server.url)
       }
     }
     for node in plan.nodes {
@@ -68,7 +69,7 @@ struct SidecarStatus {
     guard let network = plan.activeNetwork(in: directory) else { return entries }
     for site in network.sites {
       for (daemon, command, finding) in [
-        (site.proxy, "proxy", Finding.ID.proxyDown), (site.nameServer, "dns", .dnsDown),
+        (site.proxy, "proxy", HealthFinding.ID.proxyDown), (site.nameServer, "dns", .dnsDown),
       ] {
         try await add(daemon.name, command, finding) { _ in
           // Without the bridge, the request would go to the default gateway.
@@ -100,10 +101,10 @@ struct SidecarStatus {
       let parts = owner.text.split(byte: "/").dropFirst()
       let actual = (parts.first ?? "").replacing(bytes: "%2F", with: "/")
       let name = "reconcile " + actual + parts.dropFirst(2).map { $0 + "/" }.joined()
-      for (place, key) in candidates.sorted(by: { $0.createRevision < $1.createRevision })
+      for (rank, key) in candidates.sorted(by: { $0.createRevision < $1.createRevision })
         .enumerated()
       {
-        let state = "\(place == 0 ? "leader" : "standby"), \(printable(key.value.text))"
+        let state = "\(rank == 0 ? "leader" : "standby"), \(printable(key.value.text))"
         rows.append([printable(name), "-", "-", state])
       }
     }

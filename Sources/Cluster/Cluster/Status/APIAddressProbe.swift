@@ -14,12 +14,12 @@ struct APIAddressProbe {
   /// Returns the HTTP status, or nil if there is no response.
   func status(of path: String, at address: IPv4Address, timeout: Duration) async -> StatusCode? {
     var tls = TLSSettings.client(
-      trustedFile: plan.trusted(.api, in: directory), protocols: ["http/1.1"])
+      trustedFile: plan.caBundlePath(.api, in: directory), protocols: ["http/1.1"])
     tls.ignoresDates = true
     let response = try? await HTTPClient(
       loop: loop, settings: ChannelSettings(tls: TLSContext(tls))
     )
-    .send("GET", URL("https://\(address):\(Membership.apiPort)\(path)"), timeout: timeout)
+    .send("GET", URL("https://\(address):\(HostMembership.apiPort)\(path)"), timeout: timeout)
     return response?.status
   }
 }

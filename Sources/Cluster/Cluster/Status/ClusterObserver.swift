@@ -9,21 +9,21 @@ import Linux
 import NodeAgentCore
 import StoreClient
 
-/// Collects a `ClusterSnapshot`. It queries all hosts and members directly and concurrently, so it
+/// Collects a `HealthSnapshot`. It queries all hosts and members directly and concurrently, so it
 /// finishes within a few seconds even if they are down or the store has no quorum.
 struct ClusterObserver: Sendable {
   let plan: ClusterPlan
   let directory: ClusterDirectory
   let loop: EventLoop
 
-  private var access: StoreAccess { StoreAccess(plan: plan, folder: directory, loop: loop) }
+  private var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
 
   /// The store's keys about the whole cluster.
-  private struct Stored: Sendable {
+  private struct StoredClusterState: Sendable {
     var hosts: [Host]?
     var nodes: [String: NodeHealth] = [:]
     var backups: [BackupRecord]?
-    var failedAddOns: [ClusterSnapshot.FailedAddOn] = []
+    var failedAddOns: [HealthSnapshot.FailedAddOn] = []
   }
 
   func health() async throws -> ClusterHealth { try await observe(localOnly: false).health }
@@ -41,21 +41,21 @@ struct ClusterObserver: Sendable {
     // The local copy of the host list needs no quorum.
     let known = localOnly ? [] : try plan.otherHosts(in: directory)
     async let first = query(known)
-    async let reading = localOnly ? Stored() : readStore()
+    async let reading = localOnly ? StoredClusterState() : readStore()
     async let apiAddress = localOnly ? nil : probeAPIAddress()
     let (status, report) = try await HostHealth.observe(plan, directory: directory, loop: loop)
     let stored = try await reading
     let hosts = stored.hosts ?? known
-    let added = hosts.filter { host in !known.contains { Self.isSame($0, host) } }
+    let added = hosts.filter { host in !known.contains { Self.isSameHost($0, host) } }
     let results = try await query(added) + first
 
     let local = ObservedHost(
       name: plan.hostName, address: "\(plan.membership?.host.address ?? .loopback)",
       roles: plan.roles, response: .report(report))
-    var snapshot = ClusterSnapshot(hosts: [local])
+    var snapshot = HealthSnapshot(hosts: [local])
     var probes = status.members.map(\.probe)
     for host in hosts {
-      guard let result = results.first(where: { Self.isSame($0.host, host) }) else { continue }
+      guard let result = results.first(where: { Self.isSameHost($0.host, host) }) else { continue }
       var observed = result.observed
       observed.isJoining = host.roles.isServer && !host.isServing && stored.hosts != nil
       observed.nodes = stored.nodes[host.name].map { [$0] } ?? []
@@ -75,7 +75,7 @@ struct ClusterObserver: Sendable {
     return (status, ClusterHealth(snapshot))
   }
 
-  private static func isSame(_ one: Host, _ other: Host) -> Bool {
+  private static func isSameHost(_ one: Host, _ other: Host) -> Bool {
     (one.name, one.address, one.roles) == (other.name, other.address, other.roles)
   }
 
@@ -86,7 +86,7 @@ struct ClusterObserver: Sendable {
       async let observed = HealthEndpoint(directory: directory, loop: loop).observe(
         host, plan: plan)
       guard host.roles.contains(.store) else { return (host, await observed, nil) }
-      let member = ClusterPlan.Member(of: host, hasNodePort: !plan.hasOneAuthority)
+      let member = ClusterPlan.Member(of: host, hasNodePort: !plan.hasSingleCA)
       let url =
         plan.roles.isServer ? member.clientURL(at: host.address) : member.nodeURL(at: host.address)
       let probe = await MemberProbe(member, host: host.name, url: url, access)
@@ -120,10 +120,12 @@ struct ClusterObserver: Sendable {
       }
   }
 
-  private func readStore() async throws -> Stored {
-    guard let (client, records) = try await access.firstServingMember() else { return Stored() }
+  private func readStore() async throws -> StoredClusterState {
+    guard let (client, records) = try await access.firstServingMember() else {
+      return StoredClusterState()
+    }
     return try await HostStore(client).closing {
-      var stored = Stored()
+      var stored = StoredClusterState()
       let prefix = Bytes(BackupRecord.keyPrefix)
       stored.backups = try? await client.range(RangeRequest(prefix: prefix)).kvs.compactMap {
         BackupRecord(try? JSONValue(parsing: $0.value))
@@ -151,10 +153,10 @@ struct ClusterObserver: Sendable {
   }
 
   /// Any HTTP response counts, because each host checks the readiness of its own API server.
-  private func probeAPIAddress() async -> ClusterSnapshot.APIAddress? {
+  private func probeAPIAddress() async -> HealthSnapshot.APIAddress? {
     guard let address = plan.membership?.apiAddress, plan.roles != .store else { return nil }
     let status = await APIAddressProbe(plan: plan, directory: directory, loop: loop)
       .status(of: "/livez", at: address, timeout: ClusterStatus.timeout + .seconds(1))
-    return ClusterSnapshot.APIAddress(address: "\(address)", responds: status != nil)
+    return HealthSnapshot.APIAddress(address: "\(address)", responds: status != nil)
   }
 }

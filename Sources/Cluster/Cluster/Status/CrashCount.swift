@@ -21,7 +21,7 @@ struct CrashCount {
 
   /// Counts an exit, unless it was successful or requested.
   func record(_ exit: ProcessExit) {
-    guard exit.shellCode != 0, !Files.exists(directory.dismissal(of: process)) else { return }
+    guard exit.shellCode != 0, !Files.exists(directory.restartMarker(of: process)) else { return }
     // A failure, such as a full disk, must not prevent the restart.
     try? Files.replace(path, with: Bytes("\(value + 1) \(now)"))
   }

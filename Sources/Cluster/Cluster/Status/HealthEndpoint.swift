@@ -21,9 +21,11 @@ struct HealthEndpoint: Sendable {
   private static var timeout: Duration { .seconds(8) + ClusterStatus.timeout }
 
   /// Returns the serving certificate of a host. Other hosts than control plane hosts use one that
-  /// they already have, because joining hosts send their token to the holder of `registrarFile`.
+  /// they already have, because joining hosts send their token to the holder of `bootstrapServerFile`.
   static func certificate(of host: Host) -> (name: String, domain: TrustDomain) {
-    if host.roles.contains(.controlPlane) { return (Leaf.registrarFile, .storeNodes) }
+    if host.roles.contains(.controlPlane) {
+      return (LeafCertificateSpec.bootstrapServerFile, .storeNodes)
+    }
     if host.roles.contains(.node) { return ("agents/\(host.name)", .agents) }
     return ("members/\(ClusterPlan.Member(of: host).name)-server", .storeClients)
   }
@@ -34,12 +36,12 @@ struct HealthEndpoint: Sendable {
   func listen(_ plan: ClusterPlan, logger: Logger) -> BootstrapPort? {
     do {
       let server = BootstrapServer(
-        folder: directory, loop: loop, logger: logger, acceptsJoins: false)
+        directory: directory, loop: loop, logger: logger, acceptsJoins: false)
       return try BootstrapPort(server, plan: plan, loop: loop)
     } catch {
       logger.warn(
         "failed to open the health port; other hosts cannot check this host",
-        ["port": Membership.keeperPort, "error": "\(error)"])
+        ["port": HostMembership.hostAgentPort, "error": "\(error)"])
       return nil
     }
   }
@@ -77,13 +79,13 @@ struct HealthEndpoint: Sendable {
     let sent = Machine.wallTime()
     var observed = ObservedHost(
       name: host.name, address: "\(host.address)", roles: host.roles,
-      response: await request(host, port: Membership.keeperPort, plan: plan))
+      response: await request(host, port: HostMembership.hostAgentPort, plan: plan))
     // Reports have a precision of one second.
     observed.measureClock(
       sent: WallTime(milliseconds: sent.milliseconds - 1000), received: Machine.wallTime())
     if case .unreachable = observed.response, host.roles == .node,
       plan.roles.contains(.controlPlane),
-      case .unreachable = await request(host, port: Membership.agentPort, plan: plan)
+      case .unreachable = await request(host, port: HostMembership.agentPort, plan: plan)
     {
       observed.isKubeletPortUnreachable = true
     }
@@ -92,11 +94,11 @@ struct HealthEndpoint: Sendable {
 
   private func request(_ host: Host, port: UInt16, plan: ClusterPlan) async -> ObservedHost.Response
   {
-    let own = TLSCredentials(
-      certificateFile: directory.certificate(Leaf.hostFile),
-      privateKeyFile: directory.key(Leaf.hostFile))
-    let trusted = plan.trusted(Self.certificate(of: host).domain, in: directory)
-    var tls = TLSSettings.client(own, trustedFile: trusted, protocols: ["http/1.1"])
+    let credentials = TLSCredentials(
+      certificateFile: directory.certificate(LeafCertificateSpec.hostFile),
+      privateKeyFile: directory.key(LeafCertificateSpec.hostFile))
+    let trusted = plan.caBundlePath(Self.certificate(of: host).domain, in: directory)
+    var tls = TLSSettings.client(credentials, trustedFile: trusted, protocols: ["http/1.1"])
     // A wrong clock and an expired certificate are among the faults to report.
     tls.ignoresDates = true
     do {

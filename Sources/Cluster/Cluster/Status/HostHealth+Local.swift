@@ -23,14 +23,14 @@ extension HostHealth {
     _ plan: ClusterPlan, directory: ClusterDirectory, loop: EventLoop
   ) async throws -> (status: ClusterStatus, health: HostHealth) {
     func read() async throws -> ClusterStatus {
-      try await ClusterStatus.read(plan, folder: directory, loop: loop)
+      try await ClusterStatus.read(plan, directory: directory, loop: loop)
     }
-    let replacement = ProcessReplacement(plan: plan, folder: directory, loop: loop)
+    let replacement = ProcessReplacement(plan: plan, directory: directory, loop: loop)
     // The lock file cannot be created on a full disk.
     let status =
       plan.membership == nil || !Files.exists(directory.replacementLock)
       ? try await read()
-      : try await replacement.betweenReplacements(patience: ClusterStatus.timeout, read)
+      : try await replacement.betweenReplacements(timeout: ClusterStatus.timeout, read)
     return (status, try HostHealth(status, plan: plan, directory: directory))
   }
 
@@ -42,10 +42,10 @@ extension HostHealth {
       var kernel = try NetlinkSocket(.route)
       hasAddress = try kernel.addresses(.v4).contains { $0.address == .v4(address) }
     }
-    holdsAPIAddress = status.keeper?.holdsAPIAddress == true
+    holdsAPIAddress = status.hostAgent?.holdsAPIAddress == true
     encryptsStore = !plan.members.isEmpty && (try? directory.storeKey()) != nil
     reachesStore = status.reachesStore
-    registration = status.keeper?.registration ?? .registered
+    registration = status.hostAgent?.registration ?? .registered
     if let host = plan.membership?.host,
       (try? HostHistory(in: directory))?.removed.contains(host.uid) == true
     {
@@ -57,7 +57,7 @@ extension HostHealth {
     isHistoryFailing = status.apiServers.contains(where: \.isHistoryFailing)
     members = status.members.map(\.probe.health)
     components = Self.components(status, directory)
-    let processes = try ClusterProcesses(folder: directory)
+    let processes = try ClusterProcesses(directory: directory)
     let reporters = try components.filter { $0.kind != .member }.map {
       ($0.name, try processes.process($0.name))
     }
@@ -93,7 +93,8 @@ extension HostHealth {
     -> [Component]
   {
     func component(
-      _ name: String, _ kind: Component.Kind, _ process: ProcessStatus?, _ probe: Readiness = .ready
+      _ name: String, _ kind: Component.Kind, _ process: ProcessStatus?,
+      _ probe: ProcessReadiness = .ready
     ) -> Component {
       let restarts = CrashCount(of: name, in: directory).value
       let isNew = process.map { age(of: $0) < crashLoop.seconds } ?? true
@@ -116,13 +117,14 @@ extension HostHealth {
         $0.plan.name, .member, $0.process,
         $0.probe.health.failure.map { .unreachable($0) } ?? .ready)
     }
-    if let keeper = status.keeper {
-      all.append(component(Membership.keeper, .hostAgent, keeper.process))
+    if let hostAgent = status.hostAgent {
+      all.append(component(HostMembership.hostAgentName, .hostAgent, hostAgent.process))
     }
     all += status.apiServers.map { component($0.plan.name, .apiServer, $0.process, $0.state) }
     all += status.components.map {
       let election =
-        $0.leads == nil || $0.stands ? Readiness.ready : .notReady("not in leader election")
+        $0.ledReconcilers == nil || $0.isCandidate
+        ? ProcessReadiness.ready : .notReady("not in leader election")
       return component(
         $0.plan.name, $0.plan.role == .scheduler ? .scheduler : .controllerManager, $0.process,
         $0.liveness == .ready ? election : $0.liveness)
@@ -148,16 +150,16 @@ extension HostHealth {
     -> [Certificate]
   {
     let files = PKIDirectory(cluster: directory)
-    let authorities = plan.domains.map { domain in
-      let lifetimes = ((try? files.certificates(domain.authority)) ?? []).map(\.lifetime)
+    let caCertificates = plan.domains.map { domain in
+      let lifetimes = ((try? files.certificates(domain.caName)) ?? []).map(\.lifetime)
       // The first CA signs. It may come close to its expiry if its successor already exists.
       let now = Machine.wallTime()
       let signer = lifetimes.first.flatMap { $0.isValid(at: now) ? nil : $0 }
       let latest = lifetimes.filter { $0.isValid(at: now) }.max { $0.end < $1.end }
-      return Certificate(name: domain.authority, isCA: true, lifetime: signer ?? latest)
+      return Certificate(name: domain.caName, isCA: true, lifetime: signer ?? latest)
     }
-    return authorities
-      + Leaf.all(of: plan, in: directory).map { leaf in
+    return caCertificates
+      + LeafCertificateSpec.all(of: plan, in: directory).map { leaf in
         // During a renewal, the new key is in place before the new certificate.
         let renewed = leaf.name + TLSCredentials.pendingSuffix
         let certificate =

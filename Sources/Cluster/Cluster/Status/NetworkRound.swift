@@ -40,11 +40,11 @@ struct NetworkRound: Sendable {
       nodes[site.nodes[0]] = Peer(site.address, pods: plan.podRanges(ofNode: site.index)[0])
     }
     for host in try plan.otherHosts(in: directory) where host.roles.contains(.node) {
-      nodes[host.name] = plan.clusterRanges[0].part(host.podRangeIndex, prefixLength: 24).map {
+      nodes[host.name] = plan.clusterRanges[0].subnet(host.podRangeIndex, prefixLength: 24).map {
         Peer(.v4(host.address), pods: $0)
       }
     }
-    let table = try ClusterCommands(plan, folder: directory).table
+    let table = try ClusterCommands(plan, directory: directory).table
     return try network.sites.map { site in
       let (node, command) = (site.nodes[0], table[site.nodes[0]]?.command ?? [])
       let flags = AgentFlags(values: try AgentFlags.declared.parse(Array(command.dropFirst(2))))
@@ -97,9 +97,9 @@ struct NetworkRound: Sendable {
         }
       }
     }
-    let own = pods.server.addresses[0]
-    check(.podToPod) { try ProbePods.request(own, from: pods.client) }
-    check(.hostToPod) { try ProbePods.request(own, from: nil) }
+    let localPod = pods.server.addresses[0]
+    check(.podToPod) { try ProbePods.request(localPod, from: pods.client) }
+    check(.hostToPod) { try ProbePods.request(localPod, from: nil) }
     check(.dns) { try pods.client.query(apiService.address.reverseName, at: nameServer) }
     check(.service) { try pods.client.connect(to: apiService) }
     checkIngress(of: node, at: address, ports: outcome.ingressPorts)

@@ -22,9 +22,9 @@ extension Command {
       let (status, health) = try await ClusterObserver(plan: plan, directory: directory, loop: loop)
         .observe(localOnly: values.boolean("local"))
       switch format {
-      case "json": say(health.json.text(.indented))
-      case "prometheus": say(health.metrics, terminator: "")
-      default: say(status.table + "\n" + health.text, terminator: "")
+      case "json": printOutput(health.json.text(.indented))
+      case "prometheus": printOutput(health.metrics, terminator: "")
+      default: printOutput(status.table + "\n" + health.text, terminator: "")
       }
       return health.needsAction ? 1 : 0
     }

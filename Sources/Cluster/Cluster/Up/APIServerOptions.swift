@@ -26,8 +26,8 @@ enum APIServerOptions {
   static func validated(_ flags: [String]) throws -> [String] {
     do {
       let parsed = try FlagSet.ofAPIServer.parse(flags)
-      let given = FlagSet.ofAPIServer.flags.map(\.name).filter(parsed.isGiven)
-      if let name = given.first(where: { !allowed.contains(where: $0.hasPrefix) }) {
+      let setFlags = FlagSet.ofAPIServer.flags.map(\.name).filter(parsed.isGiven)
+      if let name = setFlags.first(where: { !allowed.contains(where: $0.hasPrefix) }) {
         throw BadFlag("--\(name) is managed by keelson up and cannot be overridden")
       }
       guard LogLevel(name: parsed.text("log-level")) != nil else {
@@ -51,7 +51,7 @@ enum APIServerOptions {
     let isRelative =
       paths.contains(String(parts[0])) && !["", "-"].contains(parts[1])
       && !parts[1].hasPrefix(bytes: "/")
-    let folder = isRelative ? try Files.linkTarget("/proc/self/cwd") + "/" : ""
-    return "--\(parts[0])=\(folder)\(parts[1])"
+    let directory = isRelative ? try Files.linkTarget("/proc/self/cwd") + "/" : ""
+    return "--\(parts[0])=\(directory)\(parts[1])"
   }
 }

@@ -9,7 +9,7 @@ import NodeNetworkCore
 /// The command lines of a cluster's processes.
 struct ClusterCommands {
   private let plan: ClusterPlan
-  private let folder: ClusterDirectory
+  private let directory: ClusterDirectory
   private let network: ClusterNetwork?
   private let executable: String
 
@@ -21,10 +21,10 @@ struct ClusterCommands {
     "nsenter", path: "/usr/bin:/bin:" + (Machine.environmentValue("PATH") ?? "/usr/sbin"))
 
   /// `program` is the path that they run; nil stands for this program.
-  init(_ plan: ClusterPlan, folder: ClusterDirectory, program: String? = nil) throws(Errno) {
+  init(_ plan: ClusterPlan, directory: ClusterDirectory, program: String? = nil) throws(Errno) {
     self.plan = plan
-    self.folder = folder
-    network = plan.activeNetwork(in: folder)
+    self.directory = directory
+    network = plan.activeNetwork(in: directory)
     executable = if let program { program } else { try Machine.executablePath() }
   }
 
@@ -38,7 +38,7 @@ struct ClusterCommands {
       .init(name: $0.name, arguments: $0.arguments, isPod: plan.hasStaticPods)
     }
     if plan.membership != nil {
-      rows.append(row(Membership.keeper, ["keeper", "--dir", folder.path]))
+      rows.append(row(HostMembership.hostAgentName, ["keeper", "--dir", directory.path]))
     }
     if let network {
       for site in network.sites {
@@ -49,12 +49,12 @@ struct ClusterCommands {
     for (index, node) in plan.nodes.enumerated() {
       let site = network?.site(of: node)
       // The user's flags come last, and so win.
-      let shared =
+      let commonFlags =
         ["--runtime", plan.nodeSettings.runtime.rawValue] + rangeFlags
         + ["--pod-cidr", plan.podRanges(ofNode: index).commaList] + plan.nodeSettings.agentFlags
-      rows.append(row(node, ["agent"] + agentFlags(node, at: site) + shared, at: site))
+      rows.append(row(node, ["agent"] + agentFlags(node, at: site) + commonFlags, at: site))
     }
-    rows += AddOnProcesses(plan: plan, folder: folder).wanted.map {
+    rows += AddOnProcesses(plan: plan, directory: directory).desired.map {
       .init(name: $0.name, arguments: [executable] + $0.arguments, isAddOn: true)
     }
     return ProcessTable(rows: rows, program: executable)
@@ -62,9 +62,10 @@ struct ClusterCommands {
 
   private func row(_ name: String, _ arguments: [String], at site: Site? = nil) -> ProcessTable.Row
   {
-    let entry = site?.namespace.map { [Self.nsenter ?? "/usr/bin/nsenter", "--net=\($0)"] } ?? []
-    let command = [executable] + UnprivilegedStart.requested(for: arguments, in: folder)
-    return ProcessTable.Row(name: name, arguments: entry + command)
+    let namespacePrefix =
+      site?.namespace.map { [Self.nsenter ?? "/usr/bin/nsenter", "--net=\($0)"] } ?? []
+    let command = [executable] + UnprivilegedStart.requested(for: arguments, in: directory)
+    return ProcessTable.Row(name: name, arguments: namespacePrefix + command)
   }
 
   // MARK: - Addresses
@@ -75,15 +76,15 @@ struct ClusterCommands {
   ]
 
   /// The addresses at which members and API servers listen.
-  private var hosts: [IPv4Address] {
-    [.loopback] + [plan.outerAddress(in: folder)].compactMap(\.self)
+  private var listenAddresses: [IPv4Address] {
+    [.loopback] + [plan.routableAddress(in: directory)].compactMap(\.self)
   }
 
   /// The host's address for pods and further nodes.
-  private var outerHost: IPv4Address { plan.outerAddress(in: folder) ?? .loopback }
+  private var routableHost: IPv4Address { plan.routableAddress(in: directory) ?? .loopback }
 
   private func host(seenFrom site: Site?) -> IPv4Address {
-    site?.namespace == nil ? .loopback : outerHost
+    site?.namespace == nil ? .loopback : routableHost
   }
 
   private func apiServers(at host: IPv4Address) -> String {
@@ -93,9 +94,9 @@ struct ClusterCommands {
   /// Pods reach the API by the address that moves, if there is one, and so never meet a lost host.
   /// Every controller manager has to name the same servers in the same order.
   private var apiServersForPods: String {
-    if let address = plan.membership?.apiAddress { return "\(address):\(Membership.apiPort)" }
-    guard plan.membership != nil else { return apiServers(at: outerHost) }
-    return plan.apiEndpoints(from: outerHost).sorted().map(\.description).joined(separator: ",")
+    if let address = plan.membership?.apiAddress { return "\(address):\(HostMembership.apiPort)" }
+    guard plan.membership != nil else { return apiServers(at: routableHost) }
+    return plan.apiEndpoints(from: routableHost).sorted().map(\.description).joined(separator: ",")
   }
 
   private var rangeFlags: [String] {
@@ -107,20 +108,22 @@ struct ClusterCommands {
     plan.network.ipv6 == nil ? [] : ["--service-cidr", plan.serviceRanges.commaList]
   }
 
-  private func trusted(_ domain: TrustDomain) -> String { plan.trusted(domain, in: folder) }
+  private func caBundlePath(_ domain: TrustDomain) -> String {
+    plan.caBundlePath(domain, in: directory)
+  }
 
   /// Tells a part of the control plane how to reach the store.
   private func clientFlags(_ name: String) -> [String] {
     // A static pod hands no socket over, so its manifest must not change with the other hosts.
-    let staysHere = plan.hasStaticPods && !plan.members.isEmpty
-    let endpoints = staysHere ? plan.members.map(\.clientURL) : plan.endpoints
+    let usesLocalMembersOnly = plan.hasStaticPods && !plan.members.isEmpty
+    let endpoints = usesLocalMembersOnly ? plan.members.map(\.clientURL) : plan.endpoints
     return storeAccess(at: endpoints, as: "clients/\(name)", through: .storeClients)
-      + (staysHere ? [] : keepaliveFlags(time: "400ms", timeout: "1200ms"))
+      + (usesLocalMembersOnly ? [] : keepaliveFlags(time: "400ms", timeout: "1200ms"))
   }
 
   /// Tells a node's agent, proxy or name server how to reach the store.
   private func clientFlags(ofNode node: String, at site: Site?) -> [String] {
-    let leaf = Leaf.storeClient(ofNode: node, in: plan)
+    let leaf = LeafCertificateSpec.storeClient(ofNode: node, in: plan)
     let endpoints = plan.nodeEndpoints(from: host(seenFrom: site))
     return storeAccess(at: endpoints, as: leaf.name, through: leaf.domain)
       + keepaliveFlags(time: "3s", timeout: "2s")
@@ -136,8 +139,8 @@ struct ClusterCommands {
     -> [String]
   {
     [
-      "--endpoints", endpoints.joined(separator: ","), "--cacert", trusted(domain),
-      "--cert", folder.certificate(leaf), "--key", folder.key(leaf),
+      "--endpoints", endpoints.joined(separator: ","), "--cacert", caBundlePath(domain),
+      "--cert", directory.certificate(leaf), "--key", directory.key(leaf),
     ]
   }
 
@@ -145,45 +148,47 @@ struct ClusterCommands {
 
   private func storeFlags(_ member: ClusterPlan.Member) -> [String] {
     let certificate = "members/\(member.name)"
-    let keys = folder.key("store-encryption")
+    let keys = directory.key("store-encryption")
     var storage = Files.exists(keys) ? ["--encryption-key-file", keys] : []
     if plan.storeQuotaBytes > 0 { storage += ["--quota-backend-bytes", "\(plan.storeQuotaBytes)"] }
     return [
-      "--name", member.name, "--data-dir", folder.data(of: member.name),
-      "--listen-client-urls", hosts.map(member.clientURL(at:)).joined(separator: ","),
+      "--name", member.name, "--data-dir", directory.data(of: member.name),
+      "--listen-client-urls", listenAddresses.map(member.clientURL(at:)).joined(separator: ","),
     ] + peerFlags(member) + [
       // kube-apiserver's --etcd-compaction-interval.
       "--auto-compaction-mode", "periodic", "--auto-compaction-retention", "5m",
       // An idle informer that is told where it stands goes on behind a compaction.
       "--watch-progress-notify-interval", "1m",
-      "--cert-file", folder.certificate("\(certificate)-server"),
-      "--key-file", folder.key("\(certificate)-server"),
-      "--trusted-ca-file", trusted(.storeClients), "--client-cert-auth",
-      "--peer-cert-file", folder.certificate("\(certificate)-peer"),
-      "--peer-key-file", folder.key("\(certificate)-peer"),
-      "--peer-trusted-ca-file", trusted(.storePeers), "--peer-client-cert-auth",
-      "--certificate-roles", folder.rolesFile,
+      "--cert-file", directory.certificate("\(certificate)-server"),
+      "--key-file", directory.key("\(certificate)-server"),
+      "--trusted-ca-file", caBundlePath(.storeClients), "--client-cert-auth",
+      "--peer-cert-file", directory.certificate("\(certificate)-peer"),
+      "--peer-key-file", directory.key("\(certificate)-peer"),
+      "--peer-trusted-ca-file", caBundlePath(.storePeers), "--peer-client-cert-auth",
+      "--certificate-roles", directory.rolesFile,
     ] + storage + (plan.hasNodePorts ? nodePortFlags(member) : [])
-      + (plan.membership == nil ? [] : Self.quickElectionFlags)
-      + (plan.hasOneAuthority ? ["--peer-cert-allowed-cn", Leaf.peerName] : [])
+      + (plan.membership == nil ? [] : Self.fastElectionFlags)
+      + (plan.hasSingleCA ? ["--peer-cert-allowed-cn", LeafCertificateSpec.peerName] : [])
   }
 
   /// A lost host has to be replaced within 3 s, also where the first vote is split. An election
   /// begins after up to twice this timeout.
-  private static let quickElectionFlags = [
+  private static let fastElectionFlags = [
     "--heartbeat-interval", "60", "--election-timeout", "600",
   ]
 
   /// These count only for a member without data. Once other hosts have members, it must never found
   /// a cluster of its own.
   private func peerFlags(_ member: ClusterPlan.Member) -> [String] {
-    let own = plan.membership?.host.address ?? .loopback
-    let others = plan.others(with: .store).map { (ClusterPlan.Member(of: $0), $0.address) }
-    let peers = (plan.members.map { ($0, own) } + others).map { "\($0.name)=\($0.peerURL(at: $1))" }
+    let hostAddress = plan.membership?.host.address ?? .loopback
+    let others = plan.otherServers(with: .store).map { (ClusterPlan.Member(of: $0), $0.address) }
+    let peers = (plan.members.map { ($0, hostAddress) } + others).map {
+      "\($0.name)=\($0.peerURL(at: $1))"
+    }
     return [
-      "--advertise-client-urls", member.clientURL(at: own),
-      "--listen-peer-urls", member.peerURL(at: own),
-      "--initial-advertise-peer-urls", member.peerURL(at: own),
+      "--advertise-client-urls", member.clientURL(at: hostAddress),
+      "--listen-peer-urls", member.peerURL(at: hostAddress),
+      "--initial-advertise-peer-urls", member.peerURL(at: hostAddress),
       "--initial-cluster", peers.joined(separator: ","),
       "--initial-cluster-state", others.isEmpty ? "new" : "existing",
       "--initial-cluster-token", plan.token,
@@ -192,38 +197,38 @@ struct ClusterCommands {
 
   private func nodePortFlags(_ member: ClusterPlan.Member) -> [String] {
     [
-      "--listen-node-urls", hosts.map(member.nodeURL(at:)).joined(separator: ","),
-      "--node-cert-file", folder.certificate("members/\(member.name)-nodes"),
-      "--node-key-file", folder.key("members/\(member.name)-nodes"),
-      "--node-trusted-ca-file", trusted(.storeNodes),
+      "--listen-node-urls", listenAddresses.map(member.nodeURL(at:)).joined(separator: ","),
+      "--node-cert-file", directory.certificate("members/\(member.name)-nodes"),
+      "--node-key-file", directory.key("members/\(member.name)-nodes"),
+      "--node-trusted-ca-file", caBundlePath(.storeNodes),
     ]
   }
 
   private func serverFlags(_ server: ClusterAPIServer) -> [String] {
     // The API's address may come to this host at any time.
-    let addresses = plan.membership == nil ? hosts.map(\.description) : ["0.0.0.0"]
+    let addresses = plan.membership == nil ? listenAddresses.map(\.description) : ["0.0.0.0"]
     return clientFlags(server.name) + [
       "--bind-address", addresses.joined(separator: ","),
       "--secure-port", "\(server.port)",
-      "--tls-cert-file", folder.certificate("api/\(server.name)"),
-      "--tls-private-key-file", folder.key("api/\(server.name)"),
-      "--client-ca-file", trusted(.api),
-      "--service-account-key-file", folder.publicKey(PKIDirectory.serviceAccounts),
-      "--service-account-signing-key-file", folder.key(PKIDirectory.serviceAccounts),
-      "--kubelet-client-certificate", folder.certificate("agents/kube-apiserver"),
-      "--kubelet-client-key", folder.key("agents/kube-apiserver"),
-      "--kubelet-certificate-authority", trusted(.agents),
-      "--proxy-client-cert-file", folder.certificate(Leaf.frontProxyFile),
-      "--proxy-client-key-file", folder.key(Leaf.frontProxyFile),
-      "--cluster-dir", folder.path,
+      "--tls-cert-file", directory.certificate("api/\(server.name)"),
+      "--tls-private-key-file", directory.key("api/\(server.name)"),
+      "--client-ca-file", caBundlePath(.api),
+      "--service-account-key-file", directory.publicKey(PKIDirectory.serviceAccounts),
+      "--service-account-signing-key-file", directory.key(PKIDirectory.serviceAccounts),
+      "--kubelet-client-certificate", directory.certificate("agents/kube-apiserver"),
+      "--kubelet-client-key", directory.key("agents/kube-apiserver"),
+      "--kubelet-certificate-authority", caBundlePath(.agents),
+      "--proxy-client-cert-file", directory.certificate(LeafCertificateSpec.frontProxyFile),
+      "--proxy-client-key-file", directory.key(LeafCertificateSpec.frontProxyFile),
+      "--cluster-dir", directory.path,
     ] + historyFlags(server) + plan.apiServerFlags
   }
 
   private func historyFlags(_ server: ClusterAPIServer) -> [String] {
-    let directory = ["--history-dir", "\(folder.history)/\(server.name)"]
-    guard plan.membership != nil || plan.apiServers.count > 1 else { return directory }
+    let directoryFlags = ["--history-dir", "\(directory.history)/\(server.name)"]
+    guard plan.membership != nil || plan.apiServers.count > 1 else { return directoryFlags }
     // The list includes this server, so that the flags stay the same when hosts join.
-    return directory + ["--history-peers", apiServers(at: .loopback)]
+    return directoryFlags + ["--history-peers", apiServers(at: .loopback)]
       + apiCredentials(of: "api/kubernetes-admin")
   }
 
@@ -233,24 +238,24 @@ struct ClusterCommands {
     let flags =
       clientFlags(component.name) + [
         "--metrics-address", "127.0.0.1:\(component.metricsPort)",
-        "--lease-file", folder.lease(of: component.name),
+        "--lease-file", directory.lease(of: component.name),
       ] + (plan.membership.map { ["--host", $0.host.name] } ?? ["--cold-standby"])
     switch component.role {
     case .controllerManager:
       let options = plan.controllerFlags.map { "--\($0)=\($1)" }.sorted()
       return flags + options + serviceRangeFlags + [
-        "--root-ca-file", trusted(.api),
-        "--kubelet-certificate-authority", trusted(.agents),
-        "--client-ca-file", trusted(.api),
-        "--requestheader-client-ca-file", trusted(.agents),
-        "--requestheader-allowed-names", Leaf.frontProxyName,
+        "--root-ca-file", caBundlePath(.api),
+        "--kubelet-certificate-authority", caBundlePath(.agents),
+        "--client-ca-file", caBundlePath(.api),
+        "--requestheader-client-ca-file", caBundlePath(.agents),
+        "--requestheader-allowed-names", LeafCertificateSpec.frontProxyName,
         "--api-servers", apiServersForPods,
-        "--service-account-private-key-file", folder.key(PKIDirectory.serviceAccounts),
+        "--service-account-private-key-file", directory.key(PKIDirectory.serviceAccounts),
       ] + apiAccess(as: "api/controller-manager") + signingFlags
         + (plan.network.isOn ? ["--kube-dns-service"] : [])
     case .scheduler:
       return flags + apiAccess(as: "api/scheduler")
-        + (Files.exists(folder.schedulerFile) ? ["--config", folder.schedulerFile] : [])
+        + (Files.exists(directory.schedulerFile) ? ["--config", directory.schedulerFile] : [])
     }
   }
 
@@ -260,19 +265,19 @@ struct ClusterCommands {
 
   private func apiCredentials(of leaf: String) -> [String] {
     [
-      "--api-cacert", trusted(.api),
-      "--api-cert", folder.certificate(leaf), "--api-key", folder.key(leaf),
+      "--api-cacert", caBundlePath(.api),
+      "--api-cert", directory.certificate(leaf), "--api-key", directory.key(leaf),
     ]
   }
 
   /// The only CA signs no requests: whoever approves one could make an administrator of the store.
   private var signingFlags: [String] {
-    guard !plan.hasOneAuthority else { return [] }
+    guard !plan.hasSingleCA else { return [] }
     return [
-      "--cluster-signing-cert-file", trusted(.api),
-      "--cluster-signing-key-file", folder.key(TrustDomain.api.authority),
-      "--cluster-signing-kubelet-serving-cert-file", trusted(.agents),
-      "--cluster-signing-kubelet-serving-key-file", folder.key(TrustDomain.agents.authority),
+      "--cluster-signing-cert-file", caBundlePath(.api),
+      "--cluster-signing-key-file", directory.key(TrustDomain.api.caName),
+      "--cluster-signing-kubelet-serving-cert-file", caBundlePath(.agents),
+      "--cluster-signing-kubelet-serving-key-file", directory.key(TrustDomain.agents.caName),
     ]
   }
 
@@ -280,18 +285,18 @@ struct ClusterCommands {
 
   private func agentFlags(_ node: String, at site: Site?) -> [String] {
     var flags = [
-      "--node", node, "--dir", folder.node(node), "--address",
+      "--node", node, "--dir", directory.node(node), "--address",
       (site?.addresses ?? plan.membership?.addresses ?? [.v4(.loopback)]).commaList,
-      "--tls-cert-file", folder.certificate("agents/\(node)"),
-      "--tls-private-key-file", folder.key("agents/\(node)"),
-      "--client-ca-file", trusted(.agents),
+      "--tls-cert-file", directory.certificate("agents/\(node)"),
+      "--tls-private-key-file", directory.key("agents/\(node)"),
+      "--client-ca-file", caBundlePath(.agents),
       "--api-servers", apiServers(at: host(seenFrom: site)),
-      "--api-cacert", trusted(.api),
-      "--api-cert", folder.certificate("api/\(node)"), "--api-key", folder.key("api/\(node)"),
-      "--image-dir", folder.images, "--registries", folder.registriesFile,
+      "--api-cacert", caBundlePath(.api),
+      "--api-cert", directory.certificate("api/\(node)"), "--api-key", directory.key("api/\(node)"),
+      "--image-dir", directory.images, "--registries", directory.registriesFile,
     ]
     if plan.membership != nil {
-      flags += ["--port", "\(Membership.agentPort)"]
+      flags += ["--port", "\(HostMembership.agentPort)"]
     } else if node != (site?.nodes ?? plan.nodes).first {
       // The first node at an address has the default port, unless another cluster uses it.
       flags += ["--port", "0"]
@@ -307,19 +312,19 @@ struct ClusterCommands {
       flags += ["--non-masquerade-cidr", network.nodeRanges.commaList]
     }
     // This flag adds up, so the user's would not replace ours.
-    if usersAgentFlags("cluster-dns").isEmpty {
+    if userAgentFlags("cluster-dns").isEmpty {
       flags += ["--cluster-dns", "\(network.nameServer)"]
     }
     // A mirror, an HTTP proxy or a resolver may listen on the host's loopback.
-    if site?.namespace != nil { flags += ["--pull-network", folder.hostNamespace] }
+    if site?.namespace != nil { flags += ["--pull-network", directory.hostNamespace] }
     return flags
   }
 
   private func proxyFlags(_ site: Site) -> [String] {
     siteFlags(site) + [
       "--node", site.nodes[0],
-      "--data-dir", folder.node(site.nodes[0]) + "/proxy",
-      "--agent-dir", folder.node(site.nodes[0]),
+      "--data-dir", directory.node(site.nodes[0]) + "/proxy",
+      "--agent-dir", directory.node(site.nodes[0]),
       "--proxy-mode", plan.network.proxyModeName,
       "--ipvs-scheduler", plan.network.scheduler.rawValue,
       "--overlay", plan.network.overlay.rawValue, "--metrics-address", "\(site.proxy.health)",
@@ -329,13 +334,13 @@ struct ClusterCommands {
   private func dnsFlags(_ site: Site) -> [String] {
     var flags = siteFlags(site)
     flags += [
-      "--data-dir", folder.node(site.nodes[0]) + "/dns",
+      "--data-dir", directory.node(site.nodes[0]) + "/dns",
       "--metrics-address", "\(site.nameServer.health)",
     ]
-    flags += site.nodes.flatMap { ["--agent-dir", folder.node($0)] }
+    flags += site.nodes.flatMap { ["--agent-dir", directory.node($0)] }
     flags += plan.network.stubDomains.flatMap { ["--stub-domain", $0] }
-    if site.namespace != nil { flags += ["--upstream-netns", folder.hostNamespace] }
-    return flags + usersAgentFlags("cluster-domain") + usersAgentFlags("resolv-conf")
+    if site.namespace != nil { flags += ["--upstream-netns", directory.hostNamespace] }
+    return flags + userAgentFlags("cluster-domain") + userAgentFlags("resolv-conf")
   }
 
   private func siteFlags(_ site: Site) -> [String] {
@@ -343,7 +348,7 @@ struct ClusterCommands {
       + ["--node-ip", site.addresses.commaList] + rangeFlags
   }
 
-  private func usersAgentFlags(_ name: String) -> [String] {
+  private func userAgentFlags(_ name: String) -> [String] {
     plan.nodeSettings.agentFlags.filter { $0.hasPrefix("--\(name)=") }
   }
 }

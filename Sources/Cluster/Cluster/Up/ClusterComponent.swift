@@ -23,7 +23,7 @@ struct ClusterComponent: Hashable, Sendable {
   }
 
   /// Copies of each role: one acts, the other stands by.
-  static let copies = 2
+  static let replicaCount = 2
 
   /// `scheduler-1`: the process, and the CN of its certificate.
   var name: String { "\(role.rawValue)-\(number)" }
@@ -42,7 +42,7 @@ struct ClusterComponent: Hashable, Sendable {
   /// Nil where it is none.
   init?(_ json: JSONValue) {
     guard let role = json["role"]?.string.flatMap(Role.init(rawValue:)),
-      let number = json["number"]?.int64, (1...Int64(Self.copies)).contains(number),
+      let number = json["number"]?.int64, (1...Int64(Self.replicaCount)).contains(number),
       let port = json["metricsPort"]?.int64.flatMap({ UInt16(exactly: $0) })
     else { return nil }
     self.init(role: role, number: Int(number), metricsPort: port)

@@ -6,20 +6,20 @@ import Linux
 /// Writes the files that follow from a host's plan: what is to run, and where clients find the
 /// store.
 struct ClusterFiles {
-  let folder: ClusterDirectory
+  let directory: ClusterDirectory
 
   /// Goes by the plan that the folder has at this moment, since the keeper may have learnt of a
   /// server. `program` is what the processes run; nil stands for this one.
   @discardableResult
   func write(program: String? = nil) throws -> ProcessTable {
-    try folder.withFilesLocked {
-      let plan = try ClusterPlan.existing(in: folder)
+    try directory.withFilesLocked {
+      let plan = try ClusterPlan.existing(in: directory)
       // What the store is seeded with; a store that is there keeps its own until it runs.
-      if !Files.exists(folder.rolesFile) {
-        try Files.update(folder.rolesFile, to: ClusterRoles.document)
+      if !Files.exists(directory.rolesFile) {
+        try Files.update(directory.rolesFile, to: ClusterRoles.document)
       }
-      try Files.update(folder.clientFile, to: plan.clientFile(folder: folder))
-      let table = try ClusterCommands(plan, folder: folder, program: program).table
+      try Files.update(directory.clientFile, to: plan.clientFile(directory: directory))
+      let table = try ClusterCommands(plan, directory: directory, program: program).table
       try write(table, of: plan)
       return table
     }
@@ -27,15 +27,15 @@ struct ClusterFiles {
 
   /// The supervisor takes each writing of the table as a sign to look at the certificates.
   func write(_ table: ProcessTable, of plan: ClusterPlan) throws {
-    try Files.replace(folder.processesFile, with: table.encoded)
+    try Files.replace(directory.processesFile, with: table.encoded)
     for row in table.rows where row.isPod {
-      let path = "\(folder.node(plan.nodes[0]))/manifests/\(row.name).yaml"
+      let path = "\(directory.node(plan.nodes[0]))/manifests/\(row.name).yaml"
       try Files.update(path, to: Bytes(manifest(of: row).yaml))
     }
   }
 
   func table(at path: String? = nil) throws -> ProcessTable {
-    let path = path ?? folder.processesFile
+    let path = path ?? directory.processesFile
     do {
       return try ProcessTable(decoding: try Files.read(path))
     } catch {
@@ -46,7 +46,7 @@ struct ClusterFiles {
   /// The pod is a process of the host, so it needs no image.
   private func manifest(of row: ProcessTable.Row) -> JSONValue {
     let command =
-      [row.arguments[0], Command.recorded.name, folder.identity(of: row.name)] + row.arguments
+      [row.arguments[0], Command.recordPID.name, directory.pidFile(of: row.name)] + row.arguments
     let container: JSONValue = [
       "name": .string(row.arguments[1]), "image": "none",
       // Kubernetes would take a dollar for the start of a variable.

@@ -19,15 +19,15 @@ struct ClusterOptions {
   let network: NetworkOptions
   let ingress: IngressOption?
   let certificates: CertificateOptions
-  let hasOneAuthority: Bool?
+  let hasSingleCA: Bool?
   let hasStaticPods: Bool?
   let apiNames: [String]?
   /// The inner nil removes the address.
   let externalAddress: IPv4Address??
   /// The first flag that was given of those that one host of several cannot change.
-  let flagOfWholeCluster: String?
+  let clusterWideFlag: String?
 
-  private static let flagsOfWholeCluster = [
+  private static let clusterWideFlags = [
     "members", "nodes", "api-servers", "runtime", "cluster-cidr", "node-cidr", "overlay",
     "policy", "certificate-validity", "ca-validity", "demo", "dual-stack",
   ]
@@ -114,20 +114,22 @@ struct ClusterOptions {
     agentFlags =
       values.isGiven("agent-flag") ? try Self.agentFlags(values.repeated("agent-flag")) : nil
     apiServerFlags = try APIServerOptions.flags(values)
-    controllerFlags = try AutoscalerFlags.given(values).merging(BalancerFlags.given(values)) { $1 }
+    controllerFlags = try AutoscalerFlags.explicitValues(values).merging(
+      BalancerFlags.explicitValues(values)
+    ) { $1 }
     network = try NetworkOptions(values)
     ingress = try IngressOption(values)
     certificates = CertificateOptions(values)
-    hasOneAuthority = values.isGiven("pki") ? values.text("pki") == "simple" : nil
+    hasSingleCA = values.isGiven("pki") ? values.text("pki") == "simple" : nil
     hasStaticPods = values.isGiven("static-pods") ? values.boolean("static-pods") : nil
-    flagOfWholeCluster = Self.flagsOfWholeCluster.first(where: values.isGiven)
-    if hasOneAuthority == false, values.text("pki") != "separate" {
+    clusterWideFlag = Self.clusterWideFlags.first(where: values.isGiven)
+    if hasSingleCA == false, values.text("pki") != "separate" {
       throw BadFlag("--pki: expected \"separate\" or \"simple\"")
     }
     externalAddress = try values.externalAddress()
     apiNames = values.isGiven("tls-san") ? values.list("tls-san") : nil
-    if let wrong = apiNames?.first(where: { !NodeKeys.isValidName($0) }) {
-      throw BadFlag("--tls-san: \"\(wrong)\" is not a valid hostname or IPv4 address")
+    if let invalid = apiNames?.first(where: { !NodeKeys.isValidName($0) }) {
+      throw BadFlag("--tls-san: \"\(invalid)\" is not a valid hostname or IPv4 address")
     }
     if hasStaticPods == true, nodes == 0 {
       throw BadFlag("--static-pods requires at least one node and cannot be used with --nodes 0")
@@ -180,12 +182,12 @@ struct ClusterOptions {
     if let agentFlags { plan.nodeSettings.agentFlags = agentFlags }
     if let apiServerFlags { plan.apiServerFlags = apiServerFlags }
     if let storeQuotaBytes { plan.storeQuotaBytes = storeQuotaBytes }
-    if let hasOneAuthority { plan.hasOneAuthority = hasOneAuthority }
+    if let hasSingleCA { plan.hasSingleCA = hasSingleCA }
     if let hasStaticPods { plan.hasStaticPods = hasStaticPods }
     if let apiNames { plan.membership?.apiNames = apiNames }
     if let externalAddress { plan.membership?.externalAddress = .some(externalAddress) }
-    plan.controllerFlags.merge(controllerFlags) { _, wished in wished }
-    try certificates.apply(to: &plan.certificateTerms)
+    plan.controllerFlags.merge(controllerFlags) { _, requested in requested }
+    try certificates.apply(to: &plan.certificateValidity)
   }
 
   /// Validates the flags now, because a node agent that rejects them would restart in a loop.

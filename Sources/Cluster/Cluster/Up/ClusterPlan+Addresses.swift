@@ -6,8 +6,8 @@ import CommandKit
 extension ClusterPlan {
   /// Returns the address at which this host's servers listen beside loopback: the host's own in a
   /// cluster of several, or that of the bridge.
-  func outerAddress(in folder: ClusterDirectory) -> IPv4Address? {
-    membership?.host.address ?? activeNetwork(in: folder)?.hostAddress
+  func routableAddress(in directory: ClusterDirectory) -> IPv4Address? {
+    membership?.host.address ?? activeNetwork(in: directory)?.hostAddress
   }
 
   /// The members' URLs for clients.
@@ -15,13 +15,13 @@ extension ClusterPlan {
 
   /// Those of them that are on other hosts.
   var otherEndpoints: [String] {
-    others(with: .store).map { Member(of: $0).clientURL(at: $0.address) }
+    otherServers(with: .store).map { Member(of: $0).clientURL(at: $0.address) }
   }
 
   /// Lists the members' URLs for a node that reaches this host at `local`.
   func nodeEndpoints(from local: IPv4Address) -> [String] {
     members.map { $0.nodeURL(at: local) }
-      + others(with: .store).map {
+      + otherServers(with: .store).map {
         Member(of: $0, hasNodePort: hasNodePorts).nodeURL(at: $0.address)
       }
   }
@@ -29,12 +29,14 @@ extension ClusterPlan {
   /// Lists the API servers for a process that reaches this host at `local`.
   public func apiEndpoints(from local: IPv4Address) -> [IPEndpoint] {
     apiServers.map { IPEndpoint(local, port: $0.port) }
-      + others(with: .controlPlane).map { IPEndpoint($0.address, port: Membership.apiPort) }
+      + otherServers(with: .controlPlane).map {
+        IPEndpoint($0.address, port: HostMembership.apiPort)
+      }
   }
 
   /// Lists the other hosts that serve in a role.
-  func others(with role: HostRoles) -> [Host] {
-    membership.map { $0.servers.hosts(with: role, beside: $0.host.name) } ?? []
+  func otherServers(with role: HostRoles) -> [Host] {
+    membership.map { $0.servers.hosts(with: role, excluding: $0.host.name) } ?? []
   }
 }
 

@@ -16,7 +16,7 @@ public struct ClusterPlan: Hashable, Sendable {
   var apiServers: [ClusterAPIServer] = []
   var nodeSettings = NodeSettings()
   var network = NetworkPlan()
-  var certificateTerms = CertificateTerms()
+  var certificateValidity = CertificateValidity()
   /// The user's own flags of the controller managers: values by name.
   var controllerFlags: [String: String] = [:]
   /// The user gives every API server these flags, each as `--NAME=VALUE`.
@@ -24,14 +24,14 @@ public struct ClusterPlan: Hashable, Sendable {
   /// The members' `--quota-backend-bytes`; 0 leaves it at their default.
   var storeQuotaBytes: Int64 = 0
   /// The folder held other files before the first `up`, so a purge takes only the cluster's.
-  var sharesFolder = false
+  var sharesDirectory = false
   /// One CA serves all trust domains: `--pki=simple`.
-  var hasOneAuthority = false
+  var hasSingleCA = false
   /// The first node's agent runs the API servers, controller managers and schedulers as static
   /// pods.
   var hasStaticPods = false
   /// Nil where the whole cluster is on this host.
-  var membership: Membership?
+  var membership: HostMembership?
   /// The processes that `keelson store up` leaves stopped. Nil unless only the store runs.
   var inactive: InactiveProcesses?
 
@@ -134,10 +134,10 @@ public struct ClusterPlan: Hashable, Sendable {
 
   /// The same ports, each with the name of its process.
   var listeners: [(process: String, port: UInt16)] {
-    let ofMembers = members.flatMap { member in
+    let memberPorts = members.flatMap { member in
       member.ports(at: .loopback).map { (member.name, $0) }
     }
-    return ofMembers + apiServers.map { ($0.name, $0.port) }
+    return memberPorts + apiServers.map { ($0.name, $0.port) }
       + components.map { ($0.name, $0.metricsPort) }
   }
 
@@ -152,7 +152,7 @@ public struct ClusterPlan: Hashable, Sendable {
   var isStandaloneStore: Bool { inactive == InactiveProcesses() }
 
   /// Whether this host has the keys of the CAs. Such a host also updates the certificate roles.
-  var hasAuthorityKeys: Bool { isStoreOnly || roles.contains(.controlPlane) }
+  var hasCAKeys: Bool { isStoreOnly || roles.contains(.controlPlane) }
 
   /// Removes every process except the members, and records them in `inactive`.
   mutating func reduceToStore() {
@@ -169,7 +169,7 @@ public struct ClusterPlan: Hashable, Sendable {
     self.inactive = nil
   }
 
-  var hasNodePorts: Bool { !hasOneAuthority && members.allSatisfy { $0.nodePort != nil } }
+  var hasNodePorts: Bool { !hasSingleCA && members.allSatisfy { $0.nodePort != nil } }
 
   /// Grows to `count` nodes; never shrinks, since pods may run on them.
   mutating func grow(toNodes count: Int) {
@@ -182,9 +182,9 @@ public struct ClusterPlan: Hashable, Sendable {
   private static let formats = ["keelson.cluster/1", "keelson.cluster/2"]
 
   var encoded: Bytes {
-    let isPlain = membership == nil && !hasOneAuthority && !hasStaticPods && network.ipv6 == nil
+    let fitsFirstFormat = membership == nil && !hasSingleCA && !hasStaticPods && network.ipv6 == nil
     var object = JSONObject()
-    object["format"] = .string(Self.formats[isPlain ? 0 : 1])
+    object["format"] = .string(Self.formats[fitsFirstFormat ? 0 : 1])
     object["members"] = .array(members.map(\.json))
     // The `up` of an earlier version ignores `storeOnly`. It adds the missing components, and so
     // writes the file again without that field.
@@ -193,7 +193,7 @@ public struct ClusterPlan: Hashable, Sendable {
     object["apiServers"] = .array((inactive?.apiServers ?? apiServers).map(\.json))
     if isStoreOnly { object["storeOnly"] = true }
     for setting in settings.object?.members ?? [] { object[setting.name] = setting.value }
-    object["sharesFolder"] = .bool(sharesFolder)
+    object["sharesFolder"] = .bool(sharesDirectory)
     object["membership"] = membership?.json
     return Bytes(JSONValue.object(object).text(.indented) + "\n")
   }
@@ -202,7 +202,7 @@ public struct ClusterPlan: Hashable, Sendable {
   var settings: JSONValue {
     [
       "token": .string(token), "nodeSettings": nodeSettings.json, "network": network.json,
-      "certificateTerms": certificateTerms.json, "hasOneAuthority": .bool(hasOneAuthority),
+      "certificateTerms": certificateValidity.json, "hasOneAuthority": .bool(hasSingleCA),
       "hasStaticPods": .bool(hasStaticPods), "apiServerFlags": .strings(apiServerFlags),
       "storeQuotaBytes": .number(storeQuotaBytes),
       "controllerFlags": .object(
@@ -231,8 +231,8 @@ public struct ClusterPlan: Hashable, Sendable {
     components = try Self.list("components", in: value, ClusterComponent.init)
     apiServers = try Self.list("apiServers", in: value, ClusterAPIServer.init)
     nodes = try Self.list("nodes", in: value) { $0.string }
-    membership = try Self.field("membership", in: value, Membership.init)
-    sharesFolder = value["sharesFolder"]?.bool == true
+    membership = try Self.field("membership", in: value, HostMembership.init)
+    sharesDirectory = value["sharesFolder"]?.bool == true
     guard members.isEmpty != roles.contains(.store) else { throw .invalid(field: "members") }
     guard nodes.count <= Self.nodesMax, roles.isServer || !nodes.isEmpty,
       podRanges(ofNode: max(0, nodes.count - 1)).count == clusterRanges.count
@@ -246,9 +246,9 @@ public struct ClusterPlan: Hashable, Sendable {
     self.init(token: token, members: [], nodes: [])
     nodeSettings = try Self.field("nodeSettings", in: value, NodeSettings.init) ?? nodeSettings
     network = try Self.field("network", in: value, NetworkPlan.init) ?? network
-    certificateTerms =
-      try Self.field("certificateTerms", in: value, CertificateTerms.init) ?? certificateTerms
-    hasOneAuthority = value["hasOneAuthority"]?.bool == true
+    certificateValidity =
+      try Self.field("certificateTerms", in: value, CertificateValidity.init) ?? certificateValidity
+    hasSingleCA = value["hasOneAuthority"]?.bool == true
     hasStaticPods = value["hasStaticPods"]?.bool == true
     apiServerFlags = try Self.list("apiServerFlags", in: value) { $0.string }
     storeQuotaBytes = value["storeQuotaBytes"]?.int64 ?? 0
@@ -276,29 +276,29 @@ public struct ClusterPlan: Hashable, Sendable {
   }
 
   /// Returns what an earlier `up`, `init` or `join` decided; nil where there was none.
-  public static func read(_ folder: ClusterDirectory) throws -> ClusterPlan? {
+  public static func read(_ directory: ClusterDirectory) throws -> ClusterPlan? {
     let bytes: Bytes
     do throws(Errno) {
-      bytes = try Files.read(folder.clusterFile)
+      bytes = try Files.read(directory.clusterFile)
     } catch {
       if error == .notFound { return nil }
-      throw CommandError("cannot read \(folder.clusterFile): \(error)")
+      throw CommandError("cannot read \(directory.clusterFile): \(error)")
     }
     var plan: ClusterPlan
     do throws(Failure) {
       plan = try ClusterPlan(decoding: bytes)
     } catch {
       throw CommandError(
-        "\(folder.clusterFile): \(error)", advice: "restore the file from a backup")
+        "\(directory.clusterFile): \(error)", advice: "restore the file from a backup")
     }
-    try plan.membership?.readServers(in: folder)
+    try plan.membership?.readServers(in: directory)
     return plan
   }
 
-  public static func existing(in folder: ClusterDirectory) throws -> ClusterPlan {
-    guard let plan = try read(folder) else {
+  public static func existing(in directory: ClusterDirectory) throws -> ClusterPlan {
+    guard let plan = try read(directory) else {
       throw CommandError(
-        "no cluster in \(folder.path)",
+        "no cluster in \(directory.path)",
         advice: "create one with 'keelson up' (single host) or 'keelson init' (multiple hosts)")
     }
     return plan

@@ -7,16 +7,16 @@ import NodeAgentCore
 
 /// The step that derives a cluster's plan from the earlier plan, the options and the host.
 struct ClusterPlanning {
-  let folder: ClusterDirectory
+  let directory: ClusterDirectory
   let options: ClusterOptions
-  let steps: Steps
+  let steps: StepPrinter
 
-  private static let membersDefault = 3
+  private static let defaultMemberCount = 3
 
   /// Returns the plan, which `cluster.json` holds by then, and whose network stands.
   func plan(from earlier: ClusterPlan?) throws -> ClusterPlan {
     if let earlier {
-      try checkWishes(against: earlier)
+      try validateOptions(against: earlier)
       try checkPorts(of: earlier)
     }
     guard options.apiNames == nil && options.externalAddress == nil || earlier?.membership != nil
@@ -37,9 +37,10 @@ struct ClusterPlanning {
     }
     if plan.roles.contains(.node) { printRuntime(plan.nodeSettings.runtime) }
     var recorded = earlier
-    let network = NetworkPlanning(folder: folder, options: options, earlier: earlier, steps: steps)
-    try network.settle(&plan) { plan in
-      if plan != recorded { try Files.replace(folder.clusterFile, with: plan.encoded) }
+    let network = NetworkPlanning(
+      directory: directory, options: options, earlier: earlier, steps: steps)
+    try network.setUp(&plan) { plan in
+      if plan != recorded { try Files.replace(directory.clusterFile, with: plan.encoded) }
       recorded = plan
     }
     steps.done("plan", "\(earlier == nil ? "new:" : "found") \(describe(plan))")
@@ -52,7 +53,7 @@ struct ClusterPlanning {
   {
     guard try base.isStoreOnly || (base.membership == nil && isStopped(base)) else {
       throw CommandError(
-        "cannot start the store (etcd) on its own: \(folder.path) contains a cluster that "
+        "cannot start the store (etcd) on its own: \(directory.path) contains a cluster that "
           + (base.membership == nil ? "is partly running" : "has multiple hosts"),
         advice: "run 'keelson up' to start the cluster; for a separate store, choose another --dir")
     }
@@ -60,26 +61,26 @@ struct ClusterPlanning {
     plan.reduceToStore()
     try options.apply(to: &plan)
     try addNodePorts(to: &plan)
-    if plan != earlier { try Files.replace(folder.clusterFile, with: plan.encoded) }
+    if plan != earlier { try Files.replace(directory.clusterFile, with: plan.encoded) }
     steps.done("plan", "\(earlier == nil ? "new:" : "found") \(describe(plan))")
     return plan
   }
 
   /// Whether no process, pod or network of the cluster is left on the host.
   private func isStopped(_ plan: ClusterPlan) throws -> Bool {
-    let processes = try ClusterProcesses(folder: folder)
-    let rows = try ClusterCommands(plan, folder: folder).table.rows
+    let processes = try ClusterProcesses(directory: directory)
+    let rows = try ClusterCommands(plan, directory: directory).table.rows
     return try !processes.isSupervised()
       && rows.allSatisfy { try processes.process($0.name) == nil }
       && plan.nodes.allSatisfy { try processes.podSupervisors(of: $0).isEmpty }
-      && plan.activeNetwork(in: folder)?.stands() != true
+      && plan.activeNetwork(in: directory)?.exists() != true
   }
 
   /// Turns the plan of a store into that of a whole cluster, with the same members and data.
   private func activateAll(in plan: inout ClusterPlan) throws {
     guard plan.isStoreOnly else { return }
     // The cluster's own processes take the place of these sidecars.
-    try SidecarPlan(store: plan, directory: folder).remove(becomesCluster: true, steps: steps)
+    try SidecarPlan(store: plan, directory: directory).remove(becomesCluster: true, steps: steps)
     let isFirstUp = plan.isStandaloneStore
     plan.activateAll()
     if isFirstUp {
@@ -89,42 +90,42 @@ struct ClusterPlanning {
     for server in plan.apiServers { try requireFree(server.port, for: server.name) }
   }
 
-  private func checkWishes(against plan: ClusterPlan) throws {
-    if plan.membership != nil, let flag = options.flagOfWholeCluster {
+  private func validateOptions(against plan: ClusterPlan) throws {
+    if plan.membership != nil, let flag = options.clusterWideFlag {
       throw CommandError(
         "--\(flag) is a cluster-wide option and cannot be used on an individual host "
           + "of a multi-host cluster",
         advice: flag == "overlay" ? "run 'keelson settings set --overlay'" : "omit the flag")
     }
     let fixed = [
-      ("pki", options.hasOneAuthority, plan.hasOneAuthority),
+      ("pki", options.hasSingleCA, plan.hasSingleCA),
       ("static-pods", plan.isStandaloneStore ? nil : options.hasStaticPods, plan.hasStaticPods),
     ]
-    for (flag, wished, present) in fixed where wished == !present {
+    for (flag, requested, current) in fixed where requested == !current {
       throw CommandError(
-        "--\(flag) cannot be changed: it was set when the cluster in \(folder.path) was created",
+        "--\(flag) cannot be changed: it was set when the cluster in \(directory.path) was created",
         advice: "omit the flag, or choose another --dir")
     }
     if let members = options.members, members != plan.members.count {
       throw CommandError(
         "--members cannot be changed from \(plan.members.count) to \(members): the number of "
-          + "store members was set when the cluster in \(folder.path) was created",
+          + "store members was set when the cluster in \(directory.path) was created",
         advice: "omit --members, or choose another --dir")
     }
-    let present = plan.nodeSettings.clusterRange
-    if let range = options.ranges.pods?.v4, range != present, !plan.isStoreOnly,
-      try ClusterProcesses(folder: folder).isSupervised()
+    let current = plan.nodeSettings.clusterRange
+    if let range = options.ranges.pods?.v4, range != current, !plan.isStoreOnly,
+      try ClusterProcesses(directory: directory).isSupervised()
     {
       throw CommandError(
-        "cannot change --cluster-cidr (currently \(present)) while the cluster in "
-          + "\(folder.path) is running",
+        "cannot change --cluster-cidr (currently \(current)) while the cluster in "
+          + "\(directory.path) is running",
         advice: "run 'keelson down' first")
     }
   }
 
   /// The members' data and kubeconfigs record the ports, so a cluster cannot move to others.
   private func checkPorts(of plan: ClusterPlan) throws {
-    let processes = try ClusterProcesses(folder: folder)
+    let processes = try ClusterProcesses(directory: directory)
     guard try !processes.isSupervised() else { return }
     var started = plan
     if options.isStoreOnly { started.reduceToStore() }
@@ -144,15 +145,15 @@ struct ClusterPlanning {
   private func newStorePlan() throws -> ClusterPlan {
     var plan = ClusterPlan(
       token: "keelson-" + String(Machine.randomWord(), radix: 16), members: [], nodes: [])
-    for index in 0..<(options.members ?? Self.membersDefault) {
+    for index in 0..<(options.members ?? Self.defaultMemberCount) {
       var ports = ClusterPlan.defaultPorts(index)
-      if !isFree(ports.client) || !isFree(ports.peer) { ports = try sparePorts(beside: plan) }
+      if !isFree(ports.client) || !isFree(ports.peer) { ports = try findFreePortPair(beside: plan) }
       plan.members.append(
         .init(
           name: ClusterPlan.memberName(index), clientPort: ports.client, peerPort: ports.peer))
     }
     plan.reduceToStore()
-    plan.sharesFolder = try !folder.foreignPaths().isEmpty
+    plan.sharesDirectory = try !directory.foreignPaths().isEmpty
     return plan
   }
 
@@ -160,7 +161,7 @@ struct ClusterPlanning {
     if runtime == .process {
       let reason = Machine.userID == 0 ? "" : " (only root can run containers)"
       steps.done("runtime", "process: pods run directly on the host, without containers" + reason)
-    } else if let failure = NodeDirectory(folder.path).obstacleToContainers() {
+    } else if let failure = NodeDirectory(directory.path).containerSupportError() {
       steps.done("runtime", "containers, but containers cannot start: \(failure.message)")
     } else {
       steps.done("runtime", "containers")
@@ -180,25 +181,25 @@ struct ClusterPlanning {
   /// Gives each member its port for nodes. Members of an earlier release that still run have no
   /// such port, so their cluster goes on without until it has been stopped.
   private func addNodePorts(to plan: inout ClusterPlan) throws {
-    let processes = try ClusterProcesses(folder: folder)
-    guard !plan.hasNodePorts, !plan.hasOneAuthority, try !processes.isSupervised(),
+    let processes = try ClusterProcesses(directory: directory)
+    guard !plan.hasNodePorts, !plan.hasSingleCA, try !processes.isSupervised(),
       try plan.members.allSatisfy({ try processes.process($0.name) == nil })
     else { return }
     for index in plan.members.indices {
-      let wanted = plan.members[index].peerPort &+ 1
-      let isTaken = plan.ports.contains(wanted) || !isFree(wanted)
+      let preferred = plan.members[index].peerPort &+ 1
+      let isTaken = plan.ports.contains(preferred) || !isFree(preferred)
       plan.members[index].nodePort =
-        isTaken ? try sparePorts(beside: plan).0 : wanted
+        isTaken ? try findFreePortPair(beside: plan).0 : preferred
     }
   }
 
   /// Two of each; those of an earlier `up` stay.
   private func addComponents(to plan: inout ClusterPlan) throws {
     for role in ClusterComponent.Role.allCases {
-      for number in 1...ClusterComponent.copies
+      for number in 1...ClusterComponent.replicaCount
       where !plan.components.contains(where: { $0.role == role && $0.number == number }) {
-        let wanted = ClusterComponent.defaultPort(role, number)
-        let port = isFree(wanted) ? wanted : try sparePorts(beside: plan).0
+        let preferred = ClusterComponent.defaultPort(role, number)
+        let port = isFree(preferred) ? preferred : try findFreePortPair(beside: plan).0
         plan.components.append(ClusterComponent(role: role, number: number, metricsPort: port))
       }
     }
@@ -208,15 +209,15 @@ struct ClusterPlanning {
   private func addAPIServers(to plan: inout ClusterPlan) throws {
     for number in 1...max(1, options.apiServers ?? 1)
     where !plan.apiServers.contains(where: { $0.number == number }) {
-      let wanted = ClusterAPIServer.defaultPort(number)
-      let isTaken = plan.ports.contains(wanted) || !isFree(wanted)
-      let port = isTaken ? try sparePorts(beside: plan).0 : wanted
+      let preferred = ClusterAPIServer.defaultPort(number)
+      let isTaken = plan.ports.contains(preferred) || !isFree(preferred)
+      let port = isTaken ? try findFreePortPair(beside: plan).0 : preferred
       plan.apiServers.append(ClusterAPIServer(number: number, port: port))
     }
   }
 
   /// Finds two ports in a row that are free now, below node ports and outgoing connections.
-  private func sparePorts(beside plan: ClusterPlan) throws -> (UInt16, UInt16) {
+  private func findFreePortPair(beside plan: ClusterPlan) throws -> (UInt16, UInt16) {
     let used = plan.ports
     for _ in 0..<1000 {
       let port = UInt16(20_000 + Machine.randomWord() % 9000)

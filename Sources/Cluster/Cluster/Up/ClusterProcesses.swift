@@ -6,18 +6,18 @@ import NodeAgentCore
 
 /// The processes of a cluster as its folder names them.
 struct ClusterProcesses {
-  let folder: ClusterDirectory
-  private let boot: String
+  let directory: ClusterDirectory
+  private let bootID: String
 
-  init(folder: ClusterDirectory) throws(Errno) {
-    self.folder = folder
-    boot = try HostIdentity.boot()
+  init(directory: ClusterDirectory) throws(Errno) {
+    self.directory = directory
+    bootID = try HostIdentity.bootID()
   }
 
   /// Whether a supervisor holds the lock.
   func isSupervised() throws(Errno) -> Bool {
     do throws(Errno) {
-      let lock = try Files.open(folder.superviseLock, .read)
+      let lock = try Files.open(directory.superviseLock, .read)
       return try !lock.tryLock(exclusive: false)
     } catch {
       if error == .notFound { return false }
@@ -28,12 +28,12 @@ struct ClusterProcesses {
   /// The supervisor; nil where none runs.
   func supervisor() throws(Errno) -> ProcessStatus? {
     guard try isSupervised() else { return nil }
-    return try status(ProcessIdentity.read(folder.superviseLock))
+    return try status(ProcessIdentity.read(directory.superviseLock))
   }
 
   /// The process of that name; nil where it does not run.
   func process(_ name: String) throws(Errno) -> ProcessStatus? {
-    try status(ProcessIdentity.read(folder.identity(of: name)))
+    try status(ProcessIdentity.read(directory.pidFile(of: name)))
   }
 
   /// Returns the ID of the user as which a process runs, or nil if it is not running.
@@ -43,60 +43,61 @@ struct ClusterProcesses {
 
   /// Returns the process that is handing its sockets to the one of that name, while it runs.
   func predecessor(of name: String) throws(Errno) -> ProcessStatus? {
-    try status(ProcessIdentity.read(folder.predecessor(of: name)))
+    try status(ProcessIdentity.read(directory.predecessor(of: name)))
   }
 
   /// The supervisors of all pods of a node.
   func podSupervisors(of node: String) throws -> [ProcessStatus] {
-    var found: [ProcessStatus] = []
-    for pod in try NodeDirectory(folder.node(node)).pods() {
+    var supervisors: [ProcessStatus] = []
+    for pod in try NodeDirectory(directory.node(node)).pods() {
       // The pod may have been removed since it was listed.
       guard (try? pod.isSupervised()) == true else { continue }
-      if let holder = try pod.lockHolder() { found.append(holder) }
+      if let holder = try pod.lockHolder() { supervisors.append(holder) }
     }
-    return found
+    return supervisors
   }
 
   private func status(_ identity: ProcessIdentity?) throws(Errno) -> ProcessStatus? {
-    guard let identity, try identity.isAlive(boot: boot) else { return nil }
+    guard let identity, try identity.isAlive(boot: bootID) else { return nil }
     return try ProcessStatus.read(pid: identity.pid)
   }
 
   /// Sends SIGTERM, waits, sends SIGKILL. How many had to be killed.
-  func end(_ processes: [ProcessStatus], grace: Duration) throws(Errno) -> Int {
+  func terminate(_ processes: [ProcessStatus], grace: Duration) throws(Errno) -> Int {
     for process in processes { try signal(process, .terminate) }
     let deadline = Machine.now() + grace
     var killed = 0
     for process in processes {
-      let left = max(.zero, deadline - Machine.now())
-      if try awaitEnd(of: process, within: left) { continue }
+      let remaining = max(.zero, deadline - Machine.now())
+      if try waitForExit(of: process, within: remaining) { continue }
       try signal(process, .kill)
       killed += 1
-      _ = try awaitEnd(of: process, within: .seconds(10))
+      _ = try waitForExit(of: process, within: .seconds(10))
     }
     return killed
   }
 
   /// Has a process end, and the supervisor start it again at once.
-  func dismiss(_ process: ProcessStatus, named name: String) throws(Errno) {
-    try Files.replace(folder.dismissal(of: name), with: Bytes())
+  func requestRestart(_ process: ProcessStatus, named name: String) throws(Errno) {
+    try Files.replace(directory.restartMarker(of: name), with: Bytes())
     try signal(process, .terminate)
   }
 
   func signal(_ process: ProcessStatus, _ signal: Signal) throws(Errno) {
     do throws(Errno) {
       let handle = try ProcessDescriptor(pid: process.pid)
-      guard try isSame(process) else { return }
+      guard try isStillRunning(process) else { return }
       try handle.signal(signal)
     } catch {
       if error != .noProcess { throw error }
     }
   }
 
-  private func awaitEnd(of process: ProcessStatus, within limit: Duration) throws(Errno) -> Bool {
+  private func waitForExit(of process: ProcessStatus, within limit: Duration) throws(Errno) -> Bool
+  {
     do throws(Errno) {
       let handle = try ProcessDescriptor(pid: process.pid)
-      guard try isSame(process) else { return true }
+      guard try isStillRunning(process) else { return true }
       var epoll = try Epoll()
       try epoll.add(handle.rawValue, .readable, data: 0)
       var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
@@ -108,8 +109,8 @@ struct ClusterProcesses {
     }
   }
 
-  private func isSame(_ process: ProcessStatus) throws(Errno) -> Bool {
-    guard let now = try ProcessStatus.read(pid: process.pid) else { return false }
-    return now.startTicks == process.startTicks && !now.isZombie
+  private func isStillRunning(_ process: ProcessStatus) throws(Errno) -> Bool {
+    guard let current = try ProcessStatus.read(pid: process.pid) else { return false }
+    return current.startTicks == process.startTicks && !current.isZombie
   }
 }

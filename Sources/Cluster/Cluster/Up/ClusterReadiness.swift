@@ -13,38 +13,41 @@ import StoreClient
 /// the end of the process's log.
 struct ClusterReadiness {
   let plan: ClusterPlan
-  let folder: ClusterDirectory
+  let directory: ClusterDirectory
   let loop: EventLoop
 
-  private static let storeLimit = Duration.seconds(30)
-  private static let limit = Duration.seconds(20)
+  private static let storeTimeout = Duration.seconds(30)
+  private static let timeout = Duration.seconds(20)
 
-  private var access: StoreAccess { StoreAccess(plan: plan, folder: folder, loop: loop) }
+  private var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
 
   /// Waits for the process of that name, whatever kind it is.
   func awaitProcess(_ name: String) async throws {
     if let member = plan.members.first(where: { $0.name == name }) {
       try await awaitMember(member)
     } else if let server = plan.apiServers.first(where: { $0.name == name }) {
-      let probe = try ReadinessProbe(plan: plan, folder: folder, loop: loop)
+      let probe = try ReadinessProbe(plan: plan, directory: directory, loop: loop)
       try await awaitReadiness(of: name) { _ in await probe.state(of: server) }
     } else if let component = plan.components.first(where: { $0.name == name }) {
       try await awaitElections(of: component)
-    } else if let network = plan.activeNetwork(in: folder),
+    } else if let network = plan.activeNetwork(in: directory),
       let daemon = network.daemons.first(where: { $0.name == name })
     {
-      let (probe, processes) = (ReadinessProbe(loop: loop), try ClusterProcesses(folder: folder))
+      let (probe, processes) = (
+        ReadinessProbe(loop: loop), try ClusterProcesses(directory: directory)
+      )
       try await awaitReadiness(of: name) { _ in
         try await probe.state(of: daemon, in: network, processes)
       }
-    } else if AddOnProcesses(plan: plan, folder: folder).names.contains(name) {
+    } else if AddOnProcesses(plan: plan, directory: directory).names.contains(name) {
       try await awaitReadiness(of: name) { _ in .ready }
     } else {
       // A heartbeat may still stand from before; the mark of an agent or a keeper names the
       // process.
-      let mark = plan.nodes.contains(name) ? folder.session(of: name) : folder.keeperSession
+      let sessionFile =
+        plan.nodes.contains(name) ? directory.session(of: name) : directory.hostAgentSession
       try await awaitReadiness(of: name) { process in
-        let session = ProcessIdentity.read(mark)
+        let session = ProcessIdentity.read(sessionFile)
         return session?.pid == process.pid && session?.startTicks == process.startTicks
           ? .ready : .notReady("it has not connected to the store")
       }
@@ -55,10 +58,10 @@ struct ClusterReadiness {
   /// would keep one family.
   func awaitIPv6Services() async throws {
     let objects = ObjectAccess(client: try access.client())
-    try await loop.awaiting(within: Self.limit) {
+    try await loop.pollUntil(within: Self.timeout) {
       CommandError(
         "timed out waiting for the ServiceCIDR \"kubernetes\" to get an IPv6 range",
-        advice: "see the controller manager logs in \(folder.logs)")
+        advice: "see the controller manager logs in \(directory.logs)")
     } _: {
       ServiceRanges().asPublished(in: try await objects.view(of: [ServiceRanges.published])).ipv6
         .map { _ in true }
@@ -70,7 +73,7 @@ struct ClusterReadiness {
   private func awaitMember(_ member: ClusterPlan.Member) async throws {
     let client = try access.client([member.clientURL], timeout: .seconds(1))
     var last = ""
-    try await loop.awaiting(within: Self.storeLimit) {
+    try await loop.pollUntil(within: Self.storeTimeout) {
       failure("store member \(member.name) is not serving: \(last)", of: member.name)
     } _: {
       do throws(StoreError) {
@@ -90,35 +93,36 @@ struct ClusterReadiness {
   private func awaitElections(of component: ClusterComponent) async throws {
     let client = try access.client()
     try await awaitReadiness(of: component.name) { process in
-      try await Elections.read(client, on: plan.membership?.host).stands(component, process)
+      try await Elections.read(client, on: plan.membership?.host).isCandidate(component, process)
         ? .ready : .notReady("it has not joined leader election")
     }
     await client.close()
   }
 
   private func awaitReadiness(
-    of name: String, _ ask: (ProcessStatus) async throws -> Readiness
+    of name: String, _ check: (ProcessStatus) async throws -> ProcessReadiness
   ) async throws {
-    let processes = try ClusterProcesses(folder: folder)
-    var last = Readiness.unreachable("not running")
-    try await loop.awaiting(within: Self.limit) {
+    let processes = try ClusterProcesses(directory: directory)
+    var last = ProcessReadiness.unreachable("not running")
+    try await loop.pollUntil(within: Self.timeout) {
       failure("\(name) is \(last.text)", of: name)
     } _: { () -> Bool? in
       guard let process = try processes.process(name) else { return nil }
-      last = try await ask(process)
+      last = try await check(process)
       return last == .ready ? true : nil
     }
   }
 
   func failure(_ text: String, of process: String) -> CommandError {
-    let path = folder.log(of: process)
+    let path = directory.log(of: process)
     let tail: String
     do throws(Errno) {
       tail = try Files.read(path).text.split(byte: "\n").suffix(5).map { "\n  | \($0)" }
         .joined()
     } catch {
-      let place = plan.nodes.first.map { "\(folder.node($0))/pods/static-*/logs" }
-      return CommandError(text, advice: "see \(plan.hasStaticPods ? place ?? path : folder.logs)")
+      let staticPodLogs = plan.nodes.first.map { "\(directory.node($0))/pods/static-*/logs" }
+      return CommandError(
+        text, advice: "see \(plan.hasStaticPods ? staticPodLogs ?? path : directory.logs)")
     }
     return CommandError(text + tail, advice: "see \(path)")
   }

@@ -11,24 +11,27 @@ import StoreClient
 /// written stays: then only what this version has and the earlier one had not is added.
 struct ClusterRolesUpdate {
   let plan: ClusterPlan
-  let folder: ClusterDirectory
+  let directory: ClusterDirectory
   let loop: EventLoop
-  let steps: Steps
+  let steps: StepPrinter
 
   func run() async throws {
-    let client = try StoreAccess(plan: plan, folder: folder, loop: loop).client()
-    let present = try roles(try await client.certificateRoles().document)
-    let seeded = try roles(try Files.read(folder.rolesFile))
-    let own = try roles(ClusterRoles.document)
-    let wanted = CertificateRolesMerge(own: own, offered: seeded).roles(instead: present)
-    if wanted != present {
-      let document: JSONValue = ["roles": .array(wanted)]
+    let client = try StoreAccess(plan: plan, directory: directory, loop: loop).client()
+    let current = try roles(try await client.certificateRoles().document)
+    let lastDefaults = try roles(try Files.read(directory.rolesFile))
+    let defaults = try roles(ClusterRoles.document)
+    let desired = CertificateRolesMerge(defaults: defaults, previousDefaults: lastDefaults).roles(
+      replacing: current)
+    if desired != current {
+      let document: JSONValue = ["roles": .array(desired)]
       let text = Bytes(document.text(.indented) + "\n")
       _ = try await client.applyCertificateRoles(document: text)
       steps.done("certificate roles", "updated for this version")
     }
     // The file tells what `up` offered last: only after the store has it.
-    if seeded != own { try Files.replace(folder.rolesFile, with: ClusterRoles.document) }
+    if lastDefaults != defaults {
+      try Files.replace(directory.rolesFile, with: ClusterRoles.document)
+    }
     await client.close()
   }
 
@@ -40,7 +43,7 @@ struct ClusterRolesUpdate {
       throw CommandError(
         "the store's certificate roles (access rules for client certificates) "
           + "are not valid JSON: \(error)",
-        advice: "restore \(folder.rolesFile) from a backup")
+        advice: "restore \(directory.rolesFile) from a backup")
     }
   }
 }

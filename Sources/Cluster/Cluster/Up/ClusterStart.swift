@@ -15,10 +15,10 @@ import StoreClient
 
 /// One start of a host. It observes the host, and performs the steps of `StartPlan`.
 struct ClusterStart {
-  let folder: ClusterDirectory
+  let directory: ClusterDirectory
   let loop: EventLoop
   let options: ClusterOptions
-  let steps: Steps
+  let steps: StepPrinter
   /// It returns only once every process does its work.
   var waits = true
   /// This host's member goes on as the only one.
@@ -44,28 +44,28 @@ struct ClusterStart {
   /// The plan that runs now.
   func run() async throws -> ClusterPlan {
     try preflight()
-    return try await run(holding: try takeLock())
+    return try await run(holding: try acquireLock())
   }
 
-  /// Continues the start after `preflight` and `takeLock`.
+  /// Continues the start after `preflight` and `acquireLock`.
   func run(holding lock: consuming FileDescriptor) async throws -> ClusterPlan {
     try checkSchedulerFile()
-    let apiAddress = try ClusterPlan.read(folder)?.membership?.apiAddress
+    let apiAddress = try ClusterPlan.read(directory)?.membership?.apiAddress
     try await HostChangeRunner(start: self).run()
-    if let problem = folder.registriesProblem {
-      complain("Warning: every image pull will fail: \(problem)")
+    if let problem = directory.registriesProblem {
+      printError("Warning: every image pull will fail: \(problem)")
     }
-    let earlier = try ClusterPlan.read(folder)
+    let earlier = try ClusterPlan.read(directory)
     if let earlier { try checkSupervisorCapabilities(earlier) }
-    let plan = try ClusterPlanning(folder: folder, options: options, steps: steps).plan(
+    let plan = try ClusterPlanning(directory: directory, options: options, steps: steps).plan(
       from: earlier)
     if let earlier { warnAboutRegistrationFlags(from: earlier, to: plan) }
-    if plan.membership != nil || isServiceStart { folder.setUsed(true) }
-    try GracefulStop(plan: plan, directory: folder, loop: loop).cancel()
+    if plan.membership != nil || isServiceStart { directory.setUsed(true) }
+    try GracefulStop(plan: plan, directory: directory, loop: loop).cancel()
     let clockProblem = clockProblem(plan)
     var observed = try observe(plan)
     observed.hasNewAPIAddress = plan.membership?.apiAddress != apiAddress
-    let steps = try planned(observed.steps)
+    let steps = try withCommandErrors(observed.steps)
     func performAll(_ steps: [StartPlan.Step]) async throws {
       do {
         for step in steps { try await perform(step, from: earlier, to: plan) }
@@ -75,62 +75,68 @@ struct ClusterStart {
     }
     try await performAll(steps.filter { $0 != .checkPodNetwork })
     try markStoreCreated(plan)
-    if discardedLogPosition != nil, waits { try ClusterFiles(folder: folder).write() }
+    if discardedLogPosition != nil, waits { try ClusterFiles(directory: directory).write() }
     // A supervisor that was being killed at the first check has exited by now.
-    if try !ClusterProcesses(folder: folder).isSupervised() { try await startSupervisor(plan) }
+    if try !ClusterProcesses(directory: directory).isSupervised() {
+      try await startSupervisor(plan)
+    }
     try lock.unlock()
     // The host agent needs the lock to apply an overlay that changed while this host was off.
     try await performAll(steps.filter { $0 == .checkPodNetwork })
-    return try ClusterPlan.existing(in: folder)
+    return try ClusterPlan.existing(in: directory)
   }
 
   private func observe(_ plan: ClusterPlan) throws -> StartPlan {
     var observed = StartPlan(host: plan.membership?.host)
     (observed.restarts, observed.waits) = (restarts, waits)
-    if let member = plan.members.first { observed.memberDirectory = folder.data(of: member.name) }
+    if let member = plan.members.first {
+      observed.memberDirectory = directory.data(of: member.name)
+    }
     observed.hasMemberData = hasMemberData(plan)
-    observed.hadMemberData = Files.exists(folder.storeMarker)
+    observed.hadMemberData = Files.exists(directory.storeMarker)
     guard let membership = plan.membership else { return observed }
     observed.servers = membership.servers
-    observed.isRemoved = try HostHistory(in: folder).removed.contains(membership.host.uid)
-    observed.replacedBy = try RestoreConflict(in: folder).replacedBy
-    observed.hasReplacedServers = try !ReplacedServers(in: folder).addresses.isEmpty
+    observed.isRemoved = try HostHistory(in: directory).removed.contains(membership.host.uid)
+    observed.replacedBy = try RestoreConflict(in: directory).replacedBy
+    observed.hasReplacedServers = try !ReplacedServers(in: directory).addresses.isEmpty
     return observed
   }
 
   private func hasMemberData(_ plan: ClusterPlan) -> Bool {
-    plan.members.contains { MemberData(path: folder.data(of: $0.name)).exists }
+    plan.members.contains { MemberData(path: directory.data(of: $0.name)).exists }
   }
 
   private func markStoreCreated(_ plan: ClusterPlan) throws {
     guard plan.membership == nil, hasMemberData(plan) else { return }
-    try Files.update(folder.storeMarker, to: Bytes())
+    try Files.update(directory.storeMarker, to: Bytes())
   }
 
   private func perform(_ step: StartPlan.Step, from earlier: ClusterPlan?, to plan: ClusterPlan)
     async throws
   {
-    let join = HostJoin(plan: plan, folder: folder, loop: loop, steps: steps)
+    let join = HostJoin(plan: plan, directory: directory, loop: loop, steps: steps)
     switch step {
     case .renewCertificates: try await prepareCertificates(plan, isNew: earlier == nil)
     case .updateProcesses: try updateProcesses(from: earlier, to: plan)
-    case .updateFirewall: HostFirewall(plan: plan, directory: folder).synchronize(steps: steps)
+    case .updateFirewall: HostFirewall(plan: plan, directory: directory).synchronize(steps: steps)
     case .checkRegistration: try await join.checkRegistration()
     case .checkAPIAddress: try await checkAPIAddress(plan)
     case .addMember: try await join.addMember()
     case .startSupervisor: try await startSupervisor(plan)
     case .restartComponents: try await ComponentRestart(plan: plan, start: self).run()
     case .awaitProcesses:
-      try await StoreAlarms.explainingFailure(StoreAccess(plan: plan, folder: folder, loop: loop)) {
+      try await StoreAlarms.explainingFailure(
+        StoreAccess(plan: plan, directory: directory, loop: loop)
+      ) {
         try await awaitProcesses(plan)
       }
-    case .uploadAuthorities: try await join.uploadAuthorities()
+    case .uploadCAs: try await join.uploadCAs()
     case .labelNode: try await join.labelNode()
     case .announce: try await join.announce()
     case .saveServers: try await join.saveServers()
     case .updateNode:
       try await HostChangeRunner(start: self).updateNode(of: plan)
-      try await ControlPlaneLabel(loop: loop).addToFirstNode(of: plan, in: folder)
+      try await ControlPlaneLabel(loop: loop).addToFirstNode(of: plan, in: directory)
     case .checkPodNetwork: try await checkPodNetwork(plan)
     }
   }
@@ -138,7 +144,7 @@ struct ClusterStart {
   private func checkPodNetwork(_ plan: ClusterPlan) async throws {
     func check(_ plan: ClusterPlan) async throws {
       let check = PodNetworkCheck(
-        plan: plan, directory: folder, loop: loop, includesOtherHosts: isJoining)
+        plan: plan, directory: directory, loop: loop, includesOtherHosts: isJoining)
       if let result = try await check.run(timeout: .seconds(20)) {
         steps.done("pod network", result)
       }
@@ -146,7 +152,7 @@ struct ClusterStart {
     do {
       try await check(plan)
     } catch {
-      let current = try ClusterPlan.existing(in: folder)
+      let current = try ClusterPlan.existing(in: directory)
       guard current.network.overlay != plan.network.overlay else { throw error }
       try await check(current)
     }
@@ -158,7 +164,7 @@ struct ClusterStart {
   /// The start continues, because the clock may be corrected soon after a boot.
   private func clockProblem(_ plan: ClusterPlan) -> CommandError? {
     guard plan.membership != nil,
-      let pem = try? Files.read(plan.trusted(.storeNodes, in: folder)),
+      let pem = try? Files.read(plan.caBundlePath(.storeNodes, in: directory)),
       let created = try? Certificate.all(inPEM: pem).map(\.lifetime.start).min(),
       case let now = Machine.wallTime(), now < created
     else { return nil }
@@ -170,9 +176,9 @@ struct ClusterStart {
   }
 
   private func checkSchedulerFile() throws {
-    guard Files.exists(folder.schedulerFile) else { return }
+    guard Files.exists(directory.schedulerFile) else { return }
     do {
-      _ = try SchedulerConfiguration(file: folder.schedulerFile)
+      _ = try SchedulerConfiguration(file: directory.schedulerFile)
     } catch {
       throw CommandError(error.message, advice: "fix the file, or delete it")
     }
@@ -182,7 +188,7 @@ struct ClusterStart {
   private func checkSupervisorCapabilities(_ plan: ClusterPlan) throws {
     guard !options.isStoreOnly, plan.roles.contains(.node),
       options.runtime ?? plan.nodeSettings.runtime == .containers,
-      let supervisor = try ClusterProcesses(folder: folder).supervisor(),
+      let supervisor = try ClusterProcesses(directory: directory).supervisor(),
       let name = OCIRuntime.capability(missingFrom: supervisor.pid)
     else { return }
     throw CommandError(
@@ -192,17 +198,17 @@ struct ClusterStart {
 
   private func checkAPIAddress(_ plan: ClusterPlan) async throws {
     // A server can use this host's member only while that is running.
-    let processes = try ClusterProcesses(folder: folder)
+    let processes = try ClusterProcesses(directory: directory)
     guard let address = plan.membership?.apiAddress, !isRestoring, try !processes.isSupervised(),
       try plan.members.allSatisfy({ try processes.process($0.name) == nil })
     else { return }
-    let probe = APIAddressProbe(plan: plan, directory: folder, loop: loop)
+    let probe = APIAddressProbe(plan: plan, directory: directory, loop: loop)
     guard await probe.status(of: "/readyz", at: address, timeout: .milliseconds(500)) == .ok
     else { return }
     // Other store hosts may have joined just before this one stopped.
-    let client = BootstrapClient(folder: folder, loop: loop)
+    let client = BootstrapClient(directory: directory, loop: loop)
     if let server = try? await client.address(of: "\(address)"),
-      let response = try? await client.ask(
+      let response = try? await client.callAnyServer(
         .registration, ["checksMember": true], plan.withOnlyServer(at: server)),
       response["hasMember"]?.bool == true
     {
@@ -213,8 +219,8 @@ struct ClusterStart {
 
   func preflight() throws {
     let searchPath = Machine.environmentValue("PATH") ?? "/usr/bin:/bin"
-    let needed = [("sh", "dash"), ("sleep", "coreutils")]
-    let missing = needed.filter { Process.find($0.0, path: searchPath) == nil }
+    let requiredPrograms = [("sh", "dash"), ("sleep", "coreutils")]
+    let missing = requiredPrograms.filter { Process.find($0.0, path: searchPath) == nil }
     guard missing.isEmpty else {
       throw CommandError(
         "required programs not found: \(missing.map(\.0).joined(separator: ", "))",
@@ -222,28 +228,29 @@ struct ClusterStart {
     }
     let space: FileSystemSpace
     do throws(Errno) {
-      try folder.make()
-      space = try Files.space(folder.path)
+      try directory.create()
+      space = try Files.space(directory.path)
     } catch {
       throw CommandError(
-        "cannot use the cluster directory \(folder.path): \(error)",
+        "cannot use the cluster directory \(directory.path): \(error)",
         advice: "use --dir to choose a writable directory")
     }
-    let shortage = "\(folder.path): only \(mebibytes(space.availableBytes)) of disk space is free"
+    let shortage =
+      "\(directory.path): only \(formatMebibytes(space.availableBytes)) of disk space is free"
     if space.availableBytes < Self.freeBytesMin {
-      guard Files.exists(folder.clusterFile) else {
+      guard Files.exists(directory.clusterFile) else {
         throw CommandError(
           "\(shortage), but 512 MiB are required",
           advice: "free up disk space, or choose another --dir")
       }
       // The agent has to run in order to evict pods and delete unused images.
-      complain("Warning: \(shortage); pods may be evicted until there is more space")
+      printError("Warning: \(shortage); pods may be evicted until there is more space")
     }
     updateReserve(availableBytes: space.availableBytes)
     steps.done(
       "preflight",
-      "\(Machine.processorCount) processors, \(mebibytes(space.availableBytes)) free in "
-        + folder.path)
+      "\(Machine.processorCount) processors, \(formatMebibytes(space.availableBytes)) free in "
+        + directory.path)
   }
 
   /// Reserves space while there is enough, and releases it on a full disk, where a start could
@@ -252,58 +259,59 @@ struct ClusterStart {
     let reservedBytes: UInt64 = 4 << 20
     do throws(Errno) {
       if availableBytes < reservedBytes {
-        try Files.removeTree(folder.reserveFile)
+        try Files.removeTree(directory.reserveFile)
       } else if availableBytes > 4 * reservedBytes {
-        let file = try Files.open(folder.reserveFile, [.write, .create], mode: 0o600)
+        let file = try Files.open(directory.reserveFile, [.write, .create], mode: 0o600)
         try file.allocate(from: 0, count: reservedBytes)
       }
     } catch {
-      complain(
-        "Warning: cannot update the reserved disk space (\(folder.reserveFile)): \(error); "
+      printError(
+        "Warning: cannot update the reserved disk space (\(directory.reserveFile)): \(error); "
           + "the cluster may fail to start if the disk is full")
     }
   }
 
-  func takeLock() throws -> FileDescriptor {
-    let lock = try Files.open(folder.upLock, [.write, .create], mode: 0o600)
+  func acquireLock() throws -> FileDescriptor {
+    let lock = try Files.open(directory.upLock, [.write, .create], mode: 0o600)
     guard try lock.tryLock() else {
       throw CommandError(
-        "another keelson command is starting or changing the cluster in \(folder.path)",
+        "another keelson command is starting or changing the cluster in \(directory.path)",
         advice: "wait for it to finish")
     }
-    if !isRestoring { try folder.requireNoRestore() }
+    if !isRestoring { try directory.requireNoRestore() }
     return lock
   }
 
   // MARK: - Files
 
   func prepareCertificates(_ plan: ClusterPlan, isNew: Bool) async throws {
-    let outcome: CertificateUpkeep.Outcome
+    let outcome: CertificateSync.Outcome
     do {
       outcome =
         plan.membership == nil
-        ? try CertificateUpkeep(plan: plan, folder: folder, foundsAuthorities: true).run()
-        : try await HostUpkeep(plan: plan, folder: folder, loop: loop).run()
-    } catch let failure as CommandError where !plan.hasAuthorityKeys {
+        ? try CertificateSync(plan: plan, directory: directory, createsMissingCAs: true).run()
+        : try await HostCertificateSync(plan: plan, directory: directory, loop: loop).run()
+    } catch let failure as CommandError where !plan.hasCAKeys {
       // The control hosts may only be slower to start, and the keeper goes on asking.
       return steps.done("certificates", "not renewed yet: \(failure.message)")
     }
-    steps.done("certificates", outcome.made == 0 ? "up to date" : "\(outcome.made) issued")
-    for domain in outcome.founded where !isNew {
-      steps.done(domain.authority, "was missing; created a new CA")
+    steps.done(
+      "certificates", outcome.issuedCount == 0 ? "up to date" : "\(outcome.issuedCount) issued")
+    for domain in outcome.domainsWithNewCA where !isNew {
+      steps.done(domain.caName, "was missing; created a new CA")
     }
-    for (domain, step) in outcome.steps { steps.done(domain.authority, step.result) }
+    for (domain, step) in outcome.steps { steps.done(domain.caName, step.resultDescription) }
   }
 
   private func updateProcesses(from earlier: ClusterPlan?, to plan: ClusterPlan) throws {
     try writeFiles(of: plan)
-    if let earlier { try endOutdated(from: earlier, to: plan) }
+    if let earlier { try stopOutdated(from: earlier, to: plan) }
     try updateProxyEnvironment(plan)
-    try AddOnProcesses(plan: plan, folder: folder).endOutdated()
+    try AddOnProcesses(plan: plan, directory: directory).stopOutdated()
   }
 
   private func writeFiles(of plan: ClusterPlan) throws {
-    let files = ClusterFiles(folder: folder)
+    let files = ClusterFiles(directory: directory)
     var table = try files.write()
     if let discardedLogPosition {
       // A member ignores the flag unless its log is damaged at that position.
@@ -311,7 +319,7 @@ struct ClusterStart {
       where plan.members.contains(where: { $0.name == row.name }) {
         table.rows[index].arguments += ["--discard-log-from", discardedLogPosition]
       }
-      try folder.withFilesLocked { try files.write(table, of: plan) }
+      try directory.withFilesLocked { try files.write(table, of: plan) }
     }
     guard forcesNewCluster else { return }
     guard plan.membership != nil,
@@ -321,31 +329,31 @@ struct ClusterStart {
         "--force-new-cluster requires a host with the store role in a multi-host cluster",
         advice: "if every member on a single host has lost its data, run 'keelson restore FILE'")
     }
-    guard try ClusterProcesses(folder: folder).process(table.rows[index].name) == nil else {
+    guard try ClusterProcesses(directory: directory).process(table.rows[index].name) == nil else {
       throw CommandError(
         "--force-new-cluster requires the store member to be stopped",
         advice: "run 'keelson down' first")
     }
     // The member heeds it once, and the keeper writes the table without it.
     table.rows[index].arguments.append("--force-new-cluster")
-    try folder.withFilesLocked { try files.write(table, of: plan) }
+    try directory.withFilesLocked { try files.write(table, of: plan) }
   }
 
   // MARK: - Running
 
   /// Ends the processes whose flags change with the user's settings. The supervisor
   /// starts them again, and pods go on meanwhile.
-  private func endOutdated(from earlier: ClusterPlan, to plan: ClusterPlan) throws {
+  private func stopOutdated(from earlier: ClusterPlan, to plan: ClusterPlan) throws {
     guard
       earlier.settings != plan.settings || earlier.members != plan.members
         || earlier.membership?.externalAddress != plan.membership?.externalAddress
     else { return }
-    let processes = try ClusterProcesses(folder: folder)
-    let wanted = Set(try ClusterCommands(plan, folder: folder).table.rows)
-    let outdated = try ClusterCommands(earlier, folder: folder).table.rows
-      .filter { !wanted.contains($0) }.compactMap { try processes.process($0.name) }
+    let processes = try ClusterProcesses(directory: directory)
+    let desiredRows = Set(try ClusterCommands(plan, directory: directory).table.rows)
+    let outdated = try ClusterCommands(earlier, directory: directory).table.rows
+      .filter { !desiredRows.contains($0) }.compactMap { try processes.process($0.name) }
     guard !outdated.isEmpty else { return }
-    _ = try processes.end(outdated, grace: .seconds(5))
+    _ = try processes.terminate(outdated, grace: .seconds(5))
     steps.done("processes", "\(outdated.count) stopped, to restart with the new settings")
   }
 
@@ -356,66 +364,69 @@ struct ClusterStart {
     }
     for (flag, verb) in [("--node-labels", "label"), ("--register-with-taints", "taint")]
     where added.contains(where: { $0.hasPrefix(bytes: flag + "=") }) {
-      complain("Warning: \(flag) does not change an existing Node; use 'kubectl \(verb) node'")
+      printError("Warning: \(flag) does not change an existing Node; use 'kubectl \(verb) node'")
     }
   }
 
   /// Saves the HTTP proxy variables, and restarts the components that use them if they changed.
   private func updateProxyEnvironment(_ plan: ClusterPlan) throws {
-    let processes = try ClusterProcesses(folder: folder)
+    let processes = try ClusterProcesses(directory: directory)
     let isRunning = try processes.isSupervised()
-    let environment = ProxyEnvironment(directory: folder)
+    let environment = ProxyEnvironment(directory: directory)
     guard try environment.save(replacesAll: isServiceStart || !isRunning), isRunning, !restarts
     else { return }
     let usesOIDC = plan.apiServerFlags.contains { $0.hasPrefix(bytes: "--oidc-issuer-url=") }
     let names =
-      plan.nodes + [Membership.keeper] + AddOnProcesses(plan: plan, folder: folder).names
+      plan.nodes + [HostMembership.hostAgentName]
+      + AddOnProcesses(plan: plan, directory: directory).names
       + (usesOIDC ? plan.apiServers.map(\.name) : [])
-    _ = try processes.end(names.compactMap { try processes.process($0) }, grace: .seconds(5))
+    _ = try processes.terminate(names.compactMap { try processes.process($0) }, grace: .seconds(5))
     steps.done("HTTP proxy", "restarting the node agent and other users of the changed variables")
   }
 
   func startSupervisor(_ plan: ClusterPlan) async throws {
-    if try ClusterProcesses(folder: folder).isSupervised() {
+    if try ClusterProcesses(directory: directory).isSupervised() {
       steps.done("supervisor", "already running")
       return
     }
-    let log = try Files.open(folder.log(of: "supervise"), [.write, .create, .append], mode: 0o600)
+    let log = try Files.open(
+      directory.log(of: "supervise"), [.write, .create, .append], mode: 0o600)
     var specification = ProcessSpecification(
-      try Machine.executablePath(), ["supervise", "--dir", folder.path])
+      try Machine.executablePath(), ["supervise", "--dir", directory.path])
     specification.descriptors = [nil, log.rawValue, log.rawValue]
-    specification.folder = "/"
+    specification.directory = "/"
     specification.newSession = true
     let process = try Process.spawn(specification)
-    try await loop.awaiting(within: .seconds(10)) {
+    try await loop.pollUntil(within: .seconds(10)) {
       CommandError(
         "timed out waiting for the cluster supervisor to start",
-        advice: "see \(folder.log(of: "supervise"))")
+        advice: "see \(directory.log(of: "supervise"))")
     } _: {
       if let exit = try process.poll() {
         throw CommandError(
           "the cluster supervisor exited with code \(exit.shellCode)",
-          advice: "see \(folder.log(of: "supervise"))")
+          advice: "see \(directory.log(of: "supervise"))")
       }
       // The supervisor takes its lock before it writes its pid there.
-      return try ClusterProcesses(folder: folder).supervisor() == nil ? nil : true
+      return try ClusterProcesses(directory: directory).supervisor() == nil ? nil : true
     }
-    let count = try ClusterCommands(plan, folder: folder).table.rows.count
+    let count = try ClusterCommands(plan, directory: directory).table.rows.count
     steps.done("supervisor", "pid \(process.pid), \(count) processes")
   }
 
   private func awaitProcesses(_ plan: ClusterPlan) async throws {
-    let readiness = ClusterReadiness(plan: plan, folder: folder, loop: loop)
-    let own = plan.membership?.host.address ?? .loopback
+    let readiness = ClusterReadiness(plan: plan, directory: directory, loop: loop)
+    let hostAddress = plan.membership?.host.address ?? .loopback
     for member in plan.members {
       try await readiness.awaitProcess(member.name)
-      steps.done("member \(member.name)", "serving at \(member.clientURL(at: own))")
+      steps.done("member \(member.name)", "serving at \(member.clientURL(at: hostAddress))")
     }
-    if plan.hasAuthorityKeys {
-      try await ClusterRolesUpdate(plan: plan, folder: folder, loop: loop, steps: steps).run()
+    if plan.hasCAKeys {
+      try await ClusterRolesUpdate(plan: plan, directory: directory, loop: loop, steps: steps).run()
     }
-    if plan.roles.contains(.controlPlane) { try await makeNamespaces(plan) }
-    try await HostPorts.publish(to: StoreAccess(plan: plan, folder: folder, loop: loop))
+    if plan.roles.contains(.controlPlane) { try await createSystemNamespaces(plan) }
+    try await ReservedHostPorts.publish(
+      to: StoreAccess(plan: plan, directory: directory, loop: loop))
     for node in plan.nodes {
       try await readiness.awaitProcess(node)
       steps.done("node \(node)", "sending heartbeats")
@@ -429,26 +440,26 @@ struct ClusterStart {
     }
     for server in plan.apiServers {
       try await readiness.awaitProcess(server.name)
-      steps.done(server.name, "serving at https://\(own):\(server.port)")
+      steps.done(server.name, "serving at https://\(hostAddress):\(server.port)")
     }
-    for site in plan.activeNetwork(in: folder)?.sites ?? [] {
+    for site in plan.activeNetwork(in: directory)?.sites ?? [] {
       for daemon in [site.proxy, site.nameServer] { try await readiness.awaitProcess(daemon.name) }
       steps.done("network of \(site.nodes[0])", "\(site.address), proxy and DNS ready")
     }
     if plan.membership != nil {
-      try await readiness.awaitProcess(Membership.keeper)
-      steps.done(Membership.keeper, "watching the cluster's hosts and CAs")
+      try await readiness.awaitProcess(HostMembership.hostAgentName)
+      steps.done(HostMembership.hostAgentName, "watching the cluster's hosts and CAs")
     }
     // An add-on may have just started, and not have changed its user yet.
-    if let (text, fix) = try UnprivilegedStart.problem(in: folder, includingAddOns: false) {
-      complain("Warning: \(text); \(fix)")
+    if let (text, fix) = try UnprivilegedStart.problem(in: directory, includingAddOns: false) {
+      printError("Warning: \(text); \(fix)")
     }
   }
 
   /// The namespaces that every cluster has.
-  private func makeNamespaces(_ plan: ClusterPlan) async throws {
-    let client = try StoreAccess(plan: plan, folder: folder, loop: loop).client()
-    let application = ObjectApplication(access: ObjectAccess(client: client))
+  private func createSystemNamespaces(_ plan: ClusterPlan) async throws {
+    let client = try StoreAccess(plan: plan, directory: directory, loop: loop).client()
+    let application = ManifestApplier(access: ObjectAccess(client: client))
     for name in ManifestApply.systemNamespaces { try await application.create(namespace: name) }
     await client.close()
     steps.done("namespaces", ManifestApply.systemNamespaces.joined(separator: ", "))

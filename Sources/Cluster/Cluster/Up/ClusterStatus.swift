@@ -22,18 +22,18 @@ struct ClusterStatus {
   /// Nil for a cluster that goes without one.
   var network: NetworkStatus?
   /// Nil for a cluster on one host.
-  var keeper: HostAgentStatus?
+  var hostAgent: HostAgentStatus?
   var addOns: [(name: String, process: ProcessStatus?)] = []
   /// The rows of the processes that the user has started beside `keelson store up`.
   var sidecars: [[String]] = []
-  var failedSidecars: [ClusterSnapshot.Sidecar] = []
+  var failedSidecars: [HealthSnapshot.Sidecar] = []
   /// Whether a linearizable read succeeded at any member.
   var reachesStore = false
 
   struct APIServer {
     let plan: ClusterAPIServer
     let process: ProcessStatus?
-    let state: Readiness
+    let state: ProcessReadiness
     var unreadableKeys = 0
     var isHistoryFailing = false
   }
@@ -62,10 +62,10 @@ struct ClusterStatus {
   struct Component {
     let plan: ClusterComponent
     let process: ProcessStatus?
-    let liveness: Readiness
+    let liveness: ProcessReadiness
     /// The reconcilers that it leads; nil where the store could not be asked.
-    let leads: [String]?
-    let stands: Bool
+    let ledReconcilers: [String]?
+    let isCandidate: Bool
   }
 
   struct Pod {
@@ -82,12 +82,12 @@ struct ClusterStatus {
 
   /// Queries all processes concurrently, so that several hung ones cost only one timeout.
   static func read(
-    _ plan: ClusterPlan, folder: ClusterDirectory, loop: EventLoop
+    _ plan: ClusterPlan, directory: ClusterDirectory, loop: EventLoop
   ) async throws -> ClusterStatus {
-    let processes = try ClusterProcesses(folder: folder)
-    let access = StoreAccess(plan: plan, folder: folder, loop: loop)
+    let processes = try ClusterProcesses(directory: directory)
+    let access = StoreAccess(plan: plan, directory: directory, loop: loop)
     let probe = ReadinessProbe(loop: loop)
-    let network = plan.activeNetwork(in: folder)
+    let network = plan.activeNetwork(in: directory)
     async let members = plan.members.concurrentMap { member in
       let probe = await MemberProbe(member, host: plan.hostName, url: member.clientURL, access)
       return Member(plan: member, process: try processes.process(member.name), probe: probe)
@@ -96,24 +96,24 @@ struct ClusterStatus {
     async let liveness = plan.components.concurrentMap { await probe.liveness(of: $0) }
     let networkDaemons = network?.daemons ?? []
     async let daemons = networkDaemons.concurrentMap { daemon in
-      guard let network = plan.activeNetwork(in: folder) else { return Readiness.ready }
+      guard let network = plan.activeNetwork(in: directory) else { return ProcessReadiness.ready }
       return try await probe.state(of: daemon, in: network, processes)
     }
-    let stored = try await StoredState.read(access)
+    let stored = try await StoredHostState.read(access)
 
-    var view = ClusterStatus(
+    var result = ClusterStatus(
       startCommand: plan.startCommand, supervisor: try processes.supervisor())
-    view.isSupervisorHung =
-      view.supervisor.map(SupervisorHeartbeat(directory: folder).isHung) == true
-    (view.members, view.apiServers) = try await (members, servers)
-    view.reachesStore = stored.records != nil
+    result.isSupervisorHung =
+      result.supervisor.map(SupervisorHeartbeat(directory: directory).isHung) == true
+    (result.members, result.apiServers) = try await (members, servers)
+    result.reachesStore = stored.records != nil
     var reports: [String: ProxyReport] = [:]
     for (index, node) in plan.nodes.enumerated() {
       let (entries, keys) = (stored.nodes[node], NodeKeys(node: node))
       let report = object(entries?.first { $0.key == ProxyReport.key(node) })
       reports[node] = report.object.map(ProxyReport.init)
       let usesContainers = plan.nodeSettings.runtime == .containers
-      view.nodes.append(
+      result.nodes.append(
         Node(
           name: node, process: try processes.process(node),
           health: entries.map { NodeHealth(node, entries: $0) },
@@ -124,25 +124,26 @@ struct ClusterStatus {
     }
     for (component, liveness) in zip(plan.components, try await liveness) {
       let process = try processes.process(component.name)
-      view.components.append(
+      result.components.append(
         Component(
           plan: component, process: process, liveness: liveness,
-          leads: process.flatMap { stored.elections?.leads(component, $0) },
-          stands: process.flatMap { stored.elections?.stands(component, $0) } ?? false))
+          ledReconcilers: process.flatMap { stored.elections?.ledReconcilers(component, $0) },
+          isCandidate: process.flatMap { stored.elections?.isCandidate(component, $0) } ?? false))
     }
-    view.keeper = try HostAgentStatus(plan, processes: processes, records: stored.records)
+    result.hostAgent = try HostAgentStatus(plan, processes: processes, records: stored.records)
     let readiness = try await daemons
-    view.network = try network.map {
+    result.network = try network.map {
       try NetworkStatus(
         $0, overlay: plan.network.overlay, readiness: readiness, reports: reports,
         processes: processes)
     }
-    view.addOns = try AddOnProcesses(plan: plan, folder: folder).wanted.map {
+    result.addOns = try AddOnProcesses(plan: plan, directory: directory).desired.map {
       ($0.name, try processes.process($0.name))
     }
-    let sidecars = try await SidecarStatus(store: plan, directory: folder).local(stored, loop: loop)
-    view.add(sidecars, elected: stored.sidecars ?? [])
-    return view
+    let sidecars = try await SidecarStatus(store: plan, directory: directory).local(
+      stored, loop: loop)
+    result.add(sidecars, elected: stored.sidecars ?? [])
+    return result
   }
 
   private mutating func add(_ local: [SidecarStatus.Entry], elected: [[String]]) {
@@ -159,8 +160,10 @@ struct ClusterStatus {
   ) async throws -> APIServer {
     let process = try processes.process(server.name)
     do {
-      let probe = try ReadinessProbe(plan: access.plan, folder: access.folder, loop: access.loop)
-        .persistent
+      let probe = try ReadinessProbe(
+        plan: access.plan, directory: access.directory, loop: access.loop
+      )
+      .persistent
       defer { probe.close() }
       var state = await probe.state(of: server)
       // An API server stays ready without the store, because it still serves from its cache.
@@ -178,13 +181,14 @@ struct ClusterStatus {
   }
 
   /// More reconcilers are counted: their names would break the table.
-  private static let namedMax = 3
+  private static let listedNamesMax = 3
 
   /// Describes a candidate that leads these reconcilers.
   static func state(leading names: [String]) -> String {
     guard !names.isEmpty else { return "standby" }
     return "leader for "
-      + (names.count <= namedMax ? names.joined(separator: ", ") : "\(names.count) reconcilers")
+      + (names.count <= listedNamesMax
+        ? names.joined(separator: ", ") : "\(names.count) reconcilers")
   }
 
   /// The member that reports being the leader.
@@ -243,7 +247,7 @@ struct ClusterStatus {
     var rows = [["PROCESS", "PID", "MEMORY", "STATE"]]
     let running = isSupervisorHung ? "not responding" : "running"
     rows.append(Self.row("supervise", supervisor, supervisor == nil ? "not running" : running))
-    if let keeper { rows.append(keeper.row) }
+    if let hostAgent { rows.append(hostAgent.row) }
     for member in members {
       let health = member.probe.health
       var role = !health.servesReads ? "no quorum" : health.isLeader ? "leader" : "follower"
@@ -259,9 +263,9 @@ struct ClusterStatus {
     }
     for component in components {
       let state: String =
-        switch component.leads {
+        switch component.ledReconcilers {
         case nil: component.process == nil ? "not running" : "store not reachable"
-        case []? where !component.stands: "not in leader election"
+        case []? where !component.isCandidate: "not in leader election"
         case let names?: Self.state(leading: names)
         }
       rows.append(Self.row(component.plan.name, component.process, state))
@@ -283,7 +287,7 @@ struct ClusterStatus {
       if !node.supervisors.isEmpty {
         let memory = node.supervisors.reduce(0) { $0 + $1.residentBytes }
         rows.append(
-          ["  pod supervisors", "\(node.supervisors.count)", mebibytes(memory), ""])
+          ["  pod supervisors", "\(node.supervisors.count)", formatMebibytes(memory), ""])
       }
     }
     rows += addOns.map { Self.row($0, $1, $1 == nil ? "not running" : "running") }
@@ -293,6 +297,6 @@ struct ClusterStatus {
 
   static func row(_ name: String, _ process: ProcessStatus?, _ state: String) -> [String] {
     guard let process else { return [name, "-", "-", state] }
-    return [name, "\(process.pid)", mebibytes(process.residentBytes), state]
+    return [name, "\(process.pid)", formatMebibytes(process.residentBytes), state]
   }
 }

@@ -17,7 +17,7 @@ struct ComponentLogs {
 
   /// Opens the log for a process that is about to start.
   func open(_ name: String) throws(Errno) -> FileDescriptor {
-    let path = processes.folder.log(of: name)
+    let path = processes.directory.log(of: name)
     if try Self.isFull(path), try writers(of: name).isEmpty {
       try Files.rename(path, to: path + ".1")
     }
@@ -26,13 +26,13 @@ struct ComponentLogs {
 
   /// Rotates the log if it is full. If its process does not pause in time, nothing changes.
   func rotate(_ name: String) throws(Errno) {
-    let path = processes.folder.log(of: name)
-    let draft = path + ".1.new"
+    let path = processes.directory.log(of: name)
+    let temporaryPath = path + ".1.new"
     guard try Self.isFull(path) else { return }
     let log = try Files.open(path, [.read, .write])
-    let copy = try Files.open(draft, [.write, .create, .truncate], mode: 0o600)
-    defer { try? Files.remove(draft) }
-    try Self.copyRest(of: log, to: copy)
+    let copy = try Files.open(temporaryPath, [.write, .create, .truncate], mode: 0o600)
+    defer { try? Files.remove(temporaryPath) }
+    try Self.copyRemainder(of: log, to: copy)
     try copy.sync()
     // A process that somebody else has stopped must stay stopped.
     let running = try writers(of: name).filter { $0.state != "T" }
@@ -42,8 +42,8 @@ struct ComponentLogs {
       try? Files.remove(pauseMarker(name))
     }
     guard try pause(running) else { return }
-    try Self.copyRest(of: log, to: copy)
-    try Files.rename(draft, to: path + ".1")
+    try Self.copyRemainder(of: log, to: copy)
+    try Files.rename(temporaryPath, to: path + ".1")
     try log.truncate(to: 0)
   }
 
@@ -54,7 +54,7 @@ struct ComponentLogs {
     try Files.remove(pauseMarker(name))
   }
 
-  private func pauseMarker(_ name: String) -> String { "\(processes.folder.run)/\(name).paused" }
+  private func pauseMarker(_ name: String) -> String { "\(processes.directory.run)/\(name).paused" }
 
   private func writers(of name: String) throws(Errno) -> [ProcessStatus] {
     [try processes.process(name), try processes.predecessor(of: name)].compactMap(\.self)
@@ -80,7 +80,7 @@ struct ComponentLogs {
     return try Files.status(path).size > bytesMax
   }
 
-  private static func copyRest(
+  private static func copyRemainder(
     of log: borrowing FileDescriptor, to copy: borrowing FileDescriptor
   ) throws(Errno) {
     // A process that logs faster than this loop copies must not keep the loop running.

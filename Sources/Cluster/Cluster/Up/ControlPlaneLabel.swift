@@ -17,7 +17,7 @@ struct ControlPlaneLabel {
   /// Waits for the Node, and adds the label if it is missing.
   func add(toNode name: String, _ access: ObjectAccess) async throws {
     let key = ObjectKey(.node, name: name)
-    try await loop.awaiting(within: .seconds(20)) {
+    try await loop.pollUntil(within: .seconds(20)) {
       CommandError(
         "timed out waiting for the Node \(name) to be registered",
         advice: "run 'keelson up' on this host to finish the setup")
@@ -37,12 +37,12 @@ struct ControlPlaneLabel {
 
   /// Adds the label whenever this host's Node is registered again. Returns nil at once if the Node
   /// needs no label, and zero when the store's members have changed.
-  func maintain(in folder: ClusterDirectory) async throws -> Duration? {
-    let plan = try ClusterPlan.existing(in: folder)
+  func maintain(in directory: ClusterDirectory) async throws -> Duration? {
+    let plan = try ClusterPlan.existing(in: directory)
     guard plan.roles.isSuperset(of: [.controlPlane, .node]), let name = plan.nodes.first else {
       return nil
     }
-    let store = HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
+    let store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
     try await store.closing {
       let key = StoreKey.object(ObjectKey(.node, name: name)).bytes
       let found = try await store.client.range(RangeRequest(key: key))
@@ -54,7 +54,7 @@ struct ControlPlaneLabel {
         if isNew { try await add(toNode: name, ObjectAccess(client: store.client)) }
         guard let batch = try await batches.next(isolation: #isolation) else { return }
         isNew = batch.events.contains { $0.kv?.version == 1 }
-      } while try ClusterPlan.existing(in: folder).endpoints == plan.endpoints
+      } while try ClusterPlan.existing(in: directory).endpoints == plan.endpoints
     }
     return .zero
   }
@@ -76,14 +76,14 @@ struct ControlPlaneLabel {
 
   /// Labels the first node of a single-host cluster. A failure is only a warning, because a cluster
   /// whose store is full must still start.
-  func addToFirstNode(of plan: ClusterPlan, in folder: ClusterDirectory) async throws {
+  func addToFirstNode(of plan: ClusterPlan, in directory: ClusterDirectory) async throws {
     guard plan.membership == nil, let name = plan.nodes.first else { return }
-    let client = try StoreAccess(plan: plan, folder: folder, loop: loop).client()
+    let client = try StoreAccess(plan: plan, directory: directory, loop: loop).client()
     do {
       try await add(toNode: name, ObjectAccess(client: client))
     } catch {
       let reason = (error as? CommandError)?.message ?? "\(error)"
-      complain("Warning: cannot add the label \(Self.key) to the Node \(name): \(reason)")
+      printError("Warning: cannot add the label \(Self.key) to the Node \(name): \(reason)")
     }
     await client.close()
   }

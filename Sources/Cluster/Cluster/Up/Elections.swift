@@ -42,13 +42,13 @@ struct Elections {
   }
 
   /// Whether this process of the component is a candidate anywhere.
-  func stands(_ component: ClusterComponent, _ process: ProcessStatus) -> Bool {
+  func isCandidate(_ component: ClusterComponent, _ process: ProcessStatus) -> Bool {
     let identity = Self.identity(component, process) + (host.map { "@" + $0.name } ?? "")
     return candidates.contains { $0.identity == identity }
   }
 
   /// The elections in which this process is the oldest candidate, by name.
-  func leads(_ component: ClusterComponent, _ process: ProcessStatus) -> [String] {
+  func ledReconcilers(_ component: ClusterComponent, _ process: ProcessStatus) -> [String] {
     let identity = Self.identity(component, process) + (host.map { "@" + $0.name } ?? "")
     return leaders.filter { $0.identity == identity }.map(\.reconciler)
   }

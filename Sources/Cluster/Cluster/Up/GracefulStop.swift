@@ -16,29 +16,29 @@ struct GracefulStop {
   /// With the critical pods, the stop then fits into the timeout of the systemd unit.
   static let gracePeriodDefault = "5m"
 
-  func run(gracePeriod: Duration, steps: Steps) async throws {
-    let processes = try ClusterProcesses(folder: directory)
+  func run(gracePeriod: Duration, steps: StepPrinter) async throws {
+    let processes = try ClusterProcesses(directory: directory)
     // In a multi-host cluster, a node without pods must also stop accepting them.
     let nodes = try plan.nodes.filter { try processes.process($0) != nil }
       .filter { try plan.membership != nil || !processes.podSupervisors(of: $0).isEmpty }
     guard !nodes.isEmpty, gracePeriod > .zero else { return }
-    let seconds = min(Int(gracePeriod.components.seconds), DisruptionTerms.graceSecondsLimit)
+    let seconds = min(Int(gracePeriod.components.seconds), DisruptionSettings.graceSecondsLimit)
     var request = NodeShutdown(
-      id: Hex.digits(Machine.randomWord()), boot: try HostIdentity.boot(), graceSeconds: seconds,
+      id: Hex.digits(Machine.randomWord()), boot: try HostIdentity.bootID(), graceSeconds: seconds,
       criticalGraceSeconds: min(seconds, 30))
-    request.keepsPods = true
+    request.preservesPods = true
     request.drains = try plan.otherHosts(in: directory).contains { $0.roles.contains(.node) }
     do {
       let all = nodes.map { ShutdownFiles(NodeDirectory(directory.node($0))) }
       // A request of `keelson node shutdown` stays in effect.
-      for files in all where (try? files.announcement())?.keepsPods != false {
-        try files.announce(request)
+      for files in all where (try? files.activeRequest())?.preservesPods != false {
+        try files.request(request)
       }
       for files in all { try await wait(for: files) }
       steps.done("containers", "stopped gracefully")
     } catch {
       let reason = (error as? CommandError)?.message ?? "\(error)"
-      complain("Warning: stopping the pods without their hooks and grace periods: \(reason)")
+      printError("Warning: stopping the pods without their hooks and grace periods: \(reason)")
     }
   }
 
@@ -46,17 +46,17 @@ struct GracefulStop {
   func cancel() throws {
     for node in plan.nodes {
       let files = ShutdownFiles(NodeDirectory(directory.node(node)))
-      if (try? files.announcement())?.keepsPods == true { try files.withdraw() }
+      if (try? files.activeRequest())?.preservesPods == true { try files.cancel() }
     }
   }
 
   private func wait(for files: ShutdownFiles) async throws {
-    guard let request = try files.announcement() else { return }
+    guard let request = try files.activeRequest() else { return }
     func wait(for goal: [NodeShutdown.Progress], within limit: Duration, _ failure: String)
       async throws
     {
-      try await loop.awaiting(within: limit, { CommandError(failure) }) { () -> Bool? in
-        guard try files.announcement() == request else { return true }
+      try await loop.pollUntil(within: limit, { CommandError(failure) }) { () -> Bool? in
+        guard try files.activeRequest() == request else { return true }
         return try files.progress(of: request).map(goal.contains) == true ? true : nil
       }
     }

@@ -15,11 +15,11 @@ struct Kubeconfig {
   var encoded: Bytes { Bytes(value.yaml) }
 
   /// With everything in it, so that it can be copied elsewhere: as secret as the key that it holds.
-  static func of(_ plan: ClusterPlan, folder: ClusterDirectory) throws(Errno) -> Kubeconfig {
-    let authority = try data(plan.trusted(.api, in: folder))
+  static func of(_ plan: ClusterPlan, directory: ClusterDirectory) throws(Errno) -> Kubeconfig {
+    let caData = try data(plan.caBundlePath(.api, in: directory))
     let clusters = servers(of: plan).map { server -> JSONValue in
       let cluster: JSONValue = [
-        "certificate-authority-data": .string(authority), "server": .string(server.url),
+        "certificate-authority-data": .string(caData), "server": .string(server.url),
       ]
       return ["cluster": cluster, "name": .string(server.name)]
     }
@@ -28,8 +28,8 @@ struct Kubeconfig {
       return ["context": context, "name": .string(server.name)]
     }
     let user: JSONValue = [
-      "client-certificate-data": .string(try data(folder.certificate("api/kubernetes-admin"))),
-      "client-key-data": .string(try data(folder.key("api/kubernetes-admin"))),
+      "client-certificate-data": .string(try data(directory.certificate("api/kubernetes-admin"))),
+      "client-key-data": .string(try data(directory.key("api/kubernetes-admin"))),
     ]
     return Kubeconfig(value: [
       "apiVersion": "v1", "kind": "Config", "clusters": .array(clusters),
@@ -45,8 +45,8 @@ struct Kubeconfig {
     guard let membership = plan.membership else {
       return plan.apiServers.map { ($0.number == 1 ? name : "\(name)-\($0.number)", $0.url) }
     }
-    func url(_ address: IPv4Address) -> String { "https://\(address):\(Membership.apiPort)" }
-    let hosts = HostList(plan.others(with: .controlPlane) + [membership.host]).hosts
+    func url(_ address: IPv4Address) -> String { "https://\(address):\(HostMembership.apiPort)" }
+    let hosts = HostList(plan.otherServers(with: .controlPlane) + [membership.host]).hosts
     return [(name, url(membership.apiAddress ?? membership.host.address))]
       + hosts.map { ("\(name)-\($0.name)", url($0.address)) }
   }
@@ -105,13 +105,15 @@ struct Kubeconfig {
   /// Returns `keelson`, or `keelson2` and so on if other clusters use the earlier names. An entry
   /// with the same address or CA belongs to the same cluster, or to one that it has replaced.
   func availableName(for other: Kubeconfig) -> String {
-    let (own, clusters) = (other.value["clusters"]?[0]?["cluster"], value["clusters"]?.array ?? [])
+    let (newCluster, clusters) = (
+      other.value["clusters"]?[0]?["cluster"], value["clusters"]?.array ?? []
+    )
     let names = [Self.name] + (0..<clusters.count).map { "\(Self.name)\($0 + 2)" }
     func cluster(_ name: String) -> JSONValue? {
       clusters.first { $0["name"]?.string == name }?["cluster"]
     }
     let existing = ["certificate-authority-data", "server"].flatMap { field in
-      names.filter { cluster($0)?[field] == own?[field] }
+      names.filter { cluster($0)?[field] == newCluster?[field] }
     }
     return existing.first ?? names.first { cluster($0) == nil } ?? Self.name
   }
@@ -144,19 +146,21 @@ struct Kubeconfig {
     for list in Self.lists {
       var entries = object[list]?.array ?? []
       for entry in other.value[list]?.array ?? [] {
-        if let place = entries.firstIndex(where: { $0["name"] == entry["name"] }) {
+        if let index = entries.firstIndex(where: { $0["name"] == entry["name"] }) {
           var entry = entry.object ?? JSONObject()
-          if let namespace = entries[place]["context"]?["namespace"] {
+          if let namespace = entries[index]["context"]?["namespace"] {
             entry.edit("context") { $0["namespace"] = namespace }
           }
-          entries[place] = .object(entry)
+          entries[index] = .object(entry)
         } else {
           entries.append(entry)
         }
       }
       object[list] = .array(entries)
     }
-    if let choice = other.value["current-context"] { object["current-context"] = choice }
+    if let currentContext = other.value["current-context"] {
+      object["current-context"] = currentContext
+    }
     value = .object(object)
   }
 }

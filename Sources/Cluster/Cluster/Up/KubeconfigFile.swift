@@ -30,15 +30,15 @@ struct KubeconfigFile {
   /// under `kubectl config`. Gives what was done, for the user.
   func merge(_ addition: Kubeconfig) throws -> String {
     let target = try target()
-    let isThere = Files.exists(target)
-    let mode = isThere ? try Files.status(target).mode & 0o777 : 0o600
+    let exists = Files.exists(target)
+    let mode = exists ? try Files.status(target).mode & 0o777 : 0o600
     let before = try read()
     var merged = before.config
     let name = merged.availableName(for: addition)
     merged.merge(addition.renamed(to: name))
     if merged.encoded != before.text {
       do throws(Errno) {
-        if !isThere { try Files.makeFolders(Files.folder(of: target)) }
+        if !exists { try Files.makeDirectories(Files.directory(of: target)) }
         try Files.replace(target, with: merged.encoded, mode: mode)
       } catch {
         throw CommandError("cannot write \(target): \(error)", advice: "omit --merge-kubeconfig")
@@ -53,6 +53,6 @@ struct KubeconfigFile {
       return path
     }
     let link = try Files.linkTarget(path)
-    return link.hasPrefix(bytes: "/") ? link : Files.folder(of: path) + "/" + link
+    return link.hasPrefix(bytes: "/") ? link : Files.directory(of: path) + "/" + link
   }
 }

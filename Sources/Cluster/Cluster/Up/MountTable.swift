@@ -8,8 +8,9 @@ enum MountTable {
   /// Throws if /etc/fstab has a file system for the path that is not mounted.
   static func requireMounted(_ path: String, for operation: String) throws {
     let table = FileSystemTable((try? Files.read("/etc/fstab").text) ?? "")
-    let expected = try [path, resolvedFolder(path)].flatMap(table.mountPoints(containing:))
-    guard let missing = try expected.first(where: { try !Mounts.isMountPoint(resolvedFolder($0)) })
+    let expected = try [path, resolvedDirectory(path)].flatMap(table.mountPoints(containing:))
+    guard
+      let missing = try expected.first(where: { try !Mounts.isMountPoint(resolvedDirectory($0)) })
     else { return }
     throw CommandError(
       "cannot \(operation) \(path): \(missing) is in /etc/fstab, but is not mounted",
@@ -18,7 +19,7 @@ enum MountTable {
 
   /// Returns the mount point that contains a path, which need not exist.
   static func mountPoint(of path: String) throws -> String {
-    var names = try resolvedFolder(path).split(byte: "/").map { "/" + $0 }
+    var names = try resolvedDirectory(path).split(byte: "/").map { "/" + $0 }
     while !names.isEmpty, !Mounts.isMountPoint(names.joined()) { names.removeLast() }
     return names.isEmpty ? "/" : names.joined()
   }

@@ -29,11 +29,11 @@ struct NodeSettings: Hashable, Sendable {
 
   /// Combines the cluster's agent flags with those of a joining host, which take precedence. Labels
   /// and taints describe one host, so they are not inherited.
-  mutating func inheritAgentFlags(overriddenBy own: [String]) {
+  mutating func inheritAgentFlags(overriddenBy hostFlags: [String]) {
     func name(_ flag: String) -> Substring { flag.split(atFirst: "=")?.before ?? flag[...] }
     let excluded =
-      own.map(name) + ["--node-labels", "--register-with-taints", "--node-external-ip"]
-    agentFlags = agentFlags.filter { !excluded.contains(name($0)) } + own
+      hostFlags.map(name) + ["--node-labels", "--register-with-taints", "--node-external-ip"]
+    agentFlags = agentFlags.filter { !excluded.contains(name($0)) } + hostFlags
   }
 
   var json: JSONValue {

@@ -16,9 +16,9 @@ struct ProxyEnvironment {
   /// none is set, the saved values are kept unless `replacesAll` is true, because `sudo` removes
   /// the variables.
   func save(replacesAll: Bool) throws -> Bool {
-    let own = Machine.environment.filter(Self.isProxyVariable).sorted()
-    guard replacesAll || !own.isEmpty, try own != saved() else { return false }
-    try Files.update(path, to: Bytes(own.joined(separator: "\0")))
+    let current = Machine.environment.filter(Self.isProxyVariable).sorted()
+    guard replacesAll || !current.isEmpty, try current != saved() else { return false }
+    try Files.update(path, to: Bytes(current.joined(separator: "\0")))
     return true
   }
 

@@ -7,7 +7,7 @@ import NodeAgent
 import Transport
 
 /// The answer of a process to `GET /readyz`.
-enum Readiness: Hashable {
+enum ProcessReadiness: Hashable {
   case ready
   case notReady(String)
   case unreachable(String)
@@ -36,15 +36,18 @@ struct ReadinessProbe: Sendable {
   }
 
   /// Makes a probe for the API servers, which asks as their administrator.
-  init(plan: ClusterPlan, folder: ClusterDirectory, loop: EventLoop, bodyBytesMax: Int = 16 << 20)
+  init(
+    plan: ClusterPlan, directory: ClusterDirectory, loop: EventLoop, bodyBytesMax: Int = 16 << 20
+  )
     throws(CryptoError)
   {
     let administrator = TLSCredentials(
-      certificateFile: folder.certificate("api/kubernetes-admin"),
-      privateKeyFile: folder.key("api/kubernetes-admin"))
+      certificateFile: directory.certificate("api/kubernetes-admin"),
+      privateKeyFile: directory.key("api/kubernetes-admin"))
     let tls = try TLSContext(
       .client(
-        administrator, trustedFile: plan.trusted(.api, in: folder), protocols: ["http/1.1"]))
+        administrator, trustedFile: plan.caBundlePath(.api, in: directory), protocols: ["http/1.1"])
+    )
     http = HTTPClient(loop: loop, settings: ChannelSettings(tls: tls), bodyBytesMax: bodyBytesMax)
     self.loop = loop
   }
@@ -62,7 +65,7 @@ struct ReadinessProbe: Sendable {
   }
 
   /// `check` is the path of a single check, such as `/etcd`.
-  func state(of server: ClusterAPIServer, check: String = "") async -> Readiness {
+  func state(of server: ClusterAPIServer, check: String = "") async -> ProcessReadiness {
     await state(at: server.url, path: "/readyz" + check)
   }
 
@@ -79,7 +82,7 @@ struct ReadinessProbe: Sendable {
 
   func state(
     of daemon: ClusterNetwork.Daemon, in network: ClusterNetwork, _ processes: ClusterProcesses
-  ) async throws -> Readiness {
+  ) async throws -> ProcessReadiness {
     guard try processes.process(daemon.name) != nil else { return .unreachable("not running") }
     // Without the bridge, the request would go to the default gateway.
     if let bridge = network.bridge, try bridge.owner() != .thisCluster {
@@ -89,7 +92,7 @@ struct ReadinessProbe: Sendable {
   }
 
   /// Whether a controller manager or scheduler responds at all.
-  func liveness(of component: ClusterComponent) async -> Readiness {
+  func liveness(of component: ClusterComponent) async -> ProcessReadiness {
     await state(at: "http://127.0.0.1:\(component.metricsPort)", path: "/livez")
   }
 
@@ -105,7 +108,7 @@ struct ReadinessProbe: Sendable {
     }
   }
 
-  private func state(at origin: String, path: String = "/readyz") async -> Readiness {
+  private func state(at origin: String, path: String = "/readyz") async -> ProcessReadiness {
     do {
       let response = try await get(URL(origin + path))
       return response.status == .ok ? .ready : .notReady(response.body.text)

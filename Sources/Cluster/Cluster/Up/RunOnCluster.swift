@@ -9,9 +9,9 @@ public func runOnCluster(
     @escaping @Sendable (FlagValues, ClusterPlan, ClusterDirectory, EventLoop) async throws -> Int32
 ) -> Int32 {
   runCommand(flags, arguments, environment: environmentVariables()) { values in
-    onLoop { loop in
-      let folder = try ClusterDirectory(clusterPath(values))
-      return try await body(values, try ClusterPlan.existing(in: folder), folder, loop)
+    runOnEventLoop { loop in
+      let directory = try ClusterDirectory(clusterPath(values))
+      return try await body(values, try ClusterPlan.existing(in: directory), directory, loop)
     }
   }
 }

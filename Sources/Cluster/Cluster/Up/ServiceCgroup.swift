@@ -9,9 +9,9 @@ enum ServiceCgroup {
   /// Moves a cluster that was started from a login into the unit. At a reboot, systemd would
   /// otherwise stop its processes with that session, before the unit stops the pods.
   static func adopt(clusterOf supervisor: Int32) {
-    guard let own = path(of: "self"), own.hasSuffix(bytes: ".service"),
-      let former = path(of: "\(supervisor)"), former != own,
-      let members = try? Files.read("\(root)\(former)/cgroup.procs").text
+    guard let unitCgroup = path(of: "self"), unitCgroup.hasSuffix(bytes: ".service"),
+      let loginCgroup = path(of: "\(supervisor)"), loginCgroup != unitCgroup,
+      let members = try? Files.read("\(root)\(loginCgroup)/cgroup.procs").text
     else { return }
     for pid in members.split(byte: "\n") {
       let program = (try? Files.linkTarget("/proc/\(pid)/exe"))?.split(byte: "/").last ?? ""
@@ -19,7 +19,7 @@ enum ServiceCgroup {
         continue
       }
       // The process may have exited.
-      try? Files.open("\(root)\(own)/cgroup.procs", .write).write(Bytes(String(pid)))
+      try? Files.open("\(root)\(unitCgroup)/cgroup.procs", .write).write(Bytes(String(pid)))
     }
   }
 

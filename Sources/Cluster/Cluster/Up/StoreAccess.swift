@@ -9,12 +9,12 @@ import StoreClient
 /// The store as this host asks it: as its administrator, or as a node if that is all it is.
 struct StoreAccess {
   let plan: ClusterPlan
-  let folder: ClusterDirectory
+  let directory: ClusterDirectory
   let loop: EventLoop
 
   /// Without `endpoints` it asks all members.
   func client(_ endpoints: [String]? = nil, timeout: Duration = .seconds(5)) throws -> StoreClient {
-    let access = plan.storeAccess(in: folder)
+    let access = plan.storeAccess(in: directory)
     return try StoreClient(
       endpoints: endpoints ?? access.endpoints, credentials: access.credentials,
       options: StoreClientOptions(requestTimeout: timeout), loop: loop)
@@ -25,27 +25,30 @@ extension ClusterPlan {
   /// On a worker node, which can read only a part of the store, the names of the control plane
   /// hosts. Nil on other hosts.
   public var controlPlaneHostsOfWorker: [String]? {
-    roles.isServer ? nil : others(with: .controlPlane).map(\.name)
+    roles.isServer ? nil : otherServers(with: .controlPlane).map(\.name)
   }
 
   fileprivate func storeAccess(
-    in folder: ClusterDirectory
+    in directory: ClusterDirectory
   ) -> (endpoints: [String], credentials: StoreCredentials) {
-    let leaf = roles.isServer ? Leaf.root : Leaf.storeClient(ofNode: nodes[0], in: self)
+    let leaf =
+      roles.isServer
+      ? LeafCertificateSpec.root : LeafCertificateSpec.storeClient(ofNode: nodes[0], in: self)
     let credentials = StoreCredentials(
-      trustedCAs: trusted(leaf.domain, in: folder), certificate: folder.certificate(leaf.name),
-      key: folder.key(leaf.name))
+      trustedCAs: caBundlePath(leaf.domain, in: directory),
+      certificate: directory.certificate(leaf.name),
+      key: directory.key(leaf.name))
     return (roles.isServer ? endpoints : nodeEndpoints(from: .loopback), credentials)
   }
 
   /// Returns `client.json`, from which the other commands on this host learn where the store is.
-  func clientFile(folder: ClusterDirectory) -> Bytes {
-    let (endpoints, credentials) = storeAccess(in: folder)
+  func clientFile(directory: ClusterDirectory) -> Bytes {
+    let (endpoints, credentials) = storeAccess(in: directory)
     var roles = JSONObject()
     for role in ClusterComponent.Role.allCases {
-      guard let leaf = Leaf.sidecar(role, in: self) else { continue }
+      guard let leaf = LeafCertificateSpec.sidecar(role, in: self) else { continue }
       roles[role.rawValue] = [
-        "cert": .string(folder.certificate(leaf.name)), "key": .string(folder.key(leaf.name)),
+        "cert": .string(directory.certificate(leaf.name)), "key": .string(directory.key(leaf.name)),
       ]
     }
     let value: JSONValue = [

@@ -21,7 +21,7 @@ enum StoreAlarms {
       if let status = try? await client.status() { member.update(from: status) }
       await client.close()
       let alarms = text([member], startCommand: access.plan.startCommand)
-      if !alarms.isEmpty { complain(alarms) }
+      if !alarms.isEmpty { printError(alarms) }
       throw error
     }
   }

@@ -17,25 +17,26 @@ extension Command {
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
-      onLoop { loop in
-        let folder = try ClusterDirectory(clusterPath(values))
-        let steps = Steps()
+      runOnEventLoop { loop in
+        let directory = try ClusterDirectory(clusterPath(values))
+        let steps = StepPrinter()
         let start = ClusterStart(
-          folder: folder, loop: loop, options: try .ofStore(values), steps: steps)
+          directory: directory, loop: loop, options: try .ofStore(values), steps: steps)
         let plan: ClusterPlan
-        if let cluster = try ClusterPlan.read(folder), !cluster.isStoreOnly,
-          !cluster.members.isEmpty, try ClusterProcesses(folder: folder).isSupervised()
+        if let cluster = try ClusterPlan.read(directory), !cluster.isStoreOnly,
+          !cluster.members.isEmpty, try ClusterProcesses(directory: directory).isSupervised()
         {
           plan = cluster
           try await awaitMembers(ofRunning: cluster, start)
-          say("The store is already running as part of the cluster in \(folder.path):")
+          printOutput("The store is already running as part of the cluster in \(directory.path):")
         } else {
           plan = try await start.run()
-          steps.heading("Store ready in \(seconds(steps.elapsed)) s:")
+          steps.heading("Store ready in \(formatSeconds(steps.elapsed)) s:")
         }
-        say(try await ClusterStatus.read(plan, folder: folder, loop: loop).text, terminator: "")
-        say(try storeHints(plan, folder))
-        return try recordSupervisor(of: folder, values)
+        printOutput(
+          try await ClusterStatus.read(plan, directory: directory, loop: loop).text, terminator: "")
+        printOutput(try storeHints(plan, directory))
+        return try recordSupervisor(of: directory, values)
       }
     }
   }
@@ -51,16 +52,16 @@ extension Command {
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
-      onLoop { _ in
-        let folder = try ClusterDirectory(clusterPath(values))
-        guard let plan = try ClusterPlan.read(folder) else {
+      runOnEventLoop { _ in
+        let directory = try ClusterDirectory(clusterPath(values))
+        guard let plan = try ClusterPlan.read(directory) else {
           throw CommandError(
-            "no store in \(folder.path)", advice: "create one with 'keelson store up'")
+            "no store in \(directory.path)", advice: "create one with 'keelson store up'")
         }
         let purges = values.boolean("purge")
         guard purges ? plan.isStandaloneStore : plan.isStoreOnly else {
           throw CommandError(
-            "the store in \(folder.path) is part of a cluster, so it cannot be "
+            "the store in \(directory.path) is part of a cluster, so it cannot be "
               + (purges ? "deleted separately" : "stopped separately"),
             advice: purges
               ? "to delete the whole cluster, run 'keelson down --purge'"
@@ -69,7 +70,7 @@ extension Command {
                 : "to stop the whole cluster, run 'keelson down'; "
                   + "to start only the store afterward, run 'keelson store up'")
         }
-        let stop = ClusterStop(plan: plan, folder: folder, steps: Steps())
+        let stop = ClusterStop(plan: plan, directory: directory, steps: StepPrinter())
         try stop.run()
         if purges { try stop.purge(namedAs: clusterPath(values)) }
         return 0
@@ -86,18 +87,18 @@ private func awaitMembers(ofRunning plan: ClusterPlan, _ start: ClusterStart) as
   else {
     let hasSameMembers = (options.members ?? plan.members.count) == plan.members.count
     let flag = hasSameMembers ? "--quota-backend-bytes" : "--members"
-    let remedy = hasSameMembers ? "pass the flag to 'keelson up' instead" : "omit the flag"
+    let fix = hasSameMembers ? "pass the flag to 'keelson up' instead" : "omit the flag"
     throw CommandError(
-      "cannot change \(flag): the store in \(start.folder.path) is part of a running cluster",
-      advice: "\(remedy), or use another --dir for a separate store")
+      "cannot change \(flag): the store in \(start.directory.path) is part of a running cluster",
+      advice: "\(fix), or use another --dir for a separate store")
   }
-  let readiness = ClusterReadiness(plan: plan, folder: start.folder, loop: start.loop)
+  let readiness = ClusterReadiness(plan: plan, directory: start.directory, loop: start.loop)
   for member in plan.members { try await readiness.awaitProcess(member.name) }
 }
 
-/// Returns example commands for the store in `folder`.
-private func storeHints(_ plan: ClusterPlan, _ folder: ClusterDirectory) throws -> String {
-  let program = try programCommand(for: folder)
+/// Returns example commands for the store in `directory`.
+private func storeHints(_ plan: ClusterPlan, _ directory: ClusterDirectory) throws -> String {
+  let program = try programCommand(for: directory)
   return """
 
     Try:
@@ -108,6 +109,6 @@ private func storeHints(_ plan: ClusterPlan, _ folder: ClusterDirectory) throws 
       \(program) help sidecars
       \(program) \(plan.isStoreOnly ? "store down" : "down")
     or with etcdctl (package etcd-client):
-    \(etcdctlCommand("get greeting", plan, folder))
+    \(etcdctlCommand("get greeting", plan, directory))
     """
 }

@@ -17,15 +17,15 @@ extension Command {
     runCommand(flags, arguments, environment: environmentVariables()) { values in
       do {
         let loop = try EventLoop()
-        let folder = try ClusterDirectory(clusterPath(values))
-        try Supervise(folder: folder, loop: loop, logger: Logger("supervise")).run()
+        let directory = try ClusterDirectory(clusterPath(values))
+        try ClusterSupervisor(directory: directory, loop: loop, logger: Logger("supervise")).run()
         return 0
-      } catch let failure as Supervise.Failure {
-        complain("supervise: \(failure.message)")
+      } catch let failure as ClusterSupervisor.Failure {
+        printError("supervise: \(failure.message)")
         if case .locked = failure { return 75 }
         return 1
       } catch {
-        complain("supervise: \(error)")
+        printError("supervise: \(error)")
         return 1
       }
     }
@@ -33,21 +33,21 @@ extension Command {
 
   /// `keelson __recorded FILE PROGRAM ...` names itself in the file as the supervisor would, and
   /// then becomes the program. So a static pod is found like every other process of the cluster.
-  public static let recorded = Command(
+  public static let recordPID = Command(
     "__recorded", summary: "Write this process's PID and start time to FILE, then run PROGRAM."
   ) {
     FlagSet(command: "keelson __recorded", operands: "FILE PROGRAM [ARGUMENT]...")
   } run: { flags, arguments in
     guard arguments.count >= 2 else {
-      complain(flags.usage)
+      printError(flags.usage)
       return 2
     }
     do throws(Errno) {
-      guard let own = try ProcessIdentity.current() else { throw Errno.noProcess }
-      try Files.replace(arguments[0], with: own.line)
-      throw Process.become(Array(arguments.dropFirst()))
+      guard let identity = try ProcessIdentity.current() else { throw Errno.noProcess }
+      try Files.replace(arguments[0], with: identity.line)
+      throw Process.exec(Array(arguments.dropFirst()))
     } catch {
-      complain("cannot run \(arguments[1]): \(error)")
+      printError("cannot run \(arguments[1]): \(error)")
       return 1
     }
   }

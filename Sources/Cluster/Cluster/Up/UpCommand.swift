@@ -46,21 +46,21 @@ extension Command {
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
-      onLoop { loop in
-        let folder = try ClusterDirectory(clusterPath(values))
-        let steps = Steps()
-        if values.isGiven("pid-file") { try folder.requireClusterAtBoot() }
+      runOnEventLoop { loop in
+        let directory = try ClusterDirectory(clusterPath(values))
+        let steps = StepPrinter()
+        if values.isGiven("pid-file") { try directory.requireClusterAtBoot() }
         var start = ClusterStart(
-          folder: folder, loop: loop, options: try ClusterOptions(values), steps: steps,
+          directory: directory, loop: loop, options: try ClusterOptions(values), steps: steps,
           waits: !values.boolean("no-wait"), forcesNewCluster: values.boolean("force-new-cluster"),
           discardedLogPosition: values.givenText("discard-log-from"),
           restarts: values.boolean("restart"), isServiceStart: values.isGiven("pid-file"),
           change: try HostChangeOptions(values))
-        let users =
+        let userKubeconfig =
           values.boolean("merge-kubeconfig") ? try KubeconfigFile(path: userKubeconfigPath()) : nil
-        try users?.check()
+        try userKubeconfig?.check()
         let ingress = start.options.ingress
-        if users != nil || ingress != nil, let plan = try ClusterPlan.read(folder),
+        if userKubeconfig != nil || ingress != nil, let plan = try ClusterPlan.read(directory),
           !plan.isStoreOnly
         {
           try plan.requireControlPlane()
@@ -68,34 +68,39 @@ extension Command {
         if ingress != nil, !start.waits {
           throw BadFlag("--ingress cannot be combined with --no-wait")
         }
-        if values.boolean("ignore-restore") { try folder.ignoreRestore() }
-        try await Reconnection(directory: folder, loop: loop).run(values, start: &start)
+        if values.boolean("ignore-restore") { try directory.ignoreRestore() }
+        try await Reconnection(directory: directory, loop: loop).run(values, start: &start)
         let plan = try await start.run()
-        try await ingress?.fulfil(in: .init(plan: plan, folder: folder, loop: loop), steps: steps)
-        if let users {
-          let kubeconfig = try folder.withFilesLocked { try Kubeconfig.of(plan, folder: folder) }
-          steps.done("kubeconfig", try users.merge(kubeconfig))
+        try await ingress?.apply(
+          in: .init(plan: plan, directory: directory, loop: loop), steps: steps)
+        if let userKubeconfig {
+          let kubeconfig = try directory.withFilesLocked {
+            try Kubeconfig.of(plan, directory: directory)
+          }
+          steps.done("kubeconfig", try userKubeconfig.merge(kubeconfig))
         }
-        guard start.waits else { return try recordSupervisor(of: folder, values) }
+        guard start.waits else { return try recordSupervisor(of: directory, values) }
         if values.boolean("demo") {
-          try await Demo(plan: plan, folder: folder, loop: loop, steps: steps).run()
+          try await Demo(plan: plan, directory: directory, loop: loop, steps: steps).run()
         }
-        try await printSummary(of: plan, in: folder, loop: loop, steps: steps)
-        return try recordSupervisor(of: folder, values)
+        try await printSummary(of: plan, in: directory, loop: loop, steps: steps)
+        return try recordSupervisor(of: directory, values)
       }
     }
   }
 
   private static func printSummary(
-    of plan: ClusterPlan, in directory: ClusterDirectory, loop: EventLoop, steps: Steps
+    of plan: ClusterPlan, in directory: ClusterDirectory, loop: EventLoop, steps: StepPrinter
   ) async throws {
     let usesContainers = !plan.nodes.isEmpty && plan.nodeSettings.runtime == .containers
-    let failure = usesContainers ? NodeDirectory(directory.path).obstacleToContainers() : nil
-    steps.heading("Cluster \(failure == nil ? "ready" : "started") in \(seconds(steps.elapsed)) s:")
-    say(try await ClusterStatus.read(plan, folder: directory, loop: loop).text, terminator: "")
-    if plan.roles.contains(.controlPlane) { say(try hints(plan, directory)) }
+    let failure = usesContainers ? NodeDirectory(directory.path).containerSupportError() : nil
+    steps.heading(
+      "Cluster \(failure == nil ? "ready" : "started") in \(formatSeconds(steps.elapsed)) s:")
+    printOutput(
+      try await ClusterStatus.read(plan, directory: directory, loop: loop).text, terminator: "")
+    if plan.roles.contains(.controlPlane) { printOutput(try hints(plan, directory)) }
     guard let failure else { return }
-    complain(
+    printError(
       """
 
       Warning: containers cannot start: \(failure.message)
@@ -118,7 +123,7 @@ extension Command {
         + "hook and at most 10s")
     return flags
   } run: { flags, arguments in
-    runOnCluster(flags, arguments) { values, plan, folder, loop in
+    runOnCluster(flags, arguments) { values, plan, directory, loop in
       if values.boolean("purge"), plan.membership != nil {
         throw CommandError(
           "cannot use --purge on a host that is part of a multi-host cluster",
@@ -127,26 +132,26 @@ extension Command {
       guard values.duration("grace-period") >= .zero else {
         throw CommandError("--grace-period is negative", advice: "use a duration such as 30s")
       }
-      let stop = ClusterStop(plan: plan, folder: folder, steps: Steps())
+      let stop = ClusterStop(plan: plan, directory: directory, steps: StepPrinter())
       if !values.boolean("purge") {
-        try await GracefulStop(plan: plan, directory: folder, loop: loop)
+        try await GracefulStop(plan: plan, directory: directory, loop: loop)
           .run(gracePeriod: values.duration("grace-period"), steps: stop.steps)
       }
       try stop.run()
       guard values.boolean("purge") else { return 0 }
       try stop.purge(namedAs: clusterPath(values))
-      folder.setUsed(false)
+      directory.setUsed(false)
       return 0
     }
   }
 }
 
 /// Writes `--pid-file`, and returns the exit code of `up`.
-func recordSupervisor(of folder: ClusterDirectory, _ values: FlagValues) throws -> Int32 {
-  guard let pid = try ClusterProcesses(folder: folder).supervisor()?.pid else {
+func recordSupervisor(of directory: ClusterDirectory, _ values: FlagValues) throws -> Int32 {
+  guard let pid = try ClusterProcesses(directory: directory).supervisor()?.pid else {
     throw CommandError(
       "the cluster supervisor exited, so failed processes will not be restarted",
-      advice: "run 'keelson up' to restart it; see \(folder.log(of: "supervise"))")
+      advice: "run 'keelson up' to restart it; see \(directory.log(of: "supervise"))")
   }
   guard values.isGiven("pid-file") else { return 0 }
   ServiceCgroup.adopt(clusterOf: pid)
@@ -160,8 +165,8 @@ func recordSupervisor(of folder: ClusterDirectory, _ values: FlagValues) throws 
 }
 
 /// Commands to try, as they can be typed here.
-private func hints(_ plan: ClusterPlan, _ folder: ClusterDirectory) throws -> String {
-  let program = try programCommand(for: folder)
+private func hints(_ plan: ClusterPlan, _ directory: ClusterDirectory) throws -> String {
+  let program = try programCommand(for: directory)
   let workload =
     switch plan.nodeSettings.runtime {
     case .containers: "--image=nginx"
@@ -172,7 +177,7 @@ private func hints(_ plan: ClusterPlan, _ folder: ClusterDirectory) throws -> St
   return """
 
     Try:
-      export KUBECONFIG=\(folder.kubeconfig.shellWord)
+      export KUBECONFIG=\(directory.kubeconfig.shellWord)
       kubectl get nodes
       kubectl create deployment web --replicas=3 \(workload)
       kubectl get pods -o wide
@@ -184,33 +189,35 @@ private func hints(_ plan: ClusterPlan, _ folder: ClusterDirectory) throws -> St
       \(program) status
       \(program) down
     or with etcdctl (package etcd-client):
-    \(etcdctlCommand("get /nodes/ --prefix --keys-only", plan, folder))
+    \(etcdctlCommand("get /nodes/ --prefix --keys-only", plan, directory))
     """
 }
 
-/// Returns the shell words that run this program on the cluster in `folder`.
-func programCommand(for folder: ClusterDirectory) throws(Errno) -> String {
-  let isDefault = try folder == ClusterDirectory(ClusterDirectory.defaultPath)
-  return try (isDefault ? "" : "KEELSON_DIR=\(folder.path.shellWord) ") + ownName().shellWord
+/// Returns the shell words that run this program on the cluster in `directory`.
+func programCommand(for directory: ClusterDirectory) throws(Errno) -> String {
+  let isDefault = try directory == ClusterDirectory(ClusterDirectory.defaultPath)
+  return try (isDefault ? "" : "KEELSON_DIR=\(directory.path.shellWord) ")
+    + executableName().shellWord
 }
 
 /// Returns an indented etcdctl command line that connects as the store's administrator.
-func etcdctlCommand(_ arguments: String, _ plan: ClusterPlan, _ folder: ClusterDirectory) -> String
+func etcdctlCommand(_ arguments: String, _ plan: ClusterPlan, _ directory: ClusterDirectory)
+  -> String
 {
   """
     ETCDCTL_API=3 etcdctl --endpoints \(plan.endpoints.joined(separator: ",")) \\
-      --cacert \(plan.trusted(.storeClients, in: folder).shellWord) \\
-      --cert \(folder.certificate(Leaf.root.name).shellWord) \\
-      --key \(folder.key(Leaf.root.name).shellWord) \\
+      --cacert \(plan.caBundlePath(.storeClients, in: directory).shellWord) \\
+      --cert \(directory.certificate(LeafCertificateSpec.root.name).shellWord) \\
+      --key \(directory.key(LeafCertificateSpec.root.name).shellWord) \\
       \(arguments)
   """
 }
 
 /// How a shell in this folder finds the running program.
-private func ownName() throws(Errno) -> String {
+private func executableName() throws(Errno) -> String {
   let path = try Machine.executablePath()
-  let searched = Machine.environmentValue("PATH") ?? ""
-  if Process.find("keelson", path: searched) == path { return "keelson" }
-  let here = try Files.linkTarget("/proc/self/cwd") + "/"
-  return path.hasPrefix(here) ? "./" + path.dropFirst(here.count) : path
+  let searchPath = Machine.environmentValue("PATH") ?? ""
+  if Process.find("keelson", path: searchPath) == path { return "keelson" }
+  let workingDirectory = try Files.linkTarget("/proc/self/cwd") + "/"
+  return path.hasPrefix(workingDirectory) ? "./" + path.dropFirst(workingDirectory.count) : path
 }

@@ -13,30 +13,33 @@ struct ComponentRestart {
   let start: ClusterStart
 
   func run() async throws {
-    guard let own = try ProcessStatus.read(pid: Machine.processID) else { throw Errno.noProcess }
-    let (folder, loop) = (start.folder, start.loop)
+    guard let currentProcess = try ProcessStatus.read(pid: Machine.processID) else {
+      throw Errno.noProcess
+    }
+    let (directory, loop) = (start.directory, start.loop)
     let upgrade = Upgrade(
-      plan: plan, folder: folder, loop: loop, earliestStartTicks: own.startTicks,
+      plan: plan, directory: directory, loop: loop, earliestStartTicks: currentProcess.startTicks,
       steps: start.steps)
-    let lock = try await ProcessReplacement(plan: plan, folder: folder, loop: loop).takeLock()
+    let lock = try await ProcessReplacement(plan: plan, directory: directory, loop: loop)
+      .acquireLock()
     let changes = try upgrade.outdated()
     try await upgrade.perform([.checkVersions, .savePreviousVersion], changes)
     do {
       try await upgrade.perform(try upgrade.observe(changes).replacementSteps, changes)
     } catch let error as CommandError {
-      complain("Warning: cannot restart the components one at a time: \(error.message)")
+      printError("Warning: cannot restart the components one at a time: \(error.message)")
       try restartTogether(changes)
     }
     try lock.unlock()
   }
 
   /// Stops those of the processes that are still running. The supervisor starts them again.
-  private func restartTogether(_ changes: [Upgrade.Outdated]) throws {
-    let processes = try ClusterProcesses(folder: start.folder)
+  private func restartTogether(_ changes: [Upgrade.OutdatedProcess]) throws {
+    let processes = try ClusterProcesses(directory: start.directory)
     let components = changes.filter { $0.row != nil }
-    _ = try processes.end(components.map(\.running.process), grace: .seconds(5))
+    _ = try processes.terminate(components.map(\.running.process), grace: .seconds(5))
     for component in components {
-      try Files.removeTree(start.folder.predecessor(of: component.name))
+      try Files.removeTree(start.directory.predecessor(of: component.name))
     }
     start.steps.done("processes", "restarted the remaining components together")
   }

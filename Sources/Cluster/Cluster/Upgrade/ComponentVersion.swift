@@ -15,14 +15,14 @@ public struct ComponentVersion {
       throw CommandError("\(directory.path) belongs to another user; run this command as that user")
     }
     guard Files.exists(directory.processesFile) else { return [] }
-    let processes = try ClusterProcesses(folder: directory)
-    let rows = try ClusterFiles(folder: directory).table().rows
+    let processes = try ClusterProcesses(directory: directory)
+    let rows = try ClusterFiles(directory: directory).table().rows
     let named =
       try [("supervise", processes.supervisor())]
       + rows.map { ($0.name, try processes.process($0.name)) }
     return try named.compactMap { name, process in
       guard let running = try RunningCommand(process) else { return nil }
-      let build = Program(running.program).build
+      let build = KeelsonExecutable(running.program).build
       return ComponentVersion(name: name, version: build.version, commit: build.commit)
     }
   }

@@ -12,31 +12,31 @@ struct PreUpgradeBackup {
   let plan: ClusterPlan
   let directory: ClusterDirectory
   let loop: EventLoop
-  let steps: Steps
+  let steps: StepPrinter
 
   /// gRPC's status code for an unknown method.
   private static let unimplemented: UInt32 = 12
 
-  private var access: StoreAccess { StoreAccess(plan: plan, folder: directory, loop: loop) }
+  private var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
 
-  func take() async throws {
+  func run() async throws {
     guard plan.roles.isServer else { return }
     do {
       let settings = try await StoredBackupSettings(from: access).settings.effective(in: directory)
-      if !plan.hasAuthorityKeys, try directory.storeKey() != nil {
+      if !plan.hasCAKeys, try directory.storeKey() != nil {
         return steps.done("backup", "skipped: a snapshot of the encrypted store would be plain")
       }
       try await settings.requireEncryptionOfStore(access)
       // A snapshot is not encrypted, so it stays on the host that already has the same data.
       let (parent, format) =
-        plan.hasAuthorityKeys ? (settings.directory, settings.format) : (nil, .storeSnapshot)
+        plan.hasCAKeys ? (settings.directory, settings.format) : (nil, .storeSnapshot)
       let target = try BackupDirectory(
         parent ?? directory.backups, series: plan.backupSeries(.preUpgrade))
       let path = try await target.unusedPath(format, loop: loop)
       var backup = ClusterBackup(plan: plan, directory: directory, loop: loop)
       backup.passphrase = settings.passphrase.map(BackupPassphrase.init(secret:))
       (backup.keepsReserve, backup.includesHostData) = (true, false)
-      if plan.hasAuthorityKeys {
+      if plan.hasCAKeys {
         _ = try await backup.write(to: path)
       } else {
         try await writeSnapshot(to: path)
@@ -59,20 +59,20 @@ struct PreUpgradeBackup {
 
   /// A host without a control plane lacks the keys that a complete backup needs.
   private func writeSnapshot(to path: String) async throws {
-    let (partial, parent) = (path + BackupWriter.partialSuffix, Files.folder(of: path))
+    let (partial, parent) = (path + BackupWriter.partialSuffix, Files.directory(of: path))
     try Files.removeOnTermination(partial)
     let file = try Files.open(partial, [.write, .create, .exclusive])
     // The file no longer exists after the rename. Otherwise, an earlier error is being reported.
     defer { try? Files.remove(partial) }
     let store = HostStore(try access.client())
     try await store.closing {
-      try await ClusterBackup.readSnapshot(from: store.client) { piece in
-        try BackupReserve.check(writing: piece.count, to: parent)
-        try file.write(piece)
+      try await ClusterBackup.readSnapshot(from: store.client) { chunk in
+        try BackupReserve.check(writing: chunk.count, to: parent)
+        try file.write(chunk)
       }
     }
     try file.sync()
     try Files.rename(partial, to: path)
-    try Files.syncFolder(parent)
+    try Files.syncDirectory(parent)
   }
 }

@@ -5,18 +5,20 @@ import Linux
 /// The folder `previous`, which has what ran before the last upgrade: the program, and the table of
 /// processes that runs it.
 struct PreviousVersion {
-  let folder: ClusterDirectory
+  let directory: ClusterDirectory
 
-  var program: Program { Program(folder.previous + "/keelson") }
-  private var tableFile: String { folder.previous + "/processes.json" }
+  var program: KeelsonExecutable { KeelsonExecutable(directory.previous + "/keelson") }
+  private var tableFile: String { directory.previous + "/processes.json" }
   /// It names the program for which all this was saved.
-  private var successorFile: String { folder.previous + "/successor" }
+  private var successorFile: String { directory.previous + "/successor" }
 
   /// Copies the program from the running processes, since a package has replaced its file by now.
   /// Returns false where only flags change, or where this upgrade was begun before.
-  func save(_ changes: [Upgrade.Outdated], of next: ProcessTable) throws -> Bool {
-    let own = try Files.status(try Machine.executablePath())
-    let successor = Bytes("\(own.inode) \(own.size) \(own.modifiedNanoseconds)\n")
+  func save(_ changes: [Upgrade.OutdatedProcess], of next: ProcessTable) throws -> Bool {
+    let executableStatus = try Files.status(try Machine.executablePath())
+    let successor = Bytes(
+      "\(executableStatus.inode) \(executableStatus.size) \(executableStatus.modifiedNanoseconds)\n"
+    )
     let old = changes.filter { $0.runsOtherProgram && $0.row != nil }
     guard let first = old.first else { return false }
     if Files.exists(successorFile), try Files.read(successorFile) == successor { return false }
@@ -24,8 +26,8 @@ struct PreviousVersion {
     table.program = program.path
     for change in old {
       guard let index = table.rows.firstIndex(where: { $0.name == change.name }) else { continue }
-      let entry = table.rows[index].arguments.dropLast(table.rows[index].command.count)
-      table.rows[index].arguments = entry + [program.path] + change.running.arguments
+      let namespacePrefix = table.rows[index].arguments.dropLast(table.rows[index].command.count)
+      table.rows[index].arguments = namespacePrefix + [program.path] + change.running.arguments
     }
     try Files.update(program.path, to: try Files.read(first.running.program), mode: 0o700)
     try Files.update(tableFile, to: table.encoded)
@@ -36,8 +38,8 @@ struct PreviousVersion {
   func table() throws -> ProcessTable {
     guard Files.exists(successorFile) else {
       throw CommandError(
-        "nothing to roll back: no upgrade was applied in \(folder.path)")
+        "nothing to roll back: no upgrade was applied in \(directory.path)")
     }
-    return try ClusterFiles(folder: folder).table(at: tableFile)
+    return try ClusterFiles(directory: directory).table(at: tableFile)
   }
 }

@@ -6,22 +6,22 @@ import Linux
 /// Has running processes replaced by what the table of processes says now, one at a time.
 struct ProcessReplacement {
   let plan: ClusterPlan
-  let folder: ClusterDirectory
+  let directory: ClusterDirectory
   let loop: EventLoop
 
   /// It is longer than an API server gives requests to be answered.
   private static let grace = Duration.seconds(15)
   /// An API server reads all objects before it takes over.
-  private static let handOverLimit = Duration.seconds(120)
+  private static let handoverTimeout = Duration.seconds(120)
 
   private var readiness: ClusterReadiness {
-    ClusterReadiness(plan: plan, folder: folder, loop: loop)
+    ClusterReadiness(plan: plan, directory: directory, loop: loop)
   }
 
   /// Waits until nobody else replaces processes on this host.
-  func takeLock() async throws -> FileDescriptor {
-    let lock = try Files.open(folder.replacementLock, [.write, .create], mode: 0o600)
-    try await loop.awaiting(within: .seconds(300)) {
+  func acquireLock() async throws -> FileDescriptor {
+    let lock = try Files.open(directory.replacementLock, [.write, .create], mode: 0o600)
+    try await loop.pollUntil(within: .seconds(300)) {
       CommandError(
         "another operation, such as an upgrade, is restarting the components on this host; "
           + "timed out after waiting 5 minutes for it to finish",
@@ -33,13 +33,13 @@ struct ProcessReplacement {
   }
 
   /// Runs `body` between two replacements, so that it misses no process that is only being started
-  /// anew. One that takes longer than `patience` is not waited for.
+  /// anew. One that takes longer than `timeout` is not waited for.
   func betweenReplacements<Value>(
-    patience: Duration, _ body: () async throws -> Value
+    timeout: Duration, _ body: () async throws -> Value
   ) async throws -> Value {
     // The disk may be read-only.
-    let lock = try Files.open(folder.replacementLock, [.read, .create], mode: 0o600)
-    let deadline = Machine.now() + patience
+    let lock = try Files.open(directory.replacementLock, [.read, .create], mode: 0o600)
+    let deadline = Machine.now() + timeout
     while try !lock.tryLock(exclusive: false), Machine.now() < deadline {
       try await loop.sleep(for: .milliseconds(25))
     }
@@ -50,15 +50,15 @@ struct ProcessReplacement {
 
   /// Writes the table anew, replaces the processes that know other servers, and returns their
   /// names.
-  func followServers() async throws -> [String] {
-    let lock = try await takeLock()
-    let files = ClusterFiles(folder: folder)
+  func updateServerLists() async throws -> [String] {
+    let lock = try await acquireLock()
+    let files = ClusterFiles(directory: directory)
     let table = try files.write(program: try files.table().program)
     var replaced: [String] = []
     // A static pod follows its manifest.
     for row in table.rows where !row.isPod {
-      let running = try RunningCommand(try ClusterProcesses(folder: folder).process(row.name))
-      guard let running, !running.namesServers(of: row) else { continue }
+      let running = try RunningCommand(try ClusterProcesses(directory: directory).process(row.name))
+      guard let running, !running.hasSameServers(of: row) else { continue }
       _ = try await replace(running.process, by: row)
       replaced.append(row.name)
     }
@@ -68,33 +68,33 @@ struct ProcessReplacement {
 
   /// Replaces a process, waits until the new one is ready, and describes how it was replaced.
   func replace(_ old: ProcessStatus, by row: ProcessTable.Row) async throws -> String {
-    let processes = try ClusterProcesses(folder: folder)
-    var way = "restarted"
-    if let obstacle = obstacleToHandOver(from: old, to: row) {
-      try processes.dismiss(old, named: row.name)
-      if try await !ends(old, within: Self.grace) { try processes.signal(old, .kill) }
-      if !obstacle.isEmpty { way += ", because \(obstacle)" }
+    let processes = try ClusterProcesses(directory: directory)
+    var method = "restarted"
+    if let blocker = handoverBlocker(from: old, to: row) {
+      try processes.requestRestart(old, named: row.name)
+      if try await !waitForExit(old, within: Self.grace) { try processes.signal(old, .kill) }
+      if !blocker.isEmpty { method += ", because \(blocker)" }
     } else {
       // The supervisor takes this as the order to start a successor, which then dismisses the old
       // one.
-      try Files.rename(folder.identity(of: row.name), to: folder.predecessor(of: row.name))
-      guard try await ends(old, within: Self.handOverLimit) else {
+      try Files.rename(directory.pidFile(of: row.name), to: directory.predecessor(of: row.name))
+      guard try await waitForExit(old, within: Self.handoverTimeout) else {
         throw readiness.failure(
           "cannot replace \(row.name): the new process did not take over in time; "
             + "the old process is still serving requests",
           of: row.name)
       }
-      try Files.removeTree(folder.predecessor(of: row.name))
-      way = "replaced without closing its sockets"
+      try Files.removeTree(directory.predecessor(of: row.name))
+      method = "replaced without closing its sockets"
     }
     try await readiness.awaitProcess(row.name)
-    return way
+    return method
   }
 
   /// The text is empty for a process that never hands its sockets over.
-  private func obstacleToHandOver(from old: ProcessStatus, to row: ProcessTable.Row) -> String? {
+  private func handoverBlocker(from old: ProcessStatus, to row: ProcessTable.Row) -> String? {
     guard plan.isAPIServer(row) || row.command[1] == "dns" else { return "" }
-    guard Program(row.command[0]).takesOver(row.command[1]) else {
+    guard KeelsonExecutable(row.command[0]).supportsTakeover(row.command[1]) else {
       return "that version cannot take over the listening sockets"
     }
     do {
@@ -105,10 +105,11 @@ struct ProcessReplacement {
     }
   }
 
-  private func ends(_ process: ProcessStatus, within limit: Duration) async throws -> Bool {
+  private func waitForExit(_ process: ProcessStatus, within limit: Duration) async throws -> Bool {
     let deadline = Machine.now() + limit
-    while let now = try ProcessStatus.read(pid: process.pid), now.startTicks == process.startTicks,
-      !now.isZombie
+    while let current = try ProcessStatus.read(pid: process.pid),
+      current.startTicks == process.startTicks,
+      !current.isZombie
     {
       guard Machine.now() < deadline else { return false }
       try await loop.sleep(for: .milliseconds(20))

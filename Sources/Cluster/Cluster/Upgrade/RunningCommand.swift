@@ -9,7 +9,7 @@ struct RunningCommand {
   private let file: FileStatus
 
   /// These follow the cluster's members too, and are no reason to start anything anew.
-  private static let mootFlags = [
+  private static let ignoredFlags = [
     "--discard-log-from", "--force-new-cluster", "--initial-cluster", "--initial-cluster-state",
     "--keepalive-time", "--keepalive-timeout",
   ]
@@ -20,8 +20,8 @@ struct RunningCommand {
     self.process = process
     do {
       file = try Files.status("/proc/\(process.pid)/exe")
-      let words = try Files.read("/proc/\(process.pid)/cmdline").text
-      arguments = words.split(byte: "\0", omittingEmptySubsequences: false).dropFirst()
+      let commandLine = try Files.read("/proc/\(process.pid)/cmdline").text
+      arguments = commandLine.split(byte: "\0", omittingEmptySubsequences: false).dropFirst()
         .dropLast().map(String.init)
     } catch {
       if error == .notFound || error == .noProcess { return nil }
@@ -41,12 +41,12 @@ struct RunningCommand {
   }
 
   /// Tells whether a row names the same servers.
-  func namesServers(of row: ProcessTable.Row) -> Bool {
+  func hasSameServers(of row: ProcessTable.Row) -> Bool {
     Self.split(arguments).servers == Self.split(row.command.dropFirst()).servers
   }
 
   /// Tells whether a row has the same flags otherwise.
-  func hasFlags(of row: ProcessTable.Row) -> Bool {
+  func hasSameFlags(of row: ProcessTable.Row) -> Bool {
     Self.split(arguments).others == Self.split(row.command.dropFirst()).others
   }
 
@@ -54,12 +54,12 @@ struct RunningCommand {
     servers: [String], others: [String]
   ) {
     var parts: (servers: [String], others: [String]) = ([], [])
-    for (flag, word) in zip([""] + arguments, arguments)
-    where ![flag, word].contains(where: mootFlags.contains) {
+    for (flag, argument) in zip([""] + arguments, arguments)
+    where ![flag, argument].contains(where: ignoredFlags.contains) {
       if ClusterCommands.serverListFlags.contains(flag) {
-        parts.servers.append(word)
+        parts.servers.append(argument)
       } else {
-        parts.others.append(word)
+        parts.others.append(argument)
       }
     }
     return parts

@@ -11,18 +11,18 @@ import StoreServer
 /// the running processes, and performs the steps of `UpgradePlan`.
 struct Upgrade {
   let plan: ClusterPlan
-  let folder: ClusterDirectory
+  let directory: ClusterDirectory
   let loop: EventLoop
   /// Members are replaced even where the store then has no majority for a moment.
   var isForced = false
   /// Processes that started earlier, in clock ticks after boot, are replaced even if up to date.
   var earliestStartTicks: UInt64 = 0
-  var steps = Steps()
+  var steps = StepPrinter()
   var skipsBackup = false
 
   /// A process that has to be replaced, usually because its program or flags differ from its row
   /// in the process table.
-  struct Outdated {
+  struct OutdatedProcess {
     let name: String
     let running: RunningCommand
     /// Nil for the supervisor.
@@ -30,50 +30,57 @@ struct Upgrade {
     let runsOtherProgram: Bool
   }
 
-  private var files: ClusterFiles { ClusterFiles(folder: folder) }
-  private var access: StoreAccess { StoreAccess(plan: plan, folder: folder, loop: loop) }
-  private var previous: PreviousVersion { PreviousVersion(folder: folder) }
+  private var files: ClusterFiles { ClusterFiles(directory: directory) }
+  private var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
+  private var previous: PreviousVersion { PreviousVersion(directory: directory) }
 
   /// Lists what has to be replaced for this program, in the order of an upgrade.
-  func outdated() throws -> [Outdated] {
-    let supervisor = try RunningCommand(try ClusterProcesses(folder: folder).supervisor())
-    let own = try supervisor.flatMap { running -> Outdated? in
-      let isOther = try !running.runs(try Machine.executablePath())
-      guard isOther || isTooOld(running) else { return nil }
-      return Outdated(name: "supervise", running: running, row: nil, runsOtherProgram: isOther)
+  func outdated() throws -> [OutdatedProcess] {
+    let supervisor = try RunningCommand(try ClusterProcesses(directory: directory).supervisor())
+    let outdatedSupervisor = try supervisor.flatMap { running -> OutdatedProcess? in
+      let runsOtherProgram = try !running.runs(try Machine.executablePath())
+      guard runsOtherProgram || isTooOld(running) else { return nil }
+      return OutdatedProcess(
+        name: "supervise", running: running, row: nil, runsOtherProgram: runsOtherProgram)
     }
-    return (own.map { [$0] } ?? [])
-      + (try outdated(under: try ClusterCommands(plan, folder: folder).table))
+    return (outdatedSupervisor.map { [$0] } ?? [])
+      + (try outdated(under: try ClusterCommands(plan, directory: directory).table))
   }
 
-  private func outdated(under table: ProcessTable) throws -> [Outdated] {
+  private func outdated(under table: ProcessTable) throws -> [OutdatedProcess] {
     try table.rows.compactMap(outdated)
   }
 
-  private func outdated(_ row: ProcessTable.Row) throws -> Outdated? {
-    let process = try ClusterProcesses(folder: folder).process(row.name)
+  private func outdated(_ row: ProcessTable.Row) throws -> OutdatedProcess? {
+    let process = try ClusterProcesses(directory: directory).process(row.name)
     guard let running = try RunningCommand(process) else { return nil }
-    let isOther = try !running.runs(row.command[0])
-    let usesOtherMembers = plan.isAPIServer(row) && !running.namesServers(of: row)
-    guard isOther || usesOtherMembers || !running.hasFlags(of: row) || isTooOld(running) else {
+    let runsOtherProgram = try !running.runs(row.command[0])
+    let usesOtherMembers = plan.isAPIServer(row) && !running.hasSameServers(of: row)
+    guard
+      runsOtherProgram || usesOtherMembers || !running.hasSameFlags(of: row) || isTooOld(running)
+    else {
       return nil
     }
-    return Outdated(name: row.name, running: running, row: row, runsOtherProgram: isOther)
+    return OutdatedProcess(
+      name: row.name, running: running, row: row, runsOtherProgram: runsOtherProgram)
   }
 
   /// `table` is the table that is to run, or nil for that of this binary.
-  func observe(_ changes: [Outdated], under table: ProcessTable? = nil) throws -> UpgradePlan {
+  func observe(_ changes: [OutdatedProcess], under table: ProcessTable? = nil) throws -> UpgradePlan
+  {
     var observed = UpgradePlan()
-    observed.isSupervised = try ClusterProcesses(folder: folder).isSupervised()
+    observed.isSupervised = try ClusterProcesses(directory: directory).isSupervised()
     observed.isSupervisorOutdated = changes.contains { $0.row == nil }
     (observed.memberCount, observed.skipsBackup) = (plan.endpoints.count, skipsBackup)
-    observed.components = try (table ?? ClusterCommands(plan, folder: folder).table).rows.map {
+    observed.components = try (table ?? ClusterCommands(plan, directory: directory).table).rows.map
+    {
       let name = $0.name
       let change = changes.first { $0.name == name }
       var component = UpgradePlan.Component(
         name: name, isMember: isMember(name), isOutdated: change != nil)
       if let change, component.isMember {
-        component.dropsRequests = !Program(change.running.program).takesOver("apiserver")
+        component.dropsRequests = !KeelsonExecutable(change.running.program).supportsTakeover(
+          "apiserver")
       }
       return component
     }
@@ -87,13 +94,16 @@ struct Upgrade {
   // MARK: - Checks
 
   /// Throws if the cluster cannot be upgraded now.
-  func check(_ changes: [Outdated]) async throws {
-    try await perform(try planned(try observe(changes).checks), changes)
+  func check(_ changes: [OutdatedProcess]) async throws {
+    try await perform(try withCommandErrors(try observe(changes).checks), changes)
   }
 
   /// Throws if this binary cannot replace the one that is running.
-  private func checkVersions(_ changes: [Outdated]) async throws {
-    guard let old = changes.first(where: \.runsOtherProgram).map({ Program($0.running.program) })
+  private func checkVersions(_ changes: [OutdatedProcess]) async throws {
+    guard
+      let old = changes.first(where: \.runsOtherProgram).map({
+        KeelsonExecutable($0.running.program)
+      })
     else { return }
     if !plan.members.isEmpty, old.storeFormat > StoreConfiguration.newestFormat {
       throw CommandError(
@@ -102,11 +112,11 @@ struct Upgrade {
         advice: "see 'keelson help upgrades' for how to roll back")
     }
     guard plan.membership != nil, !isForced, !plan.roles.contains(.controlPlane) else { return }
-    for version in try await BootstrapClient(folder: folder, loop: loop).versions(plan) {
-      if let objection = VersionSkew.objection(
+    for version in try await BootstrapClient(directory: directory, loop: loop).versions(plan) {
+      if let skewError = VersionSkew.violation(
         to: ProductVersion.text, roles: plan.roles, controlPlane: version)
       {
-        throw CommandError(objection)
+        throw CommandError(skewError)
       }
     }
   }
@@ -132,10 +142,11 @@ struct Upgrade {
 
   /// Returns the number of processes that were replaced.
   func apply() async throws -> Int {
-    let upLock = try start().takeLock()
-    let lock = try await ProcessReplacement(plan: plan, folder: folder, loop: loop).takeLock()
+    let upLock = try start().acquireLock()
+    let lock = try await ProcessReplacement(plan: plan, directory: directory, loop: loop)
+      .acquireLock()
     let changes = try outdated()
-    try await perform(try planned(try observe(changes).steps), changes)
+    try await perform(try withCommandErrors(try observe(changes).steps), changes)
     try lock.unlock()
     try upLock.unlock()
     return changes.count
@@ -144,7 +155,7 @@ struct Upgrade {
   /// Performs steps of `UpgradePlan`. For steps that change the host, the caller must have both
   /// locks. `previousTable` is set for a rollback.
   func perform(
-    _ planned: [UpgradePlan.Step], _ changes: [Outdated], previousTable: ProcessTable? = nil
+    _ planned: [UpgradePlan.Step], _ changes: [OutdatedProcess], previousTable: ProcessTable? = nil
   ) async throws {
     var table = previousTable
     for step in planned {
@@ -152,15 +163,15 @@ struct Upgrade {
       case .checkMembers: try await checkMembers()
       case .checkVersions: try await checkVersions(changes)
       case .backUp:
-        try await PreUpgradeBackup(plan: plan, directory: folder, loop: loop, steps: steps).take()
+        try await PreUpgradeBackup(plan: plan, directory: directory, loop: loop, steps: steps).run()
       case .savePreviousVersion:
-        if try previous.save(changes, of: try ClusterCommands(plan, folder: folder).table) {
-          steps.done("previous version", "saved in \(folder.previous)")
+        if try previous.save(changes, of: try ClusterCommands(plan, directory: directory).table) {
+          steps.done("previous version", "saved in \(directory.previous)")
         }
       case .renewCertificates: try await start().prepareCertificates(plan, isNew: false)
       case .writeTable:
         if let previousTable {
-          try folder.withFilesLocked { try files.write(previousTable, of: plan) }
+          try directory.withFilesLocked { try files.write(previousTable, of: plan) }
         } else {
           table = try files.write()
         }
@@ -173,24 +184,27 @@ struct Upgrade {
       case .replace(let name):
         if let row = table?[name] { try await replace(row) }
       case .updateRoles:
-        guard plan.hasAuthorityKeys else { continue }
-        try await ClusterRolesUpdate(plan: plan, folder: folder, loop: loop, steps: steps).run()
-        try await HostPorts.publish(to: StoreAccess(plan: plan, folder: folder, loop: loop))
-      case .labelNode: try await ControlPlaneLabel(loop: loop).addToFirstNode(of: plan, in: folder)
+        guard plan.hasCAKeys else { continue }
+        try await ClusterRolesUpdate(plan: plan, directory: directory, loop: loop, steps: steps)
+          .run()
+        try await ReservedHostPorts.publish(
+          to: StoreAccess(plan: plan, directory: directory, loop: loop))
+      case .labelNode:
+        try await ControlPlaneLabel(loop: loop).addToFirstNode(of: plan, in: directory)
       }
     }
   }
 
   private func start() throws -> ClusterStart {
-    ClusterStart(folder: folder, loop: loop, options: try .none(), steps: steps)
+    ClusterStart(directory: directory, loop: loop, options: try .none(), steps: steps)
   }
 
   /// Whether a program can open the members' data. Format 4 is written only once users are used.
-  private func canReadStore(_ program: Program) async -> Bool {
+  private func canReadStore(_ program: KeelsonExecutable) async -> Bool {
     let format = program.storeFormat
     guard format < StoreConfiguration.newestFormat else { return true }
     guard format >= 3,
-      let client = try? StoreAccess(plan: plan, folder: folder, loop: loop).client()
+      let client = try? StoreAccess(plan: plan, directory: directory, loop: loop).client()
     else { return false }
     let isUnused: Bool
     do throws(StoreError) {
@@ -207,22 +221,23 @@ struct Upgrade {
   /// stay, since the earlier program does not know their format.
   func rollBack() async throws -> Bool {
     var table = try previous.table()
-    let upLock = try start().takeLock()
-    let lock = try await ProcessReplacement(plan: plan, folder: folder, loop: loop).takeLock()
-    let takesMembers = plan.members.isEmpty ? true : await canReadStore(previous.program)
-    let present = try files.table()
+    let upLock = try start().acquireLock()
+    let lock = try await ProcessReplacement(plan: plan, directory: directory, loop: loop)
+      .acquireLock()
+    let includesMembers = plan.members.isEmpty ? true : await canReadStore(previous.program)
+    let currentTable = try files.table()
     // Add-ons may have been enabled or disabled since the upgrade.
-    let addOns = present.rows.filter(\.isAddOn).map { table[$0.name] ?? $0 }
+    let addOns = currentTable.rows.filter(\.isAddOn).map { table[$0.name] ?? $0 }
     table.rows = table.rows.filter { !$0.isAddOn } + addOns
-    if !takesMembers {
-      table.rows = table.rows.map { isMember($0.name) ? present[$0.name] ?? $0 : $0 }
+    if !includesMembers {
+      table.rows = table.rows.map { isMember($0.name) ? currentTable[$0.name] ?? $0 : $0 }
     }
     let changes = try outdated(under: table)
-    let rollback = try planned(try observe(changes, under: table).rollbackSteps)
+    let rollback = try withCommandErrors(try observe(changes, under: table).rollbackSteps)
     try await perform(rollback, changes, previousTable: table)
     try lock.unlock()
     try upLock.unlock()
-    return takesMembers
+    return includesMembers
   }
 
   /// Replaces the API servers by ones that use every member except the named one.
@@ -234,24 +249,24 @@ struct Upgrade {
       table.rows[index].arguments[flag + 1] = plan.endpoints.filter { $0 != excluded }
         .joined(separator: ",")
     }
-    try folder.withFilesLocked { try files.write(table, of: plan) }
+    try directory.withFilesLocked { try files.write(table, of: plan) }
     for row in table.rows where plan.isAPIServer(row) { try await replace(row) }
   }
 
   private func replace(_ row: ProcessTable.Row) async throws {
     guard let change = try outdated(row) else { return }
-    let replacement = ProcessReplacement(plan: plan, folder: folder, loop: loop)
+    let replacement = ProcessReplacement(plan: plan, directory: directory, loop: loop)
     steps.done(row.name, try await replacement.replace(change.running.process, by: row))
   }
 
   /// A supervisor of an earlier version ends at the signal, and another is started then.
   private func replace(supervisor old: ProcessStatus) async throws {
-    let processes = try ClusterProcesses(folder: folder)
+    let processes = try ClusterProcesses(directory: directory)
     try processes.signal(old, .hangUp)
-    let isInPlace = try await loop.awaiting(within: .seconds(10)) {
+    let isInPlace = try await loop.pollUntil(within: .seconds(10)) {
       CommandError(
         "timed out waiting for the cluster supervisor to restart with the new binary",
-        advice: "see \(folder.log(of: "supervise"))")
+        advice: "see \(directory.log(of: "supervise"))")
     } _: { () -> Bool? in
       guard let running = try RunningCommand(old) else {
         return try processes.isSupervised() ? nil : false

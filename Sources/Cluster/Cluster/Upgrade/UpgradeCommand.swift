@@ -14,17 +14,19 @@ extension Command {
   ) {
     .ofCluster("keelson upgrade plan")
   } run: { flags, arguments in
-    runOnCluster(flags, arguments) { _, plan, folder, loop in
-      let upgrade = Upgrade(plan: plan, folder: folder, loop: loop)
+    runOnCluster(flags, arguments) { _, plan, directory, loop in
+      let upgrade = Upgrade(plan: plan, directory: directory, loop: loop)
       let changes = try upgrade.outdated()
       let rows = changes.map {
         $0.runsOtherProgram
-          ? [$0.name, Program($0.running.program).build.version, "another program"]
+          ? [$0.name, KeelsonExecutable($0.running.program).build.version, "another program"]
           : [$0.name, ProductVersion.text, "other flags"]
       }
-      if !rows.isEmpty { say(TextTable.kubectl.text([["PROCESS", "VERSION", "RUNS"]] + rows)) }
+      if !rows.isEmpty {
+        printOutput(TextTable.kubectl.text([["PROCESS", "VERSION", "RUNS"]] + rows))
+      }
       try await upgrade.check(changes)
-      say(
+      printOutput(
         rows.isEmpty
           ? upToDate
           : "Run 'keelson upgrade apply' to replace these processes with version "
@@ -43,14 +45,15 @@ extension Command {
     flags.declare("skip-backup", .boolean, help: "do not take a backup before the upgrade")
     return flags
   } run: { flags, arguments in
-    runOnCluster(flags, arguments) { values, plan, folder, loop in
+    runOnCluster(flags, arguments) { values, plan, directory, loop in
       let upgrade = Upgrade(
-        plan: plan, folder: folder, loop: loop, isForced: values.boolean("force"),
+        plan: plan, directory: directory, loop: loop, isForced: values.boolean("force"),
         skipsBackup: values.boolean("skip-backup"))
       let count = try await upgrade.apply()
-      say(
+      printOutput(
         count == 0
-          ? upToDate : "\nReplaced \(count) processes in \(seconds(upgrade.steps.elapsed)) s.")
+          ? upToDate : "\nReplaced \(count) processes in \(formatSeconds(upgrade.steps.elapsed)) s."
+      )
       return 0
     }
   }
@@ -62,10 +65,10 @@ extension Command {
     flags.declare("force", .boolean, help: "roll back even if a store member is down")
     return flags
   } run: { flags, arguments in
-    runOnCluster(flags, arguments) { values, plan, folder, loop in
+    runOnCluster(flags, arguments) { values, plan, directory, loop in
       let upgrade = Upgrade(
-        plan: plan, folder: folder, loop: loop, isForced: values.boolean("force"))
-      say(
+        plan: plan, directory: directory, loop: loop, isForced: values.boolean("force"))
+      printOutput(
         try await upgrade.rollBack()
           ? "\nThe cluster supervisor was not rolled back. "
             + "Reinstall the previous version before you run 'keelson up' again."

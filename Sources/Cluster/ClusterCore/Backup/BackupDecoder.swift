@@ -108,7 +108,7 @@ private struct BackupEntryDecoder {
   private var checksums = ByteBuffer()
   private var isVerified = false
   /// The bytes of the tar file that have not been received yet, as far as they are known.
-  private var missingBytes = Int128(TarWriter.ending.count)
+  private var missingBytes = Int128(TarWriter.endOfArchive.count)
 
   init(makeHasher: @escaping () -> any BackupHasher) {
     self.makeHasher = makeHasher

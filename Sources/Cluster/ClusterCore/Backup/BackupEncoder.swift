@@ -56,7 +56,7 @@ public struct BackupEncoder {
     entry = nil
     guard checksums.count <= BackupFormat.checksumsBytesMax else { throw .tooManyEntries }
     emitFile(BackupFormat.checksumsPath, [checksums.take()])
-    emit(TarWriter.ending)
+    emit(TarWriter.endOfArchive)
     if let last = encryption?.seal(chunk.take()) { output.append(last) }
   }
 

@@ -56,41 +56,42 @@ public struct FirewallRule: Hashable, Sendable {
 
   /// The rule's arguments for iptables.
   var iptablesText: String {
-    var words: [String] = []
-    if let source { words.append("-s \(source)") }
-    if let destination { words.append("-d \(destination)") }
+    var arguments: [String] = []
+    if let source { arguments.append("-s \(source)") }
+    if let destination { arguments.append("-d \(destination)") }
     if let interface {
-      words.append((chain == .output ? "-o " : "-i ") + interface.replacing(bytes: "*", with: "+"))
+      arguments.append(
+        (chain == .output ? "-o " : "-i ") + interface.replacing(bytes: "*", with: "+"))
     }
-    if let ports { words.append("-p \(ports.name) -m multiport --dports \(ports.list)") }
-    if isIPIP { words.append("-p 4") }
+    if let ports { arguments.append("-p \(ports.name) -m multiport --dports \(ports.list)") }
+    if isIPIP { arguments.append("-p 4") }
     switch connection {
-    case .established?: words.append("-m conntrack --ctstate RELATED,ESTABLISHED")
+    case .established?: arguments.append("-m conntrack --ctstate RELATED,ESTABLISHED")
     case .translated(let range)?:
-      words.append("-m conntrack --ctstate DNAT" + (range.map { " --ctorigdst \($0)" } ?? ""))
+      arguments.append("-m conntrack --ctstate DNAT" + (range.map { " --ctorigdst \($0)" } ?? ""))
     case nil: break
     }
-    return (words + ["-j ACCEPT"]).joined(separator: " ")
+    return (arguments + ["-j ACCEPT"]).joined(separator: " ")
   }
 
   /// The rule in nft syntax, for a table of the `inet` family.
   var nftText: String {
     let ip = family == .v4 ? "ip" : "ip6"
-    var words = ["meta nfproto " + (family == .v4 ? "ipv4" : "ipv6")]
+    var arguments = ["meta nfproto " + (family == .v4 ? "ipv4" : "ipv6")]
     if let interface {
-      words.append("\(chain == .output ? "oifname" : "iifname") \"\(interface)\"")
+      arguments.append("\(chain == .output ? "oifname" : "iifname") \"\(interface)\"")
     }
-    if let source { words.append("\(ip) saddr \(source)") }
-    if let destination { words.append("\(ip) daddr \(destination)") }
-    if let ports { words.append("\(ports.name) dport { \(ports.list) }") }
-    if isIPIP { words.append("meta l4proto 4") }
+    if let source { arguments.append("\(ip) saddr \(source)") }
+    if let destination { arguments.append("\(ip) daddr \(destination)") }
+    if let ports { arguments.append("\(ports.name) dport { \(ports.list) }") }
+    if isIPIP { arguments.append("meta l4proto 4") }
     switch connection {
-    case .established?: words.append("ct state established,related")
+    case .established?: arguments.append("ct state established,related")
     case .translated(let range)?:
-      words.append("ct status dnat" + (range.map { " ct original \(ip) daddr \($0)" } ?? ""))
+      arguments.append("ct status dnat" + (range.map { " ct original \(ip) daddr \($0)" } ?? ""))
     case nil: break
     }
-    return (words + ["accept"]).joined(separator: " ")
+    return (arguments + ["accept"]).joined(separator: " ")
   }
 }
 

@@ -38,11 +38,11 @@ public enum FirewalldPolicy: String, CaseIterable, Sendable {
   /// Plans the change from each policy's present rich rules and the output of `--get-active-zones`.
   /// Each line of the script has two arguments of `firewall-cmd`.
   public static func update(
-    from present: [FirewalldPolicy: [String]], activeZones: String, to wanted: [FirewallRule]
+    from existing: [FirewalldPolicy: [String]], activeZones: String, to desired: [FirewallRule]
   ) -> FirewallUpdate {
     var update = FirewallUpdate(firewall: "firewalld")
     // firewalld itself accepts replies, translated connections and outgoing packets.
-    update.rules = wanted.filter { $0.chain != .output && $0.connection == nil }
+    update.rules = desired.filter { $0.chain != .output && $0.connection == nil }
     func changes(of option: String, in owner: String, from old: Set<String>, to new: Set<String>)
       -> [String]
     {
@@ -50,15 +50,15 @@ public enum FirewalldPolicy: String, CaseIterable, Sendable {
         + old.subtracting(new).sorted().map { "\(owner) --remove-\(option)=\($0)\n" }
     }
     var lines = allCases.flatMap { policy -> [String] in
-      let own = update.rules.filter { ($0.chain == .forward) == (policy == .forward) }
+      let policyRules = update.rules.filter { ($0.chain == .forward) == (policy == .forward) }
       return changes(
-        of: "rich-rule", in: "--policy=" + policy.rawValue, from: Set(present[policy] ?? []),
-        to: Set(own.flatMap(richRules)))
+        of: "rich-rule", in: "--policy=" + policy.rawValue, from: Set(existing[policy] ?? []),
+        to: Set(policyRules.flatMap(richRules)))
     }
     // A source belongs to one zone only, and an administrator's choice stays.
     let zones = settings(activeZones)
     let old = Set(zones.compactMap { $0.removingPrefix("\(zone): sources: ").map { String($0) } })
-    let new = wanted.filter { $0.chain == .input }.flatMap(\.interfaceSources).map(\.description)
+    let new = desired.filter { $0.chain == .input }.flatMap(\.interfaceSources).map(\.description)
       .filter { source in
         old.contains(source) || !zones.contains { $0.hasSuffix(bytes: " " + source) }
       }
@@ -78,14 +78,14 @@ public enum FirewalldPolicy: String, CaseIterable, Sendable {
   private static func settings(_ listing: String) -> [String] {
     var zone = ""
     return listing.split(byte: "\n").flatMap { line -> [String] in
-      let words = line.split(whereSeparator: \.isWhitespace).map(String.init)
-      guard let first = words.first else { return [] }
+      let fields = line.split(whereSeparator: \.isWhitespace).map(String.init)
+      guard let first = fields.first else { return [] }
       if line.first?.isWhitespace != true { zone = first }
       guard first != zone, first != "interfaces:" else { return [] }
       guard first.hasSuffix(bytes: ":") else {
-        return ["\(zone): " + words.joined(separator: " ")]
+        return ["\(zone): " + fields.joined(separator: " ")]
       }
-      return words.dropFirst().map { "\(zone): \(first) \($0)" }
+      return fields.dropFirst().map { "\(zone): \(first) \($0)" }
     }
   }
 

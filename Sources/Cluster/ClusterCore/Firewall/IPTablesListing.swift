@@ -21,15 +21,15 @@ public struct IPTablesListing: Sendable {
 
     init(_ text: String) {
       self.text = text
-      var words = Self.words(in: text)[...]
-      if words.starts(with: ["-m", "comment", "--comment"]) { words = words.dropFirst(4) }
-      let jump = words.drop { $0 != "-j" && $0 != "-g" }
+      var fields = Self.fields(in: text)[...]
+      if fields.starts(with: ["-m", "comment", "--comment"]) { fields = fields.dropFirst(4) }
+      let jump = fields.drop { $0 != "-j" && $0 != "-g" }
       target = jump.dropFirst().first
-      isUnconditional = jump.count == words.count
+      isUnconditional = jump.count == fields.count
     }
 
     /// Splits at spaces outside double quotes.
-    private static func words(in text: String) -> [String] {
+    private static func fields(in text: String) -> [String] {
       var (isQuoted, isEscaped) = (false, false)
       return text.utf8.split { byte in
         if byte == UInt8(ascii: "\""), !isEscaped { isQuoted.toggle() }
@@ -42,13 +42,13 @@ public struct IPTablesListing: Sendable {
   public init(_ text: String, family: IPFamily) {
     self.family = family
     for line in text.split(byte: "\n") {
-      let words = line.split(byte: " ", maxSplits: 2).map(String.init)
-      guard words.count == 3 else { continue }
-      if words[0] == "-A" {
-        chains[words[1], default: []].append(Rule(words[2]))
-      } else if let name = words[0].removingPrefix(":") {
+      let fields = line.split(byte: " ", maxSplits: 2).map(String.init)
+      guard fields.count == 3 else { continue }
+      if fields[0] == "-A" {
+        chains[fields[1], default: []].append(Rule(fields[2]))
+      } else if let name = fields[0].removingPrefix(":") {
         chains[name] = []
-        if words[1] == "DROP" { chainsWithDropPolicy.insert(name) }
+        if fields[1] == "DROP" { chainsWithDropPolicy.insert(name) }
       }
     }
     // The kernel nests at most 16 chains.
@@ -67,24 +67,24 @@ public struct IPTablesListing: Sendable {
   }
 
   /// Plans the change. Built-in chains that accept packets by default get no rules.
-  public func update(to wanted: [FirewallRule]) -> FirewallUpdate {
+  public func update(to desired: [FirewallRule]) -> FirewallUpdate {
     let isUFW = chains["ufw-user-input"] != nil || chains["ufw6-user-input"] != nil
     var update = FirewallUpdate(firewall: isUFW ? "ufw" : "iptables")
     let filtering = FirewallChain.hooks.filter(dropsByDefault)
-    update.rules = wanted.filter { $0.family == family && filtering.contains($0.chain.hook) }
+    update.rules = desired.filter { $0.family == family && filtering.contains($0.chain.hook) }
     var (declarations, changes, deletions): ([String], [String], [String]) = ([], [], [])
     var used: [FirewallChain] = []
     for chain in FirewallChain.allCases {
-      let (name, present) = (chain.rawValue, chains[chain.rawValue])
+      let (name, existing) = (chain.rawValue, chains[chain.rawValue])
       let texts = update.rules.filter { $0.chain == chain }.map(\.iptablesText)
       let comment = checksumComment(of: texts)
       if texts.isEmpty {
-        guard present != nil else { continue }
+        guard existing != nil else { continue }
         deletions.append("-X \(name)")
       } else {
         used.append(chain)
-        let hasChecksum = present?.last?.text.contains(bytes: comment) == true
-        if present?.count == texts.count + 1, hasChecksum { continue }
+        let hasChecksum = existing?.last?.text.contains(bytes: comment) == true
+        if existing?.count == texts.count + 1, hasChecksum { continue }
         changes += (texts + ["-m comment --comment \(comment) -j RETURN"]).map {
           "-A \(name) \($0)"
         }
@@ -109,15 +109,15 @@ public struct IPTablesListing: Sendable {
   /// Places each jump as late as possible, so that the administrator's own rules, such as those in
   /// DOCKER-USER or from `ufw deny`, take precedence.
   private func jumpChanges(in hook: String, to used: [FirewallChain]) -> [String] {
-    let present = chains[hook] ?? []
-    var wanted = present.filter { $0.jump == nil }
+    let existing = chains[hook] ?? []
+    var desired = existing.filter { $0.jump == nil }
     for chain in used {
-      let position = wanted.firstIndex { mustFollow($0, chain) } ?? wanted.count
-      wanted.insert(Rule("-j \(chain.rawValue)"), at: position)
+      let position = desired.firstIndex { mustFollow($0, chain) } ?? desired.count
+      desired.insert(Rule("-j \(chain.rawValue)"), at: position)
     }
-    guard wanted.map(\.text) != present.map(\.text) else { return [] }
-    return present.filter { $0.jump != nil }.map { "-D \(hook) \($0.text)" }
-      + wanted.enumerated().filter { $1.jump != nil }.map { "-I \(hook) \($0 + 1) \($1.text)" }
+    guard desired.map(\.text) != existing.map(\.text) else { return [] }
+    return existing.filter { $0.jump != nil }.map { "-D \(hook) \($0.text)" }
+      + desired.enumerated().filter { $1.jump != nil }.map { "-I \(hook) \($0 + 1) \($1.text)" }
   }
 
   /// Whether a rule would drop the packets that the chain accepts, or log them as blocked.

@@ -15,7 +15,7 @@ extension ClusterHealth {
 
   func age(of time: WallTime) -> Int64 { (now.milliseconds - time.milliseconds) / 1000 }
 
-  var backupFindings: [Finding] {
+  var backupFindings: [HealthFinding] {
     Array(
       [
         duplicateCluster, failedBackups, incompleteBackup, omittedData, unencryptedBackups,
@@ -24,10 +24,10 @@ extension ClusterHealth {
       .joined())
   }
 
-  private var unencryptedBackups: [Finding] {
+  private var unencryptedBackups: [HealthFinding] {
     guard snapshot.hosts.contains(where: { $0.report?.encryptsStore == true }) else { return [] }
     return scheduledBackups.filter { $0.lastSuccess?.isEncrypted == false }.map {
-      Finding(
+      HealthFinding(
         .backupNotEncrypted, host: $0.host,
         "the store is encrypted at rest, but the last backup on \($0.host) is not",
         fix:
@@ -36,9 +36,11 @@ extension ClusterHealth {
     }
   }
 
-  private var pausedBackups: [Finding] {
+  private var pausedBackups: [HealthFinding] {
     guard scheduledBackups.contains(where: \.isPaused) else { return [] }
-    return [Finding(.backupsPaused, BackupSettings.pauseMessage, fix: BackupSettings.pauseFix)]
+    return [
+      HealthFinding(.backupsPaused, BackupSettings.pauseMessage, fix: BackupSettings.pauseFix)
+    ]
   }
 
   var rehearsalText: String? {
@@ -47,30 +49,30 @@ extension ClusterHealth {
     }
   }
 
-  private var failedRehearsals: [Finding] {
+  private var failedRehearsals: [HealthFinding] {
     scheduledBackups.compactMap { record in
       guard let result = record.lastRehearsal, result.outcome == .failed else { return nil }
-      return Finding(
+      return HealthFinding(
         .rehearsalFailed, host: record.host,
         "the rehearsal of a backup on \(record.host) failed: \(result.message)",
         fix: "fix the cause, then run 'keelson backups run' on that host")
     }
   }
 
-  private var incompleteBackup: [Finding] {
+  private var incompleteBackup: [HealthFinding] {
     let last = scheduledBackups.compactMap(\.lastSuccess).max { $0.time < $1.time }
     guard let omitted = last?.omittedVolumes else { return [] }
     return [
-      Finding(
+      HealthFinding(
         .backupIncomplete, omitted.message(about: "the last scheduled backup"),
         fix: omitted.fix + "\nthen run 'keelson backups run' on a control plane host")
     ]
   }
 
-  private var omittedData: [Finding] {
+  private var omittedData: [HealthFinding] {
     scheduledBackups.compactMap { record in
       record.lastSuccess?.omittedData.first.map {
-        Finding(
+        HealthFinding(
           .backupIncomplete, host: record.host,
           "the last backup on \(record.host) does not contain \($0.printable)",
           fix: "fix the cause, then run 'keelson backups run' on that host")
@@ -78,11 +80,11 @@ extension ClusterHealth {
     }
   }
 
-  private var failedBackups: [Finding] {
+  private var failedBackups: [HealthFinding] {
     let fix = "fix the cause, then run 'keelson backups run' on that host"
     let failures = scheduledBackups.compactMap { record in
       record.lastFailure.map {
-        Finding(
+        HealthFinding(
           .backupFailed, host: record.host,
           "the scheduled backup on \(record.host) failed \(Units.duration(seconds: age(of: $0.time)))"
             + " ago: \($0.message)", fix: fix)
@@ -100,7 +102,7 @@ extension ClusterHealth {
       return failures
     }
     return failures + [
-      Finding(
+      HealthFinding(
         .backupTooOld,
         "no backup has succeeded for \(Units.duration(seconds: missing)), but one is scheduled "
           + "every \(Units.duration(seconds: interval))",
@@ -110,12 +112,12 @@ extension ClusterHealth {
     ]
   }
 
-  private var duplicateCluster: [Finding] {
+  private var duplicateCluster: [HealthFinding] {
     guard let other = snapshot.hosts.compactMap({ $0.report?.otherCluster }).min() else {
       return []
     }
     return [
-      Finding(
+      HealthFinding(
         .duplicateCluster,
         "a restore has created two clusters with the same keys and workloads; the other one is "
           + "running on \(other)",

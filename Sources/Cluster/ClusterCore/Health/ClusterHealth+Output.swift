@@ -7,28 +7,28 @@ extension ClusterHealth {
 
   /// The summary of the cluster, the table of hosts and the findings.
   public var text: String {
-    var facts = [["Store:", storeText]]
+    var summaryRows = [["Store:", storeText]]
     if let largest = store.largest {
       let alarms = store.alarmNames.isEmpty ? "none" : store.alarmNames.joined(separator: ", ")
-      facts += [["Size:", StoreHealth.usage(largest)], ["Alarms:", alarms]]
+      summaryRows += [["Size:", StoreHealth.usage(largest)], ["Alarms:", alarms]]
     }
     if let api = snapshot.apiAddress {
       let holders =
         apiAddressHolders.isEmpty ? "unknown" : apiAddressHolders.joined(separator: ", ")
-      facts.append(["Virtual IP:", "\(api.address), holder \(holders)"])
+      summaryRows.append(["Virtual IP:", "\(api.address), holder \(holders)"])
     }
-    if !snapshot.omitsOtherHosts { facts.append(["Backup:", backupText]) }
-    if let rehearsalText { facts.append(["Rehearsal:", rehearsalText]) }
+    if !snapshot.omitsOtherHosts { summaryRows.append(["Backup:", backupText]) }
+    if let rehearsalText { summaryRows.append(["Rehearsal:", rehearsalText]) }
     let titles = ["HOST", "STATUS", "VERSION", "NODE", "DISK FREE", "CLOCK", "CERTS", "CA"]
     let parts = [
-      TextTable.indented.text(facts.map { $0.map(\.printable) }),
+      TextTable.indented.text(summaryRows.map { $0.map(\.printable) }),
       TextTable.indented.text([titles] + snapshot.hosts.map { row($0).map(\.printable) }),
-      findings.map(\.text).joined(), verdict + "\n",
+      findings.map(\.text).joined(), conclusion + "\n",
     ]
     return parts.filter { !$0.isEmpty }.joined(separator: "\n")
   }
 
-  private var verdict: String {
+  private var conclusion: String {
     let count = findings.count { $0.severity != .info }
     if count > 0 { return "\(Units.counted(count, "problem")) found." }
     if findings.contains(where: { $0.id == .notChecked }) {
@@ -86,7 +86,7 @@ extension ClusterHealth {
     }
     let ready = host.nodes.count { $0.hasHeartbeat && $0.notReady == nil }
     // A heartbeat outlasts its host by some seconds.
-    let isDown = [Finding.ID.hostUnreachable, .hostStopped].map(\.rawValue).contains(
+    let isDown = [HealthFinding.ID.hostUnreachable, .hostStopped].map(\.rawValue).contains(
       status(of: host))
     if ready > 0, isDown, host.report == nil { return "?" }
     let state =
@@ -166,7 +166,7 @@ extension ClusterHealth {
   }
 }
 
-extension Finding {
+extension HealthFinding {
   fileprivate var json: JSONValue {
     [
       "id": .string(id.rawValue), "severity": .string(severity.rawValue), "host": .string(host),

@@ -19,7 +19,7 @@ extension ClusterHealth {
   /// Other hosts need this time to notice that a host's test pods are back.
   private static let recoverySeconds: Int64 = 20
 
-  var problemFindings: [Finding] {
+  var problemFindings: [HealthFinding] {
     let reports = snapshot.hosts.flatMap { host in
       (host.report?.problems ?? []).map {
         Report(host: host, component: $0.component, problem: $0.problem)
@@ -36,17 +36,17 @@ extension ClusterHealth {
       .filter { !broken.contains($0.host) }
   }
 
-  private func finding(of report: Report) -> Finding {
+  private func finding(of report: Report) -> HealthFinding {
     let problem = report.problem
     let host = problem.kind == .peerIngress ? host(ofNode: problem.subject) : report.host
-    let isOwn = problem.subject.isEmpty
+    let isAboutComponent = problem.subject.isEmpty
     let name = report.component == report.host.name ? "the node agent" : report.component
     let source = name + (isSingleHost ? "" : " on \(report.host.name)")
     let isCheck = report.component == HostHealth.supervisorName && problem.kind != .other
-    return Finding(
+    return HealthFinding(
       problem.kind.finding, host: host?.name ?? "",
-      subject: isOwn ? report.component : problem.subject,
-      (isOwn && !isCheck ? source + ": " : "") + problem.message, fix: problem.fix)
+      subject: isAboutComponent ? report.component : problem.subject,
+      (isAboutComponent && !isCheck ? source + ": " : "") + problem.message, fix: problem.fix)
   }
 
   /// A failed connection to another host means nothing if that host has no test pods, as with an
@@ -55,8 +55,8 @@ extension ClusterHealth {
     guard [.peerNetwork, .peerIngress].contains(report.problem.kind) else { return true }
     guard let peer = host(ofNode: report.problem.subject) else { return false }
     switch peer.response {
-    case .report(let own):
-      return own.hasTestPods && own.uptimeSeconds ?? 0 >= Self.recoverySeconds
+    case .report(let peerReport):
+      return peerReport.hasTestPods && peerReport.uptimeSeconds ?? 0 >= Self.recoverySeconds
     case .unsupported, .refused: return false
     case .failed, .unreachable: return true
     }
@@ -68,40 +68,40 @@ extension ClusterHealth {
   }
 
   /// Returns one finding for each host that the failed connections have in common.
-  private func peerFindings(_ reports: [Report]) -> [Finding] {
-    var (remaining, findings) = (reports, [Finding]())
-    func ends(_ report: Report) -> [String] {
+  private func peerFindings(_ reports: [Report]) -> [HealthFinding] {
+    var (remaining, findings) = (reports, [HealthFinding]())
+    func endpointHosts(_ report: Report) -> [String] {
       [report.host.name, host(ofNode: report.problem.subject)?.name ?? ""]
     }
     func weight(_ host: ObservedHost) -> [Int] {
-      let own = remaining.filter { ends($0).contains(host.name) }
+      let related = remaining.filter { endpointHosts($0).contains(host.name) }
       let isBroken = host.report?.problems.contains { $0.problem.kind == .podNetwork } ?? true
       return [
-        own.isEmpty || !isBroken ? 0 : 1, Set(own.flatMap(ends)).count,
-        own.count { ends($0)[1] == host.name },
+        related.isEmpty || !isBroken ? 0 : 1, Set(related.flatMap(endpointHosts)).count,
+        related.count { endpointHosts($0)[1] == host.name },
       ]
     }
     while !remaining.isEmpty,
       let worst = snapshot.hosts.sorted(by: { $0.name < $1.name })
         .max(by: { weight($0).lexicographicallyPrecedes(weight($1)) })
     {
-      let own = remaining.filter { ends($0).contains(worst.name) }
-      remaining.removeAll { ends($0).contains(worst.name) }
-      let others = Set(own.flatMap(ends)).subtracting([worst.name]).sorted()
+      let related = remaining.filter { endpointHosts($0).contains(worst.name) }
+      remaining.removeAll { endpointHosts($0).contains(worst.name) }
+      let others = Set(related.flatMap(endpointHosts)).subtracting([worst.name]).sorted()
       let summary =
         others.isEmpty
         ? "" : "pod traffic between \(worst.name) and \(others.joined(separator: ", ")) fails: "
       findings.append(
-        Finding(
-          .podNetworkDown, host: worst.name, summary + own[0].problem.message,
-          fix: own[0].problem.fix))
+        HealthFinding(
+          .podNetworkDown, host: worst.name, summary + related[0].problem.message,
+          fix: related[0].problem.fix))
     }
     return findings
   }
 }
 
 extension Problem.Kind {
-  fileprivate var finding: Finding.ID {
+  fileprivate var finding: HealthFinding.ID {
     switch self {
     case .podNetwork, .peerNetwork: .podNetworkDown
     case .clusterDNS: .clusterDNSDown

@@ -4,14 +4,14 @@ import Base
 ///
 /// `keelson status`, `doctor` and `hosts`, the dashboard and the built-in alerts all use it.
 public struct ClusterHealth: Sendable {
-  public let snapshot: ClusterSnapshot
+  public let snapshot: HealthSnapshot
   public let store: StoreHealth
   /// All findings in order, including consequences.
-  public private(set) var allFindings: [Finding] = []
+  public private(set) var allFindings: [HealthFinding] = []
   /// The clock offset of the median host, which counts as the correct time.
   let medianClockOffset: Int64
 
-  public init(_ snapshot: ClusterSnapshot) {
+  public init(_ snapshot: HealthSnapshot) {
     var snapshot = snapshot
     for index in snapshot.hosts.indices where snapshot.hosts[index].nodes.isEmpty {
       snapshot.hosts[index].nodes = snapshot.hosts[index].report?.nodes ?? []
@@ -23,10 +23,10 @@ public struct ClusterHealth: Sendable {
       let report = snapshot.hosts.first { $0.name == member.host }?.report
       guard member.failure != nil || !member.servesReads && report?.isOverloaded == true,
         member.host != snapshot.hosts.first?.name,
-        var own = report?.members.first(where: { $0.name == member.name && $0.failure == nil })
+        var reported = report?.members.first(where: { $0.name == member.name && $0.failure == nil })
       else { return member }
-      own.isVoter = member.isVoter
-      return own
+      reported.isVoter = member.isVoter
+      return reported
     }
     store = StoreHealth(
       members: members, isComplete: !snapshot.omitsOtherHosts,
@@ -36,9 +36,9 @@ public struct ClusterHealth: Sendable {
     // With an even number of hosts, the candidate that is closer to the local clock wins.
     let middle = offsets.dropFirst(max(0, offsets.count - 1) / 2).prefix(2 - offsets.count % 2)
     medianClockOffset = middle.min { $0.magnitude < $1.magnitude } ?? 0
-    let ofHosts = snapshot.hosts.flatMap { HostCheck(host: $0, cluster: self).findings }
-    let ofSidecars = snapshot.failedSidecars.map {
-      Finding(
+    let hostFindings = snapshot.hosts.flatMap { HostCheck(host: $0, cluster: self).findings }
+    let sidecarFindings = snapshot.failedSidecars.map {
+      HealthFinding(
         $0.finding, subject: $0.name, "the sidecar \($0.name) is \($0.state.rawValue)",
         fix: $0.state == .unknown
           ? "its keys in the store could not be read; run 'keelson status' again"
@@ -46,15 +46,15 @@ public struct ClusterHealth: Sendable {
             + "run 'keelson \($0.command)', or remove all sidecars with 'keelson store down'")
     }
     // An add-on's pods need some time after the host has started.
-    let ofAddOns = snapshot.failedAddOns.filter { _ in local?.report?.uptimeSeconds ?? 0 >= 60 }.map
-    {
-      Finding(
+    let addOnFindings = snapshot.failedAddOns.filter { _ in local?.report?.uptimeSeconds ?? 0 >= 60
+    }.map {
+      HealthFinding(
         .addOnDown, subject: $0.name, "the add-on \($0.name) does not work: \($0.reason)",
         fix: "run '\($0.command)'")
     }
-    allFindings = Finding.ordered(
-      ofHosts + memberFindings + quorumFindings + store.alarms + store.quota + versionFindings
-        + apiAddressFindings + backupFindings + ofSidecars + ofAddOns + problemFindings
+    allFindings = HealthFinding.ordered(
+      hostFindings + memberFindings + quorumFindings + store.alarms + store.quota + versionFindings
+        + apiAddressFindings + backupFindings + sidecarFindings + addOnFindings + problemFindings
         + untestedNetworkFindings)
     // What a stopped, removed host observes says nothing about the cluster.
     if let local, local.report?.registration == .removed, local.report?.uptimeSeconds == nil {
@@ -62,12 +62,14 @@ public struct ClusterHealth: Sendable {
     }
     if let local, let address = local.report?.replacedBy, local.report?.uptimeSeconds == nil {
       let error = LifecycleError.hostReplaced(by: address)
-      allFindings = [Finding(.hostReplaced, host: local.name, error.message, fix: error.advice)]
+      allFindings = [
+        HealthFinding(.hostReplaced, host: local.name, error.message, fix: error.advice)
+      ]
     }
   }
 
   /// The findings without their consequences.
-  public var findings: [Finding] { allFindings.filter { $0.cause == nil } }
+  public var findings: [HealthFinding] { allFindings.filter { $0.cause == nil } }
 
   /// Whether an administrator must act.
   public var needsAction: Bool { findings.contains { $0.severity != .info } }
@@ -80,10 +82,10 @@ public struct ClusterHealth: Sendable {
     WallTime(milliseconds: (local?.report?.time.milliseconds ?? 0) + medianClockOffset * 1000)
   }
 
-  private var untestedNetworkFindings: [Finding] {
+  private var untestedNetworkFindings: [HealthFinding] {
     guard snapshot.usesCNIPlugins else { return [] }
     return [
-      Finding(
+      HealthFinding(
         .podNetworkNotTested, severity: .info,
         "the pod network is not tested, because CNI plugins provide it",
         fix: "use the plugin's own monitoring, or test a connection with 'keelson net check'")
@@ -92,28 +94,28 @@ public struct ClusterHealth: Sendable {
 
   // MARK: - The store
 
-  private var memberFindings: [Finding] {
+  private var memberFindings: [HealthFinding] {
     zip(snapshot.members, store.members).compactMap { direct, member in
       let host = snapshot.hosts.first { $0.name == member.host }
       guard host?.isJoining != true || member.isVoter else { return nil }
       if let failure = member.failure {
         let process = host?.report?.components.first { $0.name == member.name }
         let state = process.flatMap { $0.state == .ready ? nil : $0.stateText }
-        return Finding(
+        return HealthFinding(
           .memberDown, host: member.host, subject: member.name,
           "store member \(member.name) \(state ?? "does not respond: \(failure)")" + toleranceText,
           fix: host.map { HostCheck(host: $0, cluster: self).restartFix(member.name) }
             ?? "start the member, or remove it with 'keelson store member remove'")
       }
       if member.isDiskStalled {
-        return Finding(
+        return HealthFinding(
           .memberDown, host: member.host, subject: member.name,
           "the disk of store member \(member.name) is not responding" + toleranceText,
           fix: "check the disk of \(member.host) and its kernel log; the member recovers by itself "
             + "when the disk does")
       }
       if !member.servesReads, member.isVoter, store.hasQuorum != false {
-        return Finding(
+        return HealthFinding(
           .memberIsolated, host: member.host, subject: member.name,
           "store member \(member.name) is running, but has no connection to a leader"
             + toleranceText,
@@ -124,7 +126,7 @@ public struct ClusterHealth: Sendable {
       guard direct.failure != nil, !isSlow, let local, local.report?.reachesStore == true else {
         return nil
       }
-      return Finding(
+      return HealthFinding(
         .storeUnreachable, host: local.name, subject: member.name,
         "\(local.name) cannot reach store member \(member.name), which is running",
         fix: "check the network and the firewalls between \(local.name) and \(direct.url)")
@@ -137,7 +139,7 @@ public struct ClusterHealth: Sendable {
       ? "; the store loses quorum if one more member fails" : ""
   }
 
-  private var quorumFindings: [Finding] {
+  private var quorumFindings: [HealthFinding] {
     guard store.hasQuorum == false else { return [] }
     // A stopped single-host cluster needs no further explanation.
     if isSingleHost, local?.report?.uptimeSeconds == nil { return [] }
@@ -155,7 +157,7 @@ public struct ClusterHealth: Sendable {
         + (store.voterCount > 1 ? lostMajority : "")
         + (responding == 0 ? lostAll : "")
     return [
-      Finding(
+      HealthFinding(
         .noQuorum, severity: .critical,
         "the store has no quorum and no leader: \(responding) of \(store.voterCount) members "
           + "respond, and \(required) must be connected; running pods keep running", fix: fix)
@@ -164,21 +166,21 @@ public struct ClusterHealth: Sendable {
 
   // MARK: - Versions
 
-  private var versionFindings: [Finding] {
+  private var versionFindings: [HealthFinding] {
     let known = snapshot.hosts.compactMap { host in host.version.map { (host: host, version: $0) } }
     let versions = Set(known.map(\.version)).sorted(by: VersionSkew.isOlder)
     guard versions.count > 1 else { return [] }
     let controlPlane = Set(known.filter { $0.host.roles.contains(.controlPlane) }.map(\.version))
       .sorted(by: VersionSkew.isOlder)
-    let unsupported = known.compactMap { host, version -> Finding? in
+    let unsupported = known.compactMap { host, version -> HealthFinding? in
       // Between two servers, the older one is the one to upgrade.
       let others = controlPlane.filter { !host.roles.isServer || VersionSkew.isOlder(version, $0) }
       let tooNew = host.roles.contains(.controlPlane) ? [] : controlPlane.prefix(1)
       let other = (others + tooNew).last {
-        VersionSkew.objection(to: version, roles: host.roles, controlPlane: $0) != nil
+        VersionSkew.violation(to: version, roles: host.roles, controlPlane: $0) != nil
       }
       guard let other else { return nil }
-      return Finding(
+      return HealthFinding(
         .versionSkew, host: host.name,
         "\(host.name) has version \(version), which is not supported with control plane version "
           + other,
@@ -188,7 +190,7 @@ public struct ClusterHealth: Sendable {
     }
     guard unsupported.isEmpty else { return unsupported }
     return [
-      Finding(
+      HealthFinding(
         .versionsDiffer, severity: .info,
         "the hosts run the versions \(versions.joined(separator: ", "))",
         fix: "to finish an upgrade, run 'keelson upgrade' on the remaining hosts")
@@ -201,12 +203,12 @@ public struct ClusterHealth: Sendable {
     snapshot.hosts.filter { $0.report?.holdsAPIAddress == true }.map(\.name)
   }
 
-  private var apiAddressFindings: [Finding] {
+  private var apiAddressFindings: [HealthFinding] {
     guard let api = snapshot.apiAddress else { return [] }
     let holders = apiAddressHolders.joined(separator: ", ")
     if apiAddressHolders.count > 1 {
       return [
-        Finding(
+        HealthFinding(
           .apiAddressConflict, "the API virtual IP \(api.address) is on several hosts: \(holders)",
           fix: "open UDP port 6444 between the control plane hosts")
       ]
@@ -215,7 +217,7 @@ public struct ClusterHealth: Sendable {
     // A host that has lost its own address cannot tell whether this one works.
     if local?.report?.hasAddress == false { return [] }
     return [
-      Finding(
+      HealthFinding(
         .apiAddressDown, severity: .critical,
         "the API virtual IP \(api.address) does not respond; "
           + (holders.isEmpty ? "no reachable host holds it" : "it is on \(holders)"),

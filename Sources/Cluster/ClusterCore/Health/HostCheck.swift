@@ -8,45 +8,45 @@ struct HostCheck {
   /// Certificates tolerate a clock that is set back by one minute.
   private static let clockSkewSecondsMax: UInt64 = 30
 
-  var findings: [Finding] {
-    var found = host.nodes.flatMap(findings(of:))
+  var findings: [HealthFinding] {
+    var result = host.nodes.flatMap(findings(of:))
     if host.isJoining {
-      found.append(
+      result.append(
         finding(
           .hostJoining, severity: .info, "\(host.name) has not finished joining the cluster",
           fix: "if 'keelson join' was interrupted, run 'keelson up' on \(host.name)\n"
             + "after a restore, run 'keelson up --server ADDRESS' there, with the address of the "
             + "restored host"))
     }
-    guard let report = host.report else { return [withoutReport] + found }
-    found += membership(report) + clock + report.disks.compactMap(finding(of:))
-    found += certificates(report) + report.components.flatMap { findings(of: $0, report) }
+    guard let report = host.report else { return [findingWithoutReport] + result }
+    result += membershipFindings(report) + clockFindings + report.disks.compactMap(finding(of:))
+    result += certificateFindings(report) + report.components.flatMap { findings(of: $0, report) }
     if report.isHistoryFailing {
-      found.append(
+      result.append(
         finding(
           .historyFailing, "the cluster history is not being recorded\(onHost)",
           fix: "fix the error that 'keelson history' or the API server's log shows"))
     }
     if report.unreadableKeys > 0 {
-      found.append(
+      result.append(
         finding(
           .unreadableKeys,
           "Unreadable keys in the store: \(report.unreadableKeys). The API server's log on "
             + "\(host.name) lists them", fix: "restore or delete them: 'keelson help apiserver'"))
     }
-    return found
+    return result
   }
 
   private func finding(
-    _ id: Finding.ID, severity: Finding.Severity = .warning, subject: String = "",
+    _ id: HealthFinding.ID, severity: HealthFinding.Severity = .warning, subject: String = "",
     _ message: String, fix: String
-  ) -> Finding {
-    Finding(id, severity: severity, host: host.name, subject: subject, message, fix: fix)
+  ) -> HealthFinding {
+    HealthFinding(id, severity: severity, host: host.name, subject: subject, message, fix: fix)
   }
 
   /// " on NAME", unless the cluster has only one host.
   private var onHost: String { cluster.isSingleHost ? "" : " on \(host.name)" }
-  private var start: String { "run '\(cluster.snapshot.startCommand)'\(onHost)" }
+  private var startFix: String { "run '\(cluster.snapshot.startCommand)'\(onHost)" }
 
   func restartFix(_ process: String) -> String {
     let log = (host.report.map { $0.directory + "/" } ?? "") + "logs/\(process).log"
@@ -57,7 +57,7 @@ struct HostCheck {
   // MARK: - The host as a whole
 
   /// Evaluates a host whose agent did not report, from its store member and its node's heartbeat.
-  private var withoutReport: Finding {
+  private var findingWithoutReport: HealthFinding {
     let member = cluster.store.members.first { $0.host == host.name }
     let heartbeat = host.nodes.first.map { $0.hasHeartbeat && !$0.isShuttingDown }
     // A heartbeat outlasts its host by some seconds, so the member's state counts more.
@@ -71,7 +71,7 @@ struct HostCheck {
     where isAlive != true && heartbeat != true && (isAlive == false || isControlPlane):
       return finding(
         .hostStopped, "Keelson is not running on \(title)" + tolerance,
-        fix: "\(start)\nif the host was reinstalled, join it with a token from 'keelson token "
+        fix: "\(startFix)\nif the host was reinstalled, join it with a token from 'keelson token "
           + "create --replace \(host.name)'")
     case .refused:
       // Older releases listen on this port only on control plane hosts.
@@ -83,7 +83,7 @@ struct HostCheck {
       return finding(
         .hostUnreachable, "host \(title) is unreachable: \(reason)" + tolerance,
         fix: "start the host and check its network; if it is running, run 'keelson status' there\n"
-          + lostFix)
+          + lostHostFix)
     case .unreachable(let reason) where host.isKubeletPortUnreachable && heartbeat == true:
       return finding(
         .hostUnreachable, "host \(title) is unreachable: \(reason)",
@@ -100,7 +100,7 @@ struct HostCheck {
   }
 
   /// Removing a host requires a control plane host and a quorum.
-  private var lostFix: String {
+  private var lostHostFix: String {
     let controlPlane = cluster.snapshot.hosts.first { other in
       if case .unreachable = other.response { false } else { other.roles.contains(.controlPlane) }
     }
@@ -113,14 +113,14 @@ struct HostCheck {
       + (controlPlane.name == cluster.local?.name ? "" : " on \(controlPlane.name)")
   }
 
-  private func hostAgentDown(_ state: String) -> Finding {
+  private func hostAgentDown(_ state: String) -> HealthFinding {
     finding(
       .hostAgentDown, subject: "keeper",
       "the host agent\(onHost) \(state); the host's other components were not checked",
       fix: restartFix("keeper"))
   }
 
-  private func notChecked(_ reason: String, fix: String) -> Finding {
+  private func notChecked(_ reason: String, fix: String) -> HealthFinding {
     let node = host.roles.contains(.node) && host.nodes.isEmpty ? "node, " : ""
     return finding(
       .notChecked, severity: .info,
@@ -128,17 +128,17 @@ struct HostCheck {
         + reason, fix: fix.isEmpty ? "run 'keelson status' on \(host.name)" : fix)
   }
 
-  private func membership(_ report: HostHealth) -> [Finding] {
-    var found: [Finding] = []
+  private func membershipFindings(_ report: HostHealth) -> [HealthFinding] {
+    var result: [HealthFinding] = []
     if report.uptimeSeconds == nil {
-      found.append(
+      result.append(
         finding(
           .hostStopped,
           severity: cluster.isSingleHost && cluster.store.hasQuorum != true ? .critical : .warning,
-          "the cluster supervisor is not running\(onHost)", fix: start))
+          "the cluster supervisor is not running\(onHost)", fix: startFix))
     }
     if let pid = report.hungSupervisorPID {
-      found.append(
+      result.append(
         finding(
           .supervisorHung,
           "the cluster supervisor\(onHost) does not respond, so it restarts no processes, renews "
@@ -147,31 +147,31 @@ struct HostCheck {
             + "other processes keep running"))
     }
     if !report.hasAddress {
-      found.append(
+      result.append(
         finding(
           .addressChanged, "\(host.name) no longer has its address \(host.address)",
           fix: "restore the address, or run 'keelson up --address NEW_ADDRESS' on that host"))
     }
     if report.registration == .removed {
-      found.append(
+      result.append(
         finding(
           .hostRemoved, "\(host.name) was removed from the cluster",
           fix: "run 'keelson reset --force'\(onHost), then join again"))
     } else if report.registration == .missing {
-      found.append(
-        finding(.hostNotRegistered, "\(host.name) is missing from the host list", fix: start))
+      result.append(
+        finding(.hostNotRegistered, "\(host.name) is missing from the host list", fix: startFix))
     }
     if !report.reachesStore, !cluster.isSingleHost {
-      found.append(
+      result.append(
         finding(
           .storeUnreachable, "\(host.name) cannot reach the store",
           fix: "check that a majority of the members is running, and that \(host.name) can connect "
             + "to TCP port \(host.roles.isServer ? 2379 : 2381) of the store hosts"))
     }
-    return found
+    return result
   }
 
-  private var clock: [Finding] {
+  private var clockFindings: [HealthFinding] {
     let offset = host.clockOffsetSeconds - cluster.medianClockOffset
     guard offset.magnitude > Self.clockSkewSecondsMax else { return [] }
     return [
@@ -183,7 +183,7 @@ struct HostCheck {
     ]
   }
 
-  private func finding(of disk: HostHealth.Disk) -> Finding? {
+  private func finding(of disk: HostHealth.Disk) -> HealthFinding? {
     let title = "the disk of \(disk.path)\(onHost)"
     if let failure = disk.failure {
       return finding(
@@ -207,59 +207,61 @@ struct HostCheck {
   // MARK: - Certificates
 
   /// Returns one finding for each kind of problem, because certificates usually expire together.
-  private func certificates(_ report: HostHealth) -> [Finding] {
+  private func certificateFindings(_ report: HostHealth) -> [HealthFinding] {
     let now = report.time
     let invalid = report.certificates.filter { $0.lifetime?.state(at: now).isUsable != true }
     let overdue = report.certificates.filter { $0.lifetime?.state(at: now) == .expiring }
-    return [(Finding.ID.certificateInvalid, invalid), (.certificateExpiring, overdue)].compactMap {
-      id, group in
-      guard id == .certificateInvalid || invalid.isEmpty,
-        let first = group.min(by: { $0.lifetime?.end ?? now < $1.lifetime?.end ?? now })
-      else { return nil }
-      let state: String =
-        switch first.lifetime {
-        case nil: "is missing or damaged"
-        case let life? where life.isAhead(of: now): "is not valid yet"
-        case let life? where life.end <= now: "expired at \(life.end.rfc3339)"
-        case let life?:
-          "expires in \(Units.duration(seconds: (life.end.milliseconds - now.milliseconds) / 1000))"
-            + " and was not renewed"
-        }
-      let more = group.count > 1 ? "; 'keelson certs' lists \(group.count - 1) more" : ""
-      return finding(
-        id, subject: first.name,
-        "the \(first.isCA ? "CA" : "certificate") \(first.name)\(onHost) \(state)\(more)",
-        fix: "check the clock, then run 'keelson certs renew'\(onHost)"
-          + (first.isCA ? "\nif the CA is not replaced, see 'keelson help pki'" : ""))
-    }
+    return [(HealthFinding.ID.certificateInvalid, invalid), (.certificateExpiring, overdue)]
+      .compactMap {
+        id, group in
+        guard id == .certificateInvalid || invalid.isEmpty,
+          let first = group.min(by: { $0.lifetime?.end ?? now < $1.lifetime?.end ?? now })
+        else { return nil }
+        let state: String =
+          switch first.lifetime {
+          case nil: "is missing or damaged"
+          case let lifetime? where lifetime.startsInFuture(at: now): "is not valid yet"
+          case let lifetime? where lifetime.end <= now: "expired at \(lifetime.end.rfc3339)"
+          case let lifetime?:
+            "expires in \(Units.duration(seconds: (lifetime.end.milliseconds - now.milliseconds) / 1000))"
+              + " and was not renewed"
+          }
+        let more = group.count > 1 ? "; 'keelson certs' lists \(group.count - 1) more" : ""
+        return finding(
+          id, subject: first.name,
+          "the \(first.isCA ? "CA" : "certificate") \(first.name)\(onHost) \(state)\(more)",
+          fix: "check the clock, then run 'keelson certs renew'\(onHost)"
+            + (first.isCA ? "\nif the CA is not replaced, see 'keelson help pki'" : ""))
+      }
   }
 
   // MARK: - Components and nodes
 
-  private func findings(of component: HostHealth.Component, _ report: HostHealth) -> [Finding] {
-    var found = component.problems.map {
+  private func findings(of component: HostHealth.Component, _ report: HostHealth) -> [HealthFinding]
+  {
+    var result = component.problems.map {
       finding(
         .networkProblem, subject: component.name, "\(component.name)\(onHost): \($0)",
         fix: "see \(report.directory)/logs/\(component.name).log and 'keelson help networking'")
     }
     // `ClusterHealth` evaluates the members.
-    guard let (id, title) = component.kind.finding else { return found }
-    let isSilent = host.nodes.contains { $0.name == component.name && !$0.hasHeartbeat }
+    guard let (id, title) = component.kind.finding else { return result }
+    let lacksHeartbeat = host.nodes.contains { $0.name == component.name && !$0.hasHeartbeat }
     let state =
       component.state != .ready
       ? component.stateText
-      : id == .nodeAgentDown && isSilent ? "is running, but sends no heartbeats" : nil
+      : id == .nodeAgentDown && lacksHeartbeat ? "is running, but sends no heartbeats" : nil
     if let state {
-      found.append(
+      result.append(
         finding(
           id, subject: component.name, "\(title) \(component.name)\(onHost) \(state)",
           fix: (component.state == .crashLooping ? "" : "unless it is only starting, ")
             + restartFix(component.name)))
     }
-    return found
+    return result
   }
 
-  private func findings(of node: NodeHealth) -> [Finding] {
+  private func findings(of node: NodeHealth) -> [HealthFinding] {
     guard node.hasHeartbeat else {
       return [
         finding(
@@ -271,7 +273,7 @@ struct HostCheck {
       finding(
         .nodeNotReady, subject: node.name, "node \(node.name) is not ready: \($0)",
         fix: node.isShuttingDown
-          ? "if 'keelson down' was interrupted, \(start)\notherwise, see 'keelson help nodes'"
+          ? "if 'keelson down' was interrupted, \(startFix)\notherwise, see 'keelson help nodes'"
           : "run 'keelson why node/\(node.name)', and see 'keelson help nodes'")
     }
     let containers = node.containerFailure.map {
@@ -309,7 +311,7 @@ extension HostHealth.Component {
 }
 
 extension HostHealth.Component.Kind {
-  fileprivate var finding: (id: Finding.ID, title: String)? {
+  fileprivate var finding: (id: HealthFinding.ID, title: String)? {
     switch self {
     case .member: nil
     case .hostAgent: (.hostAgentDown, "the host agent")

@@ -107,7 +107,7 @@ extension HostHealth.Certificate {
   fileprivate init?(_ json: JSONValue) {
     guard let name = json["name"]?.string else { return nil }
     let lifetime = json["issued"]?.time.flatMap { start in
-      json["expires"]?.time.map { Lifetime(start: start, end: $0) }
+      json["expires"]?.time.map { CertificateLifetime(start: start, end: $0) }
     }
     self.init(name: name, isCA: json["isCA"] == true, lifetime: lifetime)
   }

@@ -113,9 +113,9 @@ public struct HostHealth: Hashable, Sendable {
     public let name: String
     public let isCA: Bool
     /// Nil if the certificate is missing or damaged.
-    public let lifetime: Lifetime?
+    public let lifetime: CertificateLifetime?
 
-    public init(name: String, isCA: Bool, lifetime: Lifetime?) {
+    public init(name: String, isCA: Bool, lifetime: CertificateLifetime?) {
       self.name = name
       self.isCA = isCA
       self.lifetime = lifetime
@@ -159,9 +159,9 @@ public struct MemberHealth: Hashable, Sendable {
   /// The alarms that the member knows, each with the hexadecimal ID of the affected member.
   var alarms: [(name: String, member: String)] {
     errors.compactMap { error in
-      let words = error.split(byte: " ").map(String.init)
-      guard let alarm = words.last?.removingPrefix("alarm:") else { return nil }
-      let member = words.first?.removingPrefix("memberID:").flatMap { UInt64($0) } ?? 0
+      let fields = error.split(byte: " ").map(String.init)
+      guard let alarm = fields.last?.removingPrefix("alarm:") else { return nil }
+      let member = fields.first?.removingPrefix("memberID:").flatMap { UInt64($0) } ?? 0
       return (String(alarm), String(member, radix: 16))
     }
   }

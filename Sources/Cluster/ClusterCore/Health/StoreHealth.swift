@@ -54,7 +54,7 @@ public struct StoreHealth: Sendable {
   }
 
   /// The findings about active alarms. These need no quorum.
-  public var alarms: [Finding] {
+  public var alarms: [HealthFinding] {
     var seen: Set<[String]> = []
     return members.flatMap(\.alarms).compactMap { name, id in
       guard seen.insert(name == "NOSPACE" ? [name] : [name, id]).inserted else { return nil }
@@ -62,12 +62,12 @@ public struct StoreHealth: Sendable {
       let member = members.first { $0.id == id }
       let (host, subject) = (member?.host ?? "", member?.name ?? id)
       guard name == "CORRUPT" else {
-        return Finding(
+        return HealthFinding(
           .otherAlarm, host: host, subject: subject,
           "store member \(subject) has the alarm \(name)",
           fix: "check that member's log, then run 'keelson store alarm disarm'")
       }
-      return Finding(
+      return HealthFinding(
         .corruptAlarm, severity: .critical, host: host, subject: subject,
         "alarm CORRUPT: the data of store member \(subject) is damaged; its log has the details",
         fix: "the member repairs itself from the others, which clears the alarm; check its disk\n"
@@ -78,21 +78,21 @@ public struct StoreHealth: Sendable {
   }
 
   /// Returns a finding if the store is close to its quota.
-  var quota: [Finding] {
+  var quota: [HealthFinding] {
     guard let largest, Self.percent(largest) >= Self.warningPercent else { return [] }
     return [
-      Finding(
+      HealthFinding(
         .storeAlmostFull, "the store uses \(Self.usage(largest)), and rejects writes at its quota",
         fix: spaceFix(largest))
     ]
   }
 
-  private func noSpace(_ member: MemberHealth) -> Finding {
-    let hasRoom = Self.percent(member) < Self.alarmClearPercent
-    return Finding(
+  private func noSpace(_ member: MemberHealth) -> HealthFinding {
+    let isBelowThreshold = Self.percent(member) < Self.alarmClearPercent
+    return HealthFinding(
       .noSpaceAlarm, severity: .critical,
       "alarm NOSPACE: the store uses \(Self.usage(member)); objects cannot be created or changed",
-      fix: hasRoom
+      fix: isBelowThreshold
         ? "the alarm clears by itself once the largest request fits; to clear it now, run "
           + "'keelson store alarm disarm'"
         : spaceFix(member) + "\nthe alarm clears below \(Self.alarmClearPercent)% of the quota"

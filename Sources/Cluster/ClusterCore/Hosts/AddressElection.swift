@@ -24,20 +24,20 @@ public struct AddressElection: Sendable {
   /// The time between two ticks.
   public static let interval = Duration.milliseconds(200)
   /// Three claims in a row may be lost.
-  private static let silenceMax = Duration.milliseconds(900)
+  private static let claimTimeout = Duration.milliseconds(900)
   /// An API server gets this long to start again before its host loses the address.
   private static let unreadyDelay = Duration.seconds(2)
 
-  /// ARP probes begin after two missing claims, so their result is known before `silenceMax`.
+  /// ARP probes begin after two missing claims, so their result is known before `claimTimeout`.
   private static let probeDelay = Duration.milliseconds(400)
   /// A conflict is over when this many ARP probes in a row get no response. Probes are counted
   /// instead of timed, because a late tick also delays its probe.
-  private static let unansweredProbesMax = 3
+  private static let missedProbesMax = 3
   /// During a conflict, a successful store check is valid for this long.
   private static let quorumValidity = Duration.seconds(1)
 
-  public private(set) var holds: Bool
-  private let own: IPv4Address
+  public private(set) var isHolder: Bool
+  private let localAddress: IPv4Address
   private var isReady = false
   private var lastClaim: Instant
   private var lastReadyClaim: Instant
@@ -47,19 +47,19 @@ public struct AddressElection: Sendable {
   /// The latest successful store check.
   private var quorum: (begun: Instant, ended: Instant)?
 
-  /// `holds` says that the host has the address already, from an earlier life of this process.
-  public init(own: IPv4Address, holds: Bool, now: Instant) {
-    self.own = own
-    self.holds = holds
+  /// `isHolder` says that the host has the address already, from an earlier life of this process.
+  public init(localAddress: IPv4Address, isHolder: Bool, now: Instant) {
+    self.localAddress = localAddress
+    self.isHolder = isHolder
     (lastClaim, lastReadyClaim, lastTick) = (now, now, now)
   }
 
   /// Of two holders the ready one stays, or else the one with the lower address.
-  public mutating func hear(_ claim: Claim, now: Instant) {
-    guard claim.holder != own else { return }
+  public mutating func receive(_ claim: Claim, now: Instant) {
+    guard claim.holder != localAddress else { return }
     lastClaim = now
     if claim.isReady { lastReadyClaim = now }
-    if claim.isReady == isReady ? claim.holder < own : claim.isReady { holds = false }
+    if claim.isReady == isReady ? claim.holder < localAddress : claim.isReady { isHolder = false }
   }
 
   /// Whether another host has the address, although this host holds it or receives no claims. The
@@ -68,31 +68,31 @@ public struct AddressElection: Sendable {
 
   /// Whether the caller must send an ARP probe for the address after this tick.
   public var needsARPProbe: Bool {
-    hasConflict || !holds && lastTick - lastClaim >= Self.probeDelay
+    hasConflict || !isHolder && lastTick - lastClaim >= Self.probeDelay
   }
 
   /// Records an ARP packet in which another host uses the address.
   public mutating func observeOtherHolder(now: Instant) {
-    guard holds || now - lastClaim >= Self.probeDelay else { return }
+    guard isHolder || now - lastClaim >= Self.probeDelay else { return }
     conflict = (conflict?.since ?? now, 0)
   }
 
   /// Records that this host's API server has completed a linearizable read.
-  public mutating func confirmQuorum(begun: Instant, now: Instant) { quorum = (begun, now) }
+  public mutating func confirmQuorum(startedAt: Instant, now: Instant) { quorum = (startedAt, now) }
 
   /// Returns the claim to send, if this host holds the address. Hosts wait in the order of their
   /// addresses, so that one takes it and the others hear of that in time.
   public mutating func tick(isReady: Bool, others: [IPv4Address], now: Instant) -> Claim? {
     self.isReady = isReady
     // A host that was stalled may have unread claims.
-    let wasStalled = now - lastTick > Self.silenceMax
+    let wasStalled = now - lastTick > Self.claimTimeout
     let hasProbed = needsARPProbe
     lastTick = now
-    let turn = Self.interval * 2 * others.count { $0 < own }
-    let silence = Self.silenceMax + turn + (isReady ? .zero : Self.unreadyDelay)
-    let isVacant = hasProbed && now - lastClaim >= silence
-    let isWasted = isReady && now - lastReadyClaim >= Self.unreadyDelay + turn
-    if conflict?.probes == Self.unansweredProbesMax { conflict = nil }
+    let rankDelay = Self.interval * 2 * others.count { $0 < localAddress }
+    let takeoverDelay = Self.claimTimeout + rankDelay + (isReady ? .zero : Self.unreadyDelay)
+    let isVacant = hasProbed && now - lastClaim >= takeoverDelay
+    let isHolderUnready = isReady && now - lastReadyClaim >= Self.unreadyDelay + rankDelay
+    if conflict?.probes == Self.missedProbesMax { conflict = nil }
     conflict?.probes += 1
     var mayAcquire = true
     if let since = conflict?.since {
@@ -100,9 +100,9 @@ public struct AddressElection: Sendable {
       let confirmed = quorum.flatMap { $0.begun >= since ? $0.ended : nil }
       let isExpired = now - (confirmed ?? since) > Self.quorumValidity
       mayAcquire = confirmed != nil && !isExpired
-      if holds, isExpired, !wasStalled { (holds, lastClaim) = (false, now) }
+      if isHolder, isExpired, !wasStalled { (isHolder, lastClaim) = (false, now) }
     }
-    if !wasStalled, mayAcquire, isVacant || isWasted { holds = true }
-    return holds ? Claim(holder: own, isReady: isReady) : nil
+    if !wasStalled, mayAcquire, isVacant || isHolderUnready { isHolder = true }
+    return isHolder ? Claim(holder: localAddress, isReady: isReady) : nil
   }
 }

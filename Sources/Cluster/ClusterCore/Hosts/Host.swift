@@ -38,7 +38,7 @@ public struct Host: Hashable, Sendable {
   }
 
   /// The reason why the name or address is invalid, or nil if both are valid.
-  public var objection: String? {
+  public var validationError: String? {
     let isName = name.split(byte: ".", omittingEmptySubsequences: false).allSatisfy { label in
       !label.isEmpty && label.first != "-" && label.last != "-"
         && label.allSatisfy { $0.isASCII && ($0.isLowercase || $0.isNumber || $0 == "-") }

@@ -8,7 +8,7 @@ public struct HostAgentReport: Hashable, Sendable {
   public var hasHostCertificates = false
   /// The generation of the CAs that the host trusts and has its certificates from, or 0 while it
   /// is changing them. Nil for a version that does not report it.
-  public var authoritiesGeneration: Int64?
+  public var caGeneration: Int64?
   /// The `ClusterSettings.id` that `state` refers to.
   public var settingsID = ""
   public var state = State.applied
@@ -33,7 +33,7 @@ public struct HostAgentReport: Hashable, Sendable {
     else { return nil }
     (self.version, self.state) = (Self.printable(version), state)
     hasHostCertificates = json?["hasHostCertificates"]?.bool == true
-    authoritiesGeneration = json?["authoritiesGeneration"]?.int64
+    caGeneration = json?["authoritiesGeneration"]?.int64
     settingsID = json?["settingsID"]?.string ?? ""
     reason = Self.printable(json?["reason"]?.string ?? "")
     overrides = (json?["overrides"]?.array ?? []).compactMap(\.string).map(Self.printable)
@@ -44,7 +44,7 @@ public struct HostAgentReport: Hashable, Sendable {
       "version": .string(version), "hasHostCertificates": .bool(hasHostCertificates),
       "settingsID": .string(settingsID), "state": .string(state.rawValue),
       "reason": .string(Self.printable(reason)), "overrides": .array(overrides.map { .string($0) }),
-      "authoritiesGeneration": authoritiesGeneration.map { .number(JSONNumber($0)) } ?? .null,
+      "authoritiesGeneration": caGeneration.map { .number(JSONNumber($0)) } ?? .null,
     ]
   }
 

@@ -94,7 +94,7 @@ public struct HostHistory: Hashable, Sendable {
   }
 
   /// Throws unless the host is registered or may register again.
-  public func checkRegistration(of host: Host, in hostList: HostList) throws(HostList.Refusal) {
+  public func checkRegistration(of host: Host, in hostList: HostList) throws(HostList.Rejection) {
     let advice = "; run 'keelson reset' (volume data is preserved), then join again"
     switch registration(of: host, in: hostList) {
     case .registered, .missing: return

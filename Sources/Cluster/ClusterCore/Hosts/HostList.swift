@@ -6,7 +6,7 @@ public struct HostList: Hashable, Sendable {
   public let hosts: [Host]
 
   /// Says why the host list stays as it is, in words for the person who asked.
-  public struct Refusal: Error, Hashable, Sendable, CustomStringConvertible {
+  public struct Rejection: Error, Hashable, Sendable, CustomStringConvertible {
     public let message: String
     public var description: String { message }
 
@@ -37,7 +37,7 @@ public struct HostList: Hashable, Sendable {
   public var servers: HostList { HostList(hosts.filter { $0.roles.isServer && $0.isServing }) }
 
   /// Lists the hosts that have a role, without the one of that name.
-  public func hosts(with role: HostRoles, beside name: String) -> [Host] {
+  public func hosts(with role: HostRoles, excluding name: String) -> [Host] {
     hosts.filter { $0.roles.contains(role) && $0.name != name }
   }
 
@@ -46,22 +46,23 @@ public struct HostList: Hashable, Sendable {
   /// A name that is in use needs a token that replaces it, or the same `uid`, which shows that the
   /// host is repeating an interrupted join.
   public func admit(
-    _ applicant: Host, as uid: String, podRange: IPv4Range, apiAddress: IPv4Address?,
+    _ joiningHost: Host, as uid: String, podRange: IPv4Range, apiAddress: IPv4Address?,
     replacing replaced: JoinGrant.ReplacedHost? = nil, hasNode: Bool = false
-  ) throws(Refusal) -> Host {
-    if let objection = applicant.objection { throw Refusal(objection) }
-    var host = Host(name: applicant.name, address: applicant.address, roles: applicant.roles)
+  ) throws(Rejection) -> Host {
+    if let validationError = joiningHost.validationError { throw Rejection(validationError) }
+    var host = Host(name: joiningHost.name, address: joiningHost.address, roles: joiningHost.roles)
     host.uid = uid
     if let other = hosts.first(where: { $0.address == host.address && $0.name != host.name }) {
-      throw Refusal(
-        "the address \(host.address) is already used by \(other.name)" + Self.removal(of: other))
+      throw Rejection(
+        "the address \(host.address) is already used by \(other.name)"
+          + Self.removalAdvice(of: other))
     }
     guard host.address != apiAddress else {
-      throw Refusal(
+      throw Rejection(
         "\(host.address) is the virtual IP of the API servers: use a different --address")
     }
     if let replaced, replaced.name != host.name {
-      throw Refusal(
+      throw Rejection(
         "the join token is valid only for the host \(replaced.name): "
           + "use --name \(replaced.name), or create another token")
     }
@@ -70,27 +71,28 @@ public struct HostList: Hashable, Sendable {
       ": use a different --name, or replace the existing host by joining with a token from "
       + "'keelson token create --roles "
       + "\(host.roles) --replace \(host.name)'"
-    if let known = self[host.name] {
-      guard known.address == host.address, known.roles == host.roles else {
-        throw Refusal(
-          "the name \(known.name) is already used by a host at \(known.address) "
-            + "(roles: \(known.roles)): use a different --name" + Self.removal(of: known))
+    if let existing = self[host.name] {
+      guard existing.address == host.address, existing.roles == host.roles else {
+        throw Rejection(
+          "the name \(existing.name) is already used by a host at \(existing.address) "
+            + "(roles: \(existing.roles)): use a different --name"
+            + Self.removalAdvice(of: existing))
       }
-      guard mayReplace || known.uid == uid else {
-        throw Refusal("the host \(host.name) has already joined" + advice)
+      guard mayReplace || existing.uid == uid else {
+        throw Rejection("the host \(host.name) has already joined" + advice)
       }
-      host.podRangeIndex = known.podRangeIndex
+      host.podRangeIndex = existing.podRangeIndex
       return host
     }
     guard mayReplace || !hasNode else {
-      throw Refusal(
+      throw Rejection(
         "the Node \(host.name) already exists" + advice
           + "; if the Node is no longer needed, run 'kubectl delete node \(host.name)'")
     }
-    let taken = Set(hosts.map(\.podRangeIndex))
-    while taken.contains(host.podRangeIndex) { host.podRangeIndex += 1 }
-    guard podRange.part(host.podRangeIndex, prefixLength: 24) != nil else {
-      throw Refusal(
+    let usedIndexes = Set(hosts.map(\.podRangeIndex))
+    while usedIndexes.contains(host.podRangeIndex) { host.podRangeIndex += 1 }
+    guard podRange.subnet(host.podRangeIndex, prefixLength: 24) != nil else {
+      throw Rejection(
         "cannot add a host: the pod CIDR \(podRange) has no free /24 subnet; "
           + "all \(hosts.count) are assigned to other hosts")
     }
@@ -101,25 +103,25 @@ public struct HostList: Hashable, Sendable {
   /// such as an accidental deletion of all keys, gives nil, so that a restore can undo it.
   public func host(removedIn next: HostList) -> Host? {
     let remaining = Set(next.hosts.map(\.uid))
-    let gone = hosts.filter { !remaining.contains($0.uid) }
+    let removed = hosts.filter { !remaining.contains($0.uid) }
     let roles = next.hosts.reduce(HostRoles()) { $0.union($1.roles) }
-    return gone.count == 1 && roles.isSuperset(of: [.store, .controlPlane]) ? gone.first : nil
+    return removed.count == 1 && roles.isSuperset(of: [.store, .controlPlane]) ? removed.first : nil
   }
 
   /// Returns the host's record, and throws if the cluster cannot run without the host.
   @discardableResult
-  public func checkRemoval(of name: String) throws(Refusal) -> Host {
-    guard let host = self[name] else { throw Refusal("host \"\(name)\" not found") }
+  public func checkRemoval(of name: String) throws(Rejection) -> Host {
+    guard let host = self[name] else { throw Rejection("host \"\(name)\" not found") }
     for role in [HostRoles.store, .controlPlane]
-    where host.roles.contains(role) && servers.hosts(with: role, beside: name).isEmpty {
-      throw Refusal(
+    where host.roles.contains(role) && servers.hosts(with: role, excluding: name).isEmpty {
+      throw Rejection(
         "cannot remove \(name): it is the cluster's last host with the role \(role); "
           + "first join another host with that role")
     }
     return host
   }
 
-  private static func removal(of host: Host) -> String {
+  private static func removalAdvice(of host: Host) -> String {
     "; if that host no longer exists, run 'keelson hosts remove \(host.name)'"
   }
 }

@@ -15,7 +15,7 @@ public struct HostRoles: OptionSet, Hashable, Sendable, LosslessStringConvertibl
   public static let all: HostRoles = [.store, .controlPlane, .node]
 
   /// Says what `init?(_:)` takes.
-  public static let expectation =
+  public static let invalidValueMessage =
     "expected \"all\", or a comma-separated list of store, control-plane and node"
 
   private static let names: [(name: String, role: HostRoles)] = [

@@ -35,7 +35,7 @@ public struct JoinToken: Hashable, Sendable, LosslessStringConvertible {
 
   public var description: String { "\(id).\(secret).\(pin)" }
 
-  public func pins(fingerprint: String) -> Bool { fingerprint.hasPrefix(pin) }
+  public func matchesPin(fingerprint: String) -> Bool { fingerprint.hasPrefix(pin) }
 }
 
 /// What the store keeps of a token. Whoever reads it cannot join by it.
@@ -44,7 +44,7 @@ public struct JoinGrant: Hashable, Sendable {
   private let digest: String
   /// A host may ask for any of these.
   public let roles: HostRoles
-  public let end: WallTime
+  public let expiry: WallTime
   /// The host that the token replaces. Such a token admits no other name.
   public var replaced: ReplacedHost?
 
@@ -61,31 +61,33 @@ public struct JoinGrant: Hashable, Sendable {
     }
   }
 
-  public init(digest: String, roles: HostRoles, end: WallTime) {
+  public init(digest: String, roles: HostRoles, expiry: WallTime) {
     self.digest = digest
     self.roles = roles
-    self.end = end
+    self.expiry = expiry
   }
 
   /// The error for an invalid token. It does not reveal whether the token exists.
-  public static let unknown =
+  public static let unknownTokenMessage =
     "the join token is unknown or has expired; "
     + "run 'keelson token create' on a control plane host"
 
   /// Returns the reason why a secret with this digest does not grant the roles, or nil if it does.
-  public func objection(to wanted: HostRoles, digest shown: String, at now: WallTime) -> String? {
-    guard shown == digest, now < end else { return Self.unknown }
-    if roles.isSuperset(of: wanted) { return nil }
+  public func rejectionReason(
+    to requestedRoles: HostRoles, digest presentedDigest: String, at now: WallTime
+  ) -> String? {
+    guard presentedDigest == digest, now < expiry else { return Self.unknownTokenMessage }
+    if roles.isSuperset(of: requestedRoles) { return nil }
     return "the join token allows only the roles \(roles); "
-      + "run 'keelson token create --roles \(wanted)' on a control plane host"
+      + "run 'keelson token create --roles \(requestedRoles)' on a control plane host"
   }
 
   /// Fails if the value is not one that `json` gives.
   public init?(_ json: JSONValue?) {
-    guard let digest = json?["digest"]?.string, let end = json?["endMilliseconds"]?.int64,
+    guard let digest = json?["digest"]?.string, let expiry = json?["endMilliseconds"]?.int64,
       let roles = json?["roles"]?.string.flatMap({ HostRoles($0) })
     else { return nil }
-    self.init(digest: digest, roles: roles, end: WallTime(milliseconds: end))
+    self.init(digest: digest, roles: roles, expiry: WallTime(milliseconds: expiry))
     replaced = json?["replacedName"]?.string.map {
       ReplacedHost(name: $0, uid: json?["replacedUID"]?.string)
     }
@@ -94,7 +96,7 @@ public struct JoinGrant: Hashable, Sendable {
   public var json: JSONValue {
     [
       "digest": .string(digest), "roles": .string("\(roles)"),
-      "endMilliseconds": .number(JSONNumber(end.milliseconds)),
+      "endMilliseconds": .number(JSONNumber(expiry.milliseconds)),
       "replacedName": (replaced?.name).map(JSONValue.string) ?? .null,
       "replacedUID": (replaced?.uid).map(JSONValue.string) ?? .null,
     ]

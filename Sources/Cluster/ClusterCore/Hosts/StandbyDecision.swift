@@ -24,16 +24,16 @@ public struct StandbyDecision: Sendable {
 
   /// `owner` is nil if the add-on is not enabled.
   public mutating func step(
-    own: String, owner: String?, liveHosts: Set<String>, isRunning: Bool, at now: Instant
+    localHost: String, owner: String?, liveHosts: Set<String>, isRunning: Bool, at now: Instant
   ) -> Step? {
-    guard let owner, owner != own else {
+    guard let owner, owner != localHost else {
       state = nil
       return !isRunning ? nil : owner == nil ? .stop : .keep
     }
-    let isWanted = !liveHosts.contains(owner) && liveHosts.union([own]).min() == own
-    let since = state?.isWanted == isWanted ? state?.since ?? now : now
-    state = (isWanted, since)
-    if isWanted { return now - since >= Self.startDelay ? .start : nil }
+    let isNeeded = !liveHosts.contains(owner) && liveHosts.union([localHost]).min() == localHost
+    let since = state?.isWanted == isNeeded ? state?.since ?? now : now
+    state = (isNeeded, since)
+    if isNeeded { return now - since >= Self.startDelay ? .start : nil }
     return isRunning && now - since >= Self.stopDelay ? .stop : nil
   }
 }

@@ -4,23 +4,26 @@ import Base
 /// not count.
 public enum VersionSkew {
   /// A node may be this many minor versions older than the control plane.
-  private static let lagMax = 2
+  private static let nodeSkewMax = 2
 
   /// Says why a host of that version cannot work with a control plane of this one; nil if it can.
   /// Servers are upgraded one after another, so they may be one version apart either way.
-  public static func objection(
+  public static func violation(
     to version: String, roles: HostRoles, controlPlane: String
   ) -> String? {
-    guard let own = release(version), let other = release(controlPlane) else {
+    guard let hostRelease = release(version), let other = release(controlPlane) else {
       return "cannot compare this host's version \"\(version)\" "
         + "with the control plane version \"\(controlPlane)\""
     }
-    let allowed = roles.isServer ? -1...1 : -lagMax...0
-    if own.major == other.major, allowed.contains(own.minor - other.minor) { return nil }
-    let facts = "this host has version \(version) and the control plane has version \(controlPlane)"
-    return own < other
-      ? facts + ": install a newer version on this host"
-      : facts + ": upgrade the control plane first, one minor version at a time"
+    let allowed = roles.isServer ? -1...1 : -nodeSkewMax...0
+    if hostRelease.major == other.major, allowed.contains(hostRelease.minor - other.minor) {
+      return nil
+    }
+    let summary =
+      "this host has version \(version) and the control plane has version \(controlPlane)"
+    return hostRelease < other
+      ? summary + ": install a newer version on this host"
+      : summary + ": upgrade the control plane first, one minor version at a time"
   }
 
   /// Compares two versions by all their numbers, including the patch number.
@@ -31,7 +34,7 @@ public enum VersionSkew {
 
   /// Returns why a host of that version cannot join a cluster that uses BGP, or nil if it can.
   /// Older versions ignore the BGP settings, so routers would have no route to the host's pods.
-  public static func objectionToBGP(version: String) -> String? {
+  public static func bgpViolation(version: String) -> String? {
     guard isOlder(version, "0.1.6") else { return nil }
     return "the cluster uses BGP, which version \(version) on this host does not support: "
       + "install version 0.1.6 or later on this host"

@@ -2,29 +2,29 @@ public import Base
 
 /// A request to join, as a control plane host sees it after it has accepted the token.
 public struct JoinRequest: Hashable, Sendable {
-  public var applicant: Host
+  public var joiningHost: Host
   public var podRange: IPv4Range
   public var apiAddress: IPv4Address?
   public var replaced: JoinGrant.ReplacedHost?
   /// Whether a Node has the applicant's name.
   public var hasNode = false
 
-  public init(applicant: Host, podRange: IPv4Range) {
-    (self.applicant, self.podRange) = (applicant, podRange)
+  public init(joiningHost: Host, podRange: IPv4Range) {
+    (self.joiningHost, self.podRange) = (joiningHost, podRange)
   }
 
   /// Returns the record to store. `digest` hashes a text with the applicant's secret, so every host
   /// can read the uid, but only the applicant can repeat its join.
   public func record(in list: HostList, history: HostHistory, digest: (String) -> String)
-    throws(HostList.Refusal) -> Host
+    throws(HostList.Rejection) -> Host
   {
     // The uid of a removed host is never used again.
-    var uid = applicant.name
+    var uid = joiningHost.name
     repeat {
       uid = String(digest(uid).prefix(Host.uidLength))
     } while history.removed.contains(uid)
     return try history.includingMissing(list).admit(
-      applicant, as: uid, podRange: podRange, apiAddress: apiAddress, replacing: replaced,
+      joiningHost, as: uid, podRange: podRange, apiAddress: apiAddress, replacing: replaced,
       hasNode: hasNode)
   }
 }
@@ -46,7 +46,7 @@ public struct HostCertificate: Hashable, Sendable {
   }
 
   /// Returns the record of the host that has the certificate.
-  public func host(in list: HostList) throws(HostList.Refusal) -> Host {
+  public func host(in list: HostList) throws(HostList.Rejection) -> Host {
     guard let host = list[name], uids.contains(host.uid) else {
       throw .init("the host \(name) was removed: run 'keelson reset', then join again")
     }
@@ -55,7 +55,8 @@ public struct HostCertificate: Hashable, Sendable {
 
   /// Returns the record for a renewal while the store is down, which may be waiting for this very
   /// host's member. That member can have a vote before its host is in `servers`.
-  public func server(in servers: HostList, history: HostHistory) throws(HostList.Refusal) -> Host? {
+  public func server(in servers: HostList, history: HostHistory) throws(HostList.Rejection) -> Host?
+  {
     let known = history.includingMissing(servers)
     return known[name]?.roles.isServer == true ? try host(in: known) : nil
   }
@@ -63,14 +64,14 @@ public struct HostCertificate: Hashable, Sendable {
   /// `claimed` is the record in the request, and `list` has no removed hosts.
   public func renewal(
     claiming claimed: Host?, in list: HostList, podRange: IPv4Range, apiAddress: IPv4Address?
-  ) throws(HostList.Refusal) -> Renewal {
+  ) throws(HostList.Rejection) -> Renewal {
     guard let node = claimed, node.roles == .node, list[node.name]?.uid != node.uid else {
       return .issue(try host(in: list))
     }
     // The certificate proves the name and the uid.
     _ = try host(in: HostList([node]))
-    guard node.objection == nil, node.address != apiAddress,
-      podRange.part(node.podRangeIndex, prefixLength: 24) != nil
+    guard node.validationError == nil, node.address != apiAddress,
+      podRange.subnet(node.podRangeIndex, prefixLength: 24) != nil
     else { throw .init("the host's address or pod range is invalid") }
     return .register(node)
   }

@@ -3,9 +3,9 @@ public struct HostAgentPlan: Hashable, Sendable {
   private let registration: RegistrationPlan
   private let records: HostRecords
   /// Whether the store's CAs differ from those that this watch has saved.
-  public var hasNewAuthorities = true
+  public var hasNewCAs = true
   /// Whether this host's CAs have a later generation than the store's.
-  public var hasLaterAuthorities = false
+  public var hasNewerLocalCAs = false
   /// The server list that this watch has saved.
   public var savedServers: HostList?
 
@@ -14,9 +14,9 @@ public struct HostAgentPlan: Hashable, Sendable {
     case saveHistory(HostHistory)
     /// The change that this step makes to the store causes the next plan.
     case register(RegistrationPlan.Step)
-    case saveAuthorities
+    case saveCAs
     /// Stores this host's CAs if they are still later than the store's.
-    case uploadAuthorities
+    case uploadCAs
     case saveServers(HostList)
     /// Passes the records to the jobs that apply the settings and rotate the CAs.
     case publishRecords
@@ -40,10 +40,10 @@ public struct HostAgentPlan: Hashable, Sendable {
     let servers = history.excludingRemoved(registration.list).servers
     // The first host has not finished `init`.
     guard !servers.hosts.isEmpty else { return steps }
-    if hasLaterAuthorities, registration.host.roles.contains(.controlPlane) {
-      steps.append(.uploadAuthorities)
+    if hasNewerLocalCAs, registration.host.roles.contains(.controlPlane) {
+      steps.append(.uploadCAs)
     }
-    if hasNewAuthorities { steps.append(.saveAuthorities) }
+    if hasNewCAs { steps.append(.saveCAs) }
     if servers != savedServers { steps.append(.saveServers(servers)) }
     steps.append(.publishRecords)
     guard registration.host.roles.isServer else { return steps }

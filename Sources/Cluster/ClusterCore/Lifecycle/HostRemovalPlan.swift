@@ -27,32 +27,34 @@ public enum HostRemovalPlan {
       ? [.deleteRecords, .removeMember] : [.removeMember, .deleteRecords]
   }
 
-  /// Returns the record that `keelson hosts remove` on the host `own` removes.
-  public static func record(named name: String, in list: HostList, own: Host, isRunning: Bool)
+  /// Returns the record that `keelson hosts remove` on the host `localHost` removes.
+  public static func record(named name: String, in list: HostList, localHost: Host, isRunning: Bool)
     throws(LifecycleError) -> Host
   {
-    if name == own.name { throw .removalOfLocalHost(name) }
+    if name == localHost.name { throw .removalOfLocalHost(name) }
     let host = try removable(name, in: list)
     if isRunning { throw .removalOfRunningHost(name) }
     return host
   }
 
   /// Returns the record that `keelson reset` removes, or nil if the cluster has removed it already.
-  public static func record(leaving own: Host, in list: HostList) throws(LifecycleError) -> Host? {
-    list.contains(own) ? try removable(own.name, in: list) : nil
+  public static func record(leaving localHost: Host, in list: HostList) throws(LifecycleError)
+    -> Host?
+  {
+    list.contains(localHost) ? try removable(localHost.name, in: list) : nil
   }
 
   /// `record` is nil if the cluster is not told of the reset.
-  public static func resetSteps(of own: Host?, record: Host?) -> [ResetStep] {
+  public static func resetSteps(of localHost: Host?, record: Host?) -> [ResetStep] {
     let removal: ResetStep? = record.map {
-      own?.roles.isServer == true ? .remove($0) : .requestRemoval($0)
+      localHost?.roles.isServer == true ? .remove($0) : .requestRemoval($0)
     }
     return [.stopComponents, removal, .stopStore, .deleteFiles].compactMap(\.self)
   }
 
   /// Returns a warning if the store tolerates fewer failures without the host.
   public static func toleranceWarning(removing host: Host, from list: HostList) -> String? {
-    let remaining = list.servers.hosts(with: .store, beside: host.name).count
+    let remaining = list.servers.hosts(with: .store, excluding: host.name).count
     guard host.roles.contains(.store), host.isServing, remaining > 0, remaining.isMultiple(of: 2)
     else { return nil }
     let tolerated = remaining / 2 - 1
@@ -76,7 +78,7 @@ public enum HostRemovalPlan {
     do {
       return try list.checkRemoval(of: name)
     } catch {
-      throw .removalRefused(error)
+      throw .removalRejected(error)
     }
   }
 }

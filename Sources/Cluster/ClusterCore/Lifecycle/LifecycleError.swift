@@ -16,7 +16,7 @@ public enum LifecycleError: Error, Hashable, Sendable, CustomStringConvertible {
   case notRunning
   case removalOfLocalHost(String)
   case removalOfRunningHost(String)
-  case removalRefused(HostList.Refusal)
+  case removalRejected(HostList.Rejection)
   /// These hosts have not applied the previous step of a CA rotation.
   case rotationPending(hosts: [String])
 
@@ -42,7 +42,7 @@ public enum LifecycleError: Error, Hashable, Sendable, CustomStringConvertible {
     case .removalOfLocalHost(let host): "cannot remove \(host): it is the local host"
     case .removalOfRunningHost(let host):
       "cannot remove the host \(host): it sent a heartbeat in the last few seconds"
-    case .removalRefused(let refusal): refusal.message
+    case .removalRejected(let rejection): rejection.message
     case .rotationPending(let hosts):
       "cannot continue the CA rotation, because these hosts have not applied the previous step "
         + "and would lose access to the cluster: \(hosts.joined(separator: ", "))"
@@ -77,7 +77,7 @@ public enum LifecycleError: Error, Hashable, Sendable, CustomStringConvertible {
     case .removalOfLocalHost: "run 'keelson reset' to remove this host"
     case .removalOfRunningHost:
       "if the host is running, run 'keelson reset' on it; otherwise, wait or use --force"
-    case .removalRefused: ""
+    case .removalRejected: ""
     case .rotationPending:
       "start, upgrade or remove these hosts (see 'keelson status'); to continue without them, "
         + "see --force in 'keelson help pki'"

@@ -11,14 +11,14 @@ public struct RegistrationPlan: Hashable, Sendable {
     case register(Host)
     /// Renews the certificates of a node, which makes the control plane host register it. That
     /// host's history may be more complete, so `conflict` applies only if the request fails.
-    case requestRegistration(conflict: HostList.Refusal?)
+    case requestRegistration(conflict: HostList.Rejection?)
     /// Stores `announcement(of:in:)`, which a restore has undone.
     case announce
     /// Stores this host's address and roles.
     case update
     case requestUpdate
     /// The host is no longer part of the cluster and must not run.
-    case reject(HostList.Refusal)
+    case reject(HostList.Rejection)
   }
 
   /// `servers` is the host's own copy of the server list.
@@ -47,7 +47,7 @@ public struct RegistrationPlan: Hashable, Sendable {
   /// The step for the host agent. It leaves a record alone that a running command may be changing.
   public var stepWhileRunning: Step? {
     if let registration { return registration }
-    if let disagreement { return disagreement == .recordOutdated ? update : nil }
+    if let mismatch { return mismatch == .recordOutdated ? update : nil }
     // After a restore, a store host serves again only when `keelson up` has added its member.
     let isUndone = host.isServing && list[host.name]?.isServing == false
     return isUndone && !host.roles.contains(.store) && host.roles.isServer ? .announce : nil
@@ -56,8 +56,8 @@ public struct RegistrationPlan: Hashable, Sendable {
   /// Returns the step for `keelson up`, whose lock excludes a concurrent change.
   public func stepAtStart() throws(HostChangeError) -> Step? {
     if let registration { return registration }
-    guard let disagreement, let record = list[host.name] else { return nil }
-    if disagreement == .rolesChanging { throw .rolesChanging(record.roles) }
+    guard let mismatch, let record = list[host.name] else { return nil }
+    if mismatch == .rolesChanging { throw .rolesChanging(record.roles) }
     return update
   }
 
@@ -69,8 +69,8 @@ public struct RegistrationPlan: Hashable, Sendable {
     return serving
   }
 
-  private var disagreement: Host.Disagreement? {
-    list.contains(host) ? list[host.name].flatMap(host.disagreement(with:)) : nil
+  private var mismatch: Host.Mismatch? {
+    list.contains(host) ? list[host.name].flatMap(host.mismatch(with:)) : nil
   }
 
   private var update: Step { host.roles.isServer ? .update : .requestUpdate }
@@ -79,7 +79,7 @@ public struct RegistrationPlan: Hashable, Sendable {
 extension HostHistory {
   /// Returns the record for a host that the store has lost. Throws if the host was removed or
   /// conflicts with another.
-  public func record(registering host: Host, in list: HostList) throws(HostList.Refusal) -> Host {
+  public func record(registering host: Host, in list: HostList) throws(HostList.Rejection) -> Host {
     try checkRegistration(of: host, in: list)
     return list.hosts.first { $0.uid == host.uid } ?? host
   }

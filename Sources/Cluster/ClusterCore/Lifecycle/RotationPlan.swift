@@ -7,7 +7,7 @@ public import Base
 /// step.
 public struct RotationPlan: Hashable, Sendable {
   public var now: WallTime
-  public var terms: CertificateTerms
+  public var validity: CertificateValidity
   public var hosts = Hosts()
   /// Whether a requested step is taken even if hosts lose access.
   public var isForced = false
@@ -23,12 +23,13 @@ public struct RotationPlan: Hashable, Sendable {
 
     /// `generation` identifies the store's current CAs, and `reports` are by uid.
     public init(
-      _ list: HostList, beside own: String, reports: [String: HostAgentReport], generation: Int64
+      _ list: HostList, excluding localHost: String, reports: [String: HostAgentReport],
+      generation: Int64
     ) {
-      for host in list.hosts where host.name != own {
+      for host in list.hosts where host.name != localHost {
         // Hosts of earlier releases report no generation. Those without any report have short uids.
         let initial: Int64? = host.uid.utf8.count == Host.uidLength ? 0 : nil
-        guard let applied = reports[host.uid].map(\.authoritiesGeneration) ?? initial else {
+        guard let applied = reports[host.uid].map(\.caGeneration) ?? initial else {
           continue
         }
         all.append(host.name)
@@ -37,73 +38,76 @@ public struct RotationPlan: Hashable, Sendable {
     }
   }
 
-  public init(now: WallTime, terms: CertificateTerms) {
-    (self.now, self.terms) = (now, terms)
+  public init(now: WallTime, validity: CertificateValidity) {
+    (self.now, self.validity) = (now, validity)
   }
 
   /// Returns the steps that are due, and the next step as well if `isRequested` is set.
-  public func steps(from succession: Succession, isRequested: Bool) throws(LifecycleError)
-    -> [Succession.Step]
+  public func steps(from rotation: CARotationState, isRequested: Bool) throws(LifecycleError)
+    -> [CARotationState.Step]
   {
-    var (state, pending, steps) = (succession, hosts.pending, [Succession.Step]())
-    func take(_ step: Succession.Step) {
+    var (state, pending, steps) = (rotation, hosts.pending, [CARotationState.Step]())
+    func append(_ step: CARotationState.Step) {
       steps.append(step)
-      state.take(step, at: now, under: terms)
+      state.apply(step, at: now, under: validity)
       pending = hosts.all
     }
-    func takeDueSteps() {
-      while case let (step, due) = next(from: state, pending: pending), due <= now { take(step) }
+    func appendDueSteps() {
+      while case let (step, due) = next(from: state, pending: pending), due <= now { append(step) }
     }
-    takeDueSteps()
+    appendDueSteps()
     guard isRequested else { return steps }
-    let step = state.nextByHand
+    let step = state.nextManualStep
     guard step == .introduce || pending.isEmpty || isForced || bug.is(.rotationIgnoresHosts) else {
       throw .rotationPending(hosts: pending)
     }
-    take(step)
-    takeDueSteps()
+    append(step)
+    appendDueSteps()
     return steps
   }
 
   /// Returns the steps of `keelson certs replace-ca`, which are none for a valid CA. The old CA
   /// stays trusted, so that the other hosts can use their certificates to request new ones.
-  public func replacementSteps(from succession: Succession) -> [Succession.Step] {
-    guard !succession.signer.isValid(at: now) else { return [] }
-    return (succession.successor == nil ? [] : [.withdraw]) + [.introduce, .promote]
+  public func replacementSteps(from rotation: CARotationState) -> [CARotationState.Step] {
+    guard !rotation.signer.isValid(at: now) else { return [] }
+    return (rotation.successor == nil ? [] : [.withdraw]) + [.introduce, .promote]
   }
 
   /// Returns when the next step is due, unless the pending hosts change before that.
-  public func nextTime(from succession: Succession) -> WallTime {
-    next(from: succession, pending: hosts.pending).due
+  public func nextTime(from rotation: CARotationState) -> WallTime {
+    next(from: rotation, pending: hosts.pending).due
   }
 
-  private func next(from succession: Succession, pending: [String])
-    -> (step: Succession.Step, due: WallTime)
+  private func next(from rotation: CARotationState, pending: [String])
+    -> (step: CARotationState.Step, due: WallTime)
   {
-    if succession.step(at: now, under: terms) == .withdraw { return (.withdraw, now) }
+    if rotation.step(at: now, under: validity) == .withdraw { return (.withdraw, now) }
     if pending.isEmpty {
       // `replacementSteps` leaves a predecessor from a clock that was ahead.
-      let index = succession.predecessors.firstIndex { !$0.isValid(at: now) }
-      if let index, succession.signer.isValid(at: now) { return (.retire(index), now) }
-      return succession.next(under: terms)
+      let index = rotation.predecessors.firstIndex { !$0.isValid(at: now) }
+      if let index, rotation.signer.isValid(at: now) { return (.retire(index), now) }
+      return rotation.next(under: validity)
     }
     // An expired CA that stays in the list does no harm.
-    var state = succession
+    var state = rotation
     state.predecessors = []
-    let (step, due) = state.next(under: terms)
+    let (step, due) = state.next(under: validity)
     guard let successor = state.successor else { return (step, due) }
     // A host that never returns must not keep the others on a CA that expires.
-    let deadline = Lifetime(start: successor.start, end: state.signer.end).time(atTwelfths: 6)
+    let deadline = CertificateLifetime(start: successor.start, end: state.signer.end).time(
+      atTwelfths: 6)
     return (step, max(due, deadline))
   }
 }
 
-extension Succession {
-  fileprivate mutating func take(_ step: Step, at now: WallTime, under terms: CertificateTerms) {
+extension CARotationState {
+  fileprivate mutating func apply(
+    _ step: Step, at now: WallTime, under validity: CertificateValidity
+  ) {
     switch step {
     case .introduce:
-      let end = WallTime(milliseconds: now.milliseconds + terms.authorityValidity.milliseconds)
-      successor = Lifetime(start: now, end: end)
+      let end = WallTime(milliseconds: now.milliseconds + validity.caValidity.milliseconds)
+      successor = CertificateLifetime(start: now, end: end)
     case .promote:
       predecessors.insert(signer, at: 0)
       (signer, successor) = (successor ?? signer, nil)

@@ -8,7 +8,7 @@ public struct SetupPlan: Hashable, Sendable {
   public var directory: String
   public var hasCluster = false
   /// The host's name in its present cluster, if that is a multi-host cluster.
-  public var presentName: String?
+  public var existingHostName: String?
   /// Whether an interrupted join has left its secret.
   public var hasJoinSecret = false
   public var bug: LifecycleBug?
@@ -17,7 +17,7 @@ public struct SetupPlan: Hashable, Sendable {
     /// Deletes the keys, the server list and the secret of an interrupted join.
     case deleteJoinFiles
     /// Creates the CAs and the cluster key.
-    case createAuthorities
+    case createCAs
     case savePlan
   }
 
@@ -39,13 +39,13 @@ public struct SetupPlan: Hashable, Sendable {
   }
 
   public func requireNoCluster() throws(LifecycleError) {
-    if let presentName { throw .alreadyJoined(host: presentName) }
+    if let existingHostName { throw .alreadyJoined(host: existingHostName) }
     if hasCluster { throw .singleHostClusterExists(directory: directory) }
   }
 
   public func initSteps() throws(LifecycleError) -> [InitStep] {
     try requireNoCluster()
-    return (hasJoinSecret ? [.deleteJoinFiles] : []) + [.createAuthorities, .savePlan]
+    return (hasJoinSecret ? [.deleteJoinFiles] : []) + [.createCAs, .savePlan]
   }
 
   public func joinSteps() throws(LifecycleError) -> [JoinStep] {

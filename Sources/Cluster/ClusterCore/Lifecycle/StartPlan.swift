@@ -41,7 +41,7 @@ public struct StartPlan: Hashable, Sendable {
     case restartComponents
     case awaitProcesses
     /// Stores this host's CAs, unless the store has CAs.
-    case uploadAuthorities
+    case uploadCAs
     case labelNode
     /// Stores `RegistrationPlan.announcement`, so that other hosts use this host's servers.
     case announce
@@ -77,7 +77,7 @@ public struct StartPlan: Hashable, Sendable {
     if let replacedBy { throw .hostReplaced(by: replacedBy) }
     if isRemoved { throw .hostRemoved(host.name) }
     let needsData = host.roles.contains(.store) && !hasMemberData
-    guard !servers.hosts(with: .store, beside: host.name).isEmpty else {
+    guard !servers.hosts(with: .store, excluding: host.name).isEmpty else {
       // The member would create an empty store, and the nodes would stop their pods.
       if needsData, servers.contains(host) { throw .memberDataMissing(directory: memberDirectory) }
       // If the original has returned, a restored host must start to tell it of the restore.
@@ -88,7 +88,7 @@ public struct StartPlan: Hashable, Sendable {
 
   private var announcementSteps: [Step] {
     guard let host, host.roles.isServer, !servers.contains(host) else { return [] }
-    return (host.roles.contains(.controlPlane) ? [.uploadAuthorities] : [])
+    return (host.roles.contains(.controlPlane) ? [.uploadCAs] : [])
       + (host.roles.isSuperset(of: [.controlPlane, .node]) ? [.labelNode] : [])
       + [.announce, .saveServers]
   }

@@ -7,7 +7,7 @@ public import Base
 ///                                  +--failed--> waiting  +--hung--> kill, then exited
 public struct ProcessSupervision: Core, Sendable {
   /// In the order in which the processes start.
-  private var processes: [Supervised] = []
+  private var processes: [SupervisedProcess] = []
   private var probeDue: Instant?
 
   public enum Event: CoreEvent, Sendable {
@@ -35,7 +35,7 @@ public struct ProcessSupervision: Core, Sendable {
     case wake(Instant)
   }
 
-  private struct Supervised: Sendable {
+  private struct SupervisedProcess: Sendable {
     let name: String
     var state: State
     /// The number of consecutive short runs and failed starts.
@@ -81,7 +81,8 @@ public struct ProcessSupervision: Core, Sendable {
     case .tick: break
     case .added(let name, let pid):
       guard !processes.contains(where: { $0.name == name }) else { return }
-      processes.append(Supervised(name: name, state: pid.map(running) ?? .waiting(until: now)))
+      processes.append(
+        SupervisedProcess(name: name, state: pid.map(running) ?? .waiting(until: now)))
     case .removed(let name): processes.removeAll { $0.name == name }
     case .started(let name, let pid):
       update(name) {
@@ -111,11 +112,11 @@ public struct ProcessSupervision: Core, Sendable {
     }
   }
 
-  private mutating func update(_ name: String, _ body: (inout Supervised) -> Void) {
+  private mutating func update(_ name: String, _ body: (inout SupervisedProcess) -> Void) {
     if let index = processes.firstIndex(where: { $0.name == name }) { body(&processes[index]) }
   }
 
-  private static func backOff(_ process: inout Supervised, now: Instant) {
+  private static func backOff(_ process: inout SupervisedProcess, now: Instant) {
     let factor = process.failures == 0 ? 0 : 1 << min(process.failures - 1, 10)
     process.state = .waiting(until: now + min(backoffBase * factor, backoffMax))
     process.failures += 1

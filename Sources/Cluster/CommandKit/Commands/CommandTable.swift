@@ -32,7 +32,7 @@ public struct CommandTable: Sendable {
     if let row = find(name) { return row.run(rest) }
     guard isHelp || name == "help" else { return reject(name) }
     guard let topic = rest.first else {
-      say(usage, terminator: "")
+      printOutput(usage, terminator: "")
       return 0
     }
     return find(topic)?.run(rest.dropFirst() + ["--help"]) ?? reject(topic)
@@ -56,8 +56,8 @@ public struct CommandTable: Sendable {
     let names = visibleRows.flatMap { [$0.name] + $0.aliases }
     let guess = Spelling.nearest(to: name, among: names).map { "; did you mean \"\($0)\"?" }
     let hint = substitutes[name].map { "; use \($0)" } ?? guess ?? ""
-    complain("unknown command \"\(name)\" for \"\(program)\"\(hint)")
-    complain("Run '\(program) help' to list the commands.")
+    printError("unknown command \"\(name)\" for \"\(program)\"\(hint)")
+    printError("Run '\(program) help' to list the commands.")
     return 2
   }
 

@@ -3,12 +3,12 @@ public import Linux
 import NodeAgent
 
 /// Prints to standard output without buffering. `Machine.exit` would drop the buffer of `print`.
-public func say(_ text: String, terminator: String = "\n") {
+public func printOutput(_ text: String, terminator: String = "\n") {
   write(escaped(text + terminator), to: .output)
 }
 
 /// Prints a line of a container's log unchanged, with its colors, as kubectl does.
-public func sayLogLine(_ line: String) { write(Bytes(line + "\n"), to: .output) }
+public func printLogLine(_ line: String) { write(Bytes(line + "\n"), to: .output) }
 
 /// Spells out the control characters other than newline and tab, so that text from objects cannot
 /// control the reader's terminal. JSON stays valid: it can contain only those from U+007F on.
@@ -37,20 +37,20 @@ public func write(_ bytes: Bytes, to stream: StandardStream) {
     try stream.write(bytes)
   } catch {
     RawTerminal.disable()
-    exit(afterLosingOutput: error, quietly: 0)
+    exit(afterOutputError: error, brokenPipeCode: 0)
   }
 }
 
 /// Ends the program because its output cannot be written. A reader that is gone, as behind
 /// `| head`, is no news, and gives the exit code `code`.
-public func exit(afterLosingOutput error: Errno, quietly code: Int32) -> Never {
+public func exit(afterOutputError error: Errno, brokenPipeCode code: Int32) -> Never {
   guard error != .brokenPipe else { Machine.exit(code) }
-  complain("Error: cannot write the output: \(error)")
+  printError("Error: cannot write the output: \(error)")
   Machine.exit(max(code, 1))
 }
 
 /// Says on standard error what went wrong.
-public func complain(_ message: String) {
+public func printError(_ message: String) {
   // If nobody reads this, the exit code still reports the failure.
   try? StandardStream.error.write(escaped(message + "\n"))
 }

@@ -7,11 +7,11 @@ import Linux
 extension EventLoop {
   /// Waits until `condition` gives a value, and throws `failure` where it does not in time.
   @discardableResult
-  public func awaiting<Value>(
-    within limit: Duration, every interval: Duration = .milliseconds(25),
+  public func pollUntil<Value>(
+    within timeout: Duration, every interval: Duration = .milliseconds(25),
     _ failure: () -> CommandError, _ condition: () async throws -> Value?
   ) async throws -> Value {
-    let deadline = Machine.now() + limit
+    let deadline = Machine.now() + timeout
     while true {
       if let value = try await condition() { return value }
       guard Machine.now() < deadline else { throw failure() }

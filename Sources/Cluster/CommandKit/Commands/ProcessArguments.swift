@@ -16,7 +16,7 @@ public enum ProcessArguments {
       let words = line.split(separator: 0, omittingEmptySubsequences: false)
       return words.dropFirst().dropLast().map { Bytes(Array($0)) }
     } catch {
-      complain("Error: cannot read the arguments from /proc/self/cmdline: \(error)")
+      printError("Error: cannot read the arguments from /proc/self/cmdline: \(error)")
       Machine.exit(128)
     }
   }

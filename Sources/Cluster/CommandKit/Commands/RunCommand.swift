@@ -10,50 +10,50 @@ public func runCommand(
   _ body: (FlagValues) -> Int32
 ) -> Int32 {
   if arguments.prefix(while: { $0 != "--" }).contains(where: ["--help", "-h"].contains) {
-    say(flags.usage, terminator: "")
+    printOutput(flags.usage, terminator: "")
     return 0
   }
   if let message = flags.ignoredRestriction(in: environment) {
-    complain(message)
+    printError(message)
     return 2
   }
   do throws(FlagError) {
     let values = try flags.parse(arguments, environment: environment)
     if flags.operands.isEmpty, let first = values.operands.first {
-      complain("unexpected argument \"\(first)\"")
-      complain("Run '\(flags.command) --help' for usage.")
+      printError("unexpected argument \"\(first)\"")
+      printError("Run '\(flags.command) --help' for usage.")
       return 2
     }
     return body(values)
   } catch {
-    complain("\(error)")
-    complain("Run '\(flags.command) --help' for usage.")
+    printError("\(error)")
+    printError("Run '\(flags.command) --help' for usage.")
     return 2
   }
 }
 
 /// Runs an async command on a new event loop. Prints its error, if any, with advice.
-public func onLoop(_ body: sending @escaping (EventLoop) async throws -> Int32) -> Int32 {
+public func runOnEventLoop(_ body: sending @escaping (EventLoop) async throws -> Int32) -> Int32 {
   do {
     let loop = try EventLoop()
     Signal.pipe.ignore()
     return try loop.runBlocking { try await body(loop) }
   } catch let failure as BadFlag {
-    complain(failure.message)
+    printError(failure.message)
     return 2
   } catch let failure as HostFailure {
-    complain("Error: \(failure.message)")
+    printError("Error: \(failure.message)")
     return 1
   } catch let failure as CommandError {
-    complain("Error: \(failure.message)")
-    if !failure.advice.isEmpty { complain("  -> \(failure.advice)") }
+    printError("Error: \(failure.message)")
+    if !failure.advice.isEmpty { printError("  -> \(failure.advice)") }
     return 1
   } catch StoreError.timedOut(let cause) {
-    complain("Error: the store is not responding" + (cause.map { ": \($0)" } ?? ""))
-    complain("  -> a majority of the store members must be running; check with 'keelson status'")
+    printError("Error: the store is not responding" + (cause.map { ": \($0)" } ?? ""))
+    printError("  -> a majority of the store members must be running; check with 'keelson status'")
     return 1
   } catch {
-    complain("Error: \(error)")
+    printError("Error: \(error)")
     return 1
   }
 }

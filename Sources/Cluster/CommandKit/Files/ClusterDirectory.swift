@@ -25,12 +25,12 @@ public struct ClusterDirectory: Hashable, Sendable {
   /// However `path` is spelled, one folder gets one path: the names of its pods' control groups
   /// follow from it, and `down` has to find those that `up` made.
   public init(_ path: String) throws(Errno) {
-    self.path = try resolvedFolder(path)
+    self.path = try resolvedDirectory(path)
   }
 
   /// `$KEELSON_DIR`, else `/var/lib/keelson` for root, else `~/.keelson`.
   public static var defaultPath: String {
-    if let chosen = Machine.environmentValue("KEELSON_DIR"), !chosen.isEmpty { return chosen }
+    if let value = Machine.environmentValue("KEELSON_DIR"), !value.isEmpty { return value }
     if Machine.userID == 0 { return "/var/lib/keelson" }
     return (Machine.environmentValue("HOME") ?? ".") + "/.keelson"
   }
@@ -42,7 +42,7 @@ public struct ClusterDirectory: Hashable, Sendable {
   /// Marks a directory in which `reset` kept data, so that `reset --purge` deletes in no other.
   public var resetMarker: String { path + "/kept-by-reset" }
   public var previous: String { path + "/previous" }
-  public var authoritiesFile: String { pki + "/authorities.json" }
+  public var sharedCAsFile: String { pki + "/authorities.json" }
   public var hostHistoryFile: String { pki + "/host-history.json" }
   public var clusterKey: String { key("cluster") }
   public var rolesFile: String { path + "/certificate-roles.json" }
@@ -61,7 +61,7 @@ public struct ClusterDirectory: Hashable, Sendable {
   public var upLock: String { run + "/up.lock" }
   public var pkiLock: String { run + "/pki.lock" }
   /// Names the keeper's process once it has read the roster.
-  public var keeperSession: String { run + "/keeper.session" }
+  public var hostAgentSession: String { run + "/keeper.session" }
   /// Exists once the store of a single-host cluster has had data.
   public var storeMarker: String { run + "/store-created" }
   public var reserveFile: String { run + "/reserved-space" }
@@ -76,11 +76,11 @@ public struct ClusterDirectory: Hashable, Sendable {
   }
   public func log(of process: String) -> String { "\(logs)/\(process).log" }
   /// Who runs as this process: pid, start time and boot.
-  public func identity(of process: String) -> String { "\(run)/\(process).pid" }
+  public func pidFile(of process: String) -> String { "\(run)/\(process).pid" }
   /// Names the process that is handing its sockets to this one.
   public func predecessor(of process: String) -> String { "\(run)/\(process).old-pid" }
   /// Tells the supervisor that the process's next end is wanted, and no reason to wait.
-  public func dismissal(of process: String) -> String { "\(run)/\(process).dismissed" }
+  public func restartMarker(of process: String) -> String { "\(run)/\(process).dismissed" }
 
   /// The network namespace of a node that has its own is pinned here.
   public func namespace(of node: String) -> String { "\(run)/\(node).net" }
@@ -99,13 +99,13 @@ public struct ClusterDirectory: Hashable, Sendable {
   /// Lists the entries of the folder that are no part of a cluster. A file system's own
   /// `lost+found` is among them.
   public func foreignPaths() throws(Errno) -> [String] {
-    let own = [
+    let clusterPaths = [
       clusterFile, rolesFile, clientFile, kubeconfig, images, registriesFile, schedulerFile, pki,
       serversFile, resetMarker, previous, addOns, history, logs, run, path + "/store",
       path + "/nodes",
     ]
     return try Files.list(path).sorted().map { "\(path)/\($0)" }.filter { entry in
-      !own.contains { entry == $0 || entry == $0 + ".new" }
+      !clusterPaths.contains { entry == $0 || entry == $0 + ".new" }
     }
   }
 
@@ -136,9 +136,9 @@ public struct ClusterDirectory: Hashable, Sendable {
     return value
   }
 
-  public func make() throws(Errno) {
-    for folder in [path, pki, logs, run, path + "/store", path + "/nodes"] {
-      try Files.makeFolders(folder)
+  public func create() throws(Errno) {
+    for directory in [path, pki, logs, run, path + "/store", path + "/nodes"] {
+      try Files.makeDirectories(directory)
     }
   }
 }
@@ -148,14 +148,14 @@ public func absolutePath(_ path: String) throws(Errno) -> String {
 }
 
 /// Returns the absolute path without links and dots. The folder need not exist yet.
-public func resolvedFolder(_ path: String) throws(Errno) -> String {
+public func resolvedDirectory(_ path: String) throws(Errno) -> String {
   var resolved = "/"
   for name in try absolutePath(path).split(byte: "/") where name != "." {
     resolved += resolved == "/" ? name : "/" + name
     do throws(Errno) {
-      let folder = try Files.open(resolved, [.read, .folder])
-      resolved = try Files.linkTarget(folder.procPath)
-      try folder.close()
+      let directory = try Files.open(resolved, [.read, .directory])
+      resolved = try Files.linkTarget(directory.procPath)
+      try directory.close()
     } catch {
       // It is yet to be made, or may only be passed through. Its user meets any real trouble.
     }

@@ -6,7 +6,7 @@ extension Files {
   public static func update(_ path: String, to bytes: Bytes, mode: UInt32 = 0o600) throws {
     do throws(Errno) {
       if exists(path), try read(path) == bytes { return }
-      try makeFolders(folder(of: path))
+      try makeDirectories(directory(of: path))
       try replace(path, with: bytes, mode: mode)
     } catch {
       throw CommandError("cannot write \(path): \(error)")

@@ -13,6 +13,6 @@ extension FlagSet {
 
 /// Returns `--dir`, or its default.
 public func clusterPath(_ values: FlagValues) -> String {
-  let given = values.text("dir")
-  return given.isEmpty ? ClusterDirectory.defaultPath : given
+  let path = values.text("dir")
+  return path.isEmpty ? ClusterDirectory.defaultPath : path
 }

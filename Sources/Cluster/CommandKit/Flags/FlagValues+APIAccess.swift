@@ -26,11 +26,11 @@ extension FlagValues {
   }
 
   private static func endpoint(_ text: String, flag: String) throws(BadFlag) -> Endpoint {
-    let refusal = BadFlag("--\(flag): expected HOST:PORT addresses, such as 192.0.2.10:6443")
+    let invalidValue = BadFlag("--\(flag): expected HOST:PORT addresses, such as 192.0.2.10:6443")
     guard let url = try? URL(text.hasPrefix("https://") ? text : "https://" + text) else {
-      throw refusal
+      throw invalidValue
     }
-    guard url.target == "/", let port = url.effectivePort else { throw refusal }
+    guard url.target == "/", let port = url.effectivePort else { throw invalidValue }
     return Endpoint(host: url.host, port: port)
   }
 }

@@ -27,13 +27,13 @@ extension FlagValues {
 
   public func kubeconfigPath() throws -> String {
     if !text("kubeconfig").isEmpty { return text("kubeconfig") }
-    let clusters = try ClusterDirectory(clusterPath(self)).kubeconfig
-    if !text("dir").isEmpty { return clusters }
-    let isChosen = Machine.environmentValue("KUBECONFIG")?.isEmpty == false
-    if !isChosen, Files.exists(clusters) { return clusters }
-    if isChosen || Machine.environmentValue("HOME") != nil {
-      let users = try userKubeconfigPath()
-      if isChosen || Files.exists(users) { return users }
+    let clusterKubeconfig = try ClusterDirectory(clusterPath(self)).kubeconfig
+    if !text("dir").isEmpty { return clusterKubeconfig }
+    let hasKubeconfigVariable = Machine.environmentValue("KUBECONFIG")?.isEmpty == false
+    if !hasKubeconfigVariable, Files.exists(clusterKubeconfig) { return clusterKubeconfig }
+    if hasKubeconfigVariable || Machine.environmentValue("HOME") != nil {
+      let userKubeconfig = try userKubeconfigPath()
+      if hasKubeconfigVariable || Files.exists(userKubeconfig) { return userKubeconfig }
     }
     if Files.exists(try ClusterDirectory(clusterPath(self)).clusterFile) {
       throw CommandError(

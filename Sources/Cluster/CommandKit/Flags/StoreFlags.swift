@@ -32,11 +32,11 @@ extension FlagValues {
   public func storeConnection(role: String? = nil) throws(BadFlag) -> (
     endpoints: [String], credentials: StoreCredentials, notice: String?
   ) {
-    let given = repeated("endpoints").flatMap { $0.split(byte: ",").map(String.init) }
+    let flagEndpoints = repeated("endpoints").flatMap { $0.split(byte: ",").map(String.init) }
     let credentials = StoreCredentials(
       trustedCAs: givenText("cacert"), certificate: givenText("cert"), key: givenText("key"))
-    guard given.isEmpty, credentials == StoreCredentials() else {
-      return (given.isEmpty ? LocalStore.memberEndpoints : given, credentials, nil)
+    guard flagEndpoints.isEmpty, credentials == StoreCredentials() else {
+      return (flagEndpoints.isEmpty ? LocalStore.memberEndpoints : flagEndpoints, credentials, nil)
     }
     do {
       let store = try LocalStore(on: .process)
@@ -48,7 +48,7 @@ extension FlagValues {
 
   public func storeClient(loop: EventLoop, role: String? = nil) throws -> StoreClient {
     let (endpoints, credentials, notice) = try storeConnection(role: role)
-    if let notice { complain(notice) }
+    if let notice { printError(notice) }
     // Shorter times would keep the loop busy.
     func time(_ name: String) -> Duration { max(duration(name), .milliseconds(100)) }
     let options = StoreClientOptions(

@@ -4,7 +4,7 @@ import Linux
 /// A folder with a `kustomization.yaml`. The manifests are built by the user's own kubectl or
 /// kustomize, as everywhere else.
 struct Kustomization {
-  let folder: String
+  let directory: String
 
   private static let builders = [("kubectl", "kustomize"), ("kustomize", "build")]
 
@@ -12,12 +12,12 @@ struct Kustomization {
     let path = environmentVariables()["PATH"] ?? "/usr/local/bin:/usr/bin:/bin"
     for (name, verb) in Self.builders {
       guard let program = Process.find(name, path: path) else { continue }
-      if let text = try? Process.output(of: program, [verb, folder]) { return text }
-      throw ObjectFailure("error: \(program) \(verb) \(folder) failed")
+      if let text = try? Process.output(of: program, [verb, directory]) { return text }
+      throw ObjectFailure("error: \(program) \(verb) \(directory) failed")
     }
     throw ObjectFailure(
-      "error: -k needs kubectl or kustomize on this host to build \(folder), but neither is in "
+      "error: -k needs kubectl or kustomize on this host to build \(directory), but neither is in "
         + "PATH\nInstall one (https://kubernetes.io/docs/tasks/tools/), or build the manifests "
-        + "elsewhere and pipe them: kubectl kustomize \(folder) | keelson apply -f -")
+        + "elsewhere and pipe them: kubectl kustomize \(directory) | keelson apply -f -")
   }
 }

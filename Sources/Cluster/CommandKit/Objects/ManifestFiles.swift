@@ -17,7 +17,7 @@ public struct ManifestFiles {
     namespace = values.text("namespace")
   }
 
-  private static let endings = [".json", ".yaml", ".yml"]
+  private static let extensions = [".json", ".yaml", ".yml"]
   /// What kustomize takes for its own file, in any folder.
   private static let kustomizations = ["kustomization.yaml", "kustomization.yml", "Kustomization"]
   /// Lines about unknown kinds: a bundle for another system has dozens.
@@ -32,13 +32,13 @@ public struct ManifestFiles {
     let texts = try await texts()
     var reader = reader(of: texts, APITypes())
     if !reader.unknownKinds.isEmpty {
-      let apply = ManifestApply(registry: access.registry, mode: .serverSide(takesFields: true))
+      let apply = ManifestApply(registry: access.registry, mode: .serverSide(force: true))
       let types = apply.types(
         after: reader.manifests, in: try await access.definitions(), context: ObjectAccess.context()
       )
       reader = self.reader(of: texts, types)
     }
-    for warning in reader.warnings { complain("Warning: \(warning)") }
+    for warning in reader.warnings { printError("Warning: \(warning)") }
     try check(reader)
     guard !reader.manifests.isEmpty else {
       throw ObjectFailure(
@@ -59,12 +59,12 @@ public struct ManifestFiles {
 
   private func texts() async throws -> [Text] {
     var texts: [Text] = []
-    let folder = values.text("kustomize")
-    if !folder.isEmpty {
+    let directory = values.text("kustomize")
+    if !directory.isEmpty {
       guard values.repeated("filename").isEmpty, !values.boolean("recursive") else {
         throw ObjectFailure("error: the -k flag can't be used with -f or -R")
       }
-      texts.append((try Kustomization(folder: folder).build(), folder))
+      texts.append((try Kustomization(directory: directory).build(), directory))
     }
     for path in try values.repeated("filename").flatMap(Self.paths) {
       if path == "-" {
@@ -87,7 +87,7 @@ public struct ManifestFiles {
             "error: \(file) is a kustomization file: use -k instead of -f for its directory, "
               + "or add --skip-unknown-kinds to skip this file")
         }
-        complain("Warning: skipped: \(file)")
+        printError("Warning: skipped: \(file)")
         continue
       }
       do throws(Errno) {
@@ -107,17 +107,17 @@ public struct ManifestFiles {
         "and \(unknown.count - lines.count) more kinds that the cluster does not support")
     }
     if values.boolean("skip-unknown-kinds") {
-      for line in lines { complain("Warning: skipped: \(line)") }
-      return try Self.refuse(reader.problems)
+      for line in lines { printError("Warning: skipped: \(line)") }
+      return try Self.throwIfAny(reader.problems)
     }
-    guard !unknown.isEmpty else { return try Self.refuse(reader.problems) }
+    guard !unknown.isEmpty else { return try Self.throwIfAny(reader.problems) }
     lines = reader.problems.map(\.description) + lines
     throw ObjectFailure(
       lines.map { "error: \($0)" }.joined(separator: "\n")
         + "\nNothing was changed. Use --skip-unknown-kinds to process the other objects.")
   }
 
-  static func refuse(_ problems: [ManifestProblem]) throws {
+  static func throwIfAny(_ problems: [ManifestProblem]) throws {
     guard !problems.isEmpty else { return }
     throw ObjectFailure(problems.map { "error: \($0)" }.joined(separator: "\n"))
   }
@@ -134,14 +134,14 @@ public struct ManifestFiles {
   private static func files(_ path: String, isRecursive: Bool) throws -> [String] {
     let found: [String]
     do throws(Errno) {
-      guard try Files.status(path).kind == .folder else { return [path] }
+      guard try Files.status(path).kind == .directory else { return [path] }
       found = try files(within: path, isRecursive: isRecursive)
     } catch {
       throw ObjectFailure("error: the path \"\(path)\" cannot be accessed: \(error)")
     }
     guard !found.isEmpty else {
       throw ObjectFailure(
-        "error: \(path): no files with the extensions \(endings.joined(separator: ", "))")
+        "error: \(path): no files with the extensions \(extensions.joined(separator: ", "))")
     }
     return found
   }
@@ -151,14 +151,14 @@ public struct ManifestFiles {
   }
 
   private static func files(
-    within folder: String, isRecursive: Bool
+    within directory: String, isRecursive: Bool
   ) throws(Errno) -> [String] {
     var found: [String] = []
-    for name in try Files.list(folder).sorted() {
-      let path = folder.hasSuffix(bytes: "/") ? folder + name : "\(folder)/\(name)"
-      if try Files.status(path).kind == .folder {
+    for name in try Files.list(directory).sorted() {
+      let path = directory.hasSuffix(bytes: "/") ? directory + name : "\(directory)/\(name)"
+      if try Files.status(path).kind == .directory {
         if isRecursive { found += try files(within: path, isRecursive: true) }
-      } else if endings.contains(where: name.hasSuffix) {
+      } else if extensions.contains(where: name.hasSuffix) {
         found.append(path)
       }
     }

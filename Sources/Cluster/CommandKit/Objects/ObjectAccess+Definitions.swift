@@ -31,16 +31,17 @@ extension ObjectAccess {
   }
 
   /// Establishes definitions that were just written. A controller manager may be quicker.
-  func settle(_ names: [String]) async throws {
+  func establish(_ names: [String]) async throws {
     guard !names.isEmpty else { return }
     var view = try await definitions()
     for name in names {
-      guard let transaction = ManifestApply.settlement(of: name, in: view, Self.context()) else {
+      guard let transaction = ManifestApply.establishTransaction(of: name, in: view, Self.context())
+      else {
         continue
       }
       _ = try await commit(transaction)
       let key = ObjectKey(.customResourceDefinition, name: name)
-      if let settled = try await object(key) { _ = view.put(settled) }
+      if let established = try await object(key) { _ = view.put(established) }
     }
   }
 }

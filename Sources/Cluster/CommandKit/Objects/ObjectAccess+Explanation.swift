@@ -15,7 +15,7 @@ extension ObjectAccess {
     of object: StoredObject, scheduling: SchedulerConfiguration = SchedulerConfiguration()
   ) async throws -> Explanation {
     var view = object.meta.isBeingDeleted ? try await definitions() : ClusterView()
-    for (kind, namespace) in Inquiry.reads(for: object, types: view.types) {
+    for (kind, namespace) in Explainer.requiredObjects(for: object, types: view.types) {
       for found in try await list(kind, in: namespace).objects {
         _ = view.put(found.named(as: kind))
       }
@@ -29,17 +29,17 @@ extension ObjectAccess {
     scheduling: SchedulerConfiguration
   ) async throws -> Explanation {
     var view = objects
-    let entries = try await self.view(of: [], below: Inquiry.nodePrefixes(for: object, in: view))
+    let entries = try await self.view(of: [], below: Explainer.nodePrefixes(for: object, in: view))
     for entry in entries.objects(in: .nodes) { _ = view.put(entry) }
-    let signs = view.objects(.node).flatMap { node -> [StoreKey] in
+    let livenessKeys = view.objects(.node).flatMap { node -> [StoreKey] in
       [.heartbeat(node.meta.name), .actualNode(node.meta.name)]
     }
-    for sign in try await presence(of: signs) + [object] { _ = view.put(sign) }
+    for marker in try await existingKeys(of: livenessKeys) + [object] { _ = view.put(marker) }
     if object.objectKey?.kind == .networkPolicy {
       let records = try await self.view(of: [], below: [PolicyKey.prefix])
       for record in records.objects(in: .network) { _ = view.put(record) }
     }
-    return Inquiry(
+    return Explainer(
       view, elected: try await electedReconcilers(), scheduling: scheduling,
       isPartial: isPartial, now: Machine.wallTime()
     ).explain(object)

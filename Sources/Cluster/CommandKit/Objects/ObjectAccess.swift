@@ -24,7 +24,7 @@ public struct ObjectAccess: Sendable {
   /// Keys that one Txn reads: etcd allows 128 operations.
   private static let keysMax = 128
   /// Objects of one answer of a list.
-  private static let pageObjects: Int64 = 500
+  private static let pageSize: Int64 = 500
 
   /// For names, uids and times of what is written now.
   public static func context() -> PlanContext {
@@ -65,20 +65,20 @@ public struct ObjectAccess: Sendable {
   /// Returns the context for a write against a view that `viewWithParams` has read.
   public static func context(for view: ClusterView) -> PlanContext {
     var context = context()
-    context.admission.heldKinds = view.paramKinds
+    context.admission.cachedKinds = view.paramKinds
     return context
   }
 
   /// Returns those of the keys that exist, each as an empty object.
-  func presence(of keys: [StoreKey]) async throws -> [StoredObject] {
+  func existingKeys(of keys: [StoreKey]) async throws -> [StoredObject] {
     var found: [StoredObject] = []
     for start in stride(from: 0, to: keys.count, by: Self.keysMax) {
       let part = keys[start...].prefix(Self.keysMax)
       let reads = part.map {
         RequestOp(request: .range(RangeRequest(key: $0.bytes, keysOnly: true)))
       }
-      for (key, answer) in zip(part, try await client.txn(TxnRequest(success: reads)).responses) {
-        guard case .range(let range)? = answer.response, let kv = range.kvs.first else { continue }
+      for (key, result) in zip(part, try await client.txn(TxnRequest(success: reads)).responses) {
+        guard case .range(let range)? = result.response, let kv = range.kvs.first else { continue }
         found.append(
           StoredObject(
             key: key, json: JSONObject(), createRevision: kv.createRevision,
@@ -115,7 +115,8 @@ public struct ObjectAccess: Sendable {
     _ kind: Kind, in namespace: String?, skipsUnreadable: Bool = false
   ) async throws -> (objects: [StoredObject], revision: Int64) {
     let prefix =
-      namespace.map { Bytes("/registry/\(kind.folder)/\($0)/") } ?? Collection.objects(kind).prefix
+      namespace.map { Bytes("/registry/\(kind.directory)/\($0)/") }
+      ?? Collection.objects(kind).prefix
     return try await list(prefix, skipsUnreadable: skipsUnreadable)
   }
 
@@ -126,7 +127,7 @@ public struct ObjectAccess: Sendable {
     let end = Self.end(ofPrefix: prefix)
     var objects: [StoredObject] = []
     var request = RangeRequest(
-      key: prefix, rangeEnd: end, limit: Self.pageObjects, revision: revision)
+      key: prefix, rangeEnd: end, limit: Self.pageSize, revision: revision)
     while true {
       let page = try await client.range(request)
       if request.revision == 0 { request.revision = page.header?.revision ?? 0 }
@@ -140,7 +141,8 @@ public struct ObjectAccess: Sendable {
   /// The changes of what `list` gave, from behind its revision on.
   public func watch(_ kind: Kind, in namespace: String?, after revision: Int64) -> StoreWatch {
     let prefix =
-      namespace.map { Bytes("/registry/\(kind.folder)/\($0)/") } ?? Collection.objects(kind).prefix
+      namespace.map { Bytes("/registry/\(kind.directory)/\($0)/") }
+      ?? Collection.objects(kind).prefix
     var request = WatchCreateRequest(
       key: prefix, rangeEnd: Self.end(ofPrefix: prefix), startRevision: revision + 1, prevKv: true)
     // Where its start moves with the store, a quiet watch outlives compactions and lost members.
@@ -155,7 +157,7 @@ public struct ObjectAccess: Sendable {
         "error: an admission webhook or policy must check this change, but this command "
           + "bypasses the API server; use kubectl instead")
     }
-    switch try await admission.ask(step) {
+    switch try await admission.admit(step) {
     case .admitted(let transaction): return transaction
     case .outdated: return nil
     case .rejected(let rejection): throw rejection
@@ -200,7 +202,7 @@ public struct ObjectAccess: Sendable {
     do throws(UndecodableObject) {
       return try StoredObject(decoding: kv)
     } catch {
-      complain("Warning: " + message(about: kv, error))
+      printError("Warning: " + message(about: kv, error))
       return nil
     }
   }
@@ -234,7 +236,7 @@ public struct ObjectFailure: Error, CustomStringConvertible {
 /// A client that has an API server admit a write.
 public protocol AdmissionClient: Sendable {
   /// The directory of the cluster that the command uses, if it is known.
-  var folder: String? { get }
+  var directory: String? { get }
 
-  func ask(_ step: DelegatedStep) async throws -> DelegatedStep.Outcome
+  func admit(_ step: DelegatedStep) async throws -> DelegatedStep.Outcome
 }

@@ -27,10 +27,10 @@ public func runAddOnProcess(
     withExtendedLifetime(worker) { loop.run() }
     return 0
   } catch let error as BadFlag {
-    complain(error.message)
+    printError(error.message)
     return 2
   } catch {
-    complain("\(name): \(error)")
+    printError("\(name): \(error)")
     return 1
   }
 }

@@ -6,7 +6,7 @@ import Linux
 
 extension FlagSet {
   /// Declares the flags of an add-on's process that has a `AddOnServer`.
-  mutating func declareFrontDoor() {
+  mutating func declareAddOnServer() {
     declareAddOnProcess()
     declare("listen", .repeated, help: "IP:PORT on which to serve HTTPS; can be repeated")
     declare(
@@ -15,7 +15,9 @@ extension FlagSet {
 }
 
 extension FlagValues {
-  func frontDoor(to service: any FrontService, client: APIClient, loop: EventLoop, logger: Logger)
+  func makeAddOnServer(
+    serving service: any AddOnService, client: APIClient, loop: EventLoop, logger: Logger
+  )
     throws -> AddOnServer
   {
     let addresses = try repeated("listen").map { text in
@@ -30,7 +32,8 @@ extension FlagValues {
           + "'keelson addon enable', which sets both flags")
     }
     return try AddOnServer(
-      to: service, at: addresses, certificateFolder: text("cert-dir"), client: client, loop: loop,
+      to: service, at: addresses, certificateDirectory: text("cert-dir"), client: client,
+      loop: loop,
       logger: logger)
   }
 }

@@ -8,7 +8,7 @@ extension Command {
   public static let marathon = Command("marathon-server", summary: "Serve the Marathon API.") {
     var flags = FlagSet(
       command: "keelson marathon-server")
-    flags.declareFrontDoor()
+    flags.declareAddOnServer()
     flags.declare(
       "image", .text,
       help: "container image for apps that do not specify one; also used to download the "
@@ -19,7 +19,8 @@ extension Command {
       runAddOnProcess("marathon", values) { client, loop, logger in
         let server = MarathonServer(
           defaultImage: values.text("image"), client: client, loop: loop, logger: logger)
-        return try values.frontDoor(to: server, client: client, loop: loop, logger: logger)
+        return try values.makeAddOnServer(
+          serving: server, client: client, loop: loop, logger: logger)
       }
     }
   }

@@ -16,10 +16,10 @@ extension Command {
         try runMonitor(values)
         return 0
       } catch let error as BadFlag {
-        complain(error.message)
+        printError(error.message)
         return 2
       } catch {
-        complain("monitor: \(error)")
+        printError("monitor: \(error)")
         return 1
       }
     }
@@ -31,16 +31,16 @@ private func runMonitor(_ values: FlagValues) throws {
   let logger = Logger("monitor", minimum: try values.logLevel())
   let loop = try EventLoop()
   try loop.respondToLivenessProbes()
-  var isEnding = false
+  var isStopping = false
   // This comes before any other thread runs, which must not take the signals.
-  let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in isEnding = true }
+  let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in isStopping = true }
   Signal.pipe.ignore()
   try Machine.raiseOpenFilesLimit()
   let kubeconfig = values.text("kubeconfig")
   let client = kubeconfig.isEmpty ? nil : try APIClient(kubeconfig: kubeconfig, loop: loop)
   let monitor = try Monitor(settings, client: client, loop: loop, logger: logger)
   for address in monitor.addresses { logger.info("serving", ["address": address]) }
-  loop.run { isEnding }
+  loop.run { isStopping }
   logger.info("shutting down")
   monitor.stop()
   signals.close()

@@ -56,14 +56,14 @@ struct MonitorFlags {
   }
 
   func settings() throws(BadFlag) -> MonitorSettings {
-    let (folder, interval) = (values.text("data-dir"), values.duration("interval"))
-    guard !folder.isEmpty else {
+    let (directory, interval) = (values.text("data-dir"), values.duration("interval"))
+    guard !directory.isEmpty else {
       throw BadFlag("--data-dir is required: specify the directory in which to store metrics")
     }
     guard ScrapeSettings.intervals.contains(interval) else {
       throw BadFlag("--interval: expected a duration from 1s to 24h")
     }
-    var settings = MonitorSettings(folder: folder, interval: interval)
+    var settings = MonitorSettings(directory: directory, interval: interval)
     settings.clusterStatus = try clusterStatus()
     settings.requiresToken = values.text("authentication") == "token"
     guard
@@ -75,16 +75,17 @@ struct MonitorFlags {
     settings.limits = try limits()
     settings.externalURL = try externalURL()
     settings.staticTargets = try targets(every: interval)
-    settings.nodePages = try byJob("node-target", like: "JOB=/PATH[,LABEL]") { job, text in
-      let words = Self.words(text)
-      guard words.count <= 2, text.hasPrefix(bytes: "/") else { return nil }
-      return NodeMetricsEndpoint(job: job, path: words[0], nodeLabel: words.dropFirst().first)
+    settings.nodePages = try parseJobFlag("node-target", like: "JOB=/PATH[,LABEL]") { job, text in
+      let fields = Self.commaSeparatedFields(text)
+      guard fields.count <= 2, text.hasPrefix(bytes: "/") else { return nil }
+      return NodeMetricsEndpoint(job: job, path: fields[0], nodeLabel: fields.dropFirst().first)
     }
-    settings.addresses = try Self.each(
-      Self.words(values.text("listen")), of: "listen", like: "127.0.0.1:9090",
+    settings.addresses = try Self.parseEach(
+      Self.commaSeparatedFields(values.text("listen")), of: "listen", like: "127.0.0.1:9090",
       SocketAddress.init(flag:))
-    settings.allowedClients = try Self.each(values.list("allow"), of: "allow", like: "192.0.2.0/24")
-    {
+    settings.allowedClients = try Self.parseEach(
+      values.list("allow"), of: "allow", like: "192.0.2.0/24"
+    ) {
       IPRange($0) ?? IPAddress($0).map(IPRange.init(only:))
     }
     return settings
@@ -108,7 +109,7 @@ struct MonitorFlags {
     return text.hasSuffix(bytes: "/") ? String(text.dropLast()) : text
   }
 
-  private func limits() throws(BadFlag) -> StorageLimits {
+  private func limits() throws(BadFlag) -> SeriesStorageLimits {
     guard let bytes = Quantity(values.text("max-size"))?.value, bytes >= 1 << 20 else {
       throw BadFlag("--max-size: expected a size of at least 1Mi, such as 16Gi")
     }
@@ -118,7 +119,7 @@ struct MonitorFlags {
     guard (1...100_000_000).contains(values.integer("max-series")) else {
       throw BadFlag("--max-series: expected a number from 1 to 100000000")
     }
-    var limits = StorageLimits()
+    var limits = SeriesStorageLimits()
     limits.bytesMax = Int(bytes)
     limits.retention = values.duration("retention")
     limits.seriesMax = Int(values.integer("max-series"))
@@ -126,12 +127,13 @@ struct MonitorFlags {
   }
 
   private func targets(every interval: Duration) throws(BadFlag) -> [ScrapeTarget] {
-    let tls = try byJob(
+    let tls = try parseJobFlag(
       "job-tls", like: "web=ca.crt or web=ca.crt,client.crt,client.key; the files must exist"
     ) { job, text in
-      Self.tls(files: Self.words(text)).map { (job: job, settings: $0) }
+      Self.tls(files: Self.commaSeparatedFields(text)).map { (job: job, settings: $0) }
     }
-    let targets = try byJob("target", like: "web=http://127.0.0.1:8080/metrics") { job, address in
+    let targets = try parseJobFlag("target", like: "web=http://127.0.0.1:8080/metrics") {
+      job, address in
       var settings = ScrapeSettings(interval: interval)
       settings.tls = tls.last { $0.job == job }?.settings ?? settings.tls
       return ScrapeTarget(job: job, address: address, settings: settings)
@@ -152,17 +154,19 @@ struct MonitorFlags {
   }
 
   /// Reads a repeated flag whose values begin with `JOB=`. Commas part several targets.
-  private func byJob<Item>(_ flag: String, like example: String, _ read: (String, String) -> Item?)
+  private func parseJobFlag<Item>(
+    _ flag: String, like example: String, _ read: (String, String) -> Item?
+  )
     throws(BadFlag) -> [Item]
   {
     let texts = flag == "target" ? values.list(flag) : values.repeated(flag)
-    return try Self.each(texts, of: flag, like: example) { text in
+    return try Self.parseEach(texts, of: flag, like: example) { text in
       let parts = text.split(byte: "=", maxSplits: 1).map(String.init)
       return parts.count == 2 && !parts[0].contains("?") ? read(parts[0], parts[1]) : nil
     }
   }
 
-  private static func each<Item>(
+  private static func parseEach<Item>(
     _ texts: [String], of flag: String, like example: String, _ read: (String) -> Item?
   ) throws(BadFlag) -> [Item] {
     try texts.map { text throws(BadFlag) in
@@ -173,7 +177,7 @@ struct MonitorFlags {
     }
   }
 
-  private static func words(_ text: String) -> [String] {
+  private static func commaSeparatedFields(_ text: String) -> [String] {
     text.split(byte: ",", omittingEmptySubsequences: false).map(String.init)
   }
 }

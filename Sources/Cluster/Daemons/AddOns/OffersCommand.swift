@@ -8,7 +8,7 @@ extension Command {
     "offers", summary: "Serve the Mesos scheduler API (started by addon enable offers)."
   ) {
     var flags = FlagSet(command: "keelson offers")
-    flags.declareFrontDoor()
+    flags.declareAddOnServer()
     flags.declare(
       "image", .text, default: "busybox", help: "container image for tasks that do not specify one")
     return flags
@@ -17,7 +17,8 @@ extension Command {
       runAddOnProcess("offers", values) { client, loop, logger in
         let server = OffersServer(
           defaultImage: values.text("image"), client: client, logger: logger)
-        return try values.frontDoor(to: server, client: client, loop: loop, logger: logger)
+        return try values.makeAddOnServer(
+          serving: server, client: client, loop: loop, logger: logger)
       }
     }
   }

@@ -16,14 +16,14 @@ extension Command {
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
       guard let level = LogLevel(name: values.text("log-level")) else {
-        complain("--log-level: expected debug, info, warn or error")
+        printError("--log-level: expected debug, info, warn or error")
         return 2
       }
       do throws(BadFlag) {
         let configuration = try APIServerFlags(values).configuration()
         return serve(configuration, values, Logger("apiserver", minimum: level))
       } catch {
-        complain("apiserver: \(error.message)")
+        printError("apiserver: \(error.message)")
         return 2
       }
     }
@@ -127,14 +127,14 @@ public struct APIServerFlags {
     }
     var configuration = APIServerConfiguration(
       core: try core(), address: SocketAddress(host, port: port), tls: try serving())
-    configuration.furtherHosts = Array(hosts.dropFirst())
+    configuration.additionalHosts = Array(hosts.dropFirst())
     configuration.predecessor = try values.predecessor()
     configuration.tokens = try tokens()
     configuration.agents = try agents()
     configuration.frontProxy = try credentials("proxy-client-cert-file", "proxy-client-key-file")
     // Files that cannot be used are an error of the start, not of the first call.
-    _ = try configuration.frontProxy.map { own throws(BadFlag) in
-      try context(.client(own, trustedFile: own.certificateFile))
+    _ = try configuration.frontProxy.map { clientCredentials throws(BadFlag) in
+      try context(.client(clientCredentials, trustedFile: clientCredentials.certificateFile))
     }
     configuration.auditLog = try AccessFlags(values).auditFile()
     configuration.history = try HistoryFlags(values).configuration()
@@ -160,8 +160,8 @@ public struct APIServerFlags {
     guard !settings.issuer.isEmpty else {
       throw BadFlag("--service-account-issuer: expected a URL")
     }
-    let given = values.repeated("api-audiences").flatMap { $0.split(byte: ",") }
-    settings.audiences = given.isEmpty ? [settings.issuer] : given.map(String.init)
+    let audiences = values.repeated("api-audiences").flatMap { $0.split(byte: ",") }
+    settings.audiences = audiences.isEmpty ? [settings.issuer] : audiences.map(String.init)
     return settings
   }
 
@@ -176,19 +176,19 @@ public struct APIServerFlags {
   }
 
   private func agents() throws(BadFlag) -> TLSContext? {
-    let own = try credentials("kubelet-client-certificate", "kubelet-client-key")
-    let authority = path("kubelet-certificate-authority")
-    guard let own else {
-      if authority == nil { return nil }
+    let clientCredentials = try credentials("kubelet-client-certificate", "kubelet-client-key")
+    let caFile = path("kubelet-certificate-authority")
+    guard let clientCredentials else {
+      if caFile == nil { return nil }
       throw BadFlag(
         "--kubelet-certificate-authority requires --kubelet-client-certificate and "
           + "--kubelet-client-key: node agents reject clients without a certificate")
     }
-    guard let authority else {
+    guard let caFile else {
       throw BadFlag(
         "--kubelet-client-certificate requires --kubelet-certificate-authority")
     }
-    return try context(.client(own, trustedFile: authority, protocols: ["http/1.1"]))
+    return try context(.client(clientCredentials, trustedFile: caFile, protocols: ["http/1.1"]))
   }
 
   private func tokens() throws(BadFlag) -> TokenKeys? {
@@ -249,21 +249,21 @@ private func serve(
   do {
     let loop = try EventLoop()
     try loop.respondToLivenessProbes()
-    let ending = Ending(loop: loop) {
+    let shutdown = GracefulShutdown(loop: loop) {
       logger.info("shutting down; closing watches and completing in-flight requests")
     }
     // Before any other thread runs: it must not take the signals.
-    let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in ending.begin() }
+    let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in shutdown.begin() }
     Signal.pipe.ignore()
     try Machine.raiseOpenFilesLimit()
     let client = try values.storeClient(loop: loop)
     var configuration = configuration
-    configuration.page = try DashboardServer(values, store: client, loop: loop)
+    configuration.dashboard = try DashboardServer(values, store: client, loop: loop)
     let server = try APIServer(
       configuration, client: client, workers: try WorkerPool(), loop: loop, logger: logger)
     logger.info(
       "apiserver started", ["address": server.address, "pid": Machine.processID])
-    ending.stop = server.stop
+    shutdown.stop = server.stop
     server.start()
     loop.run()
     signals.close()
@@ -272,14 +272,14 @@ private func serve(
     let reason =
       error == .addressUnavailable
       ? "the old API server is not listening on that address" : "\(error)"
-    complain(
+    printError(
       "--take-over: cannot take over the listening socket \(configuration.address): \(reason)")
     return 1
   } catch let error as Errno where error == .addressInUse {
-    complain("--secure-port: cannot listen on \(configuration.address): \(error)")
+    printError("--secure-port: cannot listen on \(configuration.address): \(error)")
     return 1
   } catch {
-    complain("apiserver: \(error)")
+    printError("apiserver: \(error)")
     return 1
   }
 }

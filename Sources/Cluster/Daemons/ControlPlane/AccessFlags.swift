@@ -73,7 +73,7 @@ public struct AccessFlags {
 
   func apply(to core: inout APICore.Configuration) throws(BadFlag) {
     core.settings.hasBootstrapTokens = values.boolean("enable-bootstrap-token-auth")
-    core.settings.oidc = try oidc(beside: core.settings.issuer)
+    core.settings.oidc = try oidc(serviceAccountIssuer: core.settings.issuer)
     core.auditPolicy = try auditPolicy()
     core.seats = try number("max-requests-inflight") + number("max-mutating-requests-inflight")
     guard core.seats > 0 else {
@@ -114,12 +114,12 @@ public struct AccessFlags {
 
   // MARK: - OIDC
 
-  private func oidc(beside ownIssuer: String) throws(BadFlag) -> OIDCSettings? {
+  private func oidc(serviceAccountIssuer ownIssuer: String) throws(BadFlag) -> OIDCSettings? {
     let (issuer, clientID) = (values.text("oidc-issuer-url"), values.text("oidc-client-id"))
     guard !issuer.isEmpty, !clientID.isEmpty else {
       let names = FlagSet.ofAPIServer.flags.map(\.name).filter { $0.hasPrefix("oidc-") }
-      guard let given = names.first(where: values.isGiven) else { return nil }
-      throw BadFlag("--\(given) requires both --oidc-issuer-url and --oidc-client-id")
+      guard let setFlag = names.first(where: values.isGiven) else { return nil }
+      throw BadFlag("--\(setFlag) requires both --oidc-issuer-url and --oidc-client-id")
     }
     guard Self.isIssuer(issuer) else {
       throw BadFlag("--oidc-issuer-url: expected an https URL without a query string or fragment")
@@ -132,7 +132,7 @@ public struct AccessFlags {
       do throws(CryptoError) { _ = try Certificate(pem: pem) } catch {
         throw BadFlag("--oidc-ca-file: \(values.text("oidc-ca-file")): no PEM certificate found")
       }
-      settings.authorities = pem
+      settings.caBundle = pem
     }
     if let keys = try file("oidc-jwks-file") {
       guard (try? JSONValue(parsing: keys))?["keys"]?.array != nil else {

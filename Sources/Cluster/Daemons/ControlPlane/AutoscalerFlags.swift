@@ -52,15 +52,15 @@ public enum AutoscalerFlags {
       }
       settings[keyPath: field] = duration
     }
-    guard let share = Double(values.text(tolerance)), (0...1).contains(share) else {
+    guard let fraction = Double(values.text(tolerance)), (0...1).contains(fraction) else {
       throw BadFlag("--\(tolerance): expected a number from 0 to 1, such as 0.1")
     }
-    settings.tolerance = share
+    settings.tolerance = fraction
     return settings
   }
 
   /// Checks the flags, and returns the values of those that were given, by name.
-  public static func given(_ values: FlagValues) throws(BadFlag) -> [String: String] {
+  public static func explicitValues(_ values: FlagValues) throws(BadFlag) -> [String: String] {
     let settings = try settings(values)
     var texts = [tolerance: "\(settings.tolerance)"]
     for (name, field, _) in durations {

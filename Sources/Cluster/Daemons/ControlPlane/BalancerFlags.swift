@@ -22,7 +22,7 @@ public enum BalancerFlags {
       help: "absolute path of a program that the controller manager runs to create, update "
         + "or delete the cloud load balancer of each LoadBalancer Service")
     flags.declare(
-      timeout, .duration, default: "\(BalancerSettings().patience.milliseconds / 1000)s",
+      timeout, .duration, default: "\(BalancerSettings().providerTimeout.milliseconds / 1000)s",
       help: "timeout for each run of the load balancer provider program")
   }
 
@@ -34,15 +34,15 @@ public enum BalancerFlags {
     guard settings.provider?.hasPrefix(bytes: "/") != false else {
       throw BadFlag("--\(provider): expected the absolute path of a program")
     }
-    settings.patience = values.duration(timeout)
-    guard (.seconds(1) ... .seconds(3600)).contains(settings.patience) else {
+    settings.providerTimeout = values.duration(timeout)
+    guard (.seconds(1) ... .seconds(3600)).contains(settings.providerTimeout) else {
       throw BadFlag("--\(timeout): must be between 1s and 1h")
     }
     return settings
   }
 
   /// Checks the flags, and returns the values of those that were given, by name.
-  public static func given(_ values: FlagValues) throws(BadFlag) -> [String: String] {
+  public static func explicitValues(_ values: FlagValues) throws(BadFlag) -> [String: String] {
     let settings = try settings(values)
     // The controller manager itself starts without the program, since all else depends on it.
     if let path = settings.provider, !Files.exists(path) {
@@ -50,7 +50,7 @@ public enum BalancerFlags {
     }
     let texts = [
       pool: values.text(pool), provider: values.text(provider),
-      timeout: "\(settings.patience.milliseconds)ms",
+      timeout: "\(settings.providerTimeout.milliseconds)ms",
     ]
     return texts.filter { values.isGiven($0.key) }
   }

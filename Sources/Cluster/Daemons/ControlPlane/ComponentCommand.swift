@@ -73,16 +73,16 @@ struct ComponentCommand: Sendable {
     runCommand(flags, arguments, environment: environmentVariables()) { values in
       let lease = values.duration("leader-elect-lease-duration")
       guard lease >= .seconds(2), lease <= .seconds(600) else {
-        complain("--leader-elect-lease-duration: must be between 2s and 10m")
+        printError("--leader-elect-lease-duration: must be between 2s and 10m")
         return 2
       }
       do throws(BadFlag) {
         let logger = Logger(name, minimum: try values.logLevel())
-        guard let chosen = try reconcilers(values, logger) else { return 2 }
+        guard let selected = try reconcilers(values, logger) else { return 2 }
         let address = try values.socketAddress("metrics-address")
-        return serve(values, chosen, on: address, logger: logger)
+        return serve(values, selected, on: address, logger: logger)
       } catch {
-        complain(error.message)
+        printError(error.message)
         return 2
       }
     }
@@ -135,7 +135,7 @@ struct ComponentCommand: Sendable {
   ) throws(BadFlag) -> [any Reconciler]? {
     guard isControllerManager else {
       var configuration = try values.schedulerConfiguration("config")
-      for field in configuration.mootFields {
+      for field in configuration.ignoredFields {
         logger.warn(
           "ignoring a setting in the --config file because it has no effect in Keelson",
           ["field": field])
@@ -152,52 +152,52 @@ struct ComponentCommand: Sendable {
       autoscaling: try AutoscalerFlags.settings(values), signers: try SigningFlags.signers(values),
       balancers: try BalancerFlags.settings(values),
       signToken: try SigningFlags.tokenSigner(values))
-    return choose(all, values)
+    return select(all, values)
   }
 
   /// Prints an error and returns nil if `--only` names an unknown controller.
-  private func choose(
+  private func select(
     _ reconcilers: [any Reconciler], _ values: FlagValues
   ) -> [any Reconciler]? {
     guard values.isGiven("only") else { return reconcilers }
-    let wanted = values.repeated("only").flatMap { $0.split(byte: ",").map(String.init) }
+    let requestedNames = values.repeated("only").flatMap { $0.split(byte: ",").map(String.init) }
     let names = reconcilers.map(\.name)
-    for name in wanted where !names.contains(name) {
+    for name in requestedNames where !names.contains(name) {
       let hint = Spelling.nearest(to: name, among: names).map { "; did you mean \($0)?" } ?? "."
-      complain(
+      printError(
         "--only: unknown controller \"\(name)\"\(hint) Available: \(names.joined(separator: ", "))")
       return nil
     }
-    if wanted.isEmpty {
-      complain("--only: expected one or more controller names: \(names.joined(separator: ", "))")
+    if requestedNames.isEmpty {
+      printError("--only: expected one or more controller names: \(names.joined(separator: ", "))")
       return nil
     }
-    return reconcilers.filter { wanted.contains($0.name) }
+    return reconcilers.filter { requestedNames.contains($0.name) }
   }
 
   /// nil, said why, where a flag cannot be read.
-  private func apiServers(_ values: FlagValues) -> APIServerFacts? {
-    var facts = APIServerFacts()
+  private func apiServers(_ values: FlagValues) -> APIServerInfo? {
+    var info = APIServerInfo()
     guard let root = certificates("root-ca-file", values),
       let agents = certificates("kubelet-certificate-authority", values),
       let clients = certificates("client-ca-file", values),
       let proxies = certificates("requestheader-client-ca-file", values)
     else { return nil }
-    facts.rootCertificates = root
+    info.rootCertificates = root
     if !root.isEmpty, !agents.isEmpty, agents != root {
-      facts.rootCertificates += (root.utf8.last == UInt8(ascii: "\n") ? "" : "\n") + agents
+      info.rootCertificates += (root.utf8.last == UInt8(ascii: "\n") ? "" : "\n") + agents
     }
-    facts.clientCertificates = clients
-    facts.proxyCertificates = proxies
-    facts.proxyNames = values.list("requestheader-allowed-names")
+    info.clientCertificates = clients
+    info.proxyCertificates = proxies
+    info.proxyNames = values.list("requestheader-allowed-names")
     for text in values.repeated("api-servers").flatMap({ $0.split(byte: ",") }) {
       guard let address = SocketAddress(flag: String(text)), address.port > 0 else {
-        complain("--api-servers: expected IP addresses and ports, such as 192.0.2.10:6443")
+        printError("--api-servers: expected IP addresses and ports, such as 192.0.2.10:6443")
         return nil
       }
-      facts.endpoints.append(.init(address: "\(address.host)", port: Int64(address.port)))
+      info.endpoints.append(.init(address: "\(address.host)", port: Int64(address.port)))
     }
-    return facts
+    return info
   }
 
   /// Returns "" if the flag is unset. Prints an error and returns nil if the file is unreadable
@@ -211,11 +211,11 @@ struct ComponentCommand: Sendable {
         _ = try Certificate(pem: pem)
         return pem.text
       } catch {
-        complain("--\(flag): \(path): no PEM certificate found")
+        printError("--\(flag): \(path): no PEM certificate found")
         return nil
       }
     } catch {
-      complain("--\(flag): \(path): \(error)")
+      printError("--\(flag): \(path): \(error)")
       return nil
     }
   }
@@ -232,23 +232,23 @@ struct ComponentCommand: Sendable {
   }
 
   private func serve(
-    _ values: FlagValues, _ chosen: [any Reconciler], on address: SocketAddress, logger: Logger
+    _ values: FlagValues, _ selected: [any Reconciler], on address: SocketAddress, logger: Logger
   ) -> Int32 {
     do {
-      Machine.keepHeap(blockBytes: 1 << 20, freeBytes: 2 << 20)
+      Machine.retainFreedMemory(blockBytes: 1 << 20, freeBytes: 2 << 20)
       let loop = try EventLoop()
       try loop.respondToLivenessProbes()
-      let ending = Ending(loop: loop) {
+      let shutdown = GracefulShutdown(loop: loop) {
         logger.info("shutting down; leaving leader election")
       }
       // Before any other thread runs: it must not take the signals.
-      let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in ending.begin() }
+      let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in shutdown.begin() }
       Signal.pipe.ignore()
       let client = try values.storeClient(loop: loop, role: name)
       let host = values.text("host")
       var configuration = ControlComponent.Configuration(
         identity: "\(name)-\(Machine.processID)" + (host.isEmpty ? "" : "@" + host),
-        reconcilers: chosen,
+        reconcilers: selected,
         entropy: Machine.randomWord())
       configuration.hasServiceAccounts = isControllerManager
       configuration.hasAdmissionRules = true
@@ -262,27 +262,28 @@ struct ComponentCommand: Sendable {
         usage: api.map { UsageClient(servers: $0.endpoints, settings: $0.settings, loop: loop) },
         delegation: api.map {
           DelegationClient(servers: $0.endpoints, settings: $0.settings, loop: loop)
-        }, runErrand: try ExternalCallRunner(loop: loop).run)
+        }, runExternalCall: try ExternalCallRunner(loop: loop).run)
       let port = try HealthPort.listening(
         on: address, isDefault: !values.isGiven("metrics-address"), loop: loop,
-        logger: logger, metrics: { process.metricsPage }, obstacles: { process.obstacles })
+        logger: logger, metrics: { process.metricsPage },
+        notReadyReasons: { process.notReadyReasons })
       logger.info(
         "\(name) started",
         [
-          "reconcilers": chosen.map(\.name).joined(separator: ","), "metrics": port.address,
+          "reconcilers": selected.map(\.name).joined(separator: ","), "metrics": port.address,
           "store": client.endpoints.map(\.text).joined(separator: ","), "pid": Machine.processID,
         ])
-      ending.stop = process.stop
+      shutdown.stop = process.stop
       process.start()
       loop.run()
       port.close()
       signals.close()
       return 0
     } catch let error as BadFlag {
-      complain(error.message)
+      printError(error.message)
       return 2
     } catch {
-      complain("\(name): \(error)")
+      printError("\(name): \(error)")
       return 1
     }
   }

@@ -20,20 +20,24 @@ extension DashboardServer {
   /// Makes the page of an API server from the flags of `keelson apiserver`.
   init(_ values: FlagValues, store: StoreClient, loop: EventLoop) throws {
     let path = values.text("cluster-dir")
-    let folder = path.isEmpty ? nil : try ClusterDirectory(path)
+    let directory = path.isEmpty ? nil : try ClusterDirectory(path)
     let files = Set(Self.certificateFlags.map { values.text($0) }).subtracting([""]).sorted()
     let credentials = try values.storeConnection().credentials
     self.init(
-      store: store, certificates: folder.map { .folder($0.pki) } ?? .files(files),
-      certificateCheck: { Lifetime(start: $0, end: $1).state(at: Machine.wallTime()).rawValue },
-      status: try folder.map { try StatusProgram(directory: $0.path, format: .json).inBackground() }
+      store: store, certificates: directory.map { .directory($0.pki) } ?? .files(files),
+      certificateCheck: {
+        CertificateLifetime(start: $0, end: $1).state(at: Machine.wallTime()).rawValue
+      },
+      status: try directory.map {
+        try StatusProgram(directory: $0.path, format: .json).inBackground()
+      }
     ) { urls in
       let options = StoreClientOptions(requestTimeout: Self.memberTimeout)
       return try StoreClient(
         endpoints: urls, credentials: credentials, options: options, loop: loop)
     } explain: { evidence in
       var scheduling = SchedulerConfiguration()
-      if let file = folder?.schedulerFile, Files.exists(file) {
+      if let file = directory?.schedulerFile, Files.exists(file) {
         scheduling = try SchedulerConfiguration(file: file)
       }
       return try await ObjectAccess(client: store).explanation(

@@ -21,23 +21,23 @@ struct ExternalCallRunner {
 
   func run(_ call: ExternalCall, then finish: @escaping (ExternalCall.Outcome) -> Void) {
     // The wait for a thread counts too, because the next leader relies on the deadline.
-    let deadline = Machine.now() + call.patience
+    let deadline = Machine.now() + call.timeout
     loop.offload(to: workers, { Self.outcome(of: call, by: deadline) }, completion: finish)
   }
 
   private static func outcome(of call: ExternalCall, by deadline: Instant) -> ExternalCall.Outcome {
-    let late = "\(call.program) timed out after \(call.patience.milliseconds / 1000)s"
-    guard Machine.now() < deadline else { return .failed(reason: late) }
+    let timeoutMessage = "\(call.program) timed out after \(call.timeout.milliseconds / 1000)s"
+    guard Machine.now() < deadline else { return .failed(reason: timeoutMessage) }
     do {
-      let run = try ProgramRun(
+      let run = try SubprocessRun(
         ProcessSpecification(call.program, call.arguments),
         input: Bytes(call.input.text() + "\n"),
-        patience: deadline - Machine.now() + .milliseconds(1))
+        timeout: deadline - Machine.now() + .milliseconds(1))
       if run.hasSucceeded { return .done(output: run.output) }
       let lastLine = run.errors.text.split(byte: "\n").last?.prefix(reasonLengthMax)
       return .failed(reason: lastLine.map(String.init) ?? "exit code \(run.exit.shellCode)")
     } catch {
-      return .failed(reason: Machine.now() < deadline ? error.message : late)
+      return .failed(reason: Machine.now() < deadline ? error.message : timeoutMessage)
     }
   }
 }

@@ -12,14 +12,14 @@ enum ServiceRangeFlags {
   }
 
   static func ranges(_ values: FlagValues) throws(BadFlag) -> ServiceRanges {
-    let given = try values.ranges("service-cidr", freeBitsMin: 4)
+    let flagRanges = try values.ranges("service-cidr", freeBitsMin: 4)
     var ranges = ServiceRanges()
-    guard given.first == ranges.ipv4 else {
+    guard flagRanges.first == ranges.ipv4 else {
       throw BadFlag(
         "--service-cidr: the IPv4 Service range cannot be changed; use \(ranges.ipv4) or, for "
           + "dual-stack, a value such as \(ranges.ipv4),fd00:10:96::/112")
     }
-    ranges.ipv6 = given.first(of: .v6)
+    ranges.ipv6 = flagRanges.first(of: .v6)
     return ranges
   }
 }

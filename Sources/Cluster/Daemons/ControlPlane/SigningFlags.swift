@@ -20,10 +20,12 @@ enum SigningFlags {
   }
 
   static func declare(in flags: inout FlagSet) {
-    let own = SigningRequest.Signer.allCases.map { (prefix(of: $0), "the signer \($0.rawValue)") }
+    let perSigner = SigningRequest.Signer.allCases.map {
+      (prefix(of: $0), "the signer \($0.rawValue)")
+    }
     for (prefix, signer) in [
       (general, "any signer whose own --cluster-signing-*-cert-file flag is not set")
-    ] + own {
+    ] + perSigner {
       flags.declare(
         "\(prefix)-cert-file", .text,
         help: "PEM CA certificate used to sign CertificateSigningRequests for \(signer)")
@@ -50,15 +52,15 @@ enum SigningFlags {
     guard signers.validityMax > .zero else {
       throw BadFlag("--\(general)-duration must be greater than 0s")
     }
-    let fallback = try authority(general, values)
+    let fallback = try loadCA(general, values)
     for signer in SigningRequest.Signer.allCases {
-      guard let authority = try authority(prefix(of: signer), values) ?? fallback else { continue }
-      signers.sign[signer] = { authority.sign($0) }
+      guard let signingCA = try loadCA(prefix(of: signer), values) ?? fallback else { continue }
+      signers.sign[signer] = { signingCA.sign($0) }
     }
     return signers
   }
 
-  private static func authority(_ prefix: String, _ values: FlagValues) throws(BadFlag)
+  private static func loadCA(_ prefix: String, _ values: FlagValues) throws(BadFlag)
     -> CertificateAuthority?
   {
     let (certificate, key) = ("\(prefix)-cert-file", "\(prefix)-key-file")
@@ -66,22 +68,22 @@ enum SigningFlags {
       throw BadFlag("--\(certificate) and --\(key) must be set together")
     }
     guard !values.text(key).isEmpty else { return nil }
-    let authority = CertificateAuthority(
+    let loadCA = CertificateAuthority(
       certificate: try read(certificate, values, Certificate.init(pem:)),
       key: try read(key, values) { try PrivateKey(pem: $0) })
-    guard authority.canSign else {
+    guard loadCA.canSign else {
       throw BadFlag(
         "--\(certificate): expected a CA certificate that matches the private key in --\(key)")
     }
     // The store reads a certificate's O as a role: a user of the group `root` would own it.
     if !values.text("cert").isEmpty,
-      authority.hasSigned(try read("cert", values, Certificate.init(pem:)))
+      loadCA.hasSigned(try read("cert", values, Certificate.init(pem:)))
     {
       throw BadFlag(
         "--\(certificate): this CA also signed the etcd client certificate (--cert), so any "
           + "certificate that it issues could grant access to the store (etcd); use a separate CA")
     }
-    return authority
+    return loadCA
   }
 
   private static func read<Value>(
@@ -96,19 +98,19 @@ enum SigningFlags {
 }
 
 extension CertificateAuthority {
-  fileprivate func sign(_ order: CertificateSigners.Order) -> Result<
-    Bytes, CertificateSigners.Refusal
+  fileprivate func sign(_ request: CertificateSigners.Template) -> Result<
+    Bytes, CertificateSigners.SigningError
   > {
-    var grant = Grant(
-      usage: order.usages.contains("server auth") ? .server : .client, validity: order.validity)
-    grant.subject = order.names.subject.map { ("2.5.4.\($0.number)", $0.text) }
-    grant.alternativeNames = order.names.alternativeNamesDER
-    if order.usages.contains("digital signature") { grant.keyUsages.append(.digitalSignature) }
-    if order.usages.contains("key encipherment") { grant.keyUsages.append(.keyEncipherment) }
+    var grant = IssueOptions(
+      usage: request.usages.contains("server auth") ? .server : .client, validity: request.validity)
+    grant.subject = request.names.subject.map { ("2.5.4.\($0.number)", $0.text) }
+    grant.alternativeNames = request.names.alternativeNamesDER
+    if request.usages.contains("digital signature") { grant.keyUsages.append(.digitalSignature) }
+    if request.usages.contains("key encipherment") { grant.keyUsages.append(.keyEncipherment) }
     do throws(CryptoError) {
-      return .success(try issue(grant, forKeyOf: order.names.der).pem())
+      return .success(try issue(grant, forKeyOf: request.names.der).pem())
     } catch {
-      return .failure(CertificateSigners.Refusal(error.description))
+      return .failure(CertificateSigners.SigningError(error.description))
     }
   }
 }

@@ -22,39 +22,39 @@ private func runAgent(_ values: FlagValues) -> Int32 {
   do {
     let loop = try EventLoop()
     try loop.respondToLivenessProbes()
-    let ending = Ending(loop: loop) { logger.info("shutting down; pods keep running") }
-    var children: (() -> Void)?
+    let shutdown = GracefulShutdown(loop: loop) { logger.info("shutting down; pods keep running") }
+    var onChildSignal: (() -> Void)?
     // Before any other thread runs: it must not take the signals.
     let signals = try SignalSource([.child, .terminate, .interrupt], loop: loop) { signal in
-      if signal == .child { children?() } else { ending.begin() }
+      if signal == .child { onChildSignal?() } else { shutdown.begin() }
     }
     Signal.pipe.ignore()
     // Every forwarded connection takes a descriptor, and containers inherit the limit.
     try Machine.raiseOpenFilesLimit()
     var configuration = try AgentFlags(values: values).configuration()
-    let folder = NodeDirectory(configuration.folder)
-    configuration.runtime = try values.runtime() ?? folder.runtime()
+    let directory = NodeDirectory(configuration.directory)
+    configuration.runtime = try values.runtime() ?? directory.runtime()
     let client = try values.storeClient(loop: loop)
     let agent = try NodeAgent(configuration, client: client, loop: loop, logger: logger)
     // Only now, with the folder's lock held.
-    try folder.remember(configuration.runtime)
-    children = agent.childrenChanged
-    ending.stop = agent.stop
+    try directory.saveRuntime(configuration.runtime)
+    onChildSignal = agent.childrenChanged
+    shutdown.stop = agent.stop
     try agent.start()
     loop.run()
     signals.close()
     return 0
   } catch let error as BadFlag {
-    complain(error.message)
+    printError(error.message)
     return 2
   } catch let error as HostFailure {
-    complain("agent: \(error.message)")
+    printError("agent: \(error.message)")
     return 1
   } catch let error as NodeAgent.Failure {
-    complain("agent: \(error.message)")
+    printError("agent: \(error.message)")
     return 1
   } catch {
-    complain("agent: \(error)")
+    printError("agent: \(error)")
     return 1
   }
 }
@@ -63,7 +63,7 @@ private func runAgent(_ values: FlagValues) -> Int32 {
 private func runHollowAgents(_ values: FlagValues) -> Int32 {
   let prefix = values.text("node-prefix")
   guard NodeKeys.isValidName(prefix + "1") else {
-    complain(
+    printError(
       "--node-prefix: expected a prefix such as hollow- (lowercase letters, digits, '-' and '.')")
     return 2
   }
@@ -77,9 +77,11 @@ private func runHollowAgents(_ values: FlagValues) -> Int32 {
     }
     let loop = try EventLoop()
     let logger = Logger("hollow-agents")
-    let ending = Ending(loop: loop) { logger.info("shutting down; simulated pods stop too") }
+    let shutdown = GracefulShutdown(loop: loop) {
+      logger.info("shutting down; simulated pods stop too")
+    }
     // Before any other thread runs: it must not take the signals.
-    let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in ending.begin() }
+    let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in shutdown.begin() }
     Signal.pipe.ignore()
     // Each API server keeps a connection for each node.
     try Machine.raiseOpenFilesLimit()
@@ -87,16 +89,16 @@ private func runHollowAgents(_ values: FlagValues) -> Int32 {
     let agents = try HollowAgents(
       nodes, port: try AgentFlags(values: values).agentPort(), client: client, loop: loop,
       logger: logger)
-    ending.stop = agents.stop
+    shutdown.stop = agents.stop
     agents.start()
     loop.run()
     signals.close()
     return 0
   } catch let error as BadFlag {
-    complain(error.message)
+    printError(error.message)
     return 2
   } catch {
-    complain("agent: \(error)")
+    printError("agent: \(error)")
     return 1
   }
 }

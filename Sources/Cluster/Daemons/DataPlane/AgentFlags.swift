@@ -136,7 +136,7 @@ public struct AgentFlags {
       help: "directory of CNI configuration files; if set, the first file is used instead of the "
         + "built-in pod networking")
     flags.declare(
-      "cni-bin-dir", .repeated, default: network.cniProgramFolders.joined(separator: ","),
+      "cni-bin-dir", .repeated, default: network.cniProgramDirectories.joined(separator: ","),
       help: "comma-separated directories that contain CNI plugin binaries")
     flags.declare(
       "cluster-dns", .repeated,
@@ -162,15 +162,15 @@ public struct AgentFlags {
         "--node: a valid node name is required, such as node-1 (lowercase letters, digits, "
           + "'-' and '.')")
     }
-    let folder = try path("dir") ?? ClusterDirectory(ClusterDirectory.defaultPath).node(node)
+    let directory = try path("dir") ?? ClusterDirectory(ClusterDirectory.defaultPath).node(node)
     var configuration = AgentConfiguration(
-      node: node, folder: try resolvedFolder(folder),
+      node: node, directory: try resolvedDirectory(directory),
       address: address, backoff: try backoff(),
       executable: try Machine.executablePath())
-    if let folder = try path("image-dir") { configuration.imageFolder = folder }
+    if let directory = try path("image-dir") { configuration.imageDirectory = directory }
     if let file = try path("registries") { configuration.registriesFile = file }
-    configuration.manifestFolder =
-      try path("pod-manifest-path") ?? configuration.folder + "/manifests"
+    configuration.manifestDirectory =
+      try path("pod-manifest-path") ?? configuration.directory + "/manifests"
     configuration.credentialProviders = try credentialProviders()
     configuration.podLogsDirectory = try podLogsDirectory()
     configuration.logRotation = try logRotation()
@@ -246,8 +246,8 @@ public struct AgentFlags {
     }
     network.overlay = overlay
     network.enforcesPolicies = try values.enforcesPolicies()
-    network.cniConfigurationFolder = try path("cni-conf-dir")
-    network.cniProgramFolders = try values.list("cni-bin-dir").map(absolutePath)
+    network.cniConfigurationDirectory = try path("cni-conf-dir")
+    network.cniProgramDirectories = try values.list("cni-bin-dir").map(absolutePath)
     network.clusterDNS = values.list("cluster-dns")
     guard network.clusterDNS.allSatisfy({ SocketHost($0) != nil }) else {
       throw BadFlag("--cluster-dns: expected IP addresses, such as 10.96.0.10")

@@ -15,10 +15,10 @@ extension Command {
         try runNameServer(values)
         return 0
       } catch let error as BadFlag {
-        complain(error.message)
+        printError(error.message)
         return 2
       } catch {
-        complain("dns: \(error)")
+        printError("dns: \(error)")
         return 1
       }
     }
@@ -32,9 +32,9 @@ private func runNameServer(_ values: FlagValues) throws {
   let logger = Logger("dns", minimum: try values.logLevel())
   let loop = try EventLoop()
   try loop.respondToLivenessProbes()
-  var isEnding = false
+  var isStopping = false
   // Before any other thread runs: it must not take the signals.
-  let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in isEnding = true }
+  let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in isStopping = true }
   Signal.pipe.ignore()
   try Machine.raiseOpenFilesLimit()
   let server = try DNSServer(settings, loop: loop, worker: WorkerPool(threads: 1), logger: logger)
@@ -43,8 +43,8 @@ private func runNameServer(_ values: FlagValues) throws {
   }
   if let predecessor {
     // The old server has newer records than the copy on disk, so it serves until this one has too.
-    loop.run { isEnding || server.hasListed }
-    if isEnding { return }
+    loop.run { isStopping || server.hasListed }
+    if isStopping { return }
     try replace(predecessor, at: SocketAddress(settings.address), by: server, loop: loop)
   } else {
     try server.listen(inheriting: nil)
@@ -52,10 +52,10 @@ private func runNameServer(_ values: FlagValues) throws {
   }
   let port = try HealthPort.listening(
     on: address, loop: loop, logger: logger, metrics: server.renderMetrics,
-    obstacles: { server.isReady ? [] : ["Services have not been loaded yet"] })
+    notReadyReasons: { server.isReady ? [] : ["Services have not been loaded yet"] })
   logger.info(
     "serving", ["address": settings.address, "domain": settings.domain, "metrics": port.address])
-  loop.run { isEnding }
+  loop.run { isStopping }
   logger.info("shutting down")
   feed.close()
   server.close()

@@ -80,7 +80,7 @@ struct DNSFlags {
     let services = try values.ranges("service-cidr", freeBitsMin: 4)
     var settings = DNSSettings(address: try address(in: services[0]), domain: domain)
     settings.clusterRanges = try values.ranges("cluster-cidr", freeBitsMin: 2) + services
-    settings.furtherClients = try furtherClients()
+    settings.additionalClients = try additionalClients()
     settings.upstreams = try upstreams()
     for stub in try StubDomain.all(values.list("stub-domain"), flag: "stub-domain") {
       // Such a query would only wait for itself.
@@ -88,11 +88,11 @@ struct DNSFlags {
       settings.stubDomains[stub.domain, default: []].append(stub.server)
     }
     settings.upstreamNetwork = text("upstream-netns")
-    settings.folder = text("data-dir")
+    settings.directory = text("data-dir")
     let links = values.repeated("agent-dir").map(ResolverLinks.init)
-    settings.resolverFolders = links.map(\.path)
+    settings.resolverDirectories = links.map(\.path)
     settings.namespace = { address in links.compactMap { $0.pod(at: address) }.first?.namespace }
-    if let reports = settings.folder.map(DNSBudgetReports.init) {
+    if let reports = settings.directory.map(DNSBudgetReports.init) {
       settings.reportExcess = reports.add
     }
     return settings
@@ -111,7 +111,7 @@ struct DNSFlags {
     return address.endpoint
   }
 
-  private func furtherClients() throws(BadFlag) -> [IPRange] {
+  private func additionalClients() throws(BadFlag) -> [IPRange] {
     let allowed = values.list("allow").compactMap { IPRange($0) }
     guard allowed.count == values.list("allow").count else {
       throw BadFlag("--allow: expected CIDR ranges, such as 192.0.2.0/24")
@@ -124,10 +124,10 @@ struct DNSFlags {
   }
 
   private func upstreams() throws(BadFlag) -> DNSSettings.Upstreams {
-    let given = values.list("forward")
-    if given.isEmpty, let path = text("resolv-conf") { return .listed(path: path) }
-    let servers = given.compactMap(Self.server)
-    guard servers.count == given.count else {
+    let forwarders = values.list("forward")
+    if forwarders.isEmpty, let path = text("resolv-conf") { return .resolvConf(path: path) }
+    let servers = forwarders.compactMap(Self.server)
+    guard servers.count == forwarders.count else {
       throw BadFlag(
         "--forward: expected IP addresses with optional ports, such as 192.0.2.53 or "
           + "[2001:db8::53]:5353")

@@ -59,7 +59,7 @@ struct EvictionFlags {
           + "set one, such as --eviction-soft-grace-period \(signal.rawValue)=1m30s")
     }
     let (grace, limit) = (
-      values.integer("eviction-max-pod-grace-period"), DisruptionTerms.graceSecondsLimit
+      values.integer("eviction-max-pod-grace-period"), DisruptionSettings.graceSecondsLimit
     )
     settings.podGraceSecondsMax = grace < 0 ? limit : min(Int(grace), limit)
     settings.transitionPeriod = values.duration("eviction-pressure-transition-period")

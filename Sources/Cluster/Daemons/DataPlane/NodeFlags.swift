@@ -217,7 +217,7 @@ struct NodeFlags {
 extension AgentFlags {
   /// Throws if one of the flags that `NodeFlags` declares is invalid.
   public func validateNodeFlags() throws(BadFlag) {
-    var unused = AgentConfiguration(node: "", folder: "", address: "", executable: "")
+    var unused = AgentConfiguration(node: "", directory: "", address: "", executable: "")
     try NodeFlags(values: values).apply(to: &unused)
   }
 }

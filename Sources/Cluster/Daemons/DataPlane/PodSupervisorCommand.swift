@@ -15,10 +15,10 @@ extension Command {
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
       guard !values.text("folder").isEmpty else {
-        complain("--folder is required; only the node agent should start this command")
+        printError("--folder is required; only the node agent should start this command")
         return 2
       }
-      return supervisePod(folder: PodDirectory(values.text("folder")))
+      return supervisePod(directory: PodDirectory(values.text("folder")))
     }
   }
 
@@ -36,32 +36,32 @@ extension Command {
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
       guard !values.text("pods").isEmpty else {
-        complain("--pods is required; only the node agent should start this command")
+        printError("--pods is required; only the node agent should start this command")
         return 2
       }
       do throws(Errno) {
         let runc = RuncCopy()
-        let folder = try SupervisorTemplate.serve(podsFolder: values.text("pods"), runc: runc)
-        return folder.map { supervisePod(folder: $0, runc: runc) } ?? 0
+        let directory = try SupervisorTemplate.serve(podsDirectory: values.text("pods"), runc: runc)
+        return directory.map { supervisePod(directory: $0, runc: runc) } ?? 0
       } catch {
-        complain("supervisor-template: \(error)")
+        printError("supervisor-template: \(error)")
         return 74
       }
     }
   }
 }
 
-private func supervisePod(folder: PodDirectory, runc: RuncCopy = RuncCopy()) -> Int32 {
+private func supervisePod(directory: PodDirectory, runc: RuncCopy = RuncCopy()) -> Int32 {
   do {
     let loop = try EventLoop()
     let logger = Logger("pod-supervisor")
-    try PodSupervisor(folder: folder, runc: runc, loop: loop, logger: logger).run()
+    try PodSupervisor(directory: directory, runc: runc, loop: loop, logger: logger).run()
     return 0
   } catch let failure as PodSupervisor.Failure {
-    complain("pod-supervisor: \(failure.message)")
+    printError("pod-supervisor: \(failure.message)")
     return failure.exitCode
   } catch {
-    complain("pod-supervisor: \(error)")
+    printError("pod-supervisor: \(error)")
     return 74
   }
 }

@@ -15,14 +15,14 @@ extension Command {
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
       guard !values.text("pods").isEmpty else {
-        complain("--pods is required; only the node agent should start this command")
+        printError("--pods is required; only the node agent should start this command")
         return 2
       }
       do throws(Errno) {
-        try ProbeRunner(podsFolder: values.text("pods"), loop: EventLoop()).run()
+        try ProbeRunner(podsDirectory: values.text("pods"), loop: EventLoop()).run()
         return 0
       } catch {
-        complain("probe-runner: \(error)")
+        printError("probe-runner: \(error)")
         return 74
       }
     }

@@ -23,10 +23,10 @@ extension Command {
         }
         return 0
       } catch let error as BadFlag {
-        complain(error.message)
+        printError(error.message)
         return 2
       } catch {
-        complain("proxy: \(error)")
+        printError("proxy: \(error)")
         return 1
       }
     }
@@ -42,21 +42,21 @@ private func runProxy(_ values: FlagValues) throws {
   let logger = Logger("proxy", minimum: try values.logLevel())
   let loop = try EventLoop()
   try loop.respondToLivenessProbes()
-  let ending = Ending(loop: loop) {
+  let shutdown = GracefulShutdown(loop: loop) {
     logger.info("shutting down; the forwarding rules stay in place")
   }
   // Before any other thread runs: it must not take the signals.
-  let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in ending.begin() }
+  let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in shutdown.begin() }
   Signal.pipe.ignore()
   let proxy = try ProxyProcess(
     settings, origin: values.networkOrigin(loop: loop), loop: loop, logger: logger)
   let port = try HealthPort.listening(
     on: address, loop: loop, logger: logger, constants: ["/proxyMode": proxy.mode.rawValue],
-    metrics: { proxy.metricsPage }, obstacles: { proxy.obstacles })
+    metrics: { proxy.metricsPage }, notReadyReasons: { proxy.notReadyReasons })
   let health = healthAddress.map { ProxyHealthPort(on: $0, for: proxy, loop: loop, logger: logger) }
   logger.info(
     "proxy started", ["node": settings.node, "mode": proxy.mode.rawValue, "metrics": port.address])
-  ending.stop = proxy.stop
+  shutdown.stop = proxy.stop
   loop.run()
   health?.close()
   port.close()

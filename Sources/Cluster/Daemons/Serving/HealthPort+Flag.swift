@@ -9,12 +9,12 @@ extension HealthPort {
   static func listening(
     on address: SocketAddress, isDefault: Bool = false, loop: EventLoop, logger: Logger,
     constants: [String: String] = [:], metrics: @escaping () -> String,
-    obstacles: @escaping () -> [String]
+    notReadyReasons: @escaping () -> [String]
   ) throws(BadFlag) -> HealthPort {
     do {
       return try HealthPort(
-        on: address, loop: loop, logger: logger, constants: constants, metrics: metrics,
-        obstacles: obstacles)
+        on: address, loop: loop, logger: logger, staticPages: constants, metrics: metrics,
+        notReadyReasons: notReadyReasons)
     } catch {
       guard isDefault, error == .addressInUse else {
         throw BadFlag("--metrics-address: cannot listen on \(address): \(error)")
@@ -22,7 +22,7 @@ extension HealthPort {
     }
     let port = try listening(
       on: SocketAddress(address.host, port: 0), loop: loop, logger: logger, constants: constants,
-      metrics: metrics, obstacles: obstacles)
+      metrics: metrics, notReadyReasons: notReadyReasons)
     logger.info(
       "the default metrics port is in use; using a free port",
       ["default": address, "metrics": port.address])

@@ -46,10 +46,10 @@ public struct StatusProgram: Sendable {
   }
 
   private func run() throws -> Bytes {
-    let run = try ProgramRun(specification, input: Bytes(), patience: Self.timeout)
+    let run = try SubprocessRun(specification, input: Bytes(), timeout: Self.timeout)
     // The exit code is also 1 if the checks ran and found a problem.
-    guard !run.output.isEmpty, run.output.count < ProgramRun.keptBytesMax else {
-      throw HostFailure("keelson status failed: \(run.complaint)")
+    guard !run.output.isEmpty, run.output.count < SubprocessRun.outputBytesMax else {
+      throw HostFailure("keelson status failed: \(run.errorSummary)")
     }
     return run.output
   }
@@ -73,9 +73,9 @@ public struct StatusProgram: Sendable {
     var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
     try epoll.add(socket.rawValue, .readable, data: 0)
     while parts.last?.isEmpty != true {
-      let left = deadline - Machine.now()
-      guard left > .zero else { throw .timedOut }
-      try epoll.wait(milliseconds: Int32(left.milliseconds) + 1, into: &events)
+      let remaining = deadline - Machine.now()
+      guard remaining > .zero else { throw .timedOut }
+      try epoll.wait(milliseconds: Int32(remaining.milliseconds) + 1, into: &events)
       if !events.isEmpty { parts.append(try socket.descriptor.read(1 << 16)) }
     }
     return Bytes(joining: parts)

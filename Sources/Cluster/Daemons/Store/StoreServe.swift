@@ -9,12 +9,12 @@ extension Command {
     StoreConfiguration.flags
   } run: { flags, arguments in
     if arguments.contains("--help") || arguments.contains("-h") {
-      say(flags.usage, terminator: "")
+      printOutput(flags.usage, terminator: "")
       return 0
     }
     // This is not a declared flag, because container images set ETCD_VERSION for other purposes.
     if arguments.contains("--version") || arguments.contains("-version") {
-      say(
+      printOutput(
         "etcd Version: \(StoreConfiguration.etcdVersion)\nKeelson Version: \(ProductVersion.text)")
       return 0
     }
@@ -22,7 +22,7 @@ extension Command {
     do {
       configuration = try EtcdOptions.configuration(arguments, environment: environmentVariables())
     } catch {
-      complain("error verifying flags, \(error). See 'keelson store serve --help'.")
+      printError("error verifying flags, \(error). See 'keelson store serve --help'.")
       return 2
     }
     return StoreProcess.run(

@@ -21,7 +21,7 @@ final class HistoryService {
 
   private let configuration: HistoryConfiguration
   private let store: StoreCaller
-  private let desk: RequestDesk
+  private let dispatcher: RequestDispatcher
   private let loop: EventLoop
   private let logger: Logger
   private let thread: WorkerPool
@@ -41,10 +41,10 @@ final class HistoryService {
   private var isClosed = false
 
   init(
-    _ configuration: HistoryConfiguration, store: StoreCaller, desk: RequestDesk,
+    _ configuration: HistoryConfiguration, store: StoreCaller, dispatcher: RequestDispatcher,
     metrics: MetricsRegistry, loop: EventLoop, logger: Logger
   ) throws(Errno) {
-    (self.configuration, self.store, self.desk) = (configuration, store, desk)
+    (self.configuration, self.store, self.dispatcher) = (configuration, store, dispatcher)
     (self.loop, self.logger) = (loop, logger)
     thread = try WorkerPool(threads: 1)
     peers = configuration.peers.map {
@@ -60,7 +60,7 @@ final class HistoryService {
   var isIdle: Bool { worker == nil || !isStepping && pending.isEmpty }
 
   /// Returns false for an event that is the API server's own.
-  func take(_ event: StoreEvent) -> Bool {
+  func handle(_ event: StoreEvent) -> Bool {
     switch event {
     case .delivered(let id, .events(_, let changes)) where id == watch?.id:
       guard watch?.isDropped == false else { return true }
@@ -72,7 +72,7 @@ final class HistoryService {
     case .delivered(let id, _):
       guard id.number >= HistoryRecorder.firstNumber else { return false }
       add(.store(event))
-    case .answered(let id, _):
+    case .completed(let id, _):
       guard id.number >= HistoryRecorder.firstNumber else { return false }
       add(.store(event))
     }
@@ -80,16 +80,18 @@ final class HistoryService {
   }
 
   func open(_ id: RequestID, _ request: HistoryRequest) {
-    if let openFailure { return desk.respond(id, HistoryRequest.unavailable(openFailure).response) }
+    if let openFailure {
+      return dispatcher.respond(id, HistoryRequest.unavailable(openFailure).response)
+    }
     guard requests.count < Self.requestsMax else {
       let status = APIStatus(429, "TooManyRequests", "too many history requests; try again later")
-      return desk.respond(id, status.response)
+      return dispatcher.respond(id, status.response)
     }
     requests[id] = true
     add(.request(id, request))
   }
 
-  func clientLeft(_ id: RequestID) {
+  func clientDisconnected(_ id: RequestID) {
     if requests[id] != nil { requests[id] = false }
   }
 
@@ -154,9 +156,9 @@ final class HistoryService {
   @discardableResult
   private func report(isFailing: Bool) -> Bool {
     failingSince = isFailing ? failingSince ?? Machine.now() : nil
-    let isLasting = failingSince.map { Machine.now() - $0 > Self.toleratedFailure } ?? false
-    failing.set(isLasting ? 1 : 0)
-    return isLasting
+    let isPersistent = failingSince.map { Machine.now() - $0 > Self.toleratedFailure } ?? false
+    failing.set(isPersistent ? 1 : 0)
+    return isPersistent
   }
 
   private func perform(_ effect: HistoryRecorder.Effect) {
@@ -165,8 +167,8 @@ final class HistoryService {
       if case .watch(let id, let request) = effect, request.withOrigin { watch = (id, false) }
       store.perform(effect)
     case .respond(let id, let response):
-      if requests.removeValue(forKey: id) == true { desk.respond(id, response) }
-    case .note(let note): logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
+      if requests.removeValue(forKey: id) == true { dispatcher.respond(id, response) }
+    case .log(let note): logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
     case .fetch(let peer, let target):
       guard let endpoint = configuration.peers?.endpoints[peer] else { return }
       peers?.send(HTTPClient.Request("GET", target), to: .init(endpoint), timeout: .seconds(30)) {

@@ -22,8 +22,8 @@ final class HistoryWorker: Sendable {
   static func open(_ configuration: HistoryConfiguration, loop: EventLoop) throws(Errno)
     -> HistoryWorker?
   {
-    try Files.makeFolders(configuration.directory)
-    let lock = try Files.open(configuration.directory, [.read, .folder])
+    try Files.makeDirectories(configuration.directory)
+    let lock = try Files.open(configuration.directory, [.read, .directory])
     guard try lock.tryLock() else { return nil }
     var settings = configuration.settings
     // The store usually needs the same disk.

@@ -13,24 +13,24 @@ import Schemas
 struct AdmissionProgress: Sendable {
   let now: WallTime
   let seed: UInt64
-  var answers = WebhookResponses()
+  var responses = WebhookResponses()
   /// The shell is making these calls.
-  var underWay: [Post] = []
+  var inFlight: [PendingCall] = []
   /// The shell is making this call to a definition's webhook.
   var converting: (call: ConversionCall, conversion: Conversion)?
   /// Admission has taken the request's own document, and has given these warnings.
   var documentWarnings: [String]?
 
-  struct Post: Sendable {
+  struct PendingCall: Sendable {
     let call: WebhookCall
     let uid: String
-    let outside: OutsideCall
+    let outboundCall: OutboundCall
 
-    func answer(from outcome: OutsideCall.Outcome) -> WebhookResponse {
+    func response(from outcome: OutboundCall.Outcome) -> WebhookResponse {
       do {
-        return WebhookResponse(try outside.body(of: outcome), to: call, uid: uid)
+        return WebhookResponse(try outboundCall.body(of: outcome), to: call, uid: uid)
       } catch {
-        return .unanswered(error.text)
+        return .callFailed(error.text)
       }
     }
   }
@@ -40,22 +40,25 @@ extension Exchange {
   /// Returns the context for one run of a write, with all that webhooks have answered so far.
   /// `writer` is whom admission is to see.
   mutating func admissionContext(
-    as writer: UserInfo, _ serving: Serving, _ context: inout PlanContext
+    as writer: UserInfo, _ serving: ServerContext, _ context: inout PlanContext
   ) -> PlanContext {
     var progress = admission ?? AdmissionProgress(now: context.now, seed: context.random.next())
-    if case .called(let outcomes)? = answer(to: .call(progress.underWay.map(\.outside))) {
-      for (post, outcome) in zip(progress.underWay, outcomes) {
-        progress.answers.record(post.answer(from: outcome), to: post.call)
+    if case .called(let outcomes)? = shellResponse(to: .call(progress.inFlight.map(\.outboundCall)))
+    {
+      for (pending, outcome) in zip(progress.inFlight, outcomes) {
+        progress.responses.record(pending.response(from: outcome), to: pending.call)
       }
-      progress.underWay = []
+      progress.inFlight = []
     }
-    if let (call, conversion) = progress.converting, let answer = answer(to: conversion.question) {
+    if let (call, conversion) = progress.converting,
+      let shellResponse = shellResponse(to: conversion.shellRequest)
+    {
       do {
-        let object = try conversion.objects(in: answer)[0]
-        progress.answers.conversions[call] = .success(
+        let object = try conversion.objects(in: shellResponse)[0]
+        progress.responses.conversions[call] = .success(
           call.version.custom?.converted(object) ?? object)
       } catch {
-        progress.answers.conversions[call] = .failure(Denial(status: error.json))
+        progress.responses.conversions[call] = .failure(Denial(status: error.json))
       }
       progress.converting = nil
     }
@@ -66,20 +69,22 @@ extension Exchange {
       now: isDeletion ? context.now : progress.now, random: PRNG(seed: progress.seed))
     fixed.admission.user = writer.json
     fixed.admission.server = AdmissionContext.Server(
-      answers: progress.answers, authorizer: Self.authorizer(for: writer, serving))
+      responses: progress.responses, authorizer: Self.authorizer(for: writer, serving))
     return fixed
   }
 
   /// Has the calls made that a write waits for, or throws what has refused it. `admissionContext`
   /// has run for this exchange if there are any.
   mutating func verdict(
-    after rejection: Rejection, _ serving: Serving, random: inout PRNG
-  ) throws(APIStatus) -> Verdict {
-    guard rejection.isWait else { throw APIStatus(rejection) }
+    after rejection: Rejection, _ serving: ServerContext, random: inout PRNG
+  ) throws(APIStatus) -> HandlerAction {
+    guard rejection.isWaitingForWebhook else { throw APIStatus(rejection) }
     // From an older view, a webhook would be shown an object that is no more, and then be asked
     // again.
     guard isFresh else { return .refresh }
-    if case .awaitsWebhooks(let calls) = rejection { return post(calls, serving, random: &random) }
+    if case .awaitsWebhooks(let calls) = rejection {
+      return callWebhooks(calls, serving, random: &random)
+    }
     guard case .awaitsConversion(let call) = rejection, let custom = call.version.custom else {
       preconditionFailure("only custom objects are converted by a webhook")
     }
@@ -87,51 +92,53 @@ extension Exchange {
       [call.object], to: custom.apiVersion, by: custom.definition, in: serving.view, random: &random
     )
     admission?.converting = (call, conversion)
-    return .ask(conversion.question)
+    return .callShell(conversion.shellRequest)
   }
 
-  private mutating func post(_ calls: [WebhookCall], _ serving: Serving, random: inout PRNG)
-    -> Verdict
+  private mutating func callWebhooks(
+    _ calls: [WebhookCall], _ serving: ServerContext, random: inout PRNG
+  )
+    -> HandlerAction
   {
-    var posts: [AdmissionProgress.Post] = []
+    var pendingCalls: [AdmissionProgress.PendingCall] = []
     for call in calls {
       do {
-        var outside = try OutsideCall(
+        var outboundCall = try OutboundCall(
           clientConfig: call.clientConfig, timeoutSeconds: call.timeoutSeconds, in: serving.view,
           random: &random)
         let uid = ObjectNames.uid(&random)
-        outside.body = call.body(uid: uid)
-        posts.append(.init(call: call, uid: uid, outside: outside))
+        outboundCall.body = call.body(uid: uid)
+        pendingCalls.append(.init(call: call, uid: uid, outboundCall: outboundCall))
       } catch {
-        admission?.answers.record(.unanswered(error.text), to: call)
+        admission?.responses.record(.callFailed(error.text), to: call)
       }
     }
-    admission?.underWay = posts
-    return .ask(.call(posts.map(\.outside)))
+    admission?.inFlight = pendingCalls
+    return .callShell(.call(pendingCalls.map(\.outboundCall)))
   }
 
-  mutating func take(_ notes: AdmissionNotes) {
+  mutating func record(_ notes: AdmissionNotes) {
     warnings += notes.warnings
     auditAnnotations.merge(notes.auditAnnotations) { _, latest in latest }
   }
 
-  private static func authorizer(for writer: UserInfo, _ serving: Serving)
+  private static func authorizer(for writer: UserInfo, _ serving: ServerContext)
     -> AuthorizerQuery.Authorizer
   {
-    { [access = serving.access] question in
-      let user = question.account.map { UserInfo(account: $0) } ?? writer
+    { [access = serving.access] query in
+      let user = query.account.map { UserInfo(account: $0) } ?? writer
       let resource = AccessAttributes.Resource(
-        group: question.group, plural: question.resource, subresource: question.subresource,
-        namespace: question.namespace, name: question.name)
-      let target = question.path.map(AccessAttributes.Target.path) ?? .resource(resource)
-      return access.reason(user, may: AccessAttributes(verb: question.verb, target))
+        group: query.group, plural: query.resource, subresource: query.subresource,
+        namespace: query.namespace, name: query.name)
+      let target = query.path.map(AccessAttributes.Target.path) ?? .resource(resource)
+      return access.reason(user, may: AccessAttributes(verb: query.verb, target))
     }
   }
 }
 
 extension Rejection {
   /// Tells whether the write is not refused, but waits for a webhook.
-  var isWait: Bool {
+  var isWaitingForWebhook: Bool {
     switch self {
     case .awaitsWebhooks, .awaitsConversion: true
     case .invalid, .badRequest, .forbidden, .namespaceTerminating, .notFound, .alreadyExists,

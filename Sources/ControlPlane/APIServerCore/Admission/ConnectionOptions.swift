@@ -32,17 +32,17 @@ enum ConnectionOptions {
   static func target(for json: JSONObject, replacing old: String, _ info: RequestInfo) -> String {
     let path = old.prefix { $0 != "?" }
     guard info.resource?.subresource != "proxy" else {
-      let own = Array(info.target.parts.dropLast(info.resource?.rest.count ?? 0))
+      let prefixParts = Array(info.target.parts.dropLast(info.resource?.rest.count ?? 0))
       let rest = (json["path"]?.string ?? "").split(byte: "/").map(String.init)
       let end = rest.isEmpty || json["path"]?.string?.last == "/" ? "/" : ""
-      let parts = (own + rest).map(PercentEncoding.encoded).joined(separator: "/")
+      let parts = (prefixParts + rest).map(PercentEncoding.encoded).joined(separator: "/")
       return "/\(parts)\(end)\(old[path.endIndex...])"
     }
     var query = URLQuery()
     for flag in flags where json[flag] == true { query.append(flag, "true") }
     if let name = json["container"]?.string { query.append("container", name) }
-    for word in (json["command"]?.array ?? []).compactMap(\.string) {
-      query.append("command", word)
+    for argument in (json["command"]?.array ?? []).compactMap(\.string) {
+      query.append("command", argument)
     }
     for port in (json["ports"]?.array ?? []).compactMap(\.int64) {
       query.append("ports", String(port))

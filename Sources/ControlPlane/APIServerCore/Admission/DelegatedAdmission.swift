@@ -18,8 +18,8 @@ enum DelegatedAdmission {
   ]
 
   static func verdict(
-    _ exchange: inout Exchange, _ serving: Serving, _ context: inout PlanContext
-  ) throws(APIStatus) -> Verdict {
+    _ exchange: inout Exchange, _ serving: ServerContext, _ context: inout PlanContext
+  ) throws(APIStatus) -> HandlerAction {
     guard let user = exchange.user else { preconditionFailure("who asks is known by now") }
     let attributes = Authorization.attributes(of: exchange.info)
     guard user.isMaster || user.name == controllerManager || user.name == scheduler else {
@@ -34,7 +34,7 @@ enum DelegatedAdmission {
     } catch {
       throw APIStatus(error)
     }
-    guard let intents = step.intents else { return answer(nil) }
+    guard let intents = step.intents else { return respond(nil) }
     let isScheduler = user.name == scheduler && !user.isMaster
     guard !isScheduler || intents.allSatisfy({ schedulersKinds.contains($0.objectKind) }) else {
       throw Authorization.forbidden(
@@ -44,16 +44,16 @@ enum DelegatedAdmission {
     var fixed = exchange.admissionContext(
       as: isScheduler || writer == "keelson" ? user : UserInfo(writer: writer), serving, &context)
     fixed.manager = step.manager
-    defer { exchange.take(fixed.admission.notes) }
+    defer { exchange.record(fixed.admission.notes) }
     do {
-      return answer(
+      return respond(
         try step.registry.transaction(for: Step(intents), in: serving.view, context: &fixed))
     } catch {
       return try exchange.verdict(after: error, serving, random: &context.random)
     }
   }
 
-  private static func answer(_ transaction: ObjectTransaction?) -> Verdict {
+  private static func respond(_ transaction: ObjectTransaction?) -> HandlerAction {
     let body = DelegatedStep.Outcome.body(of: transaction)
     return .respond(APIResponse(.ok, ["content-type": "application/json"], body: body))
   }

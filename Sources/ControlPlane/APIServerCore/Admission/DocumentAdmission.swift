@@ -13,8 +13,8 @@ import Registry
 enum DocumentAdmission {
   /// Returns nil if the request may go on to its handler.
   static func verdict(
-    _ exchange: inout Exchange, _ serving: Serving, _ context: inout PlanContext
-  ) throws(APIStatus) -> Verdict? {
+    _ exchange: inout Exchange, _ serving: ServerContext, _ context: inout PlanContext
+  ) throws(APIStatus) -> HandlerAction? {
     guard !serving.view.admission.isEmpty, exchange.admission?.documentWarnings == nil,
       let user = exchange.user, var request = request(of: exchange.info),
       let kind = request.documentKind
@@ -37,10 +37,10 @@ enum DocumentAdmission {
       let admitted = try chain?.admitDocument(notes: &notes)
       if let admitted, admitted != request.object { rewrite(&exchange, request, to: admitted) }
     } catch {
-      exchange.take(notes)
+      exchange.record(notes)
       return try exchange.verdict(after: error, serving, random: &context.random)
     }
-    exchange.take(notes)
+    exchange.record(notes)
     exchange.admission?.documentWarnings = notes.warnings
     return nil
   }
@@ -52,27 +52,27 @@ enum DocumentAdmission {
 
   /// Returns nil for a request about a stored object, which the registry shows.
   private static func request(of info: RequestInfo) -> AdmissionRequest? {
-    guard let asked = info.resource, let resource = asked.resource else { return nil }
+    guard let requested = info.resource, let resource = requested.resource else { return nil }
     let kind: Kind
-    if asked.subresource.isEmpty {
-      guard resource.keptKind == nil, resource.verbs.contains("create") else { return nil }
+    if requested.subresource.isEmpty {
+      guard resource.storedKind == nil, resource.verbs.contains("create") else { return nil }
       kind = resource.kind
     } else {
-      guard let served = resource.subresources.first(where: { $0.name == asked.subresource }),
+      guard let served = resource.subresources.first(where: { $0.name == requested.subresource }),
         documentSubresources.contains(served.name)
       else { return nil }
       // The table spells it as `v1/Binding` or `policy/v1/Eviction`.
-      let words = served.kind.split(byte: "/").map(String.init)
+      let parts = served.kind.split(byte: "/").map(String.init)
       kind = Kind(
-        group: words.count > 2 ? words[0] : "", version: words[words.count - 2],
-        name: words[words.count - 1], plural: "", isNamespaced: true)
+        group: parts.count > 2 ? parts[0] : "", version: parts[parts.count - 2],
+        name: parts[parts.count - 1], plural: "", isNamespaced: true)
     }
     let isConnection = kind.name.hasSuffix("Options")
     guard isConnection || info.verb == .create else { return nil }
-    guard resource.kind.isNamespaced != asked.namespace.isEmpty else { return nil }
+    guard resource.kind.isNamespaced != requested.namespace.isEmpty else { return nil }
     var request = AdmissionRequest(isConnection ? .connect : .create, resource.kind)
-    (request.subresource, request.documentKind) = (asked.subresource, kind)
-    (request.namespace, request.name) = (asked.namespace, asked.name)
+    (request.subresource, request.documentKind) = (requested.subresource, kind)
+    (request.namespace, request.name) = (requested.namespace, requested.name)
     return request
   }
 
@@ -81,7 +81,7 @@ enum DocumentAdmission {
   ]
 
   private static func body(
-    _ kind: Kind, of exchange: Exchange, _ serving: Serving
+    _ kind: Kind, of exchange: Exchange, _ serving: ServerContext
   ) throws(APIStatus) -> JSONObject {
     let validation = try WriteOptions(exchange).fieldValidation
     var object = try RequestBody(kind: kind, validation: validation).decode(exchange.request).object
@@ -92,7 +92,7 @@ enum DocumentAdmission {
       object.edit("metadata") { $0["namespace"] = .string(namespace) }
     }
     if kind.name == "TokenRequest" {
-      object["spec"] = .object(TokenRequest.filled(object, serving.settings))
+      object["spec"] = .object(TokenRequestHandler.defaultedSpec(object, serving.settings))
     }
     return object
   }

@@ -19,26 +19,26 @@ extension WriteRequest {
     var server = context.admission.server
     server?.resource = target.served
     server?.options = try exchange.admissionOptions()
-    server?.isOfCollection = exchange.info.verb == .deletecollection
+    server?.isDeleteCollection = exchange.info.verb == .deletecollection
     context.admission.server = server
-    showsScale = subresource == "scale"
-    context.admission.isExempt = showsScale
+    admitsAsScale = subresource == "scale"
+    context.admission.isExempt = admitsAsScale
   }
 
   /// Shows an update of the replicas as one of a Scale, and returns it as the webhooks leave it.
   mutating func admittedAsScale(_ intents: [Intent]) throws(Rejection) -> [Intent] {
-    guard case .update(let current, var wanted)? = intents.first else { return intents }
+    guard case .update(let current, var desired)? = intents.first else { return intents }
     var request = AdmissionRequest(.update, target.served)
     (request.subresource, request.documentKind) = ("scale", Scale.kind)
     (request.namespace, request.name) = (target.namespace, target.name)
     request.user = context.admission.user ?? .null
     request.options = context.admission.server?.options ?? JSONObject()
     request.isDryRun = request.options["dryRun"] != nil
-    request.old = ObjectAspect.scale.shown(current.versionedJSON, target)
-    if wanted["metadata"]?["resourceVersion"] == nil {
-      wanted.edit("metadata") { $0["resourceVersion"] = .string(String(current.modRevision)) }
+    request.oldObject = ObjectAspect.scale.clientView(current.versionedJSON, target)
+    if desired["metadata"]?["resourceVersion"] == nil {
+      desired.edit("metadata") { $0["resourceVersion"] = .string(String(current.modRevision)) }
     }
-    request.object = ObjectAspect.scale.shown(wanted, target)
+    request.object = ObjectAspect.scale.clientView(desired, target)
     var chain = AdmissionChain(request, in: serving.view, server: context.admission.server)
     guard let scale = try chain?.admitDocument(notes: &context.admission.notes),
       scale["spec"] != request.object?["spec"]

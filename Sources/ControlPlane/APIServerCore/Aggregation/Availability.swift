@@ -25,27 +25,29 @@ extension Availability {
   /// Says why a Service has no endpoint.
   init(unreachable reference: ServiceReference, in view: ClusterView) {
     let (namespace, name) = (reference.namespace, reference.name)
-    let what = "service/\(name) in \(GoText.quoted(namespace))"
+    let serviceName = "service/\(name) in \(GoText.quoted(namespace))"
     guard let service = view[ObjectKey(.service, namespace: namespace, name: name)] else {
-      self = .failed("ServiceNotFound", "\(what) is not present")
+      self = .failed("ServiceNotFound", "\(serviceName) is not present")
       return
     }
     let ports = service.json["spec"]?["ports"]?.array ?? []
     guard let port = ports.first(where: { $0["port"]?.int64 == Int64(reference.port) }) else {
-      self = .failed("ServicePortError", "\(what) is not listening on port \(reference.port)")
+      self = .failed(
+        "ServicePortError", "\(serviceName) is not listening on port \(reference.port)")
       return
     }
     let portName = GoText.quoted(port["name"]?.string ?? "")
     self =
       view[ObjectKey(.endpoints, namespace: namespace, name: name)] == nil
-      ? .failed("EndpointsNotFound", "cannot find endpoints for \(what)")
+      ? .failed("EndpointsNotFound", "cannot find endpoints for \(serviceName)")
       : .failed(
-        "MissingEndpoints", "endpoints for \(what) have no addresses with port name \(portName)")
+        "MissingEndpoints",
+        "endpoints for \(serviceName) have no addresses with port name \(portName)")
   }
 
   /// Returns the request that writes this condition, or nil if the APIService has it already. Of
   /// the API servers that find the same, the first one writes it and the others get a conflict.
-  func request(toTell object: StoredObject, at now: WallTime) -> APIRequest? {
+  func request(toUpdate object: StoredObject, at now: WallTime) -> APIRequest? {
     let conditions = object.json["status"]?["conditions"]?.array ?? []
     let old = conditions.first { $0["type"] == "Available" }
     let status: JSONValue = isAvailable ? "True" : "False"

@@ -27,7 +27,7 @@ struct ExtensionAPI: Sendable {
   struct Spec: Equatable, Sendable {
     let name: Name
     let service: ServiceReference
-    let authorities: Bytes
+    let caBundle: Bytes
     let verifiesServer: Bool
     let groupPriority: Int64
     let versionPriority: Int64
@@ -41,7 +41,7 @@ struct ExtensionAPI: Sendable {
       else { return nil }
       name = Name(group: group, version: version)
       self.service = ServiceReference(service)
-      authorities = spec["caBundle"]?.string.flatMap(Base64.decode) ?? Bytes()
+      caBundle = spec["caBundle"]?.string.flatMap(Base64.decode) ?? Bytes()
       verifiesServer = spec["insecureSkipTLSVerify"] != true
       groupPriority = spec["groupPriorityMinimum"]?.int64 ?? 0
       versionPriority = spec["versionPriority"]?.int64 ?? 0
@@ -58,8 +58,8 @@ struct ExtensionAPI: Sendable {
   ) throws(Availability) -> ExtensionCall {
     do throws(UnreachableWebhook) {
       let endpoint = try spec.service.endpoint(in: view, random: &random)
-      var call = OutsideCall(host: spec.service.host, port: endpoint.port, target: target)
-      (call.address, call.authorities) = (endpoint.address, spec.authorities)
+      var call = OutboundCall(host: spec.service.host, port: endpoint.port, target: target)
+      (call.address, call.caBundle) = (endpoint.address, spec.caBundle)
       return ExtensionCall(call: call, verifiesServer: spec.verifiesServer)
     } catch {
       throw Availability(unreachable: spec.service, in: view)
@@ -70,7 +70,7 @@ struct ExtensionAPI: Sendable {
 /// The API server makes this call as the front proxy: it shows that certificate, and so the server
 /// believes the fields `X-Remote-*`.
 public struct ExtensionCall: Equatable, Sendable {
-  public var call: OutsideCall
+  public var call: OutboundCall
   /// This is false only if the APIService says `insecureSkipTLSVerify`.
   public let verifiesServer: Bool
 }

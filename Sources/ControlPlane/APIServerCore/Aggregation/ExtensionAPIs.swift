@@ -13,7 +13,7 @@ struct ExtensionAPIs: Sendable {
 
   private(set) var apis: [ExtensionAPI.Name: ExtensionAPI] = [:]
   /// Discovery's documents with these APIs in them are kept here until one of the APIs changes.
-  private(set) var documents = ExtensionDiscovery.Kept([:])
+  private(set) var documents = ExtensionDiscovery.Cache([:])
   private var schedules: [ExtensionAPI.Name: Schedule] = [:]
 
   private struct Schedule: Sendable {
@@ -24,7 +24,7 @@ struct ExtensionAPIs: Sendable {
   }
 
   private static let kind: Kind = {
-    guard let kind = Kind.kept(plural: "apiservices") else {
+    guard let kind = Kind.stored(plural: "apiservices") else {
       preconditionFailure("APIServices are kept")
     }
     return kind
@@ -37,27 +37,29 @@ struct ExtensionAPIs: Sendable {
   // MARK: - Following the view
 
   /// Returns the APIServices that have lost their Service, and are the API server's own again.
-  mutating func take(_ changes: [ObjectChange], now: Instant) -> [StoredObject] {
+  mutating func apply(_ changes: [ObjectChange], now: Instant) -> [StoredObject] {
     var local: [StoredObject] = []
     for change in changes {
       guard let object = change.new ?? change.old, let key = object.objectKey else { continue }
       guard key.kind == Self.kind else {
-        if !apis.isEmpty { hasten(for: object, key, now: now) }
+        if !apis.isEmpty { scheduleImmediateCheck(for: object, key, now: now) }
         continue
       }
       let (old, new) = (
         change.old.flatMap(ExtensionAPI.Spec.init), change.new.flatMap(ExtensionAPI.Spec.init)
       )
       guard old != new else { continue }
-      documents = ExtensionDiscovery.Kept([:])
+      documents = ExtensionDiscovery.Cache([:])
       if let old { (apis[old.name], schedules[old.name]) = (nil, nil) }
       if let new { (apis[new.name], schedules[new.name]) = (ExtensionAPI(new), Schedule(due: now)) }
-      if new == nil, let kept = change.new { local.append(kept) }
+      if new == nil, let stored = change.new { local.append(stored) }
     }
     return local
   }
 
-  private mutating func hasten(for object: StoredObject, _ key: ObjectKey, now: Instant) {
+  private mutating func scheduleImmediateCheck(
+    for object: StoredObject, _ key: ObjectKey, now: Instant
+  ) {
     guard key.kind == .service || key.kind == .endpoints || key.kind == .endpointSlice else {
       return
     }
@@ -74,8 +76,8 @@ struct ExtensionAPIs: Sendable {
     schedules.isEmpty ? nil : schedules.values.compactMap { $0.isChecking ? nil : $0.due }.min()
   }
 
-  /// Returns the APIs whose checks begin now. `checked` is to be called for each of them.
-  mutating func takeDue(now: Instant) -> [ExtensionAPI] {
+  /// Returns the APIs whose checks begin now. `finishCheck` is to be called for each of them.
+  mutating func startDueChecks(now: Instant) -> [ExtensionAPI] {
     guard let first = nextDue, first <= now else { return [] }
     let due = schedules.filter { !$1.isChecking && $1.due.map { $0 <= now } == true }.keys.sorted()
     for name in due {
@@ -86,19 +88,19 @@ struct ExtensionAPIs: Sendable {
   }
 
   /// Ends a check by entering what it found. Returns nil if the APIService has changed meanwhile.
-  mutating func checked(
+  mutating func finishCheck(
     _ spec: ExtensionAPI.Spec, now: Instant, random: inout PRNG,
-    _ enter: (inout ExtensionAPI) -> Void
+    _ update: (inout ExtensionAPI) -> Void
   ) -> Availability? {
     guard let old = apis[spec.name], old.spec == spec, var schedule = schedules[spec.name] else {
       return nil
     }
     var new = old
-    enter(&new)
+    update(&new)
     if (old.availability, old.resources, old.openAPIQuery)
       != (new.availability, new.resources, new.openAPIQuery)
     {
-      documents = ExtensionDiscovery.Kept([:])
+      documents = ExtensionDiscovery.Cache([:])
     }
     schedule.failures = new.availability == .passed ? 0 : schedule.failures + 1
     let pause =

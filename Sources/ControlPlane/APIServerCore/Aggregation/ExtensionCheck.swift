@@ -11,7 +11,7 @@ struct ExtensionCheck: Sendable {
   /// Each endpoint has two calls: for its resources, and for its list of OpenAPI documents.
   private(set) var calls: [ExtensionCall] = []
 
-  private static let draws = 4
+  private static let endpointSampleCount = 4
   private static let timeout = Duration.seconds(5)
   /// A server's own words are cut to this length in the condition.
   private static let reasonCountMax = 256
@@ -19,17 +19,17 @@ struct ExtensionCheck: Sendable {
   /// Throws if the Service has no endpoint.
   init(_ api: ExtensionAPI, in view: ClusterView, random: inout PRNG) throws(Availability) {
     spec = api.spec
-    var drawn: [ExtensionCall] = []
-    for _ in 0..<Self.draws {
+    var sampled: [ExtensionCall] = []
+    for _ in 0..<Self.endpointSampleCount {
       var call = try api.call("/" + spec.name.path, in: view, random: &random)
       (call.call.method, call.call.timeout) = ("GET", Self.timeout)
       call.call.fields = [
         "accept": "application/json", "x-remote-user": "system:kube-aggregator",
         "x-remote-group": "system:masters",
       ]
-      if !drawn.contains(call) { drawn.append(call) }
+      if !sampled.contains(call) { sampled.append(call) }
     }
-    for var call in drawn.sorted(by: { $0.call.address ?? "" < $1.call.address ?? "" }) {
+    for var call in sampled.sorted(by: { $0.call.address ?? "" < $1.call.address ?? "" }) {
       calls.append(call)
       call.call.target = "/openapi/v3"
       calls.append(call)
@@ -37,7 +37,7 @@ struct ExtensionCheck: Sendable {
   }
 
   /// Enters what the calls have found. A server that fails keeps the resources that it had.
-  func apply(_ outcomes: [OutsideCall.Outcome], to api: inout ExtensionAPI) {
+  func apply(_ outcomes: [OutboundCall.Outcome], to api: inout ExtensionAPI) {
     for index in stride(from: 0, to: outcomes.count - 1, by: 2) {
       guard let list = Self.document(outcomes[index]) else { continue }
       api.availability = .passed
@@ -49,9 +49,9 @@ struct ExtensionCheck: Sendable {
     let reason =
       switch outcomes.first {
       case .failed(let text): String(text.prefix(Self.reasonCountMax))
-      case .answered(let response) where response.status != .ok:
+      case .responded(let response) where response.status != .ok:
         "bad status: \(response.status.rawValue)"
-      case .answered, nil: "the response is not valid JSON"
+      case .responded, nil: "the response is not valid JSON"
       }
     let url = "https://\(spec.service.host):\(spec.service.port)/\(spec.name.path)"
     api.availability = .failed(
@@ -59,8 +59,8 @@ struct ExtensionCheck: Sendable {
     api.openAPIQuery = nil
   }
 
-  private static func document(_ outcome: OutsideCall.Outcome) -> JSONValue? {
-    guard case .answered(let response) = outcome, response.status == .ok else { return nil }
+  private static func document(_ outcome: OutboundCall.Outcome) -> JSONValue? {
+    guard case .responded(let response) = outcome, response.status == .ok else { return nil }
     return try? JSONValue(untrusted: response.body)
   }
 }
@@ -72,28 +72,28 @@ struct ExtensionCheck: Sendable {
 enum ExtensionResources {
   static func aggregated(_ entries: [JSONValue], of api: ExtensionAPI.Name) -> [JSONValue] {
     var resources: [JSONObject] = []
-    var places: [Substring: Int] = [:]
+    var indexes: [Substring: Int] = [:]
     var subresources: [Int: [JSONValue]] = [:]
     for entry in entries {
-      let words = entry["name"]?.string?.split(byte: "/", maxSplits: 1) ?? []
-      guard let plural = words.first else { continue }
-      let place = places[plural] ?? resources.count
-      places[plural] = place
-      if place == resources.count {
+      let parts = entry["name"]?.string?.split(byte: "/", maxSplits: 1) ?? []
+      guard let plural = parts.first else { continue }
+      let position = indexes[plural] ?? resources.count
+      indexes[plural] = position
+      if position == resources.count {
         resources.append(JSONObject([.init(name: "resource", value: .string(String(plural)))]))
         // A subresource may stand without its resource, as those of custom metrics do.
-        describe(&resources[place], by: ["namespaced": entry["namespaced"] ?? false], api)
+        describe(&resources[position], by: ["namespaced": entry["namespaced"] ?? false], api)
       }
-      guard words.count == 2 else {
-        describe(&resources[place], by: entry, api)
+      guard parts.count == 2 else {
+        describe(&resources[position], by: entry, api)
         continue
       }
-      subresources[place, default: []].append([
-        "subresource": .string(String(words[1])), "responseKind": kind(entry, api),
-        "verbs": texts(entry["verbs"]),
+      subresources[position, default: []].append([
+        "subresource": .string(String(parts[1])), "responseKind": kind(entry, api),
+        "verbs": stringList(entry["verbs"]),
       ])
     }
-    for (place, found) in subresources { resources[place]["subresources"] = .array(found) }
+    for (position, found) in subresources { resources[position]["subresources"] = .array(found) }
     return resources.map(JSONValue.object)
   }
 
@@ -103,8 +103,8 @@ enum ExtensionResources {
     resource["responseKind"] = entry["kind"] == nil ? nil : kind(entry, api)
     resource["scope"] = entry["namespaced"] == true ? "Namespaced" : "Cluster"
     resource["singularResource"] = .string(entry["singularName"]?.string ?? "")
-    resource["verbs"] = texts(entry["verbs"])
-    for name in ["shortNames", "categories"] { resource[name] = entry[name].map(texts) }
+    resource["verbs"] = stringList(entry["verbs"])
+    for name in ["shortNames", "categories"] { resource[name] = entry[name].map(stringList) }
   }
 
   private static func kind(_ entry: JSONValue, _ api: ExtensionAPI.Name) -> JSONValue {
@@ -115,7 +115,7 @@ enum ExtensionResources {
     ]
   }
 
-  private static func texts(_ list: JSONValue?) -> JSONValue {
+  private static func stringList(_ list: JSONValue?) -> JSONValue {
     .strings((list?.array ?? []).compactMap(\.string))
   }
 }

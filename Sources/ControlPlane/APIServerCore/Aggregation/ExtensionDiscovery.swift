@@ -7,13 +7,14 @@ import Objects
 /// `/openapi/v3`. It goes by what the last checks found, so that no server is waited for.
 enum ExtensionDiscovery {
   /// Each document is kept by its path and type, with the tag of the one that it was made from.
-  typealias Kept = Guarded<[String: (source: Bytes?, document: Document)]>
+  typealias Cache = Guarded<[String: (source: Bytes?, document: Document)]>
 
   /// The versions that the API server serves itself have this priority beside an extension's.
-  private static let ownPriority: Int64 = 100
+  private static let localPriority: Int64 = 100
 
   /// Returns nil for any other path.
-  static func verdict(_ exchange: inout Exchange, _ serving: Serving) throws(APIStatus) -> Verdict?
+  static func verdict(_ exchange: inout Exchange, _ serving: ServerContext) throws(APIStatus)
+    -> HandlerAction?
   {
     let parts = exchange.info.target.parts
     let apis = serving.extensions.apis
@@ -24,20 +25,20 @@ enum ExtensionDiscovery {
     else { return nil }
     var response: APIResponse
     do throws(APIStatus) {
-      let verdict = try ownVerdict(&exchange, serving)
-      guard case .respond(let own) = verdict, own.status == .ok else { return verdict }
-      response = own
+      let verdict = try localVerdict(&exchange, serving)
+      guard case .respond(let local) = verdict, local.status == .ok else { return verdict }
+      response = local
     } catch {
       guard isGroup, error.code == 404 else { throw error }
       response = APIResponse(.ok, ["content-type": "application/json"])
     }
-    let (own, source) = (response.body, response.fields["etag"])
+    let (local, source) = (response.body, response.fields["etag"])
     let key = "\(parts) \(response.fields["content-type"] ?? "")"
     let document = serving.extensions.documents.with { known in
-      if let kept = known[key], kept.source == source { return kept.document }
-      let made = Document(merged(own, at: parts, apis.sorted { $0.key < $1.key }.map(\.value)))
-      known[key] = (source, made)
-      return made
+      if let cached = known[key], cached.source == source { return cached.document }
+      let created = Document(merged(local, at: parts, apis.sorted { $0.key < $1.key }.map(\.value)))
+      known[key] = (source, created)
+      return created
     }
     response.fields = HeaderFields(response.fields.filter { $0.name != "etag" })
     response.fields.append("etag", document.tag)
@@ -47,11 +48,11 @@ enum ExtensionDiscovery {
   }
 
   /// A client may have the document from before the first extension, which is of no use here.
-  private static func ownVerdict(
-    _ exchange: inout Exchange, _ serving: Serving
-  ) throws(APIStatus) -> Verdict {
+  private static func localVerdict(
+    _ exchange: inout Exchange, _ serving: ServerContext
+  ) throws(APIStatus) -> HandlerAction {
     let verdict = try Documents.verdict(&exchange, serving)
-    guard case .respond(let own) = verdict, own.status == .notModified else { return verdict }
+    guard case .respond(let local) = verdict, local.status == .notModified else { return verdict }
     var request = exchange.request
     request.fields = HeaderFields(request.fields.filter { $0.name != "if-none-match" })
     var plain = Exchange(
@@ -64,9 +65,9 @@ enum ExtensionDiscovery {
 
   private static func merged(_ text: Bytes, at parts: [String], _ apis: [ExtensionAPI]) -> JSONValue
   {
-    var own = (try? JSONValue(untrusted: text))?.object ?? JSONObject()
+    var local = (try? JSONValue(untrusted: text))?.object ?? JSONObject()
     if parts[0] == "openapi" {
-      own.edit("paths") { paths in
+      local.edit("paths") { paths in
         for api in apis {
           let path = api.spec.name.path
           paths[path] = api.openAPIQuery.map {
@@ -75,30 +76,30 @@ enum ExtensionDiscovery {
         }
       }
     } else if parts.count == 2 {
-      (own["kind"], own["apiVersion"]) = ("APIGroup", "v1")
-      addPlain(apis.filter { $0.spec.name.group == parts[1] }, to: &own)
-    } else if let groups = own["groups"]?.array {
-      own["groups"] = merged(groups, apis, name: { $0["name"] }, add: addPlain)
+      (local["kind"], local["apiVersion"]) = ("APIGroup", "v1")
+      addPlain(apis.filter { $0.spec.name.group == parts[1] }, to: &local)
+    } else if let groups = local["groups"]?.array {
+      local["groups"] = merged(groups, apis, name: { $0["name"] }, add: addPlain)
     } else {
-      let groups = own["items"]?.array ?? []
-      own["items"] = merged(groups, apis, name: { $0["metadata"]?["name"] }, add: addAggregated)
+      let groups = local["items"]?.array ?? []
+      local["items"] = merged(groups, apis, name: { $0["metadata"]?["name"] }, add: addAggregated)
     }
-    return .object(own)
+    return .object(local)
   }
 
   /// New groups come behind the API server's own, so that they never take over a name like `pods`.
   private static func merged(
-    _ own: [JSONValue], _ apis: [ExtensionAPI], name: (JSONValue) -> JSONValue?,
+    _ local: [JSONValue], _ apis: [ExtensionAPI], name: (JSONValue) -> JSONValue?,
     add: ([ExtensionAPI], inout JSONObject) -> Void
   ) -> JSONValue {
-    var groups = own
+    var groups = local
     let byGroup = Dictionary(grouping: apis, by: \.spec.name.group)
     let ranked = byGroup.map { (-($1.map(\.spec.groupPriority).max() ?? 0), $0) }.sorted(by: <)
     for (_, group) in ranked {
-      let place = groups.firstIndex { name($0)?.string == group } ?? groups.count
-      var object = place < groups.count ? groups[place].object ?? JSONObject() : JSONObject()
+      let position = groups.firstIndex { name($0)?.string == group } ?? groups.count
+      var object = position < groups.count ? groups[position].object ?? JSONObject() : JSONObject()
       add(byGroup[group] ?? [], &object)
-      groups.replaceSubrange(place..<min(place + 1, groups.count), with: [.object(object)])
+      groups.replaceSubrange(position..<min(position + 1, groups.count), with: [.object(object)])
     }
     return .array(groups)
   }
@@ -131,20 +132,20 @@ enum ExtensionDiscovery {
   private static func versions(
     of group: JSONObject, _ apis: [ExtensionAPI], _ entry: (ExtensionAPI) -> JSONValue
   ) -> [JSONValue] {
-    let own = (group["versions"]?.array ?? []).filter { version in
+    let local = (group["versions"]?.array ?? []).filter { version in
       !apis.contains { $0.spec.name.version == version["version"]?.string }
     }
-    let all = own.map { (ownPriority, $0) } + apis.map { ($0.spec.versionPriority, entry($0)) }
+    let all = local.map { (localPriority, $0) } + apis.map { ($0.spec.versionPriority, entry($0)) }
     return all.map { (rank: [$0] + rank($1["version"]?.string ?? ""), entry: $1) }
       .sorted { $1.rank.lexicographicallyPrecedes($0.rank) }.map(\.entry)
   }
 
   /// A higher rank is preferred: `v2`, `v1`, `v2beta1`, `v1beta2`, `v1alpha1`, then other names.
   private static func rank(_ version: String) -> [Int64] {
-    let word = version.dropFirst().filter { !$0.isNumber }
+    let suffix = version.dropFirst().filter { !$0.isNumber }
     let numbers = version.split { !$0.isNumber }.compactMap { Int64($0) }
-    guard version.hasPrefix("v"), let stability = ["alpha", "beta", ""].firstIndex(of: word),
-      numbers.count == (word.isEmpty ? 1 : 2)
+    guard version.hasPrefix("v"), let stability = ["alpha", "beta", ""].firstIndex(of: suffix),
+      numbers.count == (suffix.isEmpty ? 1 : 2)
     else { return [] }
     return [Int64(stability)] + numbers
   }

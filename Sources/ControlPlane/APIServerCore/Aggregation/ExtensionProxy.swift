@@ -5,14 +5,14 @@ public import HTTP
 enum ExtensionProxy {
   /// Returns nil for a request that no extension API has a part in.
   static func verdict(
-    _ exchange: inout Exchange, _ serving: Serving, random: inout PRNG
-  ) throws(APIStatus) -> Verdict? {
+    _ exchange: inout Exchange, _ serving: ServerContext, random: inout PRNG
+  ) throws(APIStatus) -> HandlerAction? {
     guard !serving.extensions.apis.isEmpty else { return nil }
     let parts = exchange.info.target.parts
     let isOpenAPI = parts.count == 5 && parts.starts(with: ["openapi", "v3"])
-    let words = isOpenAPI ? Array(parts.dropFirst(2)) : parts
-    guard words.count >= 3, words[0] == "apis",
-      let api = serving.extensions.apis[.init(group: words[1], version: words[2])]
+    let apiParts = isOpenAPI ? Array(parts.dropFirst(2)) : parts
+    guard apiParts.count >= 3, apiParts[0] == "apis",
+      let api = serving.extensions.apis[.init(group: apiParts[1], version: apiParts[2])]
     else { return try ExtensionDiscovery.verdict(&exchange, serving) }
     // The server might read such a path as another one than that which was authorized.
     guard !parts.contains(where: { $0 == "." || $0 == ".." || $0.contains(byte: "/") }),
@@ -84,7 +84,7 @@ public struct ExtensionResponse: RelayedResponse {
   public func body(_ bytes: Bytes) -> [ResponsePart] { [.body(bytes, isLast: false)] }
 
   public func end() -> [ResponsePart] {
-    [bodiless.map(ResponsePart.whole) ?? .body(Bytes(), isLast: true)]
+    [bodiless.map(ResponsePart.complete) ?? .body(Bytes(), isLast: true)]
   }
 
   public func failure(_ reason: String) -> APIResponse {

@@ -11,7 +11,7 @@ public struct AuditEvent: Sendable {
   let auditID: String
   var request: APIRequest
   let received: WallTime
-  var terms = AuditPolicy.Terms()
+  var settings = AuditPolicy.Settings()
   var stage = AuditPolicy.Stage.requestReceived
   var time: WallTime
   /// The user is empty for a request that was not authenticated.
@@ -43,7 +43,7 @@ public struct AuditEvent: Sendable {
     var event = JSONObject()
     event["kind"] = "Event"
     event["apiVersion"] = "audit.k8s.io/v1"
-    event["level"] = .string(terms.level.rawValue)
+    event["level"] = .string(settings.level.rawValue)
     event["auditID"] = .string(auditID)
     event["stage"] = .string(stage.rawValue)
     event["requestURI"] = .string(request.target)
@@ -54,13 +54,16 @@ public struct AuditEvent: Sendable {
     event["userAgent"] = request.fields["user-agent"].map {
       .string($0.prefix(Self.agentBytesMax).text)
     }
-    let asked = stage == .requestReceived ? nil : Self.document(request.body, request.fields)
-    let answered = response.flatMap { Self.document($0.body, $0.fields) }
-    event["objectRef"] = reference(asked)
-    if stage != .requestReceived { event["responseStatus"] = status(answered) }
-    if request.info?.resource != nil, terms.level != .metadata {
-      event["requestObject"] = asked.map(shown)
-      if terms.level == .requestResponse { event["responseObject"] = answered.map(shown) }
+    let requestObject =
+      stage == .requestReceived ? nil : Self.document(request.body, request.fields)
+    let responseObject = response.flatMap { Self.document($0.body, $0.fields) }
+    event["objectRef"] = reference(requestObject)
+    if stage != .requestReceived { event["responseStatus"] = status(responseObject) }
+    if request.info?.resource != nil, settings.level != .metadata {
+      event["requestObject"] = requestObject.map(loggedObject)
+      if settings.level == .requestResponse {
+        event["responseObject"] = responseObject.map(loggedObject)
+      }
     }
     event["requestReceivedTimestamp"] = .string(received.rfc3339Micro)
     event["stageTimestamp"] = .string(time.rfc3339Micro)
@@ -73,8 +76,8 @@ public struct AuditEvent: Sendable {
 
   /// The client may have made up all of these addresses but the last.
   private var sources: [String] {
-    let told = request.fields.list("x-forwarded-for") + request.fields.list("x-real-ip")
-    let addresses = told.prefix(Self.sourceCountMax).filter { text in
+    let forwarded = request.fields.list("x-forwarded-for") + request.fields.list("x-real-ip")
+    let addresses = forwarded.prefix(Self.sourceCountMax).filter { text in
       IPv4Address(text) != nil
         || (text.contains(":") && text.allSatisfy { $0.isHexDigit || $0 == ":" })
     }
@@ -104,21 +107,25 @@ public struct AuditEvent: Sendable {
     return .object(status)
   }
 
-  private func shown(_ value: JSONValue) -> JSONValue {
-    guard terms.omitsManagedFields, var object = Self.unmanaged(value).object else { return value }
-    if let items = object["items"]?.array { object["items"] = .array(items.map(Self.unmanaged)) }
+  private func loggedObject(_ value: JSONValue) -> JSONValue {
+    guard settings.omitsManagedFields, var object = Self.withoutManagedFields(value).object else {
+      return value
+    }
+    if let items = object["items"]?.array {
+      object["items"] = .array(items.map(Self.withoutManagedFields))
+    }
     if let rows = object["rows"]?.array {
       object["rows"] = .array(
         rows.map { row in
           guard var members = row.object else { return row }
-          members["object"] = members["object"].map(Self.unmanaged)
+          members["object"] = members["object"].map(Self.withoutManagedFields)
           return .object(members)
         })
     }
     return .object(object)
   }
 
-  private static func unmanaged(_ value: JSONValue) -> JSONValue {
+  private static func withoutManagedFields(_ value: JSONValue) -> JSONValue {
     guard var object = value.object, value["metadata"]?["managedFields"] != nil else {
       return value
     }

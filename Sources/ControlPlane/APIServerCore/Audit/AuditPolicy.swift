@@ -23,7 +23,7 @@ public struct AuditPolicy: Equatable, Sendable {
   }
 
   /// The first rule that matches a request gives these terms for it.
-  struct Terms: Equatable, Sendable {
+  struct Settings: Equatable, Sendable {
     var level = Level.nothing
     var omittedStages: [Stage] = []
     var omitsManagedFields = false
@@ -31,7 +31,7 @@ public struct AuditPolicy: Equatable, Sendable {
 
   /// An empty list matches everything.
   private struct Rule: Equatable, Sendable {
-    let terms: Terms
+    let settings: Settings
     let users: [String]
     let groups: [String]
     let verbs: [String]
@@ -49,16 +49,17 @@ public struct AuditPolicy: Equatable, Sendable {
   // MARK: - Matching
 
   /// The user is the one who was authenticated, not the one whom that user impersonates.
-  func terms(for user: UserInfo, _ attributes: AccessAttributes) -> Terms {
-    rules.first { Self.matches($0, user, attributes) }?.terms ?? Terms()
+  func settings(for user: UserInfo, _ attributes: AccessAttributes) -> Settings {
+    rules.first { Self.matches($0, user, attributes) }?.settings ?? Settings()
   }
 
-  private static func matches(_ rule: Rule, _ user: UserInfo, _ asked: AccessAttributes) -> Bool {
+  private static func matches(_ rule: Rule, _ user: UserInfo, _ requested: AccessAttributes) -> Bool
+  {
     guard rule.users.isEmpty || rule.users.contains(exactly: user.name),
       rule.groups.isEmpty || rule.groups.contains(where: user.groups.contains(exactly:)),
-      rule.verbs.isEmpty || rule.verbs.contains(asked.verb)
+      rule.verbs.isEmpty || rule.verbs.contains(requested.verb)
     else { return false }
-    switch asked.target {
+    switch requested.target {
     case .path(let path):
       guard rule.namespaces.isEmpty, rule.resources.isEmpty else { return false }
       return rule.paths.isEmpty
@@ -72,12 +73,12 @@ public struct AuditPolicy: Equatable, Sendable {
     }
   }
 
-  private static func matches(_ rule: Resources, _ asked: AccessAttributes.Resource) -> Bool {
-    guard rule.group == "*" || rule.group == asked.group,
-      rule.names.isEmpty || rule.names.contains(exactly: asked.name)
+  private static func matches(_ rule: Resources, _ requested: AccessAttributes.Resource) -> Bool {
+    guard rule.group == "*" || rule.group == requested.group,
+      rule.names.isEmpty || rule.names.contains(exactly: requested.name)
     else { return false }
-    var spellings = ["*", asked.qualifiedPlural, "\(asked.plural)/*"]
-    if !asked.subresource.isEmpty { spellings.append("*/\(asked.subresource)") }
+    var spellings = ["*", requested.qualifiedPlural, "\(requested.plural)/*"]
+    if !requested.subresource.isEmpty { spellings.append("*/\(requested.subresource)") }
     return rule.plurals.isEmpty || rule.plurals.contains(where: spellings.contains)
   }
 
@@ -98,12 +99,12 @@ public struct AuditPolicy: Equatable, Sendable {
     }
     let policy = JSONField(value)
     try policy.allow(["apiVersion", "kind", "metadata", "rules", "omitStages", "omitManagedFields"])
-    let shared = try policy.terms(.nothing, inheriting: Terms())
+    let shared = try policy.settings(.nothing, inheriting: Settings())
     for field in try policy["rules"].list() { rules.append(try Self.rule(field, shared)) }
     guard !rules.isEmpty else { throw policy["rules"].expected("at least one rule") }
   }
 
-  private static func rule(_ field: JSONField, _ shared: Terms) throws(JSONFieldError) -> Rule {
+  private static func rule(_ field: JSONField, _ shared: Settings) throws(JSONFieldError) -> Rule {
     try field.allow([
       "level", "users", "userGroups", "verbs", "resources", "namespaces", "nonResourceURLs",
       "omitStages", "omitManagedFields",
@@ -111,7 +112,7 @@ public struct AuditPolicy: Equatable, Sendable {
     let level: Level = try field["level"].enumCase(named: field["level"].value.string ?? "")
     let urls = field["nonResourceURLs"]
     let rule = try Rule(
-      terms: field.terms(level, inheriting: shared), users: field["users"].strings(),
+      settings: field.settings(level, inheriting: shared), users: field["users"].strings(),
       groups: field["userGroups"].strings(), verbs: field["verbs"].strings(),
       namespaces: field["namespaces"].strings(), paths: urls.strings(),
       resources: field["resources"].list().map(resources))
@@ -146,17 +147,17 @@ extension JSONField {
     throw error("\(GoText.quoted(name)) is not one of \(names)")
   }
 
-  fileprivate func terms(
-    _ level: AuditPolicy.Level, inheriting shared: AuditPolicy.Terms
-  ) throws(Failure) -> AuditPolicy.Terms {
-    var terms = shared
-    terms.level = level
+  fileprivate func settings(
+    _ level: AuditPolicy.Level, inheriting shared: AuditPolicy.Settings
+  ) throws(Failure) -> AuditPolicy.Settings {
+    var settings = shared
+    settings.level = level
     for name in try self["omitStages"].strings() {
-      terms.omittedStages.append(try self["omitStages"].enumCase(named: name))
+      settings.omittedStages.append(try self["omitStages"].enumCase(named: name))
     }
     if let omits = try self["omitManagedFields"].ifPresent?.bool() {
-      terms.omitsManagedFields = omits
+      settings.omitsManagedFields = omits
     }
-    return terms
+    return settings
   }
 }

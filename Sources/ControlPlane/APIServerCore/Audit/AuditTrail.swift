@@ -27,7 +27,7 @@ struct AuditTrail: Sendable {
   private struct Record: Sendable {
     var event: AuditEvent
     /// The policy has been asked.
-    var isJudged = false
+    var isPolicyEvaluated = false
     /// The parts of the answer so far are gathered here, where the event shows them.
     var parts: ByteBuffer?
   }
@@ -40,17 +40,17 @@ struct AuditTrail: Sendable {
   func auditID(of id: RequestID) -> String? { records[id]?.event.auditID }
 
   /// A client may name its request, so that it is found under one name in the logs of all servers.
-  mutating func arrived(_ id: RequestID, _ request: APIRequest, at time: WallTime) {
+  mutating func recordArrival(_ id: RequestID, _ request: APIRequest, at time: WallTime) {
     let given = request.fields["audit-id"]?.prefix(Self.givenIDBytesMax).text ?? ""
     let auditID = given.isEmpty ? ObjectNames.uid(&random) : given
     records[id] = Record(event: AuditEvent(auditID: auditID, request, at: time))
   }
 
   /// Takes what the handlers have learned of a request so far.
-  mutating func note(_ exchange: Exchange, _ access: AccessRules) {
+  mutating func update(_ exchange: Exchange, _ access: AccessRules) {
     guard let requester = exchange.requester, var record = records[exchange.id] else { return }
-    if !record.isJudged { judge(&record, as: requester) }
-    if record.event.terms.level != .nothing {
+    if !record.isPolicyEvaluated { evaluatePolicy(&record, as: requester) }
+    if record.event.settings.level != .nothing {
       record.event.annotations.merge(exchange.auditAnnotations) { _, new in new }
       if exchange.request.fields["impersonate-user"]?.isEmpty == false {
         record.event.impersonated = exchange.user
@@ -58,33 +58,37 @@ struct AuditTrail: Sendable {
       if exchange.isAuthorized, let user = exchange.user,
         record.event.annotations.updateValue("allow", forKey: Self.decision) == nil
       {
-        let asked = exchange.request.auditedAttributes
-        record.event.annotations[Self.reason] = access.reason(user, may: asked) ?? ""
+        let attributes = exchange.request.auditedAttributes
+        record.event.annotations[Self.reason] = access.reason(user, may: attributes) ?? ""
       }
     }
     records[exchange.id] = record
   }
 
-  private mutating func judge(_ record: inout Record, as user: UserInfo, isRefused: Bool = false) {
-    record.isJudged = true
+  private mutating func evaluatePolicy(
+    _ record: inout Record, as user: UserInfo, isUnauthorized: Bool = false
+  ) {
+    record.isPolicyEvaluated = true
     record.event.user = user
-    record.event.terms = policy.terms(for: user, record.event.request.auditedAttributes)
-    let level = record.event.terms.level
+    record.event.settings = policy.settings(for: user, record.event.request.auditedAttributes)
+    let level = record.event.settings.level
     if level == .nothing || level == .metadata && record.event.request.info?.verb != .create {
       record.event.request.body = Bytes()
     }
-    if !isRefused { log(record.event, .requestReceived, at: record.event.received) }
+    if !isUnauthorized { log(record.event, .requestReceived, at: record.event.received) }
   }
 
   // MARK: - Answers
 
   /// The answer is whole, and the request has ended.
-  mutating func answered(_ id: RequestID, _ response: APIResponse, at time: WallTime) {
+  mutating func recordResponse(_ id: RequestID, _ response: APIResponse, at time: WallTime) {
     guard var record = records.removeValue(forKey: id) else { return }
-    let isRefused = !record.isJudged && response.status == .unauthorized
-    if !record.isJudged { judgeUnknown(&record, isRefused: isRefused) }
+    let isUnauthorized = !record.isPolicyEvaluated && response.status == .unauthorized
+    if !record.isPolicyEvaluated {
+      evaluatePolicyWithoutUser(&record, isUnauthorized: isUnauthorized)
+    }
     record.event.response = response
-    if response.status.rawValue < 400, !Self.showsAnswer(record.event) {
+    if response.status.rawValue < 400, !Self.includesResponse(record.event) {
       record.event.response?.body = Bytes()
     } else if response.body.count > Self.responseBytesMax {
       record.event.response?.body = Bytes()
@@ -94,20 +98,22 @@ struct AuditTrail: Sendable {
       record.event.annotations[Self.decision] = "forbid"
       record.event.annotations[Self.reason] = ""
     }
-    if isRefused || Self.lasts(record.event) { log(record.event, .responseStarted, at: time) }
-    if !isRefused { log(record.event, .responseComplete, at: time) }
+    if isUnauthorized || Self.isLongRunning(record.event) {
+      log(record.event, .responseStarted, at: time)
+    }
+    if !isUnauthorized { log(record.event, .responseComplete, at: time) }
   }
 
   /// An answer in parts begins.
-  mutating func began(_ id: RequestID, _ head: APIResponse, at time: WallTime) {
+  mutating func recordResponseStart(_ id: RequestID, _ head: APIResponse, at time: WallTime) {
     guard var record = records[id] else { return }
     record.event.response = head
-    if Self.showsAnswer(record.event) { record.parts = ByteBuffer() }
-    if Self.lasts(record.event) { log(record.event, .responseStarted, at: time) }
+    if Self.includesResponse(record.event) { record.parts = ByteBuffer() }
+    if Self.isLongRunning(record.event) { log(record.event, .responseStarted, at: time) }
     records[id] = record
   }
 
-  mutating func sent(_ id: RequestID, _ bytes: Bytes) {
+  mutating func recordBody(_ id: RequestID, _ bytes: Bytes) {
     guard let count = records[id]?.parts?.count else { return }
     guard count + bytes.count > Self.responseBytesMax else {
       records[id]?.parts?.write(bytes)
@@ -118,26 +124,28 @@ struct AuditTrail: Sendable {
   }
 
   /// The last part is sent, or the client is gone.
-  mutating func ended(_ id: RequestID, at time: WallTime) {
+  mutating func recordEnd(_ id: RequestID, at time: WallTime) {
     guard var record = records.removeValue(forKey: id) else { return }
-    if !record.isJudged { judgeUnknown(&record, isRefused: false) }
+    if !record.isPolicyEvaluated { evaluatePolicyWithoutUser(&record, isUnauthorized: false) }
     if let parts = record.parts { record.event.response?.body = parts.bytes }
     log(record.event, .responseComplete, at: time)
   }
 
   /// The server stops, and takes the streams that are still open with it.
   mutating func endAll(at time: WallTime) {
-    for id in records.keys.sorted() { ended(id, at: time) }
+    for id in records.keys.sorted() { recordEnd(id, at: time) }
   }
 
   /// The request has ended before authentication did. A certificate needs no further check.
-  private mutating func judgeUnknown(_ record: inout Record, isRefused: Bool) {
+  private mutating func evaluatePolicyWithoutUser(_ record: inout Record, isUnauthorized: Bool) {
     let user = record.event.request.certificate.map { UserInfo($0) } ?? UserInfo(name: "")
-    judge(&record, as: user, isRefused: isRefused)
+    evaluatePolicy(&record, as: user, isUnauthorized: isUnauthorized)
   }
 
   private mutating func log(_ event: AuditEvent, _ stage: AuditPolicy.Stage, at time: WallTime) {
-    guard event.terms.level != .nothing, !event.terms.omittedStages.contains(stage) else { return }
+    guard event.settings.level != .nothing, !event.settings.omittedStages.contains(stage) else {
+      return
+    }
     var event = event
     event.stage = stage
     event.time = time
@@ -145,12 +153,13 @@ struct AuditTrail: Sendable {
     events.append(event)
   }
 
-  private static func lasts(_ event: AuditEvent) -> Bool {
+  private static func isLongRunning(_ event: AuditEvent) -> Bool {
     guard let info = event.request.info else { return false }
     return info.isLongRunning
   }
 
-  private static func showsAnswer(_ event: AuditEvent) -> Bool {
-    event.terms.level == .requestResponse && event.request.info?.resource != nil && !lasts(event)
+  private static func includesResponse(_ event: AuditEvent) -> Bool {
+    event.settings.level == .requestResponse && event.request.info?.resource != nil
+      && !isLongRunning(event)
   }
 }

@@ -30,7 +30,7 @@ struct BootstrapToken: Sendable {
     func value(_ name: String) -> Bytes {
       json["data"]?[name]?.string.flatMap(Base64.decode) ?? Bytes()
     }
-    guard json["type"] == "bootstrap.kubernetes.io/token", isSecret(value("token-secret")),
+    guard json["type"] == "bootstrap.kubernetes.io/token", matchesSecret(value("token-secret")),
       value("token-id").text == id, value("usage-bootstrap-authentication") == "true"
     else { return nil }
     let expiry = value("expiration").text
@@ -43,7 +43,7 @@ struct BootstrapToken: Sendable {
   }
 
   /// Looks at every byte, so that the time of a refusal tells nothing of the secret.
-  private func isSecret(_ stored: Bytes) -> Bool {
+  private func matchesSecret(_ stored: Bytes) -> Bool {
     guard stored.count == secret.count else { return false }
     var difference: UInt8 = 0
     for offset in 0..<secret.count { difference |= stored[offset] ^ secret[offset] }

@@ -11,11 +11,11 @@ enum Impersonation {
   private static let groupField: Bytes = "impersonate-group"
   private static let uidField: Bytes = "impersonate-uid"
   private static let extraPrefix: Bytes = "impersonate-extra-"
-  private static let ownGroup = "authentication.k8s.io"
+  private static let authenticationGroup = "authentication.k8s.io"
 
   /// Whom the request speaks for: `requester` where it names nobody.
   static func user(
-    asked request: APIRequest, by requester: UserInfo, _ serving: Serving
+    requestedIn request: APIRequest, by requester: UserInfo, _ serving: ServerContext
   ) throws(APIStatus) -> UserInfo {
     let fields = request.fields
     guard fields.hasName(startingWith: prefix) else { return requester }
@@ -28,7 +28,7 @@ enum Impersonation {
       let target = GoText.quoted(request.target)
       throw .text(
         500,
-        "Internal Server Error: \(target): requested \(wanted(groups, uid, extra)) "
+        "Internal Server Error: \(target): requested \(formatReferences(groups, uid, extra)) "
           + "without impersonating a user")
     }
     var user = UserInfo(name: name, uid: uid, groups: groups, extra: extra)
@@ -42,25 +42,27 @@ enum Impersonation {
     }
     for group in groups { try check(.init(plural: "groups", name: group), requester, serving) }
     if !uid.isEmpty {
-      try check(.init(group: ownGroup, plural: "uids", name: uid), requester, serving)
+      try check(.init(group: authenticationGroup, plural: "uids", name: uid), requester, serving)
     }
     for entry in extra {
       for value in entry.values {
         let resource = AccessAttributes.Resource(
-          group: ownGroup, plural: "userextras", subresource: entry.name, name: value)
+          group: authenticationGroup, plural: "userextras", subresource: entry.name, name: value)
         try check(resource, requester, serving)
       }
     }
     let isAnonymous = name == UserInfo.anonymous.name
-    let own = isAnonymous ? UserInfo.unauthenticated : UserInfo.authenticated
-    if !user.groups.contains(UserInfo.authenticated), !user.groups.contains(own) {
-      if isAnonymous || !user.groups.contains(UserInfo.unauthenticated) { user.groups.append(own) }
+    let impliedGroup = isAnonymous ? UserInfo.unauthenticated : UserInfo.authenticated
+    if !user.groups.contains(UserInfo.authenticated), !user.groups.contains(impliedGroup) {
+      if isAnonymous || !user.groups.contains(UserInfo.unauthenticated) {
+        user.groups.append(impliedGroup)
+      }
     }
     return user
   }
 
   private static func check(
-    _ resource: AccessAttributes.Resource, _ requester: UserInfo, _ serving: Serving
+    _ resource: AccessAttributes.Resource, _ requester: UserInfo, _ serving: ServerContext
   ) throws(APIStatus) {
     let attributes = AccessAttributes(verb: "impersonate", .resource(resource))
     guard serving.access.reason(requester, may: attributes) != nil else {
@@ -81,14 +83,14 @@ enum Impersonation {
 
   /// Go's `%v` of the core/v1 ObjectReferences that would have been asked about: kind, namespace,
   /// name, uid, version, resource version and field path.
-  private static func wanted(
+  private static func formatReferences(
     _ groups: [String], _ uid: String, _ extra: [UserInfo.Extra]
   ) -> String {
     var texts = groups.map { "{Group  \($0)    }" }
     for entry in extra {
-      texts += entry.values.map { "{UserExtra  \($0)  \(ownGroup)/v1  \(entry.name)}" }
+      texts += entry.values.map { "{UserExtra  \($0)  \(authenticationGroup)/v1  \(entry.name)}" }
     }
-    if !uid.isEmpty { texts.append("{UID  \(uid)  \(ownGroup)/v1  }") }
+    if !uid.isEmpty { texts.append("{UID  \(uid)  \(authenticationGroup)/v1  }") }
     return "[\(texts.joined(separator: " "))]"
   }
 }

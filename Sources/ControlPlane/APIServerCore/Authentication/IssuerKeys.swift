@@ -11,7 +11,7 @@ import JSON
 struct IssuerKeys: Sendable {
   static let interval = Duration.seconds(60)
   /// Two fetches are this far apart at least, however many unknown tokens come.
-  static let pause = Duration.seconds(2)
+  static let minFetchInterval = Duration.seconds(2)
   static let waitingCountMax = 1024
   private static let keyCountMax = 100
   private static let tokenCountMax = 4096
@@ -21,15 +21,15 @@ struct IssuerKeys: Sendable {
   /// Each key is the text of a JWK (RFC 7517).
   private(set) var keys: [Bytes] = []
   /// The last fetch that has ended, well or not, began at this time.
-  private(set) var triedAt: Instant?
+  private(set) var lastFetchStart: Instant?
   /// The last fetch has failed for this reason.
   private(set) var failure: String?
   private var failureCount = 0
   /// The delay that the issuer has requested in its last response.
   private var retryAfter = Duration.zero
-  private var state = State.resting
+  private var state = State.idle
   /// The fetch that is under way has asked for these, the present one last.
-  private var asked: [URL] = []
+  private var requestedURLs: [URL] = []
   /// These requests go on after the next fetch.
   private var waiting: [RequestID] = []
   private var claims: [String: JSONValue] = [:]
@@ -37,13 +37,13 @@ struct IssuerKeys: Sendable {
   private var tokens = Deque<String>()
 
   private enum State: Sendable {
-    case resting
+    case idle
     case discovering(since: Instant)
     case fetching(since: Instant)
   }
 
   enum Next: Sendable {
-    case ask(ShellRequest)
+    case send(ShellRequest)
     case done(waiting: [RequestID], failure: String?)
   }
 
@@ -78,22 +78,23 @@ struct IssuerKeys: Sendable {
     if tokens.count > Self.tokenCountMax, let oldest = tokens.popFirst() { claims[oldest] = nil }
   }
 
-  var hasRoomToWait: Bool { waiting.count < Self.waitingCountMax }
+  var canQueueRequest: Bool { waiting.count < Self.waitingCountMax }
 
   mutating func wait(_ id: RequestID) { waiting.append(id) }
 
   // MARK: - Fetching
 
   var nextDue: Instant? {
-    guard case .resting = state, let triedAt else { return nil }
+    guard case .idle = state, let lastFetchStart else { return nil }
     // Requests with an unknown token wait for the next fetch, so the issuer's delay is limited.
-    return triedAt
-      + (waiting.isEmpty ? Self.interval : max(Self.pause, min(retryAfter, .seconds(10))))
+    return lastFetchStart
+      + (waiting.isEmpty
+        ? Self.interval : max(Self.minFetchInterval, min(retryAfter, .seconds(10))))
   }
 
-  /// Begins a fetch if one is due. `take` is to be given the answer.
-  mutating func questionDue(now: Instant) -> ShellRequest? {
-    guard case .resting = state, nextDue.map({ $0 <= now }) ?? true else { return nil }
+  /// Begins a fetch if one is due. `handle` is to be given the answer.
+  mutating func startFetchIfDue(now: Instant) -> ShellRequest? {
+    guard case .idle = state, nextDue.map({ $0 <= now }) ?? true else { return nil }
     if let file = settings.keyFile {
       state = .fetching(since: now)
       return .read(file: file)
@@ -108,41 +109,41 @@ struct IssuerKeys: Sendable {
     }
   }
 
-  mutating func take(_ answer: ShellResponse, now: Instant) -> Next {
+  mutating func handle(_ shellResponse: ShellResponse, now: Instant) -> Next {
     retryAfter = .zero
-    if case .answered(let response) = answer.outcomes.first {
+    if case .responded(let response) = shellResponse.outcomes.first {
       retryAfter = RetryPolicy.retryAfter(response.fields, now: WallTime(milliseconds: 0)) ?? .zero
     }
     switch state {
-    case .resting: preconditionFailure("nothing was asked")
+    case .idle: preconditionFailure("nothing was asked")
     case .discovering(let since):
       do throws(Failure) {
-        if let question = try redirection(answer) { return .ask(question) }
-        let question = try discovered(try Self.document(answer))
+        if let request = try redirection(shellResponse) { return .send(request) }
+        let request = try keySetRequest(try Self.document(shellResponse))
         state = .fetching(since: since)
-        return .ask(question)
+        return .send(request)
       } catch {
-        return rest(since, error.text)
+        return finishFetch(since, error.text)
       }
     case .fetching(let since):
       do throws(Failure) {
-        if let question = try redirection(answer) { return .ask(question) }
-        try replaceKeys(by: try Self.document(answer))
-        return rest(since, nil)
+        if let request = try redirection(shellResponse) { return .send(request) }
+        try replaceKeys(by: try Self.document(shellResponse))
+        return finishFetch(since, nil)
       } catch {
-        return rest(since, error.text)
+        return finishFetch(since, error.text)
       }
     }
   }
 
-  private mutating func rest(_ since: Instant, _ failure: String?) -> Next {
-    defer { (state, triedAt, waiting, asked) = (.resting, since, [], []) }
+  private mutating func finishFetch(_ since: Instant, _ failure: String?) -> Next {
+    defer { (state, lastFetchStart, waiting, requestedURLs) = (.idle, since, [], []) }
     (self.failure, failureCount) = (failure, failure == nil ? 0 : failureCount + 1)
     return .done(waiting: waiting, failure: failure)
   }
 
   /// OpenID Connect Discovery 1.0 §4.3 demands that the document names the very same issuer.
-  private mutating func discovered(_ document: JSONValue) throws(Failure) -> ShellRequest {
+  private mutating func keySetRequest(_ document: JSONValue) throws(Failure) -> ShellRequest {
     let named = document["issuer"]?.string ?? ""
     guard named == settings.issuer else {
       throw Failure(
@@ -161,34 +162,36 @@ struct IssuerKeys: Sendable {
   }
 
   /// Returns the request that follows a redirect, or nil for other responses (RFC 9110 §15.4).
-  private mutating func redirection(_ answer: ShellResponse) throws(Failure) -> ShellRequest? {
-    guard case .answered(let response) = answer.outcomes.first, let last = asked.last,
+  private mutating func redirection(_ shellResponse: ShellResponse) throws(Failure) -> ShellRequest?
+  {
+    guard case .responded(let response) = shellResponse.outcomes.first,
+      let last = requestedURLs.last,
       [301, 302, 303, 307, 308].contains(response.status.rawValue),
-      let place = response.fields["location"]?.text
+      let location = response.fields["location"]?.text
     else { return nil }
-    guard asked.count <= Self.redirectCountMax else {
+    guard requestedURLs.count <= Self.redirectCountMax else {
       throw Failure(text: "stopped after \(Self.redirectCountMax) redirects")
     }
-    return try get((try? last.following(place))?.description ?? place)
+    return try get((try? last.following(location))?.description ?? location)
   }
 
   private mutating func get(_ text: String) throws(Failure) -> ShellRequest {
     let failure = Failure(text: "\(GoText.quoted(text)) is not a valid https URL")
     guard let url = try? URL(text) else { throw failure }
     guard url.scheme == "https" else { throw failure }
-    asked.append(url)
-    var call = OutsideCall(host: url.host, port: Int(url.port ?? 443), target: url.target)
+    requestedURLs.append(url)
+    var call = OutboundCall(host: url.host, port: Int(url.port ?? 443), target: url.target)
     (call.method, call.externalURL) = ("GET", url)
     call.fields = ["accept": "application/json"]
-    call.authorities = settings.authorities
+    call.caBundle = settings.caBundle
     return .call([call])
   }
 
-  private static func document(_ answer: ShellResponse) throws(Failure) -> JSONValue {
-    switch answer.outcomes.first {
+  private static func document(_ shellResponse: ShellResponse) throws(Failure) -> JSONValue {
+    switch shellResponse.outcomes.first {
     case nil: preconditionFailure("each call has an outcome")
     case .failed(let text): throw Failure(text: text)
-    case .answered(let response):
+    case .responded(let response):
       guard response.status == .ok else {
         throw Failure(text: "the issuer responded with status \(response.status.rawValue)")
       }

@@ -12,10 +12,10 @@ enum OIDCAuthentication {
     _ token: String, _ issuer: IssuerKeys, _ exchange: Exchange, now: WallTime
   ) -> TokenAuthentication.Outcome? {
     if let claims = issuer[token] {
-      do throws(OIDCSettings.Refusal) {
+      do throws(OIDCSettings.InvalidTokenError) {
         return .user(try issuer.settings.user(of: claims, now: now), audiences: [])
       } catch {
-        return .refused(reason: error.reason)
+        return .rejected(reason: error.reason)
       }
     }
     guard token.utf8.count <= tokenBytesMax else { return nil }
@@ -26,17 +26,19 @@ enum OIDCAuthentication {
     }
     guard parts.count == 3, json(1)?["iss"]?.string == issuer.settings.issuer else { return nil }
     guard let header = json(0), issuer.settings.algorithms.contains(header["alg"]?.string ?? "")
-    else { return .refused(reason: "oidc: the token's algorithm is not allowed") }
+    else { return .rejected(reason: "oidc: the token's algorithm is not allowed") }
     let keyID = header["kid"]?.string ?? ""
     let keys = issuer.keys.filter {
       keyID.isEmpty || (try? JSONValue(untrusted: $0))?["kid"]?.string == keyID
     }
-    let question = ShellRequest.check(token: token, keys: keys)
-    if !keys.isEmpty, exchange.answer(to: question) == nil { return .verdict(.ask(question)) }
+    let verification = ShellRequest.check(token: token, keys: keys)
+    if !keys.isEmpty, exchange.shellResponse(to: verification) == nil {
+      return .verdict(.callShell(verification))
+    }
     // The issuer may have a new key, also under an old id.
-    let hasAsked = issuer.triedAt.map { $0 >= exchange.arrived.instant } ?? false
-    guard hasAsked || !issuer.hasRoomToWait else { return .verdict(.awaitKeys) }
+    let hasRefetched = issuer.lastFetchStart.map { $0 >= exchange.arrived.instant } ?? false
+    guard hasRefetched || !issuer.canQueueRequest else { return .verdict(.awaitKeys) }
     let cause = issuer.failure.map { "; failed to fetch the keys: \($0)" } ?? ""
-    return .refused(reason: "oidc: the token is not signed by any of the issuer's keys" + cause)
+    return .rejected(reason: "oidc: the token is not signed by any of the issuer's keys" + cause)
   }
 }

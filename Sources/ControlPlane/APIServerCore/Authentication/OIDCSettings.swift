@@ -9,7 +9,7 @@ public struct OIDCSettings: Equatable, Sendable {
   /// A token must have this audience.
   public var clientID: String
   /// These authorities vouch for the issuer's servers, in PEM. If it is empty, the system's do.
-  public var authorities = Bytes()
+  public var caBundle = Bytes()
   /// The keys are read from this JWK Set (RFC 7517). Without it, the issuer is asked for them.
   public var keyFile: String?
   public var algorithms = ["RS256"]
@@ -30,45 +30,46 @@ public struct OIDCSettings: Equatable, Sendable {
     self.clientID = clientID
   }
 
-  struct Refusal: Error, Hashable {
+  struct InvalidTokenError: Error, Hashable {
     let reason: String
 
     init(_ reason: String) { self.reason = "oidc: " + reason }
   }
 
   /// Validates the claims of a token with a valid signature (OpenID Connect Core 1.0 §3.1.3.7).
-  func user(of claims: JSONValue, now: WallTime) throws(Refusal) -> UserInfo {
+  func user(of claims: JSONValue, now: WallTime) throws(InvalidTokenError) -> UserInfo {
     guard claims["iss"] == .string(issuer) else {
-      throw Refusal("the token's issuer (iss claim) does not match --oidc-issuer-url")
+      throw InvalidTokenError("the token's issuer (iss claim) does not match --oidc-issuer-url")
     }
     guard Self.texts(claims["aud"])?.contains(exactly: clientID) == true else {
-      throw Refusal("expected audience \(GoText.quoted(clientID))")
+      throw InvalidTokenError("expected audience \(GoText.quoted(clientID))")
     }
     let seconds = Double(now.milliseconds) / 1000
     guard let expiry = Self.seconds(claims["exp"]), seconds < expiry else {
-      throw Refusal("token is expired")
+      throw InvalidTokenError("token is expired")
     }
     if let start = Self.seconds(claims["nbf"]), seconds + Self.leewaySeconds < start {
-      throw Refusal("token is not valid yet")
+      throw InvalidTokenError("token is not valid yet")
     }
-    for (name, wanted) in requiredClaims.sorted(by: <) where claims[name] != .string(wanted) {
-      throw Refusal("required claim \(name) is missing or does not match --oidc-required-claim")
+    for (name, expected) in requiredClaims.sorted(by: <) where claims[name] != .string(expected) {
+      throw InvalidTokenError(
+        "required claim \(name) is missing or does not match --oidc-required-claim")
     }
     guard let name = claims[usernameClaim]?.string, !name.isEmpty else {
-      throw Refusal(
+      throw InvalidTokenError(
         "the token's username claim \(GoText.quoted(usernameClaim)) is missing, empty or not "
           + "a string")
     }
     if usernameClaim == "email", let verified = claims["email_verified"], verified != true {
-      throw Refusal("email not verified")
+      throw InvalidTokenError("email not verified")
     }
     guard let groups = Self.texts(groupsClaim.isEmpty ? nil : claims[groupsClaim]) else {
-      throw Refusal(
+      throw InvalidTokenError(
         "the token's groups claim \(GoText.quoted(groupsClaim)) must be a string or a list of "
           + "strings")
     }
-    let own = groups.map { groupsPrefix + $0 }.filter { $0 != UserInfo.authenticated }
-    var user = UserInfo(name: namePrefix + name, groups: own + [UserInfo.authenticated])
+    let prefixedGroups = groups.map { groupsPrefix + $0 }.filter { $0 != UserInfo.authenticated }
+    var user = UserInfo(name: namePrefix + name, groups: prefixedGroups + [UserInfo.authenticated])
     if let id = claims["jti"]?.string, !id.isEmpty {
       user.extra = [
         .init(name: "authentication.kubernetes.io/credential-id", values: ["JTI=\(id)"])

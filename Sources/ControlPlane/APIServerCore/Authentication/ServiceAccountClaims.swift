@@ -37,9 +37,9 @@ struct ServiceAccountClaims: Equatable, Sendable {
   init?(_ bytes: Bytes) {
     guard let json = try? JSONValue(parsing: bytes) else { return nil }
     guard let issuer = json["iss"]?.string, let subject = json["sub"]?.string,
-      let expires = json["exp"]?.int64, let own = json["kubernetes.io"],
-      let namespace = own["namespace"]?.string, !namespace.isEmpty,
-      let account = Reference(own["serviceaccount"]), !account.uid.isEmpty
+      let expires = json["exp"]?.int64, let privateClaims = json["kubernetes.io"],
+      let namespace = privateClaims["namespace"]?.string, !namespace.isEmpty,
+      let account = Reference(privateClaims["serviceaccount"]), !account.uid.isEmpty
     else { return nil }
     self.issuer = issuer
     audiences = json["aud"]?.string.map { [$0] } ?? (json["aud"]?.array ?? []).compactMap(\.string)
@@ -49,12 +49,12 @@ struct ServiceAccountClaims: Equatable, Sendable {
     id = json["jti"]?.string ?? ""
     self.namespace = namespace
     self.account = account
-    if let pod = Reference(own["pod"]) {
+    if let pod = Reference(privateClaims["pod"]) {
       bound = .pod(pod)
-      node = Reference(own["node"])
-    } else if let secret = Reference(own["secret"]) {
+      node = Reference(privateClaims["node"])
+    } else if let secret = Reference(privateClaims["secret"]) {
       bound = .secret(secret)
-    } else if let node = Reference(own["node"]) {
+    } else if let node = Reference(privateClaims["node"]) {
       bound = .node(node)
     }
     guard subject == self.subject else { return nil }
@@ -76,18 +76,19 @@ struct ServiceAccountClaims: Equatable, Sendable {
 
   /// As a token carries them.
   var bytes: Bytes {
-    var own: [JSONObject.Member] = [.init(name: "namespace", value: .string(namespace))]
-    if let node { own.append(.init(name: "node", value: node.json)) }
+    var privateClaims: [JSONObject.Member] = [.init(name: "namespace", value: .string(namespace))]
+    if let node { privateClaims.append(.init(name: "node", value: node.json)) }
     switch bound {
-    case .pod(let pod): own.append(.init(name: "pod", value: pod.json))
-    case .secret(let secret): own.append(.init(name: "secret", value: secret.json))
-    case .node(let node): own.append(.init(name: "node", value: node.json))
+    case .pod(let pod): privateClaims.append(.init(name: "pod", value: pod.json))
+    case .secret(let secret): privateClaims.append(.init(name: "secret", value: secret.json))
+    case .node(let node): privateClaims.append(.init(name: "node", value: node.json))
     case nil: break
     }
-    own.append(.init(name: "serviceaccount", value: account.json))
+    privateClaims.append(.init(name: "serviceaccount", value: account.json))
     let json: JSONValue = [
       "aud": .strings(audiences), "exp": .number(expires), "iat": .number(issuedAt),
-      "iss": .string(issuer), "jti": .string(id), "kubernetes.io": .object(JSONObject(own)),
+      "iss": .string(issuer), "jti": .string(id),
+      "kubernetes.io": .object(JSONObject(privateClaims)),
       "nbf": .number(notBefore), "sub": .string(subject),
     ]
     return Bytes(json.text())

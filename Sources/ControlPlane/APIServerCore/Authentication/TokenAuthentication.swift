@@ -9,32 +9,33 @@ enum TokenAuthentication {
     /// With those of the audiences that the token is for.
     case user(UserInfo, audiences: [String])
     /// Only a TokenReview tells the reason.
-    case refused(reason: String? = nil)
+    case rejected(reason: String? = nil)
     /// It takes this to know.
-    case verdict(Verdict)
+    case verdict(HandlerAction)
   }
 
   static func verdict(
-    _ token: String, _ audiences: [String], _ exchange: Exchange, _ serving: Serving
+    _ token: String, _ audiences: [String], _ exchange: Exchange, _ serving: ServerContext
   ) -> Outcome {
-    guard serving.tokens[token] == nil, let outcome = foreign(token, exchange, serving) else {
+    guard serving.tokens[token] == nil, let outcome = bootstrapOrOIDC(token, exchange, serving)
+    else {
       return serviceAccount(token, audiences, exchange, serving)
     }
     guard case .user(let user, _) = outcome else { return outcome }
     // Such a token names none of the cluster's audiences, and is for the API servers alone.
     let common = audiences.filter(serving.settings.audiences.contains(exactly:))
-    return common.isEmpty ? .refused() : .user(user, audiences: common)
+    return common.isEmpty ? .rejected() : .user(user, audiences: common)
   }
 
   /// Returns nil for a token that is neither a bootstrap token nor one of the OIDC issuer's.
-  private static func foreign(
-    _ token: String, _ exchange: Exchange, _ serving: Serving
+  private static func bootstrapOrOIDC(
+    _ token: String, _ exchange: Exchange, _ serving: ServerContext
   ) -> Outcome? {
     if serving.settings.hasBootstrapTokens, let bootstrap = BootstrapToken(token) {
       if let user = bootstrap.user(in: serving.view, now: serving.now) {
         return .user(user, audiences: [])
       }
-      return exchange.isFresh ? .refused() : .verdict(.refresh)
+      return exchange.isFresh ? .rejected() : .verdict(.refresh)
     }
     return serving.issuerKeys.flatMap {
       OIDCAuthentication.outcome(token, $0, exchange, now: serving.now)
@@ -42,14 +43,14 @@ enum TokenAuthentication {
   }
 
   private static func serviceAccount(
-    _ token: String, _ audiences: [String], _ exchange: Exchange, _ serving: Serving
+    _ token: String, _ audiences: [String], _ exchange: Exchange, _ serving: ServerContext
   ) -> Outcome {
-    let question = ShellRequest.verify(token: token)
+    let verification = ShellRequest.verify(token: token)
     guard let known = serving.tokens[token] else {
-      switch exchange.answer(to: question) {
-      case nil: return .verdict(.ask(question))
+      switch exchange.shellResponse(to: verification) {
+      case nil: return .verdict(.callShell(verification))
       // Where there are no keys to check with, nobody is believed.
-      case .verified, .failed: return .refused()
+      case .verified, .failed: return .rejected()
       case .signed, .metrics, .usage, .called:
         preconditionFailure("who asks about a token is told of it")
       }
@@ -59,9 +60,9 @@ enum TokenAuthentication {
     case .secret(let claims):
       // Such a token names no audience, and is for the API servers alone.
       let common = audiences.filter(serving.settings.audiences.contains(exactly:))
-      guard !common.isEmpty else { return .refused() }
+      guard !common.isEmpty else { return .rejected() }
       guard isStored(token, claims, in: serving.view) else {
-        return exchange.isFresh ? .refused() : .verdict(.refresh)
+        return exchange.isFresh ? .rejected() : .verdict(.refresh)
       }
       let user = UserInfo(
         serviceAccount: claims.account, in: claims.namespace, uid: claims.accountUID)
@@ -83,23 +84,26 @@ enum TokenAuthentication {
   }
 
   private static func outcome(
-    of claims: ServiceAccountClaims, _ audiences: [String], _ exchange: Exchange, _ serving: Serving
+    of claims: ServiceAccountClaims, _ audiences: [String], _ exchange: Exchange,
+    _ serving: ServerContext
   ) -> Outcome {
     let now = serving.now.milliseconds / 1000
     let common = audiences.filter(claims.audiences.contains(exactly:))
-    guard claims.issuer.hasBytes(of: serving.settings.issuer) else { return .refused() }
+    guard claims.issuer.hasBytes(of: serving.settings.issuer) else { return .rejected() }
     guard !common.isEmpty else {
-      return .refused(
+      return .rejected(
         reason: "token audiences \(quoted(claims.audiences)) is invalid for the target audiences "
           + quoted(audiences))
     }
-    guard now < claims.expires else { return .refused(reason: "service account token has expired") }
-    guard now >= claims.notBefore, now >= claims.issuedAt else {
-      return .refused(reason: "service account token is not valid yet")
+    guard now < claims.expires else {
+      return .rejected(reason: "service account token has expired")
     }
-    guard isAlive(claims, in: serving.view, serving.now) else {
+    guard now >= claims.notBefore, now >= claims.issuedAt else {
+      return .rejected(reason: "service account token is not valid yet")
+    }
+    guard referencedObjectsExist(claims, in: serving.view, serving.now) else {
       // The view may be older than what the token names.
-      return exchange.isFresh ? .refused() : .verdict(.refresh)
+      return exchange.isFresh ? .rejected() : .verdict(.refresh)
     }
     return .user(UserInfo(claims), audiences: common)
   }
@@ -110,21 +114,21 @@ enum TokenAuthentication {
   }
 
   /// The account, and what the token is bound to, are still the ones that it was made for.
-  private static func isAlive(
+  private static func referencedObjectsExist(
     _ claims: ServiceAccountClaims, in view: ClusterView, _ now: WallTime
   ) -> Bool {
     let namespace = claims.namespace
-    guard isThere(claims.account, .serviceAccount, namespace, in: view, now) else { return false }
+    guard exists(claims.account, .serviceAccount, namespace, in: view, now) else { return false }
     switch claims.bound {
     case nil: return true
-    case .pod(let pod): return isThere(pod, .pod, namespace, in: view, now)
-    case .secret(let secret): return isThere(secret, .secret, namespace, in: view, now)
-    case .node(let node): return isThere(node, .node, "", in: view, now)
+    case .pod(let pod): return exists(pod, .pod, namespace, in: view, now)
+    case .secret(let secret): return exists(secret, .secret, namespace, in: view, now)
+    case .node(let node): return exists(node, .node, "", in: view, now)
     }
   }
 
   /// A minute longer than it was given to end: what ends may still say so.
-  private static func isThere(
+  private static func exists(
     _ reference: ServiceAccountClaims.Reference, _ kind: Kind, _ namespace: String,
     in view: ClusterView, _ now: WallTime
   ) -> Bool {

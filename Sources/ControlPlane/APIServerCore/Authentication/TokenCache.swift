@@ -12,38 +12,38 @@ struct TokenCache: Sendable {
     case secret(SecretTokenClaims)
   }
 
-  private struct Known: Sendable {
+  private struct Entry: Sendable {
     let claims: Claims
     let until: Instant
   }
 
-  private var known: [ExactString: Known] = [:]
+  private var entries: [ExactString: Entry] = [:]
   /// Oldest first: entries end in the order in which they came.
   private var order = Deque<(token: String, until: Instant)>()
 
-  var count: Int { known.count }
+  var count: Int { entries.count }
 
-  subscript(token: String) -> Claims? { known[ExactString(token)]?.claims }
+  subscript(token: String) -> Claims? { entries[ExactString(token)]?.claims }
 
   /// A token whose signature is good. Claims that are not a service account's are kept out.
   mutating func put(_ token: String, claims bytes: Bytes, now: Instant) {
     let claims =
       ServiceAccountClaims(bytes).map(Claims.expiring)
       ?? SecretTokenClaims(bytes).map(Claims.secret)
-    guard let claims, known[ExactString(token)] == nil else { return }
-    if known.count == Self.countMax { removeFirst() }
+    guard let claims, entries[ExactString(token)] == nil else { return }
+    if entries.count == Self.countMax { removeFirst() }
     let until = now + Self.lifetime
-    known[ExactString(token)] = Known(claims: claims, until: until)
+    entries[ExactString(token)] = Entry(claims: claims, until: until)
     order.append((token, until))
   }
 
   /// Forgets what is too old.
-  mutating func sweep(_ now: Instant) {
+  mutating func removeExpired(_ now: Instant) {
     guard !order.isEmpty else { return }
     while let first = order.first, first.until <= now { removeFirst() }
   }
 
   private mutating func removeFirst() {
-    if let first = order.popFirst() { known[ExactString(first.token)] = nil }
+    if let first = order.popFirst() { entries[ExactString(first.token)] = nil }
   }
 }

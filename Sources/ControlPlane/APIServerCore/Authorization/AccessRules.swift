@@ -28,7 +28,7 @@ struct AccessRules: Sendable {
 
   // MARK: - Following the view
 
-  mutating func take(_ changes: [ObjectChange]) {
+  mutating func apply(_ changes: [ObjectChange]) {
     for change in changes {
       guard let key = (change.new ?? change.old)?.objectKey else { continue }
       switch key.kind {
@@ -72,9 +72,9 @@ struct AccessRules: Sendable {
   /// In the order of the bindings' names, each once.
   private static func insert(_ grant: Grant, into list: inout [Grant]) {
     let name = ExactString(grant.binding.name)
-    let place = list.firstIndex { ExactString($0.binding.name) >= name } ?? list.count
-    if place < list.count, list[place].binding == grant.binding { return }
-    list.insert(grant, at: place)
+    let position = list.firstIndex { ExactString($0.binding.name) >= name } ?? list.count
+    if position < list.count, list[position].binding == grant.binding { return }
+    list.insert(grant, at: position)
   }
 
   private static func subjects(
@@ -86,12 +86,12 @@ struct AccessRules: Sendable {
       case "User": return (.user(ExactString(name)), "User \(GoText.quoted(name))")
       case "Group": return (.group(ExactString(name)), "Group \(GoText.quoted(name))")
       case "ServiceAccount":
-        let place = subject["namespace"]?.string ?? ""
-        let home = place.isEmpty ? namespace : place
-        guard !home.isEmpty else { return nil }
+        let subjectNamespace = subject["namespace"]?.string ?? ""
+        let accountNamespace = subjectNamespace.isEmpty ? namespace : subjectNamespace
+        guard !accountNamespace.isEmpty else { return nil }
         return (
-          .user(ExactString(UserInfo.serviceAccountName(home, name))),
-          "ServiceAccount \(GoText.quoted("\(name)/\(home)"))"
+          .user(ExactString(UserInfo.serviceAccountName(accountNamespace, name))),
+          "ServiceAccount \(GoText.quoted("\(name)/\(accountNamespace)"))"
         )
       default: return nil
       }

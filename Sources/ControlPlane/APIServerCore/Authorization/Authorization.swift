@@ -9,8 +9,8 @@ enum Authorization {
 
   /// Marks the exchange as authorized, or throws 403.
   static func verdict(
-    _ exchange: inout Exchange, _ serving: Serving
-  ) throws(APIStatus) -> Verdict? {
+    _ exchange: inout Exchange, _ serving: ServerContext
+  ) throws(APIStatus) -> HandlerAction? {
     guard let user = exchange.user else { preconditionFailure("who asks is known by now") }
     if user.isMaster || openPaths.contains(exchange.info.target.path) {
       exchange.isAuthorized = true
@@ -25,31 +25,33 @@ enum Authorization {
 
   /// Throws 403. `selector`: a list's or a watch's for fields.
   static func check(
-    _ user: UserInfo, may attributes: AccessAttributes, _ serving: Serving,
+    _ user: UserInfo, may attributes: AccessAttributes, _ serving: ServerContext,
     selector: String? = nil
   ) throws(APIStatus) {
     if serving.access.reason(user, may: attributes) != nil { return }
     guard let node = user.node else { throw forbidden(user, attributes) }
     let authorizer = NodeAuthorizer(node: node, view: serving.view)
-    if let reason = authorizer.refusal(of: attributes, selector: selector) {
+    if let reason = authorizer.denialReason(of: attributes, selector: selector) {
       throw forbidden(user, attributes, reason)
     }
   }
 
   /// What a request is, for who decides about it.
   static func attributes(of info: RequestInfo) -> AccessAttributes {
-    guard let asked = info.resource else {
+    guard let requested = info.resource else {
       return AccessAttributes(verb: info.verb.rawValue, .path(info.target.path))
     }
-    if GonePodSearch.serves(asked) {
-      return GonePodSearch.right(in: asked.namespace, name: asked.name)
+    if DeletedPodSearch.serves(requested) {
+      return DeletedPodSearch.requiredPermission(in: requested.namespace, name: requested.name)
     }
     var resource = AccessAttributes.Resource(
-      group: asked.group, plural: asked.plural, subresource: asked.subresource,
-      namespace: asked.namespace, name: asked.name)
+      group: requested.group, plural: requested.plural, subresource: requested.subresource,
+      namespace: requested.namespace, name: requested.name)
     // Who may read a namespace's content by its name may be told in the namespace itself.
-    if asked.plural == "namespaces", asked.group.isEmpty { resource.namespace = asked.name }
-    if asked.name.isEmpty, [.list, .watch, .deletecollection].contains(info.verb),
+    if requested.plural == "namespaces", requested.group.isEmpty {
+      resource.namespace = requested.name
+    }
+    if requested.name.isEmpty, [.list, .watch, .deletecollection].contains(info.verb),
       let selector = info.target["fieldSelector"]
     {
       resource.name = name(in: selector)
@@ -70,24 +72,25 @@ enum Authorization {
   static func forbidden(
     _ user: UserInfo, _ attributes: AccessAttributes, _ reason: String = ""
   ) -> APIStatus {
-    let why = reason.isEmpty ? "" : ": \(reason)"
-    let who = "User \(GoText.quoted(user.name)) cannot \(attributes.verb)"
+    let suffix = reason.isEmpty ? "" : ": \(reason)"
+    let denial = "User \(GoText.quoted(user.name)) cannot \(attributes.verb)"
     switch attributes.target {
     case .path(let path):
       return APIStatus(
-        403, "Forbidden", "forbidden: \(who) path \(GoText.quoted(path))\(why)",
+        403, "Forbidden", "forbidden: \(denial) path \(GoText.quoted(path))\(suffix)",
         APIStatus.Details())
     case .resource(let resource):
       let qualified =
         resource.group.isEmpty ? resource.plural : "\(resource.plural).\(resource.group)"
-      let what = resource.name.isEmpty ? qualified : "\(qualified) \(GoText.quoted(resource.name))"
-      let place =
+      let subject =
+        resource.name.isEmpty ? qualified : "\(qualified) \(GoText.quoted(resource.name))"
+      let scope =
         resource.namespace.isEmpty
         ? "at the cluster scope" : "in the namespace \(GoText.quoted(resource.namespace))"
       return APIStatus(
         403, "Forbidden",
-        "\(what) is forbidden: \(who) resource \(GoText.quoted(resource.qualifiedPlural)) "
-          + "in API group \(GoText.quoted(resource.group)) \(place)\(why)",
+        "\(subject) is forbidden: \(denial) resource \(GoText.quoted(resource.qualifiedPlural)) "
+          + "in API group \(GoText.quoted(resource.group)) \(scope)\(suffix)",
         APIStatus.Details(name: resource.name, group: resource.group, kind: resource.plural))
     }
   }

@@ -11,7 +11,7 @@ enum Escalation {
 
   /// Throws 403 for a transaction that grants more than the user holds.
   static func check(
-    _ transaction: ObjectTransaction, by user: UserInfo, _ serving: Serving
+    _ transaction: ObjectTransaction, by user: UserInfo, _ serving: ServerContext
   ) throws(APIStatus) {
     guard !user.isMaster else { return }
     for write in transaction.writes {
@@ -26,16 +26,16 @@ enum Escalation {
 
   /// Throws 403 for an object that grants more than the user holds, as it would be written.
   static func check(
-    _ object: JSONObject, _ key: ObjectKey, by user: UserInfo, _ serving: Serving
+    _ object: JSONObject, _ key: ObjectKey, by user: UserInfo, _ serving: ServerContext
   ) throws(APIStatus) {
     guard !user.isMaster else { return }
     let old = serving.view[key]?.json
     if let old, isSame(object, old) { return }
     let reason =
       switch key.kind {
-      case .role, .clusterRole: refusal(ofRole: object, replacing: old, key, user, serving.access)
+      case .role, .clusterRole: rejection(ofRole: object, replacing: old, key, user, serving.access)
       case .roleBinding, .clusterRoleBinding:
-        try refusal(ofBinding: object, key, user, serving.access)
+        try rejection(ofBinding: object, key, user, serving.access)
       case .namespace: rejection(ofNamespace: object, replacing: old, user, serving.access)
       default: nil as String?
       }
@@ -81,7 +81,7 @@ enum Escalation {
 
   // MARK: - Roles
 
-  private static func refusal(
+  private static func rejection(
     ofRole role: JSONObject, replacing old: JSONObject?, _ key: ObjectKey, _ user: UserInfo,
     _ access: AccessRules
   ) -> String? {
@@ -93,7 +93,7 @@ enum Escalation {
     }
     let held = access.rules(of: user, in: key.namespace)
     let missing = PolicyRule.missing(from: held, of: PolicyRule.rules(of: role))
-    guard missing.isEmpty else { return text(user, missing) }
+    guard missing.isEmpty else { return errorMessage(user, missing) }
     // It can gather anything.
     if isAggregated || wasAggregated,
       !PolicyRule.missing(from: held, of: PolicyRule.everything).isEmpty
@@ -105,7 +105,7 @@ enum Escalation {
 
   // MARK: - Bindings
 
-  private static func refusal(
+  private static func rejection(
     ofBinding binding: JSONObject, _ key: ObjectKey, _ user: UserInfo, _ access: AccessRules
   ) throws(APIStatus) -> String? {
     guard let role = AccessRules.role(of: binding, in: key.namespace) else { return nil }
@@ -114,7 +114,7 @@ enum Escalation {
       throw APIStatus(.notFound(role.kind, name: role.name))
     }
     let missing = PolicyRule.missing(from: access.rules(of: user, in: key.namespace), of: granted)
-    return missing.isEmpty ? nil : text(user, missing)
+    return missing.isEmpty ? nil : errorMessage(user, missing)
   }
 
   private static func may(
@@ -127,7 +127,7 @@ enum Escalation {
   }
 
   /// The rules in the order of their texts.
-  private static func text(_ user: UserInfo, _ missing: [PolicyRule]) -> String {
+  private static func errorMessage(_ user: UserInfo, _ missing: [PolicyRule]) -> String {
     let groups = user.groups.map(GoText.quoted).joined(separator: " ")
     let rules = Set(missing.map(\.text)).sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
     return "user \(GoText.quoted(user.name)) (groups=[\(groups)]) is attempting to grant RBAC "

@@ -33,95 +33,96 @@ struct NodeAuthorizer {
   ]
 
   /// Why not, perhaps in no words; nil if it may. `selector`: a list's or a watch's for fields.
-  func refusal(of attributes: AccessAttributes, selector: String?) -> String? {
-    guard case .resource(let asked) = attributes.target else { return "" }
+  func denialReason(of attributes: AccessAttributes, selector: String?) -> String? {
+    guard case .resource(let requested) = attributes.target else { return "" }
     let verb = attributes.verb
-    switch (asked.group, asked.plural) {
+    switch (requested.group, requested.plural) {
     case ("", "secrets"), ("", "configmaps"):
       guard ["get", "list", "watch"].contains(verb) else {
         return "can only read resources of this type"
       }
-      guard asked.subresource.isEmpty else { return "cannot read subresource" }
-      guard !asked.namespace.isEmpty else {
+      guard requested.subresource.isEmpty else { return "cannot read subresource" }
+      guard !requested.namespace.isEmpty else {
         return "can only read namespaced object of this type"
       }
-      return relation(asked)
-    case ("", "persistentvolumeclaims") where asked.subresource == "status":
+      return denialUnlessRelated(requested)
+    case ("", "persistentvolumeclaims") where requested.subresource == "status":
       guard verb == "update" || verb == "patch" else {
         return "can only get/update/patch this type"
       }
-      return relation(asked)
+      return denialUnlessRelated(requested)
     case ("", "persistentvolumeclaims"), ("", "persistentvolumes"),
       ("storage.k8s.io", "volumeattachments"):
-      return refusal(ofGet: verb, asked)
+      return denialReason(ofGet: verb, requested)
     case ("", "serviceaccounts"):
-      guard verb == "create", !asked.name.isEmpty else {
+      guard verb == "create", !requested.name.isEmpty else {
         return "can only create tokens for individual service accounts"
       }
-      guard asked.subresource == "token" else {
+      guard requested.subresource == "token" else {
         return "can only create token subresource of serviceaccount"
       }
-      return relation(asked)
+      return denialUnlessRelated(requested)
     case ("coordination.k8s.io", "leases"), ("storage.k8s.io", "csinodes"):
-      return refusal(ofOwn: verb, asked)
+      return denialReason(ofOwn: verb, requested)
     case ("resource.k8s.io", "resourceslices"):
       let isOwn = verb == "deletecollection" && selectedNode(selector, of: .resourceSlice) == node
       return isOwn ? nil : "can only delete the collection of its own ResourceSlices"
-    case ("", "nodes"): return refusal(ofNode: verb, asked)
-    case ("", "pods"): return refusal(ofPod: verb, asked, selector: selector)
+    case ("", "nodes"): return denialReason(ofNode: verb, requested)
+    case ("", "pods"): return denialReason(ofPod: verb, requested, selector: selector)
     default: return Self.rules.contains { $0.allows(attributes) } ? nil : ""
     }
   }
 
   // MARK: - By kind
 
-  private func refusal(ofGet verb: String, _ asked: AccessAttributes.Resource) -> String? {
+  private func denialReason(ofGet verb: String, _ requested: AccessAttributes.Resource) -> String? {
     guard verb == "get" else { return "can only get individual resources of this type" }
-    guard asked.subresource.isEmpty else { return "cannot get subresource" }
-    return relation(asked)
+    guard requested.subresource.isEmpty else { return "cannot get subresource" }
+    return denialUnlessRelated(requested)
   }
 
   /// Leases and CSINodes: of the node's own name, which a creation says only in its body.
-  private func refusal(ofOwn verb: String, _ asked: AccessAttributes.Resource) -> String? {
-    let isLease = asked.plural == "leases"
+  private func denialReason(ofOwn verb: String, _ requested: AccessAttributes.Resource) -> String? {
+    let isLease = requested.plural == "leases"
     let (one, what) = isLease ? ("a node lease", "node lease") : ("a CSINode", "CSINode")
     guard ["get", "create", "update", "patch", "delete"].contains(verb) else {
       return "can only get, create, update, patch, or delete \(one)"
     }
-    guard asked.subresource.isEmpty else { return "cannot authorize \(what) subresources" }
-    if isLease, asked.namespace != ClusterView.nodeLeases {
-      return "can only access leases in the \"\(ClusterView.nodeLeases)\" system namespace"
+    guard requested.subresource.isEmpty else { return "cannot authorize \(what) subresources" }
+    if isLease, requested.namespace != ClusterView.nodeLeaseNamespace {
+      return "can only access leases in the \"\(ClusterView.nodeLeaseNamespace)\" system namespace"
     }
-    guard verb == "create" || asked.name == node else {
+    guard verb == "create" || requested.name == node else {
       return "can only access \(what) with the same name as the requesting node"
     }
     return nil
   }
 
-  private func refusal(ofNode verb: String, _ asked: AccessAttributes.Resource) -> String? {
-    switch (asked.subresource, verb) {
+  private func denialReason(ofNode verb: String, _ requested: AccessAttributes.Resource) -> String?
+  {
+    switch (requested.subresource, verb) {
     case ("", "create"), ("", "update"), ("", "patch"), ("status", "update"), ("status", "patch"):
       return nil
     case ("", "get"), ("", "list"), ("", "watch"):
-      if asked.name == node { return nil }
-      return asked.name.isEmpty
+      if requested.name == node { return nil }
+      return requested.name.isEmpty
         ? "node '\(node)' cannot read all nodes, only its own Node object"
-        : "node '\(node)' cannot read '\(asked.name)', only its own Node object"
+        : "node '\(node)' cannot read '\(requested.name)', only its own Node object"
     default: return ""
     }
   }
 
-  private func refusal(
-    ofPod verb: String, _ asked: AccessAttributes.Resource, selector: String?
+  private func denialReason(
+    ofPod verb: String, _ requested: AccessAttributes.Resource, selector: String?
   ) -> String? {
-    switch (asked.subresource, verb) {
-    case ("", "get"): return refusal(ofGet: verb, asked)
+    switch (requested.subresource, verb) {
+    case ("", "get"): return denialReason(ofGet: verb, requested)
     case ("", "list"), ("", "watch"):
       if selectedNode(selector) == node { return nil }
-      guard !asked.name.isEmpty else {
+      guard !requested.name.isEmpty else {
         return "can only list/watch pods with spec.nodeName field selector"
       }
-      return relation(asked)
+      return denialUnlessRelated(requested)
     case ("", "create"), ("", "delete"), ("status", "update"), ("status", "patch"),
       ("eviction", "create"):
       return nil
@@ -136,34 +137,37 @@ struct NodeAuthorizer {
 
   // MARK: - What the node's pods use
 
-  private func relation(_ asked: AccessAttributes.Resource) -> String? {
-    guard !asked.name.isEmpty else { return "No Object name found" }
-    if isRelated(asked) { return nil }
+  private func denialUnlessRelated(_ requested: AccessAttributes.Resource) -> String? {
+    guard !requested.name.isEmpty else { return "No Object name found" }
+    if isRelated(requested) { return nil }
     return "no relationship found between node '\(node)' and this object"
   }
 
-  private func isRelated(_ asked: AccessAttributes.Resource) -> Bool {
-    switch asked.plural {
+  private func isRelated(_ requested: AccessAttributes.Resource) -> Bool {
+    switch requested.plural {
     case "pods":
-      let key = ObjectKey(.pod, namespace: asked.namespace, name: asked.name)
+      let key = ObjectKey(.pod, namespace: requested.namespace, name: requested.name)
       return view[key]?.pod?.node == node
     case "volumeattachments":
-      let attachment = view[ObjectKey(.volumeAttachment, name: asked.name)]
+      let attachment = view[ObjectKey(.volumeAttachment, name: requested.name)]
       return attachment?.json["spec"]?["nodeName"]?.string == node
     case "persistentvolumes":
-      let volume = view[ObjectKey(.persistentVolume, name: asked.name)]
+      let volume = view[ObjectKey(.persistentVolume, name: requested.name)]
       guard let claim = volume?.json["spec"]?["claimRef"],
         let namespace = claim["namespace"]?.string, let name = claim["name"]?.string
       else { return false }
       return uses(in: namespace) { $0.claims.contains(name) }
     case "secrets":
-      return uses(in: asked.namespace) { $0.secrets.contains(asked.name) }
-        || volumes.contains { VolumeSecrets.names(asked.namespace, asked.name, in: $0) }
-    case "configmaps": return uses(in: asked.namespace) { $0.configMaps.contains(asked.name) }
+      return uses(in: requested.namespace) { $0.secrets.contains(requested.name) }
+        || volumes.contains {
+          VolumeSecrets.isReferenced(requested.namespace, requested.name, in: $0)
+        }
+    case "configmaps":
+      return uses(in: requested.namespace) { $0.configMaps.contains(requested.name) }
     case "persistentvolumeclaims":
-      return uses(in: asked.namespace) { $0.claims.contains(asked.name) }
+      return uses(in: requested.namespace) { $0.claims.contains(requested.name) }
     case "serviceaccounts":
-      return uses(in: asked.namespace) { $0.serviceAccount == asked.name }
+      return uses(in: requested.namespace) { $0.serviceAccount == requested.name }
     default: return false
     }
   }
@@ -203,20 +207,20 @@ enum VolumeSecrets {
     "nodeExpandSecretRef", "nodePublishSecretRef", "nodeStageSecretRef",
   ]
 
-  static func names(_ namespace: String, _ name: String, in volume: StoredObject) -> Bool {
+  static func isReferenced(_ namespace: String, _ name: String, in volume: StoredObject) -> Bool {
     let spec = volume.json["spec"]
-    let home = spec?["claimRef"]?["namespace"]?.string ?? ""
+    let claimNamespace = spec?["claimRef"]?["namespace"]?.string ?? ""
     let references =
       PodReferences.driversBySecret.map { spec?[$0]?["secretRef"] }
       + fields.map { spec?["csi"]?[$0] }
     let isNamed = references.contains { reference in
       reference?["name"]?.string == name
-        && (reference?["namespace"]?.string ?? home) == namespace
+        && (reference?["namespace"]?.string ?? claimNamespace) == namespace
     }
     let file = spec?["azureFile"]
     return isNamed
       || file?["secretName"]?.string == name
-        && (file?["secretNamespace"]?.string ?? home) == namespace
+        && (file?["secretNamespace"]?.string ?? claimNamespace) == namespace
   }
 }
 

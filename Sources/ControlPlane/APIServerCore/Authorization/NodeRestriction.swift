@@ -13,7 +13,7 @@ struct NodeRestriction {
   private let view: ClusterView
 
   /// Nil for a user who is no node.
-  init?(_ user: UserInfo?, _ serving: Serving) {
+  init?(_ user: UserInfo?, _ serving: ServerContext) {
     guard let node = user?.node, user?.isMaster == false else { return nil }
     self.node = node
     view = serving.view
@@ -24,35 +24,39 @@ struct NodeRestriction {
   /// Throws 403 for a request about another node's Node or pod. What is not there is for the
   /// handler to tell.
   func check(_ info: RequestInfo) throws(APIStatus) {
-    guard let asked = info.resource, asked.group.isEmpty, !asked.name.isEmpty else { return }
-    switch (asked.plural, asked.subresource, info.verb) {
+    guard let requested = info.resource, requested.group.isEmpty, !requested.name.isEmpty else {
+      return
+    }
+    switch (requested.plural, requested.subresource, info.verb) {
     case ("nodes", _, .update), ("nodes", _, .patch):
-      guard asked.name != node else { return }
-      throw refusal(
-        .node, asked.name, "node \"\(node)\" is not allowed to modify node \"\(asked.name)\"")
+      guard requested.name != node else { return }
+      throw forbidden(
+        .node, requested.name,
+        "node \"\(node)\" is not allowed to modify node \"\(requested.name)\"")
     case ("pods", "", .delete):
-      try checkPod(asked, "node \"\(node)\" can only delete pods with spec.nodeName set to itself")
+      try checkPod(
+        requested, "node \"\(node)\" can only delete pods with spec.nodeName set to itself")
     case ("pods", "status", .update), ("pods", "status", .patch):
       try checkPod(
-        asked,
+        requested,
         "node \"\(node)\" can only update pod status for pods with spec.nodeName set to itself")
     case ("pods", "eviction", .create):
-      try checkPod(asked, "node \(node) can only evict pods with spec.nodeName set to itself")
+      try checkPod(requested, "node \(node) can only evict pods with spec.nodeName set to itself")
     default: break
     }
   }
 
   private func checkPod(
-    _ asked: RequestInfo.ResourceRequest, _ reason: String
+    _ requested: RequestInfo.ResourceRequest, _ reason: String
   ) throws(APIStatus) {
-    guard !asked.namespace.isEmpty,
-      let pod = view[ObjectKey(.pod, namespace: asked.namespace, name: asked.name)],
+    guard !requested.namespace.isEmpty,
+      let pod = view[ObjectKey(.pod, namespace: requested.namespace, name: requested.name)],
       pod.pod?.node != node
     else { return }
-    throw refusal(.pod, asked.name, reason)
+    throw forbidden(.pod, requested.name, reason)
   }
 
-  private func refusal(_ kind: Kind, _ name: String, _ reason: String) -> APIStatus {
+  private func forbidden(_ kind: Kind, _ name: String, _ reason: String) -> APIStatus {
     APIStatus(.forbidden(kind, name: name, reason: reason))
   }
 
@@ -63,16 +67,16 @@ struct NodeRestriction {
   func check(newPod pod: JSONObject) throws(APIStatus) {
     let name = pod["metadata"]?["name"]?.string ?? ""
     guard pod["metadata"]?["annotations"]?[Self.mirrorKey]?.string != nil else {
-      throw refusal(
+      throw forbidden(
         .pod, name,
         "pod does not have \"\(Self.mirrorKey)\" annotation, node \"\(node)\" can only create "
           + "mirror pods")
     }
     guard pod["spec"]?["nodeName"]?.string == node else {
-      throw refusal(
+      throw forbidden(
         .pod, name, "node \"\(node)\" can only create pods with spec.nodeName set to itself")
     }
-    if let reason = wrongOwner(of: pod) { throw refusal(.pod, name, reason) }
+    if let reason = ownerViolation(of: pod) { throw forbidden(.pod, name, reason) }
     let references = PodReferences(of: CoreV1.Pod(pod))
     let named = [
       (!references.serviceAccount.isEmpty, "a service account"),
@@ -80,13 +84,13 @@ struct NodeRestriction {
       (!references.claims.isEmpty, "persistentvolumeclaims"),
     ]
     for (isNamed, what) in named where isNamed {
-      throw refusal(.pod, name, "node \"\(node)\" can not create pods that reference \(what)")
+      throw forbidden(.pod, name, "node \"\(node)\" can not create pods that reference \(what)")
     }
   }
 
   /// Why the pod's owners are not the node itself; nil if they are. Else a node could give its
   /// pod to a ReplicaSet, which would delete a real one for it.
-  private func wrongOwner(of pod: JSONObject) -> String? {
+  private func ownerViolation(of pod: JSONObject) -> String? {
     let owners = pod["metadata"]?["ownerReferences"]?.array ?? []
     guard owners.count == 1, owners[0]["apiVersion"] == "v1", owners[0]["kind"] == "Node",
       owners[0]["name"]?.string == node
@@ -99,29 +103,29 @@ struct NodeRestriction {
     if owners[0]["blockOwnerDeletion"] == true {
       return "node \"\(node)\" must not set blockOwnerDeletion on an owner reference"
     }
-    let (uid, said) = (
+    let (uid, ownerUID) = (
       view[ObjectKey(.node, name: node)]?.meta.uid ?? "", owners[0]["uid"]?.string ?? ""
     )
-    return said == uid && !uid.isEmpty
-      ? nil : "node \(node) UID mismatch: expected \(said) got \(uid)"
+    return ownerUID == uid && !uid.isEmpty
+      ? nil : "node \(node) UID mismatch: expected \(ownerUID) got \(uid)"
   }
 
   /// Throws 403 for objects that the node may not write so.
   func check(_ transaction: ObjectTransaction) throws(APIStatus) {
-    for written in transaction.written {
+    for written in transaction.writtenObjects {
       let (key, old) = (written.key, view[written.key]?.json)
       switch key.kind {
       case .node: try check(node: written.json, replacing: old, key.name)
       case .lease, .csiNode:
         guard key.name != node else { continue }
         let what = key.kind == .lease ? "node lease" : "CSINode"
-        throw refusal(
+        throw forbidden(
           key.kind, key.name, "can only access \(what) with the same name as the requesting node")
       case .pod:
         guard let old, written.json["metadata"]?["labels"] != old["metadata"]?["labels"] else {
           continue
         }
-        throw refusal(
+        throw forbidden(
           .pod, key.name, "node \"\(node)\" cannot update labels through pod status")
       case .persistentVolumeClaim: try check(claim: written.json, replacing: old, key.name)
       default: continue
@@ -134,14 +138,14 @@ struct NodeRestriction {
   ) throws(APIStatus) {
     let meta = json["metadata"]
     guard name == node else {
-      throw refusal(.node, name, "node \"\(node)\" is not allowed to modify node \"\(name)\"")
+      throw forbidden(.node, name, "node \"\(node)\" is not allowed to modify node \"\(name)\"")
     }
     if let old {
       if json["spec"]?["taints"] != old["spec"]?["taints"] {
-        throw refusal(.node, name, "node \"\(node)\" is not allowed to modify taints")
+        throw forbidden(.node, name, "node \"\(node)\" is not allowed to modify taints")
       }
       if meta?["ownerReferences"] != old["metadata"]?["ownerReferences"] {
-        throw refusal(.node, name, "node \"\(node)\" is not allowed to modify ownerReferences")
+        throw forbidden(.node, name, "node \"\(node)\" is not allowed to modify ownerReferences")
       }
     }
     let annotations = [json, old ?? JSONObject()].map { ObjectMeta(of: $0).annotations }
@@ -149,7 +153,8 @@ struct NodeRestriction {
     where annotations[0][key] != annotations[1][key]
       && ExtensionPermission(of: key) == .clusterObject
     {
-      throw refusal(.node, name, "node \"\(node)\" is not allowed to modify the annotation \(key)")
+      throw forbidden(
+        .node, name, "node \"\(node)\" is not allowed to modify the annotation \(key)")
     }
     let labels = meta?["labels"]?.object ?? JSONObject()
     let before = old?["metadata"]?["labels"]?.object ?? JSONObject()
@@ -158,7 +163,7 @@ struct NodeRestriction {
     }
     guard !changed.isEmpty else { return }
     let verb = old == nil ? "set the following" : "modify"
-    throw refusal(
+    throw forbidden(
       .node, name,
       "node \"\(node)\" is not allowed to \(verb) labels: "
         + changed.sorted().joined(separator: ", "))
@@ -167,18 +172,18 @@ struct NodeRestriction {
   private func check(
     claim json: JSONObject, replacing old: JSONObject?, _ name: String
   ) throws(APIStatus) {
-    func rest(_ claim: JSONObject?) -> JSONObject {
-      var rest = claim ?? JSONObject()
-      rest.edit("metadata") { $0["managedFields"] = nil }
-      rest.edit("status") { status in
+    func withoutMutableFields(_ claim: JSONObject?) -> JSONObject {
+      var withoutMutableFields = claim ?? JSONObject()
+      withoutMutableFields.edit("metadata") { $0["managedFields"] = nil }
+      withoutMutableFields.edit("status") { status in
         for field in [
           "allocatedResourceStatuses", "allocatedResources", "capacity", "conditions",
         ] { status[field] = nil }
       }
-      return rest
+      return withoutMutableFields
     }
-    guard rest(json) != rest(old) else { return }
-    throw refusal(
+    guard withoutMutableFields(json) != withoutMutableFields(old) else { return }
+    throw forbidden(
       .persistentVolumeClaim, name,
       "node \"\(node)\" is not allowed to update fields other than status.quantity and "
         + "status.conditions")
@@ -188,16 +193,16 @@ struct NodeRestriction {
   /// request names it.
   func check(_ claims: ServiceAccountClaims, boundTo uid: String) throws(APIStatus) {
     guard case .pod? = claims.bound else {
-      throw refusal(
+      throw forbidden(
         .serviceAccount, claims.account.name, "node requested token not bound to a pod")
     }
     guard !uid.isEmpty else {
-      throw refusal(
+      throw forbidden(
         .serviceAccount, claims.account.name,
         "node requested token with a pod binding without a uid")
     }
     guard claims.node?.name == node else {
-      throw refusal(
+      throw forbidden(
         .serviceAccount, claims.account.name,
         "node requested token bound to a pod scheduled on a different node")
     }
@@ -217,7 +222,7 @@ struct NodeRestriction {
     let used = Set(named.flatMap { $0.isEmpty ? defaults : [$0] }.map { ExactString($0) })
     for audience in claims.audiences
     where !used.contains(ExactString(audience)) && !isGranted(audience) {
-      throw refusal(
+      throw forbidden(
         .serviceAccount, claims.account.name,
         "no volume of the pod requests a service account token "
           + "with the audience \(GoText.quoted(audience))")

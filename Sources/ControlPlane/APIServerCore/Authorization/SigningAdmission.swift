@@ -9,21 +9,21 @@ import Registry
 /// request's path cannot see.
 struct SigningAdmission {
   let user: UserInfo
-  let serving: Serving
+  let serving: ServerContext
 
   /// Throws 403. `object` is the request as it would be written.
   func check(_ object: JSONObject, _ key: ObjectKey, _ aspect: ObjectAspect) throws(APIStatus) {
     let request = SigningRequest(object)
     let reason =
       if let old = serving.view[key] {
-        refusal(ofChanging: SigningRequest(old.json), to: request, aspect)
+        rejection(ofChanging: SigningRequest(old.json), to: request, aspect)
       } else {
-        refusal(ofNew: request)
+        rejection(ofNew: request)
       }
     if let reason { throw APIStatus(.forbidden(key.kind, name: key.name, reason: reason)) }
   }
 
-  private func refusal(ofNew request: SigningRequest) -> String? {
+  private func rejection(ofNew request: SigningRequest) -> String? {
     switch request.signer {
     case .client:
       guard request.names()?.organizations.contains("system:masters") == true else { return nil }
@@ -37,15 +37,15 @@ struct SigningAdmission {
     }
   }
 
-  private func refusal(
+  private func rejection(
     ofChanging old: SigningRequest, to new: SigningRequest, _ aspect: ObjectAspect
   ) -> String? {
     guard
       aspect == .approval || new.conditions != old.conditions || new.certificate != old.certificate
     else { return nil }
     let verb = aspect == .approval ? "approve" : "sign"
-    let wholeDomain = "\(old.signerName.prefix { $0 != "/" })/*"
-    let isPermitted = [old.signerName, wholeDomain].contains { name in
+    let domainWildcard = "\(old.signerName.prefix { $0 != "/" })/*"
+    let isPermitted = [old.signerName, domainWildcard].contains { name in
       let signer = AccessAttributes.Resource(
         group: Kind.certificateSigningRequest.group, plural: "signers", name: name)
       return serving.access.reason(user, may: AccessAttributes(verb: verb, .resource(signer)))

@@ -7,25 +7,25 @@ final class PastChange: Sendable {
   let revision: Int64
   let key: ObjectKey
   /// Nil for one that came.
-  let old: Side?
+  let old: Version?
   /// Nil for one that went.
-  let new: Side?
+  let new: Version?
 
   /// What is kept of an object to tell of it later: its text, and what selectors ask.
-  struct Side: Sendable {
+  struct Version: Sendable {
     let value: Bytes
     /// Most changes are never matched against a selector, and so need not be parsed.
-    private let deferredFacts: Deferred<SelectableFacts>
+    private let deferredAttributes: Deferred<SelectableAttributes>
 
-    var facts: SelectableFacts { deferredFacts.value }
+    var attributes: SelectableAttributes { deferredAttributes.value }
 
     init(_ object: StoredObject, _ selectable: SelectableFields) {
       value = object.value ?? object.json.bytes
-      deferredFacts = Deferred { SelectableFacts(object, selectable) }
+      deferredAttributes = Deferred { SelectableAttributes(object, selectable) }
     }
   }
 
-  init(_ key: ObjectKey, revision: Int64, old: Side?, new: Side?) {
+  init(_ key: ObjectKey, revision: Int64, old: Version?, new: Version?) {
     self.key = key
     self.revision = revision
     self.old = old
@@ -37,8 +37,8 @@ final class PastChange: Sendable {
     guard let key = (change.new ?? change.old)?.objectKey else { return nil }
     let selectable = SelectableFields[key.kind]
     self.init(
-      key, revision: change.revision, old: change.old.map { Side($0, selectable) },
-      new: change.new.map { Side($0, selectable) })
+      key, revision: change.revision, old: change.old.map { Version($0, selectable) },
+      new: change.new.map { Version($0, selectable) })
   }
 
   /// A quota as it was charged last, of which no more is known: that leaves what selectors ask as
@@ -60,7 +60,7 @@ struct ChangeWindow: Sendable {
   private(set) var bytes = 0
   private var changes = Deque<PastChange>()
   /// Changes of quotas at `startRevision` that are not held.
-  private var quotasForgotten = quotasUnknown
+  private var evictedQuotaChanges = quotasUnknown
   private let countMax: Int
   private let bytesMax: Int
 
@@ -78,7 +78,7 @@ struct ChangeWindow: Sendable {
   /// A change that is held.
   subscript(number: Int) -> PastChange { changes[number - first] }
 
-  /// Nothing up to `revision` can be told, until `precede` brings it. As many numbers are left free
+  /// Nothing up to `revision` can be told, until `prepend` brings it. As many numbers are left free
   /// for that as there may be changes. `quotas`: those that changed at this revision; nil where
   /// that is not known.
   mutating func restart(at revision: Int64, quotas: [StoredObject]? = nil) {
@@ -86,7 +86,7 @@ struct ChangeWindow: Sendable {
     changes.removeAll()
     bytes = 0
     startRevision = revision
-    quotasForgotten = quotas == nil ? Self.quotasUnknown : 0
+    evictedQuotaChanges = quotas == nil ? Self.quotasUnknown : 0
     for quota in quotas ?? [] {
       if let change = PastChange(charged: quota) { append(change) }
     }
@@ -94,19 +94,19 @@ struct ChangeWindow: Sendable {
 
   /// Puts the changes that led to `revision`, where the window began, in front of its own: the
   /// newest, as many as there is room for. A window that has moved on since is left as it is.
-  mutating func precede(with past: ChangeWindow, upTo revision: Int64) {
+  mutating func prepend(with past: ChangeWindow, upTo revision: Int64) {
     guard startRevision == revision else { return }
     var older = past.changes
     while let change = older.popLast() {
       guard changes.count < countMax, bytes + change.bytes <= bytesMax else {
-        (startRevision, quotasForgotten) = (change.revision, Self.quotasUnknown)
+        (startRevision, evictedQuotaChanges) = (change.revision, Self.quotasUnknown)
         return
       }
       changes.prepend(change)
       bytes += change.bytes
       first -= 1
     }
-    (startRevision, quotasForgotten) = (past.startRevision, past.quotasForgotten)
+    (startRevision, evictedQuotaChanges) = (past.startRevision, past.evictedQuotaChanges)
   }
 
   mutating func append(_ change: PastChange) {
@@ -114,8 +114,8 @@ struct ChangeWindow: Sendable {
     bytes += change.bytes
     while changes.count > countMax || bytes > bytesMax, let oldest = changes.popFirst() {
       bytes -= oldest.bytes
-      if oldest.revision > startRevision { quotasForgotten = 0 }
-      if oldest.key.kind == .resourceQuota { quotasForgotten += 1 }
+      if oldest.revision > startRevision { evictedQuotaChanges = 0 }
+      if oldest.key.kind == .resourceQuota { evictedQuotaChanges += 1 }
       startRevision = oldest.revision
       first += 1
     }
@@ -138,17 +138,17 @@ struct ChangeWindow: Sendable {
   /// Quotas that limit one object are charged in one revision (`QuotaAdmission`). A client whose
   /// connection broke between them knows the revision, but not all of them: it is told all again,
   /// by a server that began at this very revision too.
-  func resumption(after revision: Int64, of kind: Kind) -> (number: Int, after: Int64)? {
+  func resumePoint(after revision: Int64, of kind: Kind) -> (number: Int, after: Int64)? {
     guard let number = number(after: revision) else { return nil }
     guard kind == .resourceQuota else { return (number, revision) }
     var start = number
-    let forgotten = revision == startRevision ? quotasForgotten : 0
-    var count = forgotten
+    let evicted = revision == startRevision ? evictedQuotaChanges : 0
+    var count = evicted
     while start > first, self[start - 1].revision == revision {
       start -= 1
       if self[start].key.kind == kind { count += 1 }
     }
     guard count > 1 else { return (number, revision) }
-    return forgotten == 0 ? (start, revision - 1) : nil
+    return evicted == 0 ? (start, revision - 1) : nil
   }
 }

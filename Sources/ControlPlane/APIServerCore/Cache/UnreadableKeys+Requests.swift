@@ -8,39 +8,40 @@ import Schemas
 extension UnreadableKeys {
   /// Handles an authorized request that depends on an unreadable key: deletes the key if the
   /// request asks for that, and throws 500 otherwise. Returns nil for all other requests.
-  func verdict(_ exchange: Exchange, _ serving: Serving) throws(APIStatus) -> Verdict? {
-    guard count > 0, let asked = exchange.info.resource else { return nil }
-    let definition = ObjectKey(.customResourceDefinition, name: "\(asked.plural).\(asked.group)")
+  func verdict(_ exchange: Exchange, _ serving: ServerContext) throws(APIStatus) -> HandlerAction? {
+    guard count > 0, let requested = exchange.info.resource else { return nil }
+    let definition = ObjectKey(
+      .customResourceDefinition, name: "\(requested.plural).\(requested.group)")
     if let entry = self[StoreKey.object(definition).bytes] { throw .unreadable([entry]) }
     guard
       let resource = serving.view.types.resource(
-        group: asked.group, version: asked.version, plural: asked.plural),
-      let kind = resource.keptKind
+        group: requested.group, version: requested.version, plural: requested.plural),
+      let kind = resource.storedKind
     else { return nil }
     let verb = exchange.info.verb
-    let key = ObjectKey(kind, namespace: asked.namespace, name: asked.name)
-    if !asked.name.isEmpty, let entry = self[StoreKey.object(key).bytes] {
+    let key = ObjectKey(kind, namespace: requested.namespace, name: requested.name)
+    if !requested.name.isEmpty, let entry = self[StoreKey.object(key).bytes] {
       // An encoded slash in the name must not reach an object that was not authorized.
       guard entry.object == nil || entry.object == key else { throw .noSuchPath }
-      guard verb == .delete, asked.subresource.isEmpty else { throw .unreadable([entry]) }
+      guard verb == .delete, requested.subresource.isEmpty else { throw .unreadable([entry]) }
       return try delete(entry, at: key, exchange, serving)
     }
     var needed: [UnreadableKey] = []
-    if asked.name.isEmpty, [.list, .watch, .deletecollection].contains(verb) {
+    if requested.name.isEmpty, [.list, .watch, .deletecollection].contains(verb) {
       let options = try ListOptions(
         exchange.info.target, of: resource.kind, isWatch: verb == .watch)
       if verb == .watch, case .at = options.revision, options.sendsInitialEvents != true {
         return nil
       }
       let scope = ObjectScope(
-        kind, namespace: asked.namespace.isEmpty ? nil : asked.namespace, options.selector)
+        kind, namespace: requested.namespace.isEmpty ? nil : requested.namespace, options.selector)
       let name = options.selector.fields.name
       needed = objects { scope.covers($0) && $0.name.hasBytes(of: name ?? $0.name) }
     }
     if [.create, .update, .patch, .delete, .deletecollection].contains(verb) {
       needed += objects { Self.admission(of: key, verb, reads: $0) }
     }
-    if asked.subresource == "eviction" {
+    if requested.subresource == "eviction" {
       needed += objects { $0.kind == .podDisruptionBudget && $0.namespace == key.namespace }
     }
     guard needed.isEmpty else { throw .unreadable(needed) }
@@ -68,15 +69,15 @@ extension UnreadableKeys {
 
   /// Deletes the key at once. Finalizers and admission do not apply, because they need the object.
   private func delete(
-    _ entry: UnreadableKey, at key: ObjectKey, _ exchange: Exchange, _ serving: Serving
-  ) throws(APIStatus) -> Verdict {
+    _ entry: UnreadableKey, at key: ObjectKey, _ exchange: Exchange, _ serving: ServerContext
+  ) throws(APIStatus) -> HandlerAction {
     let request = try DeleteRequest(exchange)
     // Neither the UID nor the node of the object can be verified.
     guard request.uid == nil, NodeRestriction(exchange.user, serving) == nil else {
       throw .unreadable([entry])
     }
     if let version = request.resourceVersion, version != String(entry.modRevision) {
-      throw APIStatus(.conflict(key.kind, name: key.name, reason: Rejection.modified))
+      throw APIStatus(.conflict(key.kind, name: key.name, reason: Rejection.modifiedMessage))
     }
     let details = APIStatus.Details(name: key.name, group: key.kind.group, kind: key.kind.plural)
     let status: JSONValue = [
@@ -88,6 +89,6 @@ extension UnreadableKeys {
     let transaction = ObjectTransaction(
       compares: [.init(key: entry.key, modRevision: entry.modRevision)],
       writes: [.delete(key: .object(key))])
-    return .commit(Commit(transaction, then: .respond { _ in response }))
+    return .commit(PendingCommit(transaction, then: .respond { _ in response }))
   }
 }

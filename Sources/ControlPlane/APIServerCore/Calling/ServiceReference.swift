@@ -32,14 +32,14 @@ struct ServiceReference: Equatable, Sendable {
     let spec = service.json["spec"]
     if spec?["type"] == "ExternalName" { return (spec?["externalName"]?.string ?? "", port) }
     guard
-      let offered = spec?["ports"]?.array?.first(where: {
+      let servicePort = spec?["ports"]?.array?.first(where: {
         $0["port"]?.int64 == Int64(port) && $0["protocol"]?.string ?? "TCP" == "TCP"
       })
     else {
       throw UnreachableWebhook(
         text: "no service port \(port) found for service \(GoText.quoted(name))")
     }
-    let portName = offered["name"]?.string ?? ""
+    let portName = servicePort["name"]?.string ?? ""
     var found = listedEndpoints(at: portName, in: view)
     if found.isEmpty { found = slicedEndpoints(at: portName, in: view) }
     guard !found.isEmpty else {

@@ -14,14 +14,14 @@ struct Conversion: Sendable {
   static let bytesMax = 1 << 20
   private static let timeoutSeconds: Int64 = 30
 
-  struct Question: Hashable, Sendable {
+  struct Request: Hashable, Sendable {
     let object: JSONObject
     let apiVersion: String
   }
 
   let objects: [JSONObject]
   let apiVersion: String
-  let call: OutsideCall
+  let call: OutboundCall
   private let uid: String
 
   /// Throws 500 where the webhook cannot be reached. There is at least one object.
@@ -33,16 +33,16 @@ struct Conversion: Sendable {
     self.apiVersion = apiVersion
     uid = ObjectNames.uid(&random)
     let webhook = definition.webhook ?? JSONObject()
-    var call: OutsideCall
+    var call: OutboundCall
     do throws(UnreachableWebhook) {
-      call = try OutsideCall(
+      call = try OutboundCall(
         clientConfig: webhook["clientConfig"]?.object ?? JSONObject(),
         timeoutSeconds: Self.timeoutSeconds, in: view, random: &random)
     } catch {
       throw Self.failure(error.text, objects)
     }
-    let spoken = (webhook["conversionReviewVersions"]?.array ?? []).compactMap(\.string)
-    let version = spoken.first { ["v1", "v1beta1"].contains($0) } ?? "v1"
+    let supportedVersions = (webhook["conversionReviewVersions"]?.array ?? []).compactMap(\.string)
+    let version = supportedVersions.first { ["v1", "v1beta1"].contains($0) } ?? "v1"
     let review: JSONValue = [
       "kind": "ConversionReview", "apiVersion": .string("apiextensions.k8s.io/\(version)"),
       "request": [
@@ -55,11 +55,11 @@ struct Conversion: Sendable {
     self.call = call
   }
 
-  var question: ShellRequest { .call([call]) }
+  var shellRequest: ShellRequest { .call([call]) }
 
   /// Returns the converted objects in their order; throws 500 for an answer that is of no use.
-  func objects(in answer: ShellResponse) throws(APIStatus) -> [JSONObject] {
-    let response = try response(in: answer)
+  func objects(in shellResponse: ShellResponse) throws(APIStatus) -> [JSONObject] {
+    let response = try response(in: shellResponse)
     guard response["uid"]?.string == uid else {
       let other = GoText.quoted(response["uid"]?.string ?? "")
       throw failure("expected response.uid=\(GoText.quoted(uid)), got \(other)")
@@ -74,13 +74,13 @@ struct Conversion: Sendable {
     guard converted.count == objects.count else {
       throw failure("returned \(converted.count) objects, expected \(objects.count)")
     }
-    return try objects.indices.map { place throws(APIStatus) in
-      try checked(converted[place].object ?? JSONObject(), against: objects[place])
+    return try objects.indices.map { position throws(APIStatus) in
+      try validated(converted[position].object ?? JSONObject(), against: objects[position])
     }
   }
 
-  private func response(in answer: ShellResponse) throws(APIStatus) -> JSONValue {
-    guard case .called(let outcomes) = answer, let outcome = outcomes.first else {
+  private func response(in shellResponse: ShellResponse) throws(APIStatus) -> JSONValue {
+    guard case .called(let outcomes) = shellResponse, let outcome = outcomes.first else {
       throw failure("the API server could not call the webhook")
     }
     let body: Bytes
@@ -102,12 +102,12 @@ struct Conversion: Sendable {
   }
 
   /// Checks a converted object. A webhook may change no metadata but labels and annotations.
-  private func checked(
+  private func validated(
     _ converted: JSONObject, against original: JSONObject
   ) throws(APIStatus) -> JSONObject {
-    let said = converted["apiVersion"]?.string ?? ""
-    guard said == apiVersion else {
-      throw failure("returned invalid object: expected \(apiVersion), received \(said)")
+    let returnedVersion = converted["apiVersion"]?.string ?? ""
+    guard returnedVersion == apiVersion else {
+      throw failure("returned invalid object: expected \(apiVersion), received \(returnedVersion)")
     }
     let (meta, before) = (converted["metadata"], original["metadata"])
     let pairs =
@@ -151,8 +151,10 @@ extension Conversion {
   }
 
   /// Returns the states that were asked about, each with its converted text.
-  func states(_ asked: [ObjectState], in answer: ShellResponse) throws(APIStatus) -> [ObjectState] {
-    zip(asked, try objects(in: answer)).map { state, object in
+  func states(_ originals: [ObjectState], in shellResponse: ShellResponse) throws(APIStatus)
+    -> [ObjectState]
+  {
+    zip(originals, try objects(in: shellResponse)).map { state, object in
       ObjectState(state.key, object.bytes, revision: state.revision)
     }
   }

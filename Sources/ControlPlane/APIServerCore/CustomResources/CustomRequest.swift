@@ -8,40 +8,42 @@ import Schemas
 enum CustomRequest {
   /// Returns nil for a group that is built in and has no such definition.
   static func verdict(
-    _ exchange: inout Exchange, _ serving: Serving, _ context: inout PlanContext
-  ) throws(APIStatus) -> Verdict? {
+    _ exchange: inout Exchange, _ serving: ServerContext, _ context: inout PlanContext
+  ) throws(APIStatus) -> HandlerAction? {
     exchange.resolve(in: serving.view.types)
-    guard let asked = exchange.info.resource else { return nil }
-    guard let resource = asked.resource, let custom = resource.kind.custom else {
-      if GroupVersion.builtInGroups.contains(asked.group) { return nil }
+    guard let requested = exchange.info.resource else { return nil }
+    guard let resource = requested.resource, let custom = resource.kind.custom else {
+      if GroupVersion.builtInGroups.contains(requested.group) { return nil }
       throw .pageNotFound
     }
     exchange.warnings = custom.deprecation.map { [$0] } ?? []
-    try checkPath(asked, of: resource, exchange.info.verb)
-    if let verdict = try Reading.resume(&exchange, serving) { return verdict }
+    try checkPath(requested, of: resource, exchange.info.verb)
+    if let verdict = try ReadHandler.resume(&exchange, serving) { return verdict }
     switch exchange.info.verb {
-    case .get, .list, .watch: return try Reading.verdict(&exchange, serving)
+    case .get, .list, .watch: return try ReadHandler.verdict(&exchange, serving)
     case .create where custom.definition.object.meta.isBeingDeleted:
       guard exchange.isFresh else { return .refresh }
-      throw .notAllowed(CustomDefinition.refusalWhileTerminating, for: resource.kind)
+      throw .notAllowed(CustomDefinition.terminatingMessage, for: resource.kind)
     case .create, .update, .patch, .delete, .deletecollection:
-      return try Writing.verdict(custom, &exchange, serving, &context)
+      return try WriteHandler.verdict(custom, &exchange, serving, &context)
     case .post, .put, .head, .options: throw .pageNotFound
     }
   }
 
   /// Refuses paths and verbs in the words of Kubernetes' handler for custom resources.
   private static func checkPath(
-    _ asked: RequestInfo.ResourceRequest, of resource: Resource, _ verb: RequestInfo.Verb
+    _ requested: RequestInfo.ResourceRequest, of resource: Resource, _ verb: RequestInfo.Verb
   ) throws(APIStatus) {
     let kind = resource.kind
     let isAcrossNamespaces = [.list, .watch].contains(verb)
     guard
-      kind.isNamespaced ? !asked.namespace.isEmpty || isAcrossNamespaces : asked.namespace.isEmpty
+      kind.isNamespaced
+        ? !requested.namespace.isEmpty || isAcrossNamespaces : requested.namespace.isEmpty
     else { throw .pageNotFound }
-    guard !asked.subresource.isEmpty else { return }
-    guard let verbs = resource.subresources.first(where: { $0.name == asked.subresource })?.verbs
-    else { throw APIStatus(.notFound(kind, name: asked.name)) }
+    guard !requested.subresource.isEmpty else { return }
+    guard
+      let verbs = resource.subresources.first(where: { $0.name == requested.subresource })?.verbs
+    else { throw APIStatus(.notFound(kind, name: requested.name)) }
     guard verbs.contains(verb.rawValue) else {
       throw .notAllowed(
         "\(verb.rawValue) is not supported on resources of kind \"\(kind.plural).\(kind.group)\"",
@@ -57,28 +59,30 @@ struct CustomProgress: Sendable {
   /// A write has had the stored object of this revision converted, or waits for that.
   var current: (revision: Int64, conversion: Conversion, json: JSONObject?)?
   /// A write waits until what it stores is in the storage version.
-  var storing: (commit: Commit, key: ObjectKey, conversion: Conversion)?
+  var storing: (commit: PendingCommit, key: ObjectKey, conversion: Conversion)?
   /// The answer to a write that waits is to have these warnings.
   var warnings: [String] = []
   /// A definition is being written, and this makes the answer.
   var definition: (name: String, answer: @Sendable (Int64) -> APIResponse)?
   /// A definition has been written, and this is the answer once it is settled.
-  var settling: (name: String, response: APIResponse)?
+  var reconciling: (name: String, response: APIResponse)?
 }
 
 extension APICore {
   /// Returns the resource that a request names, whether it is built in or custom.
-  public func resource(for asked: RequestInfo.ResourceRequest) -> Resource? {
-    cache.view.types.resource(group: asked.group, version: asked.version, plural: asked.plural)
+  public func resource(for requested: RequestInfo.ResourceRequest) -> Resource? {
+    cache.view.types.resource(
+      group: requested.group, version: requested.version, plural: requested.plural)
   }
 }
 
 extension Exchange {
   /// Looks up the custom resource that the path names.
   mutating func resolve(in types: APITypes) {
-    guard let asked = info.resource else { return }
-    let found = types.resource(group: asked.group, version: asked.version, plural: asked.plural)
-    if found !== asked.resource { resolved = RequestInfo(info, resource: found) }
+    guard let requested = info.resource else { return }
+    let found = types.resource(
+      group: requested.group, version: requested.version, plural: requested.plural)
+    if found !== requested.resource { resolved = RequestInfo(info, resource: found) }
   }
 
   /// Changes what the request keeps.

@@ -14,7 +14,7 @@ extension ObjectState {
 
   /// Tells by its first bytes whether the text is of this version. A text that another writer laid
   /// out differently is never said to be.
-  private func begins(as custom: CustomVersion) -> Bool {
+  private func hasVersionPrefix(as custom: CustomVersion) -> Bool {
     guard value.hasPrefix(Self.versionStart) else { return false }
     let rest = value.array.dropFirst(Self.versionStart.count)
     return rest.starts(with: custom.apiVersion.utf8)
@@ -22,13 +22,13 @@ extension ObjectState {
   }
 
   func needsWebhook(for custom: CustomVersion) -> Bool {
-    custom.definition.webhook != nil && !begins(as: custom)
+    custom.definition.webhook != nil && !hasVersionPrefix(as: custom)
       && custom.needsWebhook(from: object?.json["apiVersion"]?.string)
   }
 
   /// Returns the object as a reader of this version sees it, with its resourceVersion.
   func json(as custom: CustomVersion) -> JSONObject {
-    var json = custom.shown(object?.json ?? JSONObject())
+    var json = custom.served(object?.json ?? JSONObject())
     if revision > 0 { json.edit("metadata") { $0["resourceVersion"] = .string(String(revision)) } }
     return json
   }
@@ -37,16 +37,16 @@ extension ObjectState {
   func write(as custom: CustomVersion, into buffer: inout ByteBuffer) {
     // An object that is newer than its definition has its defaults already, so it is copied.
     guard revision > custom.definition.object.modRevision, custom.definition.webhook == nil,
-      begins(as: custom), let metadata = ObjectText(value)?.metadata,
+      hasVersionPrefix(as: custom), let metadata = ObjectText(value)?.metadata,
       metadata.count >= Self.uidBytes,
       value.dropFirst(metadata.upperBound - Self.uidBytes).hasPrefix(Self.uidStart)
     else { return JSONValue.object(json(as: custom)).sorted.write(into: &buffer) }
-    let place = metadata.upperBound - Self.uidBytes
+    let offset = metadata.upperBound - Self.uidBytes
     buffer.reserve(value.count + 48)
-    buffer.write(value.prefix(place))
+    buffer.write(value.prefix(offset))
     buffer.write(Self.revisionStart)
     buffer.write(String(revision))
     buffer.write("\",")
-    buffer.write(value.dropFirst(place))
+    buffer.write(value.dropFirst(offset))
   }
 }

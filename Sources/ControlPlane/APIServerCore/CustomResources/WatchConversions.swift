@@ -8,7 +8,7 @@ struct WatchConversions: Sendable {
   private let custom: CustomVersion
   /// They are keyed by the stored text.
   private var converted: [Bytes: Bytes] = [:]
-  private var asked: (states: [ObjectState], conversion: Conversion)?
+  private var inFlight: (states: [ObjectState], conversion: Conversion)?
 
   /// The next objects or changes of a watch, as many as one call of the webhook takes.
   struct Batch {
@@ -29,12 +29,12 @@ struct WatchConversions: Sendable {
         guard !isFull else { break }
         count += 1
         guard scope.covers(change.key) else { continue }
-        let sides = [change.new, change.old].compactMap { $0 }.filter {
-          scope.selector.matches(change.key, $0.facts)
+        let versions = [change.new, change.old].compactMap { $0 }.filter {
+          scope.selector.matches(change.key, $0.attributes)
         }
         // A selector of custom fields has to see both sides. Else only one is told.
-        for side in scope.selector.fields.hasCustomFields ? sides[...] : sides.prefix(1) {
-          add(ObjectState(change.key, side.value, revision: change.revision))
+        for version in scope.selector.fields.hasCustomFields ? versions[...] : versions.prefix(1) {
+          add(ObjectState(change.key, version.value, revision: change.revision))
         }
       }
     }
@@ -55,11 +55,11 @@ struct WatchConversions: Sendable {
     self.custom = custom
   }
 
-  var isAsking: Bool { asked != nil }
+  var isConverting: Bool { inFlight != nil }
 
   /// Returns what is to be asked before the batch can be told; nil where nothing is. What was
   /// converted for earlier batches is dropped.
-  mutating func question(
+  mutating func request(
     for batch: Batch, in view: ClusterView, seed: UInt64
   ) throws(APIStatus) -> ShellRequest? {
     let needed = batch.states.filter { $0.needsWebhook(for: custom) }
@@ -68,19 +68,19 @@ struct WatchConversions: Sendable {
     let missing = needed.filter { converted[$0.value] == nil }
     guard !missing.isEmpty else { return nil }
     let conversion = try Conversion(missing, to: custom, in: view, seed: seed)
-    asked = (missing, conversion)
-    return conversion.question
+    inFlight = (missing, conversion)
+    return conversion.shellRequest
   }
 
-  mutating func take(_ answer: ShellResponse) throws(APIStatus) {
-    guard let (states, conversion) = asked.take() else { return }
-    for (stored, state) in zip(states, try conversion.states(states, in: answer)) {
+  mutating func record(_ shellResponse: ShellResponse) throws(APIStatus) {
+    guard let (states, conversion) = inFlight.take() else { return }
+    for (stored, state) in zip(states, try conversion.states(states, in: shellResponse)) {
       converted[stored.value] = state.value
     }
   }
 
   /// Returns a state of the last batch in the watch's version.
-  func shown(_ state: ObjectState) -> ObjectState {
+  func convertedState(_ state: ObjectState) -> ObjectState {
     converted[state.value].map { ObjectState(state.key, $0, revision: state.revision) } ?? state
   }
 }

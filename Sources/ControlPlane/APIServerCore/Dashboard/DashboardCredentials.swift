@@ -14,23 +14,23 @@ public struct DashboardCredentials: Equatable, Sendable {
   /// The link or session is not believed from this time on.
   public private(set) var expiry = WallTime(milliseconds: 0)
 
-  /// Takes the request's credentials. They are expired until `lasting` gives them a lifetime.
+  /// Takes the request's credentials. They are expired until `expiring` gives them a lifetime.
   public init(of request: APIRequest) {
     certificate = request.certificate
     fields = request.fields.filter(Self.isCredential)
   }
 
   /// Returns the same credentials with a new lifetime, which ends with the certificate at latest.
-  public func lasting(seconds: Int64, from now: WallTime) -> DashboardCredentials {
-    let wanted = WallTime(milliseconds: now.milliseconds + seconds * 1000)
+  public func expiring(seconds: Int64, from now: WallTime) -> DashboardCredentials {
+    let requestedExpiry = WallTime(milliseconds: now.milliseconds + seconds * 1000)
     var credentials = self
-    credentials.expiry = min(wanted, certificate?.notAfter ?? wanted)
+    credentials.expiry = min(requestedExpiry, certificate?.notAfter ?? requestedExpiry)
     return credentials
   }
 
   /// Returns the request with these credentials instead of its own. A browser that shows a client
   /// certificate stays that certificate's user, since pods' pages can load under it unconfined.
-  public func lent(to request: APIRequest) -> APIRequest {
+  public func applied(to request: APIRequest) -> APIRequest {
     guard request.certificate == nil else { return request }
     var request = request
     request.certificate = certificate

@@ -7,14 +7,14 @@ public import Registry
 /// Whoever answers it asks `check` or `allows` before showing anything of the cluster.
 public struct DashboardRequest: Sendable {
   public let request: APIRequest
-  public let target: RequestTarget
+  public let target: APIRequestTarget
   public let user: UserInfo
   /// The view holds every API object, whatever the user may read.
   public let view: ClusterView
   private let access: AccessRules
 
   /// Returns nil for a request with any other path.
-  static func verdict(_ exchange: Exchange, _ serving: Serving) -> Verdict? {
+  static func verdict(_ exchange: Exchange, _ serving: ServerContext) -> HandlerAction? {
     let info = exchange.info
     guard info.resource == nil, info.target.parts.first == "page", let user = exchange.user else {
       return nil

@@ -14,8 +14,9 @@ struct CustomKindSchema {
 
   func object(_ kind: Kind, schema: JSONObject, selectableFields: [String]) -> JSONValue {
     // Version 2 says nothing at all of a kind that takes any field, as in Kubernetes.
-    let isFree = schemas.version == .v2 && schema["x-kubernetes-preserve-unknown-fields"] == true
-    var object = isFree ? JSONObject() : published(schema, isRoot: true)
+    let preservesUnknownFields =
+      schemas.version == .v2 && schema["x-kubernetes-preserve-unknown-fields"] == true
+    var object = preservesUnknownFields ? JSONObject() : published(schema, isRoot: true)
     object["type"] = "object"
     object["x-kubernetes-group-version-kind"] = [
       OpenAPISchemas.groupVersionKind(kind.group, kind.version, kind.name)
@@ -52,7 +53,8 @@ struct CustomKindSchema {
         name != "metadata"
         ? ["type": "string"] : schemas.version == .v3 ? ["allOf": [reference]] : reference
       var field = value.object ?? JSONObject()
-      field["description"] = Descriptions.kubernetes.field(name, of: model).map(JSONValue.string)
+      field["description"] = SchemaDescriptions.kubernetes.field(name, of: model).map(
+        JSONValue.string)
       fields[name] = .object(field)
     }
     return fields

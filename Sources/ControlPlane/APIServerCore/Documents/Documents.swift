@@ -7,8 +7,8 @@ import ReconcilerKit
 /// What is served under paths that name no resource: health, version, discovery, OpenAPI.
 enum Documents {
   static func verdict(
-    _ exchange: inout Exchange, _ serving: Serving
-  ) throws(APIStatus) -> Verdict {
+    _ exchange: inout Exchange, _ serving: ServerContext
+  ) throws(APIStatus) -> HandlerAction {
     guard exchange.info.verb == .get || exchange.info.verb == .head else { throw .pageNotFound }
     switch exchange.info.target.path {
     case "/":
@@ -27,7 +27,7 @@ enum Documents {
       if hasCustomKinds, !serving.isReady { return .refresh }
       let types = serving.view.types
       guard
-        let response = Discovery.response(exchange, types) ?? OpenAPI.response(exchange, types)
+        let response = APIDiscovery.response(exchange, types) ?? OpenAPI.response(exchange, types)
           ?? OpenAPI2.response(exchange, types)
       else {
         throw .pageNotFound
@@ -52,13 +52,13 @@ enum Documents {
   #endif
 
   /// meta/v1 RootPaths: where there is something to read.
-  private static func paths(_ serving: Serving) -> Bytes {
+  private static func paths(_ serving: ServerContext) -> Bytes {
     var paths = [
       "/healthz", "/livez", "/metrics", "/openapi/v2", "/openapi/v3", "/readyz", "/version",
     ]
     paths += Health.checkPaths
     if serving.settings.tokenKeys != nil { paths += TokenIssuer.paths }
-    for version in Catalog.of(serving.view.types).groups.flatMap(\.versions) {
+    for version in DiscoveryCatalog.of(serving.view.types).groups.flatMap(\.versions) {
       paths += version.group.isEmpty ? ["/api"] : ["/apis", "/apis/\(version.group)"]
       paths.append(version.group.isEmpty ? "/api/\(version.name)" : "/apis/\(version.name)")
     }

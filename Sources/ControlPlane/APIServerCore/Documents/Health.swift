@@ -13,56 +13,57 @@ import ReconcilerKit
 /// whether it is there.
 enum Health {
   /// Nil for a path that is none of theirs.
-  static func verdict(_ exchange: inout Exchange, _ serving: Serving) -> Verdict? {
+  static func verdict(_ exchange: inout Exchange, _ serving: ServerContext) -> HandlerAction? {
     let parts = exchange.info.target.parts
-    guard let sum = parts.first, var checks = checks(of: sum, isSynced: serving.isReady) else {
+    guard let endpoint = parts.first, var checks = checks(of: endpoint, isSynced: serving.isReady)
+    else {
       return nil
     }
     let name = parts.dropFirst().joined(separator: "/")
     if name.isEmpty {
-      if sum == "healthz" {
+      if endpoint == "healthz" {
         let isExcluded = exchange.info.target.values(of: "exclude").contains("etcd")
-        let verdict = isExcluded ? .respond(answer("etcd", nil)) : store("etcd", &exchange)
+        let verdict = isExcluded ? .respond(checkResponse("etcd", nil)) : store("etcd", &exchange)
         guard case .respond(let response) = verdict else { return verdict }
-        checks.append(Check(name: "etcd", isGood: response.status == .ok))
+        checks.append(Check(name: "etcd", isHealthy: response.status == .ok))
       }
-      return .respond(summary(of: checks, under: sum, exchange))
+      return .respond(summary(of: checks, under: endpoint, exchange))
     }
     if let check = checks.first(where: { $0.name == name }) {
-      return .respond(answer(name, check.isGood ? nil : "not finished"))
+      return .respond(checkResponse(name, check.isHealthy ? nil : "not finished"))
     }
-    if storeChecks(of: sum).contains(name) { return store(name, &exchange) }
-    guard let made = hooks[name] else { return nil }
-    guard serving.isReady, made.allSatisfy({ serving.view[$0] != nil }) else {
+    if storeChecks(of: endpoint).contains(name) { return store(name, &exchange) }
+    guard let requiredObjects = hooks[name] else { return nil }
+    guard serving.isReady, requiredObjects.allSatisfy({ serving.view[$0] != nil }) else {
       return exchange.isFresh || !serving.isReady
-        ? .respond(answer(name, "not finished")) : .refresh
+        ? .respond(checkResponse(name, "not finished")) : .refresh
     }
-    return .respond(answer(name, nil))
+    return .respond(checkResponse(name, nil))
   }
 
   /// Each check by itself.
   static var checkPaths: [String] {
-    ["healthz", "livez", "readyz"].flatMap { sum in
-      let names = (checks(of: sum, isSynced: true) ?? []).map(\.name)
-      return (names + storeChecks(of: sum) + hooks.keys).map { "/\(sum)/\($0)" }
+    ["healthz", "livez", "readyz"].flatMap { endpoint in
+      let names = (checks(of: endpoint, isSynced: true) ?? []).map(\.name)
+      return (names + storeChecks(of: endpoint) + hooks.keys).map { "/\(endpoint)/\($0)" }
     }
   }
 
-  private static func storeChecks(of sum: String) -> [String] {
-    sum == "readyz" ? ["etcd", "etcd-readiness"] : ["etcd"]
+  private static func storeChecks(of endpoint: String) -> [String] {
+    endpoint == "readyz" ? ["etcd", "etcd-readiness"] : ["etcd"]
   }
 
   private struct Check {
     let name: String
-    let isGood: Bool
+    let isHealthy: Bool
   }
 
   /// Before its view is filled a server lives and is not ready.
   private static func checks(of name: String, isSynced: Bool) -> [Check]? {
-    let ping = Check(name: "ping", isGood: true)
+    let ping = Check(name: "ping", isHealthy: true)
     switch name {
     case "livez", "healthz": return [ping]
-    case "readyz": return [ping, Check(name: "informer-sync", isGood: isSynced)]
+    case "readyz": return [ping, Check(name: "informer-sync", isHealthy: isSynced)]
     default: return nil
     }
   }
@@ -86,10 +87,10 @@ enum Health {
   ]
 
   /// Good where the store answers a read that a majority of its members has confirmed.
-  private static func store(_ name: String, _ exchange: inout Exchange) -> Verdict {
-    switch exchange.answer {
-    case .range: return .respond(answer(name, nil))
-    case .storeFailed(let reason): return .respond(answer(name, reason))
+  private static func store(_ name: String, _ exchange: inout Exchange) -> HandlerAction {
+    switch exchange.lastResult {
+    case .range: return .respond(checkResponse(name, nil))
+    case .storeFailed(let reason): return .respond(checkResponse(name, reason))
     case .compacted, .shell, .committed, nil:
       exchange.probesStore = true
       return .read(APICore.probe)
@@ -105,13 +106,13 @@ enum Health {
   ) -> APIResponse {
     let excluded = exchange.info.target.values(of: "exclude")
     var lines = ""
-    var isGood = true
+    var isHealthy = true
     for check in checks {
       if excluded.contains(check.name) {
         lines += "[+]\(check.name) excluded: ok\n"
       } else {
         lines += report(check)
-        if !check.isGood { isGood = false }
+        if !check.isHealthy { isHealthy = false }
       }
     }
     let unknown = excluded.filter { name in !checks.contains { $0.name == name } }
@@ -120,7 +121,7 @@ enum Health {
       lines += "warn: some health checks cannot be excluded: no matches for \(names)\n"
     }
     var response: APIResponse
-    if isGood {
+    if isHealthy {
       let isVerbose = exchange.info.target["verbose"] != nil
       response = text(.ok, isVerbose ? "\(lines)\(name) check passed\n" : "ok")
     } else {
@@ -131,13 +132,13 @@ enum Health {
   }
 
   private static func report(_ check: Check) -> String {
-    check.isGood ? "[+]\(check.name) ok\n" : "[-]\(check.name) failed: reason withheld\n"
+    check.isHealthy ? "[+]\(check.name) ok\n" : "[-]\(check.name) failed: reason withheld\n"
   }
 
-  /// One check by itself; `trouble`: nil for a good one.
-  private static func answer(_ name: String, _ trouble: String?) -> APIResponse {
-    guard let trouble else { return text(.ok, "ok") }
-    return text(.internalServerError, "internal server error: \(name): \(trouble)\n")
+  /// One check by itself; `failure`: nil for a good one.
+  private static func checkResponse(_ name: String, _ failure: String?) -> APIResponse {
+    guard let failure else { return text(.ok, "ok") }
+    return text(.internalServerError, "internal server error: \(name): \(failure)\n")
   }
 
   private static func text(_ status: StatusCode, _ text: String) -> APIResponse {

@@ -12,14 +12,15 @@ enum OpenAPI {
     guard parts.count >= 2, parts[0] == "openapi", parts[1] == "v3" else { return nil }
     if parts.count == 2 {
       let root = types.derived(Index.init).root
-      return answer(root.tag, exchange, isImmutable: false) { root.body }
+      return makeResponse(root.tag, exchange, isImmutable: false) { root.body }
     }
     let path = parts.dropFirst(2).joined(separator: "/")
     // Servers of two versions may stand behind one address: what is asked for by another one's hash
     // must not be kept under it.
-    let asked = exchange.info.target["hash"]
+    let requestedHash = exchange.info.target["hash"]
     if let document = documents[path] {
-      return answer(document.tag, exchange, isImmutable: asked == hash(of: document)) {
+      return makeResponse(document.tag, exchange, isImmutable: requestedHash == hash(of: document))
+      {
         document.body
       }
     }
@@ -27,7 +28,7 @@ enum OpenAPI {
     let custom = definitions(in: parts[3], serving: parts[4], types)
     guard !custom.isEmpty else { return nil }
     let hash = CustomResource.hash(of: custom)
-    return answer(Bytes("\"\(hash)\""), exchange, isImmutable: asked == hash) {
+    return makeResponse(Bytes("\"\(hash)\""), exchange, isImmutable: requestedHash == hash) {
       body(of: custom, version: parts[4])
     }
   }
@@ -37,7 +38,7 @@ enum OpenAPI {
     document.tag.text.filter { $0 != "\"" && $0 != "-" }
   }
 
-  private static func answer(
+  private static func makeResponse(
     _ tag: Bytes, _ exchange: Exchange, isImmutable: Bool, body: () -> Bytes
   ) -> APIResponse {
     var fields = HeaderFields()

@@ -17,9 +17,9 @@ enum OpenAPI2 {
   static func response(_ exchange: Exchange, _ types: APITypes = APITypes()) -> APIResponse? {
     guard exchange.info.target.parts == ["openapi", "v2"] else { return nil }
     for clause in AcceptClause.clauses(exchange.request.fields) {
-      if clause.includes("json") { return answer(.v2, "application/json", exchange, types) }
+      if clause.includes("json") { return makeResponse(.v2, "application/json", exchange, types) }
       if clause.type == "application", clause.subtype == acceptedType {
-        return answer(.v2Protobuf, protobufType, exchange, types)
+        return makeResponse(.v2Protobuf, protobufType, exchange, types)
       }
     }
     return APIStatus(
@@ -28,7 +28,7 @@ enum OpenAPI2 {
     ).response
   }
 
-  private static func answer(
+  private static func makeResponse(
     _ form: OpenAPIPart.Form, _ type: String, _ exchange: Exchange, _ types: APITypes
   ) -> APIResponse {
     let own = form == .v2 ? json : protobuf

@@ -59,7 +59,7 @@ struct OpenAPIPart: Sendable {
 
 extension CustomResource {
   private final class Parts: Sendable {
-    let made = Guarded<[OpenAPIPart.Form: OpenAPIPart]>([:])
+    let cache = Guarded<[OpenAPIPart.Form: OpenAPIPart]>([:])
   }
 
   /// These are the served versions that no built-in resource hides.
@@ -73,18 +73,19 @@ extension CustomResource {
 
   /// The part is made at its first use, and kept for as long as the definition stays as it is.
   func part(_ form: OpenAPIPart.Form) -> OpenAPIPart {
-    derivations.value { Parts() }.made.with { made in
-      let part = made[form] ?? makePart(form)
-      made[form] = part
+    derivedValues.value { Parts() }.cache.with { cache in
+      let part = cache[form] ?? makePart(form)
+      cache[form] = part
       return part
     }
   }
 
   private func makePart(_ form: OpenAPIPart.Form) -> OpenAPIPart {
-    let wanted: String? = if case .v3(let version) = form { version } else { nil }
-    let style = CustomKindSchema(schemas: wanted == nil ? .v2 : .v3)
+    let requestedVersion: String? = if case .v3(let version) = form { version } else { nil }
+    let style = CustomKindSchema(schemas: requestedVersion == nil ? .v2 : .v3)
     var (paths, schemas) = (JSONObject(), JSONObject())
-    for resource in published where wanted == nil || resource.kind.version == wanted {
+    for resource in published
+    where requestedVersion == nil || resource.kind.version == requestedVersion {
       let kind = resource.kind
       guard let version = definition.versions.first(where: { $0.name == kind.version }) else {
         continue

@@ -23,15 +23,15 @@ struct OpenAPIPaths: Sendable {
         paths["\(root)/\(kind.plural)"] = .object(
           item([("get", "list")], resource, parameters: []))
       }
-      let space = kind.isNamespaced ? [Self.pathParameter("namespace")] : []
+      let namespaceParameters = kind.isNamespaced ? [Self.pathParameter("namespace")] : []
       let collection = [("get", "list"), ("post", "create"), ("delete", "deletecollection")]
         .filter { resource.verbs.contains($0.1) }
       if !collection.isEmpty {
-        paths[base] = .object(item(collection, resource, parameters: space))
+        paths[base] = .object(item(collection, resource, parameters: namespaceParameters))
       }
       let own = [("get", "get"), ("put", "update"), ("patch", "patch"), ("delete", "delete")]
         .filter { resource.verbs.contains($0.1) }
-      let named = space + [Self.pathParameter("name")]
+      let named = namespaceParameters + [Self.pathParameter("name")]
       if !own.isEmpty { paths["\(base)/{name}"] = .object(item(own, resource, parameters: named)) }
       for subresource in resource.subresources {
         let verbs = [("get", "get"), ("post", "create"), ("put", "update"), ("patch", "patch")]
@@ -72,7 +72,7 @@ struct OpenAPIPaths: Sendable {
   ) -> JSONObject {
     var object = JSONObject()
     for (method, verb) in methods {
-      object[method] = operation(verb, resource, subresource, isAll: parameters.isEmpty)
+      object[method] = operation(verb, resource, subresource, isAllNamespaces: parameters.isEmpty)
     }
     if !parameters.isEmpty {
       object["parameters"] = .array(parameters.map { parameter($0) })
@@ -81,13 +81,15 @@ struct OpenAPIPaths: Sendable {
   }
 
   private func operation(
-    _ verb: String, _ resource: Resource, _ subresource: Resource.Subresource?, isAll: Bool
+    _ verb: String, _ resource: Resource, _ subresource: Resource.Subresource?,
+    isAllNamespaces: Bool
   ) -> JSONValue {
     let kind = resource.kind
     let kindText = subresource?.kind ?? "\(kind.apiVersion)/\(kind.name)"
     let (group, version, name) = KindText.parts(kindText)
     var object = JSONObject()
-    object["operationId"] = .string(operationID(verb, resource, subresource, isAll: isAll))
+    object["operationId"] = .string(
+      operationID(verb, resource, subresource, isAllNamespaces: isAllNamespaces))
     object["tags"] = [.string(tag)]
     object["x-kubernetes-action"] = .string(
       verb == "create" ? "post" : verb == "update" ? "put" : verb)
@@ -100,11 +102,11 @@ struct OpenAPIPaths: Sendable {
       return .object(object)
     }
     object["parameters"] = .array(Self.options(verb).map { parameter($0) })
-    if kind.isCustom { object["description"] = .string(Self.purpose(verb, kind, subresource)) }
+    if kind.isCustom { object["description"] = .string(Self.summary(verb, kind, subresource)) }
     let status = OpenAPISchemas.name("meta.v1.Status")
     let type = schemaName(kindText, kind) ?? status
     let list = "\(kind.apiVersion)/\(customList ?? kind.name + "List")"
-    let answer =
+    let responseType =
       switch verb {
       case "list": schemaName(list, kind) ?? type
       case "delete", "deletecollection": status
@@ -121,7 +123,7 @@ struct OpenAPIPaths: Sendable {
     for code in verb == "create"
       ? ["200", "201", "202"] : verb == "list" || verb == "get" ? ["200"] : ["200", "201"]
     {
-      responses[code] = response(answer)
+      responses[code] = response(responseType)
     }
     responses["401"] = ["description": "Unauthorized"]
     object["responses"] = .object(responses)
@@ -135,7 +137,7 @@ struct OpenAPIPaths: Sendable {
     return Self.type(text).map { OpenAPISchemas.name($0.name) }
   }
 
-  private static func purpose(_ verb: String, _ kind: Kind, _ part: Resource.Subresource?) -> String
+  private static func summary(_ verb: String, _ kind: Kind, _ part: Resource.Subresource?) -> String
   {
     let target = (part.map { "\($0.name) of " } ?? "") + "the specified \(kind.name)"
     return switch verb {
@@ -201,7 +203,8 @@ struct OpenAPIPaths: Sendable {
 
   /// `listCoreV1NamespacedPod`, as generated clients name their methods.
   private func operationID(
-    _ verb: String, _ resource: Resource, _ subresource: Resource.Subresource?, isAll: Bool
+    _ verb: String, _ resource: Resource, _ subresource: Resource.Subresource?,
+    isAllNamespaces: Bool
   ) -> String {
     let verbs = [
       "get": "read", "update": "replace", "deletecollection": "deletecollection",
@@ -210,13 +213,13 @@ struct OpenAPIPaths: Sendable {
     let group = tag.split(byte: "_").map { $0.prefix(1).uppercased() + $0.dropFirst() }
       .joined()
     let kind = resource.kind
-    let scope = kind.isNamespaced && !isAll ? "Namespaced" : ""
+    let scope = kind.isNamespaced && !isAllNamespaces ? "Namespaced" : ""
     let part = subresource.map { $0.name.prefix(1).uppercased() + $0.name.dropFirst() } ?? ""
     if subresource.flatMap(Self.connectionParameters) != nil {
       let method = ["get": "Get", "update": "Put", "patch": "Patch"][verb] ?? "Post"
       return "connect\(group)\(method)\(scope)\(kind.name)\(part)"
     }
-    let everywhere = kind.isNamespaced && isAll ? "ForAllNamespaces" : ""
+    let everywhere = kind.isNamespaced && isAllNamespaces ? "ForAllNamespaces" : ""
     return (verbs[verb] ?? verb) + group + scope + kind.name + part + everywhere
   }
 

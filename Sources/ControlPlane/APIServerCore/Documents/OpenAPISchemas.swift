@@ -30,15 +30,15 @@ struct OpenAPISchemas: Sendable {
   func reference(_ type: String) -> JSONValue { reference(named: Self.name(type)) }
 
   func reference(named name: String) -> JSONValue {
-    let folder = version == .v2 ? "#/definitions/" : "#/components/schemas/"
-    return ["$ref": .string(folder + name)]
+    let prefix = version == .v2 ? "#/definitions/" : "#/components/schemas/"
+    return ["$ref": .string(prefix + name)]
   }
 
   // MARK: - Types
 
   func schema(_ type: TypeSchema) -> JSONValue {
     var object = JSONObject()
-    if let text = Descriptions.kubernetes.type(type.name) {
+    if let text = SchemaDescriptions.kubernetes.type(type.name) {
       object["description"] = .string(text)
     }
     switch type.form {
@@ -122,7 +122,7 @@ struct OpenAPISchemas: Sendable {
       default: object["enum"] = allowed
       }
     }
-    if let text = Descriptions.kubernetes.field(field.name, of: type.name) {
+    if let text = SchemaDescriptions.kubernetes.field(field.name, of: type.name) {
       object["description"] = .string(text)
     }
     if let value = field.defaultValue { object["default"] = value }
@@ -149,7 +149,7 @@ struct OpenAPISchemas: Sendable {
   }
 
   /// In version 3 nothing may stand beside a reference: a field's lies in `allOf`.
-  private func value(_ type: ValueType, isField: Bool = false) -> JSONObject {
+  private func value(_ type: FieldType, isField: Bool = false) -> JSONObject {
     var object = JSONObject()
     switch type {
     case .string: object["type"] = "string"
@@ -191,7 +191,7 @@ struct OpenAPISchemas: Sendable {
     return found.sorted { $0.name < $1.name }
   }
 
-  private static func names(in type: ValueType) -> [String] {
+  private static func names(in type: FieldType) -> [String] {
     switch type {
     case .object(let name): [name]
     case .list(let element), .map(let element): names(in: element)

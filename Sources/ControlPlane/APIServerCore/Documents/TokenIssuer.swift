@@ -17,7 +17,7 @@ enum TokenIssuer {
     guard let keys = settings.tokenKeys else { return nil }
     switch exchange.info.target.path {
     case configurationPath:
-      return answer(configuration(exchange.request.authority, settings), "json")
+      return makeResponse(configuration(exchange.request.authority, settings), "json")
     case keysPath:
       guard AcceptClause.clauses(exchange.request.fields).contains(where: accepts) else {
         throw APIStatus(
@@ -25,7 +25,7 @@ enum TokenIssuer {
           "406: Not Acceptable\n\nAvailable representations: application/\(keysType)",
           APIStatus.Details())
       }
-      return answer(keys, keysType)
+      return makeResponse(keys, keysType)
     default: return nil
     }
   }
@@ -42,7 +42,7 @@ enum TokenIssuer {
     return Bytes(document.text())
   }
 
-  private static func answer(_ body: Bytes, _ type: String) -> APIResponse {
+  private static func makeResponse(_ body: Bytes, _ type: String) -> APIResponse {
     APIResponse(
       .ok,
       [

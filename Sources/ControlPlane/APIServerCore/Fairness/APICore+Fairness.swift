@@ -8,37 +8,37 @@ extension APICore {
   /// A body of more bytes takes long enough to read that it waits for a slice.
   private static let lightBodyBytesMax = 16 << 10
   /// Asking a handler costs this much of a slice, whatever it then does.
-  private static let askingCost = 4
+  private static let handlerCost = 4
 
   /// Returns false for a request that cannot go on now. It is asked again when it can.
-  mutating func hasSeatAndTime(_ exchange: inout Exchange) -> Bool {
+  mutating func acquireSeatAndSlice(_ exchange: inout Exchange) -> Bool {
     if !exchange.isClassified, let user = exchange.user {
       exchange.isClassified = true
       switch flows.admit(exchange.id, of: user, exchange.info, now: now.instant) {
       case .seated: break
       case .queued: return false
-      case .refused:
-        unseated.append(exchange.id)
+      case .rejected:
+        rejectedByFlowControl.append(exchange.id)
         return false
       }
     }
-    guard Self.isCostly(exchange) else { return true }
+    guard Self.isExpensive(exchange) else { return true }
     let claim = flows.claim(of: exchange.id)
     guard sliceHolder.take() == exchange.id || sharing.isFree else {
       sharing.add(exchange.id, claim)
       return false
     }
-    sharing.charge(Self.askingCost + exchange.request.body.count >> 10, to: claim)
+    sharing.charge(Self.handlerCost + exchange.request.body.count >> 10, to: claim)
     return true
   }
 
   /// A whole answer of a costly request is paid for by its length.
   mutating func charge(_ response: APIResponse, of exchange: Exchange) {
-    guard response.body.count > Self.lightBodyBytesMax, Self.isCostly(exchange) else { return }
+    guard response.body.count > Self.lightBodyBytesMax, Self.isExpensive(exchange) else { return }
     sharing.charge(response.body.count >> 10, to: flows.claim(of: exchange.id))
   }
 
-  private static func isCostly(_ exchange: Exchange) -> Bool {
+  private static func isExpensive(_ exchange: Exchange) -> Bool {
     switch exchange.info.verb {
     case .list, .watch, .deletecollection: true
     case .get, .head: exchange.info.resource == nil && exchange.info.target.parts.first == "openapi"
@@ -48,8 +48,8 @@ extension APICore {
   }
 
   /// The list has looked at one slice of its candidates, and waits for the next.
-  mutating func goOn(selecting selection: ListSelection, _ id: RequestID) {
-    cache.labels.want(selection.scope, now: now.instant)
+  mutating func requeue(selecting selection: ListSelection, _ id: RequestID) {
+    cache.labels.requestIndex(selection.scope, now: now.instant)
     exchanges[id]?.selection = selection
     let claim = flows.claim(of: id)
     sharing.add(id, claim)
@@ -63,22 +63,22 @@ extension APICore {
       sharing.charge(TimeSharing.sliceCost, to: claim)
       return emit(effects)
     }
-    if let kind = lists.kind(of: id) { crashContext.set("LIST", kind.folder) }
+    if let kind = lists.kind(of: id) { crashContext.set("LIST", kind.directory) }
     guard let slice = lists.slice(id) else { return }
-    if slice.goesOn { sharing.add(id, claim) }
+    if slice.hasMore { sharing.add(id, claim) }
     sharing.charge(slice.cost, to: claim)
     emit(slice.effects)
   }
 
   /// Refuses those who got no seat, hands out the seats that are free, and uses up the turn.
-  mutating func shareOut() {
+  mutating func dispatchQueued() {
     while true {
-      passTurn()
-      if let id = unseated.popFirst() ?? flows.nextOverdue(now: now.instant) {
+      resumeQueuedWriters()
+      if let id = rejectedByFlowControl.popFirst() ?? flows.nextOverdue(now: now.instant) {
         if isOpen(id) { respond(id, FlowControl.tooManyRequests) }
       } else if let id = flows.nextSeated(now: now.instant) {
         advance(id)
-      } else if let id = lists.woken.popFirst() {
+      } else if let id = lists.unblocked.popFirst() {
         sharing.add(id, flows.claim(of: id))
       } else if let id = sharing.next() {
         sliceHolder = id
@@ -91,18 +91,19 @@ extension APICore {
   }
 
   /// The metrics of flow control are in Prometheus' text format.
-  public var flowControlPage: String { flows.page }
+  public var flowControlMetrics: String { flows.metricsText }
 }
 
-extension Verdict {
+extension HandlerAction {
   /// The request now waits for as long as somebody outside the control plane likes. With its seat
   /// it could starve the very webhook that it waits for.
-  var givesSeatBack: Bool {
+  var releasesSeat: Bool {
     switch self {
-    case .ask(.call), .ask(.usage), .ask(.callAgents), .linger, .watch, .forward, .proxy, .delegate,
+    case .callShell(.call), .callShell(.usage), .callShell(.callAgents), .waitUntil, .watch,
+      .forward, .proxy, .delegate,
       .page, .history, .awaitKeys:
       true
-    case .respond, .refresh, .wait, .commit, .read, .ask, .list, .select: false
+    case .respond, .refresh, .wait, .commit, .read, .callShell, .list, .select: false
     }
   }
 }

@@ -25,12 +25,12 @@ struct FlowControl: Sendable {
   /// Requests are refused at these times, unless they have left their queues.
   private var deadlines = Deque<(id: RequestID, at: Instant)>()
   private var waitingCount = 0
-  private var figures = FlowMetrics()
+  private var metrics = FlowMetrics()
 
   enum Admission: Hashable, Sendable {
     case seated
     case queued
-    case refused
+    case rejected
   }
 
   private struct Ticket: Sendable {
@@ -58,28 +58,28 @@ struct FlowControl: Sendable {
 
   // MARK: - Following the view
 
-  private static let schemaKind = Kind.kept(plural: "flowschemas")
-  private static let levelKind = Kind.kept(plural: "prioritylevelconfigurations")
+  private static let schemaKind = Kind.stored(plural: "flowschemas")
+  private static let levelKind = Kind.stored(plural: "prioritylevelconfigurations")
 
-  mutating func take(_ changes: [ObjectChange], in view: ClusterView) {
+  mutating func apply(_ changes: [ObjectChange], in view: ClusterView) {
     guard let schemaKind = Self.schemaKind, let levelKind = Self.levelKind else {
       preconditionFailure("the kinds of flow control are kept")
     }
-    let isConcerned = changes.contains { change in
+    let isAffected = changes.contains { change in
       let kind = (change.new ?? change.old)?.objectKey?.kind
       return kind == schemaKind || kind == levelKind
     }
-    guard isConcerned else { return }
+    guard isAffected else { return }
     configure(schemas: view.objects(schemaKind), levels: view.objects(levelKind))
   }
 
   private mutating func configure(
-    schemas objects: ArraySlice<StoredObject>, levels given: ArraySlice<StoredObject>
+    schemas objects: ArraySlice<StoredObject>, levels levelObjects: ArraySlice<StoredObject>
   ) {
-    var terms = Self.standInLevels
+    var settings = Self.fallbackLevels
     var uids: [String: String] = [:]
-    for level in given {
-      terms[level.meta.name] = PriorityLevel.Terms(level.json["spec"])
+    for level in levelObjects {
+      settings[level.meta.name] = PriorityLevel.Settings(level.json["spec"])
       uids[level.meta.name] = level.meta.uid
     }
     schemas = objects.compactMap { object in
@@ -88,40 +88,40 @@ struct FlowControl: Sendable {
         FlowSchema(name: object.meta.name, spec: spec, uid: object.meta.uid, levelUID: $0)
       }
     }
-    if !schemas.contains(where: { $0.name == "exempt" }) { schemas += Self.standInSchemas }
+    if !schemas.contains(where: { $0.name == "exempt" }) { schemas += Self.fallbackSchemas }
     schemas.sort { ($0.precedence, $0.name) < ($1.precedence, $1.name) }
-    schemas.append(Self.lastSchema)
+    schemas.append(Self.catchAllSchema)
     // A level that is gone keeps its seats until its requests have ended.
-    levels = levels.filter { terms[$0] != nil || $1.takenSeats > 0 || $1.hasWaiting }
-    let shares = max(1, terms.values.reduce(0) { $0 + $1.shares })
-    for (name, terms) in terms {
-      levels[name, default: PriorityLevel(terms)].terms = terms
-      levels[name]?.nominalSeats = (seatCount * terms.shares + shares - 1) / shares
+    levels = levels.filter { settings[$0] != nil || $1.usedSeats > 0 || $1.hasWaiting }
+    let shares = max(1, settings.values.reduce(0) { $0 + $1.shares })
+    for (name, settings) in settings {
+      levels[name, default: PriorityLevel(settings)].settings = settings
+      levels[name]?.nominalSeats = (seatCount * settings.shares + shares - 1) / shares
     }
     levelNames = levels.keys.sorted()
-    figures.keep(only: schemas)
+    metrics.retain(only: schemas)
   }
 
   /// These stand in while the cluster lacks its objects, so that nobody can lock administrators and
   /// probes out by deleting them.
-  private static let standInLevels = [
-    "exempt": PriorityLevel.Terms(["type": "Exempt"]),
-    "catch-all": PriorityLevel.Terms([
+  private static let fallbackLevels = [
+    "exempt": PriorityLevel.Settings(["type": "Exempt"]),
+    "catch-all": PriorityLevel.Settings([
       "limited": ["nominalConcurrencyShares": 5, "limitResponse": ["type": "Queue"]]
     ]),
   ]
-  private static let standInSchemas = [
-    standIn("exempt", group: "system:masters", paths: ["*"], precedence: 1),
-    standIn("probes", group: "*", paths: ["/healthz", "/livez", "/readyz"], precedence: 2),
+  private static let fallbackSchemas = [
+    fallbackSchema("exempt", group: "system:masters", paths: ["*"], precedence: 1),
+    fallbackSchema("probes", group: "*", paths: ["/healthz", "/livez", "/readyz"], precedence: 2),
   ]
-  private static let lastSchema = FlowSchema(
+  private static let catchAllSchema = FlowSchema(
     name: "catch-all",
     spec: [
       "priorityLevelConfiguration": ["name": "catch-all"],
       "distinguisherMethod": ["type": "ByUser"],
     ])
 
-  private static func standIn(
+  private static func fallbackSchema(
     _ name: String, group: String, paths: [String], precedence: Int64
   ) -> FlowSchema {
     let everything: JSONValue = [
@@ -147,23 +147,23 @@ struct FlowControl: Sendable {
   mutating func admit(
     _ id: RequestID, of user: UserInfo, _ info: RequestInfo, now: Instant
   ) -> Admission {
-    let schema = schemas.first { $0.matches(user, info) } ?? Self.lastSchema
+    let schema = schemas.first { $0.matches(user, info) } ?? Self.catchAllSchema
     var ticket = Ticket(schema: schema, flow: schema.flow(of: user, info))
     defer { tickets[id] = ticket }
     if levels[schema.level]?.hasWaiting == false, hasSeat(schema.level) {
       seat(&ticket, after: .zero)
       return .seated
     }
-    guard levels[schema.level]?.terms.queueCount != 0 else {
-      figures[schema].refused[.concurrencyLimit, default: 0] += 1
-      return .refused
+    guard levels[schema.level]?.settings.queueCount != 0 else {
+      metrics[schema].rejected[.concurrencyLimit, default: 0] += 1
+      return .rejected
     }
     guard let queue = levels[schema.level]?.enqueue(id, of: ticket.flow) else {
-      figures[schema].refused[.queueFull, default: 0] += 1
-      return .refused
+      metrics[schema].rejected[.queueFull, default: 0] += 1
+      return .rejected
     }
     ticket.state = .queued(queue: queue, since: now)
-    figures[schema].waiting += 1
+    metrics[schema].waiting += 1
     waitingCount += 1
     deadlines.append((id, now + waitMax))
     return .queued
@@ -180,7 +180,7 @@ struct FlowControl: Sendable {
       case .queued(_, let since) = ticket.state
     else { return nil }
     levelNames = levelNames.filter { $0 != name } + [name]
-    figures[ticket.schema].waiting -= 1
+    metrics[ticket.schema].waiting -= 1
     waitingCount -= 1
     seat(&ticket, after: now - since)
     tickets[id] = ticket
@@ -204,7 +204,7 @@ struct FlowControl: Sendable {
   var nextDue: Instant? { deadlines.first?.at }
 
   /// The request goes on without its seat, or leaves its queue for this reason.
-  mutating func release(_ id: RequestID, as reason: FlowMetrics.Refusal = .cancelled) {
+  mutating func release(_ id: RequestID, as reason: FlowMetrics.RejectionReason = .cancelled) {
     guard let ticket = tickets[id] else { return }
     tickets[id]?.state = .unseated
     vacate(id, ticket, reason)
@@ -222,17 +222,17 @@ struct FlowControl: Sendable {
 
   /// Says whose share of the server's time the request uses.
   func claim(of id: RequestID) -> TimeSharing.Claim {
-    let ticket = tickets[id] ?? Ticket(schema: Self.lastSchema, flow: 0)
-    let terms = levels[ticket.schema.level]?.terms
+    let ticket = tickets[id] ?? Ticket(schema: Self.catchAllSchema, flow: 0)
+    let settings = levels[ticket.schema.level]?.settings
     return TimeSharing.Claim(
       level: ticket.schema.level,
-      weight: terms?.isExempt == true ? TimeSharing.exemptWeight : max(1, terms?.shares ?? 1),
+      weight: settings?.isExempt == true ? TimeSharing.exemptWeight : max(1, settings?.shares ?? 1),
       flow: ticket.flow)
   }
 
   /// Returns the metrics of flow control in Prometheus' text format.
-  var page: String {
-    figures.page(seats: levels.map { ($0, $1.nominalSeats) }.sorted(by: <))
+  var metricsText: String {
+    metrics.render(seats: levels.map { ($0, $1.nominalSeats) }.sorted(by: <))
   }
 
   // MARK: - Seats
@@ -244,21 +244,23 @@ struct FlowControl: Sendable {
 
   private mutating func seat(_ ticket: inout Ticket, after wait: Duration) {
     ticket.state = .seated
-    levels[ticket.schema.level]?.takenSeats += 1
-    figures[ticket.schema].seat(after: wait)
+    levels[ticket.schema.level]?.usedSeats += 1
+    metrics[ticket.schema].seat(after: wait)
   }
 
-  private mutating func vacate(_ id: RequestID, _ ticket: Ticket, _ reason: FlowMetrics.Refusal) {
+  private mutating func vacate(
+    _ id: RequestID, _ ticket: Ticket, _ reason: FlowMetrics.RejectionReason
+  ) {
     switch ticket.state {
     case .unseated: break
     case .seated:
-      levels[ticket.schema.level]?.takenSeats -= 1
-      figures[ticket.schema].seated -= 1
+      levels[ticket.schema.level]?.usedSeats -= 1
+      metrics[ticket.schema].seated -= 1
     case .queued(let queue, _):
       levels[ticket.schema.level]?.remove(id, from: queue)
       waitingCount -= 1
-      figures[ticket.schema].waiting -= 1
-      figures[ticket.schema].refused[reason, default: 0] += 1
+      metrics[ticket.schema].waiting -= 1
+      metrics[ticket.schema].rejected[reason, default: 0] += 1
     }
   }
 }

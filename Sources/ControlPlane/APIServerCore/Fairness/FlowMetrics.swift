@@ -5,7 +5,7 @@ import Base
 struct FlowMetrics: Sendable {
   private var rows: [Labels: Row] = [:]
 
-  enum Refusal: String, CaseIterable, Sendable {
+  enum RejectionReason: String, CaseIterable, Sendable {
     case cancelled
     case concurrencyLimit = "concurrency-limit"
     case queueFull = "queue-full"
@@ -28,7 +28,7 @@ struct FlowMetrics: Sendable {
   struct Row: Sendable {
     var waiting = 0
     var seated = 0
-    var refused: [Refusal: Int] = [:]
+    var rejected: [RejectionReason: Int] = [:]
     fileprivate var dispatched = 0
     fileprivate var waitSeconds = 0.0
     /// Each bound has the count of the waits that it is the first to hold.
@@ -39,7 +39,7 @@ struct FlowMetrics: Sendable {
       seated += 1
       dispatched += 1
       waitSeconds += seconds
-      if let place = FlowMetrics.bounds.firstIndex(where: { seconds <= $0 }) { waits[place] += 1 }
+      if let bucket = FlowMetrics.bounds.firstIndex(where: { seconds <= $0 }) { waits[bucket] += 1 }
     }
   }
 
@@ -52,18 +52,18 @@ struct FlowMetrics: Sendable {
   }
 
   /// Forgets the schemas that are gone and have no requests any more.
-  mutating func keep(only schemas: [FlowSchema]) {
-    let kept = Set(schemas.map(Labels.init))
-    rows = rows.filter { kept.contains($0) || $1.waiting + $1.seated > 0 }
+  mutating func retain(only schemas: [FlowSchema]) {
+    let retained = Set(schemas.map(Labels.init))
+    rows = rows.filter { retained.contains($0) || $1.waiting + $1.seated > 0 }
   }
 
   /// Writes the figures in Prometheus' text format, with the nominal seats of each level.
-  func page(seats: [(level: String, count: Int)]) -> String {
+  func render(seats: [(level: String, count: Int)]) -> String {
     let rows = rows.map { (labels: $0.text, row: $1) }.sorted { $0.labels < $1.labels }
     func each(_ value: (Row) -> Int) -> [String] { rows.map { "{\($0)} \(value($1))" } }
-    let refusals = rows.flatMap { labels, row in
-      Refusal.allCases.compactMap { reason in
-        row.refused[reason].map { "{\(labels),reason=\"\(reason.rawValue)\"} \($0)" }
+    let rejections = rows.flatMap { labels, row in
+      RejectionReason.allCases.compactMap { reason in
+        row.rejected[reason].map { "{\(labels),reason=\"\(reason.rawValue)\"} \($0)" }
       }
     }
     let limits = seats.map { "{priority_level=\(GoText.quoted($0))} \($1)" }
@@ -75,7 +75,7 @@ struct FlowMetrics: Sendable {
         "dispatched_requests_total", "counter", "Number of dispatched requests.", each(\.dispatched)
       ),
       ("nominal_limit_seats", "gauge", "Nominal number of seats of each priority level.", limits),
-      ("rejected_requests_total", "counter", "Number of rejected requests.", refusals),
+      ("rejected_requests_total", "counter", "Number of rejected requests.", rejections),
       (
         "request_wait_duration_seconds", "histogram", "Time that requests spent in a queue.",
         rows.flatMap { Self.histogram("execute=\"true\",\($0)", $1) }

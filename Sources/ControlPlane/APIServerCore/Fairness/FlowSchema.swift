@@ -83,7 +83,7 @@ final class FlowSchema: Sendable {
   // MARK: - Matching
 
   func matches(_ user: UserInfo, _ info: RequestInfo) -> Bool {
-    rules.contains { Self.names($0, user) && Self.covers($0, info) }
+    rules.contains { Self.matchesSubject($0, user) && Self.covers($0, info) }
   }
 
   /// Requests of one flow get the same number, and those of two flows hardly ever.
@@ -95,7 +95,7 @@ final class FlowSchema: Sendable {
     }
   }
 
-  private static func names(_ rule: Rule, _ user: UserInfo) -> Bool {
+  private static func matchesSubject(_ rule: Rule, _ user: UserInfo) -> Bool {
     rule.groups.contains { $0 == "*" || user.groups.contains(exactly: $0) }
       || has(rule.users, user.name)
       || rule.userPrefixes.contains { user.name.hasPrefix(bytes: $0) }
@@ -103,14 +103,16 @@ final class FlowSchema: Sendable {
 
   private static func covers(_ rule: Rule, _ info: RequestInfo) -> Bool {
     let verb = info.verb.rawValue
-    guard let asked = info.resource else {
+    guard let requested = info.resource else {
       return rule.paths.contains { verbs, paths in
         has(verbs, verb) && paths.contains { covers($0, info.target.path) }
       }
     }
     return rule.resources.contains {
-      has($0.verbs, verb) && has($0.groups, asked.group) && has($0.plurals, asked.qualifiedPlural)
-        && (asked.namespace.isEmpty ? $0.isClusterWide : has($0.namespaces, asked.namespace))
+      has($0.verbs, verb) && has($0.groups, requested.group)
+        && has($0.plurals, requested.qualifiedPlural)
+        && (requested.namespace.isEmpty
+          ? $0.isClusterWide : has($0.namespaces, requested.namespace))
     }
   }
 
@@ -121,7 +123,7 @@ final class FlowSchema: Sendable {
     return path.hasPrefix(prefix.hasSuffix(bytes: "/") ? prefix : prefix + "/")
   }
 
-  private static func has(_ list: [String], _ word: String) -> Bool {
-    list.contains { $0 == "*" || $0.hasBytes(of: word) }
+  private static func has(_ list: [String], _ value: String) -> Bool {
+    list.contains { $0 == "*" || $0.hasBytes(of: value) }
   }
 }

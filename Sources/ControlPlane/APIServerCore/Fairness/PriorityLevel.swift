@@ -8,17 +8,17 @@ import JSON
 /// are served in turn. So a flow that floods its hand leaves nearly every other flow a free queue
 /// (shuffle sharding, KEP-1040).
 struct PriorityLevel: Sendable {
-  var terms: Terms
+  var settings: Settings
   /// These seats are the level's own, whatever it has lent.
   var nominalSeats = 0
-  var takenSeats = 0
+  var usedSeats = 0
   /// Only queues that hold a request are here.
   private var queues: [Int: [RequestID]] = [:]
   /// The queues are served in this order.
   private var order = Deque<Int>()
 
   /// The terms are what the level's object says.
-  struct Terms: Equatable, Sendable {
+  struct Settings: Equatable, Sendable {
     /// An exempt level has a seat for every request.
     var isExempt = false
     var shares = 30
@@ -47,36 +47,36 @@ struct PriorityLevel: Sendable {
     }
   }
 
-  init(_ terms: Terms) {
-    self.terms = terms
+  init(_ settings: Settings) {
+    self.settings = settings
   }
 
   var hasWaiting: Bool { !queues.isEmpty }
-  var hasOwnSeat: Bool { terms.isExempt || takenSeats < nominalSeats }
+  var hasOwnSeat: Bool { settings.isExempt || usedSeats < nominalSeats }
 
   /// Others may have so many of the level's seats now. It is negative for a level that borrows.
   var spareSeats: Int {
-    let free = nominalSeats - takenSeats
-    return min(terms.isExempt ? max(0, free) : free, percent(terms.lendablePercent))
+    let free = nominalSeats - usedSeats
+    return min(settings.isExempt ? max(0, free) : free, percent(settings.lendablePercent))
   }
 
   var mayBorrow: Bool {
-    terms.borrowingPercentMax.map { takenSeats < nominalSeats + percent($0) } ?? true
+    settings.borrowingPercentMax.map { usedSeats < nominalSeats + percent($0) } ?? true
   }
 
   private func percent(_ percent: Int) -> Int { (nominalSeats * percent + 50) / 100 }
 
   /// Returns the queue that the request has joined, or nil if all of the flow's hand are full.
   mutating func enqueue(_ id: RequestID, of flow: UInt64) -> Int? {
-    var dealer = PRNG(seed: flow)
+    var random = PRNG(seed: flow)
     var hand: [Int] = []
-    while hand.count < terms.handSize {
-      let card = dealer.below(terms.queueCount)
-      if !hand.contains(card) { hand.append(card) }
+    while hand.count < settings.handSize {
+      let candidate = random.below(settings.queueCount)
+      if !hand.contains(candidate) { hand.append(candidate) }
     }
     func length(_ queue: Int) -> Int { queues[queue]?.count ?? 0 }
     guard let shortest = hand.min(by: { length($0) < length($1) }),
-      length(shortest) < terms.queueLengthMax
+      length(shortest) < settings.queueLengthMax
     else { return nil }
     if length(shortest) == 0 { order.append(shortest) }
     queues[shortest, default: []].append(id)

@@ -40,7 +40,7 @@ struct TimeSharing: Sendable {
   /// Work may be done at once, since nothing waits and the turn has room.
   var isFree: Bool { waitingCount == 0 && spent < Self.sliceCost }
 
-  mutating func beginTurn() {
+  mutating func beginIteration() {
     spent = 0
     // Only those who compete owe each other anything.
     if waitingCount == 0, !levels.isEmpty { (levels, virtualTime) = ([:], 0) }

@@ -22,11 +22,11 @@ public struct HistoryRequest: Sendable {
   public let revision: Int64
   /// Whether RBAC lets the user do this.
   public let allows: @Sendable (AccessAttributes) -> Bool
-  private let target: RequestTarget
+  private let target: APIRequestTarget
 
   /// Returns nil for a path that is not a route.
   public init?(
-    _ target: RequestTarget, user: String, view: ClusterView, revision: Int64,
+    _ target: APIRequestTarget, user: String, view: ClusterView, revision: Int64,
     allows: @escaping @Sendable (AccessAttributes) -> Bool
   ) {
     guard let route = target.path.removingPrefix(Self.root + "/").flatMap(Route.init) else {
@@ -51,7 +51,9 @@ public struct HistoryRequest: Sendable {
   }
 
   /// Returns nil for any other request.
-  static func verdict(_ exchange: Exchange, _ serving: Serving) throws(APIStatus) -> Verdict? {
+  static func verdict(_ exchange: Exchange, _ serving: ServerContext) throws(APIStatus)
+    -> HandlerAction?
+  {
     guard exchange.info.resource?.group == "history.keelson.dev", let user = exchange.user else {
       return nil
     }

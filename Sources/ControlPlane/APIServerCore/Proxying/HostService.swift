@@ -16,9 +16,9 @@ enum HostService {
     -> (address: String, port: Int)?
   {
     let exception = view[key(.configMap, of: service)]
-    let words = exception?.json["data"]?[portName]?.string?.split(byte: ":") ?? []
-    guard words.count == 2, let address = IPv4Address(String(words[0])),
-      let port = UInt16(words[1]),
+    let parts = exception?.json["data"]?[portName]?.string?.split(byte: ":") ?? []
+    guard parts.count == 2, let address = IPv4Address(String(parts[0])),
+      let port = UInt16(parts[1]),
       !linkLocal.contains(address)
     else { return nil }
     return (address.description, Int(port))

@@ -13,11 +13,11 @@ enum NodeProxy {
   ]
 
   static func verdict(
-    _ exchange: Exchange, _ asked: RequestInfo.ResourceRequest, _ serving: Serving
-  ) throws(APIStatus) -> Verdict {
-    var path = asked.rest.map(PercentEncoding.encoded).joined(separator: "/")
-    let isLog = asked.rest.first == "logs" && !asked.rest.contains("..")
-    guard asked.namespace.isEmpty, !asked.isWatchPath, isLog || paths.contains(path) else {
+    _ exchange: Exchange, _ requested: RequestInfo.ResourceRequest, _ serving: ServerContext
+  ) throws(APIStatus) -> HandlerAction {
+    var path = requested.rest.map(PercentEncoding.encoded).joined(separator: "/")
+    let isLog = requested.rest.first == "logs" && !requested.rest.contains("..")
+    guard requested.namespace.isEmpty, !requested.isWatchPath, isLog || paths.contains(path) else {
       throw .noSuchPath
     }
     guard exchange.request.method == "GET" else { throw .methodNotAllowed }
@@ -25,9 +25,9 @@ enum NodeProxy {
       path += "?query=" + PercentEncoding.encoded(query)
     }
     // The name can be NODE, NODE:PORT or https:NODE:PORT.
-    var parts = asked.name.split(byte: ":").map(String.init)
+    var parts = requested.name.split(byte: ":").map(String.init)
     if parts.count == 3, parts[0] == "https" { parts.removeFirst() }
-    let node = parts.count == 2 ? parts[0] : asked.name
+    let node = parts.count == 2 ? parts[0] : requested.name
     let (address, port) = try PodLocation.agent(of: node, for: "the kubelet API", in: serving.view)
     guard parts.count != 2 || ["", "10250", "\(port)"].contains(parts[1]) else {
       throw .badRequest("a node's proxy can reach only the kubelet API, on port \(port)")

@@ -9,7 +9,7 @@ public struct ProxiedResponse: RelayedResponse {
   private let links: ProxyLinks
   private let isHead: Bool
   /// The answer so far, while nothing of it has been passed on.
-  private var held: APIResponse?
+  private var buffered: APIResponse?
   private var page: [UInt8] = []
 
   public init(to request: ProxyRequest) {
@@ -27,22 +27,22 @@ public struct ProxiedResponse: RelayedResponse {
       fields["content-type"]?.text.lowercased().hasPrefix("text/html") == true
       && fields["content-encoding"] == nil && fields["content-range"] == nil && !isHead
     guard isPage || status.forbidsBody else { return [.head(status, passed)] }
-    held = APIResponse(status, passed)
+    buffered = APIResponse(status, passed)
     return []
   }
 
   public mutating func body(_ bytes: Bytes) -> [ResponsePart] {
-    guard let response = held else { return [.body(bytes, isLast: false)] }
+    guard let response = buffered else { return [.body(bytes, isLast: false)] }
     page += bytes.array
     guard page.count > Self.pageBytesMax else { return [] }
-    defer { (held, page) = (nil, []) }
+    defer { (buffered, page) = (nil, []) }
     return [.head(response.status, response.fields), .body(Bytes(page), isLast: false)]
   }
 
   public func end() -> [ResponsePart] {
-    guard var response = held else { return [.body(Bytes(), isLast: true)] }
+    guard var response = buffered else { return [.body(Bytes(), isLast: true)] }
     response.body = Bytes(links.page(page))
-    return [.whole(response)]
+    return [.complete(response)]
   }
 
   public func failure(_ reason: String) -> APIResponse {

@@ -22,38 +22,43 @@ public struct ProxyDestination: Equatable, Sendable {
   /// No pod has an address of these ranges: "this network", loopback, link-local, and multicast
   /// with all above it (RFC 6890). A forged status must not lead to the API server's own host, or
   /// to a cloud's metadata.
-  private static let refusedRanges = ["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/3"]
-    .compactMap(IPv4Range.init)
+  private static let forbiddenRanges = [
+    "0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/3",
+  ]
+  .compactMap(IPv4Range.init)
 
   init(
-    _ asked: RequestInfo.ResourceRequest, in view: ClusterView, random: inout PRNG
+    _ requested: RequestInfo.ResourceRequest, in view: ClusterView, random: inout PRNG
   ) throws(APIStatus) {
-    let kind: Kind = asked.plural == "pods" ? .pod : .service
+    let kind: Kind = requested.plural == "pods" ? .pod : .service
     let invalid = APIStatus.badRequest(
-      "invalid \(kind.name.lowercased()) request \(GoText.quoted(asked.name))")
-    var words = asked.name.split(byte: ":", omittingEmptySubsequences: false).map(String.init)
-    let scheme = words.count == 3 ? words.removeFirst() : ""
-    guard words.count <= 2, !words[0].isEmpty, ["", "http", "https"].contains(scheme) else {
+      "invalid \(kind.name.lowercased()) request \(GoText.quoted(requested.name))")
+    var parts = requested.name.split(byte: ":", omittingEmptySubsequences: false).map(String.init)
+    let scheme = parts.count == 3 ? parts.removeFirst() : ""
+    guard parts.count <= 2, !parts[0].isEmpty, ["", "http", "https"].contains(scheme) else {
       throw invalid
     }
-    let wanted = words.count == 2 ? words[1] : ""
-    guard let object = view[ObjectKey(kind, namespace: asked.namespace, name: words[0])] else {
-      throw APIStatus(.notFound(kind, name: words[0]))
+    let requestedPort = parts.count == 2 ? parts[1] : ""
+    guard let object = view[ObjectKey(kind, namespace: requested.namespace, name: parts[0])] else {
+      throw APIStatus(.notFound(kind, name: parts[0]))
     }
     usesTLS = scheme == "https"
     if kind == .pod {
       guard let address = Self.address(of: object) else { throw .badRequest("address not allowed") }
-      let usual = Self.firstPort(of: object) ?? (usesTLS ? 443 : 80)
-      guard let port = wanted.isEmpty ? usual : Int(wanted), (1...65_535).contains(port) else {
+      let defaultPort = Self.firstPort(of: object) ?? (usesTLS ? 443 : 80)
+      guard let port = requestedPort.isEmpty ? defaultPort : Int(requestedPort),
+        (1...65_535).contains(port)
+      else {
         throw invalid
       }
       (self.address, self.port) = (address, port)
     } else {
-      let name = try Self.portName(wanted, of: object)
+      let name = try Self.portName(requestedPort, of: object)
       let onHost = HostService.endpoint(of: object, at: name, in: view)
       let found = onHost.map { [$0] } ?? Self.endpoints(of: object, at: name, in: view)
       guard !found.isEmpty else {
-        throw Self.unavailable("no endpoints available for service \(GoText.quoted(asked.name))")
+        throw Self.unavailable(
+          "no endpoints available for service \(GoText.quoted(requested.name))")
       }
       (address, port) = found[random.below(found.count)]
       if onHost != nil { token = HostService.token(of: object, in: view) }
@@ -62,7 +67,7 @@ public struct ProxyDestination: Equatable, Sendable {
 
   private static func address(of pod: StoredObject) -> String? {
     guard let text = pod.json["status"]?["podIP"]?.string, let address = IPv4Address(text),
-      !refusedRanges.contains(where: { $0.contains(address) })
+      !forbiddenRanges.contains(where: { $0.contains(address) })
     else { return nil }
     return address.description
   }
@@ -73,10 +78,10 @@ public struct ProxyDestination: Equatable, Sendable {
   }
 
   /// Returns the name of the Service's port that a name or a number stands for.
-  private static func portName(_ wanted: String, of service: StoredObject) throws(APIStatus)
+  private static func portName(_ requestedPort: String, of service: StoredObject) throws(APIStatus)
     -> String
   {
-    guard let number = Int64(wanted) else { return wanted }
+    guard let number = Int64(requestedPort) else { return requestedPort }
     let ports = service.json["spec"]?["ports"]?.array ?? []
     guard let port = ports.first(where: { $0["port"]?.int64 == number }) else {
       throw unavailable("no service port \(number) found for service \"\(service.meta.name)\"")

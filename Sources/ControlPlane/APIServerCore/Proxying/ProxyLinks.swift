@@ -51,7 +51,7 @@ private struct Markup {
       if rest.starts(with: "!--".utf8) {
         skip(past: "-->")
       } else if let first = rest.first, (0x61...0x7A).contains(first | 0x20) {
-        return Self.lowercased(take(until: "/>"))
+        return Self.lowercased(consumeToken(until: "/>"))
       }
     }
     return nil
@@ -61,12 +61,12 @@ private struct Markup {
   mutating func nextAttribute() -> (name: String, value: ArraySlice<UInt8>)? {
     rest = rest.drop { Self.isSpace($0) || $0 == UInt8(ascii: "/") }
     guard let first = rest.first, first != UInt8(ascii: ">") else { return nil }
-    let name = Self.lowercased(take(until: "/>="))
+    let name = Self.lowercased(consumeToken(until: "/>="))
     rest = rest.drop(while: Self.isSpace)
     guard rest.first == UInt8(ascii: "=") else { return (name, rest.prefix(0)) }
     rest = rest.dropFirst().drop(while: Self.isSpace)
     guard let quote = rest.first, "\"'".utf8.contains(quote) else {
-      return (name, take(until: ">"))
+      return (name, consumeToken(until: ">"))
     }
     let value = rest.dropFirst().prefix { $0 != quote }
     rest = rest[value.endIndex...].dropFirst()
@@ -82,7 +82,7 @@ private struct Markup {
   }
 
   /// Takes the bytes before the next space, or the next of `ends`.
-  private mutating func take(until ends: String) -> ArraySlice<UInt8> {
+  private mutating func consumeToken(until ends: String) -> ArraySlice<UInt8> {
     let word = rest.prefix { !Self.isSpace($0) && !ends.utf8.contains($0) }
     rest = rest[word.endIndex...]
     return word

@@ -14,7 +14,7 @@ public struct ProxyRequest: Equatable, Sendable {
 
   /// The pod must not learn these credentials. It is not offered compression, because the links
   /// in its pages have to be read. The other fields are made anew.
-  private static let withheld: Set<Bytes> = [
+  private static let droppedFields: Set<Bytes> = [
     "authorization", "accept-encoding", "host", "expect", "cookie", "x-forwarded-for",
     "x-forwarded-uri", DashboardCookie.keyField,
   ]
@@ -22,20 +22,20 @@ public struct ProxyRequest: Equatable, Sendable {
   /// Decides about a request that the client is authorized to make. The answer is 400 for a name
   /// that cannot be read, 404 for an unknown object, and 503 for a Service without a ready pod.
   static func verdict(
-    _ exchange: Exchange, _ asked: RequestInfo.ResourceRequest, _ serving: Serving,
+    _ exchange: Exchange, _ requested: RequestInfo.ResourceRequest, _ serving: ServerContext,
     random: inout PRNG
-  ) throws(APIStatus) -> Verdict {
-    guard !asked.namespace.isEmpty, !asked.isWatchPath else { throw .noSuchPath }
+  ) throws(APIStatus) -> HandlerAction {
+    guard !requested.namespace.isEmpty, !requested.isWatchPath else { throw .noSuchPath }
     // HTTP/2 can carry a space, which would end the target in the pod's request line.
     guard exchange.request.target.utf8.allSatisfy({ $0 > 0x20 }) else {
       throw .badRequest("spaces and control characters in the path must be percent-encoded")
     }
     // An old view may give an address that is another pod's by now.
     guard exchange.isFresh else { return .refresh }
-    let destination = try ProxyDestination(asked, in: serving.view, random: &random)
+    let destination = try ProxyDestination(requested, in: serving.view, random: &random)
     let request = exchange.request
     let (prefix, target) = split(
-      request.target, afterParts: exchange.info.target.parts.count - asked.rest.count)
+      request.target, afterParts: exchange.info.target.parts.count - requested.rest.count)
     let isRootless = !target.hasPrefix(bytes: "/")
     if isRootless, exchange.info.verb == .get, request.fields.upgrades.isEmpty {
       // Without the slash, a browser would resolve the page's relative links beside the proxy.
@@ -68,7 +68,9 @@ public struct ProxyRequest: Equatable, Sendable {
   static func fields(of request: APIRequest) -> HeaderFields {
     let given = request.fields
     var fields = HeaderFields(
-      given.endToEnd.filter { !withheld.contains($0.name) && !$0.name.hasPrefix("impersonate-") })
+      given.endToEnd.filter {
+        !droppedFields.contains($0.name) && !$0.name.hasPrefix("impersonate-")
+      })
     // HTTP/2 may divide this field, and HTTP/1.1 may not (RFC 9113 §8.2.3).
     let cookies = DashboardCookie.others(in: given)
     if !cookies.isEmpty { fields.append("cookie", Bytes(cookies.joined(separator: "; "))) }

@@ -39,7 +39,9 @@ struct AcceptClause: Equatable, Sendable {
     return clauses.enumerated().sorted { left, right in
       let (first, second) = (left.element, right.element)
       if first.quality != second.quality { return first.quality > second.quality }
-      if first.stars != second.stars { return first.stars < second.stars }
+      if first.wildcardCount != second.wildcardCount {
+        return first.wildcardCount < second.wildcardCount
+      }
       return left.offset < right.offset
     }.map(\.element)
   }
@@ -50,7 +52,7 @@ struct AcceptClause: Equatable, Sendable {
     (type == "*" || type == "application") && (self.subtype == "*" || self.subtype == subtype)
   }
 
-  private var stars: Int { type == "*" ? 2 : subtype == "*" ? 1 : 0 }
+  private var wildcardCount: Int { type == "*" ? 2 : subtype == "*" ? 1 : 0 }
 
   private init(type: String, subtype: String, parameters: [Parameter], quality: Int) {
     self.type = type
@@ -97,8 +99,8 @@ struct AcceptClause: Equatable, Sendable {
   /// `0.75` as 750; what is no weight counts as 0.
   private static func quality(_ text: Substring) -> Int {
     let sides = text.split(byte: ".", maxSplits: 1, omittingEmptySubsequences: false)
-    guard let whole = Int(sides[0]), whole == 0 || whole == 1 else { return 0 }
-    guard whole == 0, sides.count > 1 else { return whole * 1000 }
+    guard let integerPart = Int(sides[0]), integerPart == 0 || integerPart == 1 else { return 0 }
+    guard integerPart == 0, sides.count > 1 else { return integerPart * 1000 }
     let digits = sides[1].prefix(3)
     guard let thousandths = UInt16(digits), sides[1].utf8.allSatisfy({ $0 != 0x2B }) else {
       return 0

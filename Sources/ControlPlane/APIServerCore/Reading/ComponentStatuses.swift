@@ -15,22 +15,22 @@ enum ComponentStatuses {
   fileprivate struct Component {
     let name: String
     /// Nil for one that is well.
-    let trouble: String?
+    let failure: String?
   }
 
   static func verdict(
-    _ exchange: inout Exchange, _ serving: Serving
-  ) throws(APIStatus) -> Verdict {
-    guard let asked = exchange.info.resource, let kind = asked.resource?.kind,
-      asked.namespace.isEmpty, asked.subresource.isEmpty
+    _ exchange: inout Exchange, _ serving: ServerContext
+  ) throws(APIStatus) -> HandlerAction {
+    guard let requested = exchange.info.resource, let kind = requested.resource?.kind,
+      requested.namespace.isEmpty, requested.subresource.isEmpty
     else { throw .noSuchPath }
     let isList = exchange.info.verb == .list
     let representation = try Representation(exchange, of: isList ? .list : .object)
     let options = try ListOptions(exchange.info.target, of: kind, isWatch: false)
     let components: [Component]
-    switch exchange.answer {
+    switch exchange.lastResult {
     case .range(let response): components = self.components(response)
-    case .storeFailed(let reason): components = self.components(without: reason)
+    case .storeFailed(let reason): components = self.components(storeError: reason)
     case .compacted, .shell, .committed, nil:
       exchange.probesStore = true
       var request = RangeRequest(prefix: Collection.candidates.prefix)
@@ -40,8 +40,8 @@ enum ComponentStatuses {
     let states = components.map { $0.object(kind) }.filter(options.selector.matches)
       .compactMap(ObjectState.init)
     guard isList else {
-      guard let state = states.first(where: { $0.key.name == asked.name }) else {
-        return .respond(Self.notFound(asked.name).response)
+      guard let state = states.first(where: { $0.key.name == requested.name }) else {
+        return .respond(Self.notFound(requested.name).response)
       }
       return .respond(representation.response(.ok, state, as: kind, now: serving.now))
     }
@@ -65,28 +65,28 @@ enum ComponentStatuses {
     for kv in response.kvs {
       if case .candidate(let election, _)? = StoreKey(kv.key) { elections.insert(election) }
     }
-    func trouble(_ isThere: Bool) -> String? {
-      isThere ? nil : "no instance has joined leader election"
+    func failure(_ isRunning: Bool) -> String? {
+      isRunning ? nil : "no instance has joined leader election"
     }
     return [
-      Component(name: "scheduler", trouble: trouble(elections.contains("scheduler"))),
+      Component(name: "scheduler", failure: failure(elections.contains("scheduler"))),
       Component(
-        name: "controller-manager", trouble: trouble(elections.contains { $0 != "scheduler" })),
-      Component(name: "etcd-0", trouble: nil),
+        name: "controller-manager", failure: failure(elections.contains { $0 != "scheduler" })),
+      Component(name: "etcd-0", failure: nil),
     ]
   }
 
   /// Who is not told of may be well.
-  private static func components(without reason: String) -> [Component] {
-    ["scheduler", "controller-manager", "etcd-0"].map { Component(name: $0, trouble: reason) }
+  private static func components(storeError reason: String) -> [Component] {
+    ["scheduler", "controller-manager", "etcd-0"].map { Component(name: $0, failure: reason) }
   }
 }
 
 extension ComponentStatuses.Component {
   func object(_ kind: Kind) -> StoredObject {
     let condition: JSONValue = [
-      "type": "Healthy", "status": trouble == nil ? "True" : "False",
-      "message": .string(trouble ?? "ok"),
+      "type": "Healthy", "status": failure == nil ? "True" : "False",
+      "message": .string(failure ?? "ok"),
     ]
     let json = JSONObject([
       .init(name: "metadata", value: ["name": .string(name)]),

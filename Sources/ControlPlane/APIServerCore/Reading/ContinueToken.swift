@@ -25,7 +25,7 @@ struct ContinueToken: Equatable, Sendable {
     else { return nil }
     guard json["v"]?.string == Self.version, let revision = json["rv"]?.int64,
       let last = json["after"]?.string, revision == -1 || revision > 0,
-      Self.isPlace(last)
+      Self.isValidPosition(last)
     else { return nil }
     self.revision = revision > 0 ? revision : nil
     self.last = last
@@ -41,7 +41,7 @@ struct ContinueToken: Equatable, Sendable {
   }
 
   /// One or two parts as names are: nothing that leads out of the list's prefix.
-  private static func isPlace(_ text: String) -> Bool {
+  private static func isValidPosition(_ text: String) -> Bool {
     let parts = text.split(byte: "/", omittingEmptySubsequences: false)
     return parts.count <= 2
       && parts.allSatisfy { !$0.isEmpty && $0 != "." && $0 != ".." && !$0.utf8.contains(0) }

@@ -20,7 +20,7 @@ struct FieldSelector: Equatable, Sendable {
     case name
     case namespace
     /// Among the kind's selectable fields.
-    case place(Int)
+    case selectable(Int)
     /// It is one of a definition's `selectableFields`.
     case custom(MemberPath)
   }
@@ -36,7 +36,7 @@ struct FieldSelector: Equatable, Sendable {
     let selectable = SelectableFields[kind]
     var terms: [Term] = []
     for part in Self.parts(of: text) where !part.isEmpty {
-      guard let (label, isEqual, value) = Self.sides(of: part) else {
+      guard let (label, isEqual, value) = Self.splitTerm(of: part) else {
         throw .badRequest("invalid selector: '\(text)'; can't understand '\(part)'")
       }
       let isCustom = kind.custom?.version.selectableFields.contains(label) == true
@@ -58,11 +58,11 @@ struct FieldSelector: Equatable, Sendable {
 
   /// The one value that a field of the kind can have.
   func required(_ label: String, of kind: Kind) -> String? {
-    SelectableFields[kind].place(of: label).flatMap { required(.place($0)) }
+    SelectableFields[kind].index(of: label).flatMap { required(.selectable($0)) }
   }
 
   /// With the name that a watch's path says (apiserver ListResource).
-  func naming(_ name: String) throws(APIStatus) -> FieldSelector {
+  func restricted(_ name: String) throws(APIStatus) -> FieldSelector {
     if isEverything {
       return FieldSelector(terms: [Term(field: .name, isEqual: true, value: name)])
     }
@@ -83,8 +83,8 @@ struct FieldSelector: Equatable, Sendable {
     let json = state.json(as: custom)
     return terms.allSatisfy { term in
       guard case .custom(let path) = term.field else { return true }
-      let own = path.value(in: json).flatMap { $0.isNull ? nil : $0.string ?? $0.text() } ?? ""
-      return own.hasBytes(of: term.value) == term.isEqual
+      let actual = path.value(in: json).flatMap { $0.isNull ? nil : $0.string ?? $0.text() } ?? ""
+      return actual.hasBytes(of: term.value) == term.isEqual
     }
   }
 
@@ -93,14 +93,14 @@ struct FieldSelector: Equatable, Sendable {
   /// Tells whether the other terms hold. `value` gives the kind's field at a place.
   func matches(_ key: ObjectKey, _ value: (Int) -> String) -> Bool {
     terms.allSatisfy { term in
-      let own: String
+      let actual: String
       switch term.field {
-      case .name: own = key.name
-      case .namespace: own = key.namespace
-      case .place(let place): own = value(place)
+      case .name: actual = key.name
+      case .namespace: actual = key.namespace
+      case .selectable(let position): actual = value(position)
       case .custom: return true
       }
-      return own.hasBytes(of: term.value) == term.isEqual
+      return actual.hasBytes(of: term.value) == term.isEqual
     }
   }
 
@@ -113,10 +113,10 @@ struct FieldSelector: Equatable, Sendable {
     case "metadata.name": return .name
     case "metadata.namespace": return .namespace
     default:
-      guard let place = selectable.place(of: label) else {
+      guard let position = selectable.index(of: label) else {
         throw .badRequest("field label not supported: \(label)")
       }
-      return .place(place)
+      return .selectable(position)
     }
   }
 
@@ -136,26 +136,26 @@ struct FieldSelector: Equatable, Sendable {
   }
 
   /// At the first of `!=`, `==`, `=`.
-  private static func sides(of part: String) -> (String, isEqual: Bool, String)? {
+  private static func splitTerm(of part: String) -> (String, isEqual: Bool, String)? {
     let bytes = Array(part.utf8)
-    var place = 0
-    while place < bytes.count {
-      let next = place + 1 < bytes.count ? bytes[place + 1] : 0
+    var position = 0
+    while position < bytes.count {
+      let next = position + 1 < bytes.count ? bytes[position + 1] : 0
       let (length, isEqual): (Int, Bool)
-      switch (bytes[place], next) {
+      switch (bytes[position], next) {
       case (UInt8(ascii: "\\"), _):
-        place += 2
+        position += 2
         continue
       case (UInt8(ascii: "!"), UInt8(ascii: "=")): (length, isEqual) = (2, false)
       case (UInt8(ascii: "="), UInt8(ascii: "=")): (length, isEqual) = (2, true)
       case (UInt8(ascii: "="), _): (length, isEqual) = (1, true)
       default:
-        place += 1
+        position += 1
         continue
       }
       return (
-        String(decoding: bytes[..<place], as: UTF8.self), isEqual,
-        String(decoding: bytes[(place + length)...], as: UTF8.self)
+        String(decoding: bytes[..<position], as: UTF8.self), isEqual,
+        String(decoding: bytes[(position + length)...], as: UTF8.self)
       )
     }
     return nil
@@ -208,14 +208,14 @@ struct ObjectSelector: Equatable, Sendable {
     return fields.matches(key) { selectable.fields[$0].value(in: json) }
   }
 
-  func matches(_ key: ObjectKey, _ facts: SelectableFacts) -> Bool {
-    if !labels.isEverything, !labels.matches(facts.labels) { return false }
-    return fields.isEverything || fields.matches(key) { facts.fields[$0] }
+  func matches(_ key: ObjectKey, _ attributes: SelectableAttributes) -> Bool {
+    if !labels.isEverything, !labels.matches(attributes.labels) { return false }
+    return fields.isEverything || fields.matches(key) { attributes.fields[$0] }
   }
 }
 
 /// What selectors ask of an object, kept when the object itself is not.
-struct SelectableFacts: Equatable, Sendable {
+struct SelectableAttributes: Equatable, Sendable {
   let labels: [String: String]
   /// One for each of the kind's selectable fields.
   let fields: [String]

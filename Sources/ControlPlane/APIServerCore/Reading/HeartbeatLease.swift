@@ -12,48 +12,52 @@ import ReconcilerKit
 /// stays, and watches tell of no renewals.
 enum HeartbeatLease {
   /// The object itself where it is none of these.
-  static func shown(
+  static func withRenewTime(
     _ object: StoredObject, in view: ClusterView, now: WallTime
   ) -> StoredObject {
     guard case .object(let key) = object.key, key.kind == .lease,
-      key.namespace == ClusterView.nodeLeases, object.json["spec"]?["renewTime"] == nil,
+      key.namespace == ClusterView.nodeLeaseNamespace, object.json["spec"]?["renewTime"] == nil,
       let node = view[ObjectKey(.node, name: key.name)],
-      let heard = lastHeard(node, now)
+      let renewTime = lastHeartbeat(node, now)
     else { return object }
     var json = object.json
-    json.edit("spec") { $0["renewTime"] = .string(heard.rfc3339Micro) }
+    json.edit("spec") { $0["renewTime"] = .string(renewTime.rfc3339Micro) }
     return StoredObject(
       key: object.key, json: json, createRevision: object.createRevision,
       modRevision: object.modRevision, lease: object.lease)
   }
 
   /// The same of an object as it is at one of its revisions.
-  static func shown(_ state: ObjectState, in view: ClusterView, now: WallTime) -> ObjectState {
+  static func withRenewTime(_ state: ObjectState, in view: ClusterView, now: WallTime)
+    -> ObjectState
+  {
     guard state.key.kind == .lease, let object = state.object else { return state }
-    return ObjectState(shown(object, in: view, now: now)) ?? state
+    return ObjectState(withRenewTime(object, in: view, now: now)) ?? state
   }
 
   /// What a list of one kind tells.
-  static func shown(
-    _ items: ListItems, of kind: Kind, in view: ClusterView, now: WallTime
-  ) -> ListItems {
+  static func withRenewTime(
+    _ items: ListResponseItems, of kind: Kind, in view: ClusterView, now: WallTime
+  ) -> ListResponseItems {
     guard kind == .lease else { return items }
     switch items {
-    case .objects(let objects): return .objects(shown(objects, of: kind, in: view, now: now))
-    case .states(let states): return .states(states.map { shown($0, in: view, now: now) }[...])
+    case .objects(let objects):
+      return .objects(withRenewTime(objects, of: kind, in: view, now: now))
+    case .states(let states):
+      return .states(states.map { withRenewTime($0, in: view, now: now) }[...])
     }
   }
 
   /// What a watch of one kind begins with.
-  static func shown(
+  static func withRenewTime(
     _ objects: ArraySlice<StoredObject>, of kind: Kind, in view: ClusterView, now: WallTime
   ) -> ArraySlice<StoredObject> {
     guard kind == .lease else { return objects }
-    return objects.map { shown($0, in: view, now: now) }[...]
+    return objects.map { withRenewTime($0, in: view, now: now) }[...]
   }
 
   /// Nil for a node that has not said how it is.
-  private static func lastHeard(_ node: StoredObject, _ now: WallTime) -> WallTime? {
+  private static func lastHeartbeat(_ node: StoredObject, _ now: WallTime) -> WallTime? {
     let conditions = node.json["status"]?["conditions"]?.array ?? []
     guard let ready = conditions.first(where: { $0["type"] == "Ready" }) else { return nil }
     guard ready["status"] == "Unknown" else { return now }

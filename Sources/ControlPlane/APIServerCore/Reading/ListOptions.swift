@@ -7,7 +7,7 @@ struct ListOptions: Equatable, Sendable {
   /// 0: no limit.
   var limit: Int64 = 0
   var continueText = ""
-  var revision = AskedRevision.latest
+  var revision = RequestedRevision.latest
   var match: Match?
   var sendsInitialEvents: Bool?
   var allowsBookmarks = false
@@ -19,7 +19,7 @@ struct ListOptions: Equatable, Sendable {
   }
 
   /// 400 and 422 as kube-apiserver answers.
-  init(_ target: RequestTarget, of kind: Kind, isWatch: Bool) throws(APIStatus) {
+  init(_ target: APIRequestTarget, of kind: Kind, isWatch: Bool) throws(APIStatus) {
     limit = try Self.number(target["limit"]) ?? 0
     timeoutSeconds = try Self.number(target["timeoutSeconds"])
     sendsInitialEvents = target.flag("sendInitialEvents")
@@ -34,7 +34,7 @@ struct ListOptions: Equatable, Sendable {
       throw .badRequest(text)
     }
     selector.fields = try FieldSelector(parsing: target["fieldSelector"] ?? "", of: kind)
-    revision = try AskedRevision(target["resourceVersion"] ?? "", isWatch: isWatch)
+    revision = try RequestedRevision(target["resourceVersion"] ?? "", isWatch: isWatch)
   }
 
   private static func number(_ text: String?) throws(APIStatus) -> Int64? {
@@ -52,7 +52,7 @@ struct ListOptions: Equatable, Sendable {
   }
 
   /// meta/internalversion/validation, ValidateListOptions.
-  private static func check(_ target: RequestTarget, isWatch: Bool) throws(APIStatus) {
+  private static func check(_ target: APIRequestTarget, isWatch: Bool) throws(APIStatus) {
     let match = target["resourceVersionMatch"] ?? ""
     var errors: [FieldError] = []
     func forbid(_ path: String, _ detail: String) {
@@ -108,7 +108,7 @@ struct ListOptions: Equatable, Sendable {
 }
 
 /// The query's resourceVersion.
-enum AskedRevision: Equatable, Sendable {
+enum RequestedRevision: Equatable, Sendable {
   /// None: the newest.
   case latest
   /// `0`: whatever is at hand.
@@ -123,9 +123,9 @@ enum AskedRevision: Equatable, Sendable {
     }
     guard ListOptions.isDigits(text), let revision = Int64(text) else {
       let quoted = JSONValue.string(text).text()
-      let why = ListOptions.isDigits(text) ? "value out of range" : "invalid syntax"
+      let reason = ListOptions.isDigits(text) ? "value out of range" : "invalid syntax"
       let message =
-        "resourceVersion: Invalid value: \(quoted): strconv.ParseUint: parsing \(quoted): \(why)"
+        "resourceVersion: Invalid value: \(quoted): strconv.ParseUint: parsing \(quoted): \(reason)"
       if isWatch { throw APIStatus(500, "", message) }
       throw .badRequest("invalid resource version: \(message)")
     }

@@ -24,7 +24,7 @@ public struct ListSelection: Sendable {
 
   var isDone: Bool { hasMore || rest.isEmpty }
 
-  mutating func lookAtSlice() {
+  mutating func scanSlice() {
     for object in rest.prefix(Self.sliceCount) where scope.selector.matches(object) {
       hasMore = limit > 0 && found.count == limit
       if hasMore { return }

@@ -6,7 +6,7 @@ import Protobuf
 import Schemas
 
 /// What a list tells, in the order of the keys.
-enum ListItems: Sendable {
+enum ListResponseItems: Sendable {
   /// Of the view.
   case objects(ArraySlice<StoredObject>)
   /// Of the store, at an older revision.
@@ -46,18 +46,18 @@ public struct ListStream: Sendable {
   private let metadata: ListMetadata
   private let table: TableDocument?
   private let now: WallTime
-  private var items: ListItems
-  private var rest: ListItems
-  private var told = 0
+  private var items: ListResponseItems
+  private var rest: ListResponseItems
+  private var writtenCount = 0
   /// The list's message: its length stands ahead of it, so that it is sent as a whole.
   private var message = ByteBuffer()
-  private var hasBegun = false
+  private var hasStarted = false
   /// The head has been sent.
-  var isAnnounced = false
+  var isHeadSent = false
   /// What the client is warned of.
   var warnings: [String] = []
 
-  init(_ plan: ListPlan, _ items: ListItems, _ metadata: ListMetadata, now: WallTime) {
+  init(_ plan: ListPlan, _ items: ListResponseItems, _ metadata: ListMetadata, now: WallTime) {
     representation = plan.representation
     kind = plan.scope.kind
     self.metadata = metadata
@@ -67,7 +67,7 @@ public struct ListStream: Sendable {
     table =
       switch plan.representation.form {
       case .table: TableDocument(plan.representation, plan.scope.kind)
-      case .whole, .partial: nil
+      case .full, .partial: nil
       }
   }
 
@@ -80,7 +80,7 @@ public struct ListStream: Sendable {
   }
 
   /// Returns the list with other items. Nothing of it has been sent.
-  func holding(_ states: [ObjectState]) -> ListStream {
+  func replacingItems(_ states: [ObjectState]) -> ListStream {
     var stream = self
     stream.items = .states(states[...])
     stream.rest = stream.items
@@ -95,26 +95,26 @@ public struct ListStream: Sendable {
   }
 
   /// So many items are still to be written.
-  var restCount: Int { rest.count }
+  var remainingCount: Int { rest.count }
 
   /// What comes next, and whether that is the end. The first bytes come with the type of all.
   mutating func next() -> (bytes: Bytes, isLast: Bool) {
     if representation.encoding == .protobuf {
-      if let next = nextOfMessage() { return next }
+      if let next = nextProtobufChunk() { return next }
       // Some object has no protobuf form: clients read JSON as well.
       representation.encoding = .json
-      (rest, told, hasBegun) = (items, 0, false)
+      (rest, writtenCount, hasStarted) = (items, 0, false)
     }
     var buffer = ByteBuffer()
-    if !hasBegun {
-      hasBegun = true
+    if !hasStarted {
+      hasStarted = true
       begin(&buffer)
     }
     var items = 0
     while items < Self.sliceItemsMax, buffer.count < Self.sliceBytesMax {
       guard let state = rest.popFirst() else { break }
       write(state, &buffer)
-      told += 1
+      writtenCount += 1
       items += 1
     }
     let isLast = rest.count == 0
@@ -125,17 +125,17 @@ public struct ListStream: Sendable {
   // MARK: - Protobuf
 
   /// Nil where something cannot be written.
-  private mutating func nextOfMessage() -> (bytes: Bytes, isLast: Bool)? {
+  private mutating func nextProtobufChunk() -> (bytes: Bytes, isLast: Bool)? {
     let list = JSONObject(envelope.map { JSONObject.Member(name: $0.name, value: $0.value) })
-    if !hasBegun {
-      hasBegun = true
+    if !hasStarted {
+      hasStarted = true
       guard let head = Self.content(list.bytes) else { return nil }
       message.write(head)
     }
     var items = 0
     while items < Self.sliceItemsMax, let state = rest.popFirst() {
       var buffer = ByteBuffer()
-      representation.write(state, as: kind, .alone, into: &buffer)
+      representation.write(state, as: kind, .standalone, into: &buffer)
       guard let item = Self.content(buffer.take()) else { return nil }
       message.write(bytes: item, field: 2)
       items += 1
@@ -182,7 +182,7 @@ public struct ListStream: Sendable {
   private var envelope: [(name: String, value: JSONValue)] {
     let (name, version): (String, String) =
       switch representation.form {
-      case .whole: (kind.listName, kind.apiVersion)
+      case .full: (kind.listName, kind.apiVersion)
       case .partial(let version): ("PartialObjectMetadataList", "meta.k8s.io/\(version)")
       case .table(let version): ("Table", "meta.k8s.io/\(version)")
       }
@@ -194,7 +194,7 @@ public struct ListStream: Sendable {
   }
 
   /// A list of custom objects has its members in the order of their names, as in Kubernetes.
-  private var isSorted: Bool { kind.isCustom && representation.form == .whole }
+  private var isSorted: Bool { kind.isCustom && representation.form == .full }
 
   private var listMetadata: JSONValue {
     var metadata = metadata
@@ -229,7 +229,7 @@ public struct ListStream: Sendable {
       let rest: JSONValue = ["kind": .string(kind.listName), "metadata": listMetadata.sorted]
       buffer.write("]," + rest.text().dropFirst() + "\n")
     case .compact: buffer.write("]}\n")
-    case .indented: buffer.write(told == 0 ? "]\n}\n" : "\n  ]\n}\n")
+    case .indented: buffer.write(writtenCount == 0 ? "]\n}\n" : "\n  ]\n}\n")
     case .yaml: break
     }
   }
@@ -237,14 +237,14 @@ public struct ListStream: Sendable {
   private func write(_ state: ObjectState, _ buffer: inout ByteBuffer) {
     switch layout {
     case .compact:
-      if told > 0 { buffer.write(UInt8(ascii: ",")) }
+      if writtenCount > 0 { buffer.write(UInt8(ascii: ",")) }
       writeCompact(state, &buffer)
     case .indented:
-      buffer.write(told > 0 ? ",\n    " : "\n    ")
-      buffer.write(Self.shifted(tree(state).text(.indented), by: "    "))
+      buffer.write(writtenCount > 0 ? ",\n    " : "\n    ")
+      buffer.write(Self.indented(tree(state).text(.indented), by: "    "))
     case .yaml:
       let text = tree(state).yaml
-      buffer.write("- " + Self.shifted(String(text.dropLast()), by: "  ") + "\n")
+      buffer.write("- " + Self.indented(String(text.dropLast()), by: "  ") + "\n")
     }
   }
 
@@ -263,14 +263,14 @@ public struct ListStream: Sendable {
   }
 
   /// Lines after the first go to the right; an empty one stays empty.
-  private static func shifted(_ text: String, by space: String) -> String {
-    var shifted: [UInt8] = []
+  private static func indented(_ text: String, by space: String) -> String {
+    var indented: [UInt8] = []
     let bytes = Array(text.utf8)
-    for (place, byte) in bytes.enumerated() {
-      shifted.append(byte)
-      guard byte == 0x0A, place + 1 < bytes.count, bytes[place + 1] != 0x0A else { continue }
-      shifted += space.utf8
+    for (offset, byte) in bytes.enumerated() {
+      indented.append(byte)
+      guard byte == 0x0A, offset + 1 < bytes.count, bytes[offset + 1] != 0x0A else { continue }
+      indented += space.utf8
     }
-    return String(decoding: shifted, as: UTF8.self)
+    return String(decoding: indented, as: UTF8.self)
   }
 }

@@ -19,7 +19,7 @@ struct ObjectScope: Equatable, Sendable {
   }
 
   /// The one object that can match; nil where more can, or none is named fully.
-  var only: ObjectKey? {
+  var singleKey: ObjectKey? {
     guard let name = selector.fields.name, !name.isEmpty,
       kind.isNamespaced == (namespace != nil)
     else { return nil }
@@ -28,16 +28,18 @@ struct ObjectScope: Equatable, Sendable {
 
   /// What all keys begin with.
   var prefix: String {
-    namespace.map { "/registry/\(kind.folder)/\($0)/" } ?? "/registry/\(kind.folder)/"
+    namespace.map { "/registry/\(kind.directory)/\($0)/" } ?? "/registry/\(kind.directory)/"
   }
 
   /// Those of the view in the order of their keys, behind the key `prefix` + `last`: perhaps more
   /// than the selector selects.
   func candidates(
-    in view: ClusterView, _ labels: LabelIndex = LabelIndex(), after last: String? = nil
+    in view: ClusterView, _ labels: ObjectLabelIndex = ObjectLabelIndex(), after last: String? = nil
   ) -> ArraySlice<StoredObject> {
-    if let only {
-      guard let object = view[only], last.map({ only.name > $0 }) ?? true else { return [] }
+    if let singleKey {
+      guard let object = view[singleKey], last.map({ singleKey.name > $0 }) ?? true else {
+        return []
+      }
       return [object]
     }
     var found = view.objects(kind, in: namespace)
@@ -48,7 +50,7 @@ struct ObjectScope: Equatable, Sendable {
     }
     if let labelled = labels.candidates(of: self), labelled.count < found.count { found = labelled }
     guard let last else { return found }
-    return found[found.index(behind: Bytes(prefix + last))...]
+    return found[found.index(after: Bytes(prefix + last))...]
   }
 
   /// Whether a change of this object can be the scope's.

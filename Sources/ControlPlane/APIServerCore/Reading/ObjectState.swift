@@ -41,12 +41,12 @@ struct ObjectState: Sendable {
   /// The object as answers show it: with its resourceVersion, in the version that was asked for.
   func json(as kind: Kind) -> JSONObject {
     if let custom = kind.custom { return json(as: custom) }
-    var json = KindVersion.shown(object?.json ?? JSONObject(), as: kind)
+    var json = KindVersion.served(object?.json ?? JSONObject(), as: kind)
     json["kind"] = .string(kind.name)
     json["apiVersion"] = .string(kind.apiVersion)
     // A version may always write what the one that is kept leaves out.
     if kind.apiVersion != key.kind.apiVersion {
-      AlwaysWritten.kubernetes.complete(&json, of: kind)
+      AlwaysSerializedFields.kubernetes.complete(&json, of: kind)
     }
     json.edit("metadata") { $0["resourceVersion"] = .string(String(revision)) }
     return json

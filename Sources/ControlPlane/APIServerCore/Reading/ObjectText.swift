@@ -19,7 +19,7 @@ struct ObjectText {
   /// Within the braces of `metadata`.
   let metadata: Range<Int>
   /// Members ahead of `tail` other than apiVersion, kind and metadata.
-  private var kept: [Range<Int>] = []
+  private var otherMembers: [Range<Int>] = []
   /// From a comma, or the closing brace, to the end.
   private let tail: Int
 
@@ -27,7 +27,7 @@ struct ObjectText {
   /// resourceVersion of its own.
   init?(_ value: Bytes) {
     var scanner = TextScanner(value.array)
-    guard scanner.take(UInt8(ascii: "{")) else { return nil }
+    guard scanner.consumeByte(UInt8(ascii: "{")) else { return nil }
     var metadata: Range<Int>?
     var found = 0
     while found < 3, !scanner.isAt(UInt8(ascii: "}")) {
@@ -43,10 +43,12 @@ struct ObjectText {
         found += 1
       case .resourceVersion, .other:
         guard scanner.skipValue() else { return nil }
-        kept.append(start..<scanner.offset)
+        otherMembers.append(start..<scanner.offset)
       }
       if found == 3 { break }
-      guard scanner.take(UInt8(ascii: ",")) || scanner.isAt(UInt8(ascii: "}")) else { return nil }
+      guard scanner.consumeByte(UInt8(ascii: ",")) || scanner.isAt(UInt8(ascii: "}")) else {
+        return nil
+      }
     }
     scanner.skipSpace()
     guard let metadata,
@@ -74,7 +76,7 @@ struct ObjectText {
       buffer.write(Self.headEnd)
     }
     writeMetadata(into: &buffer, revision: revision)
-    for range in kept {
+    for range in otherMembers {
       buffer.write(UInt8(ascii: ","))
       buffer.write(text[range])
     }
@@ -126,7 +128,7 @@ private struct TextScanner {
   func isAt(_ byte: UInt8) -> Bool { offset < text.count && text[offset] == byte }
 
   /// Space, the byte, space.
-  mutating func take(_ byte: UInt8) -> Bool {
+  mutating func consumeByte(_ byte: UInt8) -> Bool {
     skipSpace()
     guard isAt(byte) else { return false }
     offset += 1
@@ -139,12 +141,12 @@ private struct TextScanner {
     let start = offset + 1
     guard skipString() else { return nil }
     let name = start..<offset - 1
-    guard take(UInt8(ascii: ":")) else { return nil }
+    guard consumeByte(UInt8(ascii: ":")) else { return nil }
     switch name.count {
-    case 4: return spells(name, Self.kind) ? .kind : .other
-    case 8: return spells(name, Self.metadata) ? .metadata : .other
-    case 10: return spells(name, Self.apiVersion) ? .apiVersion : .other
-    case 15: return spells(name, Self.resourceVersion) ? .resourceVersion : .other
+    case 4: return matches(name, Self.kind) ? .kind : .other
+    case 8: return matches(name, Self.metadata) ? .metadata : .other
+    case 10: return matches(name, Self.apiVersion) ? .apiVersion : .other
+    case 15: return matches(name, Self.resourceVersion) ? .resourceVersion : .other
     default: return .other
     }
   }
@@ -154,7 +156,7 @@ private struct TextScanner {
   private static let metadata = Array("metadata".utf8)
   private static let resourceVersion = Array("resourceVersion".utf8)
 
-  private func spells(_ range: Range<Int>, _ name: [UInt8]) -> Bool {
+  private func matches(_ range: Range<Int>, _ name: [UInt8]) -> Bool {
     for offset in 0..<name.count where text[range.lowerBound + offset] != name[offset] {
       return false
     }
@@ -163,7 +165,7 @@ private struct TextScanner {
 
   /// What is between an object's braces, without space around it.
   mutating func objectWithoutResourceVersion() -> Range<Int>? {
-    guard take(UInt8(ascii: "{")) else { return nil }
+    guard consumeByte(UInt8(ascii: "{")) else { return nil }
     let start = offset
     var end = offset
     while !isAt(UInt8(ascii: "}")) {
@@ -171,7 +173,7 @@ private struct TextScanner {
       if case .resourceVersion = name { return nil }
       guard skipValue() else { return nil }
       end = offset
-      guard take(UInt8(ascii: ",")) || isAt(UInt8(ascii: "}")) else { return nil }
+      guard consumeByte(UInt8(ascii: ",")) || isAt(UInt8(ascii: "}")) else { return nil }
     }
     offset += 1
     return start..<end
@@ -184,13 +186,14 @@ private struct TextScanner {
 
   /// From a string's first quotation mark on.
   private mutating func skipRestOfString() -> Bool {
-    var place = text.unescapedTextEnd(from: offset + 1)
-    while place < text.count {
-      if text[place] == UInt8(ascii: "\"") {
-        offset = place + 1
+    var position = text.unescapedTextEnd(from: offset + 1)
+    while position < text.count {
+      if text[position] == UInt8(ascii: "\"") {
+        offset = position + 1
         return true
       }
-      place = text.unescapedTextEnd(from: place + (text[place] == UInt8(ascii: "\\") ? 2 : 1))
+      position = text.unescapedTextEnd(
+        from: position + (text[position] == UInt8(ascii: "\\") ? 2 : 1))
     }
     return false
   }
@@ -214,25 +217,25 @@ private struct TextScanner {
   private mutating func skipNested() -> Bool {
     // Every reader's object comes by here: by local places, which stay in registers.
     let text = text
-    var place = offset
+    var position = offset
     var depth = 0
-    while place < text.count {
-      switch text[place] {
+    while position < text.count {
+      switch text[position] {
       case UInt8(ascii: "\""):
-        offset = place
+        offset = position
         guard skipRestOfString() else { return false }
-        place = offset
+        position = offset
         continue
       case UInt8(ascii: "{"), UInt8(ascii: "["): depth += 1
       case UInt8(ascii: "}"), UInt8(ascii: "]"):
         depth -= 1
         if depth == 0 {
-          offset = place + 1
+          offset = position + 1
           return true
         }
       default: break
       }
-      place += 1
+      position += 1
     }
     return false
   }

@@ -7,8 +7,8 @@ import Schemas
 /// Objects and documents as a client accepts them.
 extension Representation {
   /// Where an object's text stands: in a list, its kind is the list's to tell.
-  enum Place {
-    case alone
+  enum Position {
+    case standalone
     case item
   }
 
@@ -18,8 +18,8 @@ extension Representation {
   ) -> APIResponse {
     var buffer = ByteBuffer()
     switch form {
-    case .whole, .partial:
-      write(state, as: kind, .alone, into: &buffer)
+    case .full, .partial:
+      write(state, as: kind, .standalone, into: &buffer)
       // As it is, it is not copied once more.
       if encoding == .json, !isPretty {
         buffer.write(UInt8(ascii: "\n"))
@@ -37,7 +37,7 @@ extension Representation {
   /// What is stored nowhere, such as a Scale, a Status or a review: whole, in whatever form.
   func response(_ status: StatusCode, document: JSONObject) -> APIResponse {
     var document = document
-    AlwaysWritten.kubernetes.complete(&document)
+    AlwaysSerializedFields.kubernetes.complete(&document)
     return response(status, json: document.bytes)
   }
 
@@ -75,24 +75,24 @@ extension Representation {
 
   /// Compact JSON of a whole object or its metadata.
   func write(
-    _ state: ObjectState, as kind: Kind, _ place: Place, into buffer: inout ByteBuffer
+    _ state: ObjectState, as kind: Kind, _ position: Position, into buffer: inout ByteBuffer
   ) {
     if let custom = kind.custom, !form.isPartial { return state.write(as: custom, into: &buffer) }
     let isAsStored =
       kind.isIdentical(to: state.key.kind) || kind.apiVersion == state.key.kind.apiVersion
     let text = isAsStored ? ObjectText(state.value) : nil
     switch form {
-    case .whole, .table:
-      let kindToTell =
-        switch place {
-        case .alone: kind
+    case .full, .table:
+      let kindToWrite =
+        switch position {
+        case .standalone: kind
         case .item: Kind?.none
         }
       if let text {
-        return text.write(into: &buffer, kind: kindToTell, revision: state.revision)
+        return text.write(into: &buffer, kind: kindToWrite, revision: state.revision)
       }
       var json = state.json(as: kind)
-      if kindToTell == nil { json = json.without("kind", "apiVersion") }
+      if kindToWrite == nil { json = json.without("kind", "apiVersion") }
       JSONValue.object(json).write(into: &buffer)
     case .partial(let version):
       writePartial(state, text, "meta.k8s.io/\(version)", into: &buffer)
@@ -180,7 +180,7 @@ struct TableDocument: Sendable {
   /// Without the comma ahead of it.
   func writeRow(_ state: ObjectState, now: WallTime, into buffer: inout ByteBuffer) {
     var object = state.object
-    if kind.isCustom { object = object?.seen(as: kind, state.json(as: kind)) }
+    if kind.isCustom { object = object?.retyped(as: kind, state.json(as: kind)) }
     let cells = object.map { table.values(of: $0, now: now) } ?? []
     buffer.write("{\"cells\":")
     JSONValue.array(cells).write(into: &buffer)
@@ -189,9 +189,9 @@ struct TableDocument: Sendable {
     case .metadata:
       buffer.write(",\"object\":")
       representation.writePartial(state, nil, "meta.k8s.io/\(version)", into: &buffer)
-    case .whole:
+    case .full:
       buffer.write(",\"object\":")
-      representation.write(state, as: kind, .alone, into: &buffer)
+      representation.write(state, as: kind, .standalone, into: &buffer)
     }
     buffer.write("}")
   }

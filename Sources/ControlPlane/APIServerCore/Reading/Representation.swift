@@ -7,7 +7,7 @@ import ReconcilerKit
 /// How a client wants what it asked for: its Accept field and query say.
 struct Representation: Hashable, Sendable {
   var encoding = Encoding.json
-  var form = Form.whole
+  var form = Form.full
   /// Line breaks, as for people (`?pretty=true`, curl, browsers).
   var isPretty = false
   /// What a table's rows hold beside their cells.
@@ -20,7 +20,7 @@ struct Representation: Hashable, Sendable {
   }
 
   enum Form: Hashable, Sendable {
-    case whole
+    case full
     /// PartialObjectMetadata, or a list of them. The version is the one asked for.
     case partial(version: String)
     case table(version: String)
@@ -33,7 +33,7 @@ struct Representation: Hashable, Sendable {
   /// meta/v1 TableOptions, includeObject.
   enum RowObject: String, Sendable {
     case metadata = "Metadata"
-    case whole = "Object"
+    case full = "Object"
     case none = "None"
   }
 
@@ -59,7 +59,7 @@ struct Representation: Hashable, Sendable {
   }
 
   init(
-    _ fields: HeaderFields, _ target: RequestTarget, of subject: Subject, isCustom: Bool = false
+    _ fields: HeaderFields, _ target: APIRequestTarget, of subject: Subject, isCustom: Bool = false
   ) throws(APIStatus) {
     let clauses = AcceptClause.clauses(fields)
     var isMediaTypeKnown = false
@@ -69,11 +69,11 @@ struct Representation: Hashable, Sendable {
       isMediaTypeKnown = true
       guard let form = Self.form(clause, encoding, subject) else { continue }
       // A custom object has no protobuf form, though its metadata has.
-      if isCustom, encoding == .protobuf, form == .whole { continue }
+      if isCustom, encoding == .protobuf, form == .full { continue }
       self.encoding = encoding
       self.form = form
       isPretty = encoding == .json && subject != .watch && Self.wantsPretty(clause, fields, target)
-      try takeRowObject(target)
+      try parseRowObject(target)
       return
     }
     throw isMediaTypeKnown ? .notAcceptable : .noSuchMediaType(of: subject)
@@ -95,7 +95,7 @@ struct Representation: Hashable, Sendable {
   private static func form(
     _ clause: AcceptClause, _ encoding: Encoding, _ subject: Subject
   ) -> Form? {
-    guard let name = clause["as"] else { return .whole }
+    guard let name = clause["as"] else { return .full }
     guard clause["g"] == "meta.k8s.io", let version = clause["v"],
       version == "v1" || version == "v1beta1"
     else { return nil }
@@ -112,20 +112,20 @@ struct Representation: Hashable, Sendable {
 
   /// As kube-apiserver takes some clients for people (apiserver negotiate.go isPrettyPrint).
   private static func wantsPretty(
-    _ clause: AcceptClause, _ fields: HeaderFields, _ target: RequestTarget
+    _ clause: AcceptClause, _ fields: HeaderFields, _ target: APIRequestTarget
   ) -> Bool {
     if clause["pretty"] == "1" { return true }
-    if let asked = target["pretty"], !asked.isEmpty {
-      return ["1", "t", "T", "true", "True", "TRUE"].contains(asked)
+    if let pretty = target["pretty"], !pretty.isEmpty {
+      return ["1", "t", "T", "true", "True", "TRUE"].contains(pretty)
     }
     guard let agent = fields[Self.userAgent] else { return false }
-    return Self.agentsOfPeople.contains { agent.hasPrefix($0) }
+    return Self.interactiveUserAgents.contains { agent.hasPrefix($0) }
   }
 
   private static let userAgent: Bytes = "user-agent"
-  private static let agentsOfPeople: [Bytes] = ["curl", "Wget", "Mozilla/5.0"]
+  private static let interactiveUserAgents: [Bytes] = ["curl", "Wget", "Mozilla/5.0"]
 
-  private mutating func takeRowObject(_ target: RequestTarget) throws(APIStatus) {
+  private mutating func parseRowObject(_ target: APIRequestTarget) throws(APIStatus) {
     guard case .table = form, let text = target["includeObject"], !text.isEmpty else { return }
     guard let rowObject = RowObject(rawValue: text) else {
       throw .invalidOptions(

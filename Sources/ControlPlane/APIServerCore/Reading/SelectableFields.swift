@@ -11,16 +11,16 @@ struct SelectableFields: Sendable {
     /// Where the value is, and where else when that is empty.
     let paths: [[String]]
     /// What an absent one counts as.
-    let absent: String
+    let defaultValue: String
     /// Other names that a version of the API has for it.
     let aliases: [String]
 
-    init(_ label: String, at paths: String..., absent: String = "", aliases: [String] = []) {
+    init(_ label: String, at paths: String..., defaultValue: String = "", aliases: [String] = []) {
       self.label = label
       self.paths = (paths.isEmpty ? [label] : paths).map {
         $0.split(byte: ".").map(String.init)
       }
-      self.absent = absent
+      self.defaultValue = defaultValue
       self.aliases = aliases
     }
 
@@ -35,15 +35,15 @@ struct SelectableFields: Sendable {
         case .string, .null, .array, .object, nil: continue
         }
       }
-      return absent
+      return defaultValue
     }
   }
 
   let fields: [Field]
 
-  static subscript(kind: Kind) -> SelectableFields { table[kind.folder] ?? none }
+  static subscript(kind: Kind) -> SelectableFields { table[kind.directory] ?? none }
 
-  func place(of label: String) -> Int? {
+  func index(of label: String) -> Int? {
     fields.firstIndex { $0.label == label || $0.aliases.contains(label) }
   }
 
@@ -56,17 +56,19 @@ struct SelectableFields: Sendable {
     "pods": SelectableFields(fields: [
       Field("spec.nodeName", aliases: ["spec.host"]), Field("spec.restartPolicy"),
       Field("spec.schedulerName"), Field("spec.serviceAccountName"),
-      Field("spec.hostNetwork", absent: "false"), Field("status.phase"), Field("status.podIP"),
+      Field("spec.hostNetwork", defaultValue: "false"), Field("status.phase"),
+      Field("status.podIP"),
       Field("status.nominatedNodeName"),
     ]),
-    "nodes": SelectableFields(fields: [Field("spec.unschedulable", absent: "false")]),
+    "nodes": SelectableFields(fields: [Field("spec.unschedulable", defaultValue: "false")]),
     "namespaces": SelectableFields(fields: [Field("status.phase")]),
     "secrets": SelectableFields(fields: [Field("type")]),
     "services": SelectableFields(fields: [Field("spec.clusterIP"), Field("spec.type")]),
-    "replicationcontrollers": SelectableFields(fields: [Field("status.replicas", absent: "0")]),
-    "replicasets": SelectableFields(fields: [Field("status.replicas", absent: "0")]),
+    "replicationcontrollers": SelectableFields(fields: [Field("status.replicas", defaultValue: "0")]
+    ),
+    "replicasets": SelectableFields(fields: [Field("status.replicas", defaultValue: "0")]),
     "jobs": SelectableFields(fields: [
-      Field("status.successful", at: "status.succeeded", absent: "0")
+      Field("status.successful", at: "status.succeeded", defaultValue: "0")
     ]),
     "certificatesigningrequests": SelectableFields(fields: [Field("spec.signerName")]),
     "resourceslices": SelectableFields(fields: [

@@ -7,7 +7,7 @@ public final class RequestInfo: Sendable {
   public let verb: Verb
   /// Nil for a path that names no resource: `/healthz`, `/openapi/v3`, `/apis`.
   public let resource: ResourceRequest?
-  public let target: RequestTarget
+  public let target: APIRequestTarget
 
   /// As RBAC names them.
   public enum Verb: String, Hashable, Sendable {
@@ -52,10 +52,10 @@ public final class RequestInfo: Sendable {
       subresource.isEmpty ? plural : "\(plural)/\(subresource)"
     }
 
-    fileprivate init(_ asked: ResourceRequest, resource: Resource?) {
-      (group, version, plural) = (asked.group, asked.version, asked.plural)
-      (namespace, name, subresource) = (asked.namespace, asked.name, asked.subresource)
-      (rest, isWatchPath) = (asked.rest, asked.isWatchPath)
+    fileprivate init(_ original: ResourceRequest, resource: Resource?) {
+      (group, version, plural) = (original.group, original.version, original.plural)
+      (namespace, name, subresource) = (original.namespace, original.name, original.subresource)
+      (rest, isWatchPath) = (original.rest, original.isWatchPath)
       self.resource = resource
     }
 
@@ -84,18 +84,19 @@ public final class RequestInfo: Sendable {
         }
       }
       self.namespace = namespace
-      let words = Array(rest)
-      plural = words[0]
-      name = words.count > 1 ? words[1] : ""
-      subresource = words.count > 2 ? words[2] : ""
-      self.rest = Array(words.dropFirst(3))
-      resource = ResourceTable.kubernetes.resource(group: group, version: version, plural: words[0])
+      let segments = Array(rest)
+      plural = segments[0]
+      name = segments.count > 1 ? segments[1] : ""
+      subresource = segments.count > 2 ? segments[2] : ""
+      self.rest = Array(segments.dropFirst(3))
+      resource = ResourceTable.kubernetes.resource(
+        group: group, version: version, plural: segments[0])
     }
   }
 
   /// Nil for a target that cannot be read, or a method that HTTP's APIs do not have.
   public init?(method: String, target text: String) {
-    guard let target = RequestTarget(text) else { return nil }
+    guard let target = APIRequestTarget(text) else { return nil }
     let resource = ResourceRequest(target.parts)
     let verb: Verb? =
       if let resource {
@@ -116,7 +117,7 @@ public final class RequestInfo: Sendable {
   }
 
   private static func verb(
-    _ method: String, of resource: ResourceRequest, _ target: RequestTarget
+    _ method: String, of resource: ResourceRequest, _ target: APIRequestTarget
   ) -> Verb? {
     // Whatever the method: the handler refuses all but GET.
     if resource.isWatchPath { return .watch }

@@ -9,23 +9,23 @@ extension HeaderFields {
     }
   }
 
-  /// If the warnings of one answer have more characters than this, each is cut to `cutScalars`, and
+  /// If the warnings of one answer have more characters than this, each is cut to `truncatedLength`, and
   /// those beyond the bound are left out (apiserver filters.WithWarningRecorder).
   private static let scalarsMax = 4096
-  private static let cutScalars = 256
+  private static let truncatedLength = 256
 
   private static func bounded(_ warnings: [String]) -> [String] {
     var seen: Set<String> = []
     let distinct = warnings.filter { seen.insert($0).inserted }
     guard distinct.reduce(0, { $0 + $1.unicodeScalars.count }) > scalarsMax else { return distinct }
-    var kept: [String] = []
+    var truncatedWarnings: [String] = []
     var count = 0
     for warning in distinct where count < scalarsMax {
-      let cut = warning.unicodeScalars.prefix(cutScalars)
-      kept.append(String(cut))
+      let cut = warning.unicodeScalars.prefix(truncatedLength)
+      truncatedWarnings.append(String(cut))
       count += cut.count
     }
-    return kept
+    return truncatedWarnings
   }
 
   /// A quoted-string (RFC 9110 §5.6.4) on one line.

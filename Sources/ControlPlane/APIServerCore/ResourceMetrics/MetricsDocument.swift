@@ -14,8 +14,8 @@ struct MetricsItem {
     if subject.pod != nil, pod == nil { return nil }
     let (total, window) = (pod?.total ?? node.total, pod?.window ?? node.window)
     var metadata = JSONObject()
-    let own = subject.json["metadata"]
-    for name in ["name", "namespace", "uid", "labels"] { metadata[name] = own?[name] }
+    let subjectMetadata = subject.json["metadata"]
+    for name in ["name", "namespace", "uid", "labels"] { metadata[name] = subjectMetadata?[name] }
     metadata["creationTimestamp"] = .string(now.rfc3339)
     var json = JSONObject()
     json["metadata"] = .object(metadata)
@@ -46,7 +46,7 @@ struct MetricsDocument {
 
   func object(_ item: MetricsItem) -> JSONValue {
     switch representation.form {
-    case .whole: whole(item)
+    case .full: full(item)
     case .partial(let version): partial(item, version)
     case .table(let version): table([item], version)
     }
@@ -54,7 +54,7 @@ struct MetricsDocument {
 
   func list(_ items: [MetricsItem]) -> JSONValue {
     switch representation.form {
-    case .whole:
+    case .full:
       [
         "kind": .string(kind.name + "List"), "apiVersion": .string(kind.apiVersion),
         "metadata": [:], "items": .array(items.map { .object($0.json) }),
@@ -68,7 +68,7 @@ struct MetricsDocument {
     }
   }
 
-  private func whole(_ item: MetricsItem) -> JSONValue {
+  private func full(_ item: MetricsItem) -> JSONValue {
     let type: [JSONObject.Member] = [
       .init(name: "kind", value: .string(kind.name)),
       .init(name: "apiVersion", value: .string(kind.apiVersion)),
@@ -89,7 +89,7 @@ struct MetricsDocument {
       return switch representation.rowObject {
       case .none: ["cells": cells]
       case .metadata: ["cells": cells, "object": partial(item, version)]
-      case .whole: ["cells": cells, "object": whole(item)]
+      case .full: ["cells": cells, "object": full(item)]
       }
     }
     return [

@@ -8,27 +8,27 @@ import ReconcilerKit
 /// use. Nothing is stored; the agents that a request concerns are asked when it comes.
 enum ResourceMetrics {
   static func verdict(
-    _ exchange: Exchange, _ asked: RequestInfo.ResourceRequest, _ serving: Serving
-  ) throws(APIStatus) -> Verdict {
+    _ exchange: Exchange, _ requested: RequestInfo.ResourceRequest, _ serving: ServerContext
+  ) throws(APIStatus) -> HandlerAction {
     let resource = ResourceTable.metrics.resource(
-      group: asked.group, version: asked.version, plural: asked.plural)
-    guard let kind = resource?.kind, asked.subresource.isEmpty,
-      asked.namespace.isEmpty ? !kind.isNamespaced || asked.name.isEmpty : kind.isNamespaced
+      group: requested.group, version: requested.version, plural: requested.plural)
+    guard let kind = resource?.kind, requested.subresource.isEmpty,
+      requested.namespace.isEmpty ? !kind.isNamespaced || requested.name.isEmpty : kind.isNamespaced
     else { throw .noSuchPath }
     let isList = exchange.info.verb == .list
     guard isList || exchange.info.verb == .get else { throw .methodNotAllowed }
     let representation = try Representation(exchange, of: isList ? .list : .object)
     guard exchange.isFresh else { return .refresh }
     let subjects = try subjects(
-      kind.isNamespaced ? .pod : .node, asked, exchange.info.target, in: serving.view)
-    guard case .shell(.usage(let usage))? = exchange.answer else {
-      return .ask(.usage(agents(of: subjects, in: serving.view)))
+      kind.isNamespaced ? .pod : .node, requested, exchange.info.target, in: serving.view)
+    guard case .shell(.usage(let usage))? = exchange.lastResult else {
+      return .callShell(.usage(agents(of: subjects, in: serving.view)))
     }
     let items = subjects.compactMap { subject in
       // A node is believed about its own pods only.
       usage[node(of: subject)].flatMap { MetricsItem(subject, on: $0, now: serving.now) }
     }
-    if !isList, items.isEmpty { throw unmeasured(kind, asked) }
+    if !isList, items.isEmpty { throw metricsNotFound(kind, requested) }
     let document = MetricsDocument(kind: kind, representation: representation)
     let json = isList ? document.list(items) : document.object(items[0])
     return .respond(representation.response(.ok, json: Bytes(json.text())))
@@ -36,18 +36,19 @@ enum ResourceMetrics {
 
   /// Returns the pods or the nodes that are asked about.
   private static func subjects(
-    _ kind: Kind, _ asked: RequestInfo.ResourceRequest, _ target: RequestTarget,
+    _ kind: Kind, _ requested: RequestInfo.ResourceRequest, _ target: APIRequestTarget,
     in view: ClusterView
   ) throws(APIStatus) -> [StoredObject] {
-    guard asked.name.isEmpty else {
-      guard let object = view[ObjectKey(kind, namespace: asked.namespace, name: asked.name)] else {
-        throw APIStatus(.notFound(kind, name: asked.name))
+    guard requested.name.isEmpty else {
+      guard let object = view[ObjectKey(kind, namespace: requested.namespace, name: requested.name)]
+      else {
+        throw APIStatus(.notFound(kind, name: requested.name))
       }
       return [object]
     }
     let selector = try ListOptions(target, of: kind, isWatch: false).selector
-    return view.objects(kind, in: asked.namespace.isEmpty ? nil : asked.namespace)
-      .filter { selector.matches($0) && $0.pod?.hasEnded != true }
+    return view.objects(kind, in: requested.namespace.isEmpty ? nil : requested.namespace)
+      .filter { selector.matches($0) && $0.pod?.isTerminal != true }
   }
 
   private static func node(of subject: StoredObject) -> String {
@@ -66,11 +67,13 @@ enum ResourceMetrics {
   }
 
   /// metrics-server names the resource by its kind here, and a pod with its namespace.
-  private static func unmeasured(_ kind: Kind, _ asked: RequestInfo.ResourceRequest) -> APIStatus {
+  private static func metricsNotFound(_ kind: Kind, _ requested: RequestInfo.ResourceRequest)
+    -> APIStatus
+  {
     let named = Kind(
       group: kind.group, version: kind.version, name: kind.name, plural: kind.name.lowercased(),
       isNamespaced: kind.isNamespaced)
-    let name = kind.isNamespaced ? "\(asked.namespace)/\(asked.name)" : asked.name
+    let name = kind.isNamespaced ? "\(requested.namespace)/\(requested.name)" : requested.name
     return APIStatus(.notFound(named, name: name))
   }
 }

@@ -11,9 +11,9 @@ import ReconcilerKit
 enum Reviews {
   /// Nil for a path that is about something else.
   static func verdict(
-    _ exchange: inout Exchange, _ serving: Serving, _ context: inout PlanContext
-  ) throws(APIStatus) -> Verdict? {
-    guard let asked = exchange.info.resource, let review = Review(asked) else { return nil }
+    _ exchange: inout Exchange, _ serving: ServerContext, _ context: inout PlanContext
+  ) throws(APIStatus) -> HandlerAction? {
+    guard let requested = exchange.info.resource, let review = Review(requested) else { return nil }
     guard exchange.info.verb == .create else { throw .methodNotAllowed }
     guard let user = exchange.user else { preconditionFailure("who asks is known by now") }
     // Before anything is looked at: nobody is asked for an answer that the client does not take.
@@ -25,21 +25,22 @@ enum Reviews {
     var object = decoded.object
     switch review {
     case .selfAccess:
-      return try AccessReview.verdict(&object, review, of: user, exchange, serving)
+      return try AccessReviewHandler.verdict(&object, review, of: user, exchange, serving)
     case .access, .localAccess:
-      return try AccessReview.verdict(&object, review, of: nil, exchange, serving)
+      return try AccessReviewHandler.verdict(&object, review, of: nil, exchange, serving)
     case .selfRules: return try RulesReview.verdict(&object, of: user, exchange, serving)
     case .selfUser:
       object["status"] = ["userInfo": user.json]
-      return try answer(object, exchange)
+      return try respond(object, exchange)
     case .token: return try TokenReview.verdict(&object, exchange, serving)
-    case .tokenRequest: return try TokenRequest.verdict(&object, exchange, serving, &context)
+    case .tokenRequest: return try TokenRequestHandler.verdict(&object, exchange, serving, &context)
     }
   }
 
   /// As created, in the form that the client accepts: what is answered has a place in no
   /// collection.
-  static func answer(_ object: JSONObject, _ exchange: Exchange) throws(APIStatus) -> Verdict {
+  static func respond(_ object: JSONObject, _ exchange: Exchange) throws(APIStatus) -> HandlerAction
+  {
     guard let representation = exchange.representation else {
       preconditionFailure("how it is shown is known before it is looked at")
     }
@@ -71,10 +72,12 @@ enum Review: Hashable, Sendable {
   /// `serviceaccounts/token`
   case tokenRequest
 
-  init?(_ asked: RequestInfo.ResourceRequest) {
+  init?(_ requested: RequestInfo.ResourceRequest) {
     // Every request comes by: most are seen not to be one here.
-    guard asked.subresource == "token" || asked.group.hasSuffix("tion.k8s.io") else { return nil }
-    switch (asked.group, asked.version, asked.plural) {
+    guard requested.subresource == "token" || requested.group.hasSuffix("tion.k8s.io") else {
+      return nil
+    }
+    switch (requested.group, requested.version, requested.plural) {
     case ("authorization.k8s.io", "v1", "subjectaccessreviews"): self = .access
     case ("authorization.k8s.io", "v1", "localsubjectaccessreviews"): self = .localAccess
     case ("authorization.k8s.io", "v1", "selfsubjectaccessreviews"): self = .selfAccess
@@ -82,13 +85,13 @@ enum Review: Hashable, Sendable {
     case ("authentication.k8s.io", "v1", "selfsubjectreviews"): self = .selfUser
     case ("authentication.k8s.io", "v1", "tokenreviews"): self = .token
     case ("", "v1", "serviceaccounts")
-    where asked.subresource == "token" && !asked.namespace.isEmpty:
+    where requested.subresource == "token" && !requested.namespace.isEmpty:
       self = .tokenRequest
       return
     default: return nil
     }
     let isNamespaced = self == .localAccess
-    guard asked.name.isEmpty, asked.namespace.isEmpty != isNamespaced else { return nil }
+    guard requested.name.isEmpty, requested.namespace.isEmpty != isNamespaced else { return nil }
   }
 
   /// As bodies name it.

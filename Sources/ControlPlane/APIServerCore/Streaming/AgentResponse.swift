@@ -4,11 +4,11 @@ public import HTTP
 /// Passes a log on from an agent, and makes a Status of what the agent refuses.
 public struct AgentResponse: RelayedResponse {
   /// No more of a refusal's words are kept.
-  private static let refusalBytesMax = 50_000
+  private static let errorBodyBytesMax = 50_000
 
   private let request: AgentRequest
-  private var refusal: StatusCode?
-  private var words: [UInt8] = []
+  private var errorStatus: StatusCode?
+  private var errorBody: [UInt8] = []
 
   public init(to request: AgentRequest) {
     self.request = request
@@ -16,23 +16,23 @@ public struct AgentResponse: RelayedResponse {
 
   public mutating func head(_ status: StatusCode, _ fields: HeaderFields) -> [ResponsePart] {
     guard (200...206).contains(status.rawValue) else {
-      refusal = status
+      errorStatus = status
       return []
     }
-    var own: HeaderFields = ["cache-control": "no-cache, private"]
-    if let type = fields["content-type"] { own.append("content-type", type) }
-    return [.head(status, own)]
+    var responseFields: HeaderFields = ["cache-control": "no-cache, private"]
+    if let type = fields["content-type"] { responseFields.append("content-type", type) }
+    return [.head(status, responseFields)]
   }
 
   public mutating func body(_ bytes: Bytes) -> [ResponsePart] {
-    guard refusal != nil else { return [.body(bytes, isLast: false)] }
-    words += bytes.prefix(min(Self.refusalBytesMax - words.count, bytes.count)).array
+    guard errorStatus != nil else { return [.body(bytes, isLast: false)] }
+    errorBody += bytes.prefix(min(Self.errorBodyBytesMax - errorBody.count, bytes.count)).array
     return []
   }
 
   public func end() -> [ResponsePart] {
-    guard let refusal else { return [.body(Bytes(), isLast: true)] }
-    return [.whole(Self.status(refusal, Bytes(words).text).response)]
+    guard let errorStatus else { return [.body(Bytes(), isLast: true)] }
+    return [.complete(Self.status(errorStatus, Bytes(errorBody).text).response)]
   }
 
   /// The words are those of kube-apiserver's transport: `Get "https://...": dial tcp ...`.
@@ -44,17 +44,18 @@ public struct AgentResponse: RelayedResponse {
   }
 
   /// Converts a node agent's error as kube-apiserver does (registry GenericHttpResponseChecker).
-  private static func status(_ code: StatusCode, _ words: String) -> APIStatus {
+  private static func status(_ code: StatusCode, _ errorBody: String) -> APIStatus {
     switch code {
-    case .badRequest: .badRequest(words)
-    case .internalServerError: .internalError(words)
+    case .badRequest: .badRequest(errorBody)
+    case .internalServerError: .internalError(errorBody)
     case .notFound:
       APIStatus(
-        404, "NotFound", "the server could not find the requested resource: \(words)",
+        404, "NotFound", "the server could not find the requested resource: \(errorBody)",
         APIStatus.Details())
     default:
       APIStatus(
-        Int(code.rawValue), "", "the node agent responded with status \(code.rawValue): \(words)",
+        Int(code.rawValue), "",
+        "the node agent responded with status \(code.rawValue): \(errorBody)",
         APIStatus.Details())
     }
   }

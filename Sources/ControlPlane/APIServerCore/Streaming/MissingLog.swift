@@ -15,25 +15,25 @@ struct MissingLog {
 
   /// Nil where there is a log, or where only the node can tell.
   var reason: String? {
-    let place = "container \(GoText.quoted(container)) in pod \(GoText.quoted(pod.meta.name))"
+    let subject = "container \(GoText.quoted(container)) in pod \(GoText.quoted(pod.meta.name))"
     let status = status
     let state = status?["state"]
     let last = status?["lastState"]?["terminated"]
     if previous {
-      return last == nil ? "previous terminated \(place) not found" : nil
+      return last == nil ? "previous terminated \(subject) not found" : nil
     }
     if state?["running"] != nil || last != nil { return nil }
     if let end = state?["terminated"] {
       // One that never began has no time at which it did.
       let hasRun = end["startedAt"]?.string != nil || end["containerID"]?.string != nil
-      return hasRun ? nil : "\(place) is terminated"
+      return hasRun ? nil : "\(subject) is terminated"
     }
     guard status == nil || state?["waiting"] != nil else {
-      return "\(place) is waiting to start - no logs yet"
+      return "\(subject) is waiting to start - no logs yet"
     }
-    if status == nil, hasEnded { return "\(place) is not available" }
+    if status == nil, isPodFinished { return "\(subject) is not available" }
     let reason = state?["waiting"]?["reason"]?.string ?? initialReason
-    return "\(place) is waiting to start: \(Self.text(of: reason))"
+    return "\(subject) is waiting to start: \(Self.text(of: reason))"
   }
 
   private static func text(of reason: String) -> String {
@@ -52,7 +52,7 @@ struct MissingLog {
     return nil
   }
 
-  private var hasEnded: Bool {
+  private var isPodFinished: Bool {
     ["Succeeded", "Failed"].contains(pod.json["status"]?["phase"]?.string)
   }
 

@@ -24,9 +24,9 @@ enum PodConnection: String {
   }
 
   func verdict(
-    _ exchange: Exchange, _ asked: RequestInfo.ResourceRequest, _ serving: Serving
-  ) throws(APIStatus) -> Verdict {
-    guard !asked.namespace.isEmpty, asked.rest.isEmpty, !asked.isWatchPath else {
+    _ exchange: Exchange, _ requested: RequestInfo.ResourceRequest, _ serving: ServerContext
+  ) throws(APIStatus) -> HandlerAction {
+    guard !requested.namespace.isEmpty, requested.rest.isEmpty, !requested.isWatchPath else {
       throw .noSuchPath
     }
     let request = exchange.request
@@ -34,11 +34,12 @@ enum PodConnection: String {
     // A session lasts long: it begins on no right that has just been taken away.
     guard exchange.isFresh else { return .refresh }
     try Self.authorize(exchange, serving)
-    guard let pod = serving.view[ObjectKey(.pod, namespace: asked.namespace, name: asked.name)]
-    else { throw APIStatus(.notFound(.pod, name: asked.name)) }
+    guard
+      let pod = serving.view[ObjectKey(.pod, namespace: requested.namespace, name: requested.name)]
+    else { throw APIStatus(.notFound(.pod, name: requested.name)) }
     let target = try agentTarget(for: exchange.info.target, pod, in: serving.view)
     guard let node = pod.pod?.node, !node.isEmpty else {
-      throw .badRequest("pod \(asked.name) does not have a host assigned")
+      throw .badRequest("pod \(requested.name) does not have a host assigned")
     }
     let agent = try PodLocation.agent(
       of: node, for: "exec, attach or port-forward requests", in: serving.view)
@@ -51,29 +52,31 @@ enum PodConnection: String {
   }
 
   /// A WebSocket begins with GET, and a right to read must not be enough to run commands.
-  private static func authorize(_ exchange: Exchange, _ serving: Serving) throws(APIStatus) {
+  private static func authorize(_ exchange: Exchange, _ serving: ServerContext) throws(APIStatus) {
     guard let user = exchange.user else { preconditionFailure("who asks is known by now") }
     guard !user.isMaster else { return }
     let target = Authorization.attributes(of: exchange.info).target
     try Authorization.check(user, may: AccessAttributes(verb: "create", target), serving)
   }
 
-  private func agentTarget(for asked: RequestTarget, _ pod: StoredObject, in view: ClusterView)
+  private func agentTarget(
+    for requested: APIRequestTarget, _ pod: StoredObject, in view: ClusterView
+  )
     throws(APIStatus) -> String
   {
     let name = "\(pod.meta.namespace)/\(pod.meta.name)"
     var query = URLQuery()
     if self == .portforward {
-      for ports in asked.values(of: "ports") { query.append("port", ports) }
+      for ports in requested.values(of: "ports") { query.append("port", ports) }
       return "/portForward/\(name)\(query.encoded)"
     }
-    let container = try PodLocation.container(asked["container"] ?? "", of: pod)
-    let command = self == .exec ? asked.values(of: "command") : []
+    let container = try PodLocation.container(requested["container"] ?? "", of: pod)
+    let command = self == .exec ? requested.values(of: "command") : []
     do {
       try NamespaceConsent.check(command: command, inContainer: container, of: pod, in: view)
     } catch { throw APIStatus(error) }
-    for word in command { query.append("command", word) }
-    for flag in Self.streamFlags where asked.flag(flag.client) == true {
+    for argument in command { query.append("command", argument) }
+    for flag in Self.streamFlags where requested.flag(flag.client) == true {
       query.append(flag.agent, "1")
     }
     return "/\(rawValue)/\(name)/\(container)\(query.encoded)"

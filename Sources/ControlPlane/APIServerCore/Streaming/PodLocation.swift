@@ -6,21 +6,23 @@ import ReconcilerKit
 enum PodLocation {
   /// Returns the container that a client means; it need not name the only one.
   static func container(
-    _ wanted: String, of pod: StoredObject
+    _ requested: String, of pod: StoredObject
   ) throws(APIStatus) -> String {
     let name = pod.meta.name
     let spec = pod.json["spec"]
     let main = names(spec?["containers"])
-    let initial = names(spec?["initContainers"])
-    guard wanted.isEmpty else {
-      if (main + initial + names(spec?["ephemeralContainers"])).contains(wanted) { return wanted }
-      throw .badRequest("container \(wanted) is not valid for pod \(name)")
+    let initContainers = names(spec?["initContainers"])
+    guard requested.isEmpty else {
+      if (main + initContainers + names(spec?["ephemeralContainers"])).contains(requested) {
+        return requested
+      }
+      throw .badRequest("container \(requested) is not valid for pod \(name)")
     }
     if main.count == 1 { return main[0] }
     var text = "a container name must be specified for pod \(name)"
     if !main.isEmpty { text += ", choose one of: [\(main.joined(separator: " "))]" }
-    if !initial.isEmpty {
-      text += " or one of the init containers: [\(initial.joined(separator: " "))]"
+    if !initContainers.isEmpty {
+      text += " or one of the init containers: [\(initContainers.joined(separator: " "))]"
     }
     throw .badRequest(text)
   }
@@ -29,18 +31,18 @@ enum PodLocation {
     (containers?.array ?? []).compactMap { $0["name"]?.string }
   }
 
-  /// Returns the address of a node agent. `offer` is the requested feature, for the error message.
+  /// Returns the address of a node agent. `feature` is the requested feature, for the error message.
   static func agent(
-    of node: String, for offer: String, in view: ClusterView
+    of node: String, for feature: String, in view: ClusterView
   ) throws(APIStatus) -> (address: String, port: Int) {
     guard let object = view[ObjectKey(.node, namespace: "", name: node)] else {
       throw APIStatus(.notFound(.node, name: node))
     }
-    guard let place = agent(of: object) else {
+    guard let endpoint = agent(of: object) else {
       throw APIStatus(
-        501, "NotImplemented", "the agent of node \"\(node)\" does not serve \(offer)")
+        501, "NotImplemented", "the agent of node \"\(node)\" does not serve \(feature)")
     }
-    return place
+    return endpoint
   }
 
   /// Nil for an agent that has no port.

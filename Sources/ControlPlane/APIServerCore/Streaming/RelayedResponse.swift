@@ -15,7 +15,7 @@ public protocol RelayedResponse: Sendable {
 
 /// Something to send to a client: a whole answer, or a head and then bodies.
 public enum ResponsePart: Equatable, Sendable {
-  case whole(APIResponse)
+  case complete(APIResponse)
   case head(StatusCode, HeaderFields)
   case body(Bytes, isLast: Bool)
 }

@@ -52,8 +52,8 @@ struct WatchStyle: Hashable, Sendable {
     var buffer = ByteBuffer(capacity: state.value.count + 160)
     if representation.encoding == .json { begin(type.text, &buffer) }
     switch representation.form {
-    case .whole, .partial:
-      representation.write(state, as: kind, .alone, into: &buffer)
+    case .full, .partial:
+      representation.write(state, as: kind, .standalone, into: &buffer)
     case .table:
       let table = TableDocument(representation, kind)
       table.writeHead(
@@ -81,7 +81,7 @@ struct WatchStyle: Hashable, Sendable {
     if marksInitialEnd { metadata["annotations"] = ["k8s.io/initial-events-end": "true"] }
     var object = JSONObject()
     switch representation.form {
-    case .whole:
+    case .full:
       object["kind"] = .string(kind.name)
       object["apiVersion"] = .string(kind.apiVersion)
       object["metadata"] = .object(metadata)
@@ -100,11 +100,11 @@ struct WatchStyle: Hashable, Sendable {
         $0["type"] == "integer" ? JSONValue.number(Int64(0)) : ""
       }
       var row: JSONObject = JSONObject([.init(name: "cells", value: .array(cells))])
-      let isWhole = representation.rowObject == .whole
+      let includesFullObject = representation.rowObject == .full
       if representation.rowObject != .none {
         row["object"] = [
-          "kind": isWhole ? .string(kind.name) : "PartialObjectMetadata",
-          "apiVersion": .string(isWhole ? kind.apiVersion : "meta.k8s.io/\(version)"),
+          "kind": includesFullObject ? .string(kind.name) : "PartialObjectMetadata",
+          "apiVersion": .string(includesFullObject ? kind.apiVersion : "meta.k8s.io/\(version)"),
           "metadata": .object(metadata),
         ]
       }
@@ -165,30 +165,30 @@ struct WatchFrames: Sendable {
 
   /// Each is held with the number of watches that use it.
   private var styles: [Int: (style: WatchStyle, users: Int)] = [:]
-  private var nextPlace = 0
-  private var places: [WatchStyle: Int] = [:]
+  private var nextStyleID = 0
+  private var styleIDs: [WatchStyle: Int] = [:]
   private var frames: [Key: Bytes] = [:]
   private var bytes = 0
 
   /// Returns a style's number, which holds until `release`.
-  mutating func place(of style: WatchStyle) -> Int {
-    let place = places[style] ?? nextPlace
-    if place == nextPlace { nextPlace += 1 }
-    places[style] = place
-    styles[place, default: (style, 0)].users += 1
-    return place
+  mutating func styleID(of style: WatchStyle) -> Int {
+    let styleID = styleIDs[style] ?? nextStyleID
+    if styleID == nextStyleID { nextStyleID += 1 }
+    styleIDs[style] = styleID
+    styles[styleID, default: (style, 0)].users += 1
+    return styleID
   }
 
   /// Forgets a style with its last watch, since it holds on to a custom kind's definition.
-  mutating func release(_ place: Int) {
-    styles[place]?.users -= 1
-    guard let (style, users) = styles[place], users == 0 else { return }
-    styles[place] = nil
-    places[style] = nil
+  mutating func release(_ styleID: Int) {
+    styles[styleID]?.users -= 1
+    guard let (style, users) = styles[styleID], users == 0 else { return }
+    styles[styleID] = nil
+    styleIDs[style] = nil
   }
 
-  subscript(place: Int) -> WatchStyle {
-    guard let style = styles[place]?.style else { preconditionFailure("a watch holds its style") }
+  subscript(styleID: Int) -> WatchStyle {
+    guard let style = styles[styleID]?.style else { preconditionFailure("a watch holds its style") }
     return style
   }
 

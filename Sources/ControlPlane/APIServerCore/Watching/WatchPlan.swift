@@ -22,7 +22,7 @@ public struct WatchPlan: Sendable {
   }
 }
 
-extension Reading {
+extension ReadHandler {
   /// Without `timeoutSeconds`: from half an hour to an hour, so that they do not all end at once
   /// (kube-apiserver --min-request-timeout).
   private static let lifetimeSecondsMin: Int64 = 1800
@@ -30,13 +30,14 @@ extension Reading {
   private static let lifetimeSecondsMax: Int64 = 31_536_000
 
   static func watch(
-    _ scope: ObjectScope, _ options: ListOptions, _ exchange: inout Exchange, _ serving: Serving
-  ) throws(APIStatus) -> Verdict {
+    _ scope: ObjectScope, _ options: ListOptions, _ exchange: inout Exchange,
+    _ serving: ServerContext
+  ) throws(APIStatus) -> HandlerAction {
     let representation = try Representation(exchange, of: .watch)
     let start: WatchPlan.Start
     switch (options.sendsInitialEvents, options.revision) {
     case (true, .at(let revision)):
-      if let verdict = try reach(revision, exchange, serving) { return verdict }
+      if let verdict = try waitForRevision(revision, exchange, serving) { return verdict }
       start = .objects(marksEnd: options.allowsBookmarks)
     case (true, .latest), (nil, .latest):
       guard exchange.isFresh else { return .refresh }
@@ -54,9 +55,9 @@ extension Reading {
       guard serving.isReady else { return .refresh }
       start = .after(revision)
     }
-    let spread = Int64(exchange.id.number &* 2_654_435_761 % UInt64(lifetimeSecondsMin))
-    let asked = options.timeoutSeconds.flatMap { $0 > 0 ? $0 : nil }
-    let seconds = min(asked ?? lifetimeSecondsMin + spread, lifetimeSecondsMax)
+    let jitter = Int64(exchange.id.number &* 2_654_435_761 % UInt64(lifetimeSecondsMin))
+    let requestedSeconds = options.timeoutSeconds.flatMap { $0 > 0 ? $0 : nil }
+    let seconds = min(requestedSeconds ?? lifetimeSecondsMin + jitter, lifetimeSecondsMax)
     return .watch(
       WatchPlan(
         scope: scope, representation: representation, start: start,

@@ -13,8 +13,8 @@ struct WatcherIndex: Sendable {
     }
 
     mutating func insert(_ id: RequestID, _ slot: Int) {
-      let place = items.lastIndex { $0.id < id }.map { $0 + 1 } ?? 0
-      items.insert(Item(id: id, slot: slot), at: place)
+      let position = items.lastIndex { $0.id < id }.map { $0 + 1 } ?? 0
+      items.insert(Item(id: id, slot: slot), at: position)
     }
 
     mutating func remove(_ id: RequestID) { items.removeAll { $0.id == id } }
@@ -54,7 +54,7 @@ struct WatcherIndex: Sendable {
   }
 
   private static func names(_ scope: ObjectScope) -> Names {
-    if let only = scope.only { return Names(namespace: only.namespace, name: only.name) }
+    if let only = scope.singleKey { return Names(namespace: only.namespace, name: only.name) }
     return Names(namespace: scope.namespace ?? "")
   }
 }

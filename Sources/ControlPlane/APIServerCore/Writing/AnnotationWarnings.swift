@@ -9,7 +9,7 @@ import Registry
 enum AnnotationWarnings {
   private static let names =
     RolloutAnnotation.allCases.map(\.rawValue)
-    + [TrafficWeights.annotation, SteeringOrder.strategyAnnotation]
+    + [TrafficWeights.annotation, ReplicaOverride.strategyAnnotation]
 
   static func content(of intent: Intent) -> [String] {
     switch intent {
@@ -27,13 +27,13 @@ enum AnnotationWarnings {
         in: object["spec"]?["template"]?["metadata"], at: "spec.template.metadata", of: .pod)
   }
 
-  private static func warnings(in metadata: JSONValue?, at place: String, of kind: Kind) -> [String]
+  private static func warnings(in metadata: JSONValue?, at path: String, of kind: Kind) -> [String]
   {
     guard let annotations = metadata?["annotations"] else { return [] }
     return names.compactMap { name in
       guard let value = annotations[name]?.string, let advice = advice(on: name, value, in: kind)
       else { return nil }
-      return "\(place).annotations[\(name)]: has no effect; \(advice)"
+      return "\(path).annotations[\(name)]: has no effect; \(advice)"
     }
   }
 
@@ -43,9 +43,9 @@ enum AnnotationWarnings {
       guard kind == .service else { return "set it on a Service" }
       guard TrafficWeights(value) == nil else { return nil }
       return #"expected a label and weights from 0 to 100, such as "track: stable=95, canary=5""#
-    case SteeringOrder.strategyAnnotation:
+    case ReplicaOverride.strategyAnnotation:
       return kind == .deployment ? nil : "set it in the top-level metadata of a Deployment"
-    default: return RolloutAnnotation(rawValue: name)?.advice(on: value, in: kind)
+    default: return RolloutAnnotation(rawValue: name)?.validationMessage(on: value, in: kind)
     }
   }
 }

@@ -11,7 +11,7 @@ struct CollectionDeletion: Sendable {
   /// As they were when the request came, in the order of their keys.
   var objects: [StoredObject]
   /// The field selector has still to be held against the custom fields of these.
-  var unscreened: ArraySlice<StoredObject> = []
+  var unfiltered: ArraySlice<StoredObject> = []
   /// A webhook is converting the first of them.
   var conversion: Conversion?
   /// Everything before it has been dealt with.
@@ -27,21 +27,21 @@ extension WriteRequest {
   /// An answer has no room for more.
   private static let warningsMax = 256
 
-  mutating func deleteCollection(_ exchange: inout Exchange) throws(APIStatus) -> Verdict {
+  mutating func deleteCollection(_ exchange: inout Exchange) throws(APIStatus) -> HandlerAction {
     let request = try DeleteRequest(exchange)
     exchange.warnings = request.warnings(for: target.kind)
     var deletion: CollectionDeletion
-    if let begun = exchange.deletion {
-      deletion = begun
+    if let inProgress = exchange.deletion {
+      deletion = inProgress
       // An object that finalizers hold must not be shown to webhooks a second time.
-      if case .committed? = exchange.answer {
-        (deletion.next, exchange.answer) = (begun.next + 1, nil)
+      if case .committed? = exchange.lastResult {
+        (deletion.next, exchange.lastResult) = (inProgress.next + 1, nil)
       }
     } else {
       guard exchange.isFresh else { return .refresh }
       deletion = try select(by: exchange.info.target)
     }
-    if let verdict = try screen(&deletion, &exchange) {
+    if let verdict = try filterByCustomFields(&deletion, &exchange) {
       exchange.deletion = deletion
       return verdict
     }
@@ -59,15 +59,16 @@ extension WriteRequest {
         continue
       }
       exchange.deletion = deletion
-      return .commit(Commit(transaction, then: .askAgain))
+      return .commit(PendingCommit(transaction, then: .rerunHandler))
     }
     let (kind, representation) = (target.served, representation)
     let states = deletion.objects.compactMap(ObjectState.init)
-    let answer: @Sendable ([ObjectState]) -> Verdict = { [revision = deletion.revision] states in
+    let respond: @Sendable ([ObjectState]) -> HandlerAction = {
+      [revision = deletion.revision] states in
       .respond(representation.response(.ok, document: Self.list(states, kind, at: revision)))
     }
-    guard let custom = kind.custom else { return answer(states) }
-    return try Reading.converting(states, to: custom, &exchange, serving, finish: answer)
+    guard let custom = kind.custom else { return respond(states) }
+    return try ReadHandler.converting(states, to: custom, &exchange, serving, finish: respond)
   }
 
   /// Nil for an object that is gone already, or has been made anew. Preconditions are of each one.
@@ -84,7 +85,7 @@ extension WriteRequest {
     return try transaction([.delete(current, request.options(for: current))], manager: nil)
   }
 
-  private func select(by target: RequestTarget) throws(APIStatus) -> CollectionDeletion {
+  private func select(by target: APIRequestTarget) throws(APIStatus) -> CollectionDeletion {
     let options = try ListOptions(target, of: self.target.served, isWatch: false)
     let namespace = self.target.namespace
     let scope = ObjectScope(
@@ -95,34 +96,35 @@ extension WriteRequest {
     guard scope.selector.fields.hasCustomFields else {
       return CollectionDeletion(objects: found, revision: serving.revision)
     }
-    return CollectionDeletion(objects: [], unscreened: found[...], revision: serving.revision)
+    return CollectionDeletion(objects: [], unfiltered: found[...], revision: serving.revision)
   }
 
   /// Keeps the objects whose custom fields are selected in the path's version. Returns a verdict
   /// where a webhook has to be asked for that version, or has failed.
-  private func screen(
+  private func filterByCustomFields(
     _ deletion: inout CollectionDeletion, _ exchange: inout Exchange
-  ) throws(APIStatus) -> Verdict? {
-    guard let custom = target.served.custom, !deletion.unscreened.isEmpty else { return nil }
+  ) throws(APIStatus) -> HandlerAction? {
+    guard let custom = target.served.custom, !deletion.unfiltered.isEmpty else { return nil }
     let options = try ListOptions(exchange.info.target, of: target.served, isWatch: false)
-    while !deletion.unscreened.isEmpty {
-      let batch = deletion.unscreened.prefix(Conversion.objectsMax)
+    while !deletion.unfiltered.isEmpty {
+      let batch = deletion.unfiltered.prefix(Conversion.objectsMax)
       var states = batch.compactMap(ObjectState.init)
-      let places = states.indices.filter { states[$0].needsWebhook(for: custom) }
-      if !places.isEmpty {
-        let asked = places.map { states[$0] }
-        let seed = exchange.id.number &+ UInt64(deletion.unscreened.count)
+      let indexes = states.indices.filter { states[$0].needsWebhook(for: custom) }
+      if !indexes.isEmpty {
+        let toConvert = indexes.map { states[$0] }
+        let seed = exchange.id.number &+ UInt64(deletion.unfiltered.count)
         let conversion =
           if let known = deletion.conversion.take() { known } else {
-            try Conversion(asked, to: custom, in: serving.view, seed: seed)
+            try Conversion(toConvert, to: custom, in: serving.view, seed: seed)
           }
-        guard let answer = exchange.answer(to: conversion.question) else {
+        guard let shellResponse = exchange.shellResponse(to: conversion.shellRequest) else {
           deletion.conversion = conversion
-          return .ask(conversion.question)
+          return .callShell(conversion.shellRequest)
         }
         do throws(APIStatus) {
-          for (place, state) in zip(places, try conversion.states(asked, in: answer)) {
-            states[place] = state
+          for (position, state) in zip(indexes, try conversion.states(toConvert, in: shellResponse))
+          {
+            states[position] = state
           }
         } catch {
           return .respond(error.response)
@@ -130,7 +132,7 @@ extension WriteRequest {
       }
       deletion.objects += zip(batch, states).filter { options.selector.fields.matchesCustom($1) }
         .map(\.0)
-      deletion.unscreened = deletion.unscreened.dropFirst(batch.count)
+      deletion.unfiltered = deletion.unfiltered.dropFirst(batch.count)
     }
     return nil
   }

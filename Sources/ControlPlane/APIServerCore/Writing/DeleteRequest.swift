@@ -16,23 +16,23 @@ struct DeleteRequest: Equatable, Sendable {
     let body = exchange.request.body
     try RequestBody.checkLength(body)
     if body.isEmpty {
-      try self.init(Self.said(in: exchange.info.target))
+      try self.init(Self.queryOptions(in: exchange.info.target))
     } else {
       try self.init(Self.object(exchange.request))
     }
   }
 
   /// Of an object such as an Eviction's `deleteOptions`.
-  init(_ said: JSONObject) throws(APIStatus) {
+  init(_ json: JSONObject) throws(APIStatus) {
     var errors: [FieldError] = []
-    let dryRun = (said["dryRun"]?.array ?? []).compactMap(\.string)
+    let dryRun = (json["dryRun"]?.array ?? []).compactMap(\.string)
     isDryRun = !dryRun.isEmpty
     if let error = WriteOptions.dryRunError(dryRun) { errors.append(error) }
-    options.graceSeconds = said["gracePeriodSeconds"]?.int64
-    uid = said["preconditions"]?["uid"]?.string
-    resourceVersion = said["preconditions"]?["resourceVersion"]?.string
-    let orphans = said["orphanDependents"]?.bool
-    if let policy = said["propagationPolicy"]?.string {
+    options.gracePeriodSeconds = json["gracePeriodSeconds"]?.int64
+    uid = json["preconditions"]?["uid"]?.string
+    resourceVersion = json["preconditions"]?["resourceVersion"]?.string
+    let orphans = json["orphanDependents"]?.bool
+    if let policy = json["propagationPolicy"]?.string {
       if orphans != nil {
         errors.append(
           FieldError(
@@ -81,7 +81,7 @@ struct DeleteRequest: Equatable, Sendable {
   }
 
   /// As the body would say it.
-  private static func said(in target: RequestTarget) throws(APIStatus) -> JSONObject {
+  private static func queryOptions(in target: APIRequestTarget) throws(APIStatus) -> JSONObject {
     var object = JSONObject()
     let dryRun = target.values(of: "dryRun")
     if !dryRun.isEmpty { object["dryRun"] = .strings(dryRun) }

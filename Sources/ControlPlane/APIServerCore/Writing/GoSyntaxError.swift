@@ -4,7 +4,7 @@ import Base
 /// them.
 struct GoSyntaxError {
   private let text: [UInt8]
-  private var place = 0
+  private var offset = 0
   /// What is open: true for an object.
   private var open: [Bool] = []
 
@@ -30,25 +30,25 @@ struct GoSyntaxError {
   // MARK: - Structure
 
   private mutating func scan() throws(Failure) {
-    var wantsValue = true
+    var expectsValue = true
     while true {
-      if wantsValue {
-        wantsValue = try value()
-        if wantsValue { continue }
+      if expectsValue {
+        expectsValue = try value()
+        if expectsValue { continue }
       }
       guard let isObject = open.last else { break }
       let byte = try next()
       switch byte {
       case UInt8(ascii: ","):
         if isObject { try key(try next()) }
-        wantsValue = true
+        expectsValue = true
       case UInt8(ascii: "}") where isObject, UInt8(ascii: "]") where !isObject: open.removeLast()
       default:
         throw invalid(byte, isObject ? "after object key:value pair" : "after array element")
       }
     }
     skipSpace()
-    if place < text.count { throw invalid(text[place], "after top-level value") }
+    if offset < text.count { throw invalid(text[offset], "after top-level value") }
   }
 
   /// Whether another value must follow: the first one of what was opened.
@@ -63,8 +63,8 @@ struct GoSyntaxError {
       return true
     case UInt8(ascii: "["):
       skipSpace()
-      if place < text.count, text[place] == UInt8(ascii: "]") {
-        place += 1
+      if offset < text.count, text[offset] == UInt8(ascii: "]") {
+        offset += 1
         return false
       }
       open.append(false)
@@ -92,14 +92,14 @@ struct GoSyntaxError {
 
   private mutating func string() throws(Failure) {
     while true {
-      let byte = try take()
+      let byte = try readByte()
       switch byte {
       case UInt8(ascii: "\""): return
       case UInt8(ascii: "\\"):
-        let escape = try take()
+        let escape = try readByte()
         if escape == UInt8(ascii: "u") {
           for _ in 0..<4 {
-            let digit = try take()
+            let digit = try readByte()
             guard Self.isHex(digit) else {
               throw invalid(digit, "in \\u hexadecimal character escape")
             }
@@ -115,7 +115,7 @@ struct GoSyntaxError {
 
   private mutating func literal(_ word: String) throws(Failure) {
     for expected in word.utf8.dropFirst() {
-      let byte = try take()
+      let byte = try readByte()
       guard byte == expected else {
         throw invalid(
           byte, "in literal \(word) (expecting '\(Character(Unicode.Scalar(expected)))')")
@@ -126,19 +126,19 @@ struct GoSyntaxError {
   private mutating func number(_ first: UInt8) throws(Failure) {
     var digit = first
     if digit == UInt8(ascii: "-") {
-      digit = try take()
+      digit = try readByte()
       guard Self.isDigit(digit) else { throw invalid(digit, "in numeric literal") }
     }
     if digit != UInt8(ascii: "0") { skipDigits() }
-    if take(oneOf: ".") { try digits("after decimal point in numeric literal") }
-    if take(oneOf: "eE") {
-      _ = take(oneOf: "+-")
+    if accept(oneOf: ".") { try digits("after decimal point in numeric literal") }
+    if accept(oneOf: "eE") {
+      _ = accept(oneOf: "+-")
       try digits("in exponent of numeric literal")
     }
   }
 
   private mutating func digits(_ context: String) throws(Failure) {
-    let byte = try take()
+    let byte = try readByte()
     guard Self.isDigit(byte) else { throw invalid(byte, context) }
     skipDigits()
   }
@@ -147,27 +147,27 @@ struct GoSyntaxError {
 
   private mutating func next() throws(Failure) -> UInt8 {
     skipSpace()
-    return try take()
+    return try readByte()
   }
 
-  private mutating func take() throws(Failure) -> UInt8 {
-    guard place < text.count else { throw Failure(text: "unexpected end of JSON input") }
-    defer { place += 1 }
-    return text[place]
+  private mutating func readByte() throws(Failure) -> UInt8 {
+    guard offset < text.count else { throw Failure(text: "unexpected end of JSON input") }
+    defer { offset += 1 }
+    return text[offset]
   }
 
-  private mutating func take(oneOf bytes: String) -> Bool {
-    guard place < text.count, bytes.utf8.contains(text[place]) else { return false }
-    place += 1
+  private mutating func accept(oneOf bytes: String) -> Bool {
+    guard offset < text.count, bytes.utf8.contains(text[offset]) else { return false }
+    offset += 1
     return true
   }
 
   private mutating func skipSpace() {
-    while place < text.count, [0x20, 0x09, 0x0A, 0x0D].contains(text[place]) { place += 1 }
+    while offset < text.count, [0x20, 0x09, 0x0A, 0x0D].contains(text[offset]) { offset += 1 }
   }
 
   private mutating func skipDigits() {
-    while place < text.count, Self.isDigit(text[place]) { place += 1 }
+    while offset < text.count, Self.isDigit(text[offset]) { offset += 1 }
   }
 
   private static func isDigit(_ byte: UInt8) -> Bool {

@@ -6,7 +6,7 @@ import ReconcilerKit
 /// What a path shows of an object, and what a write through it changes: all else stays as it is.
 enum ObjectAspect: String, Hashable, Sendable {
   /// The object itself, but for its status.
-  case whole = ""
+  case mainResource = ""
   case status
   /// A Scale in the object's place: how many replicas are wanted.
   case scale
@@ -20,40 +20,40 @@ enum ObjectAspect: String, Hashable, Sendable {
   case approval
 
   /// The kind of bodies and answers.
-  func served(_ target: WriteTarget) -> Kind {
+  func bodyKind(_ target: WriteTarget) -> Kind {
     switch self {
     case .scale: Scale.kind
-    case .whole, .status, .finalize, .ephemeralContainers, .resize, .approval: target.served
+    case .mainResource, .status, .finalize, .ephemeralContainers, .resize, .approval: target.served
     }
   }
 
   /// What a client sees, without a resourceVersion.
-  func shown(_ object: JSONObject, _ target: WriteTarget) -> JSONObject {
+  func clientView(_ object: JSONObject, _ target: WriteTarget) -> JSONObject {
     switch self {
     case .scale: Scale.of(object, target.kind)
-    case .whole, .status, .finalize, .ephemeralContainers, .resize, .approval:
-      KindVersion.shown(object, as: target.served)
+    case .mainResource, .status, .finalize, .ephemeralContainers, .resize, .approval:
+      KindVersion.served(object, as: target.served)
     }
   }
 
   /// Returns the write that changes this aspect of the object to `shown`.
   func intent(
-    from current: StoredObject, to shown: JSONObject, _ target: WriteTarget
+    from current: StoredObject, to submitted: JSONObject, _ target: WriteTarget
   ) throws(APIStatus) -> Intent {
-    let wanted = self == .scale ? shown : KindVersion.stored(shown, of: target.kind)
+    let desired = self == .scale ? submitted : KindVersion.stored(submitted, of: target.kind)
     // The registry checks only whole objects, and an apply or a conversion can yield any value.
-    if self != .whole, self != .scale {
-      try wanted.checkTypes(of: target.kind, replacing: current.json)
+    if self != .mainResource, self != .scale {
+      try desired.checkTypes(of: target.kind, replacing: current.json)
     }
     return switch self {
-    case .whole: .update(from: current, to: wanted)
-    case .status: .updateStatus(from: current, to: wanted)
-    case .scale: .update(from: current, to: try Scale.applied(wanted, to: current, target.kind))
-    case .finalize: .updateSubresource(from: current, to: wanted, .finalize)
+    case .mainResource: .update(from: current, to: desired)
+    case .status: .updateStatus(from: current, to: desired)
+    case .scale: .update(from: current, to: try Scale.applied(desired, to: current, target.kind))
+    case .finalize: .updateSubresource(from: current, to: desired, .finalize)
     case .ephemeralContainers:
-      .updateSubresource(from: current, to: wanted, .ephemeralContainers)
-    case .resize: .updateSubresource(from: current, to: wanted, .resize)
-    case .approval: .updateSubresource(from: current, to: wanted, .approval)
+      .updateSubresource(from: current, to: desired, .ephemeralContainers)
+    case .resize: .updateSubresource(from: current, to: desired, .resize)
+    case .approval: .updateSubresource(from: current, to: desired, .approval)
     }
   }
 }

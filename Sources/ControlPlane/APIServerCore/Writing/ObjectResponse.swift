@@ -22,7 +22,7 @@ struct ObjectResponse: Sendable {
   }
 
   /// As a Txn leaves it; `revision` is 0 for what was never stored.
-  func response(_ written: ObjectTransaction.Written, revision: Int64) -> APIResponse {
+  func response(_ written: ObjectTransaction.WrittenObject, revision: Int64) -> APIResponse {
     guard aspect != .scale, revision > 0 else {
       return document(written.json, revision: revision)
     }
@@ -32,7 +32,7 @@ struct ObjectResponse: Sendable {
   }
 
   private func document(_ json: JSONObject, revision: Int64) -> APIResponse {
-    var shown = aspect.shown(json, target)
+    var shown = aspect.clientView(json, target)
     shown.edit("metadata") {
       $0["resourceVersion"] = revision > 0 ? .string(String(revision)) : nil
     }

@@ -5,9 +5,9 @@ import Objects
 
 /// One of the patches that change what an object has, read from its body.
 enum PatchBody: Equatable, Sendable {
-  case json(JSONPatch, complaints: [String])
-  case merge(JSONObject, complaints: [String])
-  case strategic(JSONObject, complaints: [String])
+  case json(JSONPatch, strictErrors: [String])
+  case merge(JSONObject, strictErrors: [String])
+  case strategic(JSONObject, strictErrors: [String])
 
   static let apply = "application/apply-patch+yaml"
 
@@ -17,15 +17,15 @@ enum PatchBody: Equatable, Sendable {
     case "application/json-patch+json":
       self = .json(
         try Self.jsonPatch(request.body),
-        complaints: StrictFields.complaints(in: request.body, as: .patch))
+        strictErrors: StrictFields.errors(in: request.body, as: .patch))
     case "application/merge-patch+json":
-      var complaints: [String] = []
-      let patch = try Self.object(request.body, "error decoding patch: ", &complaints)
-      self = .merge(patch, complaints: complaints)
+      var strictErrors: [String] = []
+      let patch = try Self.object(request.body, "error decoding patch: ", &strictErrors)
+      self = .merge(patch, strictErrors: strictErrors)
     case "application/strategic-merge-patch+json":
-      var complaints: [String] = []
-      let patch = try Self.object(request.body, "", &complaints)
-      self = .strategic(patch, complaints: complaints)
+      var strictErrors: [String] = []
+      let patch = try Self.object(request.body, "", &strictErrors)
+      self = .strategic(patch, strictErrors: strictErrors)
     default: throw Self.unsupported
     }
   }
@@ -55,13 +55,13 @@ enum PatchBody: Equatable, Sendable {
           413, "RequestEntityTooLarge",
           "Request entity too large: The allowed maximum operations in a JSON patch is "
             + "\(JSONPatch.operationsMax), got \(count)")
-      case .malformed, .unknownOperation, .failed: throw unfit
+      case .malformed, .unknownOperation, .failed: throw cannotApply
       }
     }
   }
 
   private static func object(
-    _ body: Bytes, _ prefix: String, _ complaints: inout [String]
+    _ body: Bytes, _ prefix: String, _ strictErrors: inout [String]
   ) throws(APIStatus) -> JSONObject {
     let value: JSONValue
     var duplicates: [String] = []
@@ -75,12 +75,12 @@ enum PatchBody: Equatable, Sendable {
         "\(prefix)json: cannot unmarshal \(value.goKind) "
           + "into Go value of type map[string]interface {}")
     }
-    if !duplicates.isEmpty { complaints = StrictFields.complaints(in: body, as: .free) }
+    if !duplicates.isEmpty { strictErrors = StrictFields.errors(in: body, as: .free) }
     return object
   }
 
   /// A JSON patch that does not fit the object; its reason is not told.
-  private static let unfit = APIStatus(
+  private static let cannotApply = APIStatus(
     422, "Invalid", "the server rejected our request due to an error in our request",
     APIStatus.Details())
 
@@ -99,13 +99,13 @@ enum PatchBody: Equatable, Sendable {
         case .failed(let index, .tooDeep):
           throw .badRequest(
             "JSON patch operation \(index) would make the object exceed the maximum nesting depth")
-        case .failed(let index, .copiesTooMuch):
+        case .failed(let index, .copyLimitExceeded):
           throw APIStatus(
             413, "RequestEntityTooLarge",
             "Request entity too large: the JSON patch copies or moves too much data "
               + "at operation \(index)"
           )
-        default: throw Self.unfit
+        default: throw Self.cannotApply
         }
       }
     case .merge(let patch, _): return .object(JSONMergePatch.apply(patch, to: object))
@@ -129,16 +129,16 @@ enum PatchBody: Equatable, Sendable {
   }
 
   /// What strict decoding minds of the patch itself.
-  var complaints: [String] {
+  var strictErrors: [String] {
     switch self {
-    case .json(_, let complaints), .merge(_, let complaints), .strategic(_, let complaints):
-      complaints
+    case .json(_, let strictErrors), .merge(_, let strictErrors), .strategic(_, let strictErrors):
+      strictErrors
     }
   }
 
   /// What an error about the patched object shows of it (patcher.applyJSPatch,
   /// strategicPatchObject).
-  func shown(_ patched: JSONValue) -> String {
+  func errorValue(_ patched: JSONValue) -> String {
     switch self {
     case .json, .merge: "\"\(patched.sorted.text())\""
     case .strategic(let patch, _): "\"\(JSONValue.object(patch).goText)\""

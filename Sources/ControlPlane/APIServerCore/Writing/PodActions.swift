@@ -10,9 +10,9 @@ extension WriteRequest {
   // MARK: - Binding
 
   /// `pods/NAME/binding`, and `bindings`, which names the pod in its body.
-  mutating func bind(_ exchange: inout Exchange) throws(APIStatus) -> Verdict {
+  mutating func bind(_ exchange: inout Exchange) throws(APIStatus) -> HandlerAction {
     let options = try WriteOptions(exchange)
-    let binding = try action(.bindingBody, &exchange, options)
+    let binding = try decodeAction(.bindingBody, &exchange, options)
     if let uid = binding["metadata"]?["uid"]?.string, !uid.isEmpty,
       let current, uid != current.meta.uid
     {
@@ -40,18 +40,18 @@ extension WriteRequest {
     }
     let transaction = try transaction(
       [.bind(pod: existing(), node: node)], manager: manager(options))
-    return done(exchange, transaction, isDryRun: options.isDryRun)
+    return commitAction(exchange, transaction, isDryRun: options.isDryRun)
   }
 
   /// The body of an action, which must be about the pod that the path names.
-  private func action(
+  private func decodeAction(
     _ kind: Kind, _ exchange: inout Exchange, _ options: WriteOptions
   ) throws(APIStatus) -> JSONObject {
     let reader = RequestBody(kind: kind, validation: options.fieldValidation)
     let decoded = try reader.decode(exchange.request)
     exchange.warnings = decoded.warnings
     var object = decoded.object
-    try placeInNamespace(&object)
+    try ensureNamespace(&object)
     guard object["metadata"]?["name"]?.string == target.name else {
       throw .badRequest("name in URL does not match name in \(kind.name) object")
     }
@@ -59,9 +59,9 @@ extension WriteRequest {
   }
 
   /// Answers with a Status: what was done is no object.
-  private func done(
+  private func commitAction(
     _ exchange: Exchange, _ transaction: ObjectTransaction, isDryRun: Bool
-  ) -> Verdict {
+  ) -> HandlerAction {
     let success: JSONValue = [
       "kind": "Status", "apiVersion": "v1", "metadata": [:], "status": "Success", "code": 201,
     ]
@@ -69,7 +69,7 @@ extension WriteRequest {
     guard !isDryRun, !transaction.writes.isEmpty else {
       return exchange.isFresh ? .respond(response) : .refresh
     }
-    var commit = Commit(transaction, then: .respond { _ in response })
+    var commit = PendingCommit(transaction, then: .respond { _ in response })
     // A drain evicts all pods of a node at once, and many of them spend the same budget.
     commit.contendedKey = transaction.writes.map(\.key).first {
       $0.collection == .objects(.podDisruptionBudget)
@@ -80,27 +80,27 @@ extension WriteRequest {
   // MARK: - Eviction
 
   /// Deletes a pod if its disruption budget allows it.
-  mutating func evict(_ exchange: inout Exchange) throws(APIStatus) -> Verdict {
+  mutating func evict(_ exchange: inout Exchange) throws(APIStatus) -> HandlerAction {
     let options = try WriteOptions(exchange)
-    let eviction = try action(.eviction, &exchange, options)
+    let eviction = try decodeAction(.eviction, &exchange, options)
     let request = try DeleteRequest(eviction["deleteOptions"]?.object ?? JSONObject())
     // No Txn can compare that a pod has no budget, so the view must know of every budget.
     guard exchange.isFresh else { return .refresh }
     let pod = try existing()
     try check(request, pod)
     let step: Step
-    do throws(VoluntaryEviction.Refusal) {
+    do throws(VoluntaryEviction.Failure) {
       step = try VoluntaryEviction.step(
         evicting: pod, request.options, in: serving.view, at: serving.now)
     } catch {
       throw Self.status(of: error)
     }
     let transaction = try transaction(step.intents, guards: step.guards, manager: nil)
-    return done(exchange, transaction, isDryRun: options.isDryRun || request.isDryRun)
+    return commitAction(exchange, transaction, isDryRun: options.isDryRun || request.isDryRun)
   }
 
-  private static func status(of refusal: VoluntaryEviction.Refusal) -> APIStatus {
-    switch refusal {
+  private static func status(of rejection: VoluntaryEviction.Failure) -> APIStatus {
+    switch rejection {
     case .severalBudgets:
       APIStatus(
         500, "",

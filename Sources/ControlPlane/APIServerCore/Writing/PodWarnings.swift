@@ -9,30 +9,30 @@ struct PodWarnings {
   private let spec: JSONObject
   private let annotations: JSONObject
   /// Where the spec stands, and where the metadata: `spec.template.spec`.
-  private let place: String
+  private let fieldPath: String
   private let metadata: String
 
   /// `path`: to the spec.
   init(_ template: JSONValue?, spec: JSONObject, at path: [String]) {
     self.spec = spec
     annotations = template?["metadata"]?["annotations"]?.object ?? JSONObject()
-    place = path.joined(separator: ".")
+    fieldPath = path.joined(separator: ".")
     metadata = (path.dropLast() + ["metadata"]).joined(separator: ".")
   }
 
   /// In Kubernetes' order; what containers are warned of comes between the two.
-  var before: [String] {
-    labels + spreads + oldAnnotations + volumes
+  var leading: [String] {
+    labels + spreads + deprecatedAnnotations + volumes
       + duplicates("hostAliases", "ip") + duplicates("imagePullSecrets", "name") + emptySecrets
       + podProfile
   }
 
-  var behind: [String] { grace + affinities }
+  var trailing: [String] { grace + affinities }
 
   // MARK: - Labels of nodes
 
   /// pkg/api/node GetNodeLabelDeprecatedMessage.
-  private static let oldLabels: [String: String] = [
+  private static let deprecatedLabels: [String: String] = [
     "app.kubernetes.io/created-by": "deprecated since v1.19",
     "beta.kubernetes.io/arch": #"deprecated since v1.14; use "kubernetes.io/arch" instead"#,
     "beta.kubernetes.io/instance-type":
@@ -50,12 +50,12 @@ struct PodWarnings {
   private var labels: [String] {
     let names = (spec["nodeSelector"]?.object?.members ?? []).map(\.name).sorted()
     let selected = names.compactMap { name in
-      Self.oldLabels[name].map { "\(place).nodeSelector[\(name)]: \($0)" }
+      Self.deprecatedLabels[name].map { "\(fieldPath).nodeSelector[\(name)]: \($0)" }
     }
     let affinity = spec["affinity"]?["nodeAffinity"]
     let required = "requiredDuringSchedulingIgnoredDuringExecution"
     let preferred = "preferredDuringSchedulingIgnoredDuringExecution"
-    let start = "\(place).affinity.nodeAffinity"
+    let start = "\(fieldPath).affinity.nodeAffinity"
     let terms =
       elements(affinity?[required]?["nodeSelectorTerms"]).map {
         ($0.element, "\(start).\(required).nodeSelectorTerms[\($0.offset)]")
@@ -64,16 +64,17 @@ struct PodWarnings {
         ($0.element["preference"] ?? .null, "\(start).\(preferred)[\($0.offset)].preference")
       }
     return selected
-      + terms.flatMap { term, place in
+      + terms.flatMap { term, fieldPath in
         elements(term["matchExpressions"]).compactMap { index, expression in
-          Self.oldKey(expression["key"], at: "\(place).matchExpressions[\(index)].key")
+          Self.deprecatedKeyWarning(
+            expression["key"], at: "\(fieldPath).matchExpressions[\(index)].key")
         }
       }
   }
 
-  private static func oldKey(_ key: JSONValue?, at place: String) -> String? {
-    guard let key = key?.string, let text = oldLabels[key] else { return nil }
-    return "\(place): \(key) is \(text)"
+  private static func deprecatedKeyWarning(_ key: JSONValue?, at fieldPath: String) -> String? {
+    guard let key = key?.string, let text = deprecatedLabels[key] else { return nil }
+    return "\(fieldPath): \(key) is \(text)"
   }
 
   private func elements(_ list: JSONValue?) -> [(offset: Int, element: JSONValue)] {
@@ -86,11 +87,11 @@ struct PodWarnings {
 
   private var spreads: [String] {
     elements(spec["topologySpreadConstraints"]).flatMap { index, constraint in
-      let place = "\(place).topologySpreadConstraints[\(index)]"
+      let fieldPath = "\(fieldPath).topologySpreadConstraints[\(index)]"
       return [
-        Self.oldKey(constraint["topologyKey"], at: "\(place).topologyKey"),
+        Self.deprecatedKeyWarning(constraint["topologyKey"], at: "\(fieldPath).topologyKey"),
         constraint["labelSelector"]?.object == nil
-          ? "\(place).labelSelector: \(Self.noPods)" : nil,
+          ? "\(fieldPath).labelSelector: \(Self.noPods)" : nil,
       ].compactMap { $0 }
     }
   }
@@ -102,7 +103,8 @@ struct PodWarnings {
         return elements(spec["affinity"]?[kind]?[list]).compactMap { index, term -> String? in
           let selector = (inner.isEmpty ? term : term["podAffinityTerm"])?["labelSelector"]
           guard selector?.object == nil else { return nil }
-          return "\(place).affinity.\(kind).\(list)[\(index)]\(inner).labelSelector: \(Self.noPods)"
+          return
+            "\(fieldPath).affinity.\(kind).\(list)[\(index)]\(inner).labelSelector: \(Self.noPods)"
         }
       }
     }
@@ -110,17 +112,21 @@ struct PodWarnings {
 
   // MARK: - What does nothing any more
 
-  private static let oldAnnotations = [
+  private static let deprecatedAnnotations = [
     ("scheduler.alpha.kubernetes.io/critical-pod", "v1.16+", "priorityClassName"),
     ("security.alpha.kubernetes.io/sysctls", "v1.11+", "sysctls"),
     ("security.alpha.kubernetes.io/unsafe-sysctls", "v1.11+", "sysctls"),
   ]
 
-  private var oldAnnotations: [String] {
-    Self.oldAnnotations.compactMap { oldAnnotation($0.0, since: $0.1, field: $0.2) }
+  private var deprecatedAnnotations: [String] {
+    Self.deprecatedAnnotations.compactMap {
+      deprecatedAnnotationWarning($0.0, since: $0.1, field: $0.2)
+    }
   }
 
-  private func oldAnnotation(_ name: String, since version: String, field: String) -> String? {
+  private func deprecatedAnnotationWarning(_ name: String, since version: String, field: String)
+    -> String?
+  {
     guard annotations[name] != nil else { return nil }
     return "\(metadata).annotations[\(name)]: non-functional in \(version); "
       + "use the \"\(field)\" field instead"
@@ -129,7 +135,8 @@ struct PodWarnings {
   private var podProfile: [String] {
     guard spec["securityContext"]?["seccompProfile"]?.object == nil else { return [] }
     let name = "seccomp.security.alpha.kubernetes.io/pod"
-    return [oldAnnotation(name, since: "v1.27+", field: "seccompProfile")].compactMap { $0 }
+    return [deprecatedAnnotationWarning(name, since: "v1.27+", field: "seccompProfile")].compactMap
+    { $0 }
   }
 
   func profiles(of container: JSONValue) -> [String] {
@@ -137,9 +144,10 @@ struct PodWarnings {
     var warnings: [String] = []
     if context?["seccompProfile"]?.object == nil {
       let seccomp = "container.seccomp.security.alpha.kubernetes.io/\(name)"
-      warnings += [oldAnnotation(seccomp, since: "v1.27+", field: "seccompProfile")].compactMap {
-        $0
-      }
+      warnings += [deprecatedAnnotationWarning(seccomp, since: "v1.27+", field: "seccompProfile")]
+        .compactMap {
+          $0
+        }
     }
     let appArmor = AppArmorAnnotation.prefix + name
     if annotations[appArmor] != nil, context?["appArmorProfile"]?.object == nil,
@@ -152,7 +160,7 @@ struct PodWarnings {
     return warnings
   }
 
-  private static let oldVolumes = [
+  private static let deprecatedVolumes = [
     ("photonPersistentDisk", "deprecated in v1.11, non-functional in v1.16+"),
     ("gitRepo", "deprecated in v1.11"),
     ("scaleIO", "deprecated in v1.16, non-functional in v1.22+"),
@@ -166,9 +174,9 @@ struct PodWarnings {
 
   private var volumes: [String] {
     elements(spec["volumes"]).flatMap { index, volume in
-      Self.oldVolumes.filter { volume[$0.0]?.object != nil }.map { name, text in
+      Self.deprecatedVolumes.filter { volume[$0.0]?.object != nil }.map { name, text in
         // Go's field is named so, whatever JSON calls it.
-        "\(place).volumes[\(index)].\(name == "storageos" ? "storageOS" : name): \(text)"
+        "\(fieldPath).volumes[\(index)].\(name == "storageos" ? "storageOS" : name): \(text)"
       }
     }
   }
@@ -180,22 +188,23 @@ struct PodWarnings {
     return elements(spec[list]).compactMap { index, element in
       let value = element[field]?.string ?? ""
       guard !seen.insert(value).inserted else { return nil }
-      return "\(place).\(list)[\(index)].\(field): duplicate \(field) \(GoText.quoted(value))"
+      return "\(fieldPath).\(list)[\(index)].\(field): duplicate \(field) \(GoText.quoted(value))"
     }
   }
 
   private var emptySecrets: [String] {
     elements(spec["imagePullSecrets"]).filter { ($0.element["name"]?.string ?? "").isEmpty }
-      .map { "\(place).imagePullSecrets[\($0.offset)].name: invalid empty name \"\"" }
+      .map { "\(fieldPath).imagePullSecrets[\($0.offset)].name: invalid empty name \"\"" }
   }
 
   /// The warning about a negative grace period. Only templates get it: in a Pod, kube-apiserver
   /// replaces the negative value by 1 before it looks for warnings.
   private var grace: [String] {
-    guard place != "spec", let seconds = spec["terminationGracePeriodSeconds"]?.int64, seconds < 0
+    guard fieldPath != "spec", let seconds = spec["terminationGracePeriodSeconds"]?.int64,
+      seconds < 0
     else { return [] }
     return [
-      "\(place).terminationGracePeriodSeconds: must be >= 0; negative values are invalid and will "
+      "\(fieldPath).terminationGracePeriodSeconds: must be >= 0; negative values are invalid and will "
         + "be treated as 1"
     ]
   }

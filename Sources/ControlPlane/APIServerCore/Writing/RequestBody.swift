@@ -17,9 +17,9 @@ struct RequestBody {
   var isOptions = false
 
   /// What the text of a body says beside its object.
-  private struct TextNotes {
+  private struct Duplicates {
     /// An object in JSON has a member twice.
-    var isRepeating = false
+    var hasDuplicateMember = false
     var repeatedKeys = RepeatedKeys([])
   }
 
@@ -44,27 +44,27 @@ struct RequestBody {
 
   func decode(_ request: APIRequest) throws(APIStatus) -> Decoded {
     try Self.checkLength(request.body)
-    var notes = TextNotes()
+    var found = Duplicates()
     var object: JSONObject
     let format = try BodyFormat(of: request.fields)
     switch format {
-    case .json: object = try json(request.body, &notes)
-    case .yaml: object = try yaml(request.body, &notes)
+    case .json: object = try json(request.body, &found)
+    case .yaml: object = try yaml(request.body, &found)
     case .protobuf where kind.isCustom:
       throw BodyFormat.unsupported([BodyFormat.json, .yaml].map(\.rawValue))
     case .protobuf: object = try protobuf(request.body)
     }
     if let custom = kind.custom {
-      return try checked(object, as: custom, notes, request.body, isJSON: format == .json)
+      return try validated(object, as: custom, found, request.body, isJSON: format == .json)
     }
     try setType(of: &object)
-    return try checked(object, notes, text: format == .json ? request.body : nil)
+    return try validated(object, found, text: format == .json ? request.body : nil)
   }
 
   // MARK: - Formats
 
   private func json(
-    _ body: Bytes, _ notes: inout TextNotes
+    _ body: Bytes, _ found: inout Duplicates
   ) throws(APIStatus) -> JSONObject {
     var duplicates: [String] = []
     let value: JSONValue
@@ -74,12 +74,12 @@ struct RequestBody {
       throw unrecognized(
         "couldn't get version/kind; json parse error: \(GoJSON.text(of: error, in: body))", body)
     }
-    notes.isRepeating = !duplicates.isEmpty
+    found.hasDuplicateMember = !duplicates.isEmpty
     return try self.object(value, body)
   }
 
   private func yaml(
-    _ body: Bytes, _ notes: inout TextNotes
+    _ body: Bytes, _ found: inout Duplicates
   ) throws(APIStatus) -> JSONObject {
     let documents: [YAMLDocument]
     do throws(YAMLError) {
@@ -90,7 +90,7 @@ struct RequestBody {
     guard documents.count <= 1 else {
       throw unrecognized("yaml: expected one document, found \(documents.count)", body)
     }
-    notes.repeatedKeys = RepeatedKeys(documents.first?.duplicateKeys ?? [])
+    found.repeatedKeys = RepeatedKeys(documents.first?.duplicateKeys ?? [])
     return try object(documents.first?.value ?? .null, body)
   }
 
@@ -109,13 +109,13 @@ struct RequestBody {
     let apiVersion = object["apiVersion"]?.string ?? ""
     let name = object["kind"]?.string ?? ""
     if apiVersion == kind.apiVersion, name == kind.name { return }
-    let wanted = (
+    let specified = (
       apiVersion.isEmpty ? kind.apiVersion : apiVersion, name.isEmpty ? kind.name : name
     )
     if isOptions {
-      guard wanted.1 == kind.name else { throw noOptions(wanted.0, wanted.1) }
-    } else if wanted != (kind.apiVersion, kind.name) {
-      throw otherKind(wanted.0, wanted.1)
+      guard specified.1 == kind.name else { throw noOptions(specified.0, specified.1) }
+    } else if specified != (kind.apiVersion, kind.name) {
+      throw kindMismatch(specified.0, specified.1)
     }
     var members = [
       JSONObject.Member(name: "apiVersion", value: .string(kind.apiVersion)),
@@ -132,13 +132,13 @@ struct RequestBody {
         + "in scheme \"pkg/apis/meta/internalversion/scheme/register.go:27\"")
   }
 
-  private func otherKind(_ apiVersion: String, _ name: String) -> APIStatus {
+  private func kindMismatch(_ apiVersion: String, _ name: String) -> APIStatus {
     let version = String(apiVersion.split(byte: "/").last ?? "")
     // Kubernetes still knows the first version of definitions, although it serves it no more.
     let served =
       apiVersion == "apiextensions.k8s.io/v1beta1" ? "apiextensions.k8s.io/v1" : apiVersion
     guard let other = ResourceTable.kubernetes.resource(apiVersion: served, kind: name) else {
-      return refusal(
+      return decodeError(
         name, version,
         "no kind \"\(name)\" is registered for version \"\(apiVersion)\" "
           + "in scheme \"pkg/api/legacyscheme/scheme.go:30\"")
@@ -148,7 +148,7 @@ struct RequestBody {
         "the API version in the data (\(apiVersion)) does not match the expected API version "
           + "(\(kind.apiVersion))")
     }
-    return refusal(
+    return decodeError(
       name, version,
       "converting (\(version).\(name)) to (\(Self.package(kind)).\(kind.name)): unknown conversion")
   }
@@ -161,30 +161,30 @@ struct RequestBody {
   // MARK: - Fields
 
   /// `text`: of a body in JSON.
-  private func checked(
-    _ object: JSONObject, _ notes: TextNotes, text: Bytes?
+  private func validated(
+    _ object: JSONObject, _ found: Duplicates, text: Bytes?
   ) throws(APIStatus) -> Decoded {
     guard let type = Schema.kubernetes.type(of: kind) else { throw .noSuchPath }
-    let fitted: FittedObject
+    let normalized: NormalizedObject
     do throws(SchemaProblem) {
-      fitted = try FittedObject(object, type)
+      normalized = try NormalizedObject(object, type)
     } catch {
-      throw refusal(kind.name, kind.version, error.kubernetesText)
+      throw decodeError(kind.name, kind.version, error.kubernetesText)
     }
-    let decoded = Decoded(object: fitted.object, warnings: [])
+    let decoded = Decoded(object: normalized.object, warnings: [])
     guard validation != .ignore else { return decoded }
-    var complaints: [String] = []
-    if notes.isRepeating || !fitted.unknownFields.isEmpty {
-      complaints =
-        text.map { StrictFields.complaints(in: $0, as: .type(.object(type.name))) }
-        ?? StrictFields.complaints(in: object, type: type)
+    var strictErrors: [String] = []
+    if found.hasDuplicateMember || !normalized.unknownFields.isEmpty {
+      strictErrors =
+        text.map { StrictFields.errors(in: $0, as: .type(.object(type.name))) }
+        ?? StrictFields.errors(in: object, type: type)
     }
-    return try judged(fitted.object, complaints, notes)
+    return try applyFieldValidation(normalized.object, strictErrors, found)
   }
 
   /// A custom object must say its own type, and its schema tells which fields it has.
-  private func checked(
-    _ object: JSONObject, as custom: CustomVersion, _ notes: TextNotes, _ body: Bytes, isJSON: Bool
+  private func validated(
+    _ object: JSONObject, as custom: CustomVersion, _ found: Duplicates, _ body: Bytes, isJSON: Bool
   ) throws(APIStatus) -> Decoded {
     guard let name = object["kind"]?.string, !name.isEmpty else {
       throw unrecognized("Object 'Kind' is missing in '\(body.text)'", body)
@@ -195,35 +195,36 @@ struct RequestBody {
         "the API version in the data (\(apiVersion)) does not match the expected API version "
           + "(\(kind.apiVersion))")
     }
-    let fitted: FittedObject
+    let normalized: NormalizedObject
     do throws(UndecodableMetadata) {
-      fitted = try FittedObject(object, custom)
+      normalized = try NormalizedObject(object, custom)
     } catch {
-      throw refusal(kind.name, kind.version, error.text)
+      throw decodeError(kind.name, kind.version, error.text)
     }
-    try fitted.checkKind(is: kind)
-    guard validation != .ignore else { return Decoded(object: fitted.object, warnings: []) }
-    let repeated = notes.isRepeating && isJSON ? StrictFields.complaints(in: body, as: .free) : []
-    return try judged(fitted.object, repeated + fitted.complaints, notes)
+    try normalized.checkKind(is: kind)
+    guard validation != .ignore else { return Decoded(object: normalized.object, warnings: []) }
+    let repeated =
+      found.hasDuplicateMember && isJSON ? StrictFields.errors(in: body, as: .free) : []
+    return try applyFieldValidation(normalized.object, repeated + normalized.strictErrors, found)
   }
 
   /// Warns of what strict decoding minds, or refuses it.
-  private func judged(
-    _ object: JSONObject, _ complaints: [String], _ notes: TextNotes
+  private func applyFieldValidation(
+    _ object: JSONObject, _ strictErrors: [String], _ found: Duplicates
   ) throws(APIStatus) -> Decoded {
     guard validation == .strict else {
-      return Decoded(object: object, warnings: notes.repeatedKeys.lines + complaints)
+      return Decoded(object: object, warnings: found.repeatedKeys.lines + strictErrors)
     }
-    let complaints = (notes.repeatedKeys.error.map { [$0] } ?? []) + complaints
-    guard !complaints.isEmpty else { return Decoded(object: object, warnings: []) }
-    throw refusal(
+    let strictErrors = (found.repeatedKeys.error.map { [$0] } ?? []) + strictErrors
+    guard !strictErrors.isEmpty else { return Decoded(object: object, warnings: []) }
+    throw decodeError(
       kind.name, kind.version,
-      "strict decoding error: " + complaints.joined(separator: ", "))
+      "strict decoding error: " + strictErrors.joined(separator: ", "))
   }
 
   // MARK: - Refusals (apiserver transformDecodeError)
 
-  private func refusal(_ name: String, _ version: String, _ reason: String) -> APIStatus {
+  private func decodeError(_ name: String, _ version: String, _ reason: String) -> APIStatus {
     .badRequest(
       "\(name) in version \"\(version)\" cannot be handled as a \(kind.name): \(reason)")
   }
@@ -233,7 +234,7 @@ struct RequestBody {
       return try ProtobufObject.decode(body)
     } catch {
       switch error {
-      case .unknownKind(let apiVersion, let name): throw otherKind(apiVersion, name)
+      case .unknownKind(let apiVersion, let name): throw kindMismatch(apiVersion, name)
       case .notEnveloped:
         throw unrecognized(
           "provided data does not appear to be a protobuf message, "

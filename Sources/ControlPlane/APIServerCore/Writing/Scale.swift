@@ -12,8 +12,8 @@ enum Scale {
   private static let actualPath = MemberPath(".status.replicas")
 
   /// Returns where objects of a kind say how many replicas are wanted.
-  static func wantedPath(_ kind: Kind) -> MemberPath {
-    kind.custom?.version.scale?.wanted ?? specPath
+  static func desiredPath(_ kind: Kind) -> MemberPath {
+    kind.custom?.version.scale?.specReplicas ?? specPath
   }
 
   /// Returns the Scale of a custom object. Throws 500 for one that wants no number of replicas.
@@ -21,7 +21,7 @@ enum Scale {
     of state: ObjectState, _ custom: CustomVersion, _ kind: Kind
   ) throws(APIStatus) -> ObjectState {
     var object = state.json(as: custom)
-    let path = wantedPath(kind)
+    let path = desiredPath(kind)
     guard path.value(in: object) != nil else {
       throw .internalError("the spec replicas field \"\(path.text)\" does not exist")
     }
@@ -32,15 +32,15 @@ enum Scale {
   /// Returns the Scale that the scale subresource shows of an object.
   static func of(_ object: JSONObject, _ kind: Kind) -> JSONObject {
     let meta = object["metadata"]
-    var shown = JSONObject()
+    var scaleMetadata = JSONObject()
     for name in [
       "name", "namespace", "uid", "resourceVersion", "creationTimestamp",
     ] {
-      if let value = meta?[name], !value.isNull { shown[name] = value }
+      if let value = meta?[name], !value.isNull { scaleMetadata[name] = value }
     }
     let paths = kind.custom?.version.scale
-    let wanted = wantedPath(kind).value(in: object)?.int64 ?? 0
-    let actual = (paths?.actual ?? actualPath).value(in: object)?.int64 ?? 0
+    let desired = desiredPath(kind).value(in: object)?.int64 ?? 0
+    let actual = (paths?.statusReplicas ?? actualPath).value(in: object)?.int64 ?? 0
     var status = JSONObject([.init(name: "replicas", value: .number(actual))])
     let selector =
       kind.isCustom
@@ -48,8 +48,8 @@ enum Scale {
     if let selector, !kind.isCustom || !selector.isEmpty { status["selector"] = .string(selector) }
     return JSONObject([
       .init(name: "kind", value: "Scale"), .init(name: "apiVersion", value: "autoscaling/v1"),
-      .init(name: "metadata", value: .object(shown)),
-      .init(name: "spec", value: wanted == 0 ? [:] : ["replicas": .number(wanted)]),
+      .init(name: "metadata", value: .object(scaleMetadata)),
+      .init(name: "spec", value: desired == 0 ? [:] : ["replicas": .number(desired)]),
       .init(name: "status", value: .object(status)),
     ])
   }
@@ -63,11 +63,11 @@ enum Scale {
     // A custom kind's own validation words the refusal.
     if !kind.isCustom { try checkReplicas(replicas, name: current.meta.name) }
     var object = current.json
-    wantedPath(kind).set(.number(replicas), in: &object)
+    desiredPath(kind).set(.number(replicas), in: &object)
     object.edit("metadata") { meta in
       for name in ["uid", "resourceVersion"] {
-        if let said = scale["metadata"]?[name]?.string, !said.isEmpty {
-          meta[name] = .string(said)
+        if let value = scale["metadata"]?[name]?.string, !value.isEmpty {
+          meta[name] = .string(value)
         }
       }
     }

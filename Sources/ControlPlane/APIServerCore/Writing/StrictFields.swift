@@ -10,12 +10,12 @@ import Objects
 struct StrictFields {
   private let text: [UInt8]
   private let isPatch: Bool
-  private var place = 0
+  private var offset = 0
   private var path: [Step] = []
-  private var complaints: [String] = []
+  private var errors: [String] = []
   /// The hashes of those: a path is only written out once it is known to be new, since a body may
   /// repeat a member below a very long name as often as it has room for.
-  private var told: Set<Int> = []
+  private var reported: Set<Int> = []
 
   /// `spec`, `.containers`, `[0]`
   private struct Step {
@@ -25,11 +25,11 @@ struct StrictFields {
   }
 
   /// Complaints that Kubernetes keeps.
-  private static let complaintsMax = 100
+  private static let errorsMax = 100
 
   /// What a value is read as.
   enum Shape {
-    case type(ValueType)
+    case type(FieldType)
     /// Any value, read by the decoder itself: only repeated members are told.
     case free
     /// A value with a decoder of its own, which tells nothing.
@@ -39,17 +39,17 @@ struct StrictFields {
     case operation
   }
 
-  static func complaints(in text: Bytes, as shape: Shape) -> [String] {
+  static func errors(in text: Bytes, as shape: Shape) -> [String] {
     let isPatch = if case .patch = shape { true } else { false }
     var fields = StrictFields(text: text.array, isPatch: isPatch)
     fields.read(shape)
-    return fields.complaints
+    return fields.errors
   }
 
   /// Of an object whose text does not matter: Kubernetes makes one of its own then, with the
   /// members in the order of their names.
-  static func complaints(in object: JSONObject, type: TypeSchema) -> [String] {
-    complaints(
+  static func errors(in object: JSONObject, type: TypeSchema) -> [String] {
+    errors(
       in: Bytes(JSONValue.object(object).sorted.text()), as: .type(.object(type.name)))
   }
 
@@ -67,42 +67,42 @@ struct StrictFields {
     case UInt8(ascii: "["): readArray(shape)
     case UInt8(ascii: "\""): _ = string()
     default:
-      while let byte, !",]} \t\r\n".utf8.contains(byte) { place += 1 }
+      while let byte, !",]} \t\r\n".utf8.contains(byte) { offset += 1 }
     }
   }
 
   private mutating func readObject(_ shape: Shape) {
     var names: Set<Bytes> = []
-    place += 1
+    offset += 1
     while true {
       skipSpace()
       if byte == UInt8(ascii: ",") {
-        place += 1
+        offset += 1
         skipSpace()
       }
       guard byte == UInt8(ascii: "\"") else { break }
       let name = string()
       skipSpace()
-      place += 1
+      offset += 1
       enter(path.isEmpty ? name : ".\(name)")
       if let member = shape.member(name) {
-        if !shape.isOpaque, !names.insert(Bytes(name)).inserted { complain("duplicate") }
+        if !shape.isOpaque, !names.insert(Bytes(name)).inserted { report("duplicate") }
         read(member)
       } else {
-        complain("unknown")
+        report("unknown")
         read(.opaque)
       }
       path.removeLast()
     }
-    place += 1
+    offset += 1
   }
 
   private mutating func readArray(_ shape: Shape) {
-    place += 1
+    offset += 1
     var index = 0
     while true {
       skipSpace()
-      if byte == UInt8(ascii: ",") { place += 1 }
+      if byte == UInt8(ascii: ",") { offset += 1 }
       skipSpace()
       guard let byte, byte != UInt8(ascii: "]") else { break }
       enter("[\(index)]")
@@ -110,7 +110,7 @@ struct StrictFields {
       path.removeLast()
       index += 1
     }
-    place += 1
+    offset += 1
   }
 
   private mutating func enter(_ text: String) {
@@ -124,32 +124,32 @@ struct StrictFields {
     return hasher.finalize()
   }
 
-  private mutating func complain(_ what: String) {
-    guard complaints.count < Self.complaintsMax,
-      told.insert(Self.hash(path.last?.hash ?? 0, what)).inserted
+  private mutating func report(_ problem: String) {
+    guard errors.count < Self.errorsMax,
+      reported.insert(Self.hash(path.last?.hash ?? 0, problem)).inserted
     else { return }
-    let place = path.map(\.text).joined()
-    complaints.append("\(isPatch ? "json patch " : "")\(what) field \"\(place)\"")
+    let fieldPath = path.map(\.text).joined()
+    errors.append("\(isPatch ? "json patch " : "")\(problem) field \"\(fieldPath)\"")
   }
 
   // MARK: - Bytes
 
-  private var byte: UInt8? { place < text.count ? text[place] : nil }
+  private var byte: UInt8? { offset < text.count ? text[offset] : nil }
 
   private mutating func skipSpace() {
-    while let byte, [0x20, 0x09, 0x0A, 0x0D].contains(byte) { place += 1 }
+    while let byte, [0x20, 0x09, 0x0A, 0x0D].contains(byte) { offset += 1 }
   }
 
   private mutating func string() -> String {
-    let start = place
-    place += 1
+    let start = offset
+    offset += 1
     while let byte, byte != UInt8(ascii: "\"") {
-      place += byte == UInt8(ascii: "\\") ? 2 : 1
+      offset += byte == UInt8(ascii: "\\") ? 2 : 1
     }
-    place = min(place + 1, text.count)
+    offset = min(offset + 1, text.count)
     var duplicates: [String] = []
     // The text was parsed before, so this cannot fail.
-    let value = try? JSONValue(parsing: Bytes(Array(text[start..<place])), duplicates: &duplicates)
+    let value = try? JSONValue(parsing: Bytes(Array(text[start..<offset])), duplicates: &duplicates)
     return value?.string ?? ""
   }
 }

@@ -12,7 +12,7 @@ enum UnsupportedFields {
   }
 
   private static let ignored = "it has no effect"
-  private static let refused = "the pod will not start"
+  private static let blocksPod = "the pod will not start"
   private static let claim = ["resources.limits", "dataSourceRef.namespace"]
   private static let contexts = [
     "securityContext", "containers[].securityContext", "initContainers[].securityContext",
@@ -26,12 +26,12 @@ enum UnsupportedFields {
         "awsElasticBlockStore", "azureDisk", "azureFile", "cinder", "fc", "flexVolume",
         "gcePersistentDisk", "iscsi", "portworxVolume", "vsphereVolume",
       ].map { "volumes[].\($0)" },
-      refused + "; use a CSI driver")
+      blocksPod + "; use a CSI driver")
     + rows(
       [
         "schedulingGroup", "volumes[].projected.sources[].clusterTrustBundle",
         "volumes[].projected.sources[].podCertificate",
-      ], refused)
+      ], blocksPod)
     + rows(
       contexts.map { $0 + ".windowsOptions" } + ["securityContext.seLinuxChangePolicy"]
         + claim.map { "volumes[].ephemeral.volumeClaimTemplate.spec.\($0)" }, ignored)
@@ -47,18 +47,18 @@ enum UnsupportedFields {
       + rows(["devices[].bindingConditions"], "the device will not be allocated"),
   ]
 
-  static func warnings(inPod spec: JSONObject, at place: String) -> [String] {
-    pod.flatMap { warnings(.object(spec), $0.path[...], at: place, $0.effect) }
-      + processDevices(in: CoreV1.PodSpec(spec), at: place)
+  static func warnings(inPod spec: JSONObject, at fieldPath: String) -> [String] {
+    pod.flatMap { warnings(.object(spec), $0.path[...], at: fieldPath, $0.effect) }
+      + processDevices(in: CoreV1.PodSpec(spec), at: fieldPath)
   }
 
-  private static func processDevices(in spec: CoreV1.PodSpec, at place: String) -> [String] {
+  private static func processDevices(in spec: CoreV1.PodSpec, at fieldPath: String) -> [String] {
     guard
       spec.runtimeClassName == "process" || spec.containers.contains(where: { $0.image == "none" })
     else { return [] }
     return spec.containers.enumerated().flatMap { index, container in
       container.resources.limits.entries.filter { $0.name.contains(byte: "/") }.map {
-        "\(place).containers[\(index)].resources.limits[\($0.name)]: only counted; device plugins allocate no devices to host processes"
+        "\(fieldPath).containers[\(index)].resources.limits[\($0.name)]: only counted; device plugins allocate no devices to host processes"
       }
     }
   }
@@ -78,17 +78,19 @@ enum UnsupportedFields {
   }
 
   private static func warnings(
-    _ value: JSONValue?, _ path: ArraySlice<Substring>, at place: @autoclosure () -> String,
+    _ value: JSONValue?, _ path: ArraySlice<Substring>, at fieldPath: @autoclosure () -> String,
     _ effect: String
   ) -> [String] {
     guard let value, ![.null, false, [:], []].contains(value) else { return [] }
-    guard let step = path.first else { return ["\(place()): not supported by Keelson; \(effect)"] }
+    guard let step = path.first else {
+      return ["\(fieldPath()): not supported by Keelson; \(effect)"]
+    }
     guard step.hasSuffix("[]") else {
-      return warnings(value[String(step)], path.dropFirst(), at: "\(place()).\(step)", effect)
+      return warnings(value[String(step)], path.dropFirst(), at: "\(fieldPath()).\(step)", effect)
     }
     let name = String(step.dropLast(2))
     return (value[name]?.array ?? []).enumerated().flatMap { index, element in
-      warnings(element, path.dropFirst(), at: "\(place()).\(name)[\(index)]", effect)
+      warnings(element, path.dropFirst(), at: "\(fieldPath()).\(name)[\(index)]", effect)
     }
   }
 }

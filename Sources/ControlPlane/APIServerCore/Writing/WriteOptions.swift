@@ -46,7 +46,7 @@ struct WriteOptions: Equatable, Sendable {
         FieldError(path: "fieldManager", type: .required, detail: "is required for apply patch"))
     }
     errors += Self.managerErrors(manager)
-    fieldManager = manager.isEmpty ? Self.firstWord(of: exchange.request.fields) : manager
+    fieldManager = manager.isEmpty ? Self.userAgentPrefix(of: exchange.request.fields) : manager
     let validation = target["fieldValidation"] ?? ""
     if let known = FieldValidation(rawValue: validation) {
       fieldValidation = known
@@ -101,7 +101,7 @@ struct WriteOptions: Equatable, Sendable {
   }
 
   /// The User-Agent up to its first slash, without what is not printable.
-  private static func firstWord(of fields: HeaderFields) -> String {
+  private static func userAgentPrefix(of fields: HeaderFields) -> String {
     guard let agent = fields["user-agent"]?.utf8 else { return "unknown" }
     var name = ""
     for scalar in agent.unicodeScalars {

@@ -21,22 +21,22 @@ struct WriteTarget: Equatable, Sendable {
 
   /// Throws 404 for what is not kept, 405 for a path that does not take the verb.
   init(_ info: RequestInfo) throws(APIStatus) {
-    guard let asked = info.resource, let resource = asked.resource,
-      let kind = resource.keptKind
+    guard let requested = info.resource, let resource = requested.resource,
+      let kind = resource.storedKind
     else { throw .noSuchPath }
     served = resource.kind
     self.kind = kind
-    (namespace, name) = (asked.namespace, asked.name)
+    (namespace, name) = (requested.namespace, requested.name)
     guard kind.isNamespaced || namespace.isEmpty else { throw .noSuchPath }
-    if asked.subresource.isEmpty {
-      try Self.check(info.verb, of: resource, asked)
+    if requested.subresource.isEmpty {
+      try Self.check(info.verb, of: resource, requested)
     } else {
       guard !name.isEmpty, !kind.isNamespaced || !namespace.isEmpty else { throw .noSuchPath }
     }
   }
 
   private static func check(
-    _ verb: RequestInfo.Verb, of resource: Resource, _ asked: RequestInfo.ResourceRequest
+    _ verb: RequestInfo.Verb, of resource: Resource, _ requested: RequestInfo.ResourceRequest
   ) throws(APIStatus) {
     let needsName: Bool
     switch verb {
@@ -44,9 +44,11 @@ struct WriteTarget: Equatable, Sendable {
     case .create, .deletecollection, .get, .list, .watch, .post, .put, .head, .options:
       needsName = false
     }
-    let isWhole = !resource.kind.isNamespaced || !asked.namespace.isEmpty
-    if !isWhole && !asked.name.isEmpty { throw .noSuchPath }
-    guard isWhole, needsName != asked.name.isEmpty, resource.verbs.contains(verb.rawValue) else {
+    let hasRequiredNamespace = !resource.kind.isNamespaced || !requested.namespace.isEmpty
+    if !hasRequiredNamespace && !requested.name.isEmpty { throw .noSuchPath }
+    guard hasRequiredNamespace, needsName != requested.name.isEmpty,
+      resource.verbs.contains(verb.rawValue)
+    else {
       throw .methodNotAllowed
     }
   }

@@ -21,22 +21,23 @@ public enum WriteWarnings {
   /// Of a new object, or of what a change makes of an older one: once is enough.
   public static func content(of intent: Intent) -> [String] {
     switch intent {
-    case .create(let kind, let object) where kind.isCustom: return finalizers(of: object, were: [])
+    case .create(let kind, let object) where kind.isCustom:
+      return finalizers(of: object, previous: [])
     case .update(let old, let object) where old.objectKey?.kind.isCustom == true:
-      return finalizers(of: object, were: Set(old.meta.finalizers))
+      return finalizers(of: object, previous: Set(old.meta.finalizers))
     case .create(let kind, let object): return name(of: object, kind) + content(of: object, kind)
     case .update(let old, let object),
       .updateSubresource(let old, let object, .ephemeralContainers):
       guard case .object(let key) = old.key, object["spec"] != old.json["spec"] else { return [] }
       let before = Set(content(of: old.json, key.kind))
       return content(of: object, key.kind).filter { !before.contains($0) }
-    case .updateStatus, .updateSubresource, .bind, .delete, .put, .mark, .putRecord, .remove:
+    case .updateStatus, .updateSubresource, .bind, .delete, .put, .putMarker, .putRecord, .remove:
       return []
     }
   }
 
   /// Custom objects may have finalizers without a domain, which other kinds refuse.
-  private static func finalizers(of object: JSONObject, were known: Set<String>) -> [String] {
+  private static func finalizers(of object: JSONObject, previous known: Set<String>) -> [String] {
     let finalizers = (object["metadata"]?["finalizers"]?.array ?? []).compactMap(\.string)
     return finalizers.filter {
       !$0.contains(byte: "/") && !known.contains($0)
@@ -50,7 +51,7 @@ public enum WriteWarnings {
   /// Names that pods' hostnames are made of.
   private static func name(of object: JSONObject, _ kind: Kind) -> [String] {
     let owner: String
-    switch kind.folder {
+    switch kind.directory {
     case "pods": owner = "the Pod's hostname"
     case "cronjobs", "deployments", "jobs", "replicasets", "replicationcontrollers",
       "statefulsets":
@@ -59,37 +60,37 @@ public enum WriteWarnings {
     }
     // A generated name is longer only by letters and digits.
     let name = object["metadata"]?["name"]?.string ?? ""
-    let complaints = name.isEmpty ? [] : NameSyntax.labelComplaints(name)
-    guard !complaints.isEmpty else { return [] }
+    let violations = name.isEmpty ? [] : NameSyntax.validateLabel(name)
+    guard !violations.isEmpty else { return [] }
     return [
       "metadata.name: this is used in \(owner), which can result in surprising behavior; "
-        + "a DNS label is recommended: [\(complaints.joined(separator: " "))]"
+        + "a DNS label is recommended: [\(violations.joined(separator: " "))]"
     ]
   }
 
   private static func content(of object: JSONObject, _ kind: Kind) -> [String] {
     guard let path = podSpecPath(kind) else {
-      return ownContent(of: object, kind) + UnsupportedFields.warnings(in: object, of: kind)
+      return nonPodWarnings(of: object, kind) + UnsupportedFields.warnings(in: object, of: kind)
     }
     var template: JSONValue? = .object(object)
     for name in path.dropLast() { template = template?[name] }
     guard let spec = template?["spec"]?.object else { return [] }
-    let place = path.joined(separator: ".")
+    let fieldPath = path.joined(separator: ".")
     let pod = PodWarnings(template, spec: spec, at: path)
     let containers = ["initContainers", "containers"].flatMap { list in
       (spec[list]?.array ?? []).enumerated().flatMap { index, container in
-        pod.profiles(of: container) + warnings(of: container, at: "\(place).\(list)[\(index)]")
+        pod.profiles(of: container) + warnings(of: container, at: "\(fieldPath).\(list)[\(index)]")
       }
     }
-    return pod.before + AddressWarnings.pod(spec, at: place) + containers + pod.behind
-      + UnsupportedFields.warnings(inPod: spec, at: place)
+    return pod.leading + AddressWarnings.pod(spec, at: fieldPath) + containers + pod.trailing
+      + UnsupportedFields.warnings(inPod: spec, at: fieldPath)
   }
 
   // MARK: - Other kinds
 
-  private static func ownContent(of object: JSONObject, _ kind: Kind) -> [String] {
+  private static func nonPodWarnings(of object: JSONObject, _ kind: Kind) -> [String] {
     let annotations = object["metadata"]?["annotations"]
-    switch kind.folder {
+    switch kind.directory {
     case "services":
       let hints = ["topology-mode", "topology-aware-hints"].map { "service.kubernetes.io/\($0)" }
         .filter { annotations?[$0]?.string?.lowercased() == "auto" }
@@ -127,7 +128,7 @@ public enum WriteWarnings {
   }
 
   private static func podSpecPath(_ kind: Kind) -> [String]? {
-    switch kind.folder {
+    switch kind.directory {
     case "pods": ["spec"]
     case "daemonsets", "deployments", "jobs", "replicasets", "replicationcontrollers",
       "statefulsets":
@@ -138,13 +139,13 @@ public enum WriteWarnings {
     }
   }
 
-  private static func warnings(of container: JSONValue, at place: String) -> [String] {
-    portWarnings(container["ports"]?.array ?? [], at: place)
-      + amountWarnings(container["resources"], at: place)
-      + environmentWarnings(container["env"]?.array ?? [], at: place)
+  private static func warnings(of container: JSONValue, at fieldPath: String) -> [String] {
+    portWarnings(container["ports"]?.array ?? [], at: fieldPath)
+      + amountWarnings(container["resources"], at: fieldPath)
+      + environmentWarnings(container["env"]?.array ?? [], at: fieldPath)
   }
 
-  private static func portWarnings(_ ports: [JSONValue], at place: String) -> [String] {
+  private static func portWarnings(_ ports: [JSONValue], at fieldPath: String) -> [String] {
     struct Port: Hashable {
       let number: Int64
       let name: String
@@ -158,7 +159,8 @@ public enum WriteWarnings {
         host: "\(port["hostIP"]?.string ?? "")/\(port["hostPort"]?.int64 ?? 0)")
       if let first = firsts[key] {
         warnings.append(
-          "\(place).ports[\(index)]: duplicate port definition with \(place).ports[\(first)]")
+          "\(fieldPath).ports[\(index)]: duplicate port definition with \(fieldPath).ports[\(first)]"
+        )
       } else {
         firsts[key] = index
       }
@@ -167,19 +169,21 @@ public enum WriteWarnings {
   }
 
   /// Nobody can have half a byte.
-  private static func amountWarnings(_ resources: JSONValue?, at place: String) -> [String] {
+  private static func amountWarnings(_ resources: JSONValue?, at fieldPath: String) -> [String] {
     ["limits", "requests"].flatMap { side in
       ["memory", "ephemeral-storage"].compactMap { name in
-        guard let amount = Quantity(json: resources?[side]?[name]), !amount.isWhole else {
+        guard let amount = Quantity(json: resources?[side]?[name]), !amount.isInteger else {
           return nil
         }
-        return "\(place).resources.\(side)[\(name)]: fractional byte value "
+        return "\(fieldPath).resources.\(side)[\(name)]: fractional byte value "
           + "\(GoText.quoted(amount.description)) is invalid, must be an integer"
       }
     }
   }
 
-  private static func environmentWarnings(_ variables: [JSONValue], at place: String) -> [String] {
+  private static func environmentWarnings(_ variables: [JSONValue], at fieldPath: String)
+    -> [String]
+  {
     var seen: Set<String> = []
     var warnings: [String] = []
     for (index, variable) in variables.enumerated() {
@@ -190,7 +194,7 @@ public enum WriteWarnings {
       let reference = "$(\(name))".utf8.prefix(64)
       if variable["value"]?.string?.utf8.firstRange(of: reference) == nil {
         warnings.append(
-          "\(place).env[\(index)]: hides previous definition of \(GoText.quoted(name)), "
+          "\(fieldPath).env[\(index)]: hides previous definition of \(GoText.quoted(name)), "
             + "which may be dropped when using apply")
       }
     }

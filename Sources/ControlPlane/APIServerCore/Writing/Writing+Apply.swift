@@ -9,7 +9,7 @@ import Schemas
 extension WriteRequest {
   mutating func apply(
     _ exchange: inout Exchange, _ aspect: ObjectAspect
-  ) throws(APIStatus) -> Verdict {
+  ) throws(APIStatus) -> HandlerAction {
     let options = try WriteOptions(exchange, isApply: true)
     var configuration = try Self.configuration(&exchange, options)
     let manager = FieldManager(
@@ -17,7 +17,7 @@ extension WriteRequest {
       subresource: aspect.rawValue)
     // A conversion would read a value of the wrong type as zero or as absent.
     if aspect == .scale || target.served.apiVersion != target.kind.apiVersion {
-      try configuration.checkTypes(of: aspect.served(target))
+      try configuration.checkTypes(of: aspect.bodyKind(target))
     }
     if target.served.apiVersion != target.kind.apiVersion {
       configuration = KindVersion.stored(configuration, of: target.kind)
@@ -31,7 +31,7 @@ extension WriteRequest {
     } catch {
       throw APIStatus(error)
     }
-    try placeInNamespace(&merged)
+    try ensureNamespace(&merged)
     try checkName(merged)
     try checkNulls(merged, aspect)
     guard let current else {
@@ -65,8 +65,10 @@ extension WriteRequest {
   private mutating func createByApply(
     _ exchange: Exchange, _ options: WriteOptions, _ aspect: ObjectAspect, _ object: JSONObject,
     _ manager: FieldManager
-  ) throws(APIStatus) -> Verdict {
-    guard aspect == .whole else { throw APIStatus(.notFound(target.kind, name: target.name)) }
+  ) throws(APIStatus) -> HandlerAction {
+    guard aspect == .mainResource else {
+      throw APIStatus(.notFound(target.kind, name: target.name))
+    }
     if let uid = object["metadata"]?["uid"]?.string, !uid.isEmpty {
       throw APIStatus(
         .conflict(
@@ -79,7 +81,7 @@ extension WriteRequest {
     var object = object
     object.edit("metadata") { $0["resourceVersion"] = nil }
     let transaction = try transaction([creation(of: object, exchange)], manager: manager)
-    return try verdict(exchange, transaction, isDryRun: options.isDryRun, .whole, .created)
+    return try verdict(exchange, transaction, isDryRun: options.isDryRun, .mainResource, .created)
   }
 
   /// The body as it is: which fields it has is what apply is about. It is YAML, and so may be JSON.
@@ -128,14 +130,17 @@ extension JSONValue {
   /// Returns the path of the first null outside object metadata that `normalized` does not have.
   fileprivate func firstNull(droppedFrom normalized: JSONValue) -> String? {
     for member in object?.members ?? [] where member.name != "metadata" {
-      if let kept = normalized[member.name] {
-        if let rest = member.value.firstNull(droppedFrom: kept) { return ".\(member.name)\(rest)" }
+      if let normalizedValue = normalized[member.name] {
+        if let rest = member.value.firstNull(droppedFrom: normalizedValue) {
+          return ".\(member.name)\(rest)"
+        }
       } else if member.value.isNull {
         return ".\(member.name)"
       }
     }
-    for (index, (element, kept)) in zip(array ?? [], normalized.array ?? []).enumerated() {
-      if let rest = element.firstNull(droppedFrom: kept) { return "[\(index)]\(rest)" }
+    for (index, (element, normalizedValue)) in zip(array ?? [], normalized.array ?? []).enumerated()
+    {
+      if let rest = element.firstNull(droppedFrom: normalizedValue) { return "[\(index)]\(rest)" }
     }
     return nil
   }
@@ -164,7 +169,7 @@ extension Scale {
       .init(name: "kind", value: .string(kind.name)),
       .init(name: "metadata", value: .object(JSONObject(meta))),
     ])
-    if scale["spec"]?["replicas"] != nil { wantedPath(kind).set(.number(replicas), in: &object) }
+    if scale["spec"]?["replicas"] != nil { desiredPath(kind).set(.number(replicas), in: &object) }
     return object
   }
 }
@@ -173,7 +178,7 @@ extension APIStatus {
   init(_ failure: ApplyFailure) {
     switch failure {
     case .badRequest(let text): self = .badRequest(text)
-    case .untyped(let text): self.init(500, "", text)
+    case .typeMismatch(let text): self.init(500, "", text)
     case .conflicts(let conflicts):
       self.init(409, "Conflict", failure.message, Details())
       details?.causes = conflicts.map {

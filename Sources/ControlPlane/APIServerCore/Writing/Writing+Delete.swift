@@ -6,19 +6,19 @@ import ReconcilerKit
 
 /// DELETE of one object.
 extension WriteRequest {
-  mutating func delete(_ exchange: inout Exchange) throws(APIStatus) -> Verdict {
+  mutating func delete(_ exchange: inout Exchange) throws(APIStatus) -> HandlerAction {
     let request = try DeleteRequest(exchange)
     exchange.warnings = request.warnings(for: target.kind)
     let current = try existing()
     try check(request, current)
     let transaction = try transaction(
       [.delete(current, request.options(for: current))], manager: nil)
-    guard case .delete? = transaction.writes.first, !Self.answersWithObject(target.kind) else {
+    guard case .delete? = transaction.writes.first, !Self.respondsWithObject(target.kind) else {
       return try verdict(exchange, transaction, isDryRun: request.isDryRun)
     }
-    let gone = gone(current)
-    if request.isDryRun { return exchange.isFresh ? .respond(gone) : .refresh }
-    return .commit(Commit(transaction, then: .respond { _ in gone }))
+    let deletedResponse = deletedResponse(current)
+    if request.isDryRun { return exchange.isFresh ? .respond(deletedResponse) : .refresh }
+    return .commit(PendingCommit(transaction, then: .respond { _ in deletedResponse }))
   }
 
   /// What the client relies on (meta/v1 Preconditions).
@@ -46,17 +46,17 @@ extension WriteRequest {
   }
 
   /// Returns whether the response to a deletion is the object, and not a Status.
-  private static func answersWithObject(_ kind: Kind) -> Bool {
+  private static func respondsWithObject(_ kind: Kind) -> Bool {
     [
       "csidrivers", "csinodes", "persistentvolumeclaims", "persistentvolumes", "pods",
       "podtemplates", "resourcequotas", "serviceaccounts", "services", "storageclasses",
       "volumeattachments", "volumeattributesclasses", "deviceclasses", "resourceclaims",
       "resourceclaimtemplates", "resourceslices",
-    ].contains(kind.folder)
+    ].contains(kind.directory)
   }
 
   /// The object was there, and is no more.
-  private func gone(_ object: StoredObject) -> APIResponse {
+  private func deletedResponse(_ object: StoredObject) -> APIResponse {
     var details = APIStatus.Details(
       name: target.name, group: target.served.group, kind: target.served.plural)
     details.uid = object.meta.uid

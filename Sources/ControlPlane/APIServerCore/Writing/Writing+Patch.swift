@@ -9,8 +9,8 @@ import Schemas
 /// patch itself says is a precondition.
 extension WriteRequest {
   mutating func patch(
-    _ exchange: inout Exchange, _ aspect: ObjectAspect = .whole
-  ) throws(APIStatus) -> Verdict {
+    _ exchange: inout Exchange, _ aspect: ObjectAspect = .mainResource
+  ) throws(APIStatus) -> HandlerAction {
     try RequestBody.checkLength(exchange.request.body)
     if BodyFormat.name(in: exchange.request.fields) == PatchBody.apply {
       return try apply(&exchange, aspect)
@@ -24,13 +24,13 @@ extension WriteRequest {
     }
     let current = try existing()
     let base = versioned(current, aspect)
-    let type = Schema.kubernetes.type(of: aspect.served(target))
+    let type = Schema.kubernetes.type(of: aspect.bodyKind(target))
     let patched = try patch.applied(to: base, type: type)
-    var wanted = try fitted(patched, by: patch, aspect, options, &exchange)
-    try placeInNamespace(&wanted)
-    try checkName(wanted)
+    var desired = try normalized(patched, by: patch, aspect, options, &exchange)
+    try ensureNamespace(&desired)
+    try checkName(desired)
     let transaction = try transaction(
-      [aspect.intent(from: current, to: wanted, target)], manager: manager(options, aspect))
+      [aspect.intent(from: current, to: desired, target)], manager: manager(options, aspect))
     return try verdict(exchange, transaction, isDryRun: options.isDryRun, aspect)
   }
 
@@ -38,63 +38,63 @@ extension WriteRequest {
   private func versioned(_ current: StoredObject, _ aspect: ObjectAspect) -> JSONObject {
     var object = current.json
     object.edit("metadata") { $0["resourceVersion"] = .string(String(current.modRevision)) }
-    return aspect.shown(object, target)
+    return aspect.clientView(object, target)
   }
 
   /// The patched value as an object of its kind; what does not fit is the patch's fault (422).
-  private func fitted(
+  private func normalized(
     _ patched: JSONValue, by patch: PatchBody, _ aspect: ObjectAspect, _ options: WriteOptions,
     _ exchange: inout Exchange
   ) throws(APIStatus) -> JSONObject {
-    let (fitted, unknown) = try Self.fitted(patched, to: aspect.served(target), by: patch)
-    let complaints = patch.complaints + unknown
+    let (normalized, unknown) = try Self.normalized(patched, to: aspect.bodyKind(target), by: patch)
+    let strictErrors = patch.strictErrors + unknown
     switch options.fieldValidation {
-    case .strict where !complaints.isEmpty:
-      throw Self.unfit(
-        patch.shown(patched), "strict decoding error: \(complaints.joined(separator: ", "))")
-    case .warn: exchange.warnings += complaints
+    case .strict where !strictErrors.isEmpty:
+      throw Self.invalidPatch(
+        patch.errorValue(patched), "strict decoding error: \(strictErrors.joined(separator: ", "))")
+    case .warn: exchange.warnings += strictErrors
     case .strict, .ignore: break
     }
-    return fitted
+    return normalized
   }
 
   /// Returns the object, and what strict decoding minds of it.
-  private static func fitted(
+  private static func normalized(
     _ patched: JSONValue, to kind: Kind, by patch: PatchBody
   ) throws(APIStatus) -> (JSONObject, [String]) {
     if let object = patched.object, let custom = kind.custom {
-      let fitted: FittedObject
+      let normalized: NormalizedObject
       do throws(UndecodableMetadata) {
-        fitted = try FittedObject(object, custom)
+        normalized = try NormalizedObject(object, custom)
       } catch {
-        throw unfit(patch.shown(patched), error.text)
+        throw invalidPatch(patch.errorValue(patched), error.text)
       }
-      try fitted.checkKind(is: kind)
-      return (fitted.object, fitted.complaints)
+      try normalized.checkKind(is: kind)
+      return (normalized.object, normalized.strictErrors)
     }
     guard var object = patched.object, let type = Schema.kubernetes.type(of: kind) else {
-      throw unfit(
-        patch.shown(patched),
+      throw invalidPatch(
+        patch.errorValue(patched),
         "json: cannot unmarshal \(patched.goKind) into Go value of type \(kind.name)")
     }
     // Kubernetes applies a strategic patch to the typed object, whose kind it cannot change.
     if case .strategic = patch {
       (object["apiVersion"], object["kind"]) = (.string(kind.apiVersion), .string(kind.name))
     }
-    if let complaint = complaint(aboutKindOf: object, kind) {
-      throw unfit(patch.shown(patched), complaint)
+    if let kindError = kindError(of: object, kind) {
+      throw invalidPatch(patch.errorValue(patched), kindError)
     }
-    let fitted: FittedObject
+    let normalized: NormalizedObject
     do throws(SchemaProblem) {
-      fitted = try FittedObject(object, type)
+      normalized = try NormalizedObject(object, type)
     } catch {
-      throw unfit(patch.shown(patched), error.kubernetesText)
+      throw invalidPatch(patch.errorValue(patched), error.kubernetesText)
     }
-    let isExact = fitted.unknownFields.isEmpty
-    return (fitted.object, isExact ? [] : StrictFields.complaints(in: object, type: type))
+    let isExact = normalized.unknownFields.isEmpty
+    return (normalized.object, isExact ? [] : StrictFields.errors(in: object, type: type))
   }
 
-  private static func complaint(aboutKindOf object: JSONObject, _ kind: Kind) -> String? {
+  private static func kindError(of object: JSONObject, _ kind: Kind) -> String? {
     let apiVersion = object["apiVersion"]?.string ?? ""
     let name = object["kind"]?.string ?? ""
     if apiVersion == kind.apiVersion, name == kind.name { return nil }
@@ -114,11 +114,11 @@ extension WriteRequest {
   }
 
   /// The message names no kind, because none could be made of the patched object.
-  private static func unfit(_ shown: String, _ reason: String) -> APIStatus {
+  private static func invalidPatch(_ value: String, _ reason: String) -> APIStatus {
     let none = Kind(group: "", version: "", name: "", plural: "", isNamespaced: false)
     return APIStatus(
       .invalid(
         none, name: "",
-        [FieldError(path: "patch", type: .invalid, value: shown, detail: reason)]))
+        [FieldError(path: "patch", type: .invalid, value: value, detail: reason)]))
   }
 }

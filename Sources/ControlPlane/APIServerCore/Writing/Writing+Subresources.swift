@@ -7,7 +7,7 @@ import Objects
 extension WriteRequest {
   mutating func subresource(
     _ name: String, _ exchange: inout Exchange
-  ) throws(APIStatus) -> Verdict {
+  ) throws(APIStatus) -> HandlerAction {
     guard let verbs = ServedSubresources.verbs(of: name, below: exchange.info) else {
       throw .noSuchPath
     }

@@ -25,7 +25,7 @@ struct HistoryIndex {
   struct Object {
     let key: Bytes
     fileprivate var last: Int32 = -1
-    fileprivate var digest: ContentDigest?
+    fileprivate var digest: HistoryDigest?
   }
 
   private(set) var entries: [Entry] = []
@@ -66,7 +66,7 @@ struct HistoryIndex {
   }
 
   /// The cached digest of the last version of the entry's object.
-  subscript(digestOf entry: Entry) -> ContentDigest? {
+  subscript(digestOf entry: Entry) -> HistoryDigest? {
     get { objects[Int(entry.object)].digest }
     set { objects[Int(entry.object)].digest = newValue }
   }
@@ -85,7 +85,7 @@ struct HistoryIndex {
   // MARK: - Writing
 
   /// Adds a record. After one that is older than the last, call `sort` before reading.
-  mutating func append(_ record: HistoryRecord, at location: Location, digest: ContentDigest? = nil)
+  mutating func append(_ record: HistoryRecord, at location: Location, digest: HistoryDigest? = nil)
   {
     let entry = Entry(
       revision: record.revision, time: record.time, location: location,
@@ -111,15 +111,15 @@ struct HistoryIndex {
 
   mutating func remove(_ removed: [Entry]) {
     guard !removed.isEmpty else { return }
-    var isKept = [Bool](repeating: true, count: entries.count)
-    for entry in removed { isKept[Int(entry.position)] = false }
-    rebuild(from: entries.lazy.filter { isKept[Int($0.position)] })
+    var isRetained = [Bool](repeating: true, count: entries.count)
+    for entry in removed { isRetained[Int(entry.position)] = false }
+    rebuild(from: entries.lazy.filter { isRetained[Int($0.position)] })
   }
 
-  private mutating func rebuild(from kept: some Sequence<Entry>) {
+  private mutating func rebuild(from retained: some Sequence<Entry>) {
     var rebuilt = HistoryIndex()
     rebuilt.entries.reserveCapacity(entries.count)
-    for entry in kept {
+    for entry in retained {
       rebuilt.append(entry, key: key(of: entry), origin: origins[Int(entry.origin)].encoded)
     }
     self = rebuilt
@@ -127,7 +127,7 @@ struct HistoryIndex {
 
   /// New keys and origins are copied, because they are slices of large buffers.
   private mutating func append(
-    _ new: Entry, key: Bytes, origin: Bytes, digest: ContentDigest? = nil
+    _ new: Entry, key: Bytes, origin: Bytes, digest: HistoryDigest? = nil
   ) {
     var entry = new
     entry.position = Int32(entries.count)

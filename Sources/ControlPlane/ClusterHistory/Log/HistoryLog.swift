@@ -22,15 +22,15 @@ struct HistoryLog {
   private var lastNumber: UInt32 = 0
 
   /// Opens the log. Files of another store, or with an unreadable manifest, are moved to the
-  /// subdirectory that `setAside` is told.
+  /// subdirectory that `onArchive` is told.
   init(
     on disk: any Disk, key: any EncryptionKey, storeRevision: Int64, segmentBytes: Int,
-    setAside: (FilePath) -> Void
+    onArchive: (FilePath) -> Void
   ) throws(HistoryError) {
     (self.disk, self.key, self.segmentBytes) = (disk, key, segmentBytes)
     manifest = HistoryManifest(keyName: Hex.digits(key.name))
     // The previous process may have died before its last manifest was durable.
-    try perform([.syncFolder(nil)])
+    try perform([.syncDirectory(nil)])
     guard let text = try contents(of: HistoryManifest.path) else { return }
     guard let found = HistoryManifest.decoded(text), found.keyName == manifest.keyName,
       found.revision <= storeRevision
@@ -40,8 +40,9 @@ struct HistoryLog {
       let moves = files.map {
         DiskOperation.rename($0, to: FilePath("\(directory.text)/\($0.text)"))
       }
-      try perform([.makeFolder(directory)] + moves + [.syncFolder(directory), .syncFolder(nil)])
-      setAside(directory)
+      try perform(
+        [.makeDirectory(directory)] + moves + [.syncDirectory(directory), .syncDirectory(nil)])
+      onArchive(directory)
       return
     }
     (manifest, committed) = (found, found)
@@ -68,7 +69,7 @@ struct HistoryLog {
 
   // MARK: - Records
 
-  mutating func append(_ record: HistoryRecord, digest: ContentDigest? = nil) throws(HistoryError) {
+  mutating func append(_ record: HistoryRecord, digest: HistoryDigest? = nil) throws(HistoryError) {
     if manifest.segments.last?.length ?? .max >= segmentBytes {
       try flush()
       manifest.segments.append(try createSegment())
@@ -116,12 +117,12 @@ struct HistoryLog {
     try flush()
     let numbers = manifest.segments.map(\.number)
     let hasOtherFiles = numbers != committed?.segments.map(\.number)
-    let draft: FilePath = "manifest.new"
+    let temporary: FilePath = "manifest.new"
     try perform(unsynced.sorted().map { .sync(Segment.path($0)) })
-    if hasOtherFiles { try perform([.syncFolder(nil)]) }
+    if hasOtherFiles { try perform([.syncDirectory(nil)]) }
     try perform([
-      .create(draft, size: 0), .write(draft, offset: 0, manifest.encoded), .sync(draft),
-      .rename(draft, to: HistoryManifest.path), .syncFolder(nil),
+      .create(temporary, size: 0), .write(temporary, offset: 0, manifest.encoded), .sync(temporary),
+      .rename(temporary, to: HistoryManifest.path), .syncDirectory(nil),
     ])
     (committed, unsynced) = (manifest, [])
     if hasOtherFiles { try removeUnusedFiles() }

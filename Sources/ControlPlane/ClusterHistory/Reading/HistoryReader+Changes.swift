@@ -52,7 +52,7 @@ extension HistoryReader {
     case (.terminate, .terminate), (.some, .update):
       let (old, new) = (try previous.map(stored) ?? JSONObject(), try stored(entry))
       fields = FieldChange.all(from: DeclaredContent.of(old), to: DeclaredContent.of(new))
-      if fields.isEmpty, DeclaredContent.isFinished(new, in: Bytes(key.kind.folder)) {
+      if fields.isEmpty, DeclaredContent.isFinished(new, in: Bytes(key.kind.directory)) {
         action = "finished"
       }
     case (_, .terminate), (_, .remove): action = "deleted"
@@ -66,8 +66,8 @@ extension HistoryReader {
   func purgeWarnings(after revision: Int64) -> [String] {
     purges.values.sorted { $0.revision < $1.revision }.compactMap { purge in
       guard purge.revision > revision,
-        let kept = index.entry(of: purge.key, at: log.limit(of: purge)),
-        isSelected(kept), mayRead(kept), let key = key(of: kept)
+        let retained = index.entry(of: purge.key, at: log.limit(of: purge)),
+        isSelected(retained), mayRead(retained), let key = key(of: retained)
       else { return nil }
       return "\(title(of: key)): \(purge.message)"
     }

@@ -21,7 +21,7 @@ extension HistoryReader {
       }
       entries = [entry]
     } else {
-      let prefix = Bytes("/registry/\(kind.folder)/" + (namespace.map { $0 + "/" } ?? ""))
+      let prefix = Bytes("/registry/\(kind.directory)/" + (namespace.map { $0 + "/" } ?? ""))
       entries = index.objects.lazy.map(\.key).filter { $0.hasPrefix(prefix) }.sorted()
         .compactMap { version(of: $0, at: revision) }
     }

@@ -51,8 +51,8 @@ final class HistoryReader {
   private static func kind(named text: String, _ request: HistoryRequest, _ index: HistoryIndex)
     throws -> Kind
   {
-    if let kind = request.view.types.table.resource(named: text)?.keptKind {
-      guard DeclaredContent.unrecordedPlurals.contains(Bytes(kind.folder)) else { return kind }
+    if let kind = request.view.types.table.resource(named: text)?.storedKind {
+      guard DeclaredContent.unrecordedPlurals.contains(Bytes(kind.directory)) else { return kind }
       throw APIStatus.badRequest(
         "\(kind.plural) have no history, because users do not declare them")
     }
@@ -181,7 +181,7 @@ final class HistoryReader {
 
   /// Returns a name as kubectl accepts it, such as `deployment.apps/web`.
   func reference(to key: ObjectKey) -> String {
-    let kind = key.kind.isCustom ? request.view.types[key.kind]?.kept : key.kind
+    let kind = key.kind.isCustom ? request.view.types[key.kind]?.storageKind : key.kind
     return "\(kind?.printedName ?? key.kind.qualifiedPlural)/\(key.name)"
   }
 

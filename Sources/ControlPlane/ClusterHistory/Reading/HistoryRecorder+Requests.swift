@@ -48,7 +48,7 @@ extension HistoryRecorder {
   }
 
   /// Handles the store's response to a purge.
-  mutating func purged(_ call: StoreCallID, _ result: StoreResult) {
+  mutating func handlePurgeResult(_ call: StoreCallID, _ result: StoreResult) {
     guard let position = waiting.firstIndex(where: { $0.stage == .storingPurge(call) }) else {
       return
     }

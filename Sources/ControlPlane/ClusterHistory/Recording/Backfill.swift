@@ -76,7 +76,7 @@ extension HistoryLog {
 }
 
 extension HistoryRecorder {
-  mutating func beginBackfill() {
+  mutating func startBackfill() {
     guard backfill.current == nil, let gaps = log?.manifest.gaps else { return }
     backfill.queue.removeAll { !gaps.contains(where: $0.gap.hasRange) }
     if backfill.queue.isEmpty, backfill.due ?? now.instant <= now.instant {
@@ -91,7 +91,7 @@ extension HistoryRecorder {
 
   /// Appends a page. Recording pauses until the last one, because part of a gap must not be
   /// committed: it would make the state after the gap wrong.
-  mutating func fetched(_ response: Bytes?) throws(HistoryError) {
+  mutating func handleFetchedPage(_ response: Bytes?) throws(HistoryError) {
     guard var attempt = backfill.current.take() else { return }
     switch (phase, attempt.remaining) {
     case (.following, nil), (.copying, .some): break
@@ -106,7 +106,7 @@ extension HistoryRecorder {
       if attempt.remaining != nil { close() }
       return
     }
-    stopFollowing()
+    stopWatch()
     (phase, attempt.remaining) = (.copying, remaining)
     var reader = ByteReader(page.records)
     while !reader.isAtEnd {
@@ -119,8 +119,8 @@ extension HistoryRecorder {
     try log?.compact()
     shared.reapplyPurges()
     let fields = [["after", "\(attempt.gap.after)"], ["through", "\(attempt.gap.through)"]]
-    effects.append(.note(Note(text: "copied history from another API server", fields: fields)))
-    follow()
+    effects.append(.log(LogMessage(text: "copied history from another API server", fields: fields)))
+    startWatch()
   }
 
   private mutating func fetch(_ attempt: Backfill.Attempt, after revision: Int64) {

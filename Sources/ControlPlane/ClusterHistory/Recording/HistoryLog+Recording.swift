@@ -62,20 +62,20 @@ extension HistoryLog {
       return
     }
     guard change.operation != .remove else { return try append(change) }
-    var digest: ContentDigest?
+    var digest: HistoryDigest?
     if change.operation == .update {
       let (text, cached) = (
-        ContentDigest.text(of: value, in: collection), known.flatMap { index[digestOf: $0] }
+        HistoryDigest.text(of: value, in: collection), known.flatMap { index[digestOf: $0] }
       )
       // An undo restores the field managers in a separate write, which the next undo needs.
       let isByUndo = UndoTag.of(WriteOrigin(decoding: change.origin).client) != nil
       if cached?.text == text, !isByUndo { return }
       let object = DeclaredContent.object(in: value)
-      digest = ContentDigest(text: text, object, in: collection)
+      digest = HistoryDigest(text: text, object, in: collection)
       if let known {
         let before =
           if let cached { cached } else {
-            ContentDigest(
+            HistoryDigest(
               text: 0, DeclaredContent.object(in: try self.value(known)), in: collection)
           }
         if before.content == digest?.content {

@@ -27,7 +27,7 @@ public struct HistoryRecorder {
     case store(StoreEffect)
     case respond(RequestID, APIResponse)
     case fetch(peer: Int, target: String)
-    case note(Note)
+    case log(LogMessage)
   }
 
   enum Phase {
@@ -76,7 +76,7 @@ public struct HistoryRecorder {
     (shared, random) = (SharedKeys(secret: secret), PRNG(seed: entropy))
     (progressDue, expiryDue) = (start.instant, start.instant)
     phase = .closed(until: start.instant)
-    followSharedKeys(shared.informer.beginListing())
+    performInformerAction(shared.informer.startListing())
   }
 
   public var bytesUsed: Int { log?.manifest.bytesUsed ?? 0 }
@@ -94,7 +94,7 @@ public struct HistoryRecorder {
     for event in events {
       do { try handle(event) } catch { fail("\(error)") }
     }
-    if let next = shared.informer.due(now: now.instant) { followSharedKeys(next) }
+    if let next = shared.informer.dueAction(now: now.instant) { performInformerAction(next) }
     do { try advance() } catch { fail("\(error)") }
     respondToRequests()
     return exchange(&effects, with: [])
@@ -104,17 +104,17 @@ public struct HistoryRecorder {
     switch (event, phase) {
     case (.store(.delivered(let id, let delivery)), .following(let watch)) where id == watch:
       try record(delivery)
-    case (.store(.answered(let id, let result)), .opening(let call)) where id == call:
+    case (.store(.completed(let id, let result)), .opening(let call)) where id == call:
       try open(result)
-    case (.store(.answered(let id, let result)), .listing(let call, let revision))
+    case (.store(.completed(let id, let result)), .listing(let call, let revision))
     where id == call:
       try continueList(at: revision, result)
     case (.store(let event), _):
       handleSharedKeys(event)
-      if case .answered(let id, let result) = event { purged(id, result) }
+      if case .completed(let id, let result) = event { handlePurgeResult(id, result) }
     case (.request(let id, let request), _): receive(id, request)
-    case (.fetched(let page), _): try fetched(page)
-    case (.overflowed, .following): follow()
+    case (.fetched(let page), _): try handleFetchedPage(page)
+    case (.overflowed, .following): startWatch()
     case (.overflowed, _): break
     }
   }
@@ -136,7 +136,7 @@ public struct HistoryRecorder {
       (progressDue, progressRequested) = (now.instant + Self.progressInterval, now.wall)
       effects.append(.store(.requestProgress(watch)))
     }
-    beginBackfill()
+    startBackfill()
   }
 
   private mutating func expire() throws(HistoryError) {
@@ -167,13 +167,13 @@ public struct HistoryRecorder {
     }
     try log?.compact()
     shared.reapplyPurges()
-    guard log?.isCorrupted == true else { return follow() }
+    guard log?.isCorrupted == true else { return startWatch() }
     warn("a file of the history is corrupted", "revision", "\(revision)")
     list(at: revision, from: DeclaredContent.registry)
   }
 
-  mutating func follow() {
-    stopFollowing()
+  mutating func startWatch() {
+    stopWatch()
     let watch = StoreWatchID(nextNumber())
     var request = WatchCreateRequest(
       prefix: DeclaredContent.registry, startRevision: (log?.manifest.revision ?? 0) + 1)
@@ -182,7 +182,7 @@ public struct HistoryRecorder {
     (phase, progressDue) = (.following(watch), now.instant)
   }
 
-  mutating func stopFollowing() {
+  mutating func stopWatch() {
     if case .following(let watch) = phase { effects.append(.store(.cancelWatch(watch))) }
   }
 
@@ -200,7 +200,7 @@ public struct HistoryRecorder {
       if failure != nil { try log?.commit() }
       (failure, failureCount) = (nil, 0)
     case .compacted(let oldest): list(at: oldest, from: DeclaredContent.registry)
-    case .ended(let status): fail(StoreResult.refused(status).failureReason)
+    case .ended(let status): fail(StoreResult.rejected(status).failureReason)
     }
   }
 
@@ -226,7 +226,7 @@ public struct HistoryRecorder {
       warn("the history has a gap", "reason", gap.message)
     }
     backfill.restart()
-    follow()
+    startWatch()
   }
 
   // MARK: - Effects
@@ -239,7 +239,7 @@ public struct HistoryRecorder {
   }
 
   mutating func close(for delay: Duration = .zero) {
-    stopFollowing()
+    stopWatch()
     (log, listedKeys, phase) = (nil, [], .closed(until: now.instant + delay))
   }
 
@@ -255,13 +255,13 @@ public struct HistoryRecorder {
   }
 
   private mutating func warn(_ text: String, _ name: String, _ value: String) {
-    effects.append(.note(Note(isWarning: true, text: text, fields: [[name, value]])))
+    effects.append(.log(LogMessage(isWarning: true, text: text, fields: [[name, value]])))
   }
 }
 
 extension StoreResult {
   var failureReason: String {
-    guard case .refused(let status) = self else { return "the store did not respond" }
+    guard case .rejected(let status) = self else { return "the store did not respond" }
     return "the store refused a request for /history/ or /registry/: \(status.text)"
   }
 }

@@ -30,25 +30,25 @@ extension HistoryRecorder {
   mutating func handleSharedKeys(_ event: StoreEvent) {
     switch event {
     case .delivered(let id, let delivery) where id == shared.informer.watch:
-      followSharedKeys(shared.informer.take(delivery, now: now.instant, random: &random))
-    case .answered(let id, let result) where id == shared.listCall:
-      followSharedKeys(shared.informer.take(result, now: now.instant, random: &random))
-    case .answered(let id, let result) where id == shared.creationCall:
+      performInformerAction(shared.informer.handle(delivery, now: now.instant, random: &random))
+    case .completed(let id, let result) where id == shared.listCall:
+      performInformerAction(shared.informer.handle(result, now: now.instant, random: &random))
+    case .completed(let id, let result) where id == shared.creationCall:
       if case .txn = result { return }
       // The informer lists again after a delay, and that repeats the creation.
       if let watch = shared.informer.watch { effects.append(.store(.cancelWatch(watch))) }
-      _ = shared.informer.take(.ended(.stopped), now: now.instant, random: &random)
+      _ = shared.informer.handle(.ended(.stopped), now: now.instant, random: &random)
       fail(result.failureReason)
-    case .delivered, .answered: break
+    case .delivered, .completed: break
     }
   }
 
-  mutating func followSharedKeys(_ next: Informer.Next) {
+  mutating func performInformerAction(_ next: Informer.Action) {
     switch next {
     case .list(let request): shared.listCall = call(.range(request))
     case .listed(let found):
       let watch = StoreWatchID(nextNumber())
-      effects.append(.store(.watch(watch, shared.informer.follow(watch))))
+      effects.append(.store(.watch(watch, shared.informer.startWatch(watch))))
       for stored in found { read(stored) }
       if !found.contains(where: { $0.key == SharedKeys.secretKey }) { storeSecret() }
     case .changed(let changes):
@@ -60,7 +60,7 @@ extension HistoryRecorder {
         }
       }
     case .requestProgress(let watch): effects.append(.store(.requestProgress(watch)))
-    case .pause(let status): fail((status.map(StoreResult.refused) ?? .unknown).failureReason)
+    case .pause(let status): fail((status.map(StoreResult.rejected) ?? .unknown).failureReason)
     }
   }
 

@@ -6,32 +6,34 @@ import Objects
 extension CronSchedule {
   /// Reads five fields or a descriptor such as `@daily`. A leading `TZ=` or `CRON_TZ=`, which only
   /// old CronJobs have, overrules `zone`.
-  public init(_ schedule: String, in zone: ZoneRules = .utc) throws(Problem) {
+  public init(_ schedule: String, in zone: ZoneRules = .utc) throws(ParseError) {
     var text = schedule[...]
     var zone = zone
     for prefix in ["TZ=", "CRON_TZ="] where text.hasPrefix(prefix) {
       let name = String(text.dropFirst(prefix.count).prefix { $0 != " " })
-      if let complaint = ZoneRules.complaint(name) {
-        throw Problem(text: "provided bad location \(name): \(complaint)")
+      if let message = ZoneRules.validationError(name) {
+        throw ParseError(text: "provided bad location \(name): \(message)")
       }
       zone = ZoneRules.named(name) ?? .utc
       text = text.drop { $0 != " " }.drop { $0 == " " }
     }
-    if text.isEmpty { throw Problem(text: "empty spec string") }
+    if text.isEmpty { throw ParseError(text: "empty spec string") }
     let rule = text.hasPrefix("@") ? try Self.descriptor(String(text)) : try Self.calendar(text)
     self.init(rule: rule, zone: zone)
   }
 
-  private static func calendar(_ text: Substring) throws(Problem) -> Rule {
-    let words = text.split(whereSeparator: \.isWhitespace)
-    guard words.count == 5 else {
-      throw Problem(
-        text: "expected exactly 5 fields, found \(words.count): [\(words.joined(separator: " "))]")
+  private static func calendar(_ text: Substring) throws(ParseError) -> Rule {
+    let fieldTexts = text.split(whereSeparator: \.isWhitespace)
+    guard fieldTexts.count == 5 else {
+      throw ParseError(
+        text:
+          "expected exactly 5 fields, found \(fieldTexts.count): [\(fieldTexts.joined(separator: " "))]"
+      )
     }
     var fields = Array(repeating: Field(), count: 5)
-    for place in fields.indices {
-      for part in words[place].split(byte: ",") {
-        try add(String(part), within: bounds[place], to: &fields[place])
+    for position in fields.indices {
+      for part in fieldTexts[position].split(byte: ",") {
+        try add(String(part), within: bounds[position], to: &fields[position])
       }
     }
     return .calendar(
@@ -65,7 +67,7 @@ extension CronSchedule {
   /// Adds one part of a field: `5`, `*`, `1-5`, `*/15`, `10-20/2`.
   private static func add(
     _ text: String, within bounds: Bounds, to field: inout Field
-  ) throws(Problem) {
+  ) throws(ParseError) {
     let parts = text.split(byte: "/", omittingEmptySubsequences: false)
     let ends = parts[0].split(byte: "-", omittingEmptySubsequences: false)
     let isWildcard = ends[0] == "*" || ends[0] == "?"
@@ -75,19 +77,19 @@ extension CronSchedule {
       switch ends.count {
       case 1: end = parts.count == 1 ? start : bounds.max
       case 2: end = try number(ends[1], bounds.names)
-      default: throw Problem(text: "too many hyphens: \(text)")
+      default: throw ParseError(text: "too many hyphens: \(text)")
       }
     }
-    guard parts.count <= 2 else { throw Problem(text: "too many slashes: \(text)") }
+    guard parts.count <= 2 else { throw ParseError(text: "too many slashes: \(text)") }
     let step = parts.count == 2 ? try number(parts[1], [:]) : 1
-    if let complaint = orderComplaint(from: start, to: end, by: step, bounds, text) {
-      throw Problem(text: complaint)
+    if let message = rangeError(from: start, to: end, by: step, bounds, text) {
+      throw ParseError(text: message)
     }
     for value in start...end where (value - start) % step == 0 { field.bits |= 1 << value }
     if isWildcard, step == 1 { field.isWildcard = true }
   }
 
-  private static func orderComplaint(
+  private static func rangeError(
     from start: Int, to end: Int, by step: Int, _ bounds: Bounds, _ text: String
   ) -> String? {
     if start < bounds.min {
@@ -100,18 +102,18 @@ extension CronSchedule {
 
   private static func number(
     _ text: Substring, _ names: [String: Int]
-  ) throws(Problem) -> Int {
+  ) throws(ParseError) -> Int {
     if let named = names[text.lowercased()] { return named }
     guard let number = Int(text) else {
       let digits = text.utf8.first == UInt8(ascii: "-") ? text.dropFirst() : text
       let isNumber = !digits.isEmpty && digits.utf8.allSatisfy { (0x30...0x39).contains($0) }
-      throw Problem(
+      throw ParseError(
         text:
           "failed to parse int from \(text): strconv.Atoi: parsing \(GoText.quoted(String(text)))"
           + ": \(isNumber ? "value out of range" : "invalid syntax")")
     }
     guard number >= 0 else {
-      throw Problem(text: "negative number (\(number)) not allowed: \(text)")
+      throw ParseError(text: "negative number (\(number)) not allowed: \(text)")
     }
     return number
   }
@@ -124,31 +126,31 @@ extension CronSchedule {
     "@hourly": "0 * * * *",
   ]
 
-  private static func descriptor(_ text: String) throws(Problem) -> Rule {
+  private static func descriptor(_ text: String) throws(ParseError) -> Rule {
     if let fields = descriptors[text] { return try calendar(fields) }
     let every = "@every "
-    guard text.hasPrefix(every) else { throw Problem(text: "unrecognized descriptor: \(text)") }
+    guard text.hasPrefix(every) else { throw ParseError(text: "unrecognized descriptor: \(text)") }
     let duration = String(text.dropFirst(every.count))
     guard let nanoseconds = Duration(goText: duration)?.nanoseconds else {
-      throw Problem(text: "failed to parse duration \(text): time: \(durationComplaint(duration))")
+      throw ParseError(text: "failed to parse duration \(text): time: \(durationError(duration))")
     }
     return .every(max(1, nanoseconds / 1_000_000_000))
   }
 
   /// Says what is wrong with a text that is no duration.
-  private static func durationComplaint(_ text: String) -> String {
+  private static func durationError(_ text: String) -> String {
     func isNumeric(_ character: Character) -> Bool { "0123456789.".contains(character) }
-    let whole = "duration \(GoText.quoted(text))"
+    let subject = "duration \(GoText.quoted(text))"
     var rest = text.dropFirst(text.first == "-" || text.first == "+" ? 1 : 0)
     while Double(rest.prefix(while: isNumeric)) != nil {
       rest = rest.drop(while: isNumeric)
       let unit = String(rest.prefix { !isNumeric($0) })
-      if unit.isEmpty { return "missing unit in \(whole)" }
+      if unit.isEmpty { return "missing unit in \(subject)" }
       if Duration(goText: "1" + unit) == nil {
-        return "unknown unit \(GoText.quoted(unit)) in \(whole)"
+        return "unknown unit \(GoText.quoted(unit)) in \(subject)"
       }
       rest = rest.dropFirst(unit.count)
     }
-    return "invalid \(whole)"
+    return "invalid \(subject)"
   }
 }

@@ -36,7 +36,7 @@ public struct CronSchedule: Sendable {
   }
 
   /// Says why a text is no schedule, in Kubernetes' words.
-  public struct Problem: Error, Equatable {
+  public struct ParseError: Error, Equatable {
     public let text: String
   }
 
@@ -70,10 +70,10 @@ public struct CronSchedule: Sendable {
   }
 
   /// Leaps over each day, hour or minute that does not match, but never over a change of the
-  /// clocks. `leave` gives the minute at which to go on beyond such a stretch.
+  /// clocks. `skip` gives the minute at which to go on beyond such a stretch.
   private func search(
     _ fields: Fields, from start: Int64, within bounds: ClosedRange<Int64>,
-    leave: (Range<Int64>) -> Int64
+    skip: (Range<Int64>) -> Int64
   ) -> WallTime? {
     // A field of nothing but commas is legal, and would be searched minute by minute.
     guard fields.minutes.bits != 0, fields.hours.bits != 0 else { return nil }
@@ -94,7 +94,7 @@ public struct CronSchedule: Sendable {
         return Self.time(time)
       }
       let begin = time - second % length
-      time = leave((begin..<begin + length).clamped(to: period.times))
+      time = skip((begin..<begin + length).clamped(to: period.times))
     }
     return nil
   }

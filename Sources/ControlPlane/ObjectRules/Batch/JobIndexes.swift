@@ -5,26 +5,26 @@ public struct JobIndexes: Equatable, Sendable {
   /// They ascend, none is empty and no two touch.
   private var ranges: [Range<Int64>] = []
 
-  public struct Problem: Error {
+  public struct ParseError: Error {
     let text: String
   }
 
   public init() {}
 
   /// Reads indexes that ascend and lie below `completions`. Complains in Kubernetes' words.
-  public init(_ text: String, completions: Int64) throws(Problem) {
+  public init(_ text: String, completions: Int64) throws(ParseError) {
     guard !text.isEmpty else { return }
     for interval in text.split(byte: ",", omittingEmptySubsequences: false) {
       let limits = interval.split(byte: "-", omittingEmptySubsequences: false)
       guard limits.count <= 2 else {
-        throw Problem(
+        throw ParseError(
           text: "the fragment \(GoText.quoted(String(interval))) violates the requirement that an "
             + "index interval can have at most two parts separated by '-'")
       }
       let low = try Self.index(limits[0], completions)
       let high = limits.count == 2 ? try Self.index(limits[1], completions) : low
-      if limits.count == 2 { try Self.grows(low, high) }
-      if let last = ranges.last { try Self.grows(last.upperBound - 1, low) }
+      if limits.count == 2 { try Self.checkIncreasing(low, high) }
+      if let last = ranges.last { try Self.checkIncreasing(last.upperBound - 1, low) }
       append(low..<high + 1)
     }
   }
@@ -91,17 +91,17 @@ public struct JobIndexes: Equatable, Sendable {
     ranges[ranges.count - 1] = last.lowerBound..<max(last.upperBound, range.upperBound)
   }
 
-  private static func grows(_ previous: Int64, _ current: Int64) throws(Problem) {
+  private static func checkIncreasing(_ previous: Int64, _ current: Int64) throws(ParseError) {
     guard previous >= current else { return }
-    throw Problem(text: "non-increasing order, previous: \(previous), current: \(current)")
+    throw ParseError(text: "non-increasing order, previous: \(previous), current: \(current)")
   }
 
-  private static func index(_ text: Substring, _ completions: Int64) throws(Problem) -> Int64 {
+  private static func index(_ text: Substring, _ completions: Int64) throws(ParseError) -> Int64 {
     let quoted = GoText.quoted(String(text))
     guard let number = Int64(text), number >= 0 else {
-      throw Problem(text: "cannot convert string to integer for index: \(quoted)")
+      throw ParseError(text: "cannot convert string to integer for index: \(quoted)")
     }
-    guard number < completions else { throw Problem(text: "too large index: \(quoted)") }
+    guard number < completions else { throw ParseError(text: "too large index: \(quoted)") }
     return number
   }
 }

@@ -53,7 +53,7 @@ public struct ZoneRules: Sendable {
   public static func named(_ name: String) -> ZoneRules? { byName[name[...]] }
 
   /// Says in the words of Go's time.LoadLocation why there is no such zone; nil where there is.
-  static func complaint(_ name: String) -> String? {
+  static func validationError(_ name: String) -> String? {
     if name == "Local" || named(name) != nil { return nil }
     let isPath = name.hasPrefix(bytes: "/") || name.hasPrefix("\\") || name.contains(bytes: "..")
     return isPath ? "time: invalid location name" : "unknown time zone \(name)"

@@ -40,7 +40,7 @@ public struct RequestedNames: Hashable, Sendable {
 
   private typealias Malformed = DERElement.Malformed
   /// CN, serialNumber, C, L, ST, street, O, OU and postalCode: those that Kubernetes keeps.
-  private static let keptAttributes: Set<UInt8> = [3, 5, 6, 7, 8, 9, 10, 11, 17]
+  private static let supportedAttributes: Set<UInt8> = [3, 5, 6, 7, 8, 9, 10, 11, 17]
   /// UTF8String, NumericString, PrintableString, TeletexString and IA5String.
   private static let textTags: Set<UInt8> = [0x0C, 0x12, 0x13, 0x14, 0x16]
   /// 1.2.840.113549.1.9.14
@@ -71,7 +71,9 @@ public struct RequestedNames: Hashable, Sendable {
     for group in try name.members(of: DERElement.sequence) {
       for attribute in try group.members(of: DERElement.set) {
         let (type, value) = try attribute.typedValue()
-        guard type.dropLast() == [85, 4], Self.keptAttributes.contains(type[2]) else { continue }
+        guard type.dropLast() == [85, 4], Self.supportedAttributes.contains(type[2]) else {
+          continue
+        }
         guard Self.textTags.contains(value.tag), let text = value.content.utf8,
           !text.utf8.contains(0)
         else { throw Malformed() }

@@ -47,17 +47,17 @@ public struct SigningRequest: Sendable {
 
 extension SigningRequest {
   /// Keeps approval and denial as `old` has them: who may write the status may not decide.
-  public static func keepApproval(of old: JSONObject, in object: inout JSONObject) {
+  public static func preserveApproval(of old: JSONObject, in object: inout JSONObject) {
     func isApproval(_ condition: JSONValue) -> Bool {
       [.approved, .denied].contains(Decision(rawValue: condition["type"]?.string ?? ""))
     }
-    let (kept, sent) = (Self(old).conditions.filter(isApproval), Self(object).conditions)
-    guard sent.filter(isApproval) != kept else { return }
-    object.edit("status") { $0["conditions"] = .array(kept + sent.filter { !isApproval($0) }) }
+    let (preserved, sent) = (Self(old).conditions.filter(isApproval), Self(object).conditions)
+    guard sent.filter(isApproval) != preserved else { return }
+    object.edit("status") { $0["conditions"] = .array(preserved + sent.filter { !isApproval($0) }) }
   }
 
   /// Gives conditions the times that their writer left out. Old requests are removed by them.
-  public static func dateConditions(
+  public static func fillConditionTimes(
     of object: inout JSONObject, after old: JSONObject, at now: WallTime
   ) {
     let former = Dictionary(grouping: Self(old).conditions) { [$0["type"], $0["status"]] }

@@ -47,12 +47,12 @@ enum ClusterDefaults {
     DefaultRows.roleBinding.apply(to: &object)
     guard case .array(let subjects)? = object["subjects"] else { return }
     var changed = subjects
-    for (place, subject) in subjects.enumerated() {
+    for (position, subject) in subjects.enumerated() {
       guard let kind = subject["kind"]?.string, kind == "User" || kind == "Group",
         (subject["apiGroup"]?.string ?? "").isEmpty, var edited = subject.object
       else { continue }
       edited["apiGroup"] = "rbac.authorization.k8s.io"
-      changed[place] = .object(edited)
+      changed[position] = .object(edited)
     }
     if changed != subjects { object["subjects"] = .array(changed) }
   }

@@ -7,7 +7,7 @@ public enum Defaults {
     DefaultRows.pod.apply(to: &object)
     edit("spec", of: &object) { spec in
       let isChanged = podSpec(&spec)
-      return PodDefaults.ofPodsOnly(&spec) || isChanged
+      return PodDefaults.applyPodOnlyDefaults(&spec) || isChanged
     }
   }
 
@@ -39,7 +39,7 @@ public enum Defaults {
 
   static func podSpec(_ spec: inout JSONObject) -> Bool {
     // Code first: rows then find what it made.
-    let isChanged = PodDefaults.ofSpec(&spec)
+    let isChanged = PodDefaults.applyToSpec(&spec)
     return DefaultRows.podSpec.apply(to: &spec) || isChanged
   }
 

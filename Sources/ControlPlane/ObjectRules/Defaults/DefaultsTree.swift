@@ -14,7 +14,7 @@ struct DefaultsTree: Sendable {
     let isList: Bool
     var value: JSONValue?
     var zeroIsAbsent = false
-    var below = DefaultsTree()
+    var children = DefaultsTree()
   }
 
   /// A row that cannot be read is a programmer error.
@@ -40,18 +40,18 @@ struct DefaultsTree: Sendable {
     guard let first = path.first else { return }
     let isList = first.hasSuffix("[]")
     let name = String(isList ? first.dropLast(2) : first)
-    var place = entries.firstIndex { $0.name == name && $0.isList == isList }
-    if place == nil {
+    var position = entries.firstIndex { $0.name == name && $0.isList == isList }
+    if position == nil {
       entries.append(Entry(name: name, isList: isList))
-      place = entries.count - 1
+      position = entries.count - 1
     }
-    guard let place else { return }
+    guard let position else { return }
     if path.count == 1 {
-      precondition(entries[place].value == nil, "two rows for one path")
-      entries[place].value = value
-      entries[place].zeroIsAbsent = zeroIsAbsent
+      precondition(entries[position].value == nil, "two rows for one path")
+      entries[position].value = value
+      entries[position].zeroIsAbsent = zeroIsAbsent
     } else {
-      entries[place].below.insert(path.dropFirst(), value, zeroIsAbsent: zeroIsAbsent)
+      entries[position].children.insert(path.dropFirst(), value, zeroIsAbsent: zeroIsAbsent)
     }
   }
 
@@ -65,14 +65,14 @@ struct DefaultsTree: Sendable {
         object[entry.name] = value
         isChanged = true
       }
-      guard !entry.below.entries.isEmpty else { continue }
+      guard !entry.children.entries.isEmpty else { continue }
       if entry.isList {
-        if let elements = entry.below.applied(toEach: present) {
+        if let elements = entry.children.applied(toEach: present) {
           object[entry.name] = .array(elements)
           isChanged = true
         }
       } else if case .object(var nested)? = entry.value == nil ? present : object[entry.name],
-        entry.below.apply(to: &nested)
+        entry.children.apply(to: &nested)
       {
         object[entry.name] = .object(nested)
         isChanged = true
@@ -85,10 +85,10 @@ struct DefaultsTree: Sendable {
   private func applied(toEach list: JSONValue?) -> [JSONValue]? {
     guard case .array(let elements)? = list else { return nil }
     var changed: [JSONValue]?
-    for (place, element) in elements.enumerated() {
+    for (position, element) in elements.enumerated() {
       guard case .object(var nested) = element, apply(to: &nested) else { continue }
       changed = changed ?? elements
-      changed?[place] = .object(nested)
+      changed?[position] = .object(nested)
     }
     return changed
   }

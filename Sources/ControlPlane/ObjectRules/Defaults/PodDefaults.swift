@@ -8,7 +8,7 @@ enum PodDefaults {
 
   // MARK: - Pods and templates
 
-  static func ofSpec(_ spec: inout JSONObject) -> Bool {
+  static func applyToSpec(_ spec: inout JSONObject) -> Bool {
     var isChanged = false
     for list in containerLists + ["ephemeralContainers"] {
       if edit(list, of: &spec, container) { isChanged = true }
@@ -16,11 +16,11 @@ enum PodDefaults {
     if edit("volumes", of: &spec, volume) { isChanged = true }
     if Defaults.edit("overhead", of: &spec, Quantities.canonicalize) { isChanged = true }
     if Defaults.edit("resources", of: &spec, canonicalize) { isChanged = true }
-    return accountNames(&spec) || isChanged
+    return syncServiceAccountFields(&spec) || isChanged
   }
 
   /// The old name of the field and the new one say the same.
-  private static func accountNames(_ spec: inout JSONObject) -> Bool {
+  private static func syncServiceAccountFields(_ spec: inout JSONObject) -> Bool {
     let new = spec["serviceAccountName"]?.string ?? ""
     let old = spec["serviceAccount"]?.string ?? ""
     let name = new.isEmpty ? old : new
@@ -69,7 +69,7 @@ enum PodDefaults {
 
   // MARK: - Pods only
 
-  static func ofPodsOnly(_ spec: inout JSONObject) -> Bool {
+  static func applyPodOnlyDefaults(_ spec: inout JSONObject) -> Bool {
     let onHostNetwork = spec["hostNetwork"]?.bool == true
     var isChanged = false
     if let grace = spec["terminationGracePeriodSeconds"]?.int64, grace < 0 {
@@ -143,10 +143,10 @@ enum PodDefaults {
     let resources = ["cpu", "memory"]
     var hasAny = false
     var isGuaranteed = true
-    let deciding =
+    let resourceHolders =
       PodSums.hasOwnResources(.object(spec))
       ? [.object(spec)] : containerLists.flatMap { spec[$0]?.array ?? [] }
-    for holder in deciding {
+    for holder in resourceHolders {
       for resource in resources {
         let request = amount(holder["resources"]?["requests"]?[resource])
         let limit = amount(holder["resources"]?["limits"]?[resource])
@@ -171,10 +171,10 @@ enum PodDefaults {
   ) -> Bool {
     guard case .array(let elements)? = object[name] else { return false }
     var changed: [JSONValue]?
-    for (place, element) in elements.enumerated() {
+    for (position, element) in elements.enumerated() {
       guard case .object(var nested) = element, body(&nested) else { continue }
       changed = changed ?? elements
-      changed?[place] = .object(nested)
+      changed?[position] = .object(nested)
     }
     guard let changed else { return false }
     object[name] = .array(changed)

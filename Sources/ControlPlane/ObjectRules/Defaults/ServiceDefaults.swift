@@ -17,27 +17,27 @@ enum ServiceDefaults {
   }
 
   static func complete(_ object: inout JSONObject) {
-    object.edit("spec") { listAddresses(of: &$0, held: []) }
+    object.edit("spec") { listAddresses(of: &$0, allocated: []) }
   }
 
   /// Fills `clusterIPs` for a client that knows only `clusterIP`. This is no default, because an
   /// update that leaves the list out must not lose the second address.
-  private static func listAddresses(of spec: inout JSONObject, held: [String]) {
+  private static func listAddresses(of spec: inout JSONObject, allocated: [String]) {
     guard let address = spec["clusterIP"]?.string, !address.isEmpty,
-      ServiceSpec(spec).addresses.isEmpty
+      ServiceSpecFields(spec).addresses.isEmpty
     else { return }
-    spec["clusterIPs"] = .strings(held.first == address ? held : [address])
+    spec["clusterIPs"] = .strings(allocated.first == address ? allocated : [address])
   }
 
   private static func ports(of spec: inout JSONObject) {
     guard case .array(var ports)? = spec["ports"] else { return }
     var isChanged = false
-    for (place, port) in ports.enumerated() {
+    for (position, port) in ports.enumerated() {
       guard var object = port.object, let number = object["port"] else { continue }
       let target = IntOrString(json: object["targetPort"])
       guard target == nil || target == .int(0) || target == .string("") else { continue }
       object["targetPort"] = number
-      ports[place] = .object(object)
+      ports[position] = .object(object)
       isChanged = true
     }
     if isChanged { spec["ports"] = .array(ports) }
@@ -53,16 +53,16 @@ enum ServiceDefaults {
   }
 
   private static func policies(of spec: inout JSONObject) {
-    let read = ServiceSpec(spec)
-    if read.isReachedFromOutside, (spec["externalTrafficPolicy"]?.string ?? "").isEmpty {
+    let current = ServiceSpecFields(spec)
+    if current.isExternallyAccessible, (spec["externalTrafficPolicy"]?.string ?? "").isEmpty {
       spec["externalTrafficPolicy"] = "Cluster"
     }
-    let hasAddress = ["ClusterIP", "LoadBalancer", "NodePort"].contains(read.type)
+    let hasAddress = ["ClusterIP", "LoadBalancer", "NodePort"].contains(current.type)
     if hasAddress, spec["internalTrafficPolicy"]?.string == nil {
       spec["internalTrafficPolicy"] = "Cluster"
     }
     let field = "allocateLoadBalancerNodePorts"
-    if read.type == "LoadBalancer", spec[field]?.bool == nil { spec[field] = true }
+    if current.type == "LoadBalancer", spec[field]?.bool == nil { spec[field] = true }
   }
 
   // MARK: - Updates
@@ -70,11 +70,11 @@ enum ServiceDefaults {
   /// What an update leaves out is kept, and what the new type has no use for goes
   /// (patchAllocatedValues, dropTypeDependentFields, NormalizeClusterIPs).
   static func beforeUpdate(_ object: inout JSONObject, _ old: JSONObject) {
-    let before = ServiceSpec(old["spec"]?.object ?? JSONObject())
+    let before = ServiceSpecFields(old["spec"]?.object ?? JSONObject())
     object.edit("spec") { spec in
-      listAddresses(of: &spec, held: before.addresses)
+      listAddresses(of: &spec, allocated: before.addresses)
       addresses(of: &spec, before)
-      keepPorts(of: &spec, before)
+      preserveNodePorts(of: &spec, before)
       dropUnused(of: &spec, before)
     }
     // Else the proxies would serve the old addresses again when the type comes back.
@@ -83,16 +83,16 @@ enum ServiceDefaults {
     }
   }
 
-  private static func addresses(of spec: inout JSONObject, _ before: ServiceSpec) {
-    let read = ServiceSpec(spec)
+  private static func addresses(of spec: inout JSONObject, _ before: ServiceSpecFields) {
+    let current = ServiceSpecFields(spec)
     let oldAddress = before.json["clusterIP"]?.string ?? ""
     var address = spec["clusterIP"]?.string ?? ""
-    if before.needsAddress, read.needsAddress {
+    if before.needsAddress, current.needsAddress {
       if address.isEmpty {
         spec["clusterIP"] = before.json["clusterIP"]
         address = oldAddress
       }
-      if address == oldAddress, read.addresses.isEmpty {
+      if address == oldAddress, current.addresses.isEmpty {
         spec["clusterIPs"] = before.json["clusterIPs"]
       }
       for field in ["ipFamilies", "ipFamilyPolicy"]
@@ -100,13 +100,13 @@ enum ServiceDefaults {
         spec[field] = before.json[field]
       }
     }
-    let isListKept = spec["clusterIPs"] == before.json["clusterIPs"]
-    if address != oldAddress, isListKept, !before.addresses.isEmpty {
+    let isListUnchanged = spec["clusterIPs"] == before.json["clusterIPs"]
+    if address != oldAddress, isListUnchanged, !before.addresses.isEmpty {
       spec["clusterIPs"] =
         address.isEmpty ? nil : .strings([address] + before.addresses.dropFirst())
     }
-    guard before.needsAddress, !read.needsAddress else { return }
-    if address == oldAddress, isListKept {
+    guard before.needsAddress, !current.needsAddress else { return }
+    if address == oldAddress, isListUnchanged {
       spec["clusterIP"] = nil
       spec["clusterIPs"] = nil
     }
@@ -117,47 +117,47 @@ enum ServiceDefaults {
   }
 
   /// A port keeps its node port while its name stays, whatever else changes.
-  private static func keepPorts(of spec: inout JSONObject, _ before: ServiceSpec) {
-    let read = ServiceSpec(spec)
-    if before.needsHealthPort, read.needsHealthPort,
+  private static func preserveNodePorts(of spec: inout JSONObject, _ before: ServiceSpecFields) {
+    let current = ServiceSpecFields(spec)
+    if before.needsHealthPort, current.needsHealthPort,
       spec["healthCheckNodePort"]?.int64 ?? 0 == 0
     {
       spec["healthCheckNodePort"] = before.json["healthCheckNodePort"]
     }
     let types = ["LoadBalancer", "NodePort"]
-    guard types.contains(before.type), types.contains(read.type),
+    guard types.contains(before.type), types.contains(current.type),
       case .array(var ports)? = spec["ports"]
     else { return }
     let byName = Dictionary(grouping: before.ports) { $0["name"]?.string ?? "" }
     let used = Set(ports.compactMap { $0["nodePort"]?.int64 })
     var isChanged = false
-    for (place, port) in ports.enumerated() where port["nodePort"]?.int64 ?? 0 == 0 {
-      let twin = byName[port["name"]?.string ?? ""]?.last
-      guard let kept = twin?["nodePort"]?.int64, kept != 0, !used.contains(kept),
+    for (position, port) in ports.enumerated() where port["nodePort"]?.int64 ?? 0 == 0 {
+      let previous = byName[port["name"]?.string ?? ""]?.last
+      guard let nodePort = previous?["nodePort"]?.int64, nodePort != 0, !used.contains(nodePort),
         var object = port.object
       else { continue }
-      object["nodePort"] = .number(kept)
-      ports[place] = .object(object)
+      object["nodePort"] = .number(nodePort)
+      ports[position] = .object(object)
       isChanged = true
     }
     if isChanged { spec["ports"] = .array(ports) }
   }
 
-  private static func dropUnused(of spec: inout JSONObject, _ before: ServiceSpec) {
-    let read = ServiceSpec(spec)
+  private static func dropUnused(of spec: inout JSONObject, _ before: ServiceSpecFields) {
+    let current = ServiceSpecFields(spec)
     func drop(_ field: String, _ spec: inout JSONObject) {
       if spec[field] == before.json[field] { spec[field] = nil }
     }
-    if before.needsHealthPort, !read.needsHealthPort { drop("healthCheckNodePort", &spec) }
-    if before.type == "LoadBalancer", read.type != "LoadBalancer" {
+    if before.needsHealthPort, !current.needsHealthPort { drop("healthCheckNodePort", &spec) }
+    if before.type == "LoadBalancer", current.type != "LoadBalancer" {
       drop("allocateLoadBalancerNodePorts", &spec)
       drop("loadBalancerClass", &spec)
     }
-    if before.isReachedFromOutside, !read.isReachedFromOutside {
+    if before.isExternallyAccessible, !current.isExternallyAccessible {
       drop("externalTrafficPolicy", &spec)
     }
     let hadPorts = before.type == "NodePort" || before.type == "LoadBalancer"
-    guard hadPorts, read.type == "ClusterIP" || read.type == "ExternalName",
+    guard hadPorts, current.type == "ClusterIP" || current.type == "ExternalName",
       case .array(let ports)? = spec["ports"]
     else { return }
     // Ports that come or go with the type are no objection; a node port that was not there is.

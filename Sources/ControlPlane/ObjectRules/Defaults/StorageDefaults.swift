@@ -69,7 +69,7 @@ extension Defaults {
   /// neither a claim nor a snapshot, it is dropped, as in Kubernetes.
   private static func claimSources(_ spec: inout JSONObject) -> Bool {
     let before = (spec["dataSource"], spec["dataSourceRef"])
-    if let source = before.0?.object, before.1?.object == nil, !isKept(source) {
+    if let source = before.0?.object, before.1?.object == nil, !isSupportedSource(source) {
       spec["dataSource"] = nil
     }
     for field in ["dataSource", "dataSourceRef"] {
@@ -87,7 +87,7 @@ extension Defaults {
     return before.0 != spec["dataSource"] || before.1 != spec["dataSourceRef"]
   }
 
-  private static func isKept(_ source: JSONObject) -> Bool {
+  private static func isSupportedSource(_ source: JSONObject) -> Bool {
     let kind = source["kind"]?.string ?? ""
     switch source["apiGroup"]?.string ?? "" {
     case "": return kind == "PersistentVolumeClaim"
@@ -105,9 +105,9 @@ extension Defaults {
 }
 
 /// What is given to new storage only.
-extension Admission {
+extension BuiltInAdmission {
   /// A new claim that names no class, not even an empty one, gets the default class.
-  static func defaultClass(_ claim: inout JSONObject, _ view: ClusterView) -> Rejection? {
+  static func setDefaultStorageClass(_ claim: inout JSONObject, _ view: ClusterView) -> Rejection? {
     let annotation = "storage-class"
     let named = claim["metadata"]?["annotations"]?["volume.beta.kubernetes.io/\(annotation)"]
     guard claim["spec"]?["storageClassName"]?.string == nil, named?.string == nil else {
@@ -120,7 +120,8 @@ extension Admission {
   }
 
   /// Of new claims and volumes: they stay while something uses them (StorageObjectInUseProtection).
-  static func protect(_ object: inout JSONObject, by finalizer: String) -> Rejection? {
+  static func addProtectionFinalizer(_ object: inout JSONObject, by finalizer: String) -> Rejection?
+  {
     object.edit("metadata") { meta in
       let finalizers = meta["finalizers"]?.array ?? []
       if !finalizers.contains(.string(finalizer)) {
@@ -132,9 +133,9 @@ extension Admission {
 }
 
 /// Admission of claims that want more (plugin PersistentVolumeClaimResize).
-public enum ClaimGrowth {
+public enum ClaimResizeAdmission {
   /// Why a claim may not grow; nil for one that may, or does not want to.
-  public static func complaint(
+  public static func rejectionReason(
     _ claim: JSONObject, replacing old: JSONObject, in view: ClusterView
   ) -> String? {
     func size(_ claim: JSONObject) -> Quantity {

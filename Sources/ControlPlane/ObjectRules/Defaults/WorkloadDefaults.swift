@@ -188,8 +188,8 @@ extension Defaults {
         isChanged = true
       }
       let isFilled = edit("behavior", of: &spec) { behavior in
-        let isUp = rules("scaleUp", of: &behavior, upward)
-        return rules("scaleDown", of: &behavior, downward) || isUp
+        let isUp = rules("scaleUp", of: &behavior, scaleUpDefaults)
+        return rules("scaleDown", of: &behavior, scaleDownDefaults) || isUp
       }
       return isFilled || isChanged
     }
@@ -202,7 +202,7 @@ extension Defaults {
     ]
   ]
 
-  private static let upward: JSONObject = JSONObject([
+  private static let scaleUpDefaults: JSONObject = JSONObject([
     .init(name: "stabilizationWindowSeconds", value: 0), .init(name: "selectPolicy", value: "Max"),
     .init(
       name: "policies",
@@ -212,7 +212,7 @@ extension Defaults {
       ]),
   ])
 
-  private static let downward: JSONObject = JSONObject([
+  private static let scaleDownDefaults: JSONObject = JSONObject([
     .init(name: "selectPolicy", value: "Max"),
     .init(
       name: "policies", value: [["type": "Percent", "value": 100, "periodSeconds": 15]]),
@@ -220,10 +220,10 @@ extension Defaults {
 
   /// Rules that say something have the rest by default.
   private static func rules(
-    _ field: String, of behavior: inout JSONObject, _ absent: JSONObject
+    _ field: String, of behavior: inout JSONObject, _ defaults: JSONObject
   ) -> Bool {
     var rules = behavior[field]?.object ?? JSONObject()
-    for member in absent.members where rules[member.name] == nil || rules[member.name] == .null {
+    for member in defaults.members where rules[member.name] == nil || rules[member.name] == .null {
       rules[member.name] = member.value
     }
     guard behavior[field]?.object != rules else { return false }
@@ -233,11 +233,11 @@ extension Defaults {
 }
 
 /// What is given to new objects only.
-extension Admission {
+extension BuiltInAdmission {
   private static let templateGeneration = "deprecated.daemonset.template.generation"
 
   /// Of a new daemon set: which template its pods are of, as clients before apps/v1 ask for it.
-  static func newDaemonSet(_ object: inout JSONObject) -> Rejection? {
+  static func admitNewDaemonSet(_ object: inout JSONObject) -> Rejection? {
     object.edit("metadata") { meta in
       meta.edit("annotations") { $0[templateGeneration] = "1" }
     }
@@ -245,7 +245,7 @@ extension Admission {
   }
 
   /// Another template has the next number.
-  static func changedDaemonSet(_ object: inout JSONObject, _ old: JSONObject) {
+  static func admitDaemonSetUpdate(_ object: inout JSONObject, _ old: JSONObject) {
     let path = old["metadata"]?["annotations"]?[templateGeneration]?.string
     let number = path.flatMap { Int64($0) } ?? 1
     let isChanged = object["spec"]?["template"] != old["spec"]?["template"]
@@ -256,7 +256,7 @@ extension Admission {
   }
 
   /// Of a new job: it selects its pods by its uid, unless its writer takes care of it.
-  static func newJob(_ job: inout JSONObject) {
+  static func generateJobSelector(_ job: inout JSONObject) {
     let uid = job["metadata"]?["uid"] ?? ""
     let name = job["metadata"]?["name"] ?? ""
     let isManual = job["spec"]?["manualSelector"]?.bool == true

@@ -19,7 +19,7 @@ public struct IngressAnnotations {
     "ingress.cilium.io", "ingress.appscode.com", "bunkerweb.io", "k8s.ngrok.com",
   ]
   /// Parts of names that restrict access. Snippets, middlewares and plugins can contain any rule.
-  private static let restrictingWords = [
+  private static let restrictingKeywords = [
     "auth", "jwt", "oidc", "whitelist", "allowlist", "allow-list", "allowed_", "blacklist",
     "blocklist", "denylist", "deny-list", "source-range", "cidrs", "security-group", "client-ca",
     "tls.options", "ssl-passthrough", "ssl-ciphers", "tls-minimum", "modsecurity", "owasp", "waf",
@@ -71,12 +71,12 @@ public struct IngressAnnotations {
       let entryPoints = value.filter { $0 != " " }.split(byte: ",")
       return !entryPoints.contains { ["web", "websecure", "http", "https"].contains($0) }
     default:
-      return name.hasPrefix("headers.") || restrictingWords.contains { name.contains(bytes: $0) }
+      return name.hasPrefix("headers.") || restrictingKeywords.contains { name.contains(bytes: $0) }
     }
   }
 
   /// The reason why the Ingress must not be served, if there is one.
-  public var refusal: String? {
+  public var rejectionReason: String? {
     if nginx.isCanary {
       return "canary Ingresses are not supported; use the weights of an HTTPRoute"
     }
@@ -90,11 +90,12 @@ public struct IngressAnnotations {
 
   /// The warning for a client that writes an Ingress with an unusable annotation.
   public static func warning(for ingress: JSONObject, in view: ClusterView) -> String? {
-    guard IngressClasses.find(for: ingress, in: view).map(IngressClasses.isOwn) == true else {
+    guard IngressClasses.find(for: ingress, in: view).map(IngressClasses.isKeelsonClass) == true
+    else {
       return nil
     }
     let annotations = Self(of: ingress)
-    return annotations.refusal.map { "this Ingress is not served: \($0)" }
+    return annotations.rejectionReason.map { "this Ingress is not served: \($0)" }
       ?? annotations.nginx.errors.first.map { "\($0); the annotation is ignored" }
   }
 }

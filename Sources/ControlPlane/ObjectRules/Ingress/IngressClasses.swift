@@ -10,14 +10,14 @@ public enum IngressClasses {
   public static let builtIn = "keelson"
   /// This annotation of a class chooses its nodes by their labels.
   public static let nodeSelector = "keelson.dev/node-selector"
-  public static let defaultMark = "ingressclass.kubernetes.io/is-default-class"
+  public static let defaultClassAnnotation = "ingressclass.kubernetes.io/is-default-class"
 
   public static let kind: Kind = {
-    guard let kind = Kind.kept(plural: "ingressclasses") else { preconditionFailure("built in") }
+    guard let kind = Kind.stored(plural: "ingressclasses") else { preconditionFailure("built in") }
     return kind
   }()
 
-  public static func isOwn(_ ingressClass: StoredObject) -> Bool {
+  public static func isKeelsonClass(_ ingressClass: StoredObject) -> Bool {
     ingressClass.json["spec"]?["controller"]?.string == controller
   }
 
@@ -50,7 +50,7 @@ public enum IngressClasses {
   /// An Ingress that is older than the default class names none, and belongs to it all the same.
   public static func find(for ingress: JSONObject, in view: ClusterView) -> StoredObject? {
     if let name = name(in: ingress) { return view[ObjectKey(kind, name: name)] }
-    return view.objects(kind).filter { $0.meta.annotations[defaultMark] == "true" }
+    return view.objects(kind).filter { $0.meta.annotations[defaultClassAnnotation] == "true" }
       .max { $0.createRevision < $1.createRevision }
   }
 }

@@ -130,12 +130,12 @@ public struct NginxAnnotations {
     let origins = reader.list("cors-allow-origin", of: "origins such as https://example.com") {
       $0 == "*" || (try? URL($0))?.target == "/" ? ($0.removingSuffix("/") ?? $0).lowercased() : nil
     }
-    let usual =
+    let defaultHeaders =
       "DNT,Keep-Alive,User-Agent,X-Requested-With,If-Modified-Since,Cache-Control,"
       + "Content-Type,Range,Authorization"
     let headers: [(String, String?)] = [
       ("allow-methods", tokens("cors-allow-methods") ?? "GET, PUT, POST, DELETE, PATCH, OPTIONS"),
-      ("allow-headers", tokens("cors-allow-headers") ?? usual),
+      ("allow-headers", tokens("cors-allow-headers") ?? defaultHeaders),
       ("expose-headers", tokens("cors-expose-headers")),
       ("allow-credentials", reader.flag("cors-allow-credentials") == false ? nil : "true"),
       ("max-age", String(reader.number("cors-max-age", in: 0...Int64(Int32.max)) ?? 1_728_000)),

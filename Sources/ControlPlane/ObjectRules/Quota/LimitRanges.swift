@@ -18,7 +18,7 @@ public enum LimitRanges {
   // MARK: - Defaults
 
   /// Gives each container of a new pod what it does not say.
-  static func fill(_ pod: inout JSONObject, in view: ClusterView) {
+  static func applyDefaults(_ pod: inout JSONObject, in view: ClusterView) {
     let namespace = pod["metadata"]?["namespace"]?.string ?? ""
     let limits = limits(of: "Container", in: namespace, view)
     guard !limits.isEmpty else { return }
@@ -32,7 +32,7 @@ public enum LimitRanges {
           spec[list] = .array(
             containers.map { element in
               guard bytesLeft > 0, var container = element.object else { return element }
-              let added = fill(&container, limit, prefix)
+              let added = applyDefaults(&container, limit, prefix)
               for note in added { bytesLeft -= note.utf8.count }
               notes += added
               return .object(container)
@@ -50,12 +50,12 @@ public enum LimitRanges {
   }
 
   /// Says what it set, as the annotation has it.
-  private static func fill(
+  private static func applyDefaults(
     _ container: inout JSONObject, _ limit: JSONObject, _ prefix: String
   ) -> [String] {
     let name = container["name"]?.string ?? ""
     var notes: [String] = []
-    for (field, source, word) in [
+    for (field, source, label) in [
       ("requests", "defaultRequest", "request"), ("limits", "default", "limit"),
     ] {
       let defaults = limit[source]?.object?.members ?? []
@@ -67,7 +67,7 @@ public enum LimitRanges {
         }
       }
       let names = missing.map(\.name).sorted().joined(separator: ", ")
-      notes.append("\(names) \(word) for \(prefix) \(name)")
+      notes.append("\(names) \(label) for \(prefix) \(name)")
     }
     return notes
   }
@@ -75,16 +75,16 @@ public enum LimitRanges {
   // MARK: - Bounds
 
   /// Why a new pod, or a claim, is outside the bounds; nil where it is within.
-  public static func complaint(
+  public static func violation(
     about object: JSONObject, of kind: Kind, in view: ClusterView
   ) -> String? {
     let namespace = object["metadata"]?["namespace"]?.string ?? ""
-    var complaints: [String] = []
+    var violations: [String] = []
     if kind == .pod {
       for limit in limits(of: "Container", in: namespace, view) {
         for list in ["containers", "initContainers"] {
-          for container in object["spec"]?[list]?.array ?? [] where complaints.count < 256 {
-            complaints += bounds(
+          for container in object["spec"]?[list]?.array ?? [] where violations.count < 256 {
+            violations += bounds(
               limit, requests: ResourceSums(container["resources"]?["requests"]),
               limits: ResourceSums(container["resources"]?["limits"]))
           }
@@ -94,19 +94,19 @@ public enum LimitRanges {
       if !ofPods.isEmpty {
         let sums = PodSums(object["spec"])
         for limit in ofPods {
-          complaints += bounds(limit, requests: sums.requests, limits: sums.limits)
+          violations += bounds(limit, requests: sums.requests, limits: sums.limits)
         }
       }
     } else if kind == .persistentVolumeClaim {
       let requests = ResourceSums(object["spec"]?["resources"]?["requests"])
       for limit in limits(of: "PersistentVolumeClaim", in: namespace, view) {
-        complaints += claimBounds(limit, requests)
+        violations += claimBounds(limit, requests)
       }
     }
-    switch complaints.count {
+    switch violations.count {
     case 0: return nil
-    case 1: return complaints[0]
-    default: return "[\(complaints.joined(separator: ", "))]"
+    case 1: return violations[0]
+    default: return "[\(violations.joined(separator: ", "))]"
     }
   }
 
@@ -114,21 +114,21 @@ public enum LimitRanges {
     _ limit: JSONObject, requests: ResourceSums, limits: ResourceSums
   ) -> [String] {
     let type = limit["type"]?.string ?? ""
-    var complaints: [String] = []
+    var violations: [String] = []
     each("min", of: limit) { name, bound in
-      complaints += least(
+      violations += checkMinimum(
         "minimum \(name) usage per \(type) is \(bound)", bound, requests[name], limits[name])
     }
     each("max", of: limit) { name, bound in
-      complaints += most(
+      violations += checkMaximum(
         "maximum \(name) usage per \(type) is \(bound)", bound, requests[name], limits[name])
     }
     each("maxLimitRequestRatio", of: limit) { name, bound in
-      complaints += ratio(
+      violations += ratio(
         "\(name) max limit to request ratio per \(type) is \(bound)", bound, requests[name],
         limits[name])
     }
-    return complaints
+    return violations
   }
 
   private static func each(
@@ -138,7 +138,7 @@ public enum LimitRanges {
     for name in sums.names { body(name, sums[name] ?? .zero) }
   }
 
-  private static func least(
+  private static func checkMinimum(
     _ rule: String, _ bound: Quantity, _ request: Quantity?, _ limit: Quantity?
   ) -> [String] {
     guard let request else { return ["\(rule).  No request is specified"] }
@@ -147,7 +147,7 @@ public enum LimitRanges {
     return []
   }
 
-  private static func most(
+  private static func checkMaximum(
     _ rule: String, _ bound: Quantity, _ request: Quantity?, _ limit: Quantity?
   ) -> [String] {
     guard let limit else { return ["\(rule).  No limit is specified"] }
@@ -180,19 +180,19 @@ public enum LimitRanges {
   }
 
   private static func claimBounds(_ limit: JSONObject, _ requests: ResourceSums) -> [String] {
-    var complaints: [String] = []
+    var violations: [String] = []
     each("min", of: limit) { name, bound in
-      complaints += least(
+      violations += checkMinimum(
         "minimum \(name) usage per PersistentVolumeClaim is \(bound)", bound, requests[name], nil)
     }
     each("max", of: limit) { name, bound in
       let rule = "maximum \(name) usage per PersistentVolumeClaim is \(bound)"
       guard let request = requests[name] else {
-        complaints.append("\(rule).  No request is specified")
+        violations.append("\(rule).  No request is specified")
         return
       }
-      if request > bound { complaints.append("\(rule), but request is \(request)") }
+      if request > bound { violations.append("\(rule), but request is \(request)") }
     }
-    return complaints
+    return violations
   }
 }

@@ -72,28 +72,28 @@ public enum PodClasses {
   /// What the class adds: its overhead, and the nodes that have its handler.
   static func setRuntime(_ pod: inout JSONObject, in view: ClusterView) -> Rejection? {
     let podName = pod["metadata"]?["name"]?.string ?? ""
-    func refused(_ reason: String) -> Rejection {
+    func rejection(_ reason: String) -> Rejection {
       .forbidden(.pod, name: podName, reason: "pod rejected: \(reason)")
     }
     guard let name = pod["spec"]?["runtimeClassName"]?.string, !name.isEmpty else {
       return pod["spec"]?["overhead"]?.object?.isEmpty == false
-        ? refused("Pod Overhead set without corresponding RuntimeClass defined Overhead") : nil
+        ? rejection("Pod Overhead set without corresponding RuntimeClass defined Overhead") : nil
     }
     guard let found = view[ObjectKey(.runtimeClass, name: name)] else {
-      return refused("RuntimeClass \"\(name)\" not found")
+      return rejection("RuntimeClass \"\(name)\" not found")
     }
     let overhead = found.json["overhead"]?["podFixed"]
     if let given = pod["spec"]?["overhead"], given.object?.isEmpty == false,
       ResourceSums(given) != ResourceSums(overhead)
     {
-      return refused("Pod's Overhead doesn't match RuntimeClass's defined Overhead")
+      return rejection("Pod's Overhead doesn't match RuntimeClass's defined Overhead")
     }
     let selector = found.json["scheduling"]?["nodeSelector"]?.object?.members ?? []
-    let clashes = selector.contains { member in
+    let hasConflict = selector.contains { member in
       pod["spec"]?["nodeSelector"]?[member.name].map { $0 != member.value } ?? false
     }
-    if clashes {
-      return refused("conflict: runtimeClass.scheduling.nodeSelector conflicts with pod")
+    if hasConflict {
+      return rejection("conflict: runtimeClass.scheduling.nodeSelector conflicts with pod")
     }
     let tolerations = found.json["scheduling"]?["tolerations"]?.array ?? []
     pod.edit("spec") { spec in

@@ -32,11 +32,11 @@ struct Quota {
 
   /// The resources that objects of a kind can use.
   func names(of kind: Kind) -> [String] {
-    hard.names.filter { QuotaUsage.concerns(kind, $0) }
+    hard.names.filter { QuotaUsage.canUse(kind, $0) }
   }
 
   /// The status says all of what is limited and used.
-  func isCounted(_ used: ResourceSums) -> Bool { enforced == hard && self.used == used }
+  func isStatusCurrent(_ used: ResourceSums) -> Bool { enforced == hard && self.used == used }
 
   /// It limits something that the object can use, and the object is within all of its scopes.
   func limits(_ json: JSONObject, _ kind: Kind) -> Bool {
@@ -54,9 +54,9 @@ struct Quota {
     switch scope {
     case "Terminating": return deadline.map { $0 >= 0 } ?? false
     case "NotTerminating": return deadline.map { $0 < 0 } ?? true
-    case "BestEffort": return quality(of: json) == "BestEffort"
-    case "NotBestEffort": return quality(of: json) != "BestEffort"
-    case "CrossNamespacePodAffinity": return reachesOut(spec?["affinity"])
+    case "BestEffort": return qosClass(of: json) == "BestEffort"
+    case "NotBestEffort": return qosClass(of: json) != "BestEffort"
+    case "CrossNamespacePodAffinity": return hasCrossNamespaceAffinity(spec?["affinity"])
     default: return false
     }
   }
@@ -78,21 +78,21 @@ struct Quota {
     return names.compactMap { $0?.string }.filter { !$0.isEmpty }
   }
 
-  private static func quality(of json: JSONObject) -> String {
+  private static func qosClass(of json: JSONObject) -> String {
     PodDefaults.qosClass(of: json["spec"]?.object ?? JSONObject())
   }
 
   /// Its affinity minds pods of other namespaces.
-  private static func reachesOut(_ affinity: JSONValue?) -> Bool {
-    func isOut(_ term: JSONValue?) -> Bool {
+  private static func hasCrossNamespaceAffinity(_ affinity: JSONValue?) -> Bool {
+    func isCrossNamespace(_ term: JSONValue?) -> Bool {
       term?["namespaceSelector"]?.object != nil || term?["namespaces"]?.array?.isEmpty == false
     }
     return ["podAffinity", "podAntiAffinity"].contains { field in
       let terms = affinity?[field]
       let required = terms?["requiredDuringSchedulingIgnoredDuringExecution"]?.array ?? []
       let preferred = terms?["preferredDuringSchedulingIgnoredDuringExecution"]?.array ?? []
-      return required.contains(where: isOut)
-        || preferred.contains { isOut($0["podAffinityTerm"]) }
+      return required.contains(where: isCrossNamespace)
+        || preferred.contains { isCrossNamespace($0["podAffinityTerm"]) }
     }
   }
 
@@ -116,7 +116,7 @@ struct Quota {
   /// Kinds of which the quota limits something.
   static func kinds(limitedBy names: [String], among kinds: [Kind] = Kind.all) -> [Kind] {
     kinds.filter { kind in
-      QuotaUsage.counts(kind) && names.contains { QuotaUsage.concerns(kind, $0) }
+      QuotaUsage.counts(kind) && names.contains { QuotaUsage.canUse(kind, $0) }
     }
   }
 
@@ -126,7 +126,7 @@ struct Quota {
     let names = Set(names(of: kind))
     for other in view.objects(kind, in: object.objectKey?.namespace)
     where limits(other.json, kind) {
-      sums.add(QuotaUsage.of(other.json, kind).only(names.contains))
+      sums.add(QuotaUsage.of(other.json, kind).filtered(names.contains))
     }
     return sums
   }
@@ -142,8 +142,8 @@ struct Quota {
       // Unreadable objects are counted. Their other usage is unknown, so none is released.
       let each = QuotaUsage.of(JSONObject(), kind)
       for _ in unreadable { sums.add(each) }
-      sums.raise(to: used.only { each[$0] == nil && QuotaUsage.concerns(kind, $0) })
+      sums.raise(to: used.filtered { each[$0] == nil && QuotaUsage.canUse(kind, $0) })
     }
-    return sums.only { hard[$0] != nil }
+    return sums.filtered { hard[$0] != nil }
   }
 }

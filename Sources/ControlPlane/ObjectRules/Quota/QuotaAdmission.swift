@@ -26,7 +26,7 @@ public struct QuotaAdmission {
   private static let chargesMax = 64
 
   /// Kinds whose changes can use more.
-  public static func mindsChanges(of kind: Kind) -> Bool {
+  public static func chargesUpdates(of kind: Kind) -> Bool {
     kind == .service || kind == .persistentVolumeClaim || kind == .pod
   }
 
@@ -47,21 +47,21 @@ public struct QuotaAdmission {
       var delta = usage
       // An update can move the object into the quota's scope.
       if let old, let oldUsage, quota.limits(old, kind) { delta.subtract(oldUsage) }
-      return (quota, delta.only { quota.hard[$0] != nil && delta[$0]?.isZero == false })
+      return (quota, delta.filtered { quota.hard[$0] != nil && delta[$0]?.isZero == false })
     }.filter { !$0.1.names.isEmpty }
     guard charges.count <= Self.chargesMax else {
       throw forbidden(
         "too many ResourceQuotas apply to this object (the limit is \(Self.chargesMax)); "
           + "merge or delete some of the ResourceQuotas in the namespace")
     }
-    for (quota, asked) in charges {
+    for (quota, requested) in charges {
       var used = quota.used
-      try check(asked, used, quota)
+      try check(requested, used, quota)
       guard let key = quota.object.objectKey else { continue }
-      used.add(asked)
+      used.add(requested)
       var json = quota.object.json
       json.edit("status") { $0["used"] = used.json }
-      transaction.expect(quota.object.key, modRevision: quota.object.modRevision)
+      transaction.addCompare(quota.object.key, modRevision: quota.object.modRevision)
       guard json != quota.object.json else { continue }
       transaction.put(key, json)
       transaction.sharedUpdates.append(
@@ -92,22 +92,22 @@ public struct QuotaAdmission {
 
   /// Only what grows can be too much.
   private func check(
-    _ asked: ResourceSums, _ used: ResourceSums, _ quota: Quota
+    _ requested: ResourceSums, _ used: ResourceSums, _ quota: Quota
   ) throws(Rejection) {
     // What is not counted yet is not limited, as in Kubernetes.
-    let exceeded = asked.names.filter { name in
-      guard let more = asked[name], !more.isNegative, let hard = quota.enforced[name] else {
+    let exceeded = requested.names.filter { name in
+      guard let more = requested[name], !more.isNegative, let hard = quota.enforced[name] else {
         return false
       }
       guard let sum = (used[name] ?? .zero).adding(more) else { return true }
       return sum > hard
     }
     guard !exceeded.isEmpty else { return }
-    var known = used.only(exceeded.contains)
+    var known = used.filtered(exceeded.contains)
     for name in exceeded where known[name] == nil { known[name] = .zero }
     throw forbidden(
-      "exceeded quota: \(quota.name), requested: \(asked.only(exceeded.contains).text), "
-        + "used: \(known.text), limited: \(quota.enforced.only(exceeded.contains).text)")
+      "exceeded quota: \(quota.name), requested: \(requested.filtered(exceeded.contains).text), "
+        + "used: \(known.text), limited: \(quota.enforced.filtered(exceeded.contains).text)")
   }
 
   private func forbidden(_ reason: String) -> Rejection {
@@ -116,14 +116,14 @@ public struct QuotaAdmission {
 
   // MARK: - What must be said
 
-  private static let compulsory: Set<String> = [
+  private static let requiredResources: Set<String> = [
     "cpu", "memory", "requests.cpu", "requests.memory", "limits.cpu", "limits.memory",
   ]
 
   /// `cpu for: c; memory for: c,d`: what a quota limits must be said by each container.
   private func unspecified(by quota: Quota) -> String? {
     guard kind == .pod else { return nil }
-    let needed = quota.enforced.names.filter(Self.compulsory.contains)
+    let needed = quota.enforced.names.filter(Self.requiredResources.contains)
     guard !needed.isEmpty else { return nil }
     let containers =
       (object["spec"]?["containers"]?.array ?? [])
@@ -132,9 +132,9 @@ public struct QuotaAdmission {
       let parts = name.split(byte: ".")
       let field = parts.count == 2 ? String(parts[0]) : "requests"
       let resource = String(parts[parts.count - 1])
-      let silent = containers.filter { $0["resources"]?[field]?[resource] == nil }
+      let missing = containers.filter { $0["resources"]?[field]?[resource] == nil }
         .compactMap { $0["name"]?.string }.sorted()
-      return silent.isEmpty ? nil : "\(name) for: \(silent.joined(separator: ","))"
+      return missing.isEmpty ? nil : "\(name) for: \(missing.joined(separator: ","))"
     }
     return texts.isEmpty ? nil : texts.joined(separator: "; ")
   }

@@ -37,9 +37,9 @@ enum QuotaUsage {
     let phase = object["status"]?["phase"]?.string
     guard phase != "Succeeded", phase != "Failed" else { return }
     sums["pods"] = Quantity(1)
-    let asked = PodSums(object["spec"])
-    for name in asked.requests.names {
-      guard let amount = asked.requests[name] else { continue }
+    let requested = PodSums(object["spec"])
+    for name in requested.requests.names {
+      guard let amount = requested.requests[name] else { continue }
       if ["cpu", "memory", "ephemeral-storage"].contains(name) || ResourceNames.isHugePages(name) {
         sums[name] = amount
         sums["requests.\(name)"] = amount
@@ -48,7 +48,7 @@ enum QuotaUsage {
       }
     }
     for name in ["cpu", "memory", "ephemeral-storage"] {
-      if let amount = asked.limits[name] { sums["limits.\(name)"] = amount }
+      if let amount = requested.limits[name] { sums["limits.\(name)"] = amount }
     }
   }
 
@@ -67,13 +67,13 @@ enum QuotaUsage {
   }
 
   private static func addClaim(_ object: JSONObject, to sums: inout ResourceSums) {
-    let asked = Quantity(json: object["spec"]?["resources"]?["requests"]?["storage"])
+    let requested = Quantity(json: object["spec"]?["resources"]?["requests"]?["storage"])
     let beta = object["metadata"]?["annotations"]?["volume.beta.kubernetes.io/storage-class"]
     let className = beta?.string ?? object["spec"]?["storageClassName"]?.string ?? ""
     let prefixes = className.isEmpty ? [""] : ["", "\(className).storageclass.storage.k8s.io/"]
     for prefix in prefixes {
       sums["\(prefix)persistentvolumeclaims"] = Quantity(1)
-      if let asked { sums["\(prefix)requests.storage"] = asked }
+      if let requested { sums["\(prefix)requests.storage"] = requested }
     }
   }
 
@@ -103,7 +103,7 @@ enum QuotaUsage {
   ]
 
   /// A quota's resource that objects of the kind can use.
-  static func concerns(_ kind: Kind, _ name: String) -> Bool {
+  static func canUse(_ kind: Kind, _ name: String) -> Bool {
     if name == count(of: kind) { return true }
     switch kind {
     case .pod:

@@ -47,9 +47,9 @@ struct ResourceSums: Equatable, Sendable {
     }
   }
 
-  func only(_ isWanted: (String) -> Bool) -> ResourceSums {
+  func filtered(_ isIncluded: (String) -> Bool) -> ResourceSums {
     var sums = ResourceSums()
-    for name in names where isWanted(name) { sums[name] = amounts[name] }
+    for name in names where isIncluded(name) { sums[name] = amounts[name] }
     return sums
   }
 
@@ -76,8 +76,10 @@ struct PodSums {
   static let podLevel = ["cpu", "memory"]
 
   static func hasOwnResources(_ spec: JSONValue?) -> Bool {
-    guard let own = spec?["resources"] else { return false }
-    return podLevel.contains { own["requests"]?[$0] != nil || own["limits"]?[$0] != nil }
+    guard let podResources = spec?["resources"] else { return false }
+    return podLevel.contains {
+      podResources["requests"]?[$0] != nil || podResources["limits"]?[$0] != nil
+    }
   }
 
   init(_ spec: JSONValue?) {
@@ -87,11 +89,11 @@ struct PodSums {
 
   private static func sum(_ field: String, _ spec: JSONValue?) -> ResourceSums {
     var sum = ofContainers(field, spec)
-    let own = ResourceSums(spec?["resources"]?[field])
-    for name in podLevel where own[name] != nil { sum[name] = own[name] }
+    let podResources = ResourceSums(spec?["resources"]?[field])
+    for name in podLevel where podResources[name] != nil { sum[name] = podResources[name] }
     let overhead = ResourceSums(spec?["overhead"])
     // What has no limit is not limited by its overhead either.
-    sum.add(field == "limits" ? overhead.only { sum[$0] != nil } : overhead)
+    sum.add(field == "limits" ? overhead.filtered { sum[$0] != nil } : overhead)
     return sum
   }
 
@@ -100,18 +102,18 @@ struct PodSums {
     for container in spec?["containers"]?.array ?? [] {
       sum.add(ResourceSums(container["resources"]?[field]))
     }
-    var beside = ResourceSums()
+    var sidecars = ResourceSums()
     var peak = ResourceSums()
     for container in spec?["initContainers"]?.array ?? [] {
-      let asked = ResourceSums(container["resources"]?[field])
+      let amounts = ResourceSums(container["resources"]?[field])
       if container["restartPolicy"]?.string == "Always" {
-        sum.add(asked)
-        beside.add(asked)
+        sum.add(amounts)
+        sidecars.add(amounts)
       } else {
         // For any other resource, the total already covers the sidecars.
         var during = ResourceSums()
-        for name in asked.names { during[name] = beside[name] }
-        during.add(asked)
+        for name in amounts.names { during[name] = sidecars[name] }
+        during.add(amounts)
         peak.raise(to: during)
       }
     }

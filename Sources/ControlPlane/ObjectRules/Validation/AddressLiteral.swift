@@ -50,8 +50,8 @@ public struct AddressLiteral: Sendable {
   /// The one text that says it best (RFC 5952): `10.9.8.7`, `2001:db8::1`.
   public var text: String {
     if isIPv4 { return bytes.map(String.init).joined(separator: ".") }
-    let groups = stride(from: 0, to: 16, by: 2).map { place in
-      String(UInt16(bytes[place]) << 8 | UInt16(bytes[place + 1]), radix: 16)
+    let groups = stride(from: 0, to: 16, by: 2).map { offset in
+      String(UInt16(bytes[offset]) << 8 | UInt16(bytes[offset + 1]), radix: 16)
     }
     var longest = 0..<0
     var start = 0
@@ -67,7 +67,7 @@ public struct AddressLiteral: Sendable {
 
   /// A number in the text has zeros before it that Go's stricter parser (netip) refuses: any in
   /// IPv4, more than four digits in IPv6.
-  static func hasSpareZeros(_ text: String) -> Bool {
+  static func hasLeadingZeros(_ text: String) -> Bool {
     text.split(byte: ":").contains { part in
       let numbers = part.split(byte: ".")
       return numbers.count > 1
@@ -164,15 +164,15 @@ public struct NetworkLiteral: Sendable {
   public let base: AddressLiteral
   /// Bits of the prefix.
   public let length: Int
-  let hasSpareZeros: Bool
+  let hasLeadingZeros: Bool
 
   /// Nil for a text that is no network.
   public init?(_ text: String) {
     let parts = text.utf8.split(
       separator: UInt8(ascii: "/"), maxSplits: 1, omittingEmptySubsequences: false)
     guard parts.count == 2 else { return nil }
-    hasSpareZeros =
-      AddressLiteral.hasSpareZeros(String(Substring(parts[0])))
+    hasLeadingZeros =
+      AddressLiteral.hasLeadingZeros(String(Substring(parts[0])))
       || parts[1].count > 1 && parts[1].first == UInt8(ascii: "0")
     if let bytes = AddressLiteral.bytesV4(parts[0]) {
       guard let length = AddressLiteral.number(parts[1], max: 32) else { return nil }
@@ -188,8 +188,8 @@ public struct NetworkLiteral: Sendable {
 
   /// The first address of the network.
   public var first: AddressLiteral {
-    let bytes = base.bytes.enumerated().map { place, byte in
-      let bits = min(max(length - place * 8, 0), 8)
+    let bytes = base.bytes.enumerated().map { offset, byte in
+      let bits = min(max(length - offset * 8, 0), 8)
       return byte & UInt8(truncatingIfNeeded: 0xFF00 >> bits)
     }
     return base.isIPv4 ? AddressLiteral(ipv4: bytes) : AddressLiteral(ipv6: bytes)
@@ -199,8 +199,8 @@ public struct NetworkLiteral: Sendable {
 
   public func contains(_ address: AddressLiteral) -> Bool {
     guard address.bytes.count == base.bytes.count else { return false }
-    for (place, pair) in zip(address.bytes, base.bytes).enumerated() {
-      let bits = min(max(length - place * 8, 0), 8)
+    for (offset, pair) in zip(address.bytes, base.bytes).enumerated() {
+      let bits = min(max(length - offset * 8, 0), 8)
       let mask = UInt8(truncatingIfNeeded: 0xFF00 >> bits)
       if pair.0 & mask != pair.1 & mask { return false }
     }

@@ -9,24 +9,25 @@ public enum AddressSyntax {
   /// `10.9.8.0/24`, `2001:db8::/64`
   static func isNetwork(_ text: String) -> Bool { NetworkLiteral(text) != nil }
 
-  static let addressWanted = "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)"
-  static let networkWanted = "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)"
+  static let invalidAddressMessage = "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)"
+  static let invalidNetworkMessage =
+    "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)"
 
   /// What is wrong with the text of a new field's address.
-  static func complaints(_ text: String) -> [String] {
-    guard let address = AddressLiteral(text) else { return [addressWanted] }
+  static func addressErrors(_ text: String) -> [String] {
+    guard let address = AddressLiteral(text) else { return [invalidAddressMessage] }
     if address.text == text { return [] }
-    if AddressLiteral.hasSpareZeros(text) { return ["must not have leading 0s"] }
+    if AddressLiteral.hasLeadingZeros(text) { return ["must not have leading 0s"] }
     return address.isMapped
       ? ["must not be an IPv4-mapped IPv6 address"]
       : ["must be in canonical form (\"\(address.text)\")"]
   }
 
   /// The same of a network.
-  static func networkComplaints(_ text: String) -> [String] {
-    guard let network = NetworkLiteral(text) else { return [networkWanted] }
+  static func networkErrors(_ text: String) -> [String] {
+    guard let network = NetworkLiteral(text) else { return [invalidNetworkMessage] }
     if network.text == text { return [] }
-    if network.hasSpareZeros { return ["must not have leading 0s in IP or prefix length"] }
+    if network.hasLeadingZeros { return ["must not have leading 0s in IP or prefix length"] }
     if network.base.isMapped { return ["must not have an IPv4-mapped IPv6 address"] }
     return network.base == network.first
       ? ["must be in canonical form (\"\(network.text)\")"]
@@ -35,18 +36,18 @@ public enum AddressSyntax {
 
   // MARK: - Warnings
 
-  private static let future = "will be considered invalid in a future Kubernetes release"
+  private static let deprecationNotice = "will be considered invalid in a future Kubernetes release"
 
   /// Of an old field's address that is not written as it should be (GetWarningsForIP); none for a
   /// text that is no address.
   public static func warnings(_ text: String, at path: String) -> [String] {
     guard let address = AddressLiteral(text), address.text != text else { return [] }
-    let isStandard = !address.isMapped && !AddressLiteral.hasSpareZeros(text)
+    let isStandard = !address.isMapped && !AddressLiteral.hasLeadingZeros(text)
     return [
       isStandard
         ? "\(path): IPv6 address \"\(text)\" should be in RFC 5952 canonical format "
           + "(\"\(address.text)\")"
-        : "\(path): non-standard IP address \"\(text)\" \(future): use \"\(address.text)\""
+        : "\(path): non-standard IP address \"\(text)\" \(deprecationNotice): use \"\(address.text)\""
     ]
   }
 
@@ -60,9 +61,10 @@ public enum AddressSyntax {
         "\(path): CIDR value \"\(text)\" is ambiguous in this context "
           + "(should be \"\(network.text)\" or \"\(single)\"?)")
     }
-    if network.hasSpareZeros || network.base.isMapped {
+    if network.hasLeadingZeros || network.base.isMapped {
       warnings.append(
-        "\(path): non-standard CIDR value \"\(text)\" \(future): use \"\(network.text)\"")
+        "\(path): non-standard CIDR value \"\(text)\" \(deprecationNotice): use \"\(network.text)\""
+      )
     }
     guard warnings.isEmpty else { return warnings }
     return [

@@ -37,7 +37,7 @@ enum ResourceNames {
   static func mayOvercommit(_ name: String) -> Bool { isNative(name) && !isHugePages(name) }
 
   /// Whole numbers only: things, not amounts.
-  static func isCounted(_ name: String) -> Bool {
+  static func isInteger(_ name: String) -> Bool {
     !isNative(name) || name == "pods"
   }
 }

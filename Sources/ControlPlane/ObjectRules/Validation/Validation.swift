@@ -34,7 +34,7 @@ public enum Validation {
         var former = Validator()
         former.old = old
         rules.content(&former, old)
-        validator.forgive(former.errors, from: known)
+        validator.removeExistingErrors(former.errors, from: known)
       }
     }
     rules.update(&validator, object, old)

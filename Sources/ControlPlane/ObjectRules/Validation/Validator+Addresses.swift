@@ -35,8 +35,8 @@ extension Validator {
           value: GoText.structure("networking.ServiceCIDRSpec", .object(spec)),
           "may only hold up to 2 values")
       }
-      validator.eachText("cidrs", of: spec) {
-        $0.invalid(nil, $1, AddressSyntax.networkComplaints($1))
+      validator.eachString("cidrs", of: spec) {
+        $0.invalid(nil, $1, AddressSyntax.networkErrors($1))
       }
       validator.oneOfEachFamily(
         "cidrs", of: spec, "may specify no more than one IP for",
@@ -52,8 +52,8 @@ extension Validator {
       return report(
         .invalid, "spec.cidrs", value: GoText.list(networks), "field is immutable")
     }
-    for (place, pair) in zip(networks, before).enumerated() where pair.0 != pair.1 {
-      invalid("spec.cidrs[\(place)]", pair.0, "field is immutable")
+    for (position, pair) in zip(networks, before).enumerated() where pair.0 != pair.1 {
+      invalid("spec.cidrs[\(position)]", pair.0, "field is immutable")
     }
   }
 
@@ -72,13 +72,13 @@ extension Validator {
   // MARK: - Status
 
   /// ValidateLoadBalancerStatus and ValidateIngressLoadBalancerStatus.
-  mutating func balancerStatus(_ status: JSONObject) {
+  mutating func loadBalancerStatus(_ status: JSONObject) {
     ifObject("loadBalancer", of: status) { validator, balancer in
       validator.each("ingress", of: balancer) { validator, ingress, _ in
         if let address = ingress["ip"]?.string, !address.isEmpty,
           !AddressSyntax.isAddress(address)
         {
-          validator.badAddress(address, "ip")
+          validator.invalidAddress(address, "ip")
         }
         guard let host = ingress["hostname"]?.string, !host.isEmpty else { return }
         validator.subdomain("hostname", of: ingress)
@@ -97,9 +97,9 @@ extension Validator {
       // The old field alone is the list's first.
       let addresses = listed.isEmpty ? [status[field]?.string ?? ""].filter { !$0.isEmpty } : listed
       let known = Set((old?["status"]?[list]?.array ?? []).compactMap { $0["ip"]?.string })
-      for (place, address) in addresses.enumerated()
+      for (position, address) in addresses.enumerated()
       where !known.contains(address) && !AddressSyntax.isAddress(address) {
-        badAddress(address, "\(list)[\(place)]")
+        invalidAddress(address, "\(list)[\(position)]")
       }
       let families = addresses.compactMap { AddressLiteral($0)?.isIPv4 }
       if families.count > 1, families.count > 2 || families[0] == families[1] {

@@ -17,7 +17,7 @@ extension Validator {
     else { return }
     let name = object["metadata"]?["name"]?.string ?? ""
     let last = "\(name)-\(completions - 1)"
-    if !NameSyntax.labelComplaints(last).isEmpty {
+    if !NameSyntax.validateLabel(last).isEmpty {
       invalid("metadata.name", name, "will not able to create pod with invalid DNS label \(last)")
     }
   }
@@ -156,28 +156,28 @@ extension Validator {
     for field in ["active", "succeeded", "failed", "ready", "terminating"] {
       nonnegative(field, of: status)
     }
-    func holds(_ type: String) -> Bool {
+    func hasCondition(_ type: String) -> Bool {
       (status["conditions"]?.array ?? [])
         .contains { $0["type"]?.string == type && $0["status"] == "True" }
     }
-    let isComplete = holds("Complete")
+    let isComplete = hasCondition("Complete")
     if isComplete, status["completionTime"]?.string == nil {
       required("completionTime", "completionTime is required for Complete jobs")
     }
-    if isComplete, !holds("SuccessCriteriaMet") {
+    if isComplete, !hasCondition("SuccessCriteriaMet") {
       report(
         .invalid, "conditions", value: nil,
         "cannot set Complete=True condition without the SuccessCriteriaMet=true condition")
     }
-    if holds("Failed"), !holds("FailureTarget") {
+    if hasCondition("Failed"), !hasCondition("FailureTarget") {
       report(
         .invalid, "conditions", value: nil,
         "cannot set Failed=True condition without the FailureTarget=true condition")
     }
-    if isComplete || holds("Failed"), status["startTime"]?.string == nil {
+    if isComplete || hasCondition("Failed"), status["startTime"]?.string == nil {
       required("startTime", "startTime is required for finished job")
     }
-    if isComplete, holds("Failed") {
+    if isComplete, hasCondition("Failed") {
       report(
         .invalid, "conditions", value: nil, "cannot set Complete=True and Failed=true conditions")
     }
@@ -243,7 +243,7 @@ extension Validator {
         "timeZone", zone,
         "timeZone must be an explicit time zone as defined in https://www.iana.org/time-zones")
     }
-    if let complaint = ZoneRules.complaint(zone) { invalid("timeZone", zone, complaint) }
+    if let message = ZoneRules.validationError(zone) { invalid("timeZone", zone, message) }
   }
 }
 

@@ -27,7 +27,7 @@ extension Validator {
       }
       if (spec["usages"]?.array ?? []).isEmpty { validator.required("usages") }
       var seen: Set<String> = []
-      validator.eachText("usages", of: spec) { validator, usage in
+      validator.eachString("usages", of: spec) { validator, usage in
         if !Self.usages.contains(usage) { validator.unsupported(nil, usage, Self.usages) }
         if !seen.insert(usage).inserted { validator.duplicate(nil, usage) }
       }
@@ -53,7 +53,7 @@ extension Validator {
         "must be a fully qualified domain and path of the form "
           + "'example.com/signer-name'")
     }
-    let domain = NameSyntax.subdomainComplaints(String(parts[0]))
+    let domain = NameSyntax.validateSubdomain(String(parts[0]))
     invalid("signerName", name, domain.map { "validating label \"\(parts[0])\": \($0)" })
   }
 

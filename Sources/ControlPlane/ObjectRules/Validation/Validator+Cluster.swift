@@ -9,8 +9,8 @@ extension Validator {
     // As Kubernetes has it: taints are reported as if they were metadata.
     within("metadata") { $0.taints(of: spec) }
     within("spec") { validator in
-      validator.eachText("podCIDRs", of: spec) { validator, network in
-        if !AddressSyntax.isNetwork(network) { validator.badNetwork(network) }
+      validator.eachString("podCIDRs", of: spec) { validator, network in
+        if !AddressSyntax.isNetwork(network) { validator.invalidNetwork(network) }
       }
       validator.oneOfEachFamily("podCIDRs", of: spec, "may specify no more than one CIDR for")
     }
@@ -26,9 +26,9 @@ extension Validator {
     each("taints", of: spec) { validator, taint, _ in
       validator.labelName("key", of: taint)
       let value = taint["value"]?.string ?? ""
-      let complaints = NameSyntax.labelValueComplaints(value)
-      if !complaints.isEmpty {
-        validator.invalid("value", value, complaints.joined(separator: ";"))
+      let messages = NameSyntax.validateLabelValue(value)
+      if !messages.isEmpty {
+        validator.invalid("value", value, messages.joined(separator: ";"))
       }
       let effect = taint["effect"]?.string ?? ""
       if effect.isEmpty {
@@ -90,16 +90,16 @@ extension Validator {
     let reporter = object["reportingComponent"]?.string ?? ""
     let field = apiVersion == "v1" ? "reportingComponent" : "reportingController"
     if reporter.isEmpty { required(field) }
-    invalid(field, reporter, NameSyntax.qualifiedNameComplaints(reporter))
+    invalid(field, reporter, NameSyntax.validateQualifiedName(reporter))
     for field in ["reportingInstance", "action", "reason"] {
       let text = object[field]?.string ?? ""
       if text.isEmpty { required(field) }
-      short(field, text, max: 128)
+      maxLength(field, text, max: 128)
     }
-    short("message", object["message"]?.string ?? "", max: 1024)
+    maxLength("message", object["message"]?.string ?? "", max: 1024)
   }
 
-  private mutating func short(_ field: String, _ text: String, max: Int) {
+  private mutating func maxLength(_ field: String, _ text: String, max: Int) {
     guard text.utf8.count > max else { return }
     invalid(field, "", "can have at most \(max) characters")
   }

@@ -5,7 +5,7 @@ import Objects
 /// What a Service says of its cluster addresses and families
 /// (ValidateServiceClusterIPsRelatedFields).
 extension Validator {
-  mutating func clusterAddresses(_ spec: ServiceSpec) {
+  mutating func clusterAddresses(_ spec: ServiceSpecFields) {
     guard spec.type != "ExternalName" else { return }
     let address = spec.json["clusterIP"]?.string ?? ""
     let value = GoText.list(spec.addresses)
@@ -23,7 +23,7 @@ extension Validator {
     families(spec)
     oneOf(
       ["PreferDualStack", "RequireDualStack", "SingleStack"], "ipFamilyPolicy", of: spec.json)
-    guard addressTexts(spec, value) else { return }
+    guard addressSyntax(spec, value) else { return }
     let parsed = spec.addresses.compactMap(AddressLiteral.init)
     if spec.addresses.count == 2, parsed.count == 2, parsed[0].isIPv4 == parsed[1].isIPv4 {
       report(
@@ -31,17 +31,17 @@ extension Validator {
         "may specify no more than one IP for each IP family")
     }
     guard !spec.isHeadless else { return }
-    for (place, pair) in zip(parsed, spec.families).enumerated()
+    for (position, pair) in zip(parsed, spec.families).enumerated()
     where pair.0.isIPv4 != (pair.1 == "IPv4") {
       invalid(
-        "clusterIPs[\(place)]", spec.addresses[place],
-        "expected an \(pair.1) value as indicated by `ipFamilies[\(place)]`")
+        "clusterIPs[\(position)]", spec.addresses[position],
+        "expected an \(pair.1) value as indicated by `ipFamilies[\(position)]`")
     }
   }
 
-  private mutating func families(_ spec: ServiceSpec) {
+  private mutating func families(_ spec: ServiceSpecFields) {
     var seen: Set<String> = []
-    eachText("ipFamilies", of: spec.json) { validator, family in
+    eachString("ipFamilies", of: spec.json) { validator, family in
       if family != "IPv4", family != "IPv6" {
         validator.unsupported(nil, family, ["IPv4", "IPv6"])
       }
@@ -50,30 +50,30 @@ extension Validator {
   }
 
   /// False where one is no address: then nothing more is said of them.
-  private mutating func addressTexts(_ spec: ServiceSpec, _ value: String) -> Bool {
-    var areGood = true
-    for (place, address) in spec.addresses.enumerated() {
-      if place == 0, address == "None" {
+  private mutating func addressSyntax(_ spec: ServiceSpecFields, _ value: String) -> Bool {
+    var areValid = true
+    for (position, address) in spec.addresses.enumerated() {
+      if position == 0, address == "None" {
         if spec.addresses.count > 1 {
-          areGood = false
+          areValid = false
           report(
             .invalid, "clusterIPs", value: value, "'None' must be the first and only value")
         }
       } else if !AddressSyntax.isAddress(address) {
-        areGood = false
-        badAddress(address, "clusterIPs[\(place)]")
+        areValid = false
+        invalidAddress(address, "clusterIPs[\(position)]")
       }
     }
     if spec.addresses.count > 2 {
-      areGood = false
+      areValid = false
       report(.invalid, "clusterIPs", value: value, "may only hold up to 2 values")
     }
-    return areGood
+    return areValid
   }
 }
 
 /// What a Service's spec says, as its rules ask again and again.
-public struct ServiceSpec {
+public struct ServiceSpecFields {
   let json: JSONObject
 
   public init(_ json: JSONObject) { self.json = json }
@@ -95,7 +95,7 @@ public struct ServiceSpec {
   public var needsHealthPort: Bool {
     type == "LoadBalancer" && json["externalTrafficPolicy"] == "Local"
   }
-  var isReachedFromOutside: Bool {
+  var isExternallyAccessible: Bool {
     type == "NodePort" || type == "LoadBalancer"
       || type == "ClusterIP" && !(json["externalIPs"]?.array ?? []).isEmpty
   }

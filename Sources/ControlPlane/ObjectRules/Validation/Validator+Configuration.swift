@@ -5,7 +5,7 @@ import Objects
 /// ConfigMap and Secret (apis/core/validation).
 extension Validator {
   private static let bytesMax = 1 << 20
-  private static let frozen = "field is immutable when `immutable` is set"
+  private static let immutableMessage = "field is immutable when `immutable` is set"
 
   mutating func configMap(_ object: JSONObject) {
     let data = object["data"]?.object?.members ?? []
@@ -30,7 +30,7 @@ extension Validator {
     within(field) { validator in
       for member in object[field]?.object?.members ?? [] {
         validator.within(key: member.name) {
-          $0.invalid(nil, member.name, NameSyntax.configKeyComplaints(member.name))
+          $0.invalid(nil, member.name, NameSyntax.validateConfigKey(member.name))
         }
         let count = member.value.string?.utf8.count ?? 0
         bytes += field == "data" ? count : count / 4 * 3
@@ -40,19 +40,19 @@ extension Validator {
   }
 
   mutating func configMapUpdate(_ object: JSONObject, replacing old: JSONObject) {
-    frozenFields(["data", "binaryData"], object, replacing: old)
+    immutableFields(["data", "binaryData"], object, replacing: old)
   }
 
-  private mutating func frozenFields(
+  private mutating func immutableFields(
     _ fields: [String], _ object: JSONObject, replacing old: JSONObject
   ) {
     guard old["immutable"]?.bool == true else { return }
     for field in ["immutable"] + fields {
-      let isKept =
+      let isUnchanged =
         field == "immutable"
         ? object[field]?.bool == true
         : object[field]?.object ?? JSONObject() == old[field]?.object ?? JSONObject()
-      if !isKept { forbidden(field, Self.frozen) }
+      if !isUnchanged { forbidden(field, Self.immutableMessage) }
     }
   }
 
@@ -64,7 +64,7 @@ extension Validator {
     within("data") { validator in
       for member in data.members {
         validator.within(key: member.name) {
-          $0.invalid(nil, member.name, NameSyntax.configKeyComplaints(member.name))
+          $0.invalid(nil, member.name, NameSyntax.validateConfigKey(member.name))
         }
         bytes += Self.decodedBytes(member.value)
       }
@@ -124,7 +124,7 @@ extension Validator {
 
   mutating func secretUpdate(_ object: JSONObject, replacing old: JSONObject) {
     immutable("type", of: object, replacing: old)
-    frozenFields(["data"], object, replacing: old)
+    immutableFields(["data"], object, replacing: old)
   }
 
   /// A text that is given once; a missing one counts as an empty text.

@@ -4,7 +4,7 @@ import Objects
 
 /// core/v1 Container.
 extension Validator {
-  mutating func containers(of spec: JSONObject, volumes: PodVolumes) {
+  mutating func containers(of spec: JSONObject, volumes: PodVolumeNames) {
     if (spec["containers"]?.array ?? []).isEmpty { required("containers") }
     var names: Set<String> = []
     var hostPorts: Set<String> = []
@@ -21,7 +21,7 @@ extension Validator {
   }
 
   private mutating func initContainers(
-    of spec: JSONObject, volumes: PodVolumes, names: inout Set<String>
+    of spec: JSONObject, volumes: PodVolumeNames, names: inout Set<String>
   ) {
     guard spec["initContainers"] != nil else { return }
     var seen = names
@@ -68,7 +68,7 @@ extension Validator {
     }
   }
 
-  mutating func container(_ container: JSONObject, volumes: PodVolumes) {
+  mutating func container(_ container: JSONObject, volumes: PodVolumeNames) {
     let name = container["name"]?.string ?? ""
     requiredLabel(name)
     if (container["image"]?.string ?? "").isEmpty { required("image") }
@@ -88,9 +88,9 @@ extension Validator {
     var names: Set<String> = []
     each("ports", of: container) { validator, port, _ in
       if let name = port["name"]?.string, !name.isEmpty {
-        let complaints = NameSyntax.portNameComplaints(name)
-        validator.invalid("name", name, complaints)
-        if complaints.isEmpty, !names.insert(name).inserted { validator.duplicate("name", name) }
+        let messages = NameSyntax.validatePortName(name)
+        validator.invalid("name", name, messages)
+        if messages.isEmpty, !names.insert(name).inserted { validator.duplicate("name", name) }
       }
       let number = port["containerPort"]?.int64 ?? 0
       if number == 0 {
@@ -106,17 +106,17 @@ extension Validator {
   }
 
   mutating func portNumber(_ field: String, _ number: Int64) {
-    for complaint in NameSyntax.portNumberComplaints(number) { invalid(field, number, complaint) }
+    for message in NameSyntax.validatePortNumber(number) { invalid(field, number, message) }
   }
 
   /// No two containers want the same port of the host.
   private mutating func hostPorts(of container: JSONObject, seen: inout Set<String>) {
     guard case .array(let ports)? = container["ports"] else { return }
-    for (place, port) in ports.enumerated() {
+    for (position, port) in ports.enumerated() {
       guard let number = port["hostPort"]?.int64, number != 0 else { continue }
       let text =
         "\(port["protocol"]?.string ?? "")/\(port["hostIP"]?.string ?? "")/\(number)"
-      if !seen.insert(text).inserted { duplicate("ports[\(place)].hostPort", text) }
+      if !seen.insert(text).inserted { duplicate("ports[\(position)].hostPort", text) }
     }
   }
 
@@ -136,19 +136,19 @@ extension Validator {
     "fieldRef", "resourceFieldRef", "configMapKeyRef", "secretKeyRef", "fileKeyRef",
   ]
 
-  private mutating func environment(of container: JSONObject, volumes: PodVolumes) {
+  private mutating func environment(of container: JSONObject, volumes: PodVolumeNames) {
     each("env", of: container) { validator, variable, _ in
       let name = variable["name"]?.string ?? ""
       if name.isEmpty {
         validator.required("name")
       } else {
-        validator.invalid("name", name, NameSyntax.environmentNameComplaints(name))
+        validator.invalid("name", name, NameSyntax.validateEnvironmentName(name))
       }
       validator.valueFrom(of: variable, volumes: volumes)
     }
     each("envFrom", of: container) { validator, source, _ in
       if let prefix = source["prefix"]?.string, !prefix.isEmpty {
-        validator.invalid("prefix", prefix, NameSyntax.environmentNameComplaints(prefix))
+        validator.invalid("prefix", prefix, NameSyntax.validateEnvironmentName(prefix))
       }
       for field in ["configMapRef", "secretRef"] {
         validator.ifObject(field, of: source) { $0.referencedName(of: $1) }
@@ -165,7 +165,7 @@ extension Validator {
     }
   }
 
-  private mutating func valueFrom(of variable: JSONObject, volumes: PodVolumes) {
+  private mutating func valueFrom(of variable: JSONObject, volumes: PodVolumeNames) {
     guard let source = variable["valueFrom"]?.object else { return }
     within("valueFrom") { validator in
       validator.ifObject("fieldRef", of: source) { $0.fieldReference($1) }
@@ -177,7 +177,7 @@ extension Validator {
           if key.isEmpty {
             validator.required("key")
           } else {
-            validator.invalid("key", key, NameSyntax.configKeyComplaints(key))
+            validator.invalid("key", key, NameSyntax.validateConfigKey(key))
           }
         }
       }
@@ -196,7 +196,7 @@ extension Validator {
     }
   }
 
-  private mutating func fileReference(_ json: JSONObject, volumes: PodVolumes) {
+  private mutating func fileReference(_ json: JSONObject, volumes: PodVolumeNames) {
     let reference = CoreV1.FileKeySelector(json)
     requiredTexts(["key", "volumeName", "path"], of: json)
     noBacksteps("path", reference.path)
@@ -211,7 +211,7 @@ extension Validator {
 
   private mutating func referencedName(of reference: JSONObject) {
     let name = reference["name"]?.string ?? ""
-    invalid("name", name, NameSyntax.subdomainComplaints(name))
+    invalid("name", name, NameSyntax.validateSubdomain(name))
   }
 
   private mutating func fieldReference(_ reference: JSONObject) {
@@ -244,7 +244,7 @@ extension Validator {
 
   // MARK: - Mounts
 
-  private mutating func mounts(of container: JSONObject, volumes: PodVolumes) {
+  private mutating func mounts(of container: JSONObject, volumes: PodVolumeNames) {
     guard container["volumeMounts"] != nil else { return }
     var paths: Set<String> = []
     let devices = Set((container["volumeDevices"]?.array ?? []).map { $0["name"]?.string ?? "" })
@@ -281,7 +281,7 @@ extension Validator {
           }
         }
         validator.propagation(of: mount, in: container)
-        validator.recursion(of: mount)
+        validator.recursiveReadOnly(of: mount)
       }
     }
   }
@@ -298,7 +298,7 @@ extension Validator {
   }
 
   /// Whether the mounts within a mount are read-only too (validateMountRecursiveReadOnly).
-  private mutating func recursion(of mount: JSONValue) {
+  private mutating func recursiveReadOnly(of mount: JSONValue) {
     let field = "recursiveReadOnly"
     guard let mode = mount[field]?.string, mode != "Disabled" else { return }
     guard ["Enabled", "IfPossible"].contains(mode) else {
@@ -329,8 +329,8 @@ extension Validator {
   private mutating func securityContext(of container: JSONObject) {
     guard let context = container["securityContext"]?.object else { return }
     within("securityContext") { validator in
-      validator.identifier("runAsUser", of: context)
-      validator.identifier("runAsGroup", of: context)
+      validator.userOrGroupID("runAsUser", of: context)
+      validator.userOrGroupID("runAsGroup", of: context)
       validator.oneOf(["Default", "Unmasked"], "procMount", of: context)
       validator.profiles(of: context)
       guard context["allowPrivilegeEscalation"]?.bool == false else { return }

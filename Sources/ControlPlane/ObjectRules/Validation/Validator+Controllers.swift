@@ -20,7 +20,7 @@ extension Validator {
       }
       validator.within("template") { validator in
         validator.podTemplate(template)
-        validator.endless(template, "DaemonSet")
+        validator.longRunningTemplate(template, "DaemonSet")
       }
       validator.nonnegative("minReadySeconds", of: spec)
       validator.daemonSetStrategy(of: spec)
@@ -68,8 +68,8 @@ extension Validator {
   private mutating func daemonSetRolling(_ rolling: JSONObject) {
     let unavailable = countOrPercent("maxUnavailable", of: rolling)
     let surge = countOrPercent("maxSurge", of: rolling)
-    atMostAll("maxUnavailable", unavailable)
-    atMostAll("maxSurge", surge)
+    atMost100Percent("maxUnavailable", unavailable)
+    atMost100Percent("maxSurge", surge)
     switch (Self.number(unavailable) != 0, Self.number(surge) != 0) {
     case (true, true):
       report(
@@ -81,7 +81,7 @@ extension Validator {
   }
 
   /// A percentage is of all there are.
-  mutating func atMostAll(_ field: String, _ value: IntOrString) {
+  mutating func atMost100Percent(_ field: String, _ value: IntOrString) {
     guard let percent = value.percent, percent > 100 else { return }
     report(
       .invalid, field, value: GoText.intOrString(value), "must not be greater than 100%")
@@ -125,7 +125,7 @@ extension Validator {
       let template = Self.templateWithClaims(of: spec)
       validator.within("template") { validator in
         validator.podTemplate(template)
-        validator.endless(template, "StatefulSet")
+        validator.longRunningTemplate(template, "StatefulSet")
       }
     }
   }
@@ -189,22 +189,24 @@ extension Validator {
     if Self.number(unavailable) == 0 {
       report(.invalid, "maxUnavailable", value: GoText.intOrString(unavailable), "cannot be 0")
     }
-    atMostAll("maxUnavailable", unavailable)
+    atMost100Percent("maxUnavailable", unavailable)
   }
 
-  private static let statefulSetFixed = """
+  private static let statefulSetImmutableMessage = """
     updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', \
     'updateStrategy', 'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and \
     'minReadySeconds' are forbidden
     """
 
   mutating func statefulSetUpdate(_ object: JSONObject, replacing old: JSONObject) {
-    func fixed(_ object: JSONObject) -> JSONObject? {
+    func immutablePart(_ object: JSONObject) -> JSONObject? {
       object["spec"]?.object?.without(
         "replicas", "ordinals", "template", "updateStrategy", "revisionHistoryLimit",
         "persistentVolumeClaimRetentionPolicy", "minReadySeconds")
     }
-    if fixed(object) != fixed(old) { forbidden("spec", Self.statefulSetFixed) }
+    if immutablePart(object) != immutablePart(old) {
+      forbidden("spec", Self.statefulSetImmutableMessage)
+    }
   }
 
   mutating func statefulSetStatus(_ status: JSONObject) {
@@ -238,7 +240,7 @@ extension Validator {
       validator.within("template") { validator in
         validator.controllerLabels(template, labels)
         validator.podTemplate(template)
-        validator.endless(template, "ReplicationController")
+        validator.longRunningTemplate(template, "ReplicationController")
       }
     }
   }

@@ -38,11 +38,11 @@ extension Validator {
   }
 
   private mutating func definitionGroup(_ group: String) {
-    let complaints = NameSyntax.subdomainComplaints(group)
+    let messages = NameSyntax.validateSubdomain(group)
     if group.isEmpty {
       required("group")
-    } else if !complaints.isEmpty {
-      invalid("group", group, complaints.joined(separator: ","))
+    } else if !messages.isEmpty {
+      invalid("group", group, messages.joined(separator: ","))
     } else if !group.contains(".") {
       invalid("group", group, "should be a domain with at least one dot")
     }
@@ -53,13 +53,13 @@ extension Validator {
     for field in ["plural", "singular", "kind", "listKind"] {
       guard let name = names[field]?.string, !name.isEmpty else { continue }
       let isKind = field == "kind" || field == "listKind"
-      let complaints = NameSyntax.serviceNameComplaints(isKind ? name.lowercased() : name)
-      guard !complaints.isEmpty else { continue }
-      let lead = isKind ? "may have mixed case, but should otherwise match: " : ""
-      invalid(field, name, lead + complaints.joined(separator: ","))
+      let messages = NameSyntax.validateServiceName(isKind ? name.lowercased() : name)
+      guard !messages.isEmpty else { continue }
+      let prefix = isKind ? "may have mixed case, but should otherwise match: " : ""
+      invalid(field, name, prefix + messages.joined(separator: ","))
     }
     for field in ["shortNames", "categories"] {
-      eachText(field, of: names) { $0.invalid(nil, $1, NameSyntax.serviceNameComplaints($1)) }
+      eachString(field, of: names) { $0.invalid(nil, $1, NameSyntax.validateServiceName($1)) }
     }
     if let kind = names["kind"]?.string, !kind.isEmpty, names["listKind"] == names["kind"] {
       invalid("listKind", kind, "kind and listKind may not be the same")
@@ -74,15 +74,15 @@ extension Validator {
     guard ["k8s.io", "kubernetes.io"].contains(where: { ".\(group)".hasSuffix(".\($0)") }),
       old.map({ $0["metadata"]?["annotations"]?[key]?.string ?? "" }) != text
     else { return }
-    let lead = "protected groups must have approval annotation \"\(key)\""
+    let prefix = "protected groups must have approval annotation \"\(key)\""
     let source = "see https://github.com/kubernetes/enhancements/pull/1111"
     let parts = text.split(separator: "://", maxSplits: 1)
     if text.isEmpty {
-      required("metadata.annotations[\(key)]", "\(lead), \(source)")
+      required("metadata.annotations[\(key)]", "\(prefix), \(source)")
     } else if !text.hasPrefix("unapproved"), parts.count < 2 || parts[0].contains(" ") {
       invalid(
         "metadata.annotations[\(key)]", text,
-        "\(lead) with either a URL or a reason starting with \"unapproved\", \(source)")
+        "\(prefix) with either a URL or a reason starting with \"unapproved\", \(source)")
     }
   }
 
@@ -105,10 +105,10 @@ extension Validator {
       required("webhookClientConfig", "required when strategy is set to Webhook")
     }
     var seen: Set<String> = []
-    eachText("conversionReviewVersions", of: webhook) { validator, version in
+    eachString("conversionReviewVersions", of: webhook) { validator, version in
       let isNew = seen.insert(version).inserted
       validator.invalid(
-        nil, version, isNew ? NameSyntax.serviceNameComplaints(version) : ["duplicate version"])
+        nil, version, isNew ? NameSyntax.validateServiceName(version) : ["duplicate version"])
     }
     if versions.isEmpty {
       required("conversionReviewVersions")
@@ -163,13 +163,13 @@ extension Validator {
         validator.immutable("plural", of: names, replacing: namesBefore)
       }
     }
-    conversionAuthority(of: spec, replacing: before)
+    conversionCABundle(of: spec, replacing: before)
     apiApproval(of: object, replacing: old)
   }
 
   /// Manifests often carry a placeholder, which an injector replaces with certificates. Applying
   /// such a manifest again would make the kind unreadable, so Kubernetes refuses that since 1.31.
-  private mutating func conversionAuthority(of spec: JSONObject, replacing old: JSONObject) {
+  private mutating func conversionCABundle(of spec: JSONObject, replacing old: JSONObject) {
     func bundle(_ spec: JSONObject) -> String {
       spec["conversion"]?["webhook"]?["clientConfig"]?["caBundle"]?.string ?? ""
     }

@@ -17,7 +17,7 @@ extension Validator {
     let names = versions.map { $0["name"]?.string ?? "" }
     for (index, version) in versions.enumerated() {
       within("versions[\(index)]") { validator in
-        validator.invalid("name", names[index], NameSyntax.serviceNameComplaints(names[index]))
+        validator.invalid("name", names[index], NameSyntax.validateServiceName(names[index]))
         validator.deprecation(of: version)
         if !shared.contains("schema") {
           validator.schema(
@@ -38,7 +38,7 @@ extension Validator {
         "must have exactly one version marked as storage version")
     }
     if let first = names.first, !first.isEmpty {
-      invalid("version", first, NameSyntax.serviceNameComplaints(first))
+      invalid("version", first, NameSyntax.validateServiceName(first))
     }
   }
 
@@ -64,15 +64,16 @@ extension Validator {
     version["schema"]?["openAPIV3Schema"]?.object
   }
 
-  /// `place` is the path of the version's `schema` below `spec`.
-  private mutating func schema(of version: JSONObject, at place: String, hasStatus: Bool) {
+  /// `fieldPath` is the path of the version's `schema` below `spec`.
+  private mutating func schema(of version: JSONObject, at fieldPath: String, hasStatus: Bool) {
     guard let schema = Self.schema(of: version) else { return }
     let stored = (old?["spec"]?["versions"]?.array ?? []).compactMap {
       $0.object.flatMap(Self.schema)
     }
     add(
       SchemaDefinition.errors(
-        in: schema, at: "spec.\(place).openAPIV3Schema", hasStatus: hasStatus, replacing: stored))
+        in: schema, at: "spec.\(fieldPath).openAPIV3Schema", hasStatus: hasStatus, replacing: stored
+      ))
   }
 
   private mutating func deprecation(of version: JSONObject) {
@@ -94,16 +95,16 @@ extension Validator {
     }
   }
 
-  private mutating func servingParts(of version: JSONObject, where isWanted: (String) -> Bool) {
-    if isWanted("subresources"), let scale = version["subresources"]?["scale"]?.object {
+  private mutating func servingParts(of version: JSONObject, where isIncluded: (String) -> Bool) {
+    if isIncluded("subresources"), let scale = version["subresources"]?["scale"]?.object {
       within("subresources.scale") { $0.scalePaths(scale) }
     }
-    if isWanted("additionalPrinterColumns") {
+    if isIncluded("additionalPrinterColumns") {
       each("additionalPrinterColumns", of: version) { validator, column, _ in
         validator.printerColumn(column)
       }
     }
-    if isWanted("selectableFields") { selectableFields(of: version) }
+    if isIncluded("selectableFields") { selectableFields(of: version) }
   }
 
   private mutating func scalePaths(_ scale: JSONObject) {
@@ -117,25 +118,25 @@ extension Validator {
       } else if !path.hasPrefix(bytes: ".") {
         invalid(field, path, "must be a simple json path starting with .")
       } else if !roots.contains(where: { path.hasPrefix($0 + ".") }) {
-        let place = (roots.count > 1 ? "either " : "") + roots.joined(separator: " or ")
-        invalid(field, path, "should be a json path under \(place)")
+        let fieldPath = (roots.count > 1 ? "either " : "") + roots.joined(separator: " or ")
+        invalid(field, path, "should be a json path under \(fieldPath)")
       }
     }
   }
 
   private mutating func printerColumn(_ column: JSONObject) {
-    func demand(_ choices: [String]) -> String {
+    func choicesMessage(_ choices: [String]) -> String {
       "must be one of \(choices.joined(separator: ","))"
     }
     let types = ["boolean", "date", "integer", "number", "string"]
     let formats = ["byte", "date", "date-time", "double", "float", "int32", "int64", "password"]
     if (column["name"]?.string ?? "").isEmpty { required("name") }
-    if (column["type"]?.string ?? "").isEmpty { required("type", demand(types)) }
+    if (column["type"]?.string ?? "").isEmpty { required("type", choicesMessage(types)) }
     for (field, choices) in [("type", types), ("format", formats)] {
       guard let text = column[field]?.string, !text.isEmpty, !choices.contains(text) else {
         continue
       }
-      invalid(field, text, demand(choices))
+      invalid(field, text, choicesMessage(choices))
     }
     let path = column["jsonPath"]?.string ?? ""
     if path.isEmpty {

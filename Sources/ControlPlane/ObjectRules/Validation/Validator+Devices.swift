@@ -3,7 +3,7 @@ import JSON
 import Objects
 
 /// The volumes of a pod that its containers may use.
-struct PodVolumes {
+struct PodVolumeNames {
   private(set) var names: Set<String> = []
   /// Those that may be block devices.
   private(set) var devices: Set<String> = []
@@ -29,7 +29,7 @@ struct PodVolumes {
 
 /// core/v1 VolumeDevice (ValidateVolumeDevices).
 extension Validator {
-  mutating func devices(of container: JSONObject, volumes: PodVolumes) {
+  mutating func devices(of container: JSONObject, volumes: PodVolumeNames) {
     guard container["volumeDevices"] != nil else { return }
     var names: Set<String> = []
     var paths: Set<String> = []

@@ -13,21 +13,21 @@ extension Validator {
       for list in ["addresses", "notReadyAddresses"] {
         validator.each(list, of: subset) { validator, address, _ in
           let text = address["ip"]?.string ?? ""
-          if !AddressSyntax.isAddress(text) { validator.badAddress(text, "ip") }
+          if !AddressSyntax.isAddress(text) { validator.invalidAddress(text, "ip") }
           if let host = address["hostname"]?.string, !host.isEmpty {
-            validator.invalid("hostname", host, NameSyntax.plainLabelComplaints(host))
+            validator.invalid("hostname", host, NameSyntax.validatePlainLabel(host))
           }
           validator.subdomain("nodeName", of: address)
-          validator.specialAddress(text, "ip", isOnNode: address["nodeName"]?.string != nil)
+          validator.nonSpecialAddress(text, "ip", isOnNode: address["nodeName"]?.string != nil)
         }
       }
-      let isNamed = (subset["ports"]?.array ?? []).count > 1
+      let requiresNames = (subset["ports"]?.array ?? []).count > 1
       validator.each("ports", of: subset) { validator, port, _ in
         let name = port["name"]?.string ?? ""
         if name.isEmpty {
-          if isNamed { validator.required("name") }
+          if requiresNames { validator.required("name") }
         } else {
-          validator.invalid("name", name, NameSyntax.plainLabelComplaints(name))
+          validator.invalid("name", name, NameSyntax.validatePlainLabel(name))
         }
         validator.portNumber("port", port["port"]?.int64 ?? 0)
         validator.requiredOneOf(Self.protocols, "protocol", of: port)
@@ -38,7 +38,7 @@ extension Validator {
 
   mutating func subdomain(_ field: String, of parent: JSONObject) {
     guard let name = parent[field]?.string else { return }
-    invalid(field, name, NameSyntax.subdomainComplaints(name))
+    invalid(field, name, NameSyntax.validateSubdomain(name))
   }
 
   // MARK: - Slices
@@ -56,7 +56,7 @@ extension Validator {
         endpoint["addresses"]?.array ?? [], type, isOnNode: endpoint["nodeName"]?.string != nil)
       validator.subdomain("nodeName", of: endpoint)
       if let host = endpoint["hostname"]?.string {
-        validator.invalid("hostname", host, NameSyntax.plainLabelComplaints(host))
+        validator.invalid("hostname", host, NameSyntax.validatePlainLabel(host))
       }
       validator.ifObject("hints", of: endpoint) { $0.hints($1) }
     }
@@ -70,7 +70,7 @@ extension Validator {
       each(field, of: hints) { validator, hint, _ in
         let name = hint["name"]?.string ?? ""
         let syntax =
-          field == "forZones" ? NameSyntax.labelValueComplaints : NameSyntax.subdomainComplaints
+          field == "forZones" ? NameSyntax.validateLabelValue : NameSyntax.validateSubdomain
         validator.invalid("name", name, syntax(name))
         if !names.insert(name).inserted { validator.duplicate("name", name) }
       }
@@ -97,9 +97,9 @@ extension Validator {
           if isIPv4 != (type == "IPv4") {
             validator.invalid(nil, text, "must be an \(type) address")
           }
-          if isIPv4 != nil { validator.specialAddress(text, isOnNode: isOnNode) }
+          if isIPv4 != nil { validator.nonSpecialAddress(text, isOnNode: isOnNode) }
         case "FQDN":
-          validator.invalid(nil, text, NameSyntax.subdomainComplaints(text))
+          validator.invalid(nil, text, NameSyntax.validateSubdomain(text))
         default: break
         }
       }
@@ -112,7 +112,7 @@ extension Validator {
     each("ports", of: object) { validator, port, _ in
       let name = port["name"]?.string ?? ""
       if !name.isEmpty {
-        validator.invalid("name", name, NameSyntax.plainLabelComplaints(name))
+        validator.invalid("name", name, NameSyntax.validatePlainLabel(name))
       }
       if !names.insert(name).inserted { validator.duplicate("name", name) }
       validator.requiredOneOf(Self.protocols, "protocol", of: port)

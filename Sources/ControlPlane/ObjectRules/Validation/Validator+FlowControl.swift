@@ -42,13 +42,13 @@ extension Validator {
     each("resourceRules", of: rule) { validator, rule, _ in
       validator.flowLists(["verbs", "apiGroups", "resources"], of: rule)
       if rule["clusterScope"] != true { validator.requiredLists(["namespaces"], of: rule) }
-      validator.eachText("namespaces", of: rule) {
-        if $1 != "*" { $0.invalid(nil, $1, NameSyntax.labelComplaints($1)) }
+      validator.eachString("namespaces", of: rule) {
+        if $1 != "*" { $0.invalid(nil, $1, NameSyntax.validateLabel($1)) }
       }
     }
     each("nonResourceRules", of: rule) { validator, rule, _ in
       validator.flowLists(["verbs", "nonResourceURLs"], of: rule)
-      validator.eachText("nonResourceURLs", of: rule) {
+      validator.eachString("nonResourceURLs", of: rule) {
         if $1 != "*", !$1.hasPrefix(bytes: "/") { $0.invalid(nil, $1, "must be `*` or a path") }
       }
     }
@@ -66,7 +66,7 @@ extension Validator {
       }
       forbidden(field, "may not have other entries beside `*`")
     }
-    eachText("verbs", of: rule) {
+    eachString("verbs", of: rule) {
       if !Self.flowVerbs.contains($1) { $0.unsupported(nil, $1, Self.flowVerbs) }
     }
   }

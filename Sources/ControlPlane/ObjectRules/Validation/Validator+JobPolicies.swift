@@ -13,7 +13,7 @@ extension Validator {
 
   mutating func managedBy(of spec: JSONObject) {
     guard let name = spec["managedBy"]?.string else { return }
-    invalid("managedBy", name, NameSyntax.domainPathComplaints(name))
+    invalid("managedBy", name, NameSyntax.validateDomainPath(name))
     if name.utf8.count > 63 { report(.tooLong, "managedBy", "may not be more than 63 bytes") }
   }
 
@@ -69,9 +69,10 @@ extension Validator {
           "requires indexed completion mode")
       }
     }
-    let isBound = spec["podFailurePolicy"]?.object != nil
+    let hasFailurePolicy = spec["podFailurePolicy"]?.object != nil
     oneOf(
-      isBound ? ["Failed"] : ["Failed", "TerminatingOrFailed"], "podReplacementPolicy", of: spec)
+      hasFailurePolicy ? ["Failed"] : ["Failed", "TerminatingOrFailed"], "podReplacementPolicy",
+      of: spec)
   }
 
   // MARK: - Failure
@@ -90,7 +91,7 @@ extension Validator {
   private mutating func failureRule(
     _ rule: JSONObject, _ spec: JSONObject, containers: Set<String>
   ) {
-    valid(["Count", "FailIndex", "FailJob", "Ignore"], "action", of: rule)
+    requiredEnum(["Count", "FailIndex", "FailJob", "Ignore"], "action", of: rule)
     if rule["action"]?.string == "FailIndex", spec["backoffLimitPerIndex"]?.int64 == nil {
       invalid("action", "FailIndex", "requires the backoffLimitPerIndex to be set")
     }
@@ -100,8 +101,8 @@ extension Validator {
     atMost(Self.rulesMax, "onPodConditions", of: rule)
     each("onPodConditions", of: rule) { validator, pattern, _ in
       let type = pattern["type"]?.string ?? ""
-      validator.invalid("type", type, NameSyntax.qualifiedNameComplaints(type))
-      validator.valid(["False", "True", "Unknown"], "status", of: pattern)
+      validator.invalid("type", type, NameSyntax.validateQualifiedName(type))
+      validator.requiredEnum(["False", "True", "Unknown"], "status", of: pattern)
     }
     if codes != nil, !conditions.isEmpty {
       report(
@@ -115,7 +116,7 @@ extension Validator {
   }
 
   private mutating func exitCodes(_ codes: JSONObject, containers: Set<String>) {
-    valid(["In", "NotIn"], "operator", of: codes)
+    requiredEnum(["In", "NotIn"], "operator", of: codes)
     if let name = codes["containerName"]?.string, !containers.contains(name) {
       invalid(
         "containerName", name,
@@ -128,19 +129,19 @@ extension Validator {
     }
     atMost(Self.exitCodesMax, "values", of: codes)
     var seen: Set<Int64> = []
-    for (place, value) in values.enumerated() {
+    for (position, value) in values.enumerated() {
       if value == 0, codes["operator"]?.string == "In" {
-        invalid("values[\(place)]", value, "must not be 0 for the In operator")
+        invalid("values[\(position)]", value, "must not be 0 for the In operator")
       }
       if !seen.insert(value).inserted {
-        report(.duplicate, "values[\(place)]", value: String(value))
+        report(.duplicate, "values[\(position)]", value: String(value))
       }
     }
     if values != values.sorted() { report(.invalid, "values", value: list, "must be ordered") }
   }
 
   /// A text that must be there and be one of these.
-  private mutating func valid(_ values: [String], _ field: String, of parent: JSONObject) {
+  private mutating func requiredEnum(_ values: [String], _ field: String, of parent: JSONObject) {
     guard (parent[field]?.string ?? "").isEmpty else { return oneOf(values, field, of: parent) }
     required(
       field, "valid values: [\(values.map(GoText.quoted).joined(separator: " "))]")
@@ -168,7 +169,7 @@ extension Validator {
     }
     var total: Int64?
     if let indexes {
-      do throws(JobIndexes.Problem) {
+      do throws(JobIndexes.ParseError) {
         total = try JobIndexes(indexes, completions: completions).count
       } catch {
         invalid("succeededIndexes", indexes, "error parsing succeededIndexes: \(error.text)")

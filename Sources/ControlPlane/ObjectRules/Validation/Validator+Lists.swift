@@ -24,7 +24,7 @@ extension Validator {
     var names: Set<String> = []
     each(field, of: parent) { validator, element, _ in
       let name = element["name"]?.string ?? ""
-      validator.invalid("name", name, NameSyntax.labelComplaints(name))
+      validator.invalid("name", name, NameSyntax.validateLabel(name))
       body(&validator, element)
       if !names.insert(name).inserted { validator.duplicate(nil, name) }
     }
@@ -34,7 +34,7 @@ extension Validator {
     if name.isEmpty {
       required(field)
     } else {
-      invalid(field, name, NameSyntax.labelComplaints(name))
+      invalid(field, name, NameSyntax.validateLabel(name))
     }
   }
 

@@ -27,7 +27,7 @@ extension Validator {
     let namespace = meta["namespace"]?.string ?? ""
     switch (kind.isNamespaced, namespace.isEmpty) {
     case (true, true): required("namespace")
-    case (true, false): invalid("namespace", namespace, NameSyntax.labelComplaints(namespace))
+    case (true, false): invalid("namespace", namespace, NameSyntax.validateLabel(namespace))
     case (false, false): forbidden("namespace", "not allowed on this type")
     case (false, true): break
     }
@@ -37,9 +37,9 @@ extension Validator {
   mutating func labels(_ field: String, of parent: JSONObject) {
     guard case .object(let labels)? = parent[field] else { return }
     for member in labels.members {
-      invalid(field, member.name, NameSyntax.qualifiedNameComplaints(member.name))
+      invalid(field, member.name, NameSyntax.validateQualifiedName(member.name))
       guard let value = member.value.string else { continue }
-      invalid(field, value, NameSyntax.labelValueComplaints(value))
+      invalid(field, value, NameSyntax.validateLabelValue(value))
     }
   }
 
@@ -50,7 +50,7 @@ extension Validator {
     var bytes = 0
     for member in annotations.members {
       invalid(
-        "annotations", member.name, NameSyntax.qualifiedNameComplaints(member.name.lowercased()))
+        "annotations", member.name, NameSyntax.validateQualifiedName(member.name.lowercased()))
       bytes += member.name.utf8.count + (member.value.string?.utf8.count ?? 0)
     }
     if bytes > Self.annotationBytesMax {
@@ -98,13 +98,13 @@ extension Validator {
   private mutating func finalizers(of meta: JSONObject, needDomains: Bool) {
     guard case .array(let elements)? = meta["finalizers"] else { return }
     let finalizers = elements.compactMap(\.string)
-    for (place, finalizer) in finalizers.enumerated() {
-      invalid("finalizers", finalizer, NameSyntax.qualifiedNameComplaints(finalizer))
+    for (position, finalizer) in finalizers.enumerated() {
+      invalid("finalizers", finalizer, NameSyntax.validateQualifiedName(finalizer))
       if needDomains, !finalizer.utf8.contains(UInt8(ascii: "/")),
         !Self.standardFinalizers.contains(finalizer)
       {
         invalid(
-          "finalizers[\(place)]", finalizer,
+          "finalizers[\(position)]", finalizer,
           "name is neither a standard finalizer name nor is it fully qualified")
       }
     }

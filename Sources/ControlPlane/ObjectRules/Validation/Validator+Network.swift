@@ -25,8 +25,8 @@ extension Validator {
     within("spec") { validator in
       validator.ifObject("defaultBackend", of: spec) { $0.backend($1) }
       validator.each("tls", of: spec) { validator, tls, _ in
-        validator.eachText("hosts", of: tls) { validator, host in
-          validator.invalid(nil, host, Self.hostComplaints(host))
+        validator.eachString("hosts", of: tls) { validator, host in
+          validator.invalid(nil, host, Self.hostErrors(host))
         }
         if let name = tls["secretName"]?.string, !name.isEmpty {
           validator.subdomain("secretName", of: tls)
@@ -37,9 +37,9 @@ extension Validator {
     }
   }
 
-  private static func hostComplaints(_ host: String) -> [String] {
+  private static func hostErrors(_ host: String) -> [String] {
     host.contains("*")
-      ? NameSyntax.wildcardComplaints(host) : NameSyntax.subdomainComplaints(host)
+      ? NameSyntax.validateWildcard(host) : NameSyntax.validateSubdomain(host)
   }
 
   private mutating func ingressRule(_ rule: JSONObject) {
@@ -47,7 +47,7 @@ extension Validator {
       if AddressSyntax.isAddress(host) {
         invalid("host", host, "must be a DNS name, not an IP address")
       }
-      invalid("host", host, Self.hostComplaints(host))
+      invalid("host", host, Self.hostErrors(host))
     }
     ifObject("http", of: rule) { validator, http in
       if (http["paths"]?.array ?? []).isEmpty { validator.required("paths") }
@@ -89,7 +89,7 @@ extension Validator {
     if name.isEmpty {
       required("service.name")
     } else {
-      invalid("service.name", name, NameSyntax.labelComplaints(name))
+      invalid("service.name", name, NameSyntax.validateLabel(name))
     }
     let portName = service["port"]?["name"]?.string ?? ""
     let number = service["port"]?["number"]?.int64 ?? 0
@@ -97,7 +97,7 @@ extension Validator {
     case (false, false): invalid(nil, "", "cannot set both port name & port number")
     case (true, true): required(nil, "port name or number is required")
     case (false, true):
-      invalid("service.port.name", portName, NameSyntax.portNameComplaints(portName))
+      invalid("service.port.name", portName, NameSyntax.validatePortName(portName))
     case (true, false): portNumber("service.port.number", number)
     }
   }
@@ -114,7 +114,7 @@ extension Validator {
         validator.report(.tooLong, "controller", "may not be more than 250 bytes")
       } else {
         validator.invalid(
-          "controller", controller, NameSyntax.domainPathComplaints(controller))
+          "controller", controller, NameSyntax.validateDomainPath(controller))
       }
       validator.ifObject("parameters", of: spec) { validator, parameters in
         validator.typedReference(parameters)
@@ -158,7 +158,7 @@ extension Validator {
           value: "[]networking.PolicyType{\(types.map(GoText.quoted).joined(separator: ", "))}",
           "may not specify more than two policyTypes")
       }
-      validator.eachText("policyTypes", of: spec) { validator, type in
+      validator.eachString("policyTypes", of: spec) { validator, type in
         let supported = ["Ingress", "Egress"]
         if !supported.contains(type) { validator.unsupported(nil, type, supported) }
       }
@@ -191,7 +191,7 @@ extension Validator {
       if let end {
         invalid("endPort", end, "may not be specified when `port` is non-numeric")
       }
-      invalid("port", name, NameSyntax.portNameComplaints(name))
+      invalid("port", name, NameSyntax.validatePortName(name))
     case nil:
       if let end {
         invalid("endPort", end, "may not be specified when `port` is not specified")
@@ -214,9 +214,9 @@ extension Validator {
   private mutating func addressBlock(_ block: JSONObject) {
     let text = block["cidr"]?.string ?? ""
     if text.isEmpty { return required("cidr") }
-    guard let network = NetworkLiteral(text) else { return badNetwork(text, "cidr") }
-    eachText("except", of: block) { validator, text in
-      guard let except = NetworkLiteral(text) else { return validator.badNetwork(text) }
+    guard let network = NetworkLiteral(text) else { return invalidNetwork(text, "cidr") }
+    eachString("except", of: block) { validator, text in
+      guard let except = NetworkLiteral(text) else { return validator.invalidNetwork(text) }
       if !network.contains(except.base) || network.length >= except.length {
         validator.invalid(nil, text, "must be a strict subset of `cidr`")
       }

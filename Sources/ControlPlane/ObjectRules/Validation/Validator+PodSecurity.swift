@@ -145,16 +145,16 @@ extension Validator {
   /// Which resources change without a restart. Kubernetes names the list, not the element.
   mutating func resizePolicy(of container: JSONObject) {
     var names: Set<String> = []
-    for (place, policy) in (container["resizePolicy"]?.array ?? []).enumerated() {
+    for (position, policy) in (container["resizePolicy"]?.array ?? []).enumerated() {
       let name = policy["resourceName"]?.string ?? ""
-      if !names.insert(name).inserted { duplicate("resizePolicy[\(place)]", name) }
-      listed(name, ["cpu", "memory"], "resizePolicy")
-      listed(
+      if !names.insert(name).inserted { duplicate("resizePolicy[\(position)]", name) }
+      requiredValue(name, ["cpu", "memory"], "resizePolicy")
+      requiredValue(
         policy["restartPolicy"]?.string ?? "", ["NotRequired", "RestartContainer"], "resizePolicy")
     }
   }
 
-  private mutating func listed(_ text: String, _ supported: [String], _ field: String) {
+  private mutating func requiredValue(_ text: String, _ supported: [String], _ field: String) {
     if text.isEmpty {
       required(field)
     } else if !supported.contains(text) {
@@ -172,15 +172,15 @@ enum SysctlSyntax {
 
   static func isName(_ name: String) -> Bool {
     guard name.utf8.count <= bytesMax else { return false }
-    let isEdge = { (byte: UInt8?) in
+    let isAlphanumeric = { (byte: UInt8?) in
       byte.map { (0x61...0x7A).contains($0) || (0x30...0x39).contains($0) } ?? false
     }
     return name.utf8.split(omittingEmptySubsequences: false) {
       $0 == UInt8(ascii: ".") || $0 == UInt8(ascii: "/")
     }.allSatisfy { segment in
-      isEdge(segment.first) && isEdge(segment.last)
+      isAlphanumeric(segment.first) && isAlphanumeric(segment.last)
         && segment.allSatisfy {
-          isEdge($0) || $0 == UInt8(ascii: "-") || $0 == UInt8(ascii: "_")
+          isAlphanumeric($0) || $0 == UInt8(ascii: "-") || $0 == UInt8(ascii: "_")
         }
     }
   }

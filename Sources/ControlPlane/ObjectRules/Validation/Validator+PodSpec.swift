@@ -11,7 +11,7 @@ extension Validator {
   mutating func podSpec(_ spec: JSONObject, isTemplate: Bool) {
     let volumes = self.volumes(of: spec)
     containers(of: spec, volumes: volumes)
-    sleeps(of: spec)
+    sleepActions(of: spec)
     requiredOneOf(Self.restartPolicies, "restartPolicy", of: spec)
     requiredOneOf(Self.dnsPolicies, "dnsPolicy", of: spec)
     labels("nodeSelector", of: spec)
@@ -37,8 +37,8 @@ extension Validator {
     tolerations(of: spec)
     each("hostAliases", of: spec) { validator, alias, _ in
       validator.address("ip", of: alias)
-      validator.eachText("hostnames", of: alias) {
-        $0.invalid(nil, $1, NameSyntax.subdomainComplaints($1))
+      validator.eachString("hostnames", of: alias) {
+        $0.invalid(nil, $1, NameSyntax.validateSubdomain($1))
       }
     }
     oneOf(["Never", "PreemptLowerPriority"], "preemptionPolicy", of: spec)
@@ -54,11 +54,11 @@ extension Validator {
     ]
     for field in subdomains {
       guard let name = spec[field]?.string, !name.isEmpty else { continue }
-      invalid(field, name, NameSyntax.subdomainComplaints(name))
+      invalid(field, name, NameSyntax.validateSubdomain(name))
     }
     for field in ["hostname", "subdomain"] {
       guard let name = spec[field]?.string, !name.isEmpty else { continue }
-      invalid(field, name, NameSyntax.labelComplaints(name))
+      invalid(field, name, NameSyntax.validateLabel(name))
     }
   }
 
@@ -69,7 +69,7 @@ extension Validator {
       forbidden(field, "may not be specified when \(other) is true")
     }
     if name.utf8.count > 64 { report(.tooLong, field, "may not be more than 64 bytes") }
-    invalid(field, name, NameSyntax.subdomainComplaints(name))
+    invalid(field, name, NameSyntax.validateSubdomain(name))
   }
 
   private mutating func dnsConfig(of spec: JSONObject) {
@@ -93,7 +93,7 @@ extension Validator {
           .invalid, "nameservers", value: GoText.list(servers.compactMap(\.string)),
           "must not have more than 3 nameservers")
       }
-      validator.eachText("nameservers", of: config) { validator, text in
+      validator.eachString("nameservers", of: config) { validator, text in
         validator.address(text)
       }
       validator.each("options", of: config) { validator, option, _ in
@@ -108,7 +108,7 @@ extension Validator {
     var seen: Set<String> = []
     each("schedulingGates", of: spec) { validator, gate, _ in
       let name = gate["name"]?.string ?? ""
-      validator.invalid(nil, name, NameSyntax.qualifiedNameComplaints(name))
+      validator.invalid(nil, name, NameSyntax.validateQualifiedName(name))
       if !seen.insert(name).inserted { validator.duplicate(nil, name) }
     }
   }
@@ -116,12 +116,12 @@ extension Validator {
   private mutating func podSecurityContext(of spec: JSONObject) {
     ifObject("securityContext", of: spec) { validator, context in
       for field in ["fsGroup", "runAsUser", "runAsGroup"] {
-        validator.identifier(field, of: context)
+        validator.userOrGroupID(field, of: context)
       }
       guard case .array(let groups)? = context["supplementalGroups"] else { return }
-      for (place, group) in groups.enumerated() {
+      for (position, group) in groups.enumerated() {
         guard let id = group.int64, !(0...Int64(Int32.max)).contains(id) else { continue }
-        validator.invalid("supplementalGroups[\(place)]", id, Self.idRange)
+        validator.invalid("supplementalGroups[\(position)]", id, Self.idRange)
       }
     }
     hostNamespaces(of: spec)
@@ -134,7 +134,7 @@ extension Validator {
   private static let idRange = "must be between 0 and 2147483647, inclusive"
 
   /// A user's or a group's number.
-  mutating func identifier(_ field: String, of parent: JSONObject) {
+  mutating func userOrGroupID(_ field: String, of parent: JSONObject) {
     guard let id = parent[field]?.int64, !(0...Int64(Int32.max)).contains(id) else { return }
     invalid(field, id, Self.idRange)
   }
@@ -158,7 +158,7 @@ extension Validator {
   }
 
   private mutating func address(_ text: String) {
-    if !AddressSyntax.isAddress(text) { badAddress(text) }
+    if !AddressSyntax.isAddress(text) { invalidAddress(text) }
   }
 
   /// A map of resources to amounts, none negative.
@@ -182,7 +182,7 @@ extension Validator {
     if quantity.isNegative {
       invalid(nil, quantity.description, "must be greater than or equal to 0")
     }
-    if ResourceNames.isCounted(resource), !quantity.isWhole {
+    if ResourceNames.isInteger(resource), !quantity.isInteger {
       invalid(nil, quantity.description, "must be an integer")
     }
   }

@@ -4,7 +4,7 @@ import Objects
 
 /// What an update may change in a pod's spec (ValidatePodUpdate).
 extension Validator {
-  private static let onlyThese = """
+  private static let immutableFieldsMessage = """
     pod updates may not change fields other than `spec.containers[*].image`,\
     `spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec.tolerations` (only additions \
     to existing tolerations),`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it \
@@ -41,7 +41,8 @@ extension Validator {
       let changed = Self.changedFields(after, before)
       guard !changed.isEmpty else { return }
       // Kubernetes adds a diff here, which carries no contract.
-      validator.forbidden(nil, Self.onlyThese + "\n" + changed.joined(separator: ", ") + "\n")
+      validator.forbidden(
+        nil, Self.immutableFieldsMessage + "\n" + changed.joined(separator: ", ") + "\n")
     }
   }
 
@@ -59,10 +60,10 @@ extension Validator {
 
   /// Each toleration stays, except for its seconds.
   private mutating func tolerationsUpdate(_ after: JSONObject, _ before: JSONObject) {
-    let kept = Set(
+    let current = Set(
       (after["tolerations"]?.array ?? []).map { $0.object?.without("tolerationSeconds") })
     for toleration in before["tolerations"]?.array ?? []
-    where !kept.contains(toleration.object?.without("tolerationSeconds")) {
+    where !current.contains(toleration.object?.without("tolerationSeconds")) {
       return forbidden(
         "tolerations", "existing toleration can not be modified except its tolerationSeconds")
     }
@@ -91,8 +92,8 @@ extension Validator {
           .invalid, value: GoText.value(.array(new)),
           "no additions/deletions to non-empty NodeSelectorTerms list are allowed")
       }
-      for (place, (old, new)) in zip(old, new).enumerated() where !Self.narrows(new, old) {
-        validator.within(index: place) {
+      for (position, (old, new)) in zip(old, new).enumerated() where !Self.narrows(new, old) {
+        validator.within(index: position) {
           $0.report(
             .invalid, value: GoText.value(new),
             "only additions are allowed (no mutations or deletions)")
@@ -128,9 +129,11 @@ extension Validator {
       munged["terminationGracePeriodSeconds"] = before["terminationGracePeriodSeconds"]
     }
     for list in ["containers", "initContainers"] {
-      guard let olds = before[list]?.array, let news = munged[list]?.array else { continue }
+      guard let oldContainers = before[list]?.array, let newContainers = munged[list]?.array else {
+        continue
+      }
       munged[list] = .array(
-        zip(news, olds).map { new, old in
+        zip(newContainers, oldContainers).map { new, old in
           guard var container = new.object else { return new }
           container["image"] = old["image"]
           return .object(container)

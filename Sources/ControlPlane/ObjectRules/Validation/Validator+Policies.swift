@@ -6,7 +6,7 @@ import ReconcilerKit
 /// Admission policies and their bindings (apis/admissionregistration/validation).
 extension Validator {
   /// Kubernetes has these limits.
-  private enum Bounds {
+  private enum Limits {
     static let conditionsMax = 64
     static let auditAnnotationsMax = 20
     static let auditExpressionBytesMax = 5 << 10
@@ -42,7 +42,7 @@ extension Validator {
 
   private mutating func noDeletions(in resources: JSONObject) {
     each("resourceRules", of: resources) { validator, rule, _ in
-      validator.eachText("operations", of: rule) {
+      validator.eachString("operations", of: rule) {
         if $1 == "DELETE" { $0.unsupported(nil, $1, ["*", "CONNECT", "CREATE", "UPDATE"]) }
       }
     }
@@ -76,13 +76,13 @@ extension Validator {
   mutating func matchConditions(_ conditions: MatchConditions) {
     var names: Set<String> = []
     within("matchConditions") { validator in
-      validator.atMost(Bounds.conditionsMax, conditions.conditions.count)
+      validator.atMost(Limits.conditionsMax, conditions.conditions.count)
       for (index, condition) in conditions.conditions.enumerated() {
         validator.within(index: index) { validator in
           validator.expression("expression", condition.expression, ifEmpty: "")
           guard !condition.name.isEmpty else { return validator.required("name") }
           validator.invalid(
-            "name", condition.name, NameSyntax.qualifiedNameComplaints(condition.name))
+            "name", condition.name, NameSyntax.validateQualifiedName(condition.name))
           if !names.insert(condition.name).inserted { validator.duplicate("name", condition.name) }
         }
       }
@@ -125,17 +125,17 @@ extension Validator {
 
   private mutating func auditAnnotations(of policy: Policy, _ spec: JSONObject) {
     within("auditAnnotations") {
-      $0.atMost(Bounds.auditAnnotationsMax, policy.auditAnnotations.count)
+      $0.atMost(Limits.auditAnnotationsMax, policy.auditAnnotations.count)
     }
     var keys: Set<String> = []
     each("auditAnnotations", of: spec) { validator, _, index in
       let annotation = policy.auditAnnotations[index]
       let key = "\(policy.name)/\(annotation.name)"
-      validator.invalid("key", key, NameSyntax.qualifiedNameComplaints(key))
+      validator.invalid("key", key, NameSyntax.validateQualifiedName(key))
       if !keys.insert(key).inserted { validator.duplicate("key", annotation.name) }
-      guard annotation.expression.text.utf8.count <= Bounds.auditExpressionBytesMax else {
+      guard annotation.expression.text.utf8.count <= Limits.auditExpressionBytesMax else {
         return validator.required(
-          "valueExpression", "must not exceed \(Bounds.auditExpressionBytesMax) bytes in length")
+          "valueExpression", "must not exceed \(Limits.auditExpressionBytesMax) bytes in length")
       }
       validator.expression(
         "valueExpression", annotation.expression, ifEmpty: "valueExpression is not specified")
@@ -148,7 +148,7 @@ extension Validator {
   ) {
     if expression.text.allSatisfy(\.isWhitespace) {
       required(field, detail)
-    } else if let fault = expression.fault {
+    } else if let fault = expression.compileError {
       invalid(field, expression.text, fault.text)
     }
   }
@@ -170,7 +170,7 @@ extension Validator {
   private mutating func paramReference(_ reference: JSONObject) {
     let name = reference["name"]?.string ?? ""
     let hasSelector = reference["selector"]?.object != nil
-    invalid("name", name, NameSyntax.pathSegmentComplaints(name))
+    invalid("name", name, NameSyntax.validatePathSegment(name))
     for field in ["name", "selector"] where hasSelector && !name.isEmpty {
       forbidden(field, "name and selector are mutually exclusive")
     }
@@ -182,7 +182,7 @@ extension Validator {
   private mutating func validationActions(of spec: JSONObject) {
     let field = "validationActions"
     var seen: Set<String> = []
-    eachText(field, of: spec) { validator, action in
+    eachString(field, of: spec) { validator, action in
       let supported = ["Audit", "Deny", "Warn"]
       if !supported.contains(action) { validator.unsupported(nil, action, supported) }
       if !seen.insert(action).inserted { validator.duplicate(nil, action) }

@@ -38,7 +38,7 @@ extension Validator {
   }
 
   /// A hook sleeps no longer than the pod has to end (validateSleepAction).
-  mutating func sleeps(of spec: JSONObject) {
+  mutating func sleepActions(of spec: JSONObject) {
     guard let grace = spec["terminationGracePeriodSeconds"]?.int64 else { return }
     for list in ["initContainers", "containers"] {
       each(list, of: spec) { validator, container, _ in
@@ -107,7 +107,7 @@ extension Validator {
   /// A port's number, or its name.
   private mutating func port(_ field: String, of parent: JSONObject) {
     switch IntOrString(json: parent[field]) {
-    case .string(let name): invalid(field, name, NameSyntax.portNameComplaints(name))
+    case .string(let name): invalid(field, name, NameSyntax.validatePortName(name))
     case .int(let number): portNumber(field, Int64(number))
     case nil: portNumber(field, 0)
     }

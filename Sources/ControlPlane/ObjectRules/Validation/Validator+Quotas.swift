@@ -33,16 +33,16 @@ extension Validator {
 
   /// Kubernetes prints these names without quotes.
   private mutating func resourceName(
-    _ name: String, _ what: String, _ isWanted: (String) -> Bool, _ detail: String
+    _ name: String, _ category: String, _ isAllowed: (String) -> Bool, _ detail: String
   ) {
-    for complaint in NameSyntax.qualifiedNameComplaints(name) {
-      report(.invalid, value: name, complaint)
+    for message in NameSyntax.validateQualifiedName(name) {
+      report(.invalid, value: name, message)
     }
     guard !ResourceNames.isQualified(name) else { return }
-    if !ResourceNames.isStandard(name), !isWanted(name) {
-      report(.invalid, value: name, "must be a standard \(what) or fully qualified")
+    if !ResourceNames.isStandard(name), !isAllowed(name) {
+      report(.invalid, value: name, "must be a standard \(category) or fully qualified")
     }
-    if !isWanted(name) { report(.invalid, value: name, detail) }
+    if !isAllowed(name) { report(.invalid, value: name, detail) }
   }
 
   private static let scopes = [
@@ -63,7 +63,7 @@ extension Validator {
       }
       for resource in resources
       where !ResourceNames.isQualified(resource) && ResourceNames.isStandardForQuota(resource)
-        && !Self.counts(resource, in: scope)
+        && !Self.isValidResource(resource, in: scope)
       {
         report(.invalid, "scopes", value: value, "unsupported scope applied to resource")
       }
@@ -85,7 +85,7 @@ extension Validator {
   }
 
   /// Whether a quota with this scope may bound the resource (IsResourceQuotaScopeValidForResource).
-  private static func counts(_ resource: String, in scope: String) -> Bool {
+  private static func isValidResource(_ resource: String, in scope: String) -> Bool {
     let amounts = [
       "cpu", "memory", "limits.cpu", "limits.memory", "requests.cpu", "requests.memory",
     ]
@@ -118,9 +118,9 @@ extension Validator {
     within("spec") { validator in
       validator.each("limits", of: spec) { validator, limit, _ in
         let type = limit["type"]?.string ?? ""
-        let complaints = NameSyntax.qualifiedNameComplaints(type)
-        validator.invalid("type", type, complaints)
-        if complaints.isEmpty, !ResourceNames.isQualified(type),
+        let messages = NameSyntax.validateQualifiedName(type)
+        validator.invalid("type", type, messages)
+        if messages.isEmpty, !ResourceNames.isQualified(type),
           !["Container", "PersistentVolumeClaim", "Pod"].contains(type)
         {
           validator.invalid("type", type, "must be a standard limit type or fully qualified")
@@ -167,7 +167,7 @@ extension Validator {
 
   /// A smaller amount must not be above a larger one.
   private mutating func limitOrder(of name: String, _ amount: (String) -> Quantity?) {
-    let words = [
+    let descriptions = [
       "min": "min value", "max": "max value", "default": "default value",
       "defaultRequest": "default request value",
     ]
@@ -182,8 +182,8 @@ extension Validator {
       let isLimit = small == "defaultRequest" && large == "default"
       report(
         .invalid, "\(field)[\(name)]", value: GoText.quantity(low),
-        "\(words[small] ?? "") \(low) is greater than "
-          + "\(isLimit ? "default limit value" : words[large] ?? "") \(high)")
+        "\(descriptions[small] ?? "") \(low) is greater than "
+          + "\(isLimit ? "default limit value" : descriptions[large] ?? "") \(high)")
     }
     if let ratio = amount("maxLimitRequestRatio"), ratio < Quantity(1) {
       report(

@@ -64,7 +64,7 @@ extension Validator {
       if name.isEmpty {
         validator.required("name")
       } else {
-        validator.invalid("name", name, NameSyntax.pathSegmentComplaints(name))
+        validator.invalid("name", name, NameSyntax.validatePathSegment(name))
       }
     }
     each("subjects", of: object) { validator, subject, _ in
@@ -78,7 +78,7 @@ extension Validator {
     if name.isEmpty { required("name") }
     switch subject["kind"]?.string ?? "" {
     case "ServiceAccount":
-      if !name.isEmpty { invalid("name", name, NameSyntax.subdomainComplaints(name)) }
+      if !name.isEmpty { invalid("name", name, NameSyntax.validateSubdomain(name)) }
       if !group.isEmpty { unsupported("apiGroup", group, [""]) }
       if !isNamespaced, (subject["namespace"]?.string ?? "").isEmpty { required("namespace") }
     case "User", "Group":

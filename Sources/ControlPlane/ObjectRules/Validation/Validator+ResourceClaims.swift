@@ -114,7 +114,7 @@ extension Validator {
 
   private mutating func requestReferences(of parent: JSONObject, among names: Set<String>) {
     var seen: Set<String> = []
-    eachText("requests", of: parent) { validator, name in
+    eachString("requests", of: parent) { validator, name in
       if !names.contains(name) { validator.invalid(nil, name, Self.unknownRequest) }
       if !seen.insert(name).inserted { validator.duplicate(nil, name) }
     }
@@ -170,7 +170,7 @@ extension Validator {
         }
         validator.driverName("driver", result.driver)
         validator.poolName("pool", result.pool)
-        validator.invalid("device", result.device, NameSyntax.labelComplaints(result.device))
+        validator.invalid("device", result.device, NameSyntax.validateLabel(result.device))
         if result.adminAccess == true, !privileged.contains(result.request) {
           validator.forbidden("adminAccess", "the request does not ask for admin access")
         }
@@ -194,7 +194,7 @@ extension Validator {
       }
       for field in fields {
         let target = claim[field]?.string ?? ""
-        validator.invalid(field, target, NameSyntax.subdomainComplaints(target))
+        validator.invalid(field, target, NameSyntax.validateSubdomain(target))
       }
     }
     for list in ["initContainers", "containers"] {

@@ -41,7 +41,7 @@ extension Validator {
     guard !name.isEmpty else { return required(field) }
     if name.utf8.count > 253 { return report(.tooLong, field, "may not be more than 253 bytes") }
     for part in name.split(byte: "/", omittingEmptySubsequences: false).map(String.init) {
-      invalid(field, part, NameSyntax.subdomainComplaints(part))
+      invalid(field, part, NameSyntax.validateSubdomain(part))
     }
   }
 

@@ -44,18 +44,18 @@ extension Validator {
   }
 
   /// A pod's own `resources`, which must cover those of its containers (validatePodResources).
-  mutating func podResources(_ own: JSONObject, of spec: JSONObject) {
-    if own["claims"]?.array?.isEmpty == false {
+  mutating func podResources(_ podLevel: JSONObject, of spec: JSONObject) {
+    if podLevel["claims"]?.array?.isEmpty == false {
       forbidden("claims", "claims may not be set for Resources at pod-level")
     }
-    resources(own)
+    resources(podLevel)
     for field in ["limits", "requests"] {
-      for name in ResourceSums(own[field]).names
+      for name in ResourceSums(podLevel[field]).names
       where !PodSums.podLevel.contains(name) {
         unsupported("\(field)[\(name)]", name, ["cpu", "memory"])
       }
     }
-    let (requests, limits) = (ResourceSums(own["requests"]), ResourceSums(own["limits"]))
+    let (requests, limits) = (ResourceSums(podLevel["requests"]), ResourceSums(podLevel["limits"]))
     let sums = PodSums.ofContainers("requests", .object(spec))
     for name in requests.names {
       guard let request = requests[name], let sum = sums[name], sum > request else { continue }
@@ -64,9 +64,11 @@ extension Validator {
         "must be greater than or equal to aggregate container requests of \(sum)")
     }
     for (index, container) in (spec["containers"]?.array ?? []).enumerated() {
-      let asked = ResourceSums(container["resources"]?["limits"])
-      for name in asked.names {
-        guard let limit = limits[name], let amount = asked[name], amount > limit else { continue }
+      let containerLimits = ResourceSums(container["resources"]?["limits"])
+      for name in containerLimits.names {
+        guard let limit = limits[name], let amount = containerLimits[name], amount > limit else {
+          continue
+        }
         invalid(
           "containers[\(index)][\(name)].limits", amount.description,
           "must be less than or equal to pod limits of \(limit)")
@@ -84,8 +86,8 @@ extension Validator {
 
   /// Checks the name of a container's resource. Kubernetes prints these names without quotes.
   mutating func containerResource(_ name: String) {
-    for complaint in NameSyntax.qualifiedNameComplaints(name) {
-      report(.invalid, value: name, complaint)
+    for message in NameSyntax.validateQualifiedName(name) {
+      report(.invalid, value: name, message)
     }
     guard !ResourceNames.isQualified(name) else { return }
     if !ResourceNames.isStandard(name) {

@@ -6,16 +6,16 @@ import Objects
 extension Validator {
   mutating func horizontalPodAutoscaler(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
-    let fewest = spec["minReplicas"]?.int64
-    let most = spec["maxReplicas"]?.int64 ?? 0
+    let minReplicas = spec["minReplicas"]?.int64
+    let maxReplicas = spec["maxReplicas"]?.int64 ?? 0
     within("spec") { validator in
-      if let fewest, fewest < 1 {
-        validator.invalid("minReplicas", fewest, "must be greater than or equal to 1")
+      if let minReplicas, minReplicas < 1 {
+        validator.invalid("minReplicas", minReplicas, "must be greater than or equal to 1")
       }
-      if most < 1 { validator.invalid("maxReplicas", most, "must be greater than 0") }
-      if let fewest, most < fewest {
+      if maxReplicas < 1 { validator.invalid("maxReplicas", maxReplicas, "must be greater than 0") }
+      if let minReplicas, maxReplicas < minReplicas {
         validator.invalid(
-          "maxReplicas", most, "must be greater than or equal to `minReplicas`")
+          "maxReplicas", maxReplicas, "must be greater than or equal to `minReplicas`")
       }
       validator.scaleTarget("scaleTargetRef", of: spec)
       let version = spec["scaleTargetRef"]?["apiVersion"]?.string ?? ""
@@ -24,7 +24,7 @@ extension Validator {
       {
         validator.invalid("scaleTargetRef.apiVersion", version, "must have the form GROUP/VERSION")
       }
-      validator.metrics(of: spec, toZero: fewest == 0)
+      validator.metrics(of: spec, toZero: minReplicas == 0)
       validator.ifObject("behavior", of: spec) { validator, behavior in
         for field in ["scaleUp", "scaleDown"] {
           validator.ifObject(field, of: behavior) { $0.scalingRules($1) }
@@ -38,7 +38,7 @@ extension Validator {
       for part in ["kind", "name"] {
         let text = parent[field]?[part]?.string ?? ""
         if text.isEmpty { validator.required(part) }
-        validator.invalid(part, text, NameSyntax.pathSegmentComplaints(text))
+        validator.invalid(part, text, NameSyntax.validatePathSegment(text))
       }
     }
   }
@@ -139,7 +139,7 @@ extension Validator {
   private mutating func metricIdentifier(_ source: JSONObject) {
     let name = source["metric"]?["name"]?.string ?? ""
     if name.isEmpty { required("metric.name", "must specify a metric name") }
-    invalid("metric.name", name, NameSyntax.pathSegmentComplaints(name))
+    invalid("metric.name", name, NameSyntax.validatePathSegment(name))
   }
 
   private mutating func metricTarget(_ target: JSONObject) {
@@ -213,7 +213,7 @@ extension Validator {
     within("spec") { validator in
       for field in ["minAvailable", "maxUnavailable"] where has(field) {
         let value = validator.countOrPercent(field, of: spec)
-        validator.atMostAll(field, value)
+        validator.atMost100Percent(field, value)
       }
       validator.ifObject("selector", of: spec) { $0.labelSelector($1) }
       validator.oneOf(["AlwaysAllow", "IfHealthyBudget"], "unhealthyPodEvictionPolicy", of: spec)

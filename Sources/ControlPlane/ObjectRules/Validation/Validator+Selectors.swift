@@ -3,8 +3,8 @@ import Objects
 
 /// meta/v1 LabelSelector and core/v1 NodeSelector.
 extension Validator {
-  static let valuesNeeded = "must be specified when `operator` is 'In' or 'NotIn'"
-  static let valuesNotWanted =
+  static let valuesRequiredMessage = "must be specified when `operator` is 'In' or 'NotIn'"
+  static let valuesForbiddenMessage =
     "may not be specified when `operator` is 'Exists' or 'DoesNotExist'"
 
   mutating func labelSelector(_ selector: JSONObject) {
@@ -12,8 +12,8 @@ extension Validator {
     each("matchExpressions", of: selector) { validator, requirement, _ in
       validator.selectorOperator(of: requirement)
       validator.labelName("key", of: requirement)
-      validator.eachText("values", of: requirement) {
-        $0.invalid(nil, $1, NameSyntax.labelValueComplaints($1))
+      validator.eachString("values", of: requirement) {
+        $0.invalid(nil, $1, NameSyntax.validateLabelValue($1))
       }
     }
   }
@@ -21,9 +21,9 @@ extension Validator {
   mutating func selectorOperator(of requirement: JSONObject) {
     let values = requirement["values"]?.array ?? []
     switch requirement["operator"]?.string ?? "" {
-    case "In", "NotIn": if values.isEmpty { required("values", Self.valuesNeeded) }
+    case "In", "NotIn": if values.isEmpty { required("values", Self.valuesRequiredMessage) }
     case "Exists", "DoesNotExist":
-      if !values.isEmpty { forbidden("values", Self.valuesNotWanted) }
+      if !values.isEmpty { forbidden("values", Self.valuesForbiddenMessage) }
     case let other: invalid("operator", other, "not a valid selector operator")
     }
   }
@@ -31,7 +31,7 @@ extension Validator {
   /// The key of a label.
   mutating func labelName(_ field: String, of parent: JSONObject) {
     let name = parent[field]?.string ?? ""
-    invalid(field, name, NameSyntax.qualifiedNameComplaints(name))
+    invalid(field, name, NameSyntax.validateQualifiedName(name))
   }
 
   mutating func affinity(_ affinity: JSONObject) {
@@ -104,7 +104,7 @@ extension Validator {
     if term[field]?.array?.isEmpty == false, term["labelSelector"]?.object == nil {
       forbidden(field, "needs a labelSelector")
     }
-    eachText(field, of: term) { $0.invalid(nil, $1, NameSyntax.qualifiedNameComplaints($1)) }
+    eachString(field, of: term) { $0.invalid(nil, $1, NameSyntax.validateQualifiedName($1)) }
   }
 
   private mutating func podAffinityTerm(_ term: JSONObject) {
@@ -113,7 +113,7 @@ extension Validator {
     for field in ["matchLabelKeys", "mismatchLabelKeys"] { labelKeys(field, of: term) }
     // Errors of these name the field, not the element.
     for case .string(let namespace) in term["namespaces"]?.array ?? [] {
-      invalid("namespace", namespace, NameSyntax.labelComplaints(namespace))
+      invalid("namespace", namespace, NameSyntax.validateLabel(namespace))
     }
     if (term["topologyKey"]?.string ?? "").isEmpty {
       required("topologyKey", "can not be empty")
@@ -177,9 +177,9 @@ extension Validator {
       }
       switch operation {
       case "", "Equal":
-        let complaints = NameSyntax.labelValueComplaints(value)
-        if !complaints.isEmpty {
-          validator.invalid("operator", value, complaints.joined(separator: ";"))
+        let messages = NameSyntax.validateLabelValue(value)
+        if !messages.isEmpty {
+          validator.invalid("operator", value, messages.joined(separator: ";"))
         }
       case "Exists":
         if !value.isEmpty {

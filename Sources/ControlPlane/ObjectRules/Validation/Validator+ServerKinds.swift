@@ -8,15 +8,15 @@ extension Validator {
     let version = spec["version"]?.string ?? ""
     let group = spec["group"]?.string ?? ""
     let name = object["metadata"]?["name"]?.string ?? ""
-    let wanted = "\(version).\(group)"
-    if name != wanted {
-      invalid("metadata.name", name, "must be `spec.version+\".\"+spec.group`: \"\(wanted)\"")
+    let expected = "\(version).\(group)"
+    if name != expected {
+      invalid("metadata.name", name, "must be `spec.version+\".\"+spec.group`: \"\(expected)\"")
     }
     within("spec") { validator in
       if version.isEmpty {
         validator.required("version")
       } else {
-        validator.invalid("version", version, NameSyntax.serviceNameComplaints(version))
+        validator.invalid("version", version, NameSyntax.validateServiceName(version))
       }
       let minimum = spec["groupPriorityMinimum"]?.int64 ?? 0
       if !(1...20_000).contains(minimum) {
@@ -44,7 +44,7 @@ extension Validator {
 
   mutating func runtimeClass(_ object: JSONObject) {
     let handler = object["handler"]?.string ?? ""
-    invalid("handler", handler, NameSyntax.plainLabelComplaints(handler))
+    invalid("handler", handler, NameSyntax.validatePlainLabel(handler))
     ifObject("overhead", of: object) { $0.overhead("podFixed", of: $1) }
     ifObject("scheduling", of: object) { validator, scheduling in
       validator.labels("nodeSelector", of: scheduling)

@@ -9,7 +9,7 @@ extension Validator {
   private static let policies = ["Cluster", "Local"]
 
   mutating func service(_ object: JSONObject) {
-    let spec = ServiceSpec(object["spec"]?.object ?? JSONObject())
+    let spec = ServiceSpecFields(object["spec"]?.object ?? JSONObject())
     within("spec") { validator in
       validator.serviceType(spec)
       validator.servicePorts(spec)
@@ -25,14 +25,14 @@ extension Validator {
     }
   }
 
-  private mutating func serviceType(_ spec: ServiceSpec) {
+  private mutating func serviceType(_ spec: ServiceSpecFields) {
     if spec.ports.isEmpty, !spec.isHeadless, spec.type != "ExternalName" { required("ports") }
     switch spec.type {
     case "LoadBalancer", "NodePort":
-      for (place, port) in spec.ports.enumerated()
+      for (position, port) in spec.ports.enumerated()
       where spec.type == "LoadBalancer" && port["port"]?.int64 == 10250 {
         invalid(
-          "ports[\(place)].port", 10250,
+          "ports[\(position)].port", 10250,
           "may not expose port 10250 externally since it is used by kubelet")
       }
       if spec.isHeadless {
@@ -49,12 +49,12 @@ extension Validator {
       let name = spec.json["externalName"]?.string ?? ""
       if name.isEmpty { return required("externalName") }
       let domain = name.hasSuffix(bytes: ".") ? String(name.dropLast()) : name
-      invalid("externalName", domain, NameSyntax.subdomainComplaints(domain))
+      invalid("externalName", domain, NameSyntax.validateSubdomain(domain))
     default: break
     }
   }
 
-  private mutating func servicePorts(_ spec: ServiceSpec) {
+  private mutating func servicePorts(_ spec: ServiceSpecFields) {
     var names: Set<String> = []
     var seen: Set<String> = []
     each("ports", of: spec.json) { validator, port, _ in
@@ -62,7 +62,7 @@ extension Validator {
       if name.isEmpty {
         if spec.ports.count > 1 { validator.required("name") }
       } else {
-        validator.invalid("name", name, NameSyntax.plainLabelComplaints(name))
+        validator.invalid("name", name, NameSyntax.validatePlainLabel(name))
         if !names.insert(name).inserted { validator.duplicate("name", name) }
       }
       validator.portNumber("port", port["port"]?.int64 ?? 0)
@@ -81,16 +81,16 @@ extension Validator {
   mutating func portNumberOrName(_ field: String, of parent: JSONObject) {
     switch IntOrString(json: parent[field]) ?? .int(0) {
     case .int(let number): portNumber(field, Int64(number))
-    case .string(let text): invalid(field, text, NameSyntax.portNameComplaints(text))
+    case .string(let text): invalid(field, text, NameSyntax.validatePortName(text))
     }
   }
 
   mutating func qualifiedName(_ field: String, of parent: JSONObject) {
     guard let name = parent[field]?.string else { return }
-    invalid(field, name, NameSyntax.qualifiedNameComplaints(name))
+    invalid(field, name, NameSyntax.validateQualifiedName(name))
   }
 
-  private mutating func sessionAffinity(_ spec: ServiceSpec) {
+  private mutating func sessionAffinity(_ spec: ServiceSpecFields) {
     requiredOneOf(["ClientIP", "None"], "sessionAffinity", of: spec.json)
     guard spec.json["sessionAffinity"] == "ClientIP" else { return }
     let detail = "when session affinity type is ClientIP"
@@ -107,20 +107,20 @@ extension Validator {
     }
   }
 
-  private mutating func externalAddresses(_ spec: ServiceSpec) {
-    eachText("externalIPs", of: spec.json) { validator, address in
-      if !AddressSyntax.isAddress(address) { return validator.badAddress(address) }
-      validator.specialAddress(address)
+  private mutating func externalAddresses(_ spec: ServiceSpecFields) {
+    eachString("externalIPs", of: spec.json) { validator, address in
+      if !AddressSyntax.isAddress(address) { return validator.invalidAddress(address) }
+      validator.nonSpecialAddress(address)
     }
   }
 
-  mutating func badAddress(_ text: String, _ field: String? = nil) {
-    invalid(field, text, AddressSyntax.addressWanted)
+  mutating func invalidAddress(_ text: String, _ field: String? = nil) {
+    invalid(field, text, AddressSyntax.invalidAddressMessage)
   }
 
   /// Addresses that mean something else on every host (ValidateNonSpecialIP). What lies on a node
   /// may have the node's own: all nodes of one host are reached by its loopback.
-  mutating func specialAddress(
+  mutating func nonSpecialAddress(
     _ text: String, _ field: String? = nil, isOnNode: Bool = false
   ) {
     guard let address = AddressLiteral(text) else {
@@ -139,7 +139,7 @@ extension Validator {
     }
   }
 
-  private mutating func nodePorts(_ spec: ServiceSpec) {
+  private mutating func nodePorts(_ spec: ServiceSpecFields) {
     var seen: Set<String> = []
     each("ports", of: spec.json) { validator, port, _ in
       guard let number = port["nodePort"]?.int64, number != 0 else { return }
@@ -152,27 +152,27 @@ extension Validator {
     }
   }
 
-  private mutating func loadBalancing(_ spec: ServiceSpec) {
+  private mutating func loadBalancing(_ spec: ServiceSpecFields) {
     let isBalanced = spec.type == "LoadBalancer"
     // As Kubernetes has it: with a capital letter.
     let ranges = "LoadBalancerSourceRanges"
     let networks = spec.json["loadBalancerSourceRanges"]?.array ?? []
     if !networks.isEmpty, !isBalanced { forbidden(ranges, Self.onlyLoadBalancers) }
-    for (place, network) in networks.enumerated() {
+    for (position, network) in networks.enumerated() {
       let text = network.string ?? ""
       let trimmed = text.trimmingSpaces
-      if !AddressSyntax.isNetwork(trimmed) { badNetwork(trimmed, "\(ranges)[\(place)]") }
+      if !AddressSyntax.isNetwork(trimmed) { invalidNetwork(trimmed, "\(ranges)[\(position)]") }
     }
     let field = "allocateLoadBalancerNodePorts"
     if spec.json[field]?.bool != nil, !isBalanced { forbidden(field, Self.onlyLoadBalancers) }
     loadBalancerClass(spec)
   }
 
-  mutating func badNetwork(_ text: String, _ field: String? = nil) {
-    invalid(field, text, AddressSyntax.networkWanted)
+  mutating func invalidNetwork(_ text: String, _ field: String? = nil) {
+    invalid(field, text, AddressSyntax.invalidNetworkMessage)
   }
 
-  private mutating func loadBalancerClass(_ spec: ServiceSpec) {
+  private mutating func loadBalancerClass(_ spec: ServiceSpecFields) {
     guard spec.json["loadBalancerClass"]?.string != nil else { return }
     if spec.type == "LoadBalancer" {
       qualifiedName("loadBalancerClass", of: spec.json)
@@ -181,9 +181,9 @@ extension Validator {
     }
   }
 
-  private mutating func trafficPolicies(_ spec: ServiceSpec) {
+  private mutating func trafficPolicies(_ spec: ServiceSpecFields) {
     let external = spec.json["externalTrafficPolicy"]?.string ?? ""
-    if spec.isReachedFromOutside {
+    if spec.isExternallyAccessible {
       requiredOneOf(Self.policies, "externalTrafficPolicy", of: spec.json)
     } else if !external.isEmpty {
       invalid(
@@ -207,8 +207,8 @@ extension Validator {
   // MARK: - Updates
 
   mutating func serviceUpdate(_ object: JSONObject, replacing old: JSONObject) {
-    let spec = ServiceSpec(object["spec"]?.object ?? JSONObject())
-    let before = ServiceSpec(old["spec"]?.object ?? JSONObject())
+    let spec = ServiceSpecFields(object["spec"]?.object ?? JSONObject())
+    let before = ServiceSpecFields(old["spec"]?.object ?? JSONObject())
     within("spec") { validator in
       validator.changedAddresses(spec, replacing: before)
       if spec.type == "LoadBalancer", before.type == "LoadBalancer",
@@ -223,7 +223,9 @@ extension Validator {
     }
   }
 
-  private mutating func changedAddresses(_ spec: ServiceSpec, replacing before: ServiceSpec) {
+  private mutating func changedAddresses(
+    _ spec: ServiceSpecFields, replacing before: ServiceSpecFields
+  ) {
     guard spec.type != "ExternalName", before.type != "ExternalName",
       !(spec.isHeadless && before.isHeadless), !before.addresses.isEmpty
     else { return }
@@ -233,9 +235,9 @@ extension Validator {
       return report(
         .invalid, "clusterIPs[0]", value: value, "primary clusterIP can not be unset")
     }
-    for (place, pair) in zip(spec.addresses, before.addresses).enumerated()
+    for (position, pair) in zip(spec.addresses, before.addresses).enumerated()
     where pair.0 != pair.1 {
-      report(.invalid, "clusterIPs[\(place)]", value: value, detail)
+      report(.invalid, "clusterIPs[\(position)]", value: value, detail)
     }
   }
 }

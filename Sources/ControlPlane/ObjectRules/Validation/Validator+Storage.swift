@@ -8,9 +8,9 @@ extension Validator {
     "ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod",
   ]
 
-  private mutating func accessModes(of spec: JSONObject, _ absent: String) {
+  private mutating func accessModes(of spec: JSONObject, _ missingMessage: String) {
     let modes = (spec["accessModes"]?.array ?? []).compactMap(\.string)
-    if modes.isEmpty { required("accessModes", absent) }
+    if modes.isEmpty { required("accessModes", missingMessage) }
     for mode in modes where !Self.accessModes.contains(mode) {
       unsupported("accessModes", mode, Self.accessModes)
     }
@@ -21,7 +21,7 @@ extension Validator {
 
   private mutating func className(of spec: JSONObject) {
     guard let name = spec["storageClassName"]?.string, !name.isEmpty else { return }
-    invalid("storageClassName", name, NameSyntax.subdomainComplaints(name))
+    invalid("storageClassName", name, NameSyntax.validateSubdomain(name))
   }
 
   // MARK: - PersistentVolumeClaim
@@ -66,7 +66,7 @@ extension Validator {
     invalid(field, quantity.description, "must be greater than zero")
   }
 
-  private static let claimFixed = """
+  private static let claimImmutableMessage = """
     spec is immutable after creation except resources.requests and volumeAttributesClassName for \
     bound claims
     """
@@ -95,12 +95,12 @@ extension Validator {
       // Kubernetes adds a diff here, which carries no contract.
       let names = Set((spec.members + before.members).map(\.name)).sorted()
       let changed = names.filter { spec[$0] != before[$0] }
-      forbidden("spec", Self.claimFixed + "\n" + changed.joined(separator: ", ") + "\n")
+      forbidden("spec", Self.claimImmutableMessage + "\n" + changed.joined(separator: ", ") + "\n")
     }
     func size(_ json: JSONValue?) -> Quantity { Quantity(json: json) ?? .zero }
-    let wanted = size(object["spec"]?["resources"]?["requests"]?["storage"])
-    if wanted < size(before["resources"]?["requests"]?["storage"]),
-      wanted <= size(object["status"]?["capacity"]?["storage"])
+    let requested = size(object["spec"]?["resources"]?["requests"]?["storage"])
+    if requested < size(before["resources"]?["requests"]?["storage"]),
+      requested <= size(object["status"]?["capacity"]?["storage"])
     {
       forbidden(
         "spec.resources.requests.storage", "field can not be less than status.capacity")
@@ -220,8 +220,8 @@ extension Validator {
     if name.utf8.count > 63 {
       report(.tooLong, field, "may not be more than 63 bytes")
     }
-    for complaint in NameSyntax.subdomainComplaints(name.lowercased()) {
-      invalid(field, name, complaint)
+    for message in NameSyntax.validateSubdomain(name.lowercased()) {
+      invalid(field, name, message)
     }
   }
 

@@ -11,7 +11,7 @@ extension Validator {
     } else {
       invalid(
         "provisioner", provisioner,
-        NameSyntax.qualifiedNameComplaints(provisioner.lowercased()))
+        NameSyntax.validateQualifiedName(provisioner.lowercased()))
     }
     parameterNames(of: object)
     oneOf(["Delete", "Retain"], "reclaimPolicy", of: object)
@@ -61,7 +61,7 @@ extension Validator {
     driverName("metadata.name", object["metadata"]?["name"]?.string ?? "")
     within("spec") { validator in
       let spec = object["spec"]?.object ?? JSONObject()
-      validator.eachText("volumeLifecycleModes", of: spec) { validator, mode in
+      validator.eachString("volumeLifecycleModes", of: spec) { validator, mode in
         let supported = ["Ephemeral", "Persistent"]
         if !supported.contains(mode) { validator.unsupported(nil, mode, supported) }
       }
@@ -93,8 +93,8 @@ extension Validator {
         validator.driverName("name", name)
         validator.requiredTexts(["nodeID"], of: driver)
         validator.ifObject("allocatable", of: driver) { $0.nonnegative("count", of: $1) }
-        validator.eachText("topologyKeys", of: driver) {
-          $0.invalid(nil, $1, NameSyntax.qualifiedNameComplaints($1))
+        validator.eachString("topologyKeys", of: driver) {
+          $0.invalid(nil, $1, NameSyntax.validateQualifiedName($1))
         }
         if !names.insert(name).inserted { validator.duplicate("name", name) }
       }
@@ -115,7 +115,7 @@ extension Validator {
         }
       }
       let node = spec["nodeName"]?.string ?? ""
-      validator.invalid("nodeName", node, NameSyntax.subdomainComplaints(node))
+      validator.invalid("nodeName", node, NameSyntax.validateSubdomain(node))
     }
   }
 
@@ -128,7 +128,7 @@ extension Validator {
 
   mutating func csiStorageCapacity(_ object: JSONObject) {
     let name = object["storageClassName"]?.string ?? ""
-    invalid("storageClassName", name, NameSyntax.subdomainComplaints(name))
+    invalid("storageClassName", name, NameSyntax.validateSubdomain(name))
     for field in ["capacity", "maximumVolumeSize"] {
       if let quantity = Quantity(json: object[field]), quantity.isNegative {
         invalid(field, quantity.description, "must be greater than or equal to 0")

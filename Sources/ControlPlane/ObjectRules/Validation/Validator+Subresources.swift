@@ -8,8 +8,8 @@ extension Validator {
   mutating func namespaceFinalizers(_ object: JSONObject) {
     within("spec") { validator in
       guard let spec = object["spec"]?.object else { return }
-      validator.eachText("finalizers", of: spec) { validator, finalizer in
-        validator.invalid(nil, finalizer, NameSyntax.qualifiedNameComplaints(finalizer))
+      validator.eachString("finalizers", of: spec) { validator, finalizer in
+        validator.invalid(nil, finalizer, NameSyntax.validateQualifiedName(finalizer))
         if !finalizer.utf8.contains(UInt8(ascii: "/")), finalizer != "kubernetes" {
           validator.invalid(
             nil, finalizer, "name is neither a standard finalizer name nor is it fully qualified")
@@ -30,7 +30,7 @@ extension Validator {
   /// They are added, never changed or removed (ValidatePodEphemeralContainersUpdate).
   mutating func ephemeralContainers(_ object: JSONObject, replacing old: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
-    let volumes = PodVolumes(of: spec)
+    let volumes = PodVolumeNames(of: spec)
     let others = (spec["containers"]?.array ?? []) + (spec["initContainers"]?.array ?? [])
     var names = Set(others.compactMap { $0["name"]?.string })
     let targets = Set((spec["containers"]?.array ?? []).compactMap { $0["name"]?.string })
@@ -88,12 +88,14 @@ extension Validator {
     let oldClass = PodDefaults.qosClass(of: before)
     within("spec") { validator in
       for list in ["containers", "initContainers"] {
-        let olds = before[list]?.array ?? []
-        guard olds.count == spec[list]?.array?.count ?? 0 else {
+        let oldContainers = before[list]?.array ?? []
+        guard oldContainers.count == spec[list]?.array?.count ?? 0 else {
           validator.forbidden(list, "\(list) may not be added or removed on resize")
           continue
         }
-        validator.each(list, of: spec) { $0.resize(container: $1, of: list, replacing: olds[$2]) }
+        validator.each(list, of: spec) {
+          $0.resize(container: $1, of: list, replacing: oldContainers[$2])
+        }
       }
     }
     guard PodDefaults.qosClass(of: spec) != oldClass else { return }

@@ -14,8 +14,8 @@ extension Validator {
   ]
 
   /// Gives those that containers may use.
-  mutating func volumes(of spec: JSONObject) -> PodVolumes {
-    var volumes = PodVolumes()
+  mutating func volumes(of spec: JSONObject) -> PodVolumeNames {
+    var volumes = PodVolumeNames()
     each("volumes", of: spec) { validator, volume, _ in
       let name = volume["name"]?.string ?? ""
       validator.source(of: volume)
@@ -23,9 +23,9 @@ extension Validator {
         validator.required("name")
         return
       }
-      let complaints = NameSyntax.labelComplaints(name)
-      validator.invalid("name", name, complaints)
-      if complaints.isEmpty, !volumes.insert(.object(volume)) { validator.duplicate("name", name) }
+      let messages = NameSyntax.validateLabel(name)
+      validator.invalid("name", name, messages)
+      if messages.isEmpty, !volumes.insert(.object(volume)) { validator.duplicate("name", name) }
     }
     return volumes
   }

@@ -9,7 +9,7 @@ extension Validator {
     var names: Set<String> = []
     each("webhooks", of: object) { validator, hook, _ in
       let name = hook["name"]?.string ?? ""
-      validator.invalid("name", name, NameSyntax.qualifiedDomainComplaints(name))
+      validator.invalid("name", name, NameSyntax.validateQualifiedDomain(name))
       if !names.insert(name).inserted { validator.duplicate("name", name) }
       validator.webhook(hook)
     }
@@ -59,7 +59,7 @@ extension Validator {
           + operations.map(GoText.quoted).joined(separator: ", ") + "}",
         "if '*' is present, must not specify other operations")
     }
-    eachText("operations", of: rule) { validator, operation in
+    eachString("operations", of: rule) { validator, operation in
       if !Self.operations.contains(operation) {
         validator.unsupported(nil, operation, Self.operations)
       }
@@ -76,7 +76,7 @@ extension Validator {
     }
     requiredLists(["resources"], of: rule)
     for field in ["apiVersions", "resources"] {
-      eachText(field, of: rule) { if $1.isEmpty { $0.required() } }
+      eachString(field, of: rule) { if $1.isEmpty { $0.required() } }
     }
     oneOf(["*", "Cluster", "Namespaced"], "scope", of: rule)
   }
@@ -99,12 +99,12 @@ extension Validator {
             validator.invalid("path", path, "must be an absolute path without empty segments")
           }
           for segment in path.split(byte: "/") {
-            validator.invalid("path", path, NameSyntax.subdomainComplaints(String(segment)))
+            validator.invalid("path", path, NameSyntax.validateSubdomain(String(segment)))
           }
         }
         if let port = service["port"]?.int64 {
-          for complaint in NameSyntax.portNumberComplaints(port) {
-            validator.invalid("port", port, "port is not valid: \(complaint)")
+          for message in NameSyntax.validatePortNumber(port) {
+            validator.invalid("port", port, "port is not valid: \(message)")
           }
         }
       }

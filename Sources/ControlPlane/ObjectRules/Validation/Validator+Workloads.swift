@@ -64,7 +64,7 @@ extension Validator {
     within("template") { validator in
       validator.templateLabels(meta, selectedBy: selector)
       validator.podTemplate(template)
-      validator.endless(template, "ReplicaSet")
+      validator.longRunningTemplate(template, "ReplicaSet")
     }
   }
 
@@ -98,7 +98,7 @@ extension Validator {
   }
 
   /// Its pods run until they are told not to.
-  mutating func endless(_ template: JSONObject, _ kind: String) {
+  mutating func longRunningTemplate(_ template: JSONObject, _ kind: String) {
     let podSpec = template["spec"]
     within("spec") { validator in
       if let policy = podSpec?["restartPolicy"]?.string, policy != "Always" {

@@ -66,23 +66,23 @@ struct Validator {
   ) {
     guard case .array(let elements)? = parent[field], !elements.isEmpty else { return }
     push(.field(field))
-    for (place, element) in elements.enumerated() {
-      push(.index(place))
-      body(&self, element.object ?? JSONObject(), place)
+    for (position, element) in elements.enumerated() {
+      push(.index(position))
+      body(&self, element.object ?? JSONObject(), position)
       pop()
     }
     pop()
   }
 
   /// Looks at each text of a list.
-  mutating func eachText(
+  mutating func eachString(
     _ field: String, of parent: JSONObject, _ body: (inout Validator, String) -> Void
   ) {
     guard case .array(let elements)? = parent[field] else { return }
     push(.field(field))
-    for (place, element) in elements.enumerated() {
+    for (position, element) in elements.enumerated() {
       guard let text = element.string else { continue }
-      push(.index(place))
+      push(.index(position))
       body(&self, text)
       pop()
     }
@@ -112,12 +112,12 @@ struct Validator {
     errors += found.prefix(max(0, Self.errorsMax - errors.count))
   }
 
-  /// Drops the errors at `place` and behind it that are among these, each once.
-  mutating func forgive(_ former: [FieldError], from place: Int) {
+  /// Drops the errors at `position` and behind it that are among these, each once.
+  mutating func removeExistingErrors(_ former: [FieldError], from position: Int) {
     var former = former
     errors =
-      errors[..<place]
-      + errors[place...].filter { error in
+      errors[..<position]
+      + errors[position...].filter { error in
         guard let known = former.firstIndex(of: error) else { return true }
         former.remove(at: known)
         return false
@@ -146,8 +146,8 @@ struct Validator {
 
   /// One error for each complaint about the text.
   @inline(never)
-  mutating func invalid(_ field: String? = nil, _ text: String, _ complaints: [String]) {
-    for complaint in complaints { invalid(field, text, complaint) }
+  mutating func invalid(_ field: String? = nil, _ text: String, _ messages: [String]) {
+    for message in messages { invalid(field, text, message) }
   }
 
   @inline(never)
@@ -193,7 +193,7 @@ struct Validator {
     for part in path {
       switch part {
       case .field(let name): text += text.isEmpty ? name : ".\(name)"
-      case .index(let place): text += "[\(place)]"
+      case .index(let position): text += "[\(position)]"
       case .key(let key): text += "[\(key.truncated())]"
       }
     }

@@ -21,7 +21,7 @@ public struct AdmissionRequest: Sendable {
   /// It is nil for a deletion.
   public var object: JSONObject?
   /// It is nil for a creation and for a connection.
-  public var old: JSONObject?
+  public var oldObject: JSONObject?
 
   public enum Operation: String, Sendable {
     case create = "CREATE"
@@ -39,11 +39,11 @@ public struct AdmissionRequest: Sendable {
   /// speaks this version of the resource.
   func attributes(in version: Kind) -> JSONObject {
     var json = JSONObject()
-    json["kind"] = Self.names(of: documentKind ?? version, "kind", \.name)
-    json["resource"] = Self.names(of: version, "resource", \.plural)
+    json["kind"] = Self.groupVersion(of: documentKind ?? version, "kind", \.name)
+    json["resource"] = Self.groupVersion(of: version, "resource", \.plural)
     if !subresource.isEmpty { json["subResource"] = .string(subresource) }
-    json["requestKind"] = Self.names(of: documentKind ?? resource, "kind", \.name)
-    json["requestResource"] = Self.names(of: resource, "resource", \.plural)
+    json["requestKind"] = Self.groupVersion(of: documentKind ?? resource, "kind", \.name)
+    json["requestResource"] = Self.groupVersion(of: resource, "resource", \.plural)
     if !subresource.isEmpty { json["requestSubResource"] = .string(subresource) }
     if !name.isEmpty { json["name"] = .string(name) }
     if !namespace.isEmpty { json["namespace"] = .string(namespace) }
@@ -68,7 +68,9 @@ public struct AdmissionRequest: Sendable {
     return .object(JSONObject(type + options.members))
   }
 
-  private static func names(of kind: Kind, _ field: String, _ name: (Kind) -> String) -> JSONValue {
+  private static func groupVersion(of kind: Kind, _ field: String, _ name: (Kind) -> String)
+    -> JSONValue
+  {
     ["group": .string(kind.group), "version": .string(kind.version), field: .string(name(kind))]
   }
 }

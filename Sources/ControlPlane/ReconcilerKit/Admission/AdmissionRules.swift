@@ -29,7 +29,7 @@ public struct AdmissionRules: Sendable {
   }
 
   /// Takes note of an object that came or changed, or with nil of one that went.
-  public mutating func follow(_ key: ObjectKey, _ object: StoredObject?) {
+  public mutating func update(_ key: ObjectKey, _ object: StoredObject?) {
     guard Self.isConfiguration(key.kind) else { return }
     let json = object?.json
     switch key.kind {
@@ -49,8 +49,8 @@ public struct AdmissionRules: Sendable {
     let new = (json?["webhooks"]?.array ?? []).map {
       Webhook($0, of: configuration, isMutating: isMutating)
     }
-    let place = webhooks.firstIndex { $0.configuration > configuration } ?? webhooks.count
-    webhooks.insert(contentsOf: new, at: place)
+    let insertionIndex = webhooks.firstIndex { $0.configuration > configuration } ?? webhooks.count
+    webhooks.insert(contentsOf: new, at: insertionIndex)
   }
 
 }
@@ -91,7 +91,7 @@ extension Kind {
     "validatingadmissionpolicybindings")
 
   private static func admission(_ plural: String) -> Kind {
-    guard let kind = kept(plural: plural) else { preconditionFailure("\(plural) are kept") }
+    guard let kind = stored(plural: plural) else { preconditionFailure("\(plural) are kept") }
     return kind
   }
 }

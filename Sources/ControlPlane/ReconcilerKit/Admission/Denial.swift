@@ -23,15 +23,16 @@ public struct Denial: Error, Hashable, Sendable {
   /// Words the refusal of a request as Kubernetes' `admission.NewForbidden` does.
   public init(
     forbidding request: AdmissionRequest, _ text: String, reason: String = "Forbidden",
-    namesCause: Bool = false
+    includesCause: Bool = false
   ) {
     let (group, plural) = (request.resource.group, request.resource.plural)
-    let name = request.name.isEmpty ? request.old?["metadata"]?["name"]?.string ?? "" : request.name
+    let name =
+      request.name.isEmpty ? request.oldObject?["metadata"]?["name"]?.string ?? "" : request.name
     var details = JSONObject()
     details["name"] = .string(name)
     details["group"] = .string(group)
     details["kind"] = .string(plural)
-    if namesCause { details["causes"] = [["message": .string(text)]] }
+    if includesCause { details["causes"] = [["message": .string(text)]] }
     code = Self.codes[reason] ?? 422
     self.reason = reason
     let resource = group.isEmpty ? plural : "\(plural).\(group)"

@@ -7,8 +7,8 @@ public struct RequestFilter: Sendable {
   private let rules: [Rule]
   private let exclusions: [Rule]
   /// A binding without rules leaves the choice to its policy.
-  private let takesAnyResource: Bool
-  private let takesEquivalents: Bool
+  private let matchesAnyResource: Bool
+  private let matchesEquivalents: Bool
   private let objectSelector: LabelSelector
   public let namespaceSelector: LabelSelector
 
@@ -21,14 +21,14 @@ public struct RequestFilter: Sendable {
     let scope: String
 
     init(_ json: JSONValue) {
-      operations = json.texts("operations")
-      groups = json.texts("apiGroups")
-      versions = json.texts("apiVersions")
-      resources = json.texts("resources").map { text in
+      operations = json.strings("operations")
+      groups = json.strings("apiGroups")
+      versions = json.strings("apiVersions")
+      resources = json.strings("resources").map { text in
         let plural = text.prefix { $0 != "/" }
         return (plural, text[plural.endIndex...].dropFirst())
       }
-      names = json.texts("resourceNames")
+      names = json.strings("resourceNames")
       scope = json["scope"]?.string ?? "*"
     }
 
@@ -36,13 +36,14 @@ public struct RequestFilter: Sendable {
       resources.contains {
         ($0.plural == "*" || $0.plural == version.plural)
           && ($0.subresource == "*" || $0.subresource == request.subresource)
-      } && Self.has(request.operation.rawValue, operations) && Self.has(version.group, groups)
-        && Self.has(version.version, versions)
+      } && Self.isListed(request.operation.rawValue, operations)
+        && Self.isListed(version.group, groups)
+        && Self.isListed(version.version, versions)
         && (scope == "*" || scope == (version.isNamespaced ? "Namespaced" : "Cluster"))
         && (names.isEmpty || names.contains(request.name))
     }
 
-    private static func has(_ text: String, _ list: [String]) -> Bool {
+    private static func isListed(_ text: String, _ list: [String]) -> Bool {
       list.contains { $0 == "*" || $0 == text }
     }
   }
@@ -51,24 +52,24 @@ public struct RequestFilter: Sendable {
   init(_ json: JSONValue?, rulesField: String, needsRules: Bool = true) {
     rules = (json?[rulesField]?.array ?? []).map(Rule.init)
     exclusions = (json?["excludeResourceRules"]?.array ?? []).map(Rule.init)
-    takesAnyResource = rules.isEmpty && !needsRules
-    takesEquivalents = json?["matchPolicy"] != "Exact"
-    objectSelector = LabelSelector(admitting: json?["objectSelector"])
-    namespaceSelector = LabelSelector(admitting: json?["namespaceSelector"])
+    matchesAnyResource = rules.isEmpty && !needsRules
+    matchesEquivalents = json?["matchPolicy"] != "Exact"
+    objectSelector = LabelSelector(admissionSelector: json?["objectSelector"])
+    namespaceSelector = LabelSelector(admissionSelector: json?["namespaceSelector"])
   }
 
   /// Returns the version of the resource under which the rules take the request, or nil if they do
   /// not. `equivalents` are all versions in which the resource is served.
   public func version(for request: AdmissionRequest, among equivalents: [Kind]) -> Kind? {
     guard version(by: exclusions, request, equivalents) == nil else { return nil }
-    return takesAnyResource ? request.resource : version(by: rules, request, equivalents)
+    return matchesAnyResource ? request.resource : version(by: rules, request, equivalents)
   }
 
   private func version(by rules: [Rule], _ request: AdmissionRequest, _ others: [Kind]) -> Kind? {
     if rules.contains(where: { $0.matches(request, as: request.resource) }) {
       return request.resource
     }
-    guard takesEquivalents else { return nil }
+    guard matchesEquivalents else { return nil }
     return rules.lazy.compactMap { rule in others.first { rule.matches(request, as: $0) } }.first
   }
 
@@ -76,13 +77,13 @@ public struct RequestFilter: Sendable {
   public func selectsObject(of request: AdmissionRequest) -> Bool {
     guard !objectSelector.isEverything else { return true }
     guard request.operation != .connect else { return false }
-    return [request.object, request.old].contains { object in
+    return [request.object, request.oldObject].contains { object in
       object.map { objectSelector.matches(ObjectMeta(of: $0).labels) } ?? false
     }
   }
 
   /// Tells whether a rule names the kind's own resource without a wildcard.
-  func names(_ kind: Kind) -> Bool {
+  func matchesExplicitly(_ kind: Kind) -> Bool {
     rules.contains { rule in
       rule.groups.contains(kind.group) && rule.versions.contains(kind.version)
         && rule.resources.contains { $0.plural == kind.plural && $0.subresource.isEmpty }
@@ -93,11 +94,11 @@ public struct RequestFilter: Sendable {
 extension LabelSelector {
   /// An absent selector takes everything. So does one that cannot be read, which only an older
   /// release can have stored: a guard must not be passed because it is damaged.
-  init(admitting json: JSONValue?) {
+  init(admissionSelector json: JSONValue?) {
     self = json?.object == nil ? .everything : (try? LabelSelector(json: json)) ?? .everything
   }
 }
 
 extension JSONValue {
-  func texts(_ field: String) -> [String] { (self[field]?.array ?? []).compactMap(\.string) }
+  func strings(_ field: String) -> [String] { (self[field]?.array ?? []).compactMap(\.string) }
 }

@@ -5,7 +5,7 @@ public import Objects
 
 /// A compiled CEL expression that selects devices.
 public struct DeviceSelector: Sendable {
-  private let expression: Expression
+  private let expression: CELExpression
 
   /// The reason why a selector cannot be compiled or evaluated.
   public struct Failure: Error {
@@ -60,7 +60,7 @@ public struct DeviceSelector: Sendable {
   }
 
   private static let costMax: UInt64 = 1_000_000
-  private static let device = CEL.ValueType.object(
+  private static let device = CEL.CELType.object(
     name: "kubernetes.DRADevice",
     fields: [
       "driver": .string, "attributes": .map(.string, .map(.string, .dyn)),
@@ -69,7 +69,7 @@ public struct DeviceSelector: Sendable {
 
   public init(_ text: String) throws(Failure) {
     do {
-      expression = try Expression(text, variables: ["device": Self.device], library: .devices)
+      expression = try CELExpression(text, variables: ["device": Self.device], library: .devices)
     } catch {
       throw Failure(text: "compilation failed: \(error)")
     }

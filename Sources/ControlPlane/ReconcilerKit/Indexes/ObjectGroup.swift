@@ -15,11 +15,11 @@ public enum ObjectGroup: Hashable, Sendable {
   /// The ResourceSlices of this pool.
   case pool(driver: String, name: String)
   /// The volumes whose `claimRef` has the claim's name, with whatever uid.
-  case volumes(naming: ObjectKey)
+  case volumes(referencing: ObjectKey)
   /// The volumes without a `claimRef`.
   case freeVolumes
   /// The claims with this `volumeName`.
-  case claims(naming: String)
+  case claims(referencing: String)
   /// The PersistentVolumes that refer to this CSI volume, and the nodes' orders for it.
   case csiVolume(CSIVolumeID)
   /// The VolumeAttachments of the PersistentVolume with this name.
@@ -29,12 +29,12 @@ public enum ObjectGroup: Hashable, Sendable {
   /// The Services that name this node port.
   case servicesWithNodePort(Int64)
   /// The Services that name a cluster IP in any other form, such as `010.96.0.7`.
-  case servicesWithOtherAddresses
+  case servicesWithNonCanonicalAddresses
   /// The Deployments of a namespace that react when their ConfigMaps or Secrets change.
-  case deploymentsFollowingSources(namespace: String)
+  case deploymentsWatchingConfig(namespace: String)
   /// The Ingresses, Gateways and routes that name this Service, Secret or Gateway. For a
   /// Namespace, the Ingresses of other namespaces that name an object in it.
-  case ingresses(naming: ObjectKey)
+  case ingresses(referencing: ObjectKey)
   /// The Namespaces with the annotation of `HostReservations`.
   case namespacesReservingHosts
   /// The Services of type LoadBalancer.
@@ -51,14 +51,14 @@ public enum ObjectGroup: Hashable, Sendable {
   case reportsWithoutPolicies
 
   /// The claims without a `volumeName`.
-  public static let unboundClaims = ObjectGroup.claims(naming: "")
+  public static let unboundClaims = ObjectGroup.claims(referencing: "")
 
   /// Returns the groups that an object belongs to.
   static func all(of object: StoredObject) -> [ObjectGroup] {
     switch object.key {
     case .object(let key): return all(of: object, at: key)
     case .actualNode: return object.enforcesNetworkPolicies ? [] : [.reportsWithoutPolicies]
-    case .desiredVolume: return object.orderedCSIVolume.map { [.csiVolume($0)] } ?? []
+    case .desiredVolume: return object.desiredCSIVolume.map { [.csiVolume($0)] } ?? []
     case .actualProxy: return [.proxyReports]
     case .grant(_, let source):
       guard case .object(let key)? = StoreKey(source) else { return [] }
@@ -76,12 +76,12 @@ public enum ObjectGroup: Hashable, Sendable {
       let spec = ResourceV1.ResourceSlice(object).spec
       return [.slices(node: spec.nodeName ?? ""), .pool(driver: spec.driver, name: spec.pool.name)]
     case .persistentVolumeClaim:
-      return [.claims(naming: CoreV1.PersistentVolumeClaim(object).spec.volumeName)]
+      return [.claims(referencing: CoreV1.PersistentVolumeClaim(object).spec.volumeName)]
     case .persistentVolume:
       let spec = CoreV1.PersistentVolume(object).spec
       let csi = CSIVolumeID(spec).map { [ObjectGroup.csiVolume($0)] } ?? []
       guard let claim = spec.claimRef else { return [.freeVolumes] + csi }
-      return (ObjectKey(claim: claim).map { [.volumes(naming: $0)] } ?? []) + csi
+      return (ObjectKey(claim: claim).map { [.volumes(referencing: $0)] } ?? []) + csi
     case .volumeAttachment:
       let name = StorageV1.VolumeAttachment(object).spec.source.persistentVolumeName
       return name.map { [.attachments(ofVolume: $0)] } ?? []
@@ -91,10 +91,10 @@ public enum ObjectGroup: Hashable, Sendable {
       } ?? []
     case .service: return groups(ofService: CoreV1.Service(object).spec)
     case .deployment:
-      let follows = [RolloutAnnotation.rolloutOnChange, .restartOnChange].contains {
+      let watchesConfig = [RolloutAnnotation.rolloutOnChange, .restartOnChange].contains {
         object.meta[$0] == "true"
       }
-      return follows ? [.deploymentsFollowingSources(namespace: key.namespace)] : []
+      return watchesConfig ? [.deploymentsWatchingConfig(namespace: key.namespace)] : []
     case .ingress: return groups(ofIngress: object, in: key.namespace)
     case .namespace:
       return object.meta.annotations[HostReservations.annotation] == nil
@@ -108,11 +108,12 @@ public enum ObjectGroup: Hashable, Sendable {
     }
   }
 
-  var isOfServices: Bool {
+  var isServiceGroup: Bool {
     switch self {
-    case .servicesWithAddress, .servicesWithNodePort, .servicesWithOtherAddresses, .loadBalancers:
+    case .servicesWithAddress, .servicesWithNodePort, .servicesWithNonCanonicalAddresses,
+      .loadBalancers:
       true
-    case .users, .volumes, .freeVolumes, .claims, .deploymentsFollowingSources, .ingresses,
+    case .users, .volumes, .freeVolumes, .claims, .deploymentsWatchingConfig, .ingresses,
       .autoscalers, .csiVolume, .attachments, .tokenSecrets, .grants, .proxyReports,
       .reportsWithoutPolicies, .reservedClaims, .allocatedClaims, .slices, .pool,
       .namespacesReservingHosts:
@@ -140,21 +141,22 @@ public enum ObjectGroup: Hashable, Sendable {
       ObjectKey(.service, namespace: namespace, name: $0.name)
     }
     let secrets = spec.tls.map { ObjectKey(.secret, namespace: namespace, name: $0.secretName) }
-    func words(_ name: String) -> [String] {
+    func pathSegments(_ name: String) -> [String] {
       (ingress.meta.annotations["nginx.ingress.kubernetes.io/" + name] ?? "").trimmed.split(
         byte: "/"
       ).map(String.init)
     }
     var annotated = ["auth-secret", "proxy-ssl-secret"].map {
-      PodSources.key(.secret, words($0).last ?? "", in: namespace)
+      PodSources.key(.secret, pathSegments($0).last ?? "", in: namespace)
     }
-    let authority = words("auth-url").dropFirst().first ?? ""
+    let authority = pathSegments("auth-url").dropFirst().first ?? ""
     annotated.append(
       ObjectKey(
         serviceHost: authority.prefix { $0 != ":" && $0 != "?" }.lowercased(), from: namespace))
-    let named = services + secrets + annotated.compactMap(\.self)
-    let others = named.map(\.namespace).filter { $0 != namespace }
-    return Set(named + others.map { ObjectKey(.namespace, name: $0) }).map(ObjectGroup.ingresses)
+    let referenced = services + secrets + annotated.compactMap(\.self)
+    let others = referenced.map(\.namespace).filter { $0 != namespace }
+    return Set(referenced + others.map { ObjectKey(.namespace, name: $0) }).map(
+      ObjectGroup.ingresses)
   }
 
   private static func groups(ofService spec: CoreV1.ServiceSpec) -> [ObjectGroup] {
@@ -162,7 +164,7 @@ public enum ObjectGroup: Hashable, Sendable {
     let ports = spec.ports.map(\.nodePort) + [spec.healthCheckNodePort]
     let byAddress = addresses.map { text -> ObjectGroup in
       let isCanonical = IPAddress(text)?.description == text && !text.hasPrefix(bytes: "::ffff:")
-      return isCanonical ? .servicesWithAddress(text) : .servicesWithOtherAddresses
+      return isCanonical ? .servicesWithAddress(text) : .servicesWithNonCanonicalAddresses
     }
     return byAddress + ports.filter { $0 != 0 }.map(ObjectGroup.servicesWithNodePort)
       + (spec.type == "LoadBalancer" ? [.loadBalancers] : [])
@@ -174,7 +176,7 @@ extension StoredObject {
   public var enforcesNetworkPolicies: Bool { json["isolation"]?["networkPolicies"] == true }
 
   /// The CSI volume that a node's volume order is about.
-  public var orderedCSIVolume: CSIVolumeID? {
+  public var desiredCSIVolume: CSIVolumeID? {
     json["volume"]?.string.flatMap(CSIVolumeID.init(uniqueName:))
   }
 

@@ -59,16 +59,16 @@ public enum GatewayAPI {
   public static func isPermitted(
     _ target: ObjectKey, from kind: Kind, in namespace: String, _ view: ClusterView
   ) -> Bool {
-    func names(_ entry: JSONValue, _ kind: Kind) -> Bool {
+    func matchesKind(_ entry: JSONValue, _ kind: Kind) -> Bool {
       entry["group"]?.string == kind.group && entry["kind"]?.string == kind.name
     }
     return target.namespace == namespace
       || view.objects(referenceGrant, in: target.namespace).contains { grant in
         let sources = grant.json["spec"]?["from"]?.array ?? []
         let targets = grant.json["spec"]?["to"]?.array ?? []
-        return sources.contains { names($0, kind) && $0["namespace"]?.string == namespace }
+        return sources.contains { matchesKind($0, kind) && $0["namespace"]?.string == namespace }
           && targets.contains {
-            names($0, target.kind) && $0["name"]?.string ?? target.name == target.name
+            matchesKind($0, target.kind) && $0["name"]?.string ?? target.name == target.name
           }
       }
   }

@@ -12,28 +12,28 @@ public struct HostReservations {
   public init(in view: ClusterView) {
     for namespace in view.members(of: .namespacesReservingHosts) {
       // Every character that a host name cannot have is a separator, so any list syntax works.
-      let words = (namespace.meta.annotations[Self.annotation] ?? "").lowercased()
+      let entries = (namespace.meta.annotations[Self.annotation] ?? "").lowercased()
         .split { !$0.isLetter && !$0.isNumber && !"*.-".contains($0) }
-      for word in words {
-        let host = word == "*" ? "" : word.removingSuffix(".") ?? String(word)
+      for entry in entries {
+        let host = entry == "*" ? "" : entry.removingSuffix(".") ?? String(entry)
         namespaces[host, default: []].append(namespace.meta.name)
       }
     }
   }
 
   /// Returns the reason why none of the namespaces may use a name or wildcard, or nil if one may.
-  public func objection(to host: String, in users: [String]) -> String? {
+  public func conflictMessage(to host: String, in candidates: [String]) -> String? {
     guard let owners = HostScope.patterns(matching: host).lazy.compactMap({ namespaces[$0] }).first,
-      !owners.contains(where: users.contains)
+      !owners.contains(where: candidates.contains)
     else { return nil }
     return "the host \(host.isEmpty ? "*" : host) is reserved for the namespace \(owners[0]); "
       + "ask an administrator to add it to the annotation \(Self.annotation) of this namespace"
   }
 
   /// Returns the hosts that one of the namespaces may use.
-  public func scope(of users: [String]) -> HostScope {
+  public func scope(of candidates: [String]) -> HostScope {
     var scope = HostScope()
-    scope.entries = namespaces.mapValues { $0.contains(where: users.contains) }
+    scope.entries = namespaces.mapValues { $0.contains(where: candidates.contains) }
     return scope
   }
 }

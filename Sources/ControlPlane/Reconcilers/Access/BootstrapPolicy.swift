@@ -18,22 +18,22 @@ public struct BootstrapPolicy: Sendable {
     var roles: [(key: ObjectKey, object: JSONObject)] = []
     var bindings: [(key: ObjectKey, object: JSONObject)] = []
     for line in "\(bootstrapPolicyText)".split(byte: "\n") {
-      let words = line.split(byte: " ").map(String.init)
-      switch words[0] {
+      let tokens = line.split(byte: " ").map(String.init)
+      switch tokens[0] {
       case "role":
-        let namespace = Self.option("in", of: words)
-        roles.append((Self.key(.clusterRole, .role, words[1], namespace), Self.role(words)))
+        let namespace = Self.option("in", of: tokens)
+        roles.append((Self.key(.clusterRole, .role, tokens[1], namespace), Self.role(tokens)))
       case "bind":
-        let namespace = Self.option("in", of: words)
+        let namespace = Self.option("in", of: tokens)
         bindings.append(
           (
-            Self.key(.clusterRoleBinding, .roleBinding, words[1], namespace), Self.binding(words)
+            Self.key(.clusterRoleBinding, .roleBinding, tokens[1], namespace), Self.binding(tokens)
           ))
       default:
         precondition(line.first == " ", "a rule is set off")
         let last = roles.count - 1
         var rules = roles[last].object["rules"]?.array ?? []
-        rules.append(Self.rule(words).json)
+        rules.append(Self.rule(tokens).json)
         roles[last].object["rules"] = .array(rules)
       }
     }
@@ -43,25 +43,25 @@ public struct BootstrapPolicy: Sendable {
   }
 
   /// The value behind `NAME=`; nil where there is none.
-  private static func option(_ name: String, of words: [String]) -> String? {
-    words.first { $0.hasPrefix(name + "=") }.map { String($0.dropFirst(name.count + 1)) }
+  private static func option(_ name: String, of tokens: [String]) -> String? {
+    tokens.first { $0.hasPrefix(name + "=") }.map { String($0.dropFirst(name.count + 1)) }
   }
 
   private static func key(
-    _ ofCluster: Kind, _ ofNamespace: Kind, _ name: String, _ namespace: String?
+    _ clusterKind: Kind, _ namespacedKind: Kind, _ name: String, _ namespace: String?
   ) -> ObjectKey {
-    guard let namespace else { return ObjectKey(ofCluster, name: name) }
-    return ObjectKey(ofNamespace, namespace: namespace, name: name)
+    guard let namespace else { return ObjectKey(clusterKind, name: name) }
+    return ObjectKey(namespacedKind, namespace: namespace, name: name)
   }
 
-  private static func role(_ words: [String]) -> JSONObject {
-    var labels: JSONObject = marks
+  private static func role(_ tokens: [String]) -> JSONObject {
+    var labels: JSONObject = defaultLabels
     var object = JSONObject()
-    for option in words.dropFirst(2) {
-      let sides = option.split(byte: "=")
-      precondition(sides.count == 2, "an option has a value")
-      let label = "\(group)/aggregate-to-\(sides[1])"
-      switch sides[0] {
+    for option in tokens.dropFirst(2) {
+      let parts = option.split(byte: "=")
+      precondition(parts.count == 2, "an option has a value")
+      let label = "\(group)/aggregate-to-\(parts[1])"
+      switch parts[0] {
       case "into": labels[label] = "true"
       case "gathers":
         let selector: JSONValue = .object(JSONObject([.init(name: label, value: "true")]))
@@ -70,19 +70,19 @@ public struct BootstrapPolicy: Sendable {
       default: preconditionFailure("an unknown option: \(option)")
       }
     }
-    object["metadata"] = metadata(words, labels)
+    object["metadata"] = metadata(tokens, labels)
     return object
   }
 
-  private static func binding(_ words: [String]) -> JSONObject {
-    guard let to = words.firstIndex(of: "to") else {
+  private static func binding(_ tokens: [String]) -> JSONObject {
+    guard let to = tokens.firstIndex(of: "to") else {
       preconditionFailure("a binding is to somebody")
     }
-    let subjects = words[(to + 1)...].map(subject)
-    let role = option("of", of: words) ?? words[1]
-    let kind: Kind = option("in", of: words) == nil ? .clusterRole : .role
+    let subjects = tokens[(to + 1)...].map(subject)
+    let role = option("of", of: tokens) ?? tokens[1]
+    let kind: Kind = option("in", of: tokens) == nil ? .clusterRole : .role
     var object = JSONObject([
-      .init(name: "metadata", value: metadata(words, marks)),
+      .init(name: "metadata", value: metadata(tokens, defaultLabels)),
       .init(
         name: "roleRef",
         value: ["apiGroup": .string(group), "kind": .string(kind.name), "name": .string(role)]),
@@ -101,8 +101,8 @@ public struct BootstrapPolicy: Sendable {
     ]
   }
 
-  private static func rule(_ words: [String]) -> PolicyRule {
-    let verbs = list(words[0]).flatMap { verb in
+  private static func rule(_ tokens: [String]) -> PolicyRule {
+    let verbs = list(tokens[0]).flatMap { verb in
       switch verb {
       case "read": ["get", "list", "watch"]
       case "write": ["create", "delete", "deletecollection", "patch", "update"]
@@ -110,28 +110,28 @@ public struct BootstrapPolicy: Sendable {
       default: [verb]
       }
     }
-    if words[1] == "at" { return PolicyRule(verbs: verbs.sorted(), paths: list(words[2])) }
-    precondition(words.count == 3 || words.count == 5 && words[3] == "=", "an unreadable rule")
+    if tokens[1] == "at" { return PolicyRule(verbs: verbs.sorted(), paths: list(tokens[2])) }
+    precondition(tokens.count == 3 || tokens.count == 5 && tokens[3] == "=", "an unreadable rule")
     return PolicyRule(
-      verbs: verbs.sorted(), groups: list(words[1]).map { $0 == "core" ? "" : $0 },
-      resources: list(words[2]), names: words.count == 5 ? list(words[4]) : [])
+      verbs: verbs.sorted(), groups: list(tokens[1]).map { $0 == "core" ? "" : $0 },
+      resources: list(tokens[2]), names: tokens.count == 5 ? list(tokens[4]) : [])
   }
 
   private static func list(_ text: String) -> [String] {
     text.split(byte: ",").map(String.init)
   }
 
-  private static let marks = JSONObject([
+  private static let defaultLabels = JSONObject([
     .init(name: "kubernetes.io/bootstrapping", value: "rbac-defaults")
   ])
 
-  private static func metadata(_ words: [String], _ labels: JSONObject) -> JSONValue {
+  private static func metadata(_ tokens: [String], _ labels: JSONObject) -> JSONValue {
     var metadata = JSONObject()
-    metadata["name"] = .string(words[1])
-    metadata["namespace"] = option("in", of: words).map(JSONValue.string)
+    metadata["name"] = .string(tokens[1])
+    metadata["namespace"] = option("in", of: tokens).map(JSONValue.string)
     metadata["labels"] = .object(labels)
     metadata["annotations"] = .object(
-      JSONObject([.init(name: BootstrapPolicyReconciler.autoupdate, value: "true")]))
+      JSONObject([.init(name: BootstrapPolicyReconciler.autoupdateAnnotation, value: "true")]))
     return .object(metadata)
   }
 }

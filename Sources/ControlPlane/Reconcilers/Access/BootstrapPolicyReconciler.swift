@@ -16,7 +16,7 @@ public struct BootstrapPolicyReconciler: Reconciler {
   ]
 
   /// `false`: the role or binding is left as it is.
-  static let autoupdate = "rbac.authorization.kubernetes.io/autoupdate"
+  static let autoupdateAnnotation = "rbac.authorization.kubernetes.io/autoupdate"
 
   /// The bundles of metrics-server and kube-prometheus have this role too, and take it along when
   /// they are deleted. Keelson's own metrics still need it.
@@ -27,7 +27,9 @@ public struct BootstrapPolicyReconciler: Reconciler {
 
   /// A change is somebody's will: only a new start looks at it. But what lies in a namespace waits
   /// for that to come.
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     if new == nil, old?.objectKey == Self.metricsReader { return [.object(Self.metricsReader)] }
     guard old == nil, let key = new?.objectKey, key.kind == .namespace,
       BootstrapPolicy.kubernetes.namespaces.contains(key.name)
@@ -42,9 +44,9 @@ public struct BootstrapPolicyReconciler: Reconciler {
     case .everything:
       let policy = BootstrapPolicy.kubernetes
       let intents =
-        policy.roles.compactMap { Self.intent($0.key, $0.object, in: view, Self.completedRole) }
+        policy.roles.compactMap { Self.intent($0.key, $0.object, in: view, Self.mergedRole) }
         + policy.bindings.compactMap {
-          Self.intent($0.key, $0.object, in: view, Self.completedBinding)
+          Self.intent($0.key, $0.object, in: view, Self.mergedBinding)
         }
       return Plan(intents.map { Step([$0]) }, order: .independent)
     case .key:
@@ -56,17 +58,19 @@ public struct BootstrapPolicyReconciler: Reconciler {
   }
 
   private static func intent(
-    _ key: ObjectKey, _ wanted: JSONObject, in view: ClusterView,
-    _ completed: (JSONObject, JSONObject) -> JSONObject
+    _ key: ObjectKey, _ desired: JSONObject, in view: ClusterView,
+    _ merge: (JSONObject, JSONObject) -> JSONObject
   ) -> Intent? {
     guard let old = view[key] else {
-      let hasPlace =
+      let namespaceExists =
         !key.kind.isNamespaced || view[ObjectKey(.namespace, name: key.namespace)] != nil
-      return hasPlace ? .create(key.kind, wanted) : nil
+      return namespaceExists ? .create(key.kind, desired) : nil
     }
-    guard old.meta.annotations[autoupdate] != "false", !old.meta.isBeingDeleted else { return nil }
-    var object = AnyKind.Object(completed(old.json, wanted))
-    let metadata = AnyKind.Object(wanted).metadata
+    guard old.meta.annotations[autoupdateAnnotation] != "false", !old.meta.isBeingDeleted else {
+      return nil
+    }
+    var object = AnyKind.Object(merge(old.json, desired))
+    let metadata = AnyKind.Object(desired).metadata
     object.metadata.labels.merge(
       metadata.labels.dictionary.filter { old.meta.labels[$0.key] == nil })
     object.metadata.annotations.merge(
@@ -74,24 +78,26 @@ public struct BootstrapPolicyReconciler: Reconciler {
     return object.json == old.json ? nil : .update(from: old, to: object.json)
   }
 
-  private static func completedRole(_ old: JSONObject, _ wanted: JSONObject) -> JSONObject {
+  private static func mergedRole(_ old: JSONObject, _ desired: JSONObject) -> JSONObject {
     var role = RBACV1.ClusterRole(old)
-    if let rule = RBACV1.ClusterRole(wanted).aggregationRule {
+    if let rule = RBACV1.ClusterRole(desired).aggregationRule {
       if role.aggregationRule == nil { role.aggregationRule = rule }
       return role.json
     }
     let missing = PolicyRule.missing(
-      from: PolicyRule.rules(of: old), of: PolicyRule.rules(of: wanted))
+      from: PolicyRule.rules(of: old), of: PolicyRule.rules(of: desired))
     if !missing.isEmpty { role.rules += missing.map { .init(value: $0.json) } }
     return role.json
   }
 
   /// What a binding binds to can never be changed.
-  private static func completedBinding(_ old: JSONObject, _ wanted: JSONObject) -> JSONObject {
+  private static func mergedBinding(_ old: JSONObject, _ desired: JSONObject) -> JSONObject {
     var binding = RBACV1.ClusterRoleBinding(old)
-    let (wanted, held) = (RBACV1.ClusterRoleBinding(wanted), binding.subjects)
-    let missing = wanted.subjects.filter { !held.contains($0) }
-    if binding.roleRef.name == wanted.roleRef.name, !missing.isEmpty { binding.subjects += missing }
+    let (desired, existing) = (RBACV1.ClusterRoleBinding(desired), binding.subjects)
+    let missing = desired.subjects.filter { !existing.contains($0) }
+    if binding.roleRef.name == desired.roleRef.name, !missing.isEmpty {
+      binding.subjects += missing
+    }
     return binding.json
   }
 }

@@ -11,16 +11,18 @@ public struct RoleAggregation: Reconciler {
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let changed = new ?? old else { return [] }
     return view.objects(.clusterRole).compactMap { role in
       let selectors = Self.selectors(of: role)
-      let concerns =
+      let isAffected =
         role.key == changed.key
         || [old, new].contains { other in
           other.map { other in selectors.contains { $0.matches(other.meta.labels) } } ?? false
         }
-      return concerns && !selectors.isEmpty ? .key(role.key) : nil
+      return isAffected && !selectors.isEmpty ? .key(role.key) : nil
     }
   }
 
@@ -33,11 +35,11 @@ public struct RoleAggregation: Reconciler {
     let selectors = Self.selectors(of: role)
     guard !selectors.isEmpty else { return .nothing }
     var rules: [RBACV1.PolicyRule] = []
-    var known: Set<JSONValue> = []
+    var seen: Set<JSONValue> = []
     // In the order of their names.
     for other in view.objects(.clusterRole)
     where other.key != key && selectors.contains(where: { $0.matches(other.meta.labels) }) {
-      for rule in RBACV1.ClusterRole(other).rules where known.insert(rule.value).inserted {
+      for rule in RBACV1.ClusterRole(other).rules where seen.insert(rule.value).inserted {
         rules.append(rule)
       }
     }

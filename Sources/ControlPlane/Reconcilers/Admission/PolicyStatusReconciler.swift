@@ -13,7 +13,9 @@ public struct PolicyStatusReconciler: Reconciler {
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     // A reconciler that watches definitions also receives the objects of the defined kinds.
     switch new?.objectKey {
     case let key? where key.kind == .validatingAdmissionPolicy: [.object(key)]
@@ -26,10 +28,12 @@ public struct PolicyStatusReconciler: Reconciler {
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
     guard case .key(let key) = key, let policy = view[key] else { return .nothing }
     var updated = AnyKind.Object(policy)
-    guard view.reached >= policy.modRevision else { return .waiting(for: policy.modRevision) }
+    guard view.syncedRevision >= policy.modRevision else {
+      return .waiting(for: policy.modRevision)
+    }
     updated.status.observedGeneration = policy.meta.generation
     updated.status.json["typeChecking"] = PolicyTypeCheck.status(of: policy.json, among: view.types)
-    if policy.isSame(as: updated.json) { return .nothing }
+    if policy.isEquivalent(to: updated.json) { return .nothing }
     return Plan([Step([.updateStatus(from: policy, to: updated.json)])])
   }
 }

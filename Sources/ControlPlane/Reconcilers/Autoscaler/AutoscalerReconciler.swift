@@ -17,9 +17,9 @@ public struct AutoscalerReconciler: Reconciler {
   private let settings: AutoscalerSettings
 
   /// The leader keeps this for each autoscaler.
-  private struct Memory: Sendable {
+  private struct SavedState: Sendable {
     let uid: String
-    var decided: (at: WallTime, spec: AutoscalingV2.HorizontalPodAutoscalerSpec)?
+    var lastDecision: (at: WallTime, spec: AutoscalingV2.HorizontalPodAutoscalerSpec)?
     var history: (target: String, past: ScalingHistory)?
   }
 
@@ -31,7 +31,9 @@ public struct AutoscalerReconciler: Reconciler {
     collections = .of([.event, .horizontalPodAutoscaler, .pod] + targets)
   }
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let key = (new ?? old)?.objectKey, key.kind == .horizontalPodAutoscaler else { return [] }
     return [.object(key)]
   }
@@ -40,52 +42,56 @@ public struct AutoscalerReconciler: Reconciler {
     guard let autoscaler = autoscaler(at: key, in: view),
       let spec = AutoscalerSpec(autoscaler, settings)
     else {
-      context.memory = nil
+      context.savedState = nil
       return .nothing
     }
-    var memory = Memory(uid: autoscaler.meta.uid)
-    if let kept = context.memory as? Memory, kept.uid == memory.uid { memory = kept }
-    if let last = memory.decided, last.spec == Autoscaler(autoscaler).spec,
+    var savedState = SavedState(uid: autoscaler.meta.uid)
+    if let previous = context.savedState as? SavedState, previous.uid == savedState.uid {
+      savedState = previous
+    }
+    if let last = savedState.lastDecision, last.spec == Autoscaler(autoscaler).spec,
       last.at.isWithin(settings.syncPeriod, before: context.now)
     {
-      return Plan(lookAgain: settings.syncPeriod - last.at.distance(to: context.now))
+      return Plan(requeueAfter: settings.syncPeriod - last.at.distance(to: context.now))
     }
-    memory.decided = (context.now, Autoscaler(autoscaler).spec)
+    savedState.lastDecision = (context.now, Autoscaler(autoscaler).spec)
     let target: ScaleTarget
     do {
       target = try ScaleTarget(of: autoscaler, in: view)
     } catch {
       // A target that was made just before its autoscaler may still be on its way into the view.
-      if view.reached < autoscaler.modRevision { return .waiting(for: autoscaler.modRevision) }
+      if view.syncedRevision < autoscaler.modRevision {
+        return .waiting(for: autoscaler.modRevision)
+      }
       var report = AutoscalerReport(autoscaler, at: context.now)
-      report.stateUnable(to: "get the target's current scale", error)
+      report.setUnableToScale(to: "get the target's current scale", error)
       report.warnings = [error]
-      context.memory = memory
-      return Plan(report.steps(in: view), lookAgain: settings.syncPeriod)
+      context.savedState = savedState
+      return Plan(report.steps(in: view), requeueAfter: settings.syncPeriod)
     }
     var decision = ScalingDecision(
       spec: spec, settings: settings, target: target,
-      history: history(of: target, in: memory, context),
+      history: history(of: target, in: savedState, context),
       report: AutoscalerReport(autoscaler, at: context.now))
-    var question = target.question
-    question.paths = spec.metrics.compactMap {
-      CustomMetric($0, of: target.question, in: view)?.path
+    var request = target.usageRequest
+    request.paths = spec.metrics.compactMap {
+      CustomMetric($0, of: target.usageRequest, in: view)?.path
     }
-    guard let usage = decision.needsUsage ? usage(for: question, context) : .measured([]) else {
-      return .asking(question)
+    guard let usage = decision.needsUsage ? usage(for: request, context) : .measured([]) else {
+      return .requestingUsage(request)
     }
     let steps = decision.steps(by: usage, in: view)
-    memory.history = (target.object.meta.uid, decision.history)
-    context.memory = memory
-    return Plan(steps, lookAgain: settings.syncPeriod)
+    savedState.history = (target.object.meta.uid, decision.history)
+    context.savedState = savedState
+    return Plan(steps, requeueAfter: settings.syncPeriod)
   }
 
-  public func explain(
+  public func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
     guard let autoscaler = autoscaler(at: key, in: view) else { return .nothing }
     var report = AutoscalerReport(autoscaler, at: context.now)
-    report.stateUnable(
+    report.setUnableToScale(
       to: "update the target scale", AutoscalerFailure("FailedUpdateScale", "\(rejection)"))
     report.warnings = [AutoscalerFailure("FailedRescale", "\(rejection)")]
     return Plan(report.steps(in: view))
@@ -99,20 +105,22 @@ public struct AutoscalerReconciler: Reconciler {
   }
 
   private func history(
-    of target: ScaleTarget, in memory: Memory, _ context: PlanContext
+    of target: ScaleTarget, in savedState: SavedState, _ context: PlanContext
   ) -> ScalingHistory {
     if context.plantedBug.is(.noStabilization) {
       return ScalingHistory(replicas: 0, at: context.now)
     }
-    if let kept = memory.history, kept.target == target.object.meta.uid { return kept.past }
+    if let previous = savedState.history, previous.target == target.object.meta.uid {
+      return previous.past
+    }
     return ScalingHistory(replicas: target.replicas, at: context.now)
   }
 
   /// Nil unless the answer at hand is recent and about this target's pods.
-  private func usage(for question: UsageRequest, _ context: PlanContext) -> UsageResponse.Outcome? {
-    guard let answer = context.usage, answer.question == question,
-      answer.received.isWithin(settings.syncPeriod, before: context.now)
+  private func usage(for request: UsageRequest, _ context: PlanContext) -> UsageResponse.Outcome? {
+    guard let response = context.usage, response.request == request,
+      response.received.isWithin(settings.syncPeriod, before: context.now)
     else { return nil }
-    return answer.outcome
+    return response.outcome
   }
 }

@@ -23,15 +23,17 @@ struct AutoscalerReport {
     status = Autoscaler(autoscaler).status
   }
 
-  mutating func state(_ type: ConditionType, _ isTrue: Bool, _ reason: String, _ message: String) {
+  mutating func setCondition(
+    _ type: ConditionType, _ isTrue: Bool, _ reason: String, _ message: String
+  ) {
     status.conditions.set(.init(type.rawValue, isTrue ? "True" : "False", reason, message), at: now)
   }
 
-  /// `deed` completes "the HPA controller was unable to".
-  mutating func stateUnable(to deed: String, _ failure: AutoscalerFailure) {
-    state(
+  /// `action` completes "the HPA controller was unable to".
+  mutating func setUnableToScale(to action: String, _ failure: AutoscalerFailure) {
+    setCondition(
       .ableToScale, false, failure.reason,
-      "the HPA controller was unable to \(deed): \(failure.message)")
+      "the HPA controller was unable to \(action): \(failure.message)")
   }
 
   /// Writes the status if it has changed. A warning becomes an event unless it is one already.
@@ -45,7 +47,7 @@ struct AutoscalerReport {
     scaling target: ScaleTarget, to replicas: Int64, because reason: String,
     in view: ClusterView
   ) -> [Step] {
-    let event = EventNote(
+    let event = PlannedEvent(
       regarding: autoscaler, reason: "SuccessfulRescale",
       message: "New size: \(replicas); reason: \(reason)")
     // It comes last: a plan that fails forgets its history, and a change must not be forgotten.
@@ -62,8 +64,8 @@ struct AutoscalerReport {
 
   private func events(in view: ClusterView) -> [Step] {
     warnings.map {
-      EventNote(regarding: autoscaler, type: .warning, reason: $0.reason, message: $0.message)
+      PlannedEvent(regarding: autoscaler, type: .warning, reason: $0.reason, message: $0.message)
     }
-    .filter { $0.isNews(in: view) }.map { Step([], event: $0) }
+    .filter { $0.isUnrecorded(in: view) }.map { Step([], event: $0) }
   }
 }

@@ -51,11 +51,13 @@ struct ScalingRules {
     selection = rules?.selectPolicy ?? "Max"
   }
 
-  /// Returns how many replicas the policies allow to be added or removed now. `past` tells the
+  /// Returns how many replicas the policies allow to be added or removed now. `replicasAgo` tells the
   /// number of replicas some time ago.
-  func allowance(_ direction: Direction, from current: Int64, past: (Duration) -> Int64) -> Int64 {
-    let allowances = policies.map { policy in
-      let start = past(.seconds(max(0, policy.periodSeconds)))
+  func allowedChange(_ direction: Direction, from current: Int64, replicasAgo: (Duration) -> Int64)
+    -> Int64
+  {
+    let allowedChanges = policies.map { policy in
+      let start = replicasAgo(.seconds(max(0, policy.periodSeconds)))
       let value = max(0, policy.value)
       let change = policy.type == "Percent" ? (start * value + 99) / 100 : value
       let spent = direction == .up ? current - start : start - current
@@ -63,8 +65,8 @@ struct ScalingRules {
     }
     switch selection {
     case "Disabled": return 0
-    case "Min": return allowances.min() ?? 0
-    default: return allowances.max() ?? 0
+    case "Min": return allowedChanges.min() ?? 0
+    default: return allowedChanges.max() ?? 0
     }
   }
 }

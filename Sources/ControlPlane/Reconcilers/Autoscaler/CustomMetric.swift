@@ -14,21 +14,23 @@ struct CustomMetric {
 
   /// Returns nil for a metric of another type.
   init?(_ spec: AutoscalingV2.MetricSpec, of scaled: UsageRequest, in view: ClusterView) {
-    let wanted: AutoscalingV2.MetricTarget
+    let metricTarget: AutoscalingV2.MetricTarget
     if spec.type == "Pods", let pods = spec.pods {
-      (subject, identifier, wanted) = (.pods(scaled.selector), pods.metric, pods.target)
+      (subject, identifier, metricTarget) = (.pods(scaled.selector), pods.metric, pods.target)
     } else if spec.type == "Object", let object = spec.object {
-      (subject, identifier, wanted) = (
+      (subject, identifier, metricTarget) = (
         .object(object.describedObject), object.metric, object.target
       )
     } else if spec.type == "External", let external = spec.external {
-      (subject, identifier, wanted) = (.external, external.metric, external.target)
+      (subject, identifier, metricTarget) = (.external, external.metric, external.target)
     } else {
       return nil
     }
     self.spec = spec
-    isAverage = wanted.averageValue != nil && (wanted.type != "Value" || wanted.value == nil)
-    target = max(1, (isAverage ? wanted.averageValue : wanted.value)?.milliValue ?? 0)
+    isAverage =
+      metricTarget.averageValue != nil
+      && (metricTarget.type != "Value" || metricTarget.value == nil)
+    target = max(1, (isAverage ? metricTarget.averageValue : metricTarget.value)?.milliValue ?? 0)
     source = Result { [identifier, subject] () throws(MetricSource.Failure) in
       try MetricSource(identifier, of: subject, in: scaled.namespace, view)
     }

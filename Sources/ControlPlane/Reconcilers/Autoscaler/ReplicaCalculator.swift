@@ -44,16 +44,16 @@ struct ReplicaCalculator {
 
     /// Whole numbers keep an exact fit from being rounded up.
     func replicas(for target: ResourceMetric.Target) -> Int64 {
-      let (level, aim) =
+      let (level, targetValue) =
         switch target {
         case .utilization(let percent): (Int128(utilization), Int128(percent))
         case .average(let milli): (Int128(average), Int128(milli))
         }
-      return Int64(Int32(clamping: (level * pods + aim - 1) / aim))
+      return Int64(Int32(clamping: (level * pods + targetValue - 1) / targetValue))
     }
 
     /// The same pods, had they used all that they request, and at least their target.
-    func busy(for target: ResourceMetric.Target) -> Load {
+    func assumingFullUsage(for target: ResourceMetric.Target) -> Load {
       let used =
         switch target {
         case .utilization(let percent): requested * Int128(max(100, percent)) / 100
@@ -64,105 +64,106 @@ struct ReplicaCalculator {
   }
 
   /// Only the pods that are ready and measured have a usage here.
-  private struct Census {
+  private struct PodGroups {
     var ready = Load()
     var unready = Load()
     var missing = Load()
   }
 
   func proposal(for metric: ResourceMetric) throws(AutoscalerFailure) -> Proposal {
-    let census = try census(for: metric)
-    guard census.ready.pods > 0 else {
+    let groups = try podGroups(for: metric)
+    guard groups.ready.pods > 0 else {
       throw metric.failure("did not receive metrics for targeted pods (pods might be unready)")
     }
-    if case .utilization = metric.target, census.ready.requested == 0 {
+    if case .utilization = metric.target, groups.ready.requested == 0 {
       throw metric.failure("no metrics returned matched known pods")
     }
     return Proposal(
-      replicas: replicas(census, for: metric.target), title: metric.title,
+      replicas: replicas(groups, for: metric.target), title: metric.title,
       status: metric.status(
-        averageMilli: census.ready.average, utilization: census.ready.utilization))
+        averageMilli: groups.ready.average, utilization: groups.ready.utilization))
   }
 
   func proposal(for metric: CustomMetric) throws(AutoscalerFailure) -> Proposal {
     let values = try metric.values(in: usage)
     let (replicas, level): (Int64, Int64)
     if case .pods = metric.subject {
-      var census = Census()
+      var groups = PodGroups()
       for pod in pods where !pod.meta.isBeingDeleted && pod.pod?.phase != .failed {
         if pod.pod?.phase == .pending {
-          census.unready.pods += 1
+          groups.unready.pods += 1
         } else if let value = values[pod.meta.name] {
-          census.ready.add(Load(pods: 1, used: value))
+          groups.ready.add(Load(pods: 1, used: value))
         } else {
-          census.missing.pods += 1
+          groups.missing.pods += 1
         }
       }
-      guard census.ready.pods > 0 else {
+      guard groups.ready.pods > 0 else {
         throw metric.failure("no values were returned for the target's pods")
       }
       (replicas, level) = (
-        self.replicas(census, for: .average(milli: metric.target)), census.ready.average
+        self.replicas(groups, for: .average(milli: metric.target)), groups.ready.average
       )
     } else {
       let total = Int128(Int64(clamping: values.values.reduce(0, +)))
       // A target for the whole value scales the pods that are ready now.
       let ready = pods.count { $0.pod?.phase == .running && $0.pod?.isReady == true }
       let (share, factor) = metric.isAverage ? (Int128(max(1, current)), 1) : (1, Int128(ready))
-      let aim = Int128(metric.target)
-      let isNear = spec.tolerates(Double(total) / Double(aim * share))
+      let targetValue = Int128(metric.target)
+      let isWithinTolerance = spec.tolerates(Double(total) / Double(targetValue * share))
       replicas =
-        isNear || factor == 0
-        ? current : Int64(Int32(clamping: max(0, (total * factor + aim - 1) / aim)))
+        isWithinTolerance || factor == 0
+        ? current : Int64(Int32(clamping: max(0, (total * factor + targetValue - 1) / targetValue)))
       level = Int64((total + share - 1) / share)
     }
     return Proposal(replicas: replicas, title: metric.title, status: metric.status(milli: level))
   }
 
-  private func replicas(_ census: Census, for target: ResourceMetric.Target) -> Int64 {
-    let measured = census.ready.ratio(to: target)
-    var load = census.ready
+  private func replicas(_ groups: PodGroups, for target: ResourceMetric.Target) -> Int64 {
+    let measured = groups.ready.ratio(to: target)
+    var load = groups.ready
     if measured > 1 {
-      load.add(census.missing)
-      load.add(census.unready)
+      load.add(groups.missing)
+      load.add(groups.unready)
     } else if measured < 1 {
-      load.add(census.missing.busy(for: target))
+      load.add(groups.missing.assumingFullUsage(for: target))
     }
     let ratio = load.ratio(to: target)
     guard !spec.tolerates(ratio), (ratio > 1) == (measured > 1) else { return current }
     let replicas = load.replicas(for: target)
-    guard load.pods > census.ready.pods else { return replicas }
+    guard load.pods > groups.ready.pods else { return replicas }
     // There may be more or fewer pods than replicas, and a guess must not turn the direction.
     return ratio > 1 ? max(current, replicas) : min(current, replicas)
   }
 
-  private func census(for metric: ResourceMetric) throws(AutoscalerFailure) -> Census {
-    let measured = try measured(for: metric)
+  private func podGroups(for metric: ResourceMetric) throws(AutoscalerFailure) -> PodGroups {
+    let measured = try usageByUID(for: metric)
     guard !pods.isEmpty else {
       throw metric.failure("no pods returned by selector while calculating replica count")
     }
-    var census = Census()
+    var podGroups = PodGroups()
     for pod in pods where !pod.meta.isBeingDeleted && pod.pod?.phase != .failed {
       var load = Load(pods: 1)
       if case .utilization = metric.target { load.requested = try metric.request(of: pod) }
       if pod.pod?.phase == .pending {
-        census.unready.add(load)
+        podGroups.unready.add(load)
       } else if let usage = measured[pod.meta.uid], let amount = metric.amount(of: usage) {
         if metric.resource == "cpu", isWarmingUp(pod, during: usage.window) {
-          census.unready.add(load)
+          podGroups.unready.add(load)
         } else {
           load.used = amount
-          census.ready.add(load)
+          podGroups.ready.add(load)
         }
       } else {
-        census.missing.add(load)
+        podGroups.missing.add(load)
       }
     }
-    return census
+    return podGroups
   }
 
   /// Returns the pods' usage by their uids.
-  private func measured(for metric: ResourceMetric) throws(AutoscalerFailure) -> [String: PodUsage]
+  private func usageByUID(for metric: ResourceMetric) throws(AutoscalerFailure) -> [String:
+    PodUsage]
   {
     let cause: String
     switch usage {

@@ -35,10 +35,10 @@ struct ResourceMetric {
     let (ofPod, ofContainer) = (metric.resource ?? .empty, metric.containerResource ?? .empty)
     resource = type == "Resource" ? ofPod.name : ofContainer.name
     container = type == "Resource" ? nil : ofContainer.container
-    let wanted = type == "Resource" ? ofPod.target : ofContainer.target
-    if let value = wanted.averageValue, value > .zero {
+    let metricTarget = type == "Resource" ? ofPod.target : ofContainer.target
+    if let value = metricTarget.averageValue, value > .zero {
       target = .average(milli: value.milliValue)
-    } else if let percent = wanted.averageUtilization, percent > 0 {
+    } else if let percent = metricTarget.averageUtilization, percent > 0 {
       target = .utilization(percent: percent)
     } else {
       throw AutoscalerFailure(
@@ -95,7 +95,7 @@ struct ResourceMetric {
   /// Returns an entry of `status.currentMetrics`.
   func status(averageMilli: Int64, utilization: Int64) -> AutoscalingV2.MetricStatus {
     var average = Quantity(milli: averageMilli)
-    if resource == "memory", average.isWhole {
+    if resource == "memory", average.isInteger {
       average = Quantity(average.value, format: .binarySI)
     }
     var current = AutoscalingV2.MetricValueStatus { $0.averageValue = average }

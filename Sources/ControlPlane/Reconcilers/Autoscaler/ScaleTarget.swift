@@ -19,7 +19,7 @@ struct ScaleTarget {
     let reference = Autoscaler(autoscaler).spec.scaleTargetRef
     let (kindName, name) = (reference.kind, reference.name)
     let group = reference.apiVersion.split(byte: "/").dropLast().joined()
-    let custom = view.types.keptKind(apiVersion: "\(group)/", name: kindName)
+    let custom = view.types.storedKind(apiVersion: "\(group)/", name: kindName)
     let kinds =
       Self.kinds
       + [custom].compactMap { $0?.isCustom == true && $0?.isNamespaced == true ? $0 : nil }
@@ -46,7 +46,7 @@ struct ScaleTarget {
     (path, replicas) = (scale.path, scale.replicas)
   }
 
-  var question: UsageRequest {
+  var usageRequest: UsageRequest {
     UsageRequest(namespace: namespace, selector: selector)
   }
 

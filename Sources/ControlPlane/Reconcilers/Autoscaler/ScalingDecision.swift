@@ -21,7 +21,7 @@ struct ScalingDecision {
   var needsUsage: Bool { (spec.minReplicas...spec.maxReplicas).contains(current) }
 
   mutating func steps(by usage: UsageResponse.Outcome, in view: ClusterView) -> [Step] {
-    report.state(
+    report.setCondition(
       .ableToScale, true, "SucceededGetScale",
       "the HPA controller was able to get the target's current scale")
     report.status.currentReplicas = current
@@ -33,7 +33,7 @@ struct ScalingDecision {
     guard size.replicas != current else { return report.steps(in: view) }
     history.record(change: size.replicas - current, at: report.now)
     report.status.lastScaleTime = report.now
-    report.state(
+    report.setCondition(
       .ableToScale, true, "SucceededRescale",
       "the HPA controller was able to update the target scale to \(size.replicas)")
     return report.steps(scaling: target, to: size.replicas, because: size.reason, in: view)
@@ -41,7 +41,7 @@ struct ScalingDecision {
 
   private mutating func sizeWithinBounds() -> Size {
     guard current > 0 else {
-      report.state(
+      report.setCondition(
         .scalingActive, false, "ScalingDisabled",
         "scaling is disabled since the replica count of the target is zero")
       return (0, "")
@@ -54,11 +54,11 @@ struct ScalingDecision {
   /// Nil if the metrics allow no decision.
   private mutating func size(by usage: UsageResponse.Outcome, in view: ClusterView) -> Size? {
     let pods = target.pods(in: view)
-    guard isAlone(among: target.autoscalers(of: pods, in: view)) else { return nil }
+    guard checkUnambiguous(among: target.autoscalers(of: pods, in: view)) else { return nil }
     let calculator = ReplicaCalculator(
       spec: spec, settings: settings, current: current, pods: pods, usage: usage, now: report.now)
     guard let proposal = highestProposal(of: calculator, in: view) else { return nil }
-    report.state(
+    report.setCondition(
       .scalingActive, true, "ValidMetricFound",
       "the HPA was able to successfully calculate a replica count from \(proposal.title)")
     let replicas = limited(stabilized(proposal.replicas))
@@ -67,11 +67,11 @@ struct ScalingDecision {
     )
   }
 
-  private mutating func isAlone(among autoscalers: [StoredObject]) -> Bool {
+  private mutating func checkUnambiguous(among autoscalers: [StoredObject]) -> Bool {
     guard autoscalers.count > 1 else { return true }
     let names = autoscalers.map { "\($0.meta.namespace)/\($0.meta.name)" }.joined(separator: " ")
     let message = "pods by selector \(target.selector) are controlled by multiple HPAs: [\(names)]"
-    report.state(.scalingActive, false, "AmbiguousSelector", message)
+    report.setCondition(.scalingActive, false, "AmbiguousSelector", message)
     report.warnings += ["AmbiguousSelector", "FailedComputeMetricsReplicas"].map {
       AutoscalerFailure($0, message)
     }
@@ -87,7 +87,7 @@ struct ScalingDecision {
     for metric in spec.metrics {
       do {
         let proposal =
-          if let custom = CustomMetric(metric, of: target.question, in: view) {
+          if let custom = CustomMetric(metric, of: target.usageRequest, in: view) {
             try calculator.proposal(for: custom)
           } else {
             try calculator.proposal(for: try ResourceMetric(metric))
@@ -105,7 +105,7 @@ struct ScalingDecision {
     guard let (metric, first) = failures.first, highest?.replicas ?? -1 < current else {
       return highest
     }
-    report.state(
+    report.setCondition(
       .scalingActive, false, first.reason,
       "the HPA was unable to compute the replica count: \(first.message)")
     report.warnings.append(
@@ -140,28 +140,28 @@ struct ScalingDecision {
             + "recommendation"
         )
       }
-    report.state(.ableToScale, true, reason, message)
+    report.setCondition(.ableToScale, true, reason, message)
     return replicas
   }
 
-  private mutating func limited(_ wanted: Int64) -> Int64 {
-    let reach = history.reach(from: current, by: spec, at: report.now)
+  private mutating func limited(_ desired: Int64) -> Int64 {
+    let allowedRange = history.allowedRange(from: current, by: spec, at: report.now)
       .clamped(to: spec.minReplicas...spec.maxReplicas)
-    let replicas = min(max(wanted, reach.lowerBound), reach.upperBound)
-    guard replicas != wanted else {
-      report.state(
+    let replicas = min(max(desired, allowedRange.lowerBound), allowedRange.upperBound)
+    guard replicas != desired else {
+      report.setCondition(
         .scalingLimited, false, "DesiredWithinRange",
         "the desired count is within the acceptable range")
       return replicas
     }
     let (reason, excess) =
-      switch (wanted > replicas, replicas) {
+      switch (desired > replicas, replicas) {
       case (true, spec.maxReplicas): ("TooManyReplicas", "more than the maximum replica count")
       case (true, _): ("ScaleUpLimit", "increasing faster than the maximum scale rate")
       case (false, spec.minReplicas): ("TooFewReplicas", "less than the minimum replica count")
       case (false, _): ("ScaleDownLimit", "decreasing faster than the maximum scale rate")
       }
-    report.state(.scalingLimited, true, reason, "the desired replica count is \(excess)")
+    report.setCondition(.scalingLimited, true, reason, "the desired replica count is \(excess)")
     return replicas
   }
 }

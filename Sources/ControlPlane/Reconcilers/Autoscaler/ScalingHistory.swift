@@ -36,14 +36,16 @@ struct ScalingHistory: Sendable {
   }
 
   /// Returns the sizes that may be reached now without scaling faster than allowed.
-  func reach(from current: Int64, by spec: AutoscalerSpec, at now: WallTime) -> ClosedRange<Int64> {
+  func allowedRange(from current: Int64, by spec: AutoscalerSpec, at now: WallTime) -> ClosedRange<
+    Int64
+  > {
     guard spec.hasBehavior else { return 0...max(2 * current, 4) }
     func past(_ period: Duration) -> Int64 {
       let change = changes.filter { $0.time.isWithin(period, before: now) }.map(\.by).reduce(0, +)
       return Int64(Int32(clamping: max(0, current - change)))
     }
-    let fewer = spec.down.allowance(.down, from: current, past: past)
-    let more = spec.up.allowance(.up, from: current, past: past)
+    let fewer = spec.down.allowedChange(.down, from: current, replicasAgo: past)
+    let more = spec.up.allowedChange(.up, from: current, replicasAgo: past)
     return (current - fewer)...(current + more)
   }
 }

@@ -10,10 +10,10 @@ public struct CertificateSigners: Sendable {
   public var validityMax = Duration.seconds(365 * 86_400)
 
   /// Returns the certificate as PEM.
-  public typealias Sign = @Sendable (Order) -> Result<Bytes, Refusal>
+  public typealias Sign = @Sendable (Template) -> Result<Bytes, SigningError>
 
   /// Describes a certificate that may be issued.
-  public struct Order: Hashable, Sendable {
+  public struct Template: Hashable, Sendable {
     public let names: RequestedNames
     /// They are spelled as in the request: `client auth`, `digital signature`.
     public let usages: [String]
@@ -21,7 +21,7 @@ public struct CertificateSigners: Sendable {
   }
 
   /// A request will never be signed; its condition `Failed` gets the message.
-  public struct Refusal: Error, Hashable, Sendable {
+  public struct SigningError: Error, Hashable, Sendable {
     public let message: String
 
     public init(_ message: String) { self.message = message }

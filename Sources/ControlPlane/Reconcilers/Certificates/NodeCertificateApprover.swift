@@ -20,7 +20,9 @@ public struct NodeCertificateApprover: Reconciler {
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard [.clusterRole, .clusterRoleBinding].contains(new?.objectKey?.kind) else {
       return SigningRequest.keys(of: new)
     }
@@ -32,12 +34,12 @@ public struct NodeCertificateApprover: Reconciler {
     guard let stored = SigningRequest.stored(at: key, in: view) else { return .nothing }
     let request = SigningRequest(stored.json)
     guard Self.awaitsApproval(request), let names = request.names(),
-      SignerPolicy.objection(of: .nodeClient, to: names, usages: request.usages) == nil
+      SignerPolicy.violation(of: .nodeClient, to: names, usages: request.usages) == nil
     else { return .nothing }
     let isRenewal = CertificatesV1.CertificateSigningRequest(stored).spec.username.hasBytes(
       of: names.commonName)
-    let own = isRenewal ? Self.grant(of: "selfnodeclient", to: stored, in: view) : nil
-    guard let grant = own ?? Self.grant(of: "nodeclient", to: stored, in: view) else {
+    let renewalGrant = isRenewal ? Self.grant(of: "selfnodeclient", to: stored, in: view) : nil
+    guard let grant = renewalGrant ?? Self.grant(of: "nodeclient", to: stored, in: view) else {
       return .nothing
     }
     let name = names.commonName.removingPrefix("system:node:") ?? ""
@@ -48,17 +50,17 @@ public struct NodeCertificateApprover: Reconciler {
         message: "The Node \(name) already exists. Delete it first, or use another name.")
       return Plan([Step([.updateSubresource(from: stored, to: denied, .approval)])])
     }
-    let whose = own == nil ? "kubelet" : "self kubelet"
+    let clientKind = renewalGrant == nil ? "kubelet" : "self kubelet"
     let approved = SigningRequest.Decision.approved.added(
       to: stored, reason: "AutoApproved",
-      message: "Auto approving \(whose) client certificate after SubjectAccessReview.")
+      message: "Auto approving \(clientKind) client certificate after SubjectAccessReview.")
     // The view may still show a permission that has been taken away.
     let guards = grant.map(Guard.unchanged) + (isRenewal ? [] : [Guard.absent(.object(node))])
     return Plan([Step([.updateSubresource(from: stored, to: approved, .approval)], guards: guards)])
   }
 
   private static func awaitsApproval(_ request: SigningRequest) -> Bool {
-    request.signer == .nodeClient && request.isOpen && request[.approved] == nil
+    request.signer == .nodeClient && request.isPending && request[.approved] == nil
   }
 
   /// Finds a binding and its role that let the requester create the subresource.
@@ -66,15 +68,15 @@ public struct NodeCertificateApprover: Reconciler {
     of subresource: String, to request: StoredObject, in view: ClusterView
   ) -> [StoredObject]? {
     let kind = Kind.certificateSigningRequest
-    let wanted = AccessAttributes(
+    let attributes = AccessAttributes(
       verb: "create",
       .resource(.init(group: kind.group, plural: kind.plural, subresource: subresource)))
     let requester = CertificatesV1.CertificateSigningRequest(request).spec
     for binding in view.objects(.clusterRoleBinding) {
       let fields = RBACV1.ClusterRoleBinding(binding)
-      guard fields.subjects.contains(where: requester.isMade(by:)),
+      guard fields.subjects.contains(where: requester.isRequester(by:)),
         let role = view[ObjectKey(.clusterRole, name: fields.roleRef.name)],
-        PolicyRule.rules(of: role.json).contains(where: { $0.allows(wanted) })
+        PolicyRule.rules(of: role.json).contains(where: { $0.allows(attributes) })
       else { continue }
       return [binding, role]
     }
@@ -84,7 +86,7 @@ public struct NodeCertificateApprover: Reconciler {
 
 extension CertificatesV1.CertificateSigningRequestSpec {
   /// Returns whether the subject of a binding names the requester.
-  fileprivate func isMade(by subject: RBACV1.Subject) -> Bool {
+  fileprivate func isRequester(by subject: RBACV1.Subject) -> Bool {
     guard !subject.name.isEmpty, !username.isEmpty else { return false }
     switch subject.kind {
     case "User": return username.hasBytes(of: subject.name)

@@ -12,14 +12,14 @@ enum SignerPolicy {
   private static let apiServerNames = ["kube-apiserver-kubelet-client", "system:auth-proxy"]
 
   /// Returns nil if the signer may certify these names for these usages.
-  static func objection(
+  static func violation(
     of signer: SigningRequest.Signer, to names: RequestedNames, usages: [String]
   ) -> String? {
     let purpose = signer == .nodeServing ? "server auth" : "client auth"
     let allowed = [purpose, "digital signature", "key encipherment"]
     guard signer == .client else {
       let fits = Set(usages + ["key encipherment"]) == Set(allowed)
-      return objection(toNode: names, isServing: signer == .nodeServing)
+      return violation(forNode: names, isServing: signer == .nodeServing)
         ?? (fits ? nil : "usages did not match [\(allowed.sorted().joined(separator: " "))]")
     }
     if let other = usages.first(where: { !allowed.contains($0) }) {
@@ -36,7 +36,7 @@ enum SignerPolicy {
       ? "\(names.commonName) is reserved for the API servers" : nil
   }
 
-  private static func objection(toNode names: RequestedNames, isServing: Bool) -> String? {
+  private static func violation(forNode names: RequestedNames, isServing: Bool) -> String? {
     guard names.organizations == ["system:nodes"] else {
       return "subject organization is not system:nodes"
     }
@@ -52,7 +52,7 @@ enum SignerPolicy {
 
   /// Rejects the names of other nodes, which API servers verify, and the names and addresses of the
   /// `kubernetes` Service, because pods trust this signer's CA.
-  static func objection(toServing names: RequestedNames, in view: ClusterView) -> String? {
+  static func violation(forServing names: RequestedNames, in view: ClusterView) -> String? {
     let hosts = names.alternativeNames.filter { $0.form == .host }.map {
       $0.value.text.lowercased()
     }

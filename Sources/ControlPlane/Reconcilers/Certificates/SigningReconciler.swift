@@ -22,25 +22,29 @@ public struct SigningReconciler: Reconciler {
     self.signers = signers
   }
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     SigningRequest.keys(of: new)
   }
 
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
     guard let stored = SigningRequest.stored(at: key, in: view) else { return .nothing }
     let request = SigningRequest(stored.json)
-    guard request.isOpen, Self.isApproved(request, context), let signer = request.signer,
+    guard request.isPending, Self.isApproved(request, context), let signer = request.signer,
       let sign = signers.sign[signer]
     else { return .nothing }
     // Every node that existed at the approval must be known.
-    guard view.reached >= stored.modRevision else { return .waiting(for: stored.modRevision) }
+    guard view.syncedRevision >= stored.modRevision else {
+      return .waiting(for: stored.modRevision)
+    }
     var updated = CertificatesV1.CertificateSigningRequest(stored)
-    switch order(for: request, of: signer, in: view, now: context.now).flatMap(sign) {
+    switch template(for: request, of: signer, in: view, now: context.now).flatMap(sign) {
     case .success(let pem):
       updated.status.certificate = Base64.encode(pem)
-    case .failure(let refusal):
+    case .failure(let failure):
       updated.json = SigningRequest.Decision.failed.added(
-        to: stored, reason: "SignerValidationFailure", message: refusal.message)
+        to: stored, reason: "SignerValidationFailure", message: failure.message)
     }
     return Plan([Step([.updateStatus(from: stored, to: updated.json)])])
   }
@@ -50,21 +54,21 @@ public struct SigningReconciler: Reconciler {
     return request[.approved] != nil
   }
 
-  private func order(
+  private func template(
     for request: SigningRequest, of signer: SigningRequest.Signer, in view: ClusterView,
     now: WallTime
-  ) -> Result<CertificateSigners.Order, CertificateSigners.Refusal> {
+  ) -> Result<CertificateSigners.Template, CertificateSigners.SigningError> {
     guard let names = request.names() else {
       return .failure(
         .init("spec.request is not a valid PKCS #10 request; create one with `openssl req -new`"))
     }
-    let objection =
-      SignerPolicy.objection(of: signer, to: names, usages: request.usages)
-      ?? (signer == .nodeServing ? SignerPolicy.objection(toServing: names, in: view) : nil)
-    if let objection { return .failure(.init(objection)) }
+    let violation =
+      SignerPolicy.violation(of: signer, to: names, usages: request.usages)
+      ?? (signer == .nodeServing ? SignerPolicy.violation(forServing: names, in: view) : nil)
+    if let violation { return .failure(.init(violation)) }
     let spec = CertificatesV1.CertificateSigningRequestSpec(value: request.spec)
-    let asked = spec.expirationSeconds?.asCount.map { Duration.seconds($0) }
-    let length = min(asked ?? signers.validityMax, signers.validityMax)
+    let requested = spec.expirationSeconds?.asCount.map { Duration.seconds($0) }
+    let length = min(requested ?? signers.validityMax, signers.validityMax)
     let start = now.milliseconds - Self.backdating.milliseconds
     let end = (length < Self.shortValidity ? now.milliseconds : start) + length.milliseconds
     let validity = WallTime(milliseconds: start)...WallTime(milliseconds: end)

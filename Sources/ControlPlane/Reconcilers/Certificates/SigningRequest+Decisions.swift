@@ -28,5 +28,5 @@ extension SigningRequest {
   }
 
   /// It has no certificate, and may still get one.
-  var isOpen: Bool { certificate.isEmpty && self[.denied] == nil && self[.failed] == nil }
+  var isPending: Bool { certificate.isEmpty && self[.denied] == nil && self[.failed] == nil }
 }

@@ -11,12 +11,14 @@ public struct SigningRequestCleaner: Reconciler {
   public let electsLeader = true
   public let collections: [Collection] = [.objects(.certificateSigningRequest)]
 
-  private static let settledLifetime = Duration.seconds(3600)
-  private static let openLifetime = Duration.seconds(86_400)
+  private static let completedLifetime = Duration.seconds(3600)
+  private static let pendingLifetime = Duration.seconds(86_400)
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     SigningRequest.keys(of: new)
   }
 
@@ -28,7 +30,8 @@ public struct SigningRequestCleaner: Reconciler {
     }
     guard let since = decisions.max() ?? stored.meta.creationTime else { return .nothing }
     let age = Duration.milliseconds(max(0, context.now.milliseconds - since.milliseconds))
-    let left = (request.isOpen ? Self.openLifetime : Self.settledLifetime) - age
-    return left > .zero ? Plan(lookAgain: left) : Plan([Step([.delete(stored, DeleteOptions())])])
+    let remaining = (request.isPending ? Self.pendingLifetime : Self.completedLifetime) - age
+    return remaining > .zero
+      ? Plan(requeueAfter: remaining) : Plan([Step([.delete(stored, DeleteOptions())])])
   }
 }

@@ -33,7 +33,7 @@ struct ControllerRevision {
 
   /// Returns a new revision that records the set's template and, for the sake of
   /// `kubernetes.io/change-cause`, the set's annotations.
-  static func record(
+  static func makeRevision(
     _ template: CoreV1.PodTemplateSpec, of set: StoredObject, hash: String, number: Int64
   ) -> JSONObject {
     let hashLabel = set.objectKey?.kind == .daemonSet ? podLabel : "controller.kubernetes.io/hash"
@@ -44,7 +44,7 @@ struct ControllerRevision {
       $0.labels[hashLabel] = hash
       $0.annotations = AnyKind.Object(set).metadata.annotations
       $0.annotations[DeletionProtection.annotation] = nil
-      $0.ownerReferences = set.asController
+      $0.ownerReferences = set.controllerReferences
     }
     (revision.data, revision.revision) = (patch(to: template), number)
     return revision.json

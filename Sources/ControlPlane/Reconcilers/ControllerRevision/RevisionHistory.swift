@@ -27,7 +27,7 @@ struct RevisionHistory {
   }
 
   /// The newest revision, provided that it holds the set's present template.
-  var head: ControllerRevision? { revisions.last.flatMap { isUpToDate($0) ? $0 : nil } }
+  var updateRevision: ControllerRevision? { revisions.last.flatMap { isUpToDate($0) ? $0 : nil } }
 
   /// Returns those of the labels whose pods need no update. Users can make revisions too, so
   /// several may hold the present template.
@@ -36,28 +36,28 @@ struct RevisionHistory {
   }
 
   private func isUpToDate(_ revision: ControllerRevision) -> Bool {
-    TemplateHash.areAlike(revision.template, template)
+    TemplateHash.equalIgnoringHash(revision.template, template)
   }
 
-  /// Returns the next write towards a `head`. A template that returns keeps its revision under a
+  /// Returns the next write towards a `updateRevision`. A template that returns keeps its revision under a
   /// new number. If the name of a new revision is taken, the collision is counted, which gives
   /// another name.
-  func advance(in view: ClusterView) -> Step {
+  func recordTemplateStep(in view: ClusterView) -> Step {
     let number = saturatingSum(revisions.last?.number ?? 0, 1)
-    if let known = revisions.last(where: isUpToDate)?.object {
-      var renumbered = AppsV1.ControllerRevision(known)
+    if let existing = revisions.last(where: isUpToDate)?.object {
+      var renumbered = AppsV1.ControllerRevision(existing)
       renumbered.revision = number
-      return Step([.update(from: known, to: renumbered.json)], guards: [.unchanged(set)])
+      return Step([.update(from: existing, to: renumbered.json)], guards: [.unchanged(set)])
     }
     let collisions = AnyKind.Workload(set).status.collisionCount?.asCount ?? 0
     let hash = TemplateHash.text(of: template.value, collisions: collisions)
     let name = ControllerRevision.name(of: set, hash: hash)
-    if let other = view[set.neighbour(.controllerRevision, name)] {
-      var counted = AnyKind.Workload(set)
-      counted.status.collisionCount = collisions + 1
-      return Step([.updateStatus(from: set, to: counted.json)], guards: [.unchanged(other)])
+    if let other = view[set.siblingKey(.controllerRevision, name)] {
+      var updated = AnyKind.Workload(set)
+      updated.status.collisionCount = collisions + 1
+      return Step([.updateStatus(from: set, to: updated.json)], guards: [.unchanged(other)])
     }
-    let revision = ControllerRevision.record(template, of: set, hash: hash, number: number)
+    let revision = ControllerRevision.makeRevision(template, of: set, hash: hash, number: number)
     return Step([.create(.controllerRevision, revision)], guards: [.unchanged(set)])
   }
 
@@ -76,7 +76,7 @@ struct RevisionHistory {
 
 extension StoredObject {
   /// Returns the key of another object in this object's namespace.
-  func neighbour(_ kind: Kind, _ name: String) -> ObjectKey {
+  func siblingKey(_ kind: Kind, _ name: String) -> ObjectKey {
     ObjectKey(kind, namespace: objectKey?.namespace ?? "", name: name)
   }
 }

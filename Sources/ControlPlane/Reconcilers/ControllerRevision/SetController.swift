@@ -11,14 +11,14 @@ import Registry
 ///     adopt and release --> record the template --> pods --> status --> trim the history
 protocol SetController: WorkloadController {
   /// Returns whether a pod whose labels match can belong to the set.
-  func admits(_ pod: StoredObject, to set: StoredObject) -> Bool
-  func decide(for set: RevisedSet, in view: ClusterView, context: inout PlanContext) -> SetDecision
+  func canOwn(_ pod: StoredObject, to set: StoredObject) -> Bool
+  func decide(for set: SetSnapshot, in view: ClusterView, context: inout PlanContext) -> SetDecision
   /// Returns the status of a set that waits for its pods to go, or nil to leave it as it is. Its
   /// revisions may be gone already.
-  func status(ofLeaving set: StoredObject, pods: [StoredObject], now: WallTime) -> JSONObject?
+  func status(ofTerminating set: StoredObject, pods: [StoredObject], now: WallTime) -> JSONObject?
   /// Returns the event which says that the registry refused a step. The controller watches Events,
   /// so that the same is not said twice.
-  func warning(of rejection: Rejection, for set: StoredObject) -> EventNote
+  func warning(of rejection: Rejection, for set: StoredObject) -> PlannedEvent
 }
 
 /// The answer of a `SetController` for one set.
@@ -28,79 +28,85 @@ struct SetDecision {
   /// The set's `status` before these steps.
   var status = JSONObject()
   /// The times after which the decision may change although nothing else does.
-  var waits: [Duration] = []
+  var requeueDelays: [Duration] = []
 }
 
 extension SetController {
   var owns: [Kind] { [.controllerRevision, .pod] }
 
-  func status(ofLeaving set: StoredObject, pods: [StoredObject], now: WallTime) -> JSONObject? {
+  func status(ofTerminating set: StoredObject, pods: [StoredObject], now: WallTime) -> JSONObject? {
     nil
   }
 
   func plan(for owner: StoredObject, in view: ClusterView, context: inout PlanContext) -> Plan {
     if owner.meta.isBeingDeleted {
       let pods = ControllerRefManager.controlled(.pod, by: owner, in: view)
-      let status = status(ofLeaving: owner, pods: pods, now: context.now)
-      return status.map { Plan(report($0, of: owner)) } ?? .nothing
+      let status = status(ofTerminating: owner, pods: pods, now: context.now)
+      return status.map { Plan(statusSteps($0, of: owner)) } ?? .nothing
     }
-    guard let (selector, revisions, pods) = custody(by: owner, in: view) else { return .nothing }
+    guard let (selector, revisions, pods) = claimObjects(by: owner, in: view) else {
+      return .nothing
+    }
     // A view that is behind would miss the orphans of a predecessor, and make them a second time.
-    guard view.reached >= owner.createRevision else { return .waiting(for: owner.createRevision) }
-    let transfers = revisions.steps + pods.steps
-    guard transfers.isEmpty else { return .burst(of: transfers) }
+    guard view.syncedRevision >= owner.createRevision else {
+      return .waiting(for: owner.createRevision)
+    }
+    let ownershipSteps = revisions.steps + pods.steps
+    guard ownershipSteps.isEmpty else { return .burst(of: ownershipSteps) }
     let control = PodControl(of: owner)
     let history = RevisionHistory(of: owner, revisions: revisions.owned)
-    guard let set = RevisedSet(owner, history: history, pods: pods.owned, now: context.now) else {
-      return Plan(control.screening([history.advance(in: view)], by: selector, in: view))
+    guard let set = SetSnapshot(owner, history: history, pods: pods.owned, now: context.now) else {
+      return Plan(
+        control.droppingUnselected([history.recordTemplateStep(in: view)], by: selector, in: view))
     }
     let decision = decide(for: set, in: view, context: &context)
-    var steps = control.screening(decision.steps, by: selector, in: view)
-    if steps.isEmpty { steps = report(decision.status, of: owner) }
+    var steps = control.droppingUnselected(decision.steps, by: selector, in: view)
+    if steps.isEmpty { steps = statusSteps(decision.status, of: owner) }
     if steps.isEmpty {
       let current = AppsV1.StatefulSetStatus(decision.status).currentRevision
       steps = history.trim(keeping: Set(pods.owned.lazy.map(\.revisionLabel)).union([current]))
     }
     var plan = Plan.burst(of: steps)
-    let waits = decision.waits + set.pods.compactMap(\.untilAvailable)
-    plan.lookAgain = waits.filter { $0 > .zero }.min()
+    let requeueDelays = decision.requeueDelays + set.pods.compactMap(\.timeUntilAvailable)
+    plan.requeueAfter = requeueDelays.filter { $0 > .zero }.min()
     return plan
   }
 
   /// Warns of the refusal, and writes the status, which no plan reaches while a step is refused.
-  func explain(
+  func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
     guard let owner = owner(at: key, in: view),
-      let (_, revisions, pods) = custody(by: owner, in: view)
+      let (_, revisions, pods) = claimObjects(by: owner, in: view)
     else { return .nothing }
-    let note = warning(of: rejection, for: owner)
+    let event = warning(of: rejection, for: owner)
     // A daemon has another name at each attempt, so the words of its refusal differ too.
-    let isNews = note.isNews(in: view, inAnyWords: kind == .daemonSet)
-    var steps = isNews ? [Step([], event: note)] : []
+    let isNewEvent = event.isUnrecorded(in: view, ignoringMessage: kind == .daemonSet)
+    var steps = isNewEvent ? [Step([], event: event)] : []
     let history = RevisionHistory(of: owner, revisions: revisions.owned)
-    if let set = RevisedSet(owner, history: history, pods: pods.owned, now: context.now) {
-      steps += report(decide(for: set, in: view, context: &context).status, of: owner)
+    if let set = SetSnapshot(owner, history: history, pods: pods.owned, now: context.now) {
+      steps += statusSteps(decide(for: set, in: view, context: &context).status, of: owner)
     }
     return Plan(steps)
   }
 
   /// Returns nil for a set that is malformed or being deleted.
-  private func custody(
+  private func claimObjects(
     by set: StoredObject, in view: ClusterView
   ) -> (selector: LabelSelector, revisions: ControllerRefManager, pods: ControllerRefManager)? {
-    guard PodControl(of: set).takesPods(in: view), let selector = LabelSelector(ofWorkload: set)
+    guard PodControl(of: set).canCreatePods(in: view), let selector = LabelSelector(ofWorkload: set)
     else { return nil }
     return (
       selector, ControllerRefManager(.controllerRevision, by: set, matching: selector, in: view),
-      ControllerRefManager(.pod, by: set, matching: selector, in: view) { admits($0, to: set) }
+      ControllerRefManager(.pod, by: set, matching: selector, in: view) { canOwn($0, to: set) }
     )
   }
 
-  private func report(_ status: JSONObject, of set: StoredObject) -> [Step] {
+  private func statusSteps(_ status: JSONObject, of set: StoredObject) -> [Step] {
     var changed = AnyKind.Workload(set)
     changed.status = AnyKind.Status(status)
     changed.status.observedGeneration = set.meta.generation
-    return set.isSame(as: changed.json) ? [] : [Step([.updateStatus(from: set, to: changed.json)])]
+    return set.isEquivalent(to: changed.json)
+      ? [] : [Step([.updateStatus(from: set, to: changed.json)])]
   }
 }

@@ -16,21 +16,21 @@ struct CronHistory {
   private let manual: [StoredObject]
 
   /// The annotation that says for which time a Job was scheduled.
-  static let scheduledKey = "batch.kubernetes.io/cronjob-scheduled-timestamp"
+  static let scheduledTimeAnnotation = "batch.kubernetes.io/cronjob-scheduled-timestamp"
   /// Every plan looks for each warning among the CronJob's Events, so their number is bounded.
   private static let warningsMax = 10
 
   init(of cronJob: StoredObject, in view: ClusterView) {
     self.cronJob = cronJob
     jobs = ControllerRefManager.controlled(.job, by: cronJob, in: view)
-    let unfinished = jobs.filter { JobEnd($0) == nil }
-    active = unfinished.filter { $0.meta.annotations[Self.scheduledKey] != nil }
-    manual = unfinished.filter { $0.meta.annotations[Self.scheduledKey] == nil }
+    let unfinished = jobs.filter { JobCompletion($0) == nil }
+    active = unfinished.filter { $0.meta.annotations[Self.scheduledTimeAnnotation] != nil }
+    manual = unfinished.filter { $0.meta.annotations[Self.scheduledTimeAnnotation] == nil }
   }
 
-  var warnings: [EventNote] {
+  var warnings: [PlannedEvent] {
     manual.prefix(Self.warningsMax).map {
-      EventNote(
+      PlannedEvent(
         regarding: cronJob, type: .warning, reason: "UnexpectedJob",
         message: "Saw a job that the controller did not create or forgot: \($0.meta.name)")
     }
@@ -44,16 +44,16 @@ struct CronHistory {
     updated.status.active = active.map(Self.reference)
     updated.status.lastSuccessfulTime = (successes + [stored.lastSuccessfulTime]).compactMap(\.self)
       .max()
-    if cronJob.isSame(as: updated.json) { return [] }
+    if cronJob.isEquivalent(to: updated.json) { return [] }
     let uids = Set(active.map(\.meta.uid))
-    let notes = stored.active.filter { !uids.contains($0.uid) }.map(event(forInactive:))
-    return [Step([.updateStatus(from: cronJob, to: updated.json)], event: notes.first)]
-      + notes.dropFirst().map { Step([], event: $0) }
+    let events = stored.active.filter { !uids.contains($0.uid) }.map(event(forInactive:))
+    return [Step([.updateStatus(from: cronJob, to: updated.json)], event: events.first)]
+      + events.dropFirst().map { Step([], event: $0) }
   }
 
   /// Deletes the oldest finished Jobs beyond the two history limits.
-  func removals() -> [Step] {
-    func surplus(_ result: JobEnd.Result, beyond limit: Int64?) -> [StoredObject] {
+  func cleanupSteps() -> [Step] {
+    func surplus(_ result: JobCompletion.Result, beyond limit: Int64?) -> [StoredObject] {
       guard let limit = limit?.asCount else { return [] }
       let started = finished(result).filter { !$0.meta.isBeingDeleted }.map {
         (job: $0, time: BatchV1.Job($0).status.startTime?.milliseconds ?? .max)
@@ -70,23 +70,23 @@ struct CronHistory {
   func delete(_ job: StoredObject) -> Step {
     Step(
       [.delete(job, DeleteOptions(propagation: .background))], guards: [.unchanged(cronJob)],
-      event: EventNote(
+      event: PlannedEvent(
         regarding: cronJob, reason: "SuccessfulDelete", message: "Deleted job \(job.meta.name)"))
   }
 
-  private func finished(_ result: JobEnd.Result) -> [StoredObject] {
-    jobs.filter { JobEnd($0)?.result == result }
+  private func finished(_ result: JobCompletion.Result) -> [StoredObject] {
+    jobs.filter { JobCompletion($0)?.result == result }
   }
 
-  private func event(forInactive reference: CoreV1.ObjectReference) -> EventNote {
+  private func event(forInactive reference: CoreV1.ObjectReference) -> PlannedEvent {
     let name = reference.name
     guard let job = jobs.first(where: { $0.meta.uid == reference.uid }),
-      let end = JobEnd(job)
+      let end = JobCompletion(job)
     else {
-      return EventNote(
+      return PlannedEvent(
         regarding: cronJob, reason: "MissingJob", message: "Active job went missing: \(name)")
     }
-    return EventNote(
+    return PlannedEvent(
       regarding: cronJob, reason: "SawCompletedJob",
       message: "Saw completed job: \(name), condition: \(end.result.rawValue)")
   }

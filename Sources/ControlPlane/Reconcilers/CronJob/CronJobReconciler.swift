@@ -23,24 +23,24 @@ public struct CronJobReconciler: WorkloadController {
   public func plan(
     for cronJob: StoredObject, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
-    guard PodControl(of: cronJob).takesPods(in: view) else { return .nothing }
+    guard PodControl(of: cronJob).canCreatePods(in: view) else { return .nothing }
     let history = CronHistory(of: cronJob, in: view)
     // The status comes first: it tells of Jobs that are about to be removed.
     let status = history.statusSteps()
     guard status.isEmpty else { return Plan(status) }
-    let removals = history.removals()
+    let removals = history.cleanupSteps()
     guard removals.isEmpty else { return Plan(removals, order: .independent) }
     var plan = Self.schedule(cronJob, history, in: view, context: context)
-    plan.steps = Plan.telling(history.warnings, in: view).steps + plan.steps
+    plan.steps = Plan.recording(history.warnings, in: view).steps + plan.steps
     return plan
   }
 
-  public func explain(
+  public func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
     guard let cronJob = owner(at: key, in: view) else { return .nothing }
     let message = "Error creating job: \(rejection.message)"
-    return .telling([.warning(cronJob, "FailedCreate", message)], in: view)
+    return .recording([.warning(cronJob, "FailedCreate", message)], in: view)
   }
 
   private static func schedule(
@@ -48,17 +48,17 @@ public struct CronJobReconciler: WorkloadController {
   ) -> Plan {
     guard BatchV1.CronJob(cronJob).spec.suspend != true else { return .nothing }
     if let step = resetFutureTime(of: cronJob, now: context.now) { return Plan([step]) }
-    do throws(CronTimetable.Unreadable) {
+    do throws(CronTimetable.InvalidSchedule) {
       let timetable = try CronTimetable(of: cronJob, now: context.now)
       guard timetable.due != nil || timetable.next != nil else {
         let message = "the schedule specifies a date that never occurs, so no Job will start"
-        return .telling([.warning(cronJob, "InvalidSchedule", message)], in: view)
+        return .recording([.warning(cronJob, "InvalidSchedule", message)], in: view)
       }
       return Plan(
         start(timetable, history, in: view, context: context),
-        lookAgain: timetable.next.map(context.wait(until:)))
+        requeueAfter: timetable.next.map(context.wait(until:)))
     } catch {
-      return .telling([.warning(cronJob, error.reason, error.message)], in: view)
+      return .recording([.warning(cronJob, error.reason, error.message)], in: view)
     }
   }
 
@@ -100,8 +100,8 @@ public struct CronJobReconciler: WorkloadController {
       if context.plantedBug.is(.concurrentRun) { break }
       let message =
         "Not starting job because prior execution is running and concurrency policy is Forbid"
-      let note = EventNote(regarding: cronJob, reason: "JobAlreadyActive", message: message)
-      return Plan.telling([note], in: view).steps
+      let event = PlannedEvent(regarding: cronJob, reason: "JobAlreadyActive", message: message)
+      return Plan.recording([event], in: view).steps
     case "Replace":
       steps = history.active.filter { !$0.meta.isBeingDeleted }.map(history.delete)
       // Left on the list, they would be reported as missing.
@@ -109,12 +109,12 @@ public struct CronJobReconciler: WorkloadController {
     default: break
     }
     let job = job(named: name, of: cronJob, scheduled: timetable.schedule.zone.rfc3339(due))
-    let note = EventNote(
+    let event = PlannedEvent(
       regarding: cronJob, reason: "SuccessfulCreate", message: "Created job \(name)")
     steps.append(
-      Step([.create(.job, job), .updateStatus(from: cronJob, to: started.json)], event: note))
+      Step([.create(.job, job), .updateStatus(from: cronJob, to: started.json)], event: event))
     if timetable.hasMissedMany {
-      let warning = EventNote(
+      let warning = PlannedEvent(
         regarding: cronJob, type: .warning, reason: "TooManyMissedTimes",
         message: "too many missed start times. Set or decrease .spec.startingDeadlineSeconds or "
           + "check clock skew")
@@ -131,8 +131,8 @@ public struct CronJobReconciler: WorkloadController {
     job.metadata = MetaV1.ObjectMeta {
       ($0.name, $0.namespace) = (name, cronJob.meta.namespace)
       ($0.labels, $0.annotations) = (template.metadata.labels, template.metadata.annotations)
-      $0.annotations[CronHistory.scheduledKey] = scheduled
-      $0.ownerReferences = cronJob.asController
+      $0.annotations[CronHistory.scheduledTimeAnnotation] = scheduled
+      $0.ownerReferences = cronJob.controllerReferences
     }
     job.spec = template.spec
     return job.json

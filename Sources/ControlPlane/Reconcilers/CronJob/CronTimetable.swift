@@ -10,10 +10,10 @@ struct CronTimetable {
   let due: WallTime?
   let next: WallTime?
   /// Starts up to this time have happened or are given up.
-  private let settled: WallTime
+  private let handledUntil: WallTime
 
   /// Validation lets no such CronJob in, but another release may have stored one.
-  struct Unreadable: Error {
+  struct InvalidSchedule: Error {
     let reason: String
     let message: String
   }
@@ -21,30 +21,31 @@ struct CronTimetable {
   /// Kubernetes suspects the clock beyond so many missed starts.
   private static let missedStartsMax = 100
 
-  init(of cronJob: StoredObject, now: WallTime) throws(Unreadable) {
+  init(of cronJob: StoredObject, now: WallTime) throws(InvalidSchedule) {
     let spec = BatchV1.CronJob(cronJob).spec
     schedule = try Self.schedule(of: spec)
     let previous =
       BatchV1.CronJob(cronJob).status.lastScheduleTime ?? cronJob.meta.creationTime ?? now
     // Deadlines count whole seconds: no timer is so exact that a deadline of 0 could be met else.
     let expired = spec.startingDeadlineSeconds?.asCount.map { now.adding(seconds: -$0 - 1) }
-    let settled = max(previous, expired ?? previous)
+    let handledUntil = max(previous, expired ?? previous)
     let latest = schedule.latest(after: previous, by: now)
-    due = latest.flatMap { $0 > settled ? $0 : nil }
+    due = latest.flatMap { $0 > handledUntil ? $0 : nil }
     next = schedule.next(after: latest ?? previous)
-    self.settled = settled
+    self.handledUntil = handledUntil
   }
 
   var hasMissedMany: Bool {
     guard let due else { return false }
-    let starts = sequence(first: settled, next: schedule.next).dropFirst()
+    let starts = sequence(first: handledUntil, next: schedule.next).dropFirst()
     return starts.prefix(Self.missedStartsMax).allSatisfy { $0 < due }
   }
 
-  private static func schedule(of spec: BatchV1.CronJobSpec) throws(Unreadable) -> CronSchedule {
+  private static func schedule(of spec: BatchV1.CronJobSpec) throws(InvalidSchedule) -> CronSchedule
+  {
     let name = spec.timeZone ?? "UTC"
     guard let zone = ZoneRules.named(name) else {
-      throw Unreadable(
+      throw InvalidSchedule(
         reason: "UnknownTimeZone",
         message: "invalid timeZone: \(GoText.quoted(name)): unknown time zone \(name)")
     }
@@ -52,7 +53,7 @@ struct CronTimetable {
     do {
       return try CronSchedule(text, in: zone)
     } catch {
-      throw Unreadable(
+      throw InvalidSchedule(
         reason: "UnparseableSchedule",
         message: "unparseable schedule: \(GoText.quoted(text)) : \(error.text)")
     }

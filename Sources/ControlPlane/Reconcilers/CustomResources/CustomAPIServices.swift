@@ -10,14 +10,16 @@ public struct CustomAPIServices: Reconciler {
   public let name = "crd-autoregistration"
   /// Each step compares what it replaces, and what is wrong is planned again.
   public let electsLeader = false
-  public let fieldManager = DefinitionLife.manager
+  public let fieldManager = CRDLifecycle.manager
   public let collections: [Collection] = [
     .objects(.apiService), .objects(.customResourceDefinition),
   ]
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let key = (new ?? old)?.objectKey else { return [] }
     if key.kind == .apiService { return [.object(key)] }
     guard let group = APITypes.group(ofDefinition: key.name) else { return [] }

@@ -4,17 +4,19 @@ import Registry
 import Schemas
 
 /// Establishes CustomResourceDefinitions whose names have come free, and empties those that are
-/// deleted. `DefinitionLife` decides; API servers run the same for what they write themselves.
+/// deleted. `CRDLifecycle` decides; API servers run the same for what they write themselves.
 public struct DefinitionReconciler: Reconciler {
   public let name = "customresourcedefinition"
   /// Each step compares all that it relies on.
   public let electsLeader = false
-  public let fieldManager = DefinitionLife.manager
+  public let fieldManager = CRDLifecycle.manager
   public let collections: [Collection] = [.objects(.customResourceDefinition), .customObjects]
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let key = (new ?? old)?.objectKey else { return [] }
     if key.kind.isCustom {
       let definition = view.types[key.kind]?.definition.object
@@ -25,7 +27,7 @@ public struct DefinitionReconciler: Reconciler {
     }
     // It may have given up a name that another one waits for.
     let waiting = view.types.definitions(in: group).map(\.definition).filter {
-      !$0.isEstablished || $0.wanted != $0.accepted
+      !$0.isEstablished || $0.requested != $0.accepted
     }
     return [.object(key)] + waiting.map { .key($0.object.key) }
   }
@@ -34,6 +36,6 @@ public struct DefinitionReconciler: Reconciler {
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
     guard case .key(.object(let key)) = key else { return .nothing }
-    return DefinitionLife.plan(key.name, in: view, at: context.now)
+    return CRDLifecycle.plan(key.name, in: view, at: context.now)
   }
 }

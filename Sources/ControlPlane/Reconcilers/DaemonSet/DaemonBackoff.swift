@@ -18,9 +18,9 @@ struct DaemonBackoff {
   init(after pod: SetPod, now: WallTime) {
     let age = pod.age(at: now)
     // A new template, or a pod that lasted, starts afresh.
-    let isRelapse = pod.isUpdated && age < Self.delayMax * 2
-    let noted = pod.object.meta.annotations[Self.annotation].flatMap { UInt32($0) } ?? 0
-    let failures = isRelapse ? Int(noted) : 0
+    let isRepeatedFailure = pod.isUpdated && age < Self.delayMax * 2
+    let recorded = pod.object.meta.annotations[Self.annotation].flatMap { UInt32($0) } ?? 0
+    let failures = isRepeatedFailure ? Int(recorded) : 0
     wait = failures == 0 ? .zero : min(.seconds(1 << min(failures - 1, 30)), Self.delayMax) - age
     annotations = [Self.annotation: "\(failures + 1)"]
   }

@@ -9,9 +9,9 @@ import ReconcilerKit
 /// available, outdated pod as its budget allows beside those that are under way.
 struct DaemonRollout {
   var strategy: Strategy
-  private let set: RevisedSet
+  private let set: SetSnapshot
   private let template: DaemonTemplate
-  private let census: DaemonCensus
+  private let podsByNode: DaemonPodsByNode
   private let control: PodControl
   private lazy var creationsMax = control.creationsMax
   private var random: PRNG
@@ -20,9 +20,9 @@ struct DaemonRollout {
   enum Strategy {
     case onDelete
     /// The old pod goes first. At most so many nodes are without an available pod.
-    case replace(downMax: Int)
+    case replace(maxUnavailable: Int)
     /// The new pod comes first. At most so many nodes have both.
-    case surge(doubledMax: Int)
+    case surge(maxSurge: Int)
 
     init(_ strategy: AppsV1.DaemonSetUpdateStrategy, nodes: Int64) {
       func count(_ value: IntOrString?) -> Int {
@@ -33,99 +33,105 @@ struct DaemonRollout {
         if strategy.type == "OnDelete" {
           .onDelete
         } else if surge > 0 {
-          .surge(doubledMax: surge)
+          .surge(maxSurge: surge)
         } else {
-          .replace(downMax: max(1, count(strategy.rollingUpdate?.maxUnavailable)))
+          .replace(maxUnavailable: max(1, count(strategy.rollingUpdate?.maxUnavailable)))
         }
     }
   }
 
-  private typealias Site = DaemonCensus.Site
+  private typealias NodePods = DaemonPodsByNode.NodePods
 
-  init(_ set: RevisedSet, in view: ClusterView, random: PRNG) {
+  init(_ set: SetSnapshot, in view: ClusterView, random: PRNG) {
     self.set = set
     self.random = random
     template = DaemonTemplate(of: set.object)
-    census = DaemonCensus(set.pods, template: template, in: view)
+    podsByNode = DaemonPodsByNode(set.pods, template: template, in: view)
     control = PodControl(of: set.object)
-    strategy = Strategy(AppsV1.DaemonSet(set.object).spec.updateStrategy, nodes: census.desired)
+    strategy = Strategy(AppsV1.DaemonSet(set.object).spec.updateStrategy, nodes: podsByNode.desired)
   }
 
   mutating func decide() -> SetDecision {
-    decision.status = census.status(of: set.object)
-    for (node, pod) in census.strays {
-      delete(pod, provided: [.absent(.object(ObjectKey(.node, name: node)))])
+    decision.status = podsByNode.status(of: set.object)
+    for (node, pod) in podsByNode.podsForMissingNodes {
+      delete(pod, guardedBy: [.absent(.object(ObjectKey(.node, name: node)))])
     }
-    for site in census.sites { tend(site) }
+    for site in podsByNode.nodes { reconcileNode(site) }
     switch strategy {
     case .onDelete: break
-    case .replace(let downMax): replace(downMax: downMax)
-    case .surge(let doubledMax): surge(doubledMax: doubledMax)
+    case .replace(let maxUnavailable): replace(maxUnavailable: maxUnavailable)
+    case .surge(let maxSurge): surge(maxSurge: maxSurge)
     }
     return decision
   }
 
   // MARK: - One node
 
-  private mutating func tend(_ site: Site) {
-    if site.fitness == .unfit {
-      for pod in site.pods { delete(pod, provided: [.unchanged(site.node)]) }
-    } else if site.fitness == .fit, site.pods.allSatisfy(\.hasEnded) {
-      for pod in site.pods.dropLast() { bury(pod, on: site) }
+  private mutating func reconcileNode(_ site: NodePods) {
+    if site.eligibility == .ineligible {
+      for pod in site.pods { delete(pod, guardedBy: [.unchanged(site.node)]) }
+    } else if site.eligibility == .eligible, site.pods.allSatisfy(\.isTerminal) {
+      for pod in site.pods.dropLast() { deleteTerminalPod(pod, on: site) }
       create(on: site)
     } else {
-      for pod in site.pods where pod.hasEnded && !awaitsSuccessor(pod, on: site) {
-        bury(pod, on: site)
+      for pod in site.pods where pod.isTerminal && !awaitsReplacement(pod, on: site) {
+        deleteTerminalPod(pod, on: site)
       }
-      if site.pods.count > 1 { thinOut(site.active) }
+      if site.pods.count > 1 { deleteExcessPods(site.active) }
     }
   }
 
   /// A pod that failed beside the old one of a surge holds the count of failures for the next try.
-  private func awaitsSuccessor(_ pod: SetPod, on site: Site) -> Bool {
-    guard case .surge = strategy, site.fitness == .fit, pod.isUpdated else { return false }
-    return pod.object === site.lastEnded?.object && !site.active.contains(where: \.isUpdated)
+  private func awaitsReplacement(_ pod: SetPod, on site: NodePods) -> Bool {
+    guard case .surge = strategy, site.eligibility == .eligible, pod.isUpdated else { return false }
+    return pod.object === site.lastTerminalPod?.object && !site.active.contains(where: \.isUpdated)
   }
 
   /// Leaves one pod, or during a surge a ready old one beside a new one that is not yet available.
-  private mutating func thinOut(_ pods: [SetPod]) {
-    guard var kept = pods.first(where: \.isReady) ?? pods.first else { return }
-    var bridge: SetPod?
+  private mutating func deleteExcessPods(_ pods: [SetPod]) {
+    guard var retained = pods.first(where: \.isReady) ?? pods.first else { return }
+    var readyOldPod: SetPod?
     if case .surge = strategy, let new = pods.first(where: \.isUpdated) {
-      kept = new
-      if !new.isAvailable { bridge = pods.first { !$0.isUpdated && $0.isReady } }
+      retained = new
+      if !new.isAvailable { readyOldPod = pods.first { !$0.isUpdated && $0.isReady } }
     }
-    for pod in pods where pod.object !== kept.object && pod.object !== bridge?.object {
-      delete(pod, provided: [.unchanged(kept.object)])
+    for pod in pods where pod.object !== retained.object && pod.object !== readyOldPod?.object {
+      delete(pod, guardedBy: [.unchanged(retained.object)])
     }
   }
 
   // MARK: - The update
 
   /// The nodes whose one active pod has an earlier template.
-  private var outdated: [(site: Site, pod: SetPod)] {
-    census.sites.compactMap { site in
-      guard site.fitness != .unfit, site.pods.contains(where: { !$0.isUpdated }) else { return nil }
+  private var outdated: [(site: NodePods, pod: SetPod)] {
+    podsByNode.nodes.compactMap { site in
+      guard site.eligibility != .ineligible, site.pods.contains(where: { !$0.isUpdated }) else {
+        return nil
+      }
       let active = site.active
       return active.count == 1 && !active[0].isUpdated ? (site, active[0]) : nil
     }
   }
 
   /// An unavailable pod serves nobody, so it goes without waiting for the budget.
-  private mutating func replace(downMax: Int) {
-    let down = census.sites.count { $0.fitness != .unfit && !$0.pods.contains(where: \.isHealthy) }
+  private mutating func replace(maxUnavailable: Int) {
+    let unavailable = podsByNode.nodes.count {
+      $0.eligibility != .ineligible && !$0.pods.contains(where: \.isHealthy)
+    }
     let outdated = outdated.map(\.pod)
     for pod in outdated where !pod.isAvailable { delete(pod) }
-    for pod in outdated.filter(\.isAvailable).prefix(max(0, downMax - down)) { delete(pod) }
+    for pod in outdated.filter(\.isAvailable).prefix(max(0, maxUnavailable - unavailable)) {
+      delete(pod)
+    }
   }
 
   /// An unavailable pod gets its successor without waiting for the budget.
-  private mutating func surge(doubledMax: Int) {
-    let outdated = outdated.filter { $0.site.fitness == .fit }
+  private mutating func surge(maxSurge: Int) {
+    let outdated = outdated.filter { $0.site.eligibility == .eligible }
     let urgent = outdated.filter { !$0.pod.isAvailable }
-    let doubled = urgent.count + census.sites.count { $0.pods.count > 1 && $0.active.count > 1 }
+    let surging = urgent.count + podsByNode.nodes.count { $0.pods.count > 1 && $0.active.count > 1 }
     for (site, _) in urgent
-      + outdated.filter(\.pod.isAvailable).prefix(max(0, doubledMax - doubled))
+      + outdated.filter(\.pod.isAvailable).prefix(max(0, maxSurge - surging))
     {
       create(on: site)
     }
@@ -134,37 +140,37 @@ struct DaemonRollout {
   // MARK: - Steps
 
   /// The node's last ended pod stays until this one exists, because the back-off is read from it.
-  private mutating func create(on site: Site) {
-    let backoff = site.lastEnded.map { DaemonBackoff(after: $0, now: set.now) }
-    if let wait = backoff?.wait, wait > .zero { return decision.waits.append(wait) }
+  private mutating func create(on site: NodePods) {
+    let backoff = site.lastTerminalPod.map { DaemonBackoff(after: $0, now: set.now) }
+    if let wait = backoff?.wait, wait > .zero { return decision.requeueDelays.append(wait) }
     guard decision.steps.count < creationsMax else { return }
     let pod = template.pod(
       named: ObjectNames.generated("\(set.object.meta.name)-", &random), on: site.node.meta.name,
-      revision: set.head, annotations: backoff?.annotations ?? [:])
+      revision: set.updateRevision, annotations: backoff?.annotations ?? [:])
     var step = control.create(pod)
     step.guards += ([site.node] + site.active.map(\.object)).map(Guard.unchanged)
     decision.steps.append(step)
   }
 
-  private mutating func delete(_ pod: SetPod, provided guards: [Guard] = []) {
-    guard !pod.isLeaving else { return }
+  private mutating func delete(_ pod: SetPod, guardedBy guards: [Guard] = []) {
+    guard !pod.isTerminating else { return }
     var step = control.delete(pod.object)
     step.guards += guards
     decision.steps.append(step)
   }
 
-  private mutating func bury(_ pod: SetPod, on site: Site) {
+  private mutating func deleteTerminalPod(_ pod: SetPod, on site: NodePods) {
     let meta = pod.object.meta
-    let found = "daemon pod \(meta.namespace)/\(meta.name) on node \(site.node.meta.name)"
+    let description = "daemon pod \(meta.namespace)/\(meta.name) on node \(site.node.meta.name)"
     var step = control.delete(pod.object)
     step.event =
       pod.object.pod?.phase == .failed
-      ? EventNote(
+      ? PlannedEvent(
         regarding: set.object, type: .warning, reason: "FailedDaemonPod",
-        message: "Found failed \(found), will try to kill it")
-      : EventNote(
+        message: "Found failed \(description), will try to kill it")
+      : PlannedEvent(
         regarding: set.object, reason: "SucceededDaemonPod",
-        message: "Found succeeded \(found), will try to delete it")
+        message: "Found succeeded \(description), will try to delete it")
     decision.steps.append(step)
   }
 }

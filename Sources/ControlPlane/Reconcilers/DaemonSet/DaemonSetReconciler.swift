@@ -22,21 +22,23 @@ struct DaemonSetReconciler: SetController {
     }
     return view.objects(kind).filter { set in
       let template = DaemonTemplate(of: set)
-      return template.fitness(of: old) != template.fitness(of: new)
+      return template.eligibility(of: old) != template.eligibility(of: new)
     }
   }
 
-  func admits(_ pod: StoredObject, to set: StoredObject) -> Bool { true }
+  func canOwn(_ pod: StoredObject, to set: StoredObject) -> Bool { true }
 
   func decide(
-    for set: RevisedSet, in view: ClusterView, context: inout PlanContext
+    for set: SetSnapshot, in view: ClusterView, context: inout PlanContext
   ) -> SetDecision {
     var rollout = DaemonRollout(set, in: view, random: context.random.fork())
-    if context.plantedBug.is(.daemonsReplacedAtOnce) { rollout.strategy = .replace(downMax: .max) }
+    if context.plantedBug.is(.daemonsReplacedAtOnce) {
+      rollout.strategy = .replace(maxUnavailable: .max)
+    }
     return rollout.decide()
   }
 
-  func warning(of rejection: Rejection, for set: StoredObject) -> EventNote {
+  func warning(of rejection: Rejection, for set: StoredObject) -> PlannedEvent {
     PodControl(of: set).failure(rejection)
   }
 }

@@ -5,16 +5,16 @@ import Objects
 struct DaemonTemplate {
   private let set: StoredObject
   private let template: CoreV1.PodTemplateSpec
-  private let demands: PodDemands
+  private let requirements: PodRequirements
   /// The template's `nodeName`, which is empty in most.
   private let onlyNode: String
 
   /// Says whether a node is to have a daemon.
-  enum Fitness {
-    case fit
+  enum Eligibility {
+    case eligible
     /// A `NoSchedule` taint keeps new pods away, but one that is there may stay.
-    case closed
-    case unfit
+    case existingPodsOnly
+    case ineligible
   }
 
   init(of set: StoredObject) {
@@ -22,7 +22,7 @@ struct DaemonTemplate {
     var template = AppsV1.DaemonSet(set).spec.template
     Self.addTolerations(to: &template.spec)
     self.template = template
-    demands = PodDemands(template.spec)
+    requirements = PodRequirements(template.spec)
     onlyNode = template.spec.nodeName
   }
 
@@ -47,13 +47,13 @@ struct DaemonTemplate {
     spec.tolerations = tolerations
   }
 
-  func fitness(of node: StoredObject) -> Fitness {
+  func eligibility(of node: StoredObject) -> Eligibility {
     guard let state = NodeState(node), onlyNode.isEmpty || onlyNode == state.name else {
-      return .unfit
+      return .ineligible
     }
-    if StandingFilters.refusal(of: demands, by: state) == nil { return .fit }
-    let evicting = demands.untolerated(state.facts.taints) { $0 == .noExecute }
-    return evicting == nil && demands.selects(node.meta) ? .closed : .unfit
+    if StaticFilters.failure(of: requirements, by: state) == nil { return .eligible }
+    let evicting = requirements.firstUntolerated(state.info.taints) { $0 == .noExecute }
+    return evicting == nil && requirements.selects(node.meta) ? .existingPodsOnly : .ineligible
   }
 
   /// Returns the pod for a node. The node's name takes the place of the required node affinity,

@@ -19,9 +19,9 @@ struct ConfigurationCopy {
     let copies = ConfigurationPins.kinds.flatMap { kind in
       ControllerRefManager.controlled(kind, by: deployment, in: view).compactMap {
         object -> Self? in
-        let notes = object.meta.annotations
-        guard !object.meta.isBeingDeleted, let name = notes[sourceAnnotation],
-          let version = notes[versionAnnotation].flatMap({ Int32($0) })
+        let annotations = object.meta.annotations
+        guard !object.meta.isBeingDeleted, let name = annotations[sourceAnnotation],
+          let version = annotations[versionAnnotation].flatMap({ Int32($0) })
         else { return nil }
         return Self(object: object, source: .init(kind: kind, name: name), version: Int64(version))
       }

@@ -23,7 +23,7 @@ struct ConfigurationPins: Equatable {
 
   /// The fields of a PodSpec that name a source of variables or files. Secrets for pulling images
   /// and for drivers are credentials, of which only the newest is of use.
-  private static let places: [(kind: Kind, path: [String])] =
+  private static let referenceFields: [(kind: Kind, path: [String])] =
     ["initContainers", "containers"].flatMap { list -> [(kind: Kind, path: [String])] in
       [
         (.configMap, [list, "envFrom", "configMapRef", "name"]),
@@ -80,8 +80,8 @@ struct ConfigurationPins: Equatable {
   private static func renaming(_ template: CoreV1.PodTemplateSpec, by name: (Source) -> String?)
     -> CoreV1.PodTemplateSpec
   {
-    let spec = places.reduce(template.spec.value) { spec, place in
-      replacing(place.path[...], in: spec) { name(Source(kind: place.kind, name: $0)) }
+    let spec = referenceFields.reduce(template.spec.value) { spec, field in
+      replacing(field.path[...], in: spec) { name(Source(kind: field.kind, name: $0)) }
     }
     var renamed = template
     renamed.spec = CoreV1.PodSpec(value: spec)

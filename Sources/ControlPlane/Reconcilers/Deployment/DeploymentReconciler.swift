@@ -29,11 +29,11 @@ public struct DeploymentReconciler: WorkloadController {
   ) -> [StoredObject] {
     guard let object = new ?? old, let key = object.objectKey else { return [] }
     if key.kind == .pod { return owners(ofPod: old, new, in: view) }
-    if key == Rollout.steeringSwitch {
-      return view.objects(.deployment).filter { RolloutOptions(of: $0).isSteered }
+    if key == Rollout.replicaOverrideSwitch {
+      return view.objects(.deployment).filter { RolloutOptions(of: $0).usesReplicaOverride }
     }
-    let following = view.members(of: .deploymentsFollowingSources(namespace: key.namespace))
-    let readers = following.filter { deployment in
+    let watching = view.members(of: .deploymentsWatchingConfig(namespace: key.namespace))
+    let readers = watching.filter { deployment in
       RolloutOptions(of: deployment).rollsOnChange
         && ConfigurationPins.sources(of: AppsV1.Deployment(deployment).spec.template)
           .contains(.init(kind: key.kind, name: key.name))
@@ -47,7 +47,7 @@ public struct DeploymentReconciler: WorkloadController {
     ofPod old: StoredObject?, _ new: StoredObject?, in view: ClusterView
   ) -> [StoredObject] {
     guard let pod = new ?? old, let controller = pod.meta.controller,
-      controller.kind == Kind.replicaSet.name, Self.standing(old) != Self.standing(new)
+      controller.kind == Kind.replicaSet.name, Self.podState(old) != Self.podState(new)
     else { return [] }
     if let set = ControllerRefManager.controller(of: pod, .replicaSet, in: view) {
       guard let deployment = ControllerRefManager.controller(of: set, .deployment, in: view) else {
@@ -59,12 +59,12 @@ public struct DeploymentReconciler: WorkloadController {
     return view.object(uid: controller.uid) == nil ? owners(selecting: pod, in: view) : []
   }
 
-  private enum Standing { case none, ended, leaving, starting, ready }
+  private enum PodState { case none, terminal, terminating, starting, ready }
 
-  private static func standing(_ object: StoredObject?) -> Standing {
+  private static func podState(_ object: StoredObject?) -> PodState {
     guard let object, let pod = object.pod else { return .none }
-    if pod.hasEnded { return .ended }
-    if object.meta.isBeingDeleted { return .leaving }
+    if pod.isTerminal { return .terminal }
+    if object.meta.isBeingDeleted { return .terminating }
     return pod.isReady ? .ready : .starting
   }
 
@@ -80,17 +80,17 @@ public struct DeploymentReconciler: WorkloadController {
     }
     if deployment.meta.isBeingDeleted {
       let owned = ControllerRefManager.controlled(.replicaSet, by: deployment, in: view)
-      return Plan([rollout(owned).report(.counts).step].compactMap { $0 })
+      return Plan([rollout(owned).statusUpdate(.counts).step].compactMap { $0 })
     }
-    let custody = ControllerRefManager(
+    let claimed = ControllerRefManager(
       .replicaSet, by: deployment, matching: spec.selector, in: view)
-    if !custody.steps.isEmpty { return Plan(custody.steps) }
-    let present = rollout(custody.owned)
-    return Self.grantWishes(present, &context.random) ?? Self.plan(present)
+    if !claimed.steps.isEmpty { return Plan(claimed.steps) }
+    let current = rollout(claimed.owned)
+    return Self.planRolloutOptions(current, &context.random) ?? Self.plan(current)
   }
 
   /// A newest set or a copy that the registry refuses: the condition Progressing says why.
-  public func explain(
+  public func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
     guard let deployment = owner(at: key, in: view), !deployment.meta.isBeingDeleted,
@@ -101,83 +101,89 @@ public struct DeploymentReconciler: WorkloadController {
       deployment, objectKey, spec, sets: owned, in: view, now: context.now)
     if case .forbidden(let kind, _, _) = rejection, ConfigurationPins.kinds.contains(kind) {
       // The template has to wait for its copy, but the number of pods need not.
-      let steps = rollout.isScaled ? rollout.resizing() : []
-      return Self.finish(rollout, steps, .counts, news: rollout.refusalOfCopy(rejection))
+      let steps = rollout.isScalingEvent ? rollout.scale() : []
+      return Self.finish(
+        rollout, steps, .counts, condition: rollout.copyFailureCondition(rejection))
     }
-    guard rollout.newest == nil, case .forbidden(.replicaSet, let name, _) = rejection,
-      let news = rollout.refusal(of: name, rejection)
+    guard rollout.newSetIndex == nil, case .forbidden(.replicaSet, let name, _) = rejection,
+      let condition = rollout.createFailureCondition(of: name, rejection)
     else { return .nothing }
-    return Plan([rollout.report(.counts, news: news).step].compactMap { $0 })
+    return Plan([rollout.statusUpdate(.counts, condition: condition).step].compactMap { $0 })
   }
 
   /// These writes may change the template, so they come before a set is made for it.
-  private static func grantWishes(_ rollout: Rollout, _ random: inout PRNG) -> Plan? {
+  private static func planRolloutOptions(_ rollout: Rollout, _ random: inout PRNG) -> Plan? {
     // A source that was written just before the Deployment belongs to the same revision.
     let written = rollout.deployment.modRevision
-    if rollout.spec.wishes.rollsOnChange, !rollout.isObserved, rollout.view.reached < written {
+    if rollout.spec.options.rollsOnChange, !rollout.isObserved,
+      rollout.view.syncedRevision < written
+    {
       return .waiting(for: written)
     }
     let step =
-      rollout.copyAdoption() ?? rollout.fallbackNote() ?? rollout.revert()
-      ?? rollout.configuration(&random)
+      rollout.adoptCopyStep() ?? rollout.fallbackAnnotationStep() ?? rollout.revertStep()
+      ?? rollout.configurationStep(&random)
     return step.map { Plan([$0]) }
   }
 
   private static func plan(_ rollout: Rollout) -> Plan {
     if let set = rollout.newSet, !set.isBeingDeleted,
-      let step = rollout.renewal(of: set) ?? rollout.revisionNote(set)
+      let step = rollout.syncNewSetStep(of: set) ?? rollout.syncRevisionStep(set)
     {
       return Plan([step])
     }
-    if rollout.isSteered {
-      let lacksSet = rollout.newest == nil && !rollout.spec.isPaused
-      return lacksSet ? create(rollout) : finish(rollout, rollout.steering(), .steered)
+    if rollout.usesReplicaOverride {
+      let lacksSet = rollout.newSetIndex == nil && !rollout.spec.isPaused
+      return lacksSet
+        ? create(rollout) : finish(rollout, rollout.replicaOverrideSteps(), .replicaOverride)
     }
-    if let news = rollout.pauseNews {
-      return Plan([rollout.report(.counts, news: news).step].compactMap { $0 })
+    if let condition = rollout.pauseCondition {
+      return Plan([rollout.statusUpdate(.counts, condition: condition).step].compactMap { $0 })
     }
     if rollout.spec.isPaused {
-      return finish(rollout, rollout.resizing() + rollout.cleanUp(), .counts)
+      return finish(rollout, rollout.scale() + rollout.cleanupSteps(), .counts)
     }
     // Recreate cannot scale several sets in proportion, so it removes the old ones first.
-    if rollout.isScaled, rollout.spec.isRolling || rollout.sets.count(where: \.isActive) <= 1 {
-      return finish(rollout, rollout.resizing(), .counts)
+    if rollout.isScalingEvent, rollout.spec.isRolling || rollout.sets.count(where: \.isActive) <= 1
+    {
+      return finish(rollout, rollout.scale(), .counts)
     }
-    var steps = rollout.spec.isRolling ? rollout.rolling() : rollout.recreating()
+    var steps = rollout.spec.isRolling ? rollout.rollingUpdateSteps() : rollout.recreateSteps()
     let mayCreate = rollout.spec.isRolling || steps.isEmpty && !rollout.oldPodsRemain
-    if rollout.newest == nil && mayCreate { return create(rollout) }
-    if rollout.isComplete { steps += rollout.cleanUp() }
-    return finish(rollout, steps, .rollout, news: rollout.foundNews)
+    if rollout.newSetIndex == nil && mayCreate { return create(rollout) }
+    if rollout.isComplete { steps += rollout.cleanupSteps() }
+    return finish(rollout, steps, .rollout, condition: rollout.foundReplicaSetCondition)
   }
 
   private static func create(_ rollout: Rollout) -> Plan {
     let collisions = rollout.status.collisionCount?.asCount ?? 0
-    switch rollout.creation(collisions: collisions) {
-    case .make(let step, let key):
+    switch rollout.planCreation(collisions: collisions) {
+    case .create(let step, let key):
       // The steering controller trusts the revision of a Deployment whose status is up to date.
-      if rollout.isSteered { return Plan([step]) }
-      let report = rollout.report(
-        .rollout, news: rollout.createdNews(key), revision: rollout.wantedRevision)
+      if rollout.usesReplicaOverride { return Plan([step]) }
+      let report = rollout.statusUpdate(
+        .rollout, condition: rollout.createdReplicaSetCondition(key), revision: rollout.nextRevision
+      )
       return rollout.plan([step], report)
     case .collision:
-      let report = rollout.report(.rollout, collisions: collisions + 1)
+      let report = rollout.statusUpdate(.rollout, collisions: collisions + 1)
       return Plan([report.step].compactMap { $0 })
     }
   }
 
   /// The status comes last: the steps before it compare the Deployment.
   private static func finish(
-    _ rollout: Rollout, _ steps: [Step], _ scope: Rollout.Scope,
-    news: Condition? = nil
+    _ rollout: Rollout, _ steps: [Step], _ scope: Rollout.StatusScope,
+    condition: Condition? = nil
   ) -> Plan {
-    rollout.plan(steps, rollout.report(scope, news: news))
+    rollout.plan(steps, rollout.statusUpdate(scope, condition: condition))
   }
 }
 
 extension Rollout {
   fileprivate func plan(_ steps: [Step], _ report: (step: Step?, lookAgain: Duration?)) -> Plan {
-    var plan = Plan(steps + [report.step].compactMap { $0 }, lookAgain: report.lookAgain)
-    plan.awaits = awaits
+    var plan = Plan(steps + [report.step].compactMap { $0 }, requeueAfter: report.lookAgain)
+    plan.awaitedRevision = awaitedRevision
     return plan
   }
 }

@@ -6,53 +6,55 @@ struct DeploymentSpec {
   let replicas: Int64
   let minReadySeconds: Int64
   let selector: LabelSelector
-  let matchers: MetaV1.LabelSelector
+  let rawSelector: MetaV1.LabelSelector
   let template: CoreV1.PodTemplateSpec
   let isPaused: Bool
   /// Nil keeps every ReplicaSet.
-  let historyMax: Int64?
+  let revisionHistoryLimit: Int64?
   /// Nil: no rollout is ever late.
   let progressDeadlineSeconds: Int64?
   /// Pods beyond `replicas` during a rolling update; 0 for the strategy Recreate.
-  let surgeMax: Int64
+  let maxSurge: Int64
   /// Pods that may be missing during a rolling update; 0 for the strategy Recreate.
-  let unavailableMax: Int64
+  let maxUnavailable: Int64
   let isRolling: Bool
-  let wishes: RolloutOptions
+  let options: RolloutOptions
 
   /// Returns nil for an invalid selector.
   init?(_ deployment: StoredObject) {
     guard let selector = LabelSelector(ofWorkload: deployment) else { return nil }
     let spec = AppsV1.Deployment(deployment).spec
     self.selector = selector
-    matchers = spec.selector ?? .empty
+    rawSelector = spec.selector ?? .empty
     template = spec.template
-    wishes = RolloutOptions(of: deployment)
+    options = RolloutOptions(of: deployment)
     replicas = spec.replicas?.asCount ?? 1
     minReadySeconds = max(0, spec.minReadySeconds)
     isPaused = spec.paused
-    historyMax = Self.bounded(spec.revisionHistoryLimit?.asCount)
-    progressDeadlineSeconds = Self.bounded(spec.progressDeadlineSeconds?.asCount)
+    revisionHistoryLimit = Self.nilIfUnlimited(spec.revisionHistoryLimit?.asCount)
+    progressDeadlineSeconds = Self.nilIfUnlimited(spec.progressDeadlineSeconds?.asCount)
     isRolling = spec.strategy.type != "Recreate"
     let rolling = spec.strategy.rollingUpdate
-    (surgeMax, unavailableMax) =
+    (maxSurge, maxUnavailable) =
       isRolling
-      ? Self.fenceposts(
+      ? Self.resolveFenceposts(
         surge: rolling?.maxSurge, unavailable: rolling?.maxUnavailable, of: replicas)
       : (0, 0)
   }
 
   /// Pods of all its ReplicaSets together, never more.
-  var podsMax: Int64 { replicas + surgeMax }
+  var podsMax: Int64 { replicas + maxSurge }
   /// Available pods, never fewer by a rollout's doing.
-  var availableMin: Int64 { replicas - unavailableMax }
+  var availableMin: Int64 { replicas - maxUnavailable }
 
   /// Kubernetes takes the largest 32-bit number as none.
-  private static func bounded(_ count: Int64?) -> Int64? { count == Int64(Int32.max) ? nil : count }
+  private static func nilIfUnlimited(_ count: Int64?) -> Int64? {
+    count == Int64(Int32.max) ? nil : count
+  }
 
   /// The surge rounded up, the unavailable ones down; when both come to nothing, one pod may be
   /// unavailable, else no rollout would end (deploymentutil.ResolveFenceposts).
-  private static func fenceposts(
+  private static func resolveFenceposts(
     surge: IntOrString?, unavailable: IntOrString?, of replicas: Int64
   ) -> (surge: Int64, unavailable: Int64) {
     let quarter = IntOrString.string("25%")

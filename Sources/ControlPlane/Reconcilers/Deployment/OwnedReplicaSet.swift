@@ -37,7 +37,7 @@ struct OwnedReplicaSet {
     replicas = set.spec.replicas?.asCount ?? 1
     minReadySeconds = max(0, set.spec.minReadySeconds)
     status = Status(set.status)
-    revision = Self.number(object.meta.annotations[RolloutAnnotation.revision]) ?? 0
+    revision = Self.number(object.meta.annotations[DeploymentAnnotation.revision]) ?? 0
   }
 
   var name: String { key.name }
@@ -47,15 +47,15 @@ struct OwnedReplicaSet {
   /// It asks for pods, and gets them: one being deleted gets none.
   var isActive: Bool { replicas > 0 && !isBeingDeleted }
   /// `deployment.kubernetes.io/desired-replicas`: the Deployment's number that it was sized for.
-  var desired: Int64? { annotated(RolloutAnnotation.desiredReplicas) }
+  var desired: Int64? { intAnnotation(DeploymentAnnotation.desiredReplicas) }
   /// `deployment.kubernetes.io/max-replicas`
-  var mostAtDesired: Int64? { annotated(RolloutAnnotation.maxReplicas) }
+  var maxAtDesired: Int64? { intAnnotation(DeploymentAnnotation.maxReplicas) }
 
   /// Its controller knows what it asks for: from then on it has `status.replicas` pods or what it
   /// asks for, whichever is more.
   var isObserved: Bool { status.observedGeneration >= object.meta.generation }
 
-  private func annotated(_ name: String) -> Int64? {
+  private func intAnnotation(_ name: String) -> Int64? {
     Self.number(object.meta.annotations[name]).map { min($0, Int64(Int32.max)) }
   }
 
@@ -78,7 +78,7 @@ extension OwnedReplicaSet {
 }
 
 /// Annotations that a Deployment's controller writes (pkg/controller/deployment/util).
-enum RolloutAnnotation {
+enum DeploymentAnnotation {
   static let revision = "deployment.kubernetes.io/revision"
   static let revisionHistory = "deployment.kubernetes.io/revision-history"
   static let desiredReplicas = "deployment.kubernetes.io/desired-replicas"
@@ -88,9 +88,9 @@ enum RolloutAnnotation {
   static let fallback = "keelson.dev/last-complete"
 
   /// Those of a Deployment that its ReplicaSets do not get.
-  static let kept: Set<String> = [
+  static let notCopied: Set<String> = [
     revision, revisionHistory, desiredReplicas, maxReplicas, fallback,
-    RestartOnChange.noteAnnotation, SteeringOrder.annotation, DeletionProtection.annotation,
+    RestartOnChange.digestsAnnotation, ReplicaOverride.annotation, DeletionProtection.annotation,
     "kubectl.kubernetes.io/last-applied-configuration",
     "deprecated.deployment.rollback.to",
   ]

@@ -17,44 +17,46 @@ public struct RestartOnChange: Reconciler {
   ]
 
   /// Holds `ConfigMap/settings=5c9f7d,Secret/db=none`.
-  static let noteAnnotation = "keelson.dev/variable-sources"
+  static let digestsAnnotation = "keelson.dev/variable-sources"
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let new, let key = new.objectKey else { return [] }
     if key.kind == .deployment { return Self.sources(of: new).isEmpty ? [] : [.object(key)] }
-    return view.members(of: .deploymentsFollowingSources(namespace: key.namespace))
+    return view.members(of: .deploymentsWatchingConfig(namespace: key.namespace))
       .filter { Self.sources(of: $0).contains(key) }.map { .key($0.key) }
   }
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
-    guard case .key(let place) = key, let deployment = view[place] else { return .nothing }
-    let before = deployment.meta.annotations[Self.noteAnnotation] ?? ""
-    let noted = Dictionary(
+    guard case .key(let storeKey) = key, let deployment = view[storeKey] else { return .nothing }
+    let before = deployment.meta.annotations[Self.digestsAnnotation] ?? ""
+    let recorded = Dictionary(
       before.split(byte: ",").map { (String($0.prefix { $0 != "=" }), String($0)) }
     ) { first, _ in first }
     var changed: [String] = []
-    let note = Self.sources(of: deployment).map { source in
+    let digests = Self.sources(of: deployment).map { source in
       let name = "\(source.kind.name)/\(source.name)"
-      let old = noted[name]
+      let old = recorded[name]
       // A source that is gone restarts nothing: the new pods might not be able to begin.
       guard let object = view[source] else { return old ?? "\(name)=none" }
       let new = "\(name)=\(Self.digest(of: object))"
       if old != nil, old != new { changed.append(name) }
       return new
     }.joined(separator: ",")
-    if note.isEmpty || note == before { return .nothing }
+    if digests.isEmpty || digests == before { return .nothing }
     // A source that was made just before the Deployment must not be noted as missing.
-    if view.reached < deployment.modRevision { return .waiting(for: deployment.modRevision) }
+    if view.syncedRevision < deployment.modRevision { return .waiting(for: deployment.modRevision) }
 
     var updated = AppsV1.Deployment(deployment)
-    updated.metadata.annotations[Self.noteAnnotation] = note
+    updated.metadata.annotations[Self.digestsAnnotation] = digests
     if changed.isEmpty { return Plan([Step([.update(from: deployment, to: updated.json)])]) }
-    updated.spec.template.metadata.annotations[Self.noteAnnotation] = note
-    let event = EventNote(
+    updated.spec.template.metadata.annotations[Self.digestsAnnotation] = digests
+    let event = PlannedEvent(
       regarding: deployment, reason: "SourceChanged",
       message: "Restarting pods: \(changed.joined(separator: ", ")) changed")
     return Plan([Step([.update(from: deployment, to: updated.json)], event: event)])

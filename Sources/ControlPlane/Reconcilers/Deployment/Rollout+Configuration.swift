@@ -13,7 +13,7 @@ extension Rollout {
   private typealias Source = ConfigurationPins.Source
 
   private var sources: [Source] {
-    spec.wishes.rollsOnChange ? ConfigurationPins.sources(of: spec.template) : []
+    spec.options.rollsOnChange ? ConfigurationPins.sources(of: spec.template) : []
   }
 
   /// Pins each source to the copy of its latest data.
@@ -25,7 +25,7 @@ extension Rollout {
 
   /// Takes over a copy that one of the revisions pins, and that an earlier Deployment has orphaned
   /// together with that revision.
-  func copyAdoption() -> Step? {
+  func adoptCopyStep() -> Step? {
     for set in sets {
       for (source, name) in ConfigurationPins(of: set.template).copies.sorted(by: { $0.1 < $1.1 }) {
         guard let copy = view[ObjectKey(source.kind, namespace: key.namespace, name: name)],
@@ -39,28 +39,28 @@ extension Rollout {
   }
 
   /// Returns whether a template pins a copy that is gone, so that its pods could not start.
-  func hasLostCopy(_ template: CoreV1.PodTemplateSpec) -> Bool {
-    ConfigurationPins(of: template).copies.contains { !holds($0.value, for: $0.key) }
+  func hasMissingCopy(_ template: CoreV1.PodTemplateSpec) -> Bool {
+    ConfigurationPins(of: template).copies.contains { !isValidPin($0.value, for: $0.key) }
   }
 
-  private func holds(_ pin: String?, for source: Source) -> Bool {
+  private func isValidPin(_ pin: String?, for source: Source) -> Bool {
     pin == source.name || copies.contains { $0.source == source && $0.name == pin }
   }
 
   /// Returns the next write that copies and pins need; nil once the template may be rolled out.
-  func configuration(_ random: inout PRNG) -> Step? {
+  func configurationStep(_ random: inout PRNG) -> Step? {
     // First, since a quota may leave no room for a new copy.
     if let copy = unusedCopy {
       return Step([.delete(copy.object, DeleteOptions())], guards: [.unchanged(deployment)])
     }
     for source in sources {
-      if let step = change(of: source, &random) { return step }
+      if let step = sourceChangeStep(of: source, &random) { return step }
     }
-    return repinning()
+    return repinStep()
   }
 
   /// A source that is gone is no change: pods go on with its last copy.
-  private func change(of source: Source, _ random: inout PRNG) -> Step? {
+  private func sourceChangeStep(of source: Source, _ random: inout PRNG) -> Step? {
     let own = copies.filter { $0.source == source }
     guard let original = view[ObjectKey(source.kind, namespace: key.namespace, name: source.name)],
       own.last?.hasData(of: original) != true
@@ -69,10 +69,10 @@ extension Rollout {
     let name: String
     let intent: Intent
     // Data that comes back finds its copy again, and with it its ReplicaSet.
-    if let known = own.first(where: { $0.hasData(of: original) }) {
-      var copy = AnyKind.Object(known.object)
+    if let existing = own.first(where: { $0.hasData(of: original) }) {
+      var copy = AnyKind.Object(existing.object)
       copy.metadata.annotations[ConfigurationCopy.versionAnnotation] = String(version)
-      (name, intent) = (known.name, .update(from: known.object, to: copy.json))
+      (name, intent) = (existing.name, .update(from: existing.object, to: copy.json))
     } else {
       // A name made from the data would let readers of the Deployment test guesses at a Secret.
       name = ObjectNames.generated(source.name + "-", &random)
@@ -84,21 +84,21 @@ extension Rollout {
     guard pins.copies.updateValue(name, forKey: source) != name else {
       return Step([intent], guards: [.unchanged(original), .unchanged(deployment)])
     }
-    let event = EventNote(
+    let event = PlannedEvent(
       regarding: deployment, reason: "SourceChanged",
       message: "Rolling out pods that use \(name), an immutable copy of \(source)")
-    return Step([intent, writing(pins)], guards: [.unchanged(original)], event: event)
+    return Step([intent, updateIntent(pins)], guards: [.unchanged(original)], event: event)
   }
 
   /// Drops the pins of sources that are used no longer, and replaces those that name no copy.
   /// A source that has never been there is pinned to itself, which a rollback can return to.
-  private func repinning() -> Step? {
-    let (present, latest) = (ConfigurationPins(of: spec.template), latestPins)
+  private func repinStep() -> Step? {
+    let (current, latest) = (ConfigurationPins(of: spec.template), latestPins)
     var pins = ConfigurationPins()
-    var event: EventNote?
+    var event: PlannedEvent?
     for source in sources {
-      let pin = present.copies[source]
-      guard !holds(pin, for: source) else {
+      let pin = current.copies[source]
+      guard !isValidPin(pin, for: source) else {
         pins.copies[source] = pin
         continue
       }
@@ -109,10 +109,10 @@ extension Rollout {
         "\(pin), the immutable copy of \(source) that the pod template uses, was deleted; "
           + "using the latest data instead")
     }
-    return pins == present ? nil : Step([writing(pins)], event: event)
+    return pins == current ? nil : Step([updateIntent(pins)], event: event)
   }
 
-  private func writing(_ pins: ConfigurationPins) -> Intent {
+  private func updateIntent(_ pins: ConfigurationPins) -> Intent {
     var updated = AppsV1.Deployment(deployment)
     pins.write(into: &updated.spec.template)
     return .update(from: deployment, to: updated.json)

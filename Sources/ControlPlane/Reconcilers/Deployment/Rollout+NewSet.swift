@@ -7,68 +7,69 @@ import ReconcilerKit
 extension Rollout {
   /// What a new set comes to: made, or found under its name by chance.
   enum Creation {
-    case make(Step, ObjectKey)
+    case create(Step, ObjectKey)
     /// Another object has the name: `status.collisionCount` makes another one.
     case collision
   }
 
-  func creation(collisions: Int64) -> Creation {
+  func planCreation(collisions: Int64) -> Creation {
     let hash = TemplateHash.text(of: spec.template.value, collisions: collisions)
     // A name has 253 characters at most (RFC 1123 subdomain).
     let base = String(decoding: key.name.utf8.prefix(253 - 1 - hash.utf8.count), as: UTF8.self)
     let setKey = ObjectKey(.replicaSet, namespace: key.namespace, name: "\(base)-\(hash)")
     guard view[setKey] == nil else { return .collision }
     // Where nobody can say how many fit, the set begins empty and grows.
-    let wanted = isSteered ? 0 : min(growthMax, room(for: nil) ?? 0)
-    var event: EventNote?
-    if wanted > 0 {
-      event = EventNote(
+    let replicas = usesReplicaOverride ? 0 : min(newSetReplicasMax, capacity(for: nil) ?? 0)
+    var event: PlannedEvent?
+    if replicas > 0 {
+      event = PlannedEvent(
         regarding: deployment, reason: "ScalingReplicaSet",
-        message: "Scaled up replica set \(setKey.name) from 0 to \(wanted)")
+        message: "Scaled up replica set \(setKey.name) from 0 to \(replicas)")
     }
     let step = Step(
-      [.create(.replicaSet, set(setKey, hash: hash, replicas: wanted))],
+      [.create(.replicaSet, replicaSet(setKey, hash: hash, replicas: replicas))],
       guards: [.unchanged(deployment)], event: event)
-    return .make(step, setKey)
+    return .create(step, setKey)
   }
 
-  private func set(_ setKey: ObjectKey, hash: String, replicas: Int64) -> JSONObject {
+  private func replicaSet(_ setKey: ObjectKey, hash: String, replicas: Int64) -> JSONObject {
     var template = spec.template
     template.metadata.labels[TemplateHash.label] = hash
-    var selector = spec.matchers
+    var selector = spec.rawSelector
     selector.matchLabels[TemplateHash.label] = hash
-    var set = AppsV1.ReplicaSet.empty
-    (set.apiVersion, set.kind) = (Kind.replicaSet.apiVersion, Kind.replicaSet.name)
-    set.metadata = MetaV1.ObjectMeta {
+    var replicaSet = AppsV1.ReplicaSet.empty
+    (replicaSet.apiVersion, replicaSet.kind) = (Kind.replicaSet.apiVersion, Kind.replicaSet.name)
+    replicaSet.metadata = MetaV1.ObjectMeta {
       ($0.name, $0.namespace) = (setKey.name, setKey.namespace)
       $0.labels = template.metadata.labels
-      $0.ownerReferences = deployment.asController
+      $0.ownerReferences = deployment.controllerReferences
     }
-    set.spec = AppsV1.ReplicaSetSpec {
+    replicaSet.spec = AppsV1.ReplicaSetSpec {
       ($0.replicas, $0.minReadySeconds) = (replicas, spec.minReadySeconds)
       ($0.selector, $0.template) = (selector, template)
     }
-    set.annotate(copied + [(RolloutAnnotation.revision, String(wantedRevision))] + sizes)
-    return set.json
+    replicaSet.annotate(
+      copiedAnnotations + [(DeploymentAnnotation.revision, String(nextRevision))] + sizeAnnotations)
+    return replicaSet.json
   }
 
   /// The Deployment's annotations that its newest set gets too, in the order of the Deployment.
-  private var copied: [(name: String, value: String)] {
+  private var copiedAnnotations: [(name: String, value: String)] {
     AppsV1.Deployment(deployment).metadata.annotations.entries.filter {
-      !RolloutAnnotation.kept.contains($0.name)
+      !DeploymentAnnotation.notCopied.contains($0.name)
     }
   }
 
   /// The newest set with the Deployment's annotations and the highest revision: an old template
   /// that comes back is a rollback to it (deploymentutil.SetNewReplicaSetAnnotations). Nil if
   /// all is so already.
-  func renewal(of set: OwnedReplicaSet) -> Step? {
+  func syncNewSetStep(of set: OwnedReplicaSet) -> Step? {
     let before = set.object.meta.annotations
-    var changes = copied.filter { before[$0.name] != $0.value }
-    if set.revision < wantedRevision {
-      changes.append((RolloutAnnotation.revision, String(wantedRevision)))
-      if let old = before[RolloutAnnotation.revision] {
-        changes.append((RolloutAnnotation.revisionHistory, history(before, adding: old)))
+    var changes = copiedAnnotations.filter { before[$0.name] != $0.value }
+    if set.revision < nextRevision {
+      changes.append((DeploymentAnnotation.revision, String(nextRevision)))
+      if let old = before[DeploymentAnnotation.revision] {
+        changes.append((DeploymentAnnotation.revisionHistory, history(before, adding: old)))
       }
     }
     guard !changes.isEmpty || set.minReadySeconds != spec.minReadySeconds else { return nil }
@@ -80,7 +81,7 @@ extension Rollout {
 
   /// The earlier revisions of a ReplicaSet, limited to the last 2,000 bytes.
   private func history(_ annotations: [String: String], adding revision: String) -> String {
-    var revisions = (annotations[RolloutAnnotation.revisionHistory] ?? "").split(byte: ",")[...]
+    var revisions = (annotations[DeploymentAnnotation.revisionHistory] ?? "").split(byte: ",")[...]
     revisions.append(revision[...])
     var length = revisions.reduce(-1) { $0 + $1.utf8.count + 1 }
     while revisions.count > 1, length > 2000 { length -= revisions.removeFirst().utf8.count + 1 }
@@ -88,18 +89,18 @@ extension Rollout {
   }
 
   /// Copies the newest set's revision to the Deployment. Returns nil if it has that revision.
-  func revisionNote(_ set: OwnedReplicaSet) -> Step? {
-    guard let revision = set.object.meta.annotations[RolloutAnnotation.revision],
-      deployment.meta.annotations[RolloutAnnotation.revision] != revision
+  func syncRevisionStep(_ set: OwnedReplicaSet) -> Step? {
+    guard let revision = set.object.meta.annotations[DeploymentAnnotation.revision],
+      deployment.meta.annotations[DeploymentAnnotation.revision] != revision
     else { return nil }
     var updated = AppsV1.Deployment(deployment)
-    updated.metadata.annotations[RolloutAnnotation.revision] = revision
+    updated.metadata.annotations[DeploymentAnnotation.revision] = revision
     return Step([.update(from: deployment, to: updated.json)])
   }
 
   /// Old sets beyond the history's limit, the lowest revisions first; those with pods stay.
-  func cleanUp() -> [Step] {
-    guard let limit = spec.historyMax else { return [] }
+  func cleanupSteps() -> [Step] {
+    guard let limit = spec.revisionHistoryLimit else { return [] }
     let old = oldSets.filter { !$0.isBeingDeleted }.sorted {
       $0.revision != $1.revision
         ? $0.revision < $1.revision : OwnedReplicaSet.isOlder($0, $1)

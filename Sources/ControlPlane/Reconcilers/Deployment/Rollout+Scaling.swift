@@ -9,37 +9,38 @@ extension Rollout {
   // MARK: - The Deployment was scaled
 
   /// A set was sized for another number of replicas (isScalingEvent).
-  var isScaled: Bool {
+  var isScalingEvent: Bool {
     sets.contains { $0.isActive && $0.desired != nil && $0.desired != spec.replicas }
   }
 
   /// Resizes what is there without rolling further: the one set that has pods, or all of them in
   /// proportion (deployment controller, scale).
-  func resizing() -> [Step] {
+  func scale() -> [Step] {
     let active = sets.indices.filter { sets[$0].isActive }
     if active.count <= 1 {
-      guard let place = active.first ?? newest ?? sets.indices.last else { return [] }
-      return resizing(place, to: spec.replicas).map { [$0] } ?? []
+      guard let index = active.first ?? newSetIndex ?? sets.indices.last else { return [] }
+      return scale(index, to: spec.replicas).map { [$0] } ?? []
     }
-    if let newest, isSaturated(sets[newest]) {
-      return oldSets.filter(\.isActive).compactMap { scaling($0, to: 0) }
+    if let newSetIndex, isSaturated(sets[newSetIndex]) {
+      return oldSets.filter(\.isActive).compactMap { scaleStep($0, to: 0) }
     }
     if let newSet, newSet.replicas == 1, canary != nil {
-      return proportional(active.filter { $0 != newest }, to: besideCanary)
-        + [scaling(newSet, to: 1)].compactMap(\.self)
+      return scaleProportionally(active.filter { $0 != newSetIndex }, to: oldReplicasDuringCanary)
+        + [scaleStep(newSet, to: 1)].compactMap(\.self)
     }
-    return spec.isRolling ? proportional(active, to: spec.replicas > 0 ? spec.podsMax : 0) : []
+    return spec.isRolling
+      ? scaleProportionally(active, to: spec.replicas > 0 ? spec.podsMax : 0) : []
   }
 
   /// Up only as far as there is room.
-  private func resizing(_ place: Int, to replicas: Int64) -> Step? {
-    let set = sets[place]
+  private func scale(_ index: Int, to replicas: Int64) -> Step? {
+    let set = sets[index]
     if set.isBeingDeleted { return nil }
-    guard replicas > set.replicas else { return scaling(set, to: replicas) }
-    guard let room = room(for: place) else { return nil }
-    let reachable = max(set.replicas, min(replicas, room))
+    guard replicas > set.replicas else { return scaleStep(set, to: replicas) }
+    guard let capacity = capacity(for: index) else { return nil }
+    let reachable = max(set.replicas, min(replicas, capacity))
     // Without room for any the set waits; sized for the new number it would seem done.
-    return reachable > set.replicas ? scaling(set, to: reachable) : nil
+    return reachable > set.replicas ? scaleStep(set, to: reachable) : nil
   }
 
   private func isSaturated(_ set: OwnedReplicaSet) -> Bool {
@@ -47,36 +48,36 @@ extension Rollout {
       && set.status.available == spec.replicas
   }
 
-  private func proportional(_ active: [Int], to goal: Int64) -> [Step] {
+  private func scaleProportionally(_ active: [Int], to targetTotal: Int64) -> [Step] {
     let total = active.reduce(0) { $0 + sets[$1].replicas }
-    let toAdd = goal - total
+    let toAdd = targetTotal - total
     // The largest first; of equal ones, when growing the newest, when shrinking the oldest.
-    let order = active.sorted { left, right in
-      if sets[left].replicas != sets[right].replicas {
-        return sets[left].replicas > sets[right].replicas
+    let order = active.sorted { lhs, rhs in
+      if sets[lhs].replicas != sets[rhs].replicas {
+        return sets[lhs].replicas > sets[rhs].replicas
       }
-      return toAdd > 0 ? left > right : left < right
+      return toAdd > 0 ? lhs > rhs : lhs < rhs
     }
     var added: Int64 = 0
-    var sizes = order.map { place in
-      let share = share(of: sets[place], toAdd: toAdd, added: added)
+    var sizes = order.map { index in
+      let share = share(of: sets[index], toAdd: toAdd, added: added)
       added += share
-      return sets[place].replicas + share
+      return sets[index].replicas + share
     }
     if let first = sizes.first { sizes[0] = max(0, first + toAdd - added) }
     var steps: [Step] = []
-    var spare = toAdd > 0 ? room(for: nil) ?? 0 : 0
+    var spare = toAdd > 0 ? capacity(for: nil) ?? 0 : 0
     // With a surge far above 100 %, a set would create pods that the next step deletes.
     let sizeMax = min(2 * spec.replicas, Int64(Int32.max))
-    for (place, proportionalSize) in zip(order, sizes) {
-      let set = sets[place]
+    for (index, proportionalSize) in zip(order, sizes) {
+      let set = sets[index]
       let size = min(proportionalSize, max(set.replicas, sizeMax))
       let growth = min(max(0, size - set.replicas), spare)
       spare -= growth
       let reachable = size > set.replicas ? set.replicas + growth : size
       // What does not fit yet is tried again when there is room: until then it is not sized.
       if reachable < size && growth == 0 { continue }
-      if let step = scaling(set, to: reachable) { steps.append(step) }
+      if let step = scaleStep(set, to: reachable) { steps.append(step) }
     }
     return steps
   }
@@ -85,32 +86,32 @@ extension Rollout {
   /// its share of the whole.
   private func share(of set: OwnedReplicaSet, toAdd: Int64, added: Int64) -> Int64 {
     guard toAdd != 0, toAdd != added else { return 0 }
-    let left = toAdd - added
-    guard spec.replicas > 0 else { return max(-set.replicas, left) }
-    var before = set.mostAtDesired ?? 0
+    let remaining = toAdd - added
+    guard spec.replicas > 0 else { return max(-set.replicas, remaining) }
+    var before = set.maxAtDesired ?? 0
     if before == 0 { before = status.replicas }
     guard before > 0 else { return 0 }
     // Rounded half up; counts fit 32 bits, so that nothing overflows.
     let (product, divisor) = (set.replicas * spec.podsMax, before)
     let size = (product / divisor) + (product % divisor >= divisor - divisor / 2 ? 1 : 0)
     let share = min(size, Int64(Int32.max)) - set.replicas
-    return toAdd > 0 ? min(share, left) : max(share, left)
+    return toAdd > 0 ? min(share, remaining) : max(share, remaining)
   }
 
   // MARK: - Rolling update
 
   /// The next sizes on the way to the newest template.
-  func rolling() -> [Step] {
-    guard let newest, !sets[newest].isBeingDeleted else { return [] }
+  func rollingUpdateSteps() -> [Step] {
+    guard let newSetIndex, !sets[newSetIndex].isBeingDeleted else { return [] }
     var steps: [Step] = []
-    let set = sets[newest]
+    let set = sets[newSetIndex]
     if set.replicas > spec.replicas {
-      if let step = scaling(set, to: spec.replicas) { steps.append(step) }
-    } else if set.replicas < spec.replicas, let room = room(for: newest) {
-      let reachable = min(growthMax, room)
-      if reachable > set.replicas, let step = scaling(set, to: reachable) { steps.append(step) }
+      if let step = scaleStep(set, to: spec.replicas) { steps.append(step) }
+    } else if set.replicas < spec.replicas, let capacity = capacity(for: newSetIndex) {
+      let reachable = min(newSetReplicasMax, capacity)
+      if reachable > set.replicas, let step = scaleStep(set, to: reachable) { steps.append(step) }
     }
-    return steps + shrinking(beside: set)
+    return steps + scaleDownOldSets(newSet: set)
   }
 
   /// Takes from the old sets what the strategy allows: first pods that are not ready, then
@@ -118,37 +119,41 @@ extension Rollout {
   ///
   /// Kubernetes counts what the sets' statuses call available, so that pods count that a set is
   /// about to delete. Here those count that stay for sure.
-  private func shrinking(beside new: OwnedReplicaSet) -> [Step] {
+  private func scaleDownOldSets(newSet new: OwnedReplicaSet) -> [Step] {
     var old = oldSets.filter { $0.isActive }
     guard !old.isEmpty else { return [] }
     let total = sets.reduce(0) { $0 + $1.replicas }
     // A canary stands in for no pod, and earlier canaries are the first to go.
-    let isTrial = canary != nil
-    if isTrial { old.sort { $0.revision > $1.revision } }
-    let availableMin = isTrial ? besideCanary : spec.availableMin
-    let newKept = isTrial ? 0 : holding(new).kept(at: min(new.replicas, spec.replicas))
-    let newUnavailable = new.replicas - min(newKept, new.replicas)
-    let mostTaken = total - availableMin - newUnavailable
-    guard mostTaken > 0 else { return [] }
-    let pods = old.map(holding)
+    let hasCanary = canary != nil
+    if hasCanary { old.sort { $0.revision > $1.revision } }
+    let availableMin = hasCanary ? oldReplicasDuringCanary : spec.availableMin
+    let newAvailable =
+      hasCanary ? 0 : podBounds(new).remainingAvailable(at: min(new.replicas, spec.replicas))
+    let newUnavailable = new.replicas - min(newAvailable, new.replicas)
+    let scaleDownMax = total - availableMin - newUnavailable
+    guard scaleDownMax > 0 else { return [] }
+    let pods = old.map(podBounds)
     var sizes: [Int64] = []
-    var taken: Int64 = 0
+    var removed: Int64 = 0
     for (set, pods) in zip(old, pods) {
-      let part = min(max(0, set.replicas - pods.ready), mostTaken - taken)
-      taken += part
+      let part = min(max(0, set.replicas - pods.ready), scaleDownMax - removed)
+      removed += part
       sizes.append(set.replicas - part)
     }
-    var kept = zip(pods, sizes).reduce(newKept) { $0 + $1.0.kept(at: $1.1) }
-    for place in old.indices {
-      let spare = kept - availableMin
+    var stillAvailable = zip(pods, sizes).reduce(newAvailable) {
+      $0 + $1.0.remainingAvailable(at: $1.1)
+    }
+    for index in old.indices {
+      let spare = stillAvailable - availableMin
       guard spare > 0 else { break }
       // Each pod less costs one available pod at most.
-      let size = max(0, sizes[place] - spare)
-      kept -= pods[place].kept(at: sizes[place]) - pods[place].kept(at: size)
-      sizes[place] = size
+      let size = max(0, sizes[index] - spare)
+      stillAvailable -=
+        pods[index].remainingAvailable(at: sizes[index]) - pods[index].remainingAvailable(at: size)
+      sizes[index] = size
     }
     return zip(old, sizes).compactMap { set, size in
-      size < set.replicas ? scaling(set, to: size, guards: stillUnready(of: set)) : nil
+      size < set.replicas ? scaleStep(set, to: size, guards: unreadyPodGuards(of: set)) : nil
     }
   }
 
@@ -157,7 +162,7 @@ extension Rollout {
 
   /// That the pods which cost nothing, since they are not ready, have not become ready meanwhile:
   /// this view may be older than they are.
-  private func stillUnready(of set: OwnedReplicaSet) -> [Guard] {
+  private func unreadyPodGuards(of set: OwnedReplicaSet) -> [Guard] {
     let unready = ControllerRefManager.controlled(.pod, by: set.object, in: view).filter {
       $0.isActivePod && $0.pod?.isReady == false
     }
@@ -167,12 +172,12 @@ extension Rollout {
   // MARK: - Recreate
 
   /// First no old pod may be left, then the new ones come.
-  func recreating() -> [Step] {
+  func recreateSteps() -> [Step] {
     let old = oldSets.filter { $0.isActive }
-    guard old.isEmpty else { return old.compactMap { scaling($0, to: 0) } }
-    guard !oldPodsRemain, let newest, !sets[newest].isBeingDeleted,
-      sets[newest].replicas != spec.replicas
+    guard old.isEmpty else { return old.compactMap { scaleStep($0, to: 0) } }
+    guard !oldPodsRemain, let newSetIndex, !sets[newSetIndex].isBeingDeleted,
+      sets[newSetIndex].replicas != spec.replicas
     else { return [] }
-    return resizing(newest, to: spec.replicas).map { [$0] } ?? []
+    return scale(newSetIndex, to: spec.replicas).map { [$0] } ?? []
   }
 }

@@ -39,7 +39,7 @@ extension Rollout {
   }
 
   /// The condition Progressing as it was written last.
-  var progress: Condition? { status.conditions[Self.progressing] }
+  var progressingCondition: Condition? { status.conditions[Self.progressing] }
 
   /// Names the present rollout in messages.
   var subject: String { newSet.map { "ReplicaSet \"\($0.name)\"" } ?? "Deployment \"\(key.name)\"" }
@@ -49,25 +49,26 @@ extension Rollout {
 
   /// The status says that this very rollout has passed its deadline.
   var hasTimedOut: Bool {
-    isObserved && progress?.reason == "ProgressDeadlineExceeded" && !tellsOfEarlierRollout
+    isObserved && progressingCondition?.reason == "ProgressDeadlineExceeded"
+      && !reportsEarlierRollout
   }
 
   /// The condition still says how the rollout of another set ended.
-  private var tellsOfEarlierRollout: Bool {
-    ["NewReplicaSetAvailable", "ProgressDeadlineExceeded"].contains(progress?.reason)
-      && progress?.message.hasPrefix(subject) != true
+  private var reportsEarlierRollout: Bool {
+    ["NewReplicaSetAvailable", "ProgressDeadlineExceeded"].contains(progressingCondition?.reason)
+      && progressingCondition?.message.hasPrefix(subject) != true
   }
 
   /// A condition to say before anything else: the rollout was paused or resumed, so that its time
   /// is not counted (checkPausedConditions).
-  var pauseNews: Condition? {
+  var pauseCondition: Condition? {
     guard spec.progressDeadlineSeconds != nil else { return nil }
-    let reason = progress?.reason
+    let reason = progressingCondition?.reason
     if reason == "ProgressDeadlineExceeded" { return nil }
     if spec.isPaused, reason != "DeploymentPaused" {
       return .init(Self.progressing, "Unknown", "DeploymentPaused", "Deployment is paused")
     }
-    if !spec.isPaused, reason == "DeploymentPaused" || reason == Self.steeredReason {
+    if !spec.isPaused, reason == "DeploymentPaused" || reason == Self.replicaOverrideReason {
       return .init(Self.progressing, "Unknown", "DeploymentResumed", "Deployment is resumed")
     }
     return nil
@@ -75,15 +76,15 @@ extension Rollout {
 
   /// The newest set is there, and nothing has been said of the rollout yet. Kubernetes lets
   /// an earlier verdict stand when an old set comes back; a revert needs the deadline to run.
-  var foundNews: Condition? {
+  var foundReplicaSetCondition: Condition? {
     guard spec.progressDeadlineSeconds != nil, let newSet,
-      progress == nil || spec.wishes.reverts && tellsOfEarlierRollout
+      progressingCondition == nil || spec.options.revertsOnFailure && reportsEarlierRollout
     else { return nil }
     return .init(
       Self.progressing, "True", "FoundNewReplicaSet", "Found new replica set \"\(newSet.name)\"")
   }
 
-  func createdNews(_ set: ObjectKey) -> Condition? {
+  func createdReplicaSetCondition(_ set: ObjectKey) -> Condition? {
     guard spec.progressDeadlineSeconds != nil else { return nil }
     return .init(
       Self.progressing, "True", "NewReplicaSetCreated", "Created new replica set \"\(set.name)\"")
@@ -91,23 +92,24 @@ extension Rollout {
 
   // MARK: - The status
 
-  enum Scope {
+  enum StatusScope {
     /// The counts and whether enough is available: while nothing is rolled out.
     case counts
     /// How far the rollout is too.
     case rollout
     /// Another controller says how far the rollout is, and keeps its deadline.
-    case steered
+    case replicaOverride
   }
 
   /// Returns the step that updates the status, if it is outdated, and the time until it expires.
   /// The revision of a new set is written in the same step, which saves a write.
-  func report(
-    _ scope: Scope, news: Condition? = nil, collisions: Int64? = nil, revision: Int64? = nil
+  func statusUpdate(
+    _ scope: StatusScope, condition: Condition? = nil, collisions: Int64? = nil,
+    revision: Int64? = nil
   ) -> (step: Step?, lookAgain: Duration?) {
     let counts = counts
     var conditions = status.conditions
-    if let news { conditions.update(news, at: now) }
+    if let condition { conditions.update(condition, at: now) }
     conditions.update(
       counts.available >= spec.availableMin
         ? .init(
@@ -116,22 +118,26 @@ extension Rollout {
         : .init(
           "Available", "False", "MinimumReplicasUnavailable",
           "Deployment does not have minimum availability."), at: now)
-    var lookAgain: Duration?
+    var requeueAfter: Duration?
     if scope == .rollout {
-      note(counts, in: &conditions)
-      noteFailure(in: &conditions)
-      lookAgain = [deadline(conditions), canary?.remaining].compactMap(\.self).min()
-    } else if scope == .steered {
-      let news = steeringNews
-      conditions.update(news, force: progress?.message != news.message, at: now)
-      noteFailure(in: &conditions)
+      updateProgressing(counts, in: &conditions)
+      updateReplicaFailure(in: &conditions)
+      requeueAfter = [deadlineDelay(conditions), canary?.remaining].compactMap(\.self).min()
+    } else if scope == .replicaOverride {
+      let condition = replicaOverrideCondition
+      conditions.update(
+        condition, force: progressingCondition?.message != condition.message, at: now)
+      updateReplicaFailure(in: &conditions)
     }
     var updated = AppsV1.Deployment(deployment)
     updated.status = status(counts, conditions, collisions)
-    if let revision { updated.metadata.annotations[RolloutAnnotation.revision] = String(revision) }
+    if let revision {
+      updated.metadata.annotations[DeploymentAnnotation.revision] = String(revision)
+    }
     let json = updated.json
-    let step = deployment.isSame(as: json) ? nil : Step([.updateStatus(from: deployment, to: json)])
-    return (step, lookAgain)
+    let step =
+      deployment.isEquivalent(to: json) ? nil : Step([.updateStatus(from: deployment, to: json)])
+    return (step, requeueAfter)
   }
 
   private func status(_ counts: Counts, _ conditions: [Condition], _ collisions: Int64?)
@@ -153,7 +159,7 @@ extension Rollout {
   }
 
   /// The condition Progressing (deployment controller, syncRolloutStatus).
-  private func note(_ counts: Counts, in conditions: inout [Condition]) {
+  private func updateProgressing(_ counts: Counts, in conditions: inout [Condition]) {
     guard let deadline = spec.progressDeadlineSeconds else {
       return conditions.remove(Self.progressing)
     }
@@ -162,7 +168,7 @@ extension Rollout {
     if counts.replicas == counts.updated, reason == "NewReplicaSetAvailable" { return }
     let last = lastCounts
     // A canary that keeps crashing gets ready again and again, which must not put the deadline off.
-    let isReadier =
+    let hasMoreReadyPods =
       (counts.ready > last.ready || counts.available > last.available) && canary == nil
     if isComplete {
       conditions.update(
@@ -171,12 +177,12 @@ extension Rollout {
           "\(subject) has successfully progressed."), at: now)
     } else if counts.updated > last.updated
       || counts.replicas - counts.updated < last.replicas - last.updated
-      || isReadier
+      || hasMoreReadyPods
     {
       conditions.update(
         .init(Self.progressing, "True", "ReplicaSetUpdated", "\(subject) is progressing."),
         force: true, at: now)
-    } else if let current, isLate(current, deadline) {
+    } else if let current, isPastDeadline(current, deadline) {
       conditions.update(
         .init(
           Self.progressing, "False", "ProgressDeadlineExceeded",
@@ -185,8 +191,8 @@ extension Rollout {
   }
 
   /// A set that cannot make its pods, the newest one before others (getReplicaFailures).
-  private func noteFailure(in conditions: inout [Condition]) {
-    let type = ReplicaSetReconciler.failure
+  private func updateReplicaFailure(in conditions: inout [Condition]) {
+    let type = ReplicaSetReconciler.failureCondition
     let failures = ([newSet].compactMap { $0 } + sets).compactMap {
       AppsV1.ReplicaSet($0.object).status.conditions[type]
     }
@@ -195,7 +201,7 @@ extension Rollout {
   }
 
   /// The newest set could not be made.
-  func refusal(of set: String, _ rejection: Rejection) -> Condition? {
+  func createFailureCondition(of set: String, _ rejection: Rejection) -> Condition? {
     guard spec.progressDeadlineSeconds != nil else { return nil }
     return .init(
       Self.progressing, "False", "ReplicaSetCreateError",
@@ -203,13 +209,13 @@ extension Rollout {
   }
 
   /// A copy of a ConfigMap or Secret could not be made.
-  func refusalOfCopy(_ rejection: Rejection) -> Condition {
+  func copyFailureCondition(_ rejection: Rejection) -> Condition {
     .init(
       Self.progressing, "False", "ConfigurationCopyError",
       "Failed to create an immutable copy of a ConfigMap or Secret: \(rejection.message)")
   }
 
-  private func isLate(_ condition: Condition, _ deadlineSeconds: Int64) -> Bool {
+  private func isPastDeadline(_ condition: Condition, _ deadlineSeconds: Int64) -> Bool {
     switch condition.reason {
     case "NewReplicaSetAvailable": return false
     case "ProgressDeadlineExceeded": return true
@@ -220,14 +226,14 @@ extension Rollout {
   }
 
   /// When a rollout that stands still is to be called late.
-  private func deadline(_ conditions: [Condition]) -> Duration? {
-    guard let deadline = spec.progressDeadlineSeconds, !isComplete,
+  private func deadlineDelay(_ conditions: [Condition]) -> Duration? {
+    guard let deadlineDelay = spec.progressDeadlineSeconds, !isComplete,
       let condition = conditions[Self.progressing],
       condition.reason != "ProgressDeadlineExceeded",
       let updated = condition.lastUpdateTime
     else { return nil }
     let passed = now.milliseconds - updated.milliseconds
     // A second more, because times are written in whole ones.
-    return .milliseconds(max(1000, deadline * 1000 - passed + 1000))
+    return .milliseconds(max(1000, deadlineDelay * 1000 - passed + 1000))
   }
 }

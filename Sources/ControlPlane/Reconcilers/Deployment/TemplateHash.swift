@@ -27,9 +27,11 @@ enum TemplateHash {
 
   /// Whether two templates ask for the same pods, whatever their hash labels
   /// (deploymentutil.EqualIgnoreHash).
-  static func areAlike(_ left: CoreV1.PodTemplateSpec, _ right: CoreV1.PodTemplateSpec) -> Bool {
+  static func equalIgnoringHash(_ left: CoreV1.PodTemplateSpec, _ right: CoreV1.PodTemplateSpec)
+    -> Bool
+  {
     func areEquivalent(_ left: CoreV1.PodTemplateSpec, _ right: CoreV1.PodTemplateSpec) -> Bool {
-      left == right || canonical(written(left)) == canonical(written(right))
+      left == right || canonical(normalized(left)) == canonical(normalized(right))
     }
     // Normalizing a pod spec is expensive. The images or the metadata usually decide without it.
     guard left.spec.containers.map(\.image) == right.spec.containers.map(\.image),
@@ -55,9 +57,10 @@ enum TemplateHash {
   /// The template as it stands in a ReplicaSet that is written today, with every quantity as a
   /// plain number. An older one may lack fields that every object has since, and 128Mi is
   /// 134217728: both name the same pods.
-  private static func written(_ template: CoreV1.PodTemplateSpec) -> JSONValue {
+  private static func normalized(_ template: CoreV1.PodTemplateSpec) -> JSONValue {
     guard let type = Schema.kubernetes.type(of: .replicaSet) else { return template.value }
-    let set = AppsV1.ReplicaSet { $0.spec.template = template }.json.inWrittenForm(of: .replicaSet)
+    let set = AppsV1.ReplicaSet { $0.spec.template = template }.json.inSerializedForm(
+      of: .replicaSet)
     return AppsV1.ReplicaSet(type.withPlainQuantities(set)).spec.template.value
   }
 
@@ -67,7 +70,7 @@ enum TemplateHash {
   static func canonical(_ template: JSONValue) -> JSONValue {
     guard let object = template.object else { return template }
     var template = CoreV1.PodTemplateSpec(
-      EmptyFields.dropped(from: object, type: "core.v1.PodTemplateSpec"))
+      EmptyFields.removed(from: object, type: "core.v1.PodTemplateSpec"))
     if !template.metadata.isEmpty {
       template.metadata.labels[label] = nil
       // Writing an empty map removes it.

@@ -17,20 +17,20 @@ struct ResourceClaim {
   static func find(
     _ entry: PodResourceClaim, of pod: StoredObject, read: (ObjectKey) -> StoredObject?
   )
-    throws(PlacementObstacle) -> ResourceClaim
+    throws(UnschedulableError) -> ResourceClaim
   {
     guard let name = entry.claim else {
-      throw PlacementObstacle(
+      throw UnschedulableError(
         message:
           "no ResourceClaim has been created from the template \"\(entry.template ?? "")\" yet")
     }
     guard let object = PodSources.key(.resourceClaim, name, in: pod.meta.namespace).flatMap(read)
     else {
-      throw PlacementObstacle(message: "resourceclaim \"\(name)\" not found")
+      throw UnschedulableError(message: "resourceclaim \"\(name)\" not found")
     }
     let claim = ResourceClaim(object)
-    if let reason = claim.obstacle(to: pod, as: entry) {
-      throw PlacementObstacle(message: "resourceclaim \"\(name)\" \(reason)")
+    if let reason = claim.unusableReason(to: pod, as: entry) {
+      throw UnschedulableError(message: "resourceclaim \"\(name)\" \(reason)")
     }
     return claim
   }
@@ -44,7 +44,7 @@ struct ResourceClaim {
   func isReserved(for pod: StoredObject) -> Bool { consumers.contains { $0.uid == pod.meta.uid } }
 
   /// Returns the end of a sentence that says why the pod cannot use the claim; nil if it can.
-  func obstacle(to pod: StoredObject, as entry: PodResourceClaim) -> String? {
+  func unusableReason(to pod: StoredObject, as entry: PodResourceClaim) -> String? {
     if entry.template != nil, object.meta.controller?.uid != pod.meta.uid {
       return "was not created for this pod"
     }
@@ -53,7 +53,7 @@ struct ResourceClaim {
     return consumers.count < Self.consumersMax ? nil : "is used by \(Self.consumersMax) other pods"
   }
 
-  var protection: Intent {
+  var addFinalizerIntent: Intent {
     var updated = view
     updated.metadata.finalizers.append(Self.finalizer)
     return .update(from: object, to: updated.json)

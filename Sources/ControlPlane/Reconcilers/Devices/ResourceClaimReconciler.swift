@@ -16,7 +16,9 @@ public struct ResourceClaimReconciler: Reconciler {
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let object = new ?? old, let key = object.objectKey, key.kind != .event else { return [] }
     let keys: [StoreKey] =
       if key.kind != .pod {
@@ -32,15 +34,17 @@ public struct ResourceClaimReconciler: Reconciler {
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
     guard case .key(.object(let key)) = key, let object = view[key] else { return .nothing }
     // Each collection has its own watch, so an object that seems absent may only be late.
-    guard view.reached >= object.modRevision else { return .waiting(for: object.modRevision) }
+    guard view.syncedRevision >= object.modRevision else {
+      return .waiting(for: object.modRevision)
+    }
     switch key.kind {
-    case .pod: return Self.provide(for: object, in: view, &context.random)
+    case .pod: return Self.ensureClaims(for: object, in: view, &context.random)
     case .resourceClaim: return Self.release(ResourceClaim(object), in: view)
     default: return .nothing
     }
   }
 
-  public func explain(
+  public func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
     guard case .key(let key) = key, let pod = view[key], pod.pod != nil else { return .nothing }
@@ -49,22 +53,24 @@ public struct ResourceClaimReconciler: Reconciler {
 
   private static func failure(of pod: StoredObject, _ message: String, in view: ClusterView) -> Plan
   {
-    .telling([.warning(pod, "FailedResourceClaimCreation", message)], in: view)
+    .recording([.warning(pod, "FailedResourceClaimCreation", message)], in: view)
   }
 
   // MARK: - Pods
 
   /// Takes the next step for the first entry that needs one. Each step leads to another plan.
-  private static func provide(for pod: StoredObject, in view: ClusterView, _ random: inout PRNG)
+  private static func ensureClaims(
+    for pod: StoredObject, in view: ClusterView, _ random: inout PRNG
+  )
     -> Plan
   {
-    guard let facts = pod.pod, !facts.hasEnded, !pod.meta.isBeingDeleted else { return .nothing }
-    for entry in facts.resourceClaims {
+    guard let info = pod.pod, !info.isTerminal, !pod.meta.isBeingDeleted else { return .nothing }
+    for entry in info.resourceClaims {
       let key = entry.claim.flatMap { PodSources.key(.resourceClaim, $0, in: pod.meta.namespace) }
       if let claim = key.flatMap({ view[$0] }).map(ResourceClaim.init) {
         // A pod that was created with a nodeName never reaches the scheduler.
-        guard !facts.node.isEmpty, claim.allocation != nil, !claim.isReserved(for: pod),
-          claim.obstacle(to: pod, as: entry) == nil
+        guard !info.node.isEmpty, claim.allocation != nil, !claim.isReserved(for: pod),
+          claim.unusableReason(to: pod, as: entry) == nil
         else { continue }
         return Plan([Step([claim.reservation(for: pod)], guards: [.exists(pod)])])
       }
@@ -78,14 +84,14 @@ public struct ResourceClaimReconciler: Reconciler {
         return failure(of: pod, "resourceclaimtemplate \"\(name)\" not found", in: view)
       }
       let claim = ObjectNames.generated("\(pod.meta.name.prefix(40))-\(entry.name)-", &random)
-      return Plan([creation(of: claim, from: template, for: entry, of: pod)])
+      return Plan([createStep(of: claim, from: template, for: entry, of: pod)])
     }
     return .nothing
   }
 
   /// Creates the claim and records its name in one transaction, so that a crash leaves no
   /// duplicate.
-  private static func creation(
+  private static func createStep(
     of name: String, from template: StoredObject, for entry: PodResourceClaim, of pod: StoredObject
   ) -> Step {
     let template = ResourceV1.ResourceClaimTemplate(template).spec
@@ -94,7 +100,7 @@ public struct ResourceClaimReconciler: Reconciler {
       ($0.name, $0.namespace) = (name, pod.meta.namespace)
       ($0.labels, $0.annotations) = (template.metadata.labels, template.metadata.annotations)
       $0.annotations["resource.kubernetes.io/pod-claim-name"] = entry.name
-      $0.ownerReferences = pod.asController
+      $0.ownerReferences = pod.controllerReferences
     }
     var updated = CoreV1.Pod(pod)
     updated.status.resourceClaimStatuses.removeAll { $0.name == entry.name }
@@ -113,7 +119,9 @@ public struct ResourceClaimReconciler: Reconciler {
         !view.isUnreadable(.object(key)),
         view[key].map({ $0.meta.uid != consumer.uid || isDone($0) }) ?? true
       else { continue }
-      return Plan([Step([claim.release(by: consumer.uid)], guards: [.asSeen(key, in: view)])])
+      return Plan([
+        Step([claim.release(by: consumer.uid)], guards: [.unchangedOrAbsent(key, in: view)])
+      ])
     }
     guard consumers.isEmpty else { return .nothing }
     if claim.isProtected {
@@ -123,7 +131,7 @@ public struct ResourceClaimReconciler: Reconciler {
       // The scheduler adds the finalizer before it allocates.
       let users = object.objectKey.map { view.members(of: .users(ofClaim: $0)) } ?? []
       guard meta.isBeingDeleted || users.allSatisfy(isDone) else { return .nothing }
-      return Plan([Step([.free(object, of: ResourceClaim.finalizer)])])
+      return Plan([Step([.removingFinalizer(object, named: ResourceClaim.finalizer)])])
     }
     guard !meta.isBeingDeleted, let owner = meta.controller.flatMap({ view.object(uid: $0.uid) }),
       owner.pod != nil, isDone(owner)
@@ -133,6 +141,6 @@ public struct ResourceClaimReconciler: Reconciler {
 
   /// Returns whether the pod will never run again.
   private static func isDone(_ pod: StoredObject) -> Bool {
-    pod.pod?.hasEnded == true || pod.meta.isBeingDeleted && pod.pod?.node.isEmpty == true
+    pod.pod?.isTerminal == true || pod.meta.isBeingDeleted && pod.pod?.node.isEmpty == true
   }
 }

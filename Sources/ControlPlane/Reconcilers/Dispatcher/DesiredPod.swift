@@ -41,8 +41,8 @@ struct DesiredPod {
   private static let driversPerStepMax = 2
   private static let resourceClaimsPerStepMax = 1
 
-  /// `told` is the value that the node has so far.
-  init(_ pod: StoredObject, on node: String, told: JSONObject?, in view: ClusterView) {
+  /// `previous` is the value that the node has so far.
+  init(_ pod: StoredObject, on node: String, previous: JSONObject?, in view: ClusterView) {
     self.pod = pod
     self.node = ObjectKey(.node, name: node)
     self.view = view
@@ -51,24 +51,29 @@ struct DesiredPod {
     value["kind"] = "Pod"
     value["metadata"] = metadata.value
     value["spec"] = source.spec.value
-    value["node"] = told == nil ? nodeLabels() : told?["node"]
-    value[ServiceLinks.member] = services(told: told)
-    value["runtimeHandler"] = told?["runtimeHandler"] ?? runtimeHandler()
-    value["podSecurity"] = told == nil ? podSecurityLevel() : told?["podSecurity"]
-    value["claims"] = claims(told: told?["claims"]?.object ?? JSONObject())
-    value["csiDrivers"] = csiDrivers(told: told?["csiDrivers"]?.object ?? JSONObject())
-    value["resourceClaims"] = resourceClaims(told: told?["resourceClaims"]?.object ?? JSONObject())
+    value["node"] = previous == nil ? nodeLabels() : previous?["node"]
+    value[ServiceLinks.member] = services(previous: previous)
+    value["runtimeHandler"] = previous?["runtimeHandler"] ?? runtimeHandler()
+    value["podSecurity"] = previous == nil ? podSecurityLevel() : previous?["podSecurity"]
+    value["claims"] = claims(previous: previous?["claims"]?.object ?? JSONObject())
+    value["csiDrivers"] = csiDrivers(previous: previous?["csiDrivers"]?.object ?? JSONObject())
+    value["resourceClaims"] = resourceClaims(
+      previous: previous?["resourceClaims"]?.object ?? JSONObject())
     // During an upgrade an older dispatcher removes it, and the two must not write in turns.
-    if told == nil || told?["origin"] != nil { value["origin"] = origin(told: told?["origin"]) }
-    value[PodDrain.field] = told.flatMap(drainSeconds)
-    value[PodDrain.confirmation] = told?[PodDrain.confirmation]
+    if previous == nil || previous?["origin"] != nil {
+      value["origin"] = origin(previous: previous?["origin"])
+    }
+    value[PodDrain.delayField] = previous.flatMap(drainSeconds)
+    value[PodDrain.drainedField] = previous?[PodDrain.drainedField]
   }
 
   private var source: CoreV1.Pod { CoreV1.Pod(pod) }
 
   /// It is decided once, in the write that tells the node of the deletion.
-  private func drainSeconds(told: JSONObject) -> JSONValue? {
-    if CoreV1.Pod(told).metadata.deletionTimestamp != nil { return told[PodDrain.field] }
+  private func drainSeconds(previous: JSONObject) -> JSONValue? {
+    if CoreV1.Pod(previous).metadata.deletionTimestamp != nil {
+      return previous[PodDrain.delayField]
+    }
     return PodDrain(pod: pod, view: view).seconds.map { .number($0) }
   }
 
@@ -84,8 +89,8 @@ struct DesiredPod {
   }
 
   /// The namespace needs no guard: a view that lags is made up for at the pod's next change.
-  private func origin(told: JSONValue?) -> JSONValue {
-    var origin = told?.object ?? JSONObject()
+  private func origin(previous: JSONValue?) -> JSONValue {
+    var origin = previous?.object ?? JSONObject()
     if let namespace = view[ObjectKey(.namespace, name: pod.meta.namespace)] {
       origin["namespaceUID"] = .string(namespace.meta.uid)
     }
@@ -98,7 +103,9 @@ struct DesiredPod {
   }
 
   private mutating func nodeLabels() -> JSONValue? {
-    guard pod.pod?.demands.choosesNodes == true, let object = read(node) else { return nil }
+    guard pod.pod?.requirements.hasNodeConstraints == true, let object = read(node) else {
+      return nil
+    }
     return ["labels": AnyKind.Object(object).metadata.labels.value]
   }
 
@@ -117,17 +124,17 @@ struct DesiredPod {
 
   /// Reads an object, and makes the write depend on its being so, or absent, in the store.
   private mutating func read(_ key: ObjectKey) -> StoredObject? {
-    guards.append(.asSeen(key, in: view))
+    guards.append(.unchangedOrAbsent(key, in: view))
     return view[key]
   }
 
   // MARK: - Services
 
-  private func services(told: JSONObject?) -> JSONValue? {
+  private func services(previous: JSONObject?) -> JSONValue? {
     let canExpand = view[.actualNode(node.name)].map(Self.expandsServiceLinks) == true
     // A wildcard is replaced if the node's agent has been downgraded.
-    if let told, canExpand || told[ServiceLinks.member]?[ServiceLinks.wildcard] == nil {
-      return told[ServiceLinks.member]
+    if let previous, canExpand || previous[ServiceLinks.member]?[ServiceLinks.wildcard] == nil {
+      return previous[ServiceLinks.member]
     }
     var links = JSONObject()
     var all = view[ObjectKey(.service, namespace: "default", name: "kubernetes")].map { [$0] } ?? []
@@ -151,26 +158,26 @@ struct DesiredPod {
 
   // MARK: - Claims
 
-  private mutating func claims(told: JSONObject) -> JSONValue? {
-    var claims = told
-    var left = Self.claimsPerStepMax
+  private mutating func claims(previous: JSONObject) -> JSONValue? {
+    var claims = previous
+    var remaining = Self.claimsPerStepMax
     for name in pod.pod?.claims ?? []
-    where left > 0 && told[name]?["volume"] == nil {
+    where remaining > 0 && previous[name]?["volume"] == nil {
       let before = guards
       claims[name] = claim(name)
-      if claims[name] == told[name] { guards = before } else { left -= 1 }
+      if claims[name] == previous[name] { guards = before } else { remaining -= 1 }
     }
     return claims.isEmpty ? nil : .object(claims)
   }
 
-  private mutating func resourceClaims(told: JSONObject) -> JSONValue? {
-    var claims = told
-    var left = Self.resourceClaimsPerStepMax
+  private mutating func resourceClaims(previous: JSONObject) -> JSONValue? {
+    var claims = previous
+    var remaining = Self.resourceClaimsPerStepMax
     let entries = pod.pod?.resourceClaims ?? []
-    for entry in entries where left > 0 && told[entry.name]?["uid"] == nil {
+    for entry in entries where remaining > 0 && previous[entry.name]?["uid"] == nil {
       let before = guards
       claims[entry.name] = resourceClaim(entry)
-      if claims[entry.name] == told[entry.name] { guards = before } else { left -= 1 }
+      if claims[entry.name] == previous[entry.name] { guards = before } else { remaining -= 1 }
     }
     // The node waits for every entry of the spec, also for one that needs no claim.
     let needed = Set(entries.map(\.name))
@@ -208,16 +215,16 @@ struct DesiredPod {
   }
 
   /// A spec stays after its CSIDriver is deleted, so that the pod's volumes remain valid.
-  private mutating func csiDrivers(told: JSONObject) -> JSONValue? {
-    var drivers = told
-    var left = Self.driversPerStepMax
-    for name in Self.csiDriverNames(of: value).sorted() where left > 0 {
+  private mutating func csiDrivers(previous: JSONObject) -> JSONValue? {
+    var drivers = previous
+    var remaining = Self.driversPerStepMax
+    for name in Self.csiDriverNames(of: value).sorted() where remaining > 0 {
       guard let driver = view[ObjectKey(.csiDriver, name: name)],
-        case let spec = StorageV1.CSIDriver(driver).spec.value, spec != told[name]
+        case let spec = StorageV1.CSIDriver(driver).spec.value, spec != previous[name]
       else { continue }
       guards.append(.unchanged(driver))
       drivers[name] = spec
-      left -= 1
+      remaining -= 1
     }
     return drivers.isEmpty ? nil : .object(drivers)
   }
@@ -230,7 +237,7 @@ struct DesiredPod {
       let claim = VolumeClaim(read(key))
     else { return problem("not found") }
     if claim.meta.isBeingDeleted { return problem("is being deleted") }
-    if let complaint = claim.complaint(against: pod) { return ["problem": .string(complaint)] }
+    if let reason = claim.ownershipError(forPod: pod) { return ["problem": .string(reason)] }
     guard !claim.volumeName.isEmpty, let volume = PersistentVolume(read(claim.volumeKey)),
       volume.isReserved(for: claim)
     else { return problem("is not bound; run 'kubectl describe pvc' for the reason") }

@@ -25,19 +25,19 @@ public struct Dispatcher: Reconciler {
 
   // MARK: - What to look at
 
-  public func keys(
+  public func affectedKeys(
     old: StoredObject?, new: StoredObject?, in view: ClusterView
   ) -> [WorkKey] {
     guard let object = new ?? old else { return [] }
     var keys: [StoreKey] = []
     switch object.key {
     case .object(let key) where key.kind == .pod:
-      keys = [old, new].compactMap { $0.flatMap(Self.place) }
+      keys = [old, new].compactMap { $0.flatMap(Self.desiredKey) }
       if keys.count == 2, keys[0] == keys[1] { keys.removeLast() }
-    case .object(let key) where new == nil: keys = Self.grants(endingWith: key, in: view)
+    case .object(let key) where new == nil: keys = Self.grants(ofDeleted: key, in: view)
     case .object(let key):
       if key.kind == .node, old?.meta.labels == object.meta.labels { break }
-      keys = Self.pods(awaiting: object, key, in: view).compactMap(Self.place)
+      keys = Self.pods(dependingOn: object, key, in: view).compactMap(Self.desiredKey)
     case .desiredPod(let node, let uid):
       keys = [object.key] + Grants(node: node, view: view).keys(ofDesired: object, uid: uid)
     case .grant: keys = [object.key]
@@ -45,7 +45,7 @@ public struct Dispatcher: Reconciler {
       guard let old, let new, DesiredPod.expandsServiceLinks(old),
         !DesiredPod.expandsServiceLinks(new)
       else { break }
-      keys = view.pods(onNode: node).compactMap(Self.place)
+      keys = view.pods(onNode: node).compactMap(Self.desiredKey)
     case .actualPod, .heartbeat, .candidate, .policy, .balancer, .allocation,
       .actualProxy, .actualBalancer, .desiredIngress, .actualIngress, .desiredVolume,
       .actualVolume, .record,
@@ -56,16 +56,16 @@ public struct Dispatcher: Reconciler {
   }
 
   /// The desired key of a pod; nil if it is bound to no node.
-  private static func place(of pod: StoredObject) -> StoreKey? {
+  private static func desiredKey(of pod: StoredObject) -> StoreKey? {
     guard let node = pod.pod?.node, !node.isEmpty else { return nil }
-    let place = StoreKey.desiredPod(node: node, uid: pod.meta.uid)
+    let desiredKey = StoreKey.desiredPod(node: node, uid: pod.meta.uid)
     // A name with a slash, or none, would lead to somebody else's keys.
-    return StoreKey(place.bytes) == place ? place : nil
+    return StoreKey(desiredKey.bytes) == desiredKey ? desiredKey : nil
   }
 
   /// The pods whose desired values may lack what this object says.
   private static func pods(
-    awaiting object: StoredObject, _ key: ObjectKey, in view: ClusterView
+    dependingOn object: StoredObject, _ key: ObjectKey, in view: ClusterView
   ) -> [StoredObject] {
     func users(ofClaim claim: ObjectKey) -> [StoredObject] {
       Array(view.members(of: .users(ofClaim: claim)))
@@ -76,7 +76,7 @@ public struct Dispatcher: Reconciler {
     case .node: view.pods(onNode: key.name).filter { $0.pod?.claims.isEmpty == false }
     case .csiDriver:
       view.objects(.pod).filter { pod in
-        place(of: pod).flatMap { view[$0] }.map {
+        desiredKey(of: pod).flatMap { view[$0] }.map {
           DesiredPod.csiDriverNames(of: $0.json).contains(key.name)
         } == true
       }
@@ -87,11 +87,11 @@ public struct Dispatcher: Reconciler {
   }
 
   /// Returns the grants of a deleted node or namespace.
-  private static func grants(endingWith gone: ObjectKey, in view: ClusterView) -> [StoreKey] {
-    switch gone.kind {
-    case .namespace: view.members(of: .grants(namespace: gone.name)).map(\.key)
+  private static func grants(ofDeleted deleted: ObjectKey, in view: ClusterView) -> [StoreKey] {
+    switch deleted.kind {
+    case .namespace: view.members(of: .grants(namespace: deleted.name)).map(\.key)
     case .node:
-      view.entries(ofNode: gone.name).map(\.key).filter {
+      view.entries(ofNode: deleted.name).map(\.key).filter {
         if case .grant = $0 { true } else { false }
       }
     default: []
@@ -106,37 +106,41 @@ public struct Dispatcher: Reconciler {
     if case .key(.grant(let node, let bytes)) = key, case .object(let source)? = StoreKey(bytes) {
       return Grants(node: node, view: view).plan(source)
     }
-    guard case .key(let place) = key, case .desiredPod(let node, let uid) = place else {
+    guard case .key(let desiredKey) = key, case .desiredPod(let node, let uid) = desiredKey else {
       return .nothing
     }
-    let present = view[place]
+    let existing = view[desiredKey]
     if let pod = view.object(uid: uid), pod.objectKey?.kind == .pod, pod.pod?.node == node {
       // A pod that ended before its node heard of it must not begin now.
-      let isOver = pod.pod?.hasEnded == true && !pod.meta.isBeingDeleted
+      let isFinished = pod.pod?.isTerminal == true && !pod.meta.isBeingDeleted
       // A node has its static pods from elsewhere.
-      if present == nil, isOver || MirrorPods.original(of: pod) != nil { return .nothing }
+      if existing == nil, isFinished || MirrorPods.staticPodUID(of: pod) != nil { return .nothing }
       // An unreadable desired pod appears as an empty one, and is written again.
-      let told = present?.json.isEmpty == false ? present?.json : nil
-      let wanted = DesiredPod(pod, on: node, told: told, in: view)
+      let previous = existing?.json.isEmpty == false ? existing?.json : nil
+      let desired = DesiredPod(pod, on: node, previous: previous, in: view)
       // What an earlier version wrote in other words is no news for the node.
-      if present?.json.isSame(as: wanted.value, of: .pod) == true { return .nothing }
-      let grants = Grants(node: node, view: view).intents(for: wanted.value, uid: uid)
-      return Plan([Step(grants + [.put(place, wanted.value, from: present)], guards: wanted.guards)]
+      if existing?.json.isEquivalent(to: desired.value, of: .pod) == true { return .nothing }
+      let grants = Grants(node: node, view: view).intents(for: desired.value, uid: uid)
+      return Plan([
+        Step(grants + [.put(desiredKey, desired.value, from: existing)], guards: desired.guards)
+      ]
       )
     }
-    guard let present else { return .nothing }
-    if present.json.isEmpty {
+    guard let existing else { return .nothing }
+    if existing.json.isEmpty {
       // Without the pod's name, the store cannot check that the pod is gone.
       guard view.unreadableObjects(.pod).isEmpty else { return .nothing }
-      guard view.reached >= present.modRevision else { return .waiting(for: present.modRevision) }
+      guard view.syncedRevision >= existing.modRevision else {
+        return .waiting(for: existing.modRevision)
+      }
     }
-    return Plan([Step([.remove(present)], guards: Self.absence(of: present, in: view))])
+    return Plan([Step([.remove(existing)], guards: Self.absenceGuards(of: existing, in: view))])
   }
 
   /// That the pod is still gone, or its name another pod's, when the node is told to stop it: this
   /// view may be older than the pod.
-  private static func absence(of present: StoredObject, in view: ClusterView) -> [Guard] {
-    let meta = present.meta
+  private static func absenceGuards(of existing: StoredObject, in view: ClusterView) -> [Guard] {
+    let meta = existing.meta
     guard !meta.namespace.isEmpty, !meta.name.isEmpty else { return [] }
     let key = ObjectKey(.pod, namespace: meta.namespace, name: meta.name)
     guard let other = view[key] else { return [.absent(.object(key))] }

@@ -21,24 +21,26 @@ struct Grants {
   /// The grants that are to be written together with a desired pod.
   func intents(for pod: JSONObject, uid: String) -> [Intent] {
     let missing = Self.sources(of: pod).filter { !isGranted($0, to: uid) }
-    return missing.prefix(Self.perStepMax).map { give($0, to: named(by: $0).union([uid])) }
+    return missing.prefix(Self.perStepMax).map {
+      grantIntent($0, to: grantedPods(by: $0).union([uid]))
+    }
   }
 
   /// The grants to look at after a desired pod came, changed or went.
   func keys(ofDesired pod: StoredObject, uid: String) -> [StoreKey] {
-    let isGone = view[pod.key] == nil
-    return Self.sources(of: pod.json).filter { isGone || !isGranted($0, to: uid) }.map(key)
+    let isDeleted = view[pod.key] == nil
+    return Self.sources(of: pod.json).filter { isDeleted || !isGranted($0, to: uid) }.map(key)
   }
 
   /// Makes the grant of one source agree with the node's desired pods.
   func plan(_ source: ObjectKey) -> Plan {
-    let present = view[key(source)]
-    if Self.isPublic(source), present != nil, view[ObjectKey(.node, name: node)] != nil,
+    let existing = view[key(source)]
+    if Self.isPublic(source), existing != nil, view[ObjectKey(.node, name: node)] != nil,
       view[ObjectKey(.namespace, name: source.namespace)] != nil
     {
       return .nothing
     }
-    let before = named(by: source)
+    let before = grantedPods(by: source)
     let pods = Set(
       view.entries(ofNode: node).compactMap { entry -> String? in
         guard case .desiredPod(_, let uid) = entry.key, entry.meta.namespace == source.namespace
@@ -46,10 +48,10 @@ struct Grants {
         return before.contains(uid) || Self.sources(of: entry.json).contains(source) ? uid : nil
       })
     // This also spares an administrator's own grants, which name no pod.
-    let isRight = Self.isPublic(source) ? pods.isEmpty == (present == nil) : pods == before
-    if isRight { return .nothing }
-    if pods.isEmpty, let present { return Plan([Step([.remove(present)])]) }
-    return Plan([Step([give(source, to: pods)])])
+    let isUpToDate = Self.isPublic(source) ? pods.isEmpty == (existing == nil) : pods == before
+    if isUpToDate { return .nothing }
+    if pods.isEmpty, let existing { return Plan([Step([.remove(existing)])]) }
+    return Plan([Step([grantIntent(source, to: pods)])])
   }
 
   /// A pod with too many sources gets no grants. Its node refuses it and reports the limit.
@@ -67,16 +69,16 @@ struct Grants {
     .grant(node: node, key: StoreKey.object(source).bytes)
   }
 
-  private func named(by source: ObjectKey) -> Set<String> {
+  private func grantedPods(by source: ObjectKey) -> Set<String> {
     Set((view[key(source)]?.json["pods"]?.array ?? []).compactMap(\.string))
   }
 
   private func isGranted(_ source: ObjectKey, to uid: String) -> Bool {
-    Self.isPublic(source) ? view[key(source)] != nil : named(by: source).contains(uid)
+    Self.isPublic(source) ? view[key(source)] != nil : grantedPods(by: source).contains(uid)
   }
 
-  private func give(_ source: ObjectKey, to pods: Set<String>) -> Intent {
-    if Self.isPublic(source) { return .mark(key(source)) }
+  private func grantIntent(_ source: ObjectKey, to pods: Set<String>) -> Intent {
+    if Self.isPublic(source) { return .putMarker(key(source)) }
     var value = JSONObject()
     value["pods"] = .strings(pods.sorted())
     return .put(key(source), value, from: view[key(source)])

@@ -19,30 +19,32 @@ public struct DisruptionReconciler: Reconciler {
   /// Custom workloads are followed where `kinds` has their definitions.
   public init(kinds: [Kind] = Kind.all) {
     let definitions = kinds.filter { $0 == .customResourceDefinition }
-    collections = .of([.podDisruptionBudget, .pod] + BudgetDemand.scalableKinds + definitions)
+    collections = .of([.podDisruptionBudget, .pod] + BudgetPodCounts.scalableKinds + definitions)
   }
 
   // MARK: - What matters
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let key = (new ?? old)?.objectKey else { return [] }
     if key.kind == .podDisruptionBudget { return [.object(key)] }
     if key.kind == .customResourceDefinition {
       // Its scale subresource may have come, gone or got other paths.
       guard old?.meta.generation != new?.meta.generation,
-        let kind = view.types[definition: key.name]?.kept
+        let kind = view.types[definition: key.name]?.storageKind
       else { return [] }
-      return view.objects(kind).flatMap { keys(old: nil, new: $0, in: view) }
+      return view.objects(kind).flatMap { affectedKeys(old: nil, new: $0, in: view) }
     }
     guard view.count(of: .podDisruptionBudget, in: key.namespace) > 0 else { return [] }
     let isSame = old?.meta.uid == new?.meta.uid && old?.meta.controller == new?.meta.controller
     var pods: [StoredObject] = []
     if key.kind == .pod {
-      let countsAlike =
+      let isEquivalent =
         isSame && old?.meta.labels == new?.meta.labels && old?.pod?.isReady == new?.pod?.isReady
         && old?.meta.isBeingDeleted == new?.meta.isBeingDeleted
-      if !countsAlike { pods = [old, new].compactMap { $0 } }
-    } else if BudgetDemand.scalableKinds.contains(key.kind) || key.kind.isCustom,
+      if !isEquivalent { pods = [old, new].compactMap { $0 } }
+    } else if BudgetPodCounts.scalableKinds.contains(key.kind) || key.kind.isCustom,
       !isSame || replicas(of: old, in: view) != replicas(of: new, in: view)
     {
       let dependents = [old, new].compactMap { $0 }.flatMap { view.dependents(of: $0.meta.uid) }
@@ -66,26 +68,28 @@ public struct DisruptionReconciler: Reconciler {
     var budget = DisruptionBudget(stored)
     // A view of the pods from before an eviction would give back what the eviction has spent, and
     // one from before the budget was made might find no pods.
-    let isOthersWrite =
+    let wasChangedByOthers =
       budget.status.disruptedPods?.isEmpty == false
       || budget.status.observedGeneration != stored.meta.generation
-    if isOthersWrite, view.reached < stored.modRevision { return .waiting(for: stored.modRevision) }
+    if wasChangedByOthers, view.syncedRevision < stored.modRevision {
+      return .waiting(for: stored.modRevision)
+    }
     let pods = budget.pods(in: view)
     let timeout = Self.pruneDisrupted(of: &budget, pods: pods, now: context.now)
-    let event: EventNote?
-    do throws(BudgetDemand.UnknownScale) {
-      let demand = try BudgetDemand(spec: budget.spec, pods: pods, in: view)
-      Self.count(pods, against: demand, into: &budget, context)
-      event = Self.remark(on: stored, pods: pods, demand)
+    let event: PlannedEvent?
+    do throws(BudgetPodCounts.UnknownScale) {
+      let counts = try BudgetPodCounts(spec: budget.spec, pods: pods, in: view)
+      Self.updateStatus(pods, against: counts, into: &budget, context)
+      event = Self.statusEvent(on: stored, pods: pods, counts)
     } catch {
-      guard view.reached >= error.revision else { return .waiting(for: error.revision) }
+      guard view.syncedRevision >= error.revision else { return .waiting(for: error.revision) }
       budget.fail(error.message, at: context.now)
-      event = EventNote(
+      event = PlannedEvent(
         regarding: stored, type: .warning, reason: "CalculateExpectedPodCountFailed",
         message: "Failed to calculate the number of expected pods: \(error.message)")
     }
     let isChanged = budget.status != PolicyV1.PodDisruptionBudget(stored).status
-    return Plan(isChanged ? [Step([budget.update], event: event)] : [], lookAgain: timeout)
+    return Plan(isChanged ? [Step([budget.update], event: event)] : [], requeueAfter: timeout)
   }
 
   /// Keeps only those entries of `disruptedPods` whose deletion is still to come. Returns the time
@@ -94,7 +98,7 @@ public struct DisruptionReconciler: Reconciler {
     of budget: inout DisruptionBudget, pods: [StoredObject], now: WallTime
   ) -> Duration? {
     guard let listed = budget.status.disruptedPods else { return nil }
-    var kept = JSONObject()
+    var remaining = JSONObject()
     var waits: [Duration] = []
     // A pod that is younger than its entry has only taken the name, as a StatefulSet's does.
     for pod in pods where !pod.meta.isBeingDeleted && pod.createRevision < budget.stored.modRevision
@@ -104,15 +108,15 @@ public struct DisruptionReconciler: Reconciler {
       else { continue }
       let wait = deletionTimeout - .milliseconds(max(0, now.milliseconds - time.milliseconds))
       guard wait > .zero else { continue }
-      kept[pod.meta.name] = listed[pod.meta.name]
+      remaining[pod.meta.name] = listed[pod.meta.name]
       waits.append(wait)
     }
-    budget.status.disruptedPods = kept.isEmpty ? nil : kept
+    budget.status.disruptedPods = remaining.isEmpty ? nil : remaining
     return waits.min()
   }
 
-  private static func count(
-    _ pods: [StoredObject], against demand: BudgetDemand, into budget: inout DisruptionBudget,
+  private static func updateStatus(
+    _ pods: [StoredObject], against counts: BudgetPodCounts, into budget: inout DisruptionBudget,
     _ context: PlanContext
   ) {
     let disrupted = budget.status.disruptedPods
@@ -122,19 +126,21 @@ public struct DisruptionReconciler: Reconciler {
     }
     budget.status.observedGeneration = budget.stored.meta.generation
     budget.status.currentHealthy = Int64(healthy)
-    budget.status.desiredHealthy = demand.desired
-    budget.status.expectedPods = demand.expected
-    budget.allow(demand.expected > 0 ? max(0, Int64(healthy) - demand.desired) : 0, at: context.now)
+    budget.status.desiredHealthy = counts.desired
+    budget.status.expectedPods = counts.expected
+    budget.allow(counts.expected > 0 ? max(0, Int64(healthy) - counts.desired) : 0, at: context.now)
   }
 
-  private static func remark(on budget: StoredObject, pods: [StoredObject], _ demand: BudgetDemand)
-    -> EventNote?
+  private static func statusEvent(
+    on budget: StoredObject, pods: [StoredObject], _ counts: BudgetPodCounts
+  )
+    -> PlannedEvent?
   {
     if pods.isEmpty {
-      return EventNote(regarding: budget, reason: "NoPods", message: "No matching pods found")
+      return PlannedEvent(regarding: budget, reason: "NoPods", message: "No matching pods found")
     }
-    guard demand.hasUnmanagedPods else { return nil }
-    return EventNote(
+    guard counts.hasUnmanagedPods else { return nil }
+    return PlannedEvent(
       regarding: budget, type: .warning, reason: "UnmanagedPods",
       message: "Pods selected by this PodDisruptionBudget (selector: \(selectorText(of: budget))) "
         + "were found to be unmanaged. As a result, the status of the PDB cannot be calculated "

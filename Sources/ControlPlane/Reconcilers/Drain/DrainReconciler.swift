@@ -27,20 +27,22 @@ public struct DrainReconciler: Reconciler {
 
   // MARK: - What matters
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let object = new ?? old else { return [] }
     switch object.key {
     case .object(let key):
-      return key.kind == .pod ? Self.keys(ofEnding: [old, new].compactMap(\.self)) : []
+      return key.kind == .pod ? Self.keys(ofTerminating: [old, new].compactMap(\.self)) : []
     case .desiredPod(_, let uid):
-      return Self.keys(ofEnding: [object, view.object(uid: uid)].compactMap(\.self))
+      return Self.keys(ofTerminating: [object, view.object(uid: uid)].compactMap(\.self))
     case .drain: return [.key(object.key)]
     case .record(.endpoints):
-      let present = new?.endpoints ?? []
-      let leaving =
-        present.filter { $0.state == .terminating } + Set(old?.endpoints ?? []).subtracting(present)
-      let nodes = Set(leaving.compactMap(\.node)).sorted()
-      return Self.keys(ofEnding: nodes.flatMap(view.pods(onNode:)))
+      let current = new?.endpoints ?? []
+      let removed =
+        current.filter { $0.state == .terminating } + Set(old?.endpoints ?? []).subtracting(current)
+      let nodes = Set(removed.compactMap(\.node)).sorted()
+      return Self.keys(ofTerminating: nodes.flatMap(view.pods(onNode:)))
     case .actualProxy:
       // The drains' keys sort before those of all records.
       let drains = view.objects(in: .network).prefix { $0.key.bytes.hasPrefix(DrainKey.prefix) }
@@ -52,8 +54,8 @@ public struct DrainReconciler: Reconciler {
     }
   }
 
-  private static func keys(ofEnding pods: [StoredObject]) -> [WorkKey] {
-    pods.filter { $0.meta.isBeingDeleted || $0.isBeingEndedByNode }.map {
+  private static func keys(ofTerminating pods: [StoredObject]) -> [WorkKey] {
+    pods.filter { $0.meta.isBeingDeleted || $0.isBeingTerminatedByNode }.map {
       .key(.drain(uid: $0.meta.uid))
     }
   }
@@ -61,35 +63,35 @@ public struct DrainReconciler: Reconciler {
   // MARK: - Planning
 
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
-    guard case .key(let place) = key, case .drain(let uid) = place else { return .nothing }
-    let cleanup = view[place].map { [Intent.remove($0)] } ?? []
+    guard case .key(let drainKey) = key, case .drain(let uid) = drainKey else { return .nothing }
+    let cleanup = view[drainKey].map { [Intent.remove($0)] } ?? []
     guard let pod = view.object(uid: uid), let node = pod.pod?.node,
       let desired = view[.desiredPod(node: node, uid: uid)],
       let released = Self.released(desired, of: pod)
     else { return cleanup.isEmpty ? .nothing : Plan([Step(cleanup)]) }
     let release = Plan([Step([.put(desired.key, released, from: desired)] + cleanup)])
     let drain = PodDrain(pod: pod, view: view)
-    if let request = view[place] {
+    if let request = view[drainKey] {
       return drain.isAcknowledged(request.modRevision) ? release : .nothing
     }
     // For a deleted pod the dispatcher has asked these two questions.
-    if pod.isBeingEndedByNode {
+    if pod.isBeingTerminatedByNode {
       guard drain.isProxied else { return release }
-      guard drain.asksProxies else { return .nothing }
+      guard drain.awaitsAcknowledgements else { return .nothing }
     }
     guard drain.isRecorded else { return .nothing }
-    return Plan([Step([.put(place, JSONObject(), from: nil)], guards: [.unchanged(desired)])])
+    return Plan([Step([.put(drainKey, JSONObject(), from: nil)], guards: [.unchanged(desired)])])
   }
 
   /// Returns the desired pod that lets the node go on; nil if the node waits for no proxy.
   private static func released(_ desired: StoredObject, of pod: StoredObject) -> JSONObject? {
-    var released = desired.json.without(PodDrain.field)
-    if pod.isBeingEndedByNode, desired.json[PodDrain.confirmation] == nil {
-      released[PodDrain.confirmation] = true
+    var released = desired.json.without(PodDrain.delayField)
+    if pod.isBeingTerminatedByNode, desired.json[PodDrain.drainedField] == nil {
+      released[PodDrain.drainedField] = true
       return released
     }
     // A pod that waits for the fixed time asks no proxy.
-    let isWaiting = desired.json[PodDrain.field]?.int64 == PodDrain.secondsMax
+    let isWaiting = desired.json[PodDrain.delayField]?.int64 == PodDrain.secondsMax
     return pod.meta.isBeingDeleted && isWaiting ? released : nil
   }
 }

@@ -24,7 +24,9 @@ public struct EndpointSliceReconciler: Reconciler {
 
   // MARK: - What matters
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let object = new ?? old, let key = object.objectKey else { return [] }
     switch key.kind {
     case .service: return [.object(key)]
@@ -54,7 +56,8 @@ public struct EndpointSliceReconciler: Reconciler {
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
-    guard case .key(let place) = key, let service = view[place], !service.meta.isBeingDeleted,
+    guard case .key(let serviceKey) = key, let service = view[serviceKey],
+      !service.meta.isBeingDeleted,
       service.objectKey?.kind == .service
     else { return .nothing }
     let all = Self.slices(of: service, in: view)
@@ -72,10 +75,11 @@ public struct EndpointSliceReconciler: Reconciler {
       groups: pods.groups(in: view))
     var steps: [Step] = []
     for family in pods.families {
-      let wanted = Self.wanted(pods, family, in: view)
+      let desiredEndpoints = Self.desiredEndpoints(pods, family, in: view)
       let packing = SlicePacking(
         owner, family: family,
-        slices: own.filter { DiscoveryV1.EndpointSlice($0).addressType == family }, wanted: wanted)
+        slices: own.filter { DiscoveryV1.EndpointSlice($0).addressType == family },
+        desired: desiredEndpoints)
       steps += packing.steps(random: &context.random)
     }
     for slice in own
@@ -95,16 +99,16 @@ public struct EndpointSliceReconciler: Reconciler {
   }
 
   /// The endpoints by the ports that they have.
-  private static func wanted(
+  private static func desiredEndpoints(
     _ pods: ServicePods, _ family: String, in view: ClusterView
   ) -> [EndpointPorts: [DiscoveryV1.Endpoint]] {
-    var wanted: [EndpointPorts: [DiscoveryV1.Endpoint]] = [:]
+    var desiredEndpoints: [EndpointPorts: [DiscoveryV1.Endpoint]] = [:]
     for pod in pods.pods(in: view) {
       guard let address = ServicePods.address(of: pod, family) else { continue }
-      wanted[EndpointPorts(pods.ports(on: pod)), default: []]
+      desiredEndpoints[EndpointPorts(pods.ports(on: pod)), default: []]
         .append(endpoint(pod, address, pods, in: view))
     }
-    return wanted
+    return desiredEndpoints
   }
 
   private static func endpoint(

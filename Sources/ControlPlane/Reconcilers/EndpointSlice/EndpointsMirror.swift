@@ -18,11 +18,13 @@ public struct EndpointsMirror: Reconciler {
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let key = (new ?? old)?.objectKey, key.kind.isNamespaced else { return [] }
     var names = [key.name]
     if key.kind == .endpointSlice {
-      names = [old, new].compactMap { $0 }.filter(Self.isCopy).flatMap {
+      names = [old, new].compactMap { $0 }.filter(Self.isMirroredSlice).flatMap {
         $0.meta.owners.map(\.name)
       }
     }
@@ -38,35 +40,35 @@ public struct EndpointsMirror: Reconciler {
       service.map { CoreV1.Service($0).spec.selector.isEmpty } == true
       && endpoints.meta.labels[Self.skipLabel] != "true"
     let copies = view.dependents(of: endpoints.meta.uid).filter {
-      Self.isCopy($0) && $0.meta.namespace == key.namespace
+      Self.isMirroredSlice($0) && $0.meta.namespace == key.namespace
     }
     var steps: [Step] = []
     for family in ["IPv4", "IPv6"] {
       let slices = copies.filter { DiscoveryV1.EndpointSlice($0).addressType == family }
-      let wanted = isMirrored ? Self.wanted(from: endpoints, family) : [:]
-      guard !wanted.isEmpty else {
+      let desiredEndpoints = isMirrored ? Self.desiredEndpoints(from: endpoints, family) : [:]
+      guard !desiredEndpoints.isEmpty else {
         steps += slices.map { Step([.delete($0, DeleteOptions())]) }
         continue
       }
       let labels = CoreV1.Endpoints(endpoints).metadata.labels
       let owner = SlicePacking.Owner(
         object: endpoints, key: key, labels: labels, manager: Self.manager)
-      steps += SlicePacking(owner, family: family, slices: Array(slices), wanted: wanted)
+      steps += SlicePacking(owner, family: family, slices: Array(slices), desired: desiredEndpoints)
         .steps(random: &context.random)
     }
     return Plan(steps)
   }
 
-  private static func isCopy(_ object: StoredObject) -> Bool {
+  private static func isMirroredSlice(_ object: StoredObject) -> Bool {
     object.meta.labels[EndpointSliceReconciler.managerLabel] == manager
       && !object.meta.isBeingDeleted
   }
 
   /// Returns the endpoints of one address family, by the ports that they have.
-  private static func wanted(
+  private static func desiredEndpoints(
     from endpoints: StoredObject, _ family: String
   ) -> [EndpointPorts: [DiscoveryV1.Endpoint]] {
-    var wanted: [EndpointPorts: [DiscoveryV1.Endpoint]] = [:]
+    var desiredEndpoints: [EndpointPorts: [DiscoveryV1.Endpoint]] = [:]
     var seen: [EndpointPorts: Set<String>] = [:]
     for subset in CoreV1.Endpoints(endpoints).subsets {
       let ports = EndpointPorts(
@@ -81,10 +83,10 @@ public struct EndpointsMirror: Reconciler {
           endpoint.conditions.ready = isReady
           if !entry.hostname.isEmpty { endpoint.hostname = entry.hostname }
           (endpoint.targetRef, endpoint.nodeName) = (entry.targetRef, entry.nodeName)
-          wanted[ports, default: []].append(endpoint)
+          desiredEndpoints[ports, default: []].append(endpoint)
         }
       }
     }
-    return wanted
+    return desiredEndpoints
   }
 }

@@ -16,13 +16,15 @@ public struct EndpointsReconciler: Reconciler {
 
   static let managerLabel = "endpoints.kubernetes.io/managed-by"
   static let manager = "endpoint-controller"
-  static let capacityKey = "endpoints.kubernetes.io/over-capacity"
+  static let overCapacityAnnotation = "endpoints.kubernetes.io/over-capacity"
   /// Addresses of one object; the rest is only in slices.
   static let addressesMax = 1000
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let object = new ?? old, let key = object.objectKey else { return [] }
     switch key.kind {
     case .service: return [.object(key)]
@@ -36,26 +38,28 @@ public struct EndpointsReconciler: Reconciler {
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
-    guard case .key(.object(let place)) = key, place.kind == .service else { return .nothing }
-    let endpointsKey = ObjectKey(.endpoints, namespace: place.namespace, name: place.name)
+    guard case .key(.object(let serviceKey)) = key, serviceKey.kind == .service else {
+      return .nothing
+    }
+    let endpointsKey = ObjectKey(.endpoints, namespace: serviceKey.namespace, name: serviceKey.name)
     let old = view[endpointsKey]
-    guard let service = view[place] else {
+    guard let service = view[serviceKey] else {
       // The registry deletes them with their Service, but an older release did not. Those that
       // somebody else made may be waiting for theirs.
       guard let old, old.meta.labels[Self.managerLabel] == Self.manager else { return .nothing }
       let deletion = Intent.delete(old, DeleteOptions())
-      return Plan([Step([deletion], guards: [.absent(.object(place))])])
+      return Plan([Step([deletion], guards: [.absent(.object(serviceKey))])])
     }
     guard let pods = ServicePods(service), !service.meta.isBeingDeleted else { return .nothing }
-    let (subsets, isCut) = Self.subsets(pods, in: view)
+    let (subsets, isTruncated) = Self.subsets(pods, in: view)
     var endpoints = old.map { CoreV1.Endpoints($0) } ?? .empty
-    endpoints.metadata.name = place.name
-    endpoints.metadata.namespace = place.namespace
+    endpoints.metadata.name = serviceKey.name
+    endpoints.metadata.namespace = serviceKey.namespace
     endpoints.metadata.labels = pods.labels([(Self.managerLabel, Self.manager)])
-    endpoints.metadata.annotations[Self.capacityKey] = isCut ? "truncated" : nil
+    endpoints.metadata.annotations[Self.overCapacityAnnotation] = isTruncated ? "truncated" : nil
     endpoints.subsets = subsets
     let json = endpoints.json
-    if let old, old.isSame(as: json) { return .nothing }
+    if let old, old.isEquivalent(to: json) { return .nothing }
     let intent = old.map { Intent.update(from: $0, to: json) } ?? .create(.endpoints, json)
     return Plan([Step([intent], guards: [.exists(service)])])
   }
@@ -109,7 +113,7 @@ public struct EndpointsReconciler: Reconciler {
   private static func port(_ port: EndpointPort) -> CoreV1.EndpointPort {
     CoreV1.EndpointPort {
       ($0.name, $0.protocol, $0.port) = (port.name, port.transport, port.number)
-      $0.appProtocol = port.application
+      $0.appProtocol = port.appProtocol
     }
   }
 }

@@ -36,7 +36,7 @@ struct ServicePods {
   /// Returns the selected pods that have an address and have not ended, sorted by name.
   func pods(in view: ClusterView) -> [StoredObject] {
     view.objects(.pod, in: key.namespace, matching: selector).filter {
-      $0.pod?.hasEnded == false && !Self.addresses(of: $0).isEmpty
+      $0.pod?.isTerminal == false && !Self.addresses(of: $0).isEmpty
     }
   }
 
@@ -90,7 +90,7 @@ struct ServicePods {
       }
       return number.map {
         EndpointPort(
-          name: port.name, number: $0, transport: transport, application: port.appProtocol)
+          name: port.name, number: $0, transport: transport, appProtocol: port.appProtocol)
       }
     }
   }
@@ -107,10 +107,10 @@ struct ServicePods {
   }
 
   /// Labels of what is made for the Service: its own, and whether it has an address.
-  func labels(_ own: [(String, String)]) -> StringMap {
+  func labels(_ extra: [(String, String)]) -> StringMap {
     var labels = StringMap(service.meta.labels)
     labels[Self.headlessLabel] = isHeadless ? "" : nil
-    for (name, value) in own { labels[name] = value }
+    for (name, value) in extra { labels[name] = value }
     return labels
   }
 
@@ -121,7 +121,7 @@ struct ServicePods {
     ofPod old: StoredObject?, _ new: StoredObject?, in view: ClusterView
   ) -> [WorkKey] {
     guard let pod = new ?? old, let namespace = pod.objectKey?.namespace else { return [] }
-    if let old, let new, looksSame(old, new) { return [] }
+    if let old, let new, hasSameEndpointState(old, new) { return [] }
     // A pod without an IP address cannot be an endpoint.
     let versions = [old, new].compactMap(\.self).filter { !addresses(of: $0).isEmpty }
     var labels = versions.map(\.meta.labels)
@@ -130,11 +130,11 @@ struct ServicePods {
       .map { .key($0.key) }
   }
 
-  private static func looksSame(_ old: StoredObject, _ new: StoredObject) -> Bool {
+  private static func hasSameEndpointState(_ old: StoredObject, _ new: StoredObject) -> Bool {
     old.meta.uid == new.meta.uid && old.meta.labels == new.meta.labels
       && old.meta.isBeingDeleted == new.meta.isBeingDeleted
       && old.pod?.isReady == new.pod?.isReady && old.pod?.node == new.pod?.node
-      && old.pod?.hasEnded == new.pod?.hasEnded && addresses(of: old) == addresses(of: new)
+      && old.pod?.isTerminal == new.pod?.isTerminal && addresses(of: old) == addresses(of: new)
   }
 }
 
@@ -143,11 +143,11 @@ struct EndpointPort: Hashable {
   let name: String
   let number: Int64
   let transport: String
-  let application: String?
+  let appProtocol: String?
 
   var view: DiscoveryV1.EndpointPort {
     DiscoveryV1.EndpointPort {
-      ($0.name, $0.protocol, $0.port, $0.appProtocol) = (name, transport, number, application)
+      ($0.name, $0.protocol, $0.port, $0.appProtocol) = (name, transport, number, appProtocol)
     }
   }
 
@@ -156,14 +156,14 @@ struct EndpointPort: Hashable {
     guard let number = port.port else { return nil }
     self.init(
       name: port.name ?? "", number: number, transport: port.protocol ?? "TCP",
-      application: port.appProtocol)
+      appProtocol: port.appProtocol)
   }
 
-  init(name: String, number: Int64, transport: String, application: String?) {
+  init(name: String, number: Int64, transport: String, appProtocol: String?) {
     self.name = name
     self.number = number
     self.transport = transport
-    self.application = application
+    self.appProtocol = appProtocol
   }
 }
 
@@ -176,7 +176,7 @@ struct EndpointPorts: Hashable, Comparable {
   }
 
   private static func rank(_ port: EndpointPort) -> (String, String, Int64, String) {
-    (port.name, port.transport, port.number, port.application ?? "")
+    (port.name, port.transport, port.number, port.appProtocol ?? "")
   }
 
   static func < (left: EndpointPorts, right: EndpointPorts) -> Bool {

@@ -28,16 +28,16 @@ struct SlicePacking {
   private let owner: Owner
   private let family: String
   private let slices: [StoredObject]
-  private let wanted: [EndpointPorts: [Endpoint]]
+  private let desired: [EndpointPorts: [Endpoint]]
 
   init(
     _ owner: Owner, family: String, slices: [StoredObject],
-    wanted: [EndpointPorts: [Endpoint]]
+    desired: [EndpointPorts: [Endpoint]]
   ) {
     self.owner = owner
     self.family = family
     self.slices = slices
-    self.wanted = wanted
+    self.desired = desired
   }
 
   /// One slice as it is and as it is to be.
@@ -54,32 +54,32 @@ struct SlicePacking {
     for slice in slices {
       groups[Self.ports(of: slice), default: []].append(slice)
     }
-    var sets = Set(wanted.keys).union(groups.keys).sorted()
+    var sets = Set(desired.keys).union(groups.keys).sorted()
     // A Service always has a slice, be it empty: who follows slices then knows of it.
     if sets.isEmpty { sets = [EndpointPorts([])] }
     var steps: [Step] = []
     var emptied: [StoredObject] = []
     var unplaced: [(endpoints: [Endpoint], ports: EndpointPorts)] = []
-    var isAlone = wanted.isEmpty
+    var needsPlaceholder = desired.isEmpty
     for ports in sets {
-      var drafts = self.drafts(groups[ports] ?? [], wanted[ports] ?? [])
-      let added = fill(&drafts, with: wanted[ports] ?? [])
+      var drafts = self.drafts(groups[ports] ?? [], desired[ports] ?? [])
+      let added = fill(&drafts, with: desired[ports] ?? [])
       for draft in drafts {
-        let keepsPlace = isAlone && draft.endpoints.isEmpty
-        if draft.endpoints.isEmpty, !keepsPlace {
+        let isPlaceholder = needsPlaceholder && draft.endpoints.isEmpty
+        if draft.endpoints.isEmpty, !isPlaceholder {
           emptied.append(draft.old)
           continue
         }
-        isAlone = false
+        needsPlaceholder = false
         if let step = update(draft) { steps.append(step) }
       }
       unplaced += added.map { ($0, ports) }
-      if isAlone, groups.isEmpty { steps.append(creation([], ports, &random)) }
+      if needsPlaceholder, groups.isEmpty { steps.append(createStep([], ports, &random)) }
     }
     // Between a deletion and a creation, a Service that gains a port would refuse at all its ports.
     for (endpoints, ports) in unplaced {
       let refilling = emptied.popLast().map { refill($0, with: endpoints, ports) }
-      steps.append(refilling ?? creation(endpoints, ports, &random))
+      steps.append(refilling ?? createStep(endpoints, ports, &random))
     }
     return steps + emptied.map { Step([.delete($0, DeleteOptions())]) }
   }
@@ -94,23 +94,23 @@ struct SlicePacking {
   }
 
   /// What stays where it is, as it is to be.
-  private func drafts(_ slices: [StoredObject], _ wanted: [Endpoint]) -> [Draft] {
-    var unplaced = Dictionary(wanted.map { (Self.identity(of: $0), $0) }) { first, _ in first }
+  private func drafts(_ slices: [StoredObject], _ desired: [Endpoint]) -> [Draft] {
+    var unplaced = Dictionary(desired.map { (Self.identity(of: $0), $0) }) { first, _ in first }
     return slices.map { slice in
-      let present = DiscoveryV1.EndpointSlice(slice).endpoints
-      let kept = present.compactMap { unplaced.removeValue(forKey: Self.identity(of: $0)) }
-      return Draft(old: slice, endpoints: kept, isChanged: kept != present)
+      let current = DiscoveryV1.EndpointSlice(slice).endpoints
+      let retained = current.compactMap { unplaced.removeValue(forKey: Self.identity(of: $0)) }
+      return Draft(old: slice, endpoints: retained, isChanged: retained != current)
     }
   }
 
   /// Adds what no draft has; gives what needs new slices.
-  private func fill(_ drafts: inout [Draft], with wanted: [Endpoint]) -> [[Endpoint]] {
+  private func fill(_ drafts: inout [Draft], with desired: [Endpoint]) -> [[Endpoint]] {
     let placed = Set(drafts.flatMap { $0.endpoints.map(Self.identity) })
-    var rest = wanted.filter { !placed.contains(Self.identity(of: $0)) }[...]
-    for place in drafts.indices where drafts[place].isChanged && !rest.isEmpty {
-      let room = max(Self.endpointsMax - drafts[place].endpoints.count, 0)
-      drafts[place].endpoints += rest.prefix(room)
-      rest = rest.dropFirst(room)
+    var rest = desired.filter { !placed.contains(Self.identity(of: $0)) }[...]
+    for index in drafts.indices where drafts[index].isChanged && !rest.isEmpty {
+      let capacity = max(Self.endpointsMax - drafts[index].endpoints.count, 0)
+      drafts[index].endpoints += rest.prefix(capacity)
+      rest = rest.dropFirst(capacity)
     }
     var added: [[Endpoint]] = []
     while rest.count >= Self.endpointsMax {
@@ -122,9 +122,9 @@ struct SlicePacking {
     let fitting = drafts.indices.filter {
       drafts[$0].endpoints.count + rest.count <= Self.endpointsMax
     }
-    if let place = fitting.max(by: { drafts[$0].endpoints.count < drafts[$1].endpoints.count }) {
-      drafts[place].endpoints += rest
-      drafts[place].isChanged = true
+    if let index = fitting.max(by: { drafts[$0].endpoints.count < drafts[$1].endpoints.count }) {
+      drafts[index].endpoints += rest
+      drafts[index].isChanged = true
     } else {
       added.append(Array(rest))
     }
@@ -136,8 +136,8 @@ struct SlicePacking {
   private func update(_ draft: Draft) -> Step? {
     var slice = DiscoveryV1.EndpointSlice(draft.old)
     if draft.isChanged { slice.endpoints = draft.endpoints }
-    let json = described(slice)
-    guard !draft.old.isSame(as: json) else { return nil }
+    let json = withMetadata(slice)
+    guard !draft.old.isEquivalent(to: json) else { return nil }
     return Step([.update(from: draft.old, to: json)], guards: [.exists(owner.object)])
   }
 
@@ -146,10 +146,10 @@ struct SlicePacking {
   ) -> Step {
     var updated = DiscoveryV1.EndpointSlice(slice)
     (updated.endpoints, updated.ports) = (endpoints, ports.ports.map(\.view))
-    return Step([.update(from: slice, to: described(updated))], guards: [.exists(owner.object)])
+    return Step([.update(from: slice, to: withMetadata(updated))], guards: [.exists(owner.object)])
   }
 
-  private func creation(
+  private func createStep(
     _ endpoints: [Endpoint], _ ports: EndpointPorts, _ random: inout PRNG
   ) -> Step {
     let base = "\(owner.key.name)-"
@@ -158,11 +158,11 @@ struct SlicePacking {
     slice.metadata.generateName = base
     slice.metadata.namespace = owner.key.namespace
     (slice.addressType, slice.endpoints, slice.ports) = (family, endpoints, ports.ports.map(\.view))
-    return Step([.create(.endpointSlice, described(slice))], guards: [.exists(owner.object)])
+    return Step([.create(.endpointSlice, withMetadata(slice))], guards: [.exists(owner.object)])
   }
 
   /// Returns the slice with its labels, its owner and its groups.
-  private func described(_ slice: DiscoveryV1.EndpointSlice) -> JSONObject {
+  private func withMetadata(_ slice: DiscoveryV1.EndpointSlice) -> JSONObject {
     var slice = slice
     var labels = owner.labels
     labels[EndpointSliceReconciler.managerLabel] = owner.manager

@@ -9,7 +9,7 @@ import Schemas
 ///
 /// Only the keys that a write concerns are planned, so the result is what that write causes.
 struct ClusterCopy {
-  struct Work: Hashable {
+  struct WorkItem: Hashable {
     let reconciler: Int
     let key: WorkKey
   }
@@ -18,9 +18,9 @@ struct ClusterCopy {
   private(set) var now: WallTime
   private(set) var revision: Int64
   /// The keys that were written since the caller last emptied this.
-  var written: Set<StoreKey> = []
+  var writtenKeys: Set<StoreKey> = []
   /// The rejection of each key whose last plan had one.
-  private(set) var rejections: [Work: Rejection] = [:]
+  private(set) var rejections: [WorkItem: Rejection] = [:]
   /// The webhooks and policies that only an API server can evaluate.
   var skippedAdmission: Set<String> = []
   /// Called after each transaction, with its revision and the reconciler that made it, if any.
@@ -28,11 +28,11 @@ struct ClusterCopy {
   let registry: ObjectRegistry
   private let reconcilers: [(reconciler: any Reconciler, collections: Set<Collection>)]
   private var indexes: [(any ViewIndex)?]
-  private var queue = Deque<Work>()
-  private var queued: Set<Work> = []
-  private var rejected: [Work] = []
-  private var timers: [(due: WallTime, work: Work)] = []
-  private var memories: [Work: any Sendable] = [:]
+  private var queue = Deque<WorkItem>()
+  private var queued: Set<WorkItem> = []
+  private var rejected: [WorkItem] = []
+  private var timers: [(due: WallTime, work: WorkItem)] = []
+  private var savedStates: [WorkItem: any Sendable] = [:]
   private var random: PRNG
   private let lastRevision: Int64
 
@@ -55,14 +55,14 @@ struct ClusterCopy {
       Self.reconcilerNames.contains($0.name)
     }
     reconcilers = (controllers + [Scheduler(scheduling)]).map { ($0, Set($0.collections)) }
-    indexes = reconcilers.map { $0.reconciler.index(of: view) }
+    indexes = reconcilers.map { $0.reconciler.makeIndex(of: view) }
   }
 
   var isOverLimit: Bool { revision > lastRevision }
 
   mutating func context() -> PlanContext {
     var context = PlanContext(now: now, random: random.fork())
-    context.admission.heldKinds = view.paramKinds
+    context.admission.cachedKinds = view.paramKinds
     return context
   }
 
@@ -85,15 +85,15 @@ struct ClusterCopy {
     revision += 1
     onCommit?(transaction, revision, reconciler)
     for (key, old) in before {
-      written.insert(key)
+      writtenKeys.insert(key)
       let new = view[key]
-      for (number, hosted) in reconcilers.enumerated()
-      where hosted.collections.contains(key.collection)
-        || key.collection.isGroup && hosted.collections.contains(.customObjects)
+      for (number, entry) in reconcilers.enumerated()
+      where entry.collections.contains(key.collection)
+        || key.collection.isGroup && entry.collections.contains(.customObjects)
       {
-        indexes[number]?.follow(old: old, new: new, in: view)
-        for work in hosted.reconciler.keys(old: old, new: new, in: view) {
-          enqueue(Work(reconciler: number, key: work))
+        indexes[number]?.update(old: old, new: new, in: view)
+        for work in entry.reconciler.affectedKeys(old: old, new: new, in: view) {
+          enqueue(WorkItem(reconciler: number, key: work))
         }
       }
     }
@@ -105,7 +105,7 @@ struct ClusterCopy {
     let intent: Intent
     switch (view[key], object) {
     case (nil, nil): return
-    case (nil, let new?): intent = .create(view.types[key.kind]?.kept ?? key.kind, new)
+    case (nil, let new?): intent = .create(view.types[key.kind]?.storageKind ?? key.kind, new)
     case (let old?, let new?): intent = .update(from: old, to: new)
     case (let old?, nil): intent = .delete(old, DeleteOptions(propagation: .background))
     }
@@ -114,7 +114,7 @@ struct ClusterCopy {
   }
 
   /// Plans keys until none is left. Rejected ones are tried again first.
-  mutating func settle() {
+  mutating func runUntilIdle() {
     for work in exchange(&rejected, with: []) { enqueue(work) }
     while !isOverLimit, let work = queue.popFirst() {
       queued.remove(work)
@@ -131,20 +131,20 @@ struct ClusterCopy {
     return true
   }
 
-  private mutating func enqueue(_ work: Work) {
+  private mutating func enqueue(_ work: WorkItem) {
     if queued.insert(work).inserted { queue.append(work) }
   }
 
-  private mutating func plan(_ work: Work) {
+  private mutating func plan(_ work: WorkItem) {
     let reconciler = reconcilers[work.reconciler].reconciler
     var (context, registry) = (context(), registry)
     registry.writer = reconciler.eventSource
     context.manager = FieldManager(
       name: reconciler.fieldManager, operation: .update, apiVersion: "")
-    (context.memory, context.index) = (memories[work], indexes[work.reconciler].take())
+    (context.savedState, context.index) = (savedStates[work], indexes[work.reconciler].take())
     let plan = reconciler.reconcile(work.key, in: view, context: &context)
     (indexes[work.reconciler], rejections[work]) = (context.index.take(), nil)
-    if let delay = plan.lookAgain { addTimer(work, after: delay) }
+    if let delay = plan.requeueAfter { addTimer(work, after: delay) }
     for var step in plan.steps {
       step.event = nil
       do {
@@ -156,10 +156,10 @@ struct ClusterCopy {
         return rejected.append(work)
       }
     }
-    memories[work] = context.memory
+    savedStates[work] = context.savedState
   }
 
-  private mutating func addTimer(_ work: Work, after delay: Duration) {
+  private mutating func addTimer(_ work: WorkItem, after delay: Duration) {
     timers.append((WallTime(milliseconds: now.milliseconds + max(delay.milliseconds, 1)), work))
   }
 

@@ -72,7 +72,7 @@ public struct Forecast: Sendable {
       }
       // Clients wait for a namespace's service account, and for a definition to be established.
       if [.namespace, .customResourceDefinition, .resourceQuota].contains(changes.last?.key.kind) {
-        copy.settle()
+        copy.runUntilIdle()
       }
     }
     let check = StartCheck(isValidImage: settings.isValidImage)
@@ -169,7 +169,8 @@ public struct Forecast: Sendable {
         copy.skippedAdmission.insert("the admission policies for \(manifest.key.reference)")
       }
       warnings += change.transaction.warnings.map { Finding(nil, $0) }
-      guard let new = change.transaction.written.first(where: { $0.key == manifest.key }) else {
+      guard let new = change.transaction.writtenObjects.first(where: { $0.key == manifest.key })
+      else {
         return unchangedCount += 1
       }
       changes.append(Change(key: manifest.key, old: old, new: new.json))
@@ -183,7 +184,7 @@ public struct Forecast: Sendable {
   private mutating func run(
     _ copy: inout ClusterCopy, from initial: ClusterView, _ check: StartCheck
   ) {
-    var nodes = AssumedNodes(initial: initial, check: check)
+    var nodes = SimulatedNodeAgents(initial: initial, check: check)
     var interrupted: Set<ObjectKey> = []
     let waits = [Kind.deployment, .statefulSet, .daemonSet].flatMap { copy.view.objects($0) }.map {
       max(
@@ -193,22 +194,22 @@ public struct Forecast: Sendable {
     let idleSeconds = Self.idleSeconds + min(waits.max() ?? 0, 86_400)
     var limit = copy.now.adding(seconds: idleSeconds)
     while !copy.isOverLimit {
-      copy.settle()
-      let written = exchange(&copy.written, with: [])
+      copy.runUntilIdle()
+      let written = exchange(&copy.writtenKeys, with: [])
       for key in written where key.collection == .objects(.endpointSlice) {
         guard let service = (copy.view[key] ?? initial[key]).flatMap(copy.view.workload),
-          !copy.view.isServed(service), initial.isServed(service)
+          !copy.view.hasReadyEndpoint(service), initial.hasReadyEndpoint(service)
         else { continue }
         interrupted.insert(service)
       }
       let revision = copy.revision
-      nodes.act(on: written, in: &copy)
+      nodes.respond(on: written, in: &copy)
       if copy.revision > revision { limit = copy.now.adding(seconds: idleSeconds) }
       guard !written.isEmpty || copy.fireTimers(by: limit) else { break }
     }
     for service in interrupted.sorted(by: { ($0.namespace, $0.name) < ($1.namespace, $1.name) })
     where copy.view[service].flatMap(ServicePods.init) != nil {
-      if copy.view.isServed(service) {
+      if copy.view.hasReadyEndpoint(service) {
         warnings.append(Finding(service, "has no endpoints until new pods are ready"))
       } else {
         problems.append(Finding(service, "loses all of its endpoints"))
@@ -242,7 +243,7 @@ public struct Forecast: Sendable {
     if change.key.kind.isCustom { return "what an operator does with \(name)" }
     if change.new == nil, ![.networkPolicy, .ingress].contains(change.key.kind) { return nil }
     if let owner = meta.controller { return "whether \(owner.kind) \(owner.name) reverts \(name)" }
-    if meta.annotations[SteeringOrder.annotation] != nil {
+    if meta.annotations[ReplicaOverride.annotation] != nil {
       return "how the rollouts add-on proceeds with \(name)"
     }
     return switch change.key.kind {
@@ -269,7 +270,7 @@ extension ObjectKey {
 
 extension ClusterView {
   /// Whether a Service has a ready endpoint with a port, if it needs one.
-  fileprivate func isServed(_ key: ObjectKey) -> Bool {
+  fileprivate func hasReadyEndpoint(_ key: ObjectKey) -> Bool {
     guard let service = self[key] else { return false }
     let needsPort = !CoreV1.Service(service).spec.ports.isEmpty
     return dependents(of: service.meta.uid).contains { object in

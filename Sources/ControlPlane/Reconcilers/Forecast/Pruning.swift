@@ -4,14 +4,14 @@ public import Objects
 public import ReconcilerKit
 
 extension ClusterView {
-  /// Returns the objects that an apply of `kept` with pruning deletes: those that match the
-  /// selector, were applied earlier, and are cluster-scoped or in a namespace of `kept`.
-  public func prunedObjects(matching selector: LabelSelector, keeping kept: Set<ObjectKey>)
+  /// Returns the objects that an apply of `applied` with pruning deletes: those that match the
+  /// selector, were applied earlier, and are cluster-scoped or in a namespace of `applied`.
+  public func prunedObjects(matching selector: LabelSelector, keeping applied: Set<ObjectKey>)
     -> [ObjectKey]
   {
-    let namespaces = Set(kept.map(\.namespace) + [""])
+    let namespaces = Set(applied.map(\.namespace) + [""])
     return objects(in: .registry).compactMap { object in
-      guard let key = object.objectKey, namespaces.contains(key.namespace), !kept.contains(key),
+      guard let key = object.objectKey, namespaces.contains(key.namespace), !applied.contains(key),
         selector.matches(object.meta.labels), object.meta.controller == nil, object.wasApplied
       else { return nil }
       return key

@@ -8,7 +8,7 @@ import Schemas
 /// - in the background: an object whose owners are all gone goes too,
 /// - in the foreground (`foregroundDeletion`): an owner waits until the dependents that block its
 ///   deletion are gone,
-/// - orphaning (`orphan`): an owner waits until no dependent names it any more.
+/// - orphaning (`orphanFinalizer`): an owner waits until no dependent names it any more.
 ///
 /// An owner is gone when no object of its kind and uid is there. Before a dependent goes, the store
 /// itself compares that the owner's key is empty or holds another object: so a view that has not
@@ -22,10 +22,10 @@ public struct GarbageCollector: Reconciler {
   /// Dependents dealt with in one plan of their owner.
   static let dependentsPerPlanMax = 500
   /// Owners that are found to be gone in one transaction, of its 128 operations.
-  static let goneOwnersMax = 32
+  static let deletedOwnersMax = 32
 
-  static let foreground = "foregroundDeletion"
-  static let orphan = "orphan"
+  static let foregroundFinalizer = "foregroundDeletion"
+  static let orphanFinalizer = "orphan"
 
   /// Of these kinds; events have no owners.
   public init(kinds: [Kind] = Kind.all) {
@@ -34,34 +34,36 @@ public struct GarbageCollector: Reconciler {
 
   // MARK: - What matters
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let key = (new ?? old)?.objectKey, key.kind != .event else { return [] }
     var keys: [WorkKey] = []
-    if let new, Self.concernsItself(old, new) { keys.append(.object(key)) }
+    if let new, Self.needsOwnerCheck(old, new) { keys.append(.object(key)) }
     // Its dependents, once it is gone or begins to wait for them.
     if let old, new?.meta.uid != old.meta.uid {
       keys += view.dependents(of: old.meta.uid).map { .key($0.key) }
     }
-    if let new, Self.waitsInForeground(new), old.map(Self.waitsInForeground) != true {
+    if let new, Self.isDeletingInForeground(new), old.map(Self.isDeletingInForeground) != true {
       keys += view.dependents(of: new.meta.uid).map { .key($0.key) }
     }
     // Owners of a kind that nobody knew can now be found to be gone.
     if key.kind == .customResourceDefinition, old != nil,
-      let kind = view.types[definition: key.name]?.kept
+      let kind = view.types[definition: key.name]?.storageKind
     {
       keys += view.orphans(of: kind).map { .key($0.key) }
     }
     // Its owners, which may wait for it.
     for uid in Self.ownerUIDs(old, new) {
-      guard let owner = view.object(uid: uid), Self.waits(owner) else { continue }
+      guard let owner = view.object(uid: uid), Self.awaitsDependents(owner) else { continue }
       let key = WorkKey.key(owner.key)
       if !keys.contains(key) { keys.append(key) }
     }
     return keys
   }
 
-  private static func concernsItself(_ old: StoredObject?, _ new: StoredObject) -> Bool {
-    guard let old else { return !new.meta.owners.isEmpty || waits(new) }
+  private static func needsOwnerCheck(_ old: StoredObject?, _ new: StoredObject) -> Bool {
+    guard let old else { return !new.meta.owners.isEmpty || awaitsDependents(new) }
     return old.meta.owners != new.meta.owners || old.meta.uid != new.meta.uid
       || old.meta.isBeingDeleted != new.meta.isBeingDeleted
       || old.meta.finalizers != new.meta.finalizers
@@ -74,13 +76,14 @@ public struct GarbageCollector: Reconciler {
   }
 
   /// On its way out, and waiting for its dependents.
-  private static func waits(_ owner: StoredObject) -> Bool {
+  private static func awaitsDependents(_ owner: StoredObject) -> Bool {
     owner.meta.isBeingDeleted
-      && (owner.meta.finalizers.contains(foreground) || owner.meta.finalizers.contains(orphan))
+      && (owner.meta.finalizers.contains(foregroundFinalizer)
+        || owner.meta.finalizers.contains(orphanFinalizer))
   }
 
-  static func waitsInForeground(_ owner: StoredObject) -> Bool {
-    owner.meta.isBeingDeleted && owner.meta.finalizers.contains(foreground)
+  static func isDeletingInForeground(_ owner: StoredObject) -> Bool {
+    owner.meta.isBeingDeleted && owner.meta.finalizers.contains(foregroundFinalizer)
   }
 
   // MARK: - Planning
@@ -92,15 +95,19 @@ public struct GarbageCollector: Reconciler {
       objectKey.kind != .event, !object.meta.uid.isEmpty
     else { return .nothing }
     if object.meta.isBeingDeleted {
-      if object.meta.finalizers.contains(Self.orphan) { return Self.release(object, in: view) }
-      if object.meta.finalizers.contains(Self.foreground) { return Self.letGo(object, in: view) }
+      if object.meta.finalizers.contains(Self.orphanFinalizer) {
+        return Self.orphanDependents(object, in: view)
+      }
+      if object.meta.finalizers.contains(Self.foregroundFinalizer) {
+        return Self.finishForegroundDeletion(object, in: view)
+      }
       return .nothing
     }
     return Ownership(of: object, objectKey, in: view).plan
   }
 
   /// Takes the owner out of its dependents, and then the finalizer off the owner.
-  private static func release(_ owner: StoredObject, in view: ClusterView) -> Plan {
+  private static func orphanDependents(_ owner: StoredObject, in view: ClusterView) -> Plan {
     let dependents = view.dependents(of: owner.meta.uid)
     guard dependents.isEmpty else {
       let steps = dependents.prefix(dependentsPerPlanMax).map { dependent in
@@ -108,31 +115,32 @@ public struct GarbageCollector: Reconciler {
       }
       return Plan(steps, order: .independent)
     }
-    return drop(orphan, from: owner, in: view)
+    return removeFinalizer(orphanFinalizer, from: owner, in: view)
   }
 
   /// Takes the finalizer off an owner for which no dependent is left to wait. The dependents
   /// themselves are dealt with under their own keys.
-  private static func letGo(_ owner: StoredObject, in view: ClusterView) -> Plan {
+  private static func finishForegroundDeletion(_ owner: StoredObject, in view: ClusterView) -> Plan
+  {
     let uid = owner.meta.uid
     let isBlocked = view.dependents(of: uid).contains { dependent in
       dependent.key != owner.key
         && dependent.meta.owners.contains { $0.uid == uid && $0.blocksOwnerDeletion }
     }
-    return isBlocked ? .nothing : drop(foreground, from: owner, in: view)
+    return isBlocked ? .nothing : removeFinalizer(foregroundFinalizer, from: owner, in: view)
   }
 
   /// Only a view that has heard of everything up to the owner's deletion can say that no dependent
   /// is left: one that was made just before may still be on its way to the view.
-  private static func drop(
+  private static func removeFinalizer(
     _ finalizer: String, from owner: StoredObject, in view: ClusterView
   ) -> Plan {
-    guard view.reached >= owner.modRevision else { return .waiting(for: owner.modRevision) }
+    guard view.syncedRevision >= owner.modRevision else { return .waiting(for: owner.modRevision) }
     // An unreadable object may be a dependent.
     let namespace = owner.meta.namespace.isEmpty ? nil : owner.meta.namespace
     guard view.unreadableObjects(in: namespace).allSatisfy({ $0.objectKey?.kind == .event }) else {
       return .nothing
     }
-    return Plan([Step([.free(owner, of: finalizer)])])
+    return Plan([Step([.removingFinalizer(owner, named: finalizer)])])
   }
 }

@@ -31,13 +31,13 @@ struct GatewayListener {
       rejection = GatewayProblem("UnsupportedProtocol", "only HTTP and HTTPS are supported")
       return
     }
-    let wanted = (json["allowedRoutes"]?["kinds"]?.array ?? []).map { entry in
+    let requestedKinds = (json["allowedRoutes"]?["kinds"]?.array ?? []).map { entry in
       GatewayAPI.routes.first {
         $0.name == entry["kind"]?.string && $0.group == entry["group"]?.string ?? $0.group
       }
     }
-    kinds = GatewayAPI.routes.filter { wanted.isEmpty || wanted.contains($0) }
-    if wanted.contains(nil) {
+    kinds = GatewayAPI.routes.filter { requestedKinds.isEmpty || requestedKinds.contains($0) }
+    if requestedKinds.contains(nil) {
       unresolved = GatewayProblem("InvalidRouteKinds", "only HTTPRoute and GRPCRoute are supported")
     }
     guard endpoint.usesTLS else { return }
@@ -53,8 +53,8 @@ struct GatewayListener {
     guard tls?["certificateRefs"]?.array?.count ?? 0 < 2 else {
       throw .unsupported("more than one certificate in a listener")
     }
-    if let objection = reservations.objection(to: host, in: [namespace]) {
-      throw GatewayProblem("HostReserved", objection)
+    if let conflictMessage = reservations.conflictMessage(to: host, in: [namespace]) {
+      throw GatewayProblem("HostReserved", conflictMessage)
     }
   }
 
@@ -88,7 +88,7 @@ struct GatewayListener {
   }
 
   /// Applies what a node reports about the Gateway's record.
-  mutating func take(_ fault: IngressFault) {
+  mutating func applyNodeFault(_ fault: IngressFault) {
     let text = fault.message
     if fault.reason == .portUnavailable, text.hasPrefix("port \(port) ") {
       rejection = GatewayProblem("PortUnavailable", text)

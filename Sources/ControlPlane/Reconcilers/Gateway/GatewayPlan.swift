@@ -15,7 +15,7 @@ struct GatewayPlan {
 
   init(_ gateway: Gateway, key: ObjectKey, in view: ClusterView) {
     (self.gateway, listeners, problem) = (gateway, gateway.listeners, gateway.problem)
-    var record = IngressRecord(seniority: gateway.object.createRevision, routes: [])
+    var record = IngressRecord(createRevision: gateway.object.createRevision, routes: [])
     let valid = listeners.filter { $0.problem == nil }
     (record.listeners, record.certificates) = (
       valid.compactMap(\.endpoint), valid.compactMap(\.certificate)
@@ -36,9 +36,9 @@ struct GatewayPlan {
       record, named: NodeRecords.name(of: key), of: gateway.gatewayClass, in: view)
     steps = NodeRecords.steps(problem == nil ? nodes.records : [:], of: key, in: view)
     for fault in nodes.faults {
-      for index in listeners.indices { listeners[index].take(fault) }
+      for index in listeners.indices { listeners[index].applyNodeFault(fault) }
     }
-    for route in view.members(of: .ingresses(naming: key)) {
+    for route in view.members(of: .ingresses(referencing: key)) {
       let attached = (route.json["spec"]?["parentRefs"]?.array ?? [])
         .filter { GatewayAPI.key($0, of: GatewayAPI.gateway, from: route.meta.namespace) == key }
         .flatMap { (try? gateway.listeners(for: route, parent: $0, in: view)) ?? [] }

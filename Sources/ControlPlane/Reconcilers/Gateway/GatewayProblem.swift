@@ -12,8 +12,8 @@ struct GatewayProblem: Error {
     (self.reason, self.message) = (reason, message.truncated())
   }
 
-  static func unsupported(_ what: String) -> Self {
-    Self("UnsupportedValue", "\(what) is not supported")
+  static func unsupported(_ feature: String) -> Self {
+    Self("UnsupportedValue", "\(feature) is not supported")
   }
 
   static func notPermitted(_ key: ObjectKey) -> Self {
@@ -23,11 +23,11 @@ struct GatewayProblem: Error {
   }
 
   /// Throws for the first field that is not a known one, because it might restrict access.
-  static func check(_ value: JSONValue?, _ place: String, hasOnly known: [String]) throws(Self) {
+  static func check(_ value: JSONValue?, _ path: String, hasOnly known: [String]) throws(Self) {
     let other = value?.object?.members.first {
       !known.contains($0.name) && $0.value != [:] && $0.value != []
     }
-    if let other { throw .unsupported("\(place).\(other.name)") }
+    if let other { throw .unsupported("\(path).\(other.name)") }
   }
 }
 

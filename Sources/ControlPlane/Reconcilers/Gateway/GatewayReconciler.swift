@@ -17,7 +17,9 @@ public struct GatewayReconciler: Reconciler {
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     var all: [WorkKey] { Self.kinds.flatMap { view.objects($0) }.map { .key($0.key) } }
     var dependents: [WorkKey] { NodeRecords.owners(of: Self.kinds, affectedBy: old, new, in: view) }
     guard let key = (new ?? old)?.objectKey else { return dependents }
@@ -38,7 +40,7 @@ public struct GatewayReconciler: Reconciler {
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
     guard case .key(.object(let key)) = key else { return .nothing }
     // After a restart, the records are listed before the custom objects.
-    guard view.reached > 0 else { return .waiting(for: 1) }
+    guard view.syncedRevision > 0 else { return .waiting(for: 1) }
     if key.kind == GatewayAPI.gatewayClass, let object = view[key], GatewayAPI.isOwn(object) {
       let accepted = Condition(
         "Accepted", unless: Gateway.problem(withParametersOf: object.json["spec"]))
@@ -53,7 +55,7 @@ public struct GatewayReconciler: Reconciler {
       return Plan(plan.steps + Self.update(gateway.object, status: plan.status(at: context.now)))
     }
     if GatewayAPI.routes.contains(key.kind), let route = view[key] {
-      let plan = RoutePlan(route, key: key, in: view, at: context.now)
+      let plan = GatewayRoutePlan(route, key: key, in: view, at: context.now)
       let isCurrent = plan.parents == route.json["status"]?["parents"]?.array ?? []
       let status = isCurrent ? [] : Self.update(route, status: ["parents": .array(plan.parents)])
       return Plan(NodeRecords.steps(plan.records, of: key, in: view) + status)

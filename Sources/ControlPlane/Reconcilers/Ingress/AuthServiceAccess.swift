@@ -32,7 +32,7 @@ enum AuthServiceAccess {
     guard old.map(isolatesIngress) != new.map(isolatesIngress),
       let namespace = (new ?? old)?.meta.namespace
     else { return [] }
-    let users = view.members(of: .ingresses(naming: ObjectKey(.namespace, name: namespace)))
+    let users = view.members(of: .ingresses(referencing: ObjectKey(.namespace, name: namespace)))
     return users.map { .key($0.key) }
   }
 

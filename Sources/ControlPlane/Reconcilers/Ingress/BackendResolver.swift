@@ -15,7 +15,7 @@ struct BackendResolver {
 
   /// Returns the backend. Without a scheme, the port's `appProtocol` selects one.
   mutating func resolve(
-    _ key: ObjectKey, port wanted: IntOrString, scheme: IngressRoute.Scheme? = nil
+    _ key: ObjectKey, port requestedPort: IntOrString, scheme: IngressRoute.Scheme? = nil
   ) throws(IngressFault) -> IngressRoute.Backend {
     func fault(_ text: String) -> IngressFault {
       IngressFault(.badBackend, "service/\(key.name) \(text)")
@@ -25,12 +25,14 @@ struct BackendResolver {
     }
     let service = services[key] ?? BackendService(object.json)
     services[key] = service
-    if let refusal = service.refusal { throw fault("is not served: \(refusal)") }
+    if let rejectionReason = service.rejectionReason {
+      throw fault("is not served: \(rejectionReason)")
+    }
     guard !service.isExternalName else {
       throw fault("has the unsupported type ExternalName; use a Service with an EndpointSlice")
     }
-    guard let port = service.ports[wanted] else {
-      throw fault("has no TCP port \(wanted); it has \(service.portList)")
+    guard let port = service.ports[requestedPort] else {
+      throw fault("has no TCP port \(requestedPort); it has \(service.portList)")
     }
     let declared = port.appProtocol?.lowercased() ?? ""
     if ["https", "kubernetes.io/wss"].contains(declared), scheme != .https, scheme != .h2 {
@@ -46,7 +48,7 @@ struct BackendResolver {
 
 /// The parts of a Service that the backends of an Ingress need.
 private struct BackendService {
-  let refusal: String?
+  let rejectionReason: String?
   let isExternalName: Bool
   /// The TCP ports, by number and by name.
   private(set) var ports: [IntOrString: CoreV1.ServicePort] = [:]
@@ -54,7 +56,7 @@ private struct BackendService {
   let portList: String
 
   init(_ service: JSONObject) {
-    refusal = IngressAnnotations(of: service, isService: true).refusal
+    rejectionReason = IngressAnnotations(of: service, isService: true).rejectionReason
     let spec = CoreV1.Service(service).spec
     isExternalName = spec.type == "ExternalName"
     let all = spec.ports.filter { $0.protocol == "TCP" || $0.protocol.isEmpty }
@@ -62,6 +64,6 @@ private struct BackendService {
       ports[.int(Int32(port.port))] = port
       if !port.name.isEmpty { ports[.string(port.name)] = port }
     }
-    portList = all.isEmpty ? "none" : listed(all.map { String($0.port) }).truncated()
+    portList = all.isEmpty ? "none" : formatList(all.map { String($0.port) }).truncated()
   }
 }

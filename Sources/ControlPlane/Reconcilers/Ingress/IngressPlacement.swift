@@ -18,45 +18,47 @@ struct IngressPlacement {
 
   init(_ ingress: StoredObject, in view: ClusterView) {
     guard let ingressClass = IngressClasses.find(for: ingress.json, in: view) else {
-      noteMissingClass(of: ingress, in: view)
+      reportMissingClass(of: ingress, in: view)
       return
     }
-    guard IngressClasses.isOwn(ingressClass), let key = ingress.objectKey else { return }
-    let reading = IngressReading(ingress, in: view)
-    record = reading.record
-    if let refusal = reading.refusal { note(IngressFault(.notServed, refusal)) }
+    guard IngressClasses.isKeelsonClass(ingressClass), let key = ingress.objectKey else { return }
+    let parsed = IngressTranslation(ingress, in: view)
+    record = parsed.record
+    if let rejectionReason = parsed.rejectionReason {
+      addFault(IngressFault(.notServed, rejectionReason))
+    }
     let nodes = ServingNodes(
-      reading.record, named: NodeRecords.name(of: key), of: ingressClass,
-      logsAccess: reading.nginx.logsAccess, in: view)
+      parsed.record, named: NodeRecords.name(of: key), of: ingressClass,
+      logsAccess: parsed.nginx.logsAccess, in: view)
     records = nodes.records
-    for fault in nodes.faults + reading.faults { note(fault) }
-    if reading.refusal == nil { addresses = nodes.addresses }
+    for fault in nodes.faults + parsed.faults { addFault(fault) }
+    if parsed.rejectionReason == nil { addresses = nodes.addresses }
   }
 
   /// Another controller may serve an Ingress without any class, so this speaks only where none is
   /// in sight.
-  private mutating func noteMissingClass(of ingress: StoredObject, in view: ClusterView) {
+  private mutating func reportMissingClass(of ingress: StoredObject, in view: ClusterView) {
     let classes = view.objects(IngressClasses.kind)
-    let isTaken = !NetworkingV1.Ingress(ingress).status.loadBalancer.ingress.isEmpty
-    guard !isTaken, classes.allSatisfy(IngressClasses.isOwn) else { return }
-    let lack =
+    let isServedElsewhere = !NetworkingV1.Ingress(ingress).status.loadBalancer.ingress.isEmpty
+    guard !isServedElsewhere, classes.allSatisfy(IngressClasses.isKeelsonClass) else { return }
+    let cause =
       IngressClasses.name(in: ingress.json).map { "the IngressClass \($0) does not exist" }
       ?? "no IngressClass is the default"
-    guard IngressAnnotations(of: ingress.json).refusal == nil else {
-      return note(
+    guard IngressAnnotations(of: ingress.json).rejectionReason == nil else {
+      return addFault(
         IngressFault(
           .notServed,
-          "\(lack); Keelson cannot enforce the access restrictions of this Ingress, "
+          "\(cause); Keelson cannot enforce the access restrictions of this Ingress, "
             + "so install a controller that can"
         ))
     }
-    let remedy =
+    let fix =
       classes.first.map { "set ingressClassName to \($0.meta.name)" }
       ?? "'keelson up --ingress all' creates the IngressClass \(IngressClasses.builtIn)"
-    note(IngressFault(.notServed, "\(lack); \(remedy)"))
+    addFault(IngressFault(.notServed, "\(cause); \(fix)"))
   }
 
-  private mutating func note(_ fault: IngressFault) {
+  private mutating func addFault(_ fault: IngressFault) {
     if faults.count < Self.faultsMax, !faults.contains(fault) { faults.append(fault) }
   }
 }

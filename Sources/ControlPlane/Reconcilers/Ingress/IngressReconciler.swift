@@ -24,7 +24,9 @@ public struct IngressReconciler: Reconciler {
 
   // MARK: - What matters
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     let affected = NodeRecords.owners(of: [.ingress], affectedBy: old, new, in: view)
     switch (new ?? old)?.key {
     case .object(let key)? where key.kind == .ingress: return [.object(key)]
@@ -43,24 +45,24 @@ public struct IngressReconciler: Reconciler {
   // MARK: - Planning
 
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
-    if case .key(.actualIngress(let node)) = key { return Self.sweep(node, in: view) }
+    if case .key(.actualIngress(let node)) = key { return Self.cleanUpNode(node, in: view) }
     guard case .key(.object(let key)) = key, key.kind == .ingress else { return .nothing }
-    let told = context.memory.take() as? [IngressFault] ?? []
+    let reportedFaults = context.savedState.take() as? [IngressFault] ?? []
     guard let ingress = view[key] else { return Plan(NodeRecords.steps([:], of: key, in: view)) }
     let placement = IngressPlacement(ingress, in: view)
-    if !placement.faults.isEmpty { context.memory = placement.faults }
-    let warnings = placement.faults.filter { !told.contains($0) }.map {
-      let note = EventNote(
+    if !placement.faults.isEmpty { context.savedState = placement.faults }
+    let warnings = placement.faults.filter { !reportedFaults.contains($0) }.map {
+      let event = PlannedEvent(
         regarding: ingress, type: .warning, reason: $0.reason.rawValue, message: $0.message)
-      return Step([], event: note)
+      return Step([], event: event)
     }
-    let deliveries = NodeRecords.steps(placement.records, of: key, in: view)
+    let recordSteps = NodeRecords.steps(placement.records, of: key, in: view)
     if placement.record != nil {
-      return Plan(deliveries + Self.publish(placement.addresses, in: ingress) + warnings)
+      return Plan(recordSteps + Self.publish(placement.addresses, in: ingress) + warnings)
     }
     // Only its records show that the Ingress was ours, so they go after its addresses.
-    let wasOwn = !deliveries.isEmpty && Self.showsOnlyNodes(ingress, in: view)
-    return Plan((wasOwn ? Self.publish([], in: ingress) : []) + deliveries + warnings)
+    let wasOwn = !recordSteps.isEmpty && Self.hasOnlyNodeAddresses(ingress, in: view)
+    return Plan((wasOwn ? Self.publish([], in: ingress) : []) + recordSteps + warnings)
   }
 
   private static func publish(_ addresses: [String], in ingress: StoredObject) -> [Step] {
@@ -74,7 +76,7 @@ public struct IngressReconciler: Reconciler {
   }
 
   /// Any other address was written by the controller that has taken the Ingress over.
-  private static func showsOnlyNodes(_ ingress: StoredObject, in view: ClusterView) -> Bool {
+  private static func hasOnlyNodeAddresses(_ ingress: StoredObject, in view: ClusterView) -> Bool {
     let own = Set(view.objects(.node).flatMap(ServingNodes.addresses))
     return NetworkingV1.Ingress(ingress).status.loadBalancer.ingress.allSatisfy {
       own.contains($0.ip)
@@ -82,10 +84,10 @@ public struct IngressReconciler: Reconciler {
   }
 
   /// Removes the records of a node that is gone, and the report of one that has no records.
-  private static func sweep(_ node: String, in view: ClusterView) -> Plan {
+  private static func cleanUpNode(_ node: String, in view: ClusterView) -> Plan {
     let records = NodeRecords.stored(for: node, in: view).map(\.record)
     guard records.isEmpty || view[ObjectKey(.node, name: node)] == nil else { return .nothing }
-    let remains = records + [view[.actualIngress(node)]].compactMap(\.self)
-    return Plan(remains.map { Step([.remove($0)]) })
+    let leftovers = records + [view[.actualIngress(node)]].compactMap(\.self)
+    return Plan(leftovers.map { Step([.remove($0)]) })
   }
 }

@@ -30,7 +30,7 @@ struct IngressSecret {
     return .init(secret: name, hosts: hosts, chain: chain, key: key)
   }
 
-  func authority() throws(IngressFault) -> IngressRecord.Certificate {
+  func caCertificate() throws(IngressFault) -> IngressRecord.Certificate {
     guard let chain = data["ca.crt"] else { throw fault("must contain ca.crt") }
     return .init(secret: name, hosts: [], chain: chain, key: nil)
   }

@@ -38,11 +38,12 @@ enum NodeRecords {
     -> [Step]
   {
     view.objects(.node).compactMap { node in
-      let place = StoreKey.desiredIngress(node: node.meta.name, name: name(of: key))
+      let recordKey = StoreKey.desiredIngress(node: node.meta.name, name: name(of: key))
       guard let json = records[node.meta.name]?.json else {
-        return view[place].map { Step([.remove($0)]) }
+        return view[recordKey].map { Step([.remove($0)]) }
       }
-      return view[place]?.json == json ? nil : Step([.put(place, json, from: view[place])])
+      return view[recordKey]?.json == json
+        ? nil : Step([.put(recordKey, json, from: view[recordKey])])
     }
   }
 
@@ -54,12 +55,14 @@ enum NodeRecords {
     let keys: [ObjectKey]
     switch (new ?? old)?.key {
     case .object(let key)? where key.kind == .node:
-      keys = kinds.allSatisfy { view.count(of: $0) == 0 } || isAlike(old, new) ? [] : all
+      keys =
+        kinds.allSatisfy { view.count(of: $0) == 0 } || hasSameServingState(old, new) ? [] : all
     case .object(let key)? where key.kind == .namespace:
       let name = HostReservations.annotation
       keys = old?.meta.annotations[name] == new?.meta.annotations[name] ? [] : all
     case .object(ACMENames.account)?: keys = all
-    case .object(let key)?: keys = view.members(of: .ingresses(naming: key)).compactMap(\.objectKey)
+    case .object(let key)?:
+      keys = view.members(of: .ingresses(referencing: key)).compactMap(\.objectKey)
     case .actualProxy?: keys = old == nil ? all : []
     case .desiredIngress(_, let name)?: keys = [name].compactMap(owner)
     case .actualIngress(let node)?:
@@ -75,7 +78,7 @@ enum NodeRecords {
     return keys.filter { kinds.contains($0.kind) }.map(WorkKey.object)
   }
 
-  private static func isAlike(_ old: StoredObject?, _ new: StoredObject?) -> Bool {
+  private static func hasSameServingState(_ old: StoredObject?, _ new: StoredObject?) -> Bool {
     guard let old, let new else { return false }
     return old.meta.labels == new.meta.labels && old.meta.annotations == new.meta.annotations
       && old.node?.isReady == new.node?.isReady

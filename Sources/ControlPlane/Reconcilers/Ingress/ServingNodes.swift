@@ -34,8 +34,9 @@ struct ServingNodes {
       if let range = IPRange(text) ?? IPAddress(text).map(IPRange.init(only:)) {
         record.policy.trustedProxies.append(range)
       } else {
-        let place = "\(Self.proxiesAnnotation) of \(view.types.typed(ingressClass).title)"
-        note(.ignoredAnnotation, "\(place) must list the addresses or CIDRs of your load balancers")
+        let source = "\(Self.proxiesAnnotation) of \(view.types.typed(ingressClass).title)"
+        addFault(
+          .ignoredAnnotation, "\(source) must list the addresses or CIDRs of your load balancers")
       }
     }
     let needsFilters = record.needsFilters
@@ -49,12 +50,12 @@ struct ServingNodes {
         report.revision >= stored.createRevision
       else { continue }
       if needsFilters, !report.supportsFilters {
-        note(
+        addFault(
           .notServed, "\(node.title) runs an earlier release that lacks these features; upgrade it")
         if record.policy.restrictsAccess || !record.listeners.isEmpty { continue }
       }
       if report.revision < stored.modRevision { isLoaded = false }
-      take(report, of: node, about: name)
+      applyReport(report, of: node, about: name)
     }
   }
 
@@ -76,10 +77,10 @@ struct ServingNodes {
       selector = try LabelSelector(parsing: text)
     } catch {
       // A typo must not stop the Ingress or send its private keys to additional nodes.
-      let place = "\(IngressClasses.nodeSelector) of \(view.types.typed(ingressClass).title)"
+      let source = "\(IngressClasses.nodeSelector) of \(view.types.typed(ingressClass).title)"
       var detail = ""
       if case .text(let reason) = error { detail = ": \(reason)" }
-      note(.ignoredAnnotation, "\(place) is not a valid label selector\(detail)")
+      addFault(.ignoredAnnotation, "\(source) is not a valid label selector\(detail)")
       return view.objects(.node).filter(hasRecord)
     }
     // A node keeps its record while its proxy restarts.
@@ -87,7 +88,7 @@ struct ServingNodes {
       selector.matches($0.meta.labels) && (view[.actualProxy($0.meta.name)] != nil || hasRecord($0))
     }
     if nodes.isEmpty {
-      note(
+      addFault(
         .notServed, "no node\(text.isEmpty ? "" : " with the labels \(text)") runs 'keelson proxy'")
     }
     return nodes
@@ -97,23 +98,26 @@ struct ServingNodes {
   {
     let text = node.meta.annotations[Self.portsAnnotation] ?? "\(IngressRecord.Ports())"
     if let ports = IngressRecord.Ports(text) { return ports }
-    let place = "\(Self.portsAnnotation) of \(node.title)"
-    note(.ignoredAnnotation, "\(place) must be an HTTP port and an HTTPS port, such as 8080,8443")
+    let source = "\(Self.portsAnnotation) of \(node.title)"
+    addFault(
+      .ignoredAnnotation, "\(source) must be an HTTP port and an HTTPS port, such as 8080,8443")
     return stored.map { IngressRecord(.object($0.json)).ports }
   }
 
-  private mutating func take(_ report: IngressReport, of node: StoredObject, about name: String) {
+  private mutating func applyReport(
+    _ report: IngressReport, of node: StoredObject, about name: String
+  ) {
     if let failure = report.failure {
-      let remedy =
+      let fix =
         failure.contains("already in use")
         ? "; free that port, or annotate the node with \(Self.portsAnnotation)=8080,8443" : ""
-      return note(.notServed, "on \(node.title), \(clause(of: failure))\(remedy)")
+      return addFault(.notServed, "on \(node.title), \(clause(of: failure))\(fix)")
     }
     addresses += Self.addresses(of: node)
     faults += report.faults[name] ?? []
   }
 
-  private mutating func note(_ reason: IngressFault.Reason, _ message: String) {
+  private mutating func addFault(_ reason: IngressFault.Reason, _ message: String) {
     faults.append(IngressFault(reason, message))
   }
 }

@@ -7,7 +7,7 @@ import Objects
 /// leader starts a pod sooner; the limit of failures is in the store and holds all the same.
 struct JobBackoff: Sendable {
   /// The Job's uid: another Job of the same name starts afresh.
-  let job: String
+  let jobUID: String
   private var lastSuccess = WallTime(milliseconds: .min)
   /// The latest ones, in the order of their times.
   private var failures: [(uid: String, time: WallTime)] = []
@@ -15,7 +15,7 @@ struct JobBackoff: Sendable {
   /// The delay after one failure, after two, and so on.
   private static let delaySeconds: [Int64] = [10, 20, 40, 80, 160, 320, 600]
 
-  init(job: String) { self.job = job }
+  init(jobUID: String) { self.jobUID = jobUID }
 
   /// The time before which no pod starts; nil where nothing has failed.
   var retryTime: WallTime? {

@@ -36,10 +36,10 @@ struct JobPod {
     index = spec.indexCount.flatMap { count in
       Self.number(Self.indexKey, of: object).flatMap { $0 < count ? $0 : nil }
     }
-    let facts = object.pod
+    let info = object.pod
     // No node will ever report the end of a pod that was deleted before it was bound.
-    isTerminating = object.meta.isBeingDeleted && facts?.hasEnded == false && facts?.node != ""
-    if facts?.phase == .succeeded {
+    isTerminating = object.meta.isBeingDeleted && info?.isTerminal == false && info?.node != ""
+    if info?.phase == .succeeded {
       outcome = .succeeded
     } else if object.isActivePod || isTerminating && spec.awaitsTermination {
       outcome = nil

@@ -7,90 +7,91 @@ import ReconcilerKit
 /// Decides which pods come and go. Every step compares the Job.
 extension JobProgress {
   /// The number of pods that should be active.
-  private var wanted: Int {
+  private var desiredActiveCount: Int {
     guard verdict == nil, !spec.isSuspended else { return 0 }
     if let completions = spec.completions {
-      return Int(min(spec.parallelism, max(0, completions - ledger.successCount)))
+      return Int(min(spec.parallelism, max(0, completions - counts.successCount)))
     }
     // The queue is empty: its workers finish what they have, and none is added.
-    return ledger.successCount > 0 ? pods.count(where: \.isActive) : Int(spec.parallelism)
+    return counts.successCount > 0 ? pods.count(where: \.isActive) : Int(spec.parallelism)
   }
 
   /// Lets go of the pods that the status accounts for, and stops those of them that still run.
-  func releases() -> [Step] {
-    accounted.prefix(PodControl.burst).map { pod in
+  func finalizerRemovalSteps() -> [Step] {
+    countedPods.prefix(PodControl.burst).map { pod in
       pod.isActive
-        ? dismiss(pod.object)
+        ? deleteStep(pod.object)
         : JobTracking.step(setting: false, of: pod.object, guards: [.unchanged(job)])
     }
   }
 
   /// Gives the finalizer to active pods that lack it, such as adopted ones.
-  func enrolments() -> [Step] {
+  func addFinalizerSteps() -> [Step] {
     pods.filter { $0.isActive && !JobTracking.isTracked($0.object) }.prefix(PodControl.burst)
       .map { JobTracking.step(setting: true, of: $0.object, guards: [.unchanged(job)]) }
   }
 
   /// Deletes the pods that are too many, those first that have got least far.
-  func dismissals() -> [Step] {
+  func excessPodDeletions() -> [Step] {
     func leastAdvanced(_ count: Int, of pods: [StoredObject]) -> [StoredObject] {
       count > 0 ? DeletionOrder(pods, related: [:], now: now).first(count) : []
     }
     var surplus: [StoredObject] = []
-    var kept: [StoredObject] = []
-    var holders: [Int64: Int] = [:]
+    var retained: [StoredObject] = []
+    var positionByIndex: [Int64: Int] = [:]
     for pod in pods where pod.isActive {
-      if spec.indexCount != nil, pod.index.map(ledger.isSettled) ?? true {
+      if spec.indexCount != nil, pod.index.map(counts.isFinished) ?? true {
         surplus.append(pod.object)
-      } else if let place = pod.index.flatMap({ holders[$0] }) {
-        let rivals = leastAdvanced(2, of: [kept[place], pod.object])
-        surplus.append(rivals[0])
-        kept[place] = rivals[1]
+      } else if let position = pod.index.flatMap({ positionByIndex[$0] }) {
+        let duplicates = leastAdvanced(2, of: [retained[position], pod.object])
+        surplus.append(duplicates[0])
+        retained[position] = duplicates[1]
       } else {
-        if let index = pod.index { holders[index] = kept.count }
-        kept.append(pod.object)
+        if let index = pod.index { positionByIndex[index] = retained.count }
+        retained.append(pod.object)
       }
     }
-    surplus += leastAdvanced(kept.count - wanted, of: kept)
-    return surplus.prefix(PodControl.burst).map(dismiss)
+    surplus += leastAdvanced(retained.count - desiredActiveCount, of: retained)
+    return surplus.prefix(PodControl.burst).map(deleteStep)
   }
 
   /// The finalizer goes in the write that deletes, so that the deletion is never seen as a failure.
-  private func dismiss(_ pod: StoredObject) -> Step {
+  private func deleteStep(_ pod: StoredObject) -> Step {
     var options = DeleteOptions()
-    options.droppedFinalizer = ObjectTies.jobFinalizer
+    options.finalizerToRemove = ObjectIndexFields.jobFinalizer
     var step = PodControl(of: job).delete(pod)
     step.intents = [.delete(pod, options)]
     return step
   }
 
   /// Makes the missing pods. `retryTime` is when the first of those is due that must still wait.
-  func creations(
+  func createSteps(
     after backoff: JobBackoff, context: inout PlanContext
   ) -> (steps: [Step], retryTime: WallTime?) {
-    var holders = pods
-    holders.removeAll { $0.outcome != nil }
+    var unfinished = pods
+    unfinished.removeAll { $0.outcome != nil }
     if context.plantedBug.is(.pendingPodsUncounted) {
-      holders.removeAll { $0.object.pod?.phase == .pending }
+      unfinished.removeAll { $0.object.pod?.phase == .pending }
     }
-    guard wanted > holders.count else { return ([], nil) }
+    guard desiredActiveCount > unfinished.count else { return ([], nil) }
     if spec.backoffLimitPerIndex == nil, let time = backoff.retryTime, time > now {
       return ([], time)
     }
     let control = PodControl(of: job)
-    let missing = min(wanted - holders.count, PodControl.burst)
+    let missing = min(desiredActiveCount - unfinished.count, PodControl.burst)
     let count = min(missing, control.creationsMax)
     guard let indexCount = spec.indexCount else {
       return (
         (0..<count).map { _ in control.create(spec.pod(of: job, random: &context.random)) }, nil
       )
     }
-    let taken = ledger.completedIndexes.union(ledger.failedIndexes)
-      .adding(holders.compactMap(\.index))
+    let usedIndexes = counts.completedIndexes.union(counts.failedIndexes)
+      .adding(unfinished.compactMap(\.index))
     var steps: [Step] = []
     var waits: [WallTime] = []
     // An index that waits keeps its place, so that no more failed pods are kept than places exist.
-    for index in taken.firstMissing(missing, completions: indexCount) where steps.count < count {
+    for index in usedIndexes.firstMissing(missing, completions: indexCount)
+    where steps.count < count {
       let attempts = predecessors[index]?.attempts ?? JobPod.Attempts()
       let due = predecessors[index]?.endTime.map {
         JobBackoff.retryTime(after: attempts.total, lastAt: $0)

@@ -7,11 +7,14 @@ extension JobProgress {
   /// Returns the write of the Job's status with its event; nil if the status is as it should be.
   func statusStep() -> Step? {
     var status = BatchV1.Job(job).status
-    ledger.write(into: &status)
+    counts.write(into: &status)
     countPods(in: &status)
     // A suspended Job of no completions finishes without ever having been active.
     if let start = startTime ?? (verdict == nil ? nil : now) { status.startTime = start }
-    let event = if let verdict { state(verdict, in: &status) } else { stateSuspension(in: &status) }
+    let event =
+      if let verdict { setResultConditions(verdict, in: &status) } else {
+        setSuspendedCondition(in: &status)
+      }
     return step(writing: status, event: event)
   }
 
@@ -22,10 +25,10 @@ extension JobProgress {
     return step(writing: status)
   }
 
-  private func step(writing status: BatchV1.JobStatus, event: EventNote? = nil) -> Step? {
+  private func step(writing status: BatchV1.JobStatus, event: PlannedEvent? = nil) -> Step? {
     var updated = BatchV1.Job(job)
     updated.status = status
-    if job.isSame(as: updated.json) { return nil }
+    if job.isEquivalent(to: updated.json) { return nil }
     return Step([.updateStatus(from: job, to: updated.json)], event: event)
   }
 
@@ -35,36 +38,40 @@ extension JobProgress {
     status.terminating = Int64(pods.count(where: \.isTerminating))
   }
 
-  private func stateSuspension(in status: inout BatchV1.JobStatus) -> EventNote? {
+  private func setSuspendedCondition(in status: inout BatchV1.JobStatus) -> PlannedEvent? {
     guard spec.isSuspended != conditions.isTrue("Suspended") else { return nil }
     let reason = spec.isSuspended ? "Suspended" : "Resumed"
     let message = "Job \(reason.lowercased())"
-    put(.init("Suspended", spec.isSuspended ? "True" : "False", "Job\(reason)", message), &status)
-    return EventNote(regarding: job, reason: reason, message: message)
+    setCondition(
+      .init("Suspended", spec.isSuspended ? "True" : "False", "Job\(reason)", message), &status)
+    return PlannedEvent(regarding: job, reason: reason, message: message)
   }
 
   /// The final condition follows the interim one when every pod has stopped and is counted.
-  private func state(_ verdict: Verdict, in status: inout BatchV1.JobStatus) -> EventNote? {
+  private func setResultConditions(_ verdict: Verdict, in status: inout BatchV1.JobStatus)
+    -> PlannedEvent?
+  {
     let (reason, message) = (verdict.reason, verdict.message)
-    if announcedVerdict == nil {
-      put(.init(verdict.result.interimCondition, "True", reason, message), &status)
+    if storedVerdict == nil {
+      setCondition(.init(verdict.result.interimCondition, "True", reason, message), &status)
     }
     if pods.contains(where: { $0.isActive || $0.isTerminating || JobTracking.isTracked($0.object) })
     {
       return nil
     }
-    put(.init(verdict.result.rawValue, "True", reason, message), &status)
+    setCondition(.init(verdict.result.rawValue, "True", reason, message), &status)
     switch verdict.result {
-    case .failed: return EventNote(regarding: job, type: .warning, reason: reason, message: message)
+    case .failed:
+      return PlannedEvent(regarding: job, type: .warning, reason: reason, message: message)
     case .complete:
       // The clock of the leader that started the Job may be ahead of this one's.
       status.completionTime = max(now, startTime ?? now)
-      return EventNote(regarding: job, reason: "Completed", message: "Job completed")
+      return PlannedEvent(regarding: job, reason: "Completed", message: "Job completed")
     }
   }
 
   /// Unlike those of other workloads, a Job's conditions have a `lastProbeTime`.
-  private func put(_ condition: Condition, _ status: inout BatchV1.JobStatus) {
+  private func setCondition(_ condition: Condition, _ status: inout BatchV1.JobStatus) {
     var condition = condition
     (condition.lastProbeTime, condition.lastTransitionTime) = (now, now)
     status.conditions.remove(condition.type)

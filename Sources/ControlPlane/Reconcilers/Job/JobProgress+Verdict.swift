@@ -8,14 +8,14 @@ import ReconcilerKit
 /// Kubernetes': any failure comes before any success.
 extension JobProgress {
   struct Verdict {
-    let result: JobEnd.Result
+    let result: JobCompletion.Result
     let reason: String
     let message: String
   }
 
   /// The verdict of the stored interim condition. It is final, whatever pods do afterwards.
-  var announcedVerdict: Verdict? {
-    JobEnd.Result.allCases.first { conditions.isTrue($0.interimCondition) }.map { result in
+  var storedVerdict: Verdict? {
+    JobCompletion.Result.allCases.first { conditions.isTrue($0.interimCondition) }.map { result in
       let condition = conditions[result.interimCondition]
       return Verdict(
         result: result, reason: condition?.reason ?? "", message: condition?.message ?? "")
@@ -35,32 +35,32 @@ extension JobProgress {
     if let deadline, deadline <= now {
       return failed("DeadlineExceeded", "Job was active longer than specified deadline")
     }
-    let lost = ledger.failedIndexes.count
-    if let limit = spec.failedIndexesMax, lost > limit {
+    let failedCount = counts.failedIndexes.count
+    if let limit = spec.failedIndexesMax, failedCount > limit {
       return failed(
         "MaxFailedIndexesExceeded",
         "Job has exceeded the specified maximal number of failed indexes")
     }
-    if let count = spec.indexCount, lost > 0, lost + ledger.successCount >= count {
+    if let count = spec.indexCount, failedCount > 0, failedCount + counts.successCount >= count {
       return failed("FailedIndexes", "Job has failed indexes")
     }
     return nil
   }
 
   private var exceedsBackoffLimit: Bool {
-    let kept = predecessors.count { $0.value.outcome != .failed(.ignore) }
-    if ledger.failed.total + Int64(kept) > spec.backoffLimit { return true }
+    let retainedFailures = predecessors.count { $0.value.outcome != .failed(.ignore) }
+    if counts.failed.total + Int64(retainedFailures) > spec.backoffLimit { return true }
     guard spec.restartsInPlace else { return false }
-    let restarts = pods.filter { $0.object.pod?.hasEnded == false }.map(\.restartCount)
+    let restarts = pods.filter { $0.object.pod?.isTerminal == false }.map(\.restartCount)
     return restarts.reduce(0, +) >= max(1, spec.backoffLimit)
   }
 
   var success: Verdict? {
-    if let place = spec.successRules.firstIndex(where: meets) {
+    if let index = spec.successRules.firstIndex(where: meets) {
       return Verdict(
-        result: .complete, reason: "SuccessPolicy", message: "Matched rules at index \(place)")
+        result: .complete, reason: "SuccessPolicy", message: "Matched rules at index \(index)")
     }
-    guard ledger.successCount >= spec.completions ?? 1, !pods.contains(where: \.isActive) else {
+    guard counts.successCount >= spec.completions ?? 1, !pods.contains(where: \.isActive) else {
       return nil
     }
     return Verdict(
@@ -70,7 +70,7 @@ extension JobProgress {
 
   /// A rule asks for some indexes, for a number of indexes, or for a number out of some.
   private func meets(_ rule: BatchV1.SuccessPolicyRule) -> Bool {
-    let completed = ledger.completedIndexes
+    let completed = counts.completedIndexes
     guard let count = spec.indexCount, completed.count > 0 else { return false }
     guard let text = rule.succeededIndexes else {
       return completed.count >= rule.succeededCount?.asCount ?? .max

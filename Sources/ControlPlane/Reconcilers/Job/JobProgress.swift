@@ -9,58 +9,58 @@ struct JobProgress {
   let spec: JobSpec
   let now: WallTime
   /// The namespace is not being deleted.
-  let takesPods: Bool
+  let canCreatePods: Bool
   /// The conditions as they are stored.
   let conditions: [Condition]
   /// All pods that may still run or still have their finalizer.
   let pods: [JobPod]
   /// The pods that have their finalizer and that the stored status does not list.
   let unlisted: [JobPod]
-  private(set) var ledger: JobLedger
+  private(set) var counts: JobPodCounts
   private(set) var verdict: Verdict?
   /// By index, the failed pod that is kept until its successor has taken over its `attempts`.
   private(set) var predecessors: [Int64: JobPod] = [:]
   /// The pods that the stored status accounts for, so that their finalizers may go.
-  private(set) var accounted: [JobPod]
+  private(set) var countedPods: [JobPod]
   /// Some pod can be let go only after the status is written.
-  private(set) var hasNewEntries = false
+  private(set) var hasNewlyListedPods = false
 
   init(_ job: StoredObject, _ spec: JobSpec, in view: ClusterView, now: WallTime) {
     (self.job, self.spec, self.now) = (job, spec, now)
     conditions = BatchV1.Job(job).status.conditions
-    takesPods = PodControl(of: job).takesPods(in: view)
-    pods = view.pods(attendedBy: job.meta.uid).filter { $0.meta.namespace == job.meta.namespace }
+    canCreatePods = PodControl(of: job).canCreatePods(in: view)
+    pods = view.pods(trackedBy: job.meta.uid).filter { $0.meta.namespace == job.meta.namespace }
       .map { JobPod($0, of: spec) }
     let tracked = pods.filter { JobTracking.isTracked($0.object) }
-    let stored = JobLedger(BatchV1.Job(job).status, of: spec, tracked: Set(tracked.map(\.uid)))
+    let stored = JobPodCounts(BatchV1.Job(job).status, of: spec, tracked: Set(tracked.map(\.uid)))
     let listed = Set(stored.succeeded.listed + stored.failed.listed)
-    accounted = tracked.filter { listed.contains($0.uid) }
+    countedPods = tracked.filter { listed.contains($0.uid) }
     unlisted = tracked.filter { !listed.contains($0.uid) }
-    ledger = stored
+    counts = stored
 
-    ledger.settleIndexes(by: unlisted)
+    counts.recordFinishedIndexes(by: unlisted)
     predecessors = findPredecessors()
-    var open: [JobPod] = []
+    var remaining: [JobPod] = []
     for pod in unlisted {
       if let outcome = pod.outcome, pod.index.flatMap({ predecessors[$0] })?.uid != pod.uid {
-        enter(pod, as: outcome, after: stored)
+        record(pod, as: outcome, after: stored)
       } else {
-        open.append(pod)
+        remaining.append(pod)
       }
     }
-    verdict = announcedVerdict ?? failure ?? success
+    verdict = storedVerdict ?? failure ?? success
     guard let verdict else { return }
     // Pods that are cut short fail with a Job that fails, and are no failure of one that succeeds.
-    for pod in open {
+    for pod in remaining {
       let action = verdict.result == .failed ? spec.failurePolicy.action(for: pod.object) : .ignore
-      enter(pod, as: pod.outcome ?? .failed(action), after: stored)
+      record(pod, as: pod.outcome ?? .failed(action), after: stored)
     }
   }
 
   /// The time since which the Job is active without a break.
   var startTime: WallTime? {
     let stored = BatchV1.Job(job).status.startTime
-    if spec.isSuspended || announcedVerdict != nil { return stored }
+    if spec.isSuspended || storedVerdict != nil { return stored }
     return conditions.isTrue("Suspended") ? now : stored ?? now
   }
 
@@ -71,11 +71,11 @@ struct JobProgress {
 
   private func findPredecessors() -> [Int64: JobPod] {
     // A namespace deletes its Jobs only when its pods are gone, and lets no successor in.
-    guard spec.backoffLimitPerIndex != nil, takesPods else { return [:] }
-    let taken = Set(unlisted.filter { $0.outcome == nil }.compactMap(\.index))
+    guard spec.backoffLimitPerIndex != nil, canCreatePods else { return [:] }
+    let activeIndexes = Set(unlisted.filter { $0.outcome == nil }.compactMap(\.index))
     var found: [Int64: JobPod] = [:]
     for pod in unlisted where pod.hasFailed {
-      guard let index = pod.index, !taken.contains(index), !ledger.isSettled(index) else {
+      guard let index = pod.index, !activeIndexes.contains(index), !counts.isFinished(index) else {
         continue
       }
       if pod.attempts.total > found[index]?.attempts.total ?? 0 { found[index] = pod }
@@ -83,14 +83,16 @@ struct JobProgress {
     return found
   }
 
-  private mutating func enter(_ pod: JobPod, as outcome: JobPod.Outcome, after stored: JobLedger) {
+  private mutating func record(
+    _ pod: JobPod, as outcome: JobPod.Outcome, after stored: JobPodCounts
+  ) {
     let isOutOfRange = spec.indexCount != nil && pod.index == nil
-    if isOutOfRange || outcome == .failed(.ignore) { return accounted.append(pod) }
+    if isOutOfRange || outcome == .failed(.ignore) { return countedPods.append(pod) }
     switch (outcome, pod.index) {
-    case (.succeeded, let index?): if stored.isSettled(index) { return accounted.append(pod) }
-    case (.succeeded, nil): ledger.succeeded.listed.append(pod.uid)
-    case (.failed, _): ledger.failed.listed.append(pod.uid)
+    case (.succeeded, let index?): if stored.isFinished(index) { return countedPods.append(pod) }
+    case (.succeeded, nil): counts.succeeded.listed.append(pod.uid)
+    case (.failed, _): counts.failed.listed.append(pod.uid)
     }
-    hasNewEntries = true
+    hasNewlyListedPods = true
   }
 }

@@ -20,16 +20,18 @@ public struct JobReconciler: WorkloadController {
   /// Deleted Jobs may leave thousands of ended pods behind, which concern no other Job.
   public func mayAdopt(_ pod: StoredObject) -> Bool { pod.isActivePod }
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     var pods: ArraySlice<StoredObject> = []
     if let new, new.objectKey?.kind == .pod { pods = [new] }
     if let job = old ?? new, job.objectKey?.kind == .job,
       new?.meta.uid != job.meta.uid || new.map(JobTracking.hasStoppedCounting) == true
     {
-      pods = view.pods(attendedBy: job.meta.uid)
+      pods = view.pods(trackedBy: job.meta.uid)
     }
     return ownerKeys(old: old, new: new, in: view)
-      + pods.filter { JobTracking.isStray($0, in: view) }.map { .key($0.key) }
+      + pods.filter { JobTracking.isOrphan($0, in: view) }.map { .key($0.key) }
   }
 
   public func owners(
@@ -43,55 +45,55 @@ public struct JobReconciler: WorkloadController {
 
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
     if let job = owner(at: key, in: view) { return plan(for: job, in: view, context: &context) }
-    context.memory = nil
+    context.savedState = nil
     guard case .key(.object(let key)) = key, key.kind == .pod, let pod = view[key],
-      JobTracking.isStray(pod, in: view)
+      JobTracking.isOrphan(pod, in: view)
     else { return .nothing }
-    return Plan([JobTracking.release(stray: pod, in: view)])
+    return Plan([JobTracking.release(orphan: pod, in: view)])
   }
 
   public func plan(for job: StoredObject, in view: ClusterView, context: inout PlanContext) -> Plan
   {
-    let remembered = context.memory.take() as? JobBackoff
+    let saved = context.savedState.take() as? JobBackoff
     guard let progress = Self.progress(of: job, in: view, now: context.now) else { return .nothing }
     if job.meta.isBeingDeleted { return Plan(progress.countStep().map { [$0] } ?? []) }
-    var backoff = JobBackoff(job: job.meta.uid)
-    if let remembered, remembered.job == backoff.job { backoff = remembered }
+    var backoff = JobBackoff(jobUID: job.meta.uid)
+    if let saved, saved.jobUID == backoff.jobUID { backoff = saved }
     backoff.observe(progress.unlisted, now: context.now)
-    context.memory = backoff
+    context.savedState = backoff
 
-    let custody = ControllerRefManager(
+    let claimed = ControllerRefManager(
       .pod, by: job, matching: progress.spec.selector, in: view,
       controlled: progress.pods.map(\.object), where: \.isActivePod)
-    let changes = custody.steps.isEmpty ? progress.enrolments() : custody.steps
+    let changes = claimed.steps.isEmpty ? progress.addFinalizerSteps() : claimed.steps
     guard changes.isEmpty else { return .burst(of: changes) }
     // No pod is stopped for a verdict, nor let go, before the store has the reason.
-    if progress.verdict != nil && progress.announcedVerdict == nil
-      || progress.hasNewEntries && progress.accounted.isEmpty
+    if progress.verdict != nil && progress.storedVerdict == nil
+      || progress.hasNewlyListedPods && progress.countedPods.isEmpty
     {
       return Plan(progress.statusStep().map { [$0] } ?? [])
     }
-    var steps = progress.releases()
-    var alarms: [WallTime?] = []
+    var steps = progress.finalizerRemovalSteps()
+    var wakeTimes: [WallTime?] = []
     if progress.verdict == nil {
-      let dismissals = progress.dismissals()
-      steps += dismissals
-      alarms.append(progress.deadline)
-      if dismissals.isEmpty, progress.takesPods {
-        let creations = progress.creations(after: backoff, context: &context)
-        steps += PodControl(of: job).screening(
+      let deletions = progress.excessPodDeletions()
+      steps += deletions
+      wakeTimes.append(progress.deadline)
+      if deletions.isEmpty, progress.canCreatePods {
+        let creations = progress.createSteps(after: backoff, context: &context)
+        steps += PodControl(of: job).droppingUnselected(
           creations.steps, by: progress.spec.selector, in: view)
-        alarms.append(creations.retryTime)
+        wakeTimes.append(creations.retryTime)
       }
     }
     guard steps.isEmpty else { return .burst(of: steps) }
     return Plan(
       progress.statusStep().map { [$0] } ?? [],
-      lookAgain: alarms.compactMap(\.self).min().map(context.wait(until:)))
+      requeueAfter: wakeTimes.compactMap(\.self).min().map(context.wait(until:)))
   }
 
   /// The registry refused a pod. The status is written all the same, so that the deadline runs.
-  public func explain(
+  public func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
     guard let job = owner(at: key, in: view), !job.meta.isBeingDeleted,
@@ -100,14 +102,15 @@ public struct JobReconciler: WorkloadController {
     let warning = PodControl(of: job).failure(rejection)
     if let status = progress.statusStep() { return Plan([status, Step([], event: warning)]) }
     // Each attempt names another pod, so the words alone would always be new.
-    return warning.isNews(in: view, inAnyWords: true) ? Plan([Step([], event: warning)]) : .nothing
+    return warning.isUnrecorded(in: view, ignoringMessage: true)
+      ? Plan([Step([], event: warning)]) : .nothing
   }
 
   /// Returns nil for a Job about which there is nothing to do.
   private static func progress(
     of job: StoredObject, in view: ClusterView, now: WallTime
   ) -> JobProgress? {
-    guard JobEnd(job) == nil, !JobSpec.isManagedElsewhere(job),
+    guard JobCompletion(job) == nil, !JobSpec.isManagedElsewhere(job),
       let spec = JobSpec(job)
     else { return nil }
     return JobProgress(job, spec, in: view, now: now)

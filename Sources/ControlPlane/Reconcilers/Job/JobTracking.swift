@@ -6,14 +6,14 @@ import ReconcilerKit
 /// that no Job will count any more.
 enum JobTracking {
   static func isTracked(_ pod: StoredObject) -> Bool {
-    pod.meta.finalizers.contains(ObjectTies.jobFinalizer)
+    pod.meta.finalizers.contains(ObjectIndexFields.jobFinalizer)
   }
 
   /// Returns the pod with or without the finalizer.
   static func setting(_ isTracked: Bool, in pod: CoreV1.Pod) -> CoreV1.Pod {
     var pod = pod
-    let others = pod.metadata.finalizers.filter { $0 != ObjectTies.jobFinalizer }
-    pod.metadata.finalizers = others + (isTracked ? [ObjectTies.jobFinalizer] : [])
+    let others = pod.metadata.finalizers.filter { $0 != ObjectIndexFields.jobFinalizer }
+    pod.metadata.finalizers = others + (isTracked ? [ObjectIndexFields.jobFinalizer] : [])
     return pod
   }
 
@@ -23,22 +23,22 @@ enum JobTracking {
 
   /// Returns whether a Job is over, so that it counts no more pods.
   static func hasStoppedCounting(_ job: StoredObject) -> Bool {
-    job.meta.isBeingDeleted || JobEnd(job) != nil
+    job.meta.isBeingDeleted || JobCompletion(job) != nil
   }
 
   /// Returns whether a pod has the finalizer although its Job is gone, over or its owner no longer.
-  static func isStray(_ pod: StoredObject, in view: ClusterView) -> Bool {
+  static func isOrphan(_ pod: StoredObject, in view: ClusterView) -> Bool {
     guard isTracked(pod) else { return false }
     if let job = ControllerRefManager.controller(of: pod, .job, in: view) {
       return hasStoppedCounting(job) && !JobSpec.isManagedElsewhere(job)
     }
     // Operators of other kinds of batch work count their pods by the same finalizer.
     guard let owner = pod.meta.controller else { return true }
-    return Kind.kept(apiVersion: owner.apiVersion, name: owner.kind) != nil
+    return Kind.stored(apiVersion: owner.apiVersion, name: owner.kind) != nil
   }
 
   /// Lets a stray go. The store compares its Job's key, since the view may not have the Job yet.
-  static func release(stray pod: StoredObject, in view: ClusterView) -> Step {
+  static func release(orphan pod: StoredObject, in view: ClusterView) -> Step {
     var guards: [Guard] = []
     if let owner = pod.meta.controller, owner.kind == Kind.job.name, let own = pod.objectKey {
       let key = StoreKey.object(ObjectKey(.job, namespace: own.namespace, name: owner.name))

@@ -13,14 +13,14 @@ struct PodFailurePolicy {
   }
 
   func action(for pod: StoredObject) -> Action {
-    for (place, rule) in rules.enumerated() {
+    for (index, rule) in rules.enumerated() {
       guard let finding = Self.exitCode(of: pod, rule) ?? Self.condition(of: pod, rule) else {
         continue
       }
       switch rule.action {
       case "Ignore": return .ignore
       case "FailIndex": return .failIndex
-      case "FailJob": return .failJob(message: "\(finding) matching FailJob rule at index \(place)")
+      case "FailJob": return .failJob(message: "\(finding) matching FailJob rule at index \(index)")
       default: return .count
       }
     }

@@ -17,10 +17,10 @@ public struct JobExpiry: WorkloadController {
   public func plan(for job: StoredObject, in view: ClusterView, context: inout PlanContext) -> Plan
   {
     guard let seconds = BatchV1.Job(job).spec.ttlSecondsAfterFinished?.asCount,
-      !job.meta.isBeingDeleted, let expiry = JobEnd(job)?.time?.adding(seconds: seconds)
+      !job.meta.isBeingDeleted, let expiry = JobCompletion(job)?.time?.adding(seconds: seconds)
     else { return .nothing }
     let deletion = Plan([Step([.delete(job, DeleteOptions(propagation: .foreground))])])
     if context.plantedBug.is(.expiredEarly) { return deletion }
-    return expiry <= context.now ? deletion : Plan(lookAgain: context.wait(until: expiry))
+    return expiry <= context.now ? deletion : Plan(requeueAfter: context.wait(until: expiry))
   }
 }

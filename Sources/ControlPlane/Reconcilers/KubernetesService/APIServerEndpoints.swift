@@ -15,10 +15,10 @@ struct APIServerEndpoints {
   /// One port, and the addresses that have it.
   private struct Group {
     let port: Int64
-    var places: [Place]
+    var servers: [ServerAddress]
   }
 
-  private struct Place {
+  private struct ServerAddress {
     let address: String
     let node: String?
   }
@@ -27,17 +27,17 @@ struct APIServerEndpoints {
   /// In the order in which the servers were named.
   private var groups: [Group] = []
 
-  init(_ endpoints: [APIServerFacts.Endpoint], in view: ClusterView) {
+  init(_ endpoints: [APIServerInfo.Endpoint], in view: ClusterView) {
     self.view = view
     for endpoint in endpoints {
       let isLoopback = endpoint.address.hasPrefix("127.") || endpoint.address == "::1"
       let node = isLoopback ? Self.node(at: endpoint.address, in: view) : nil
       guard !isLoopback || node != nil else { continue }
-      let place = Place(address: endpoint.address, node: node)
+      let server = ServerAddress(address: endpoint.address, node: node)
       if let known = groups.firstIndex(where: { $0.port == endpoint.port }) {
-        groups[known].places.append(place)
+        groups[known].servers.append(server)
       } else {
-        groups.append(Group(port: endpoint.port, places: [place]))
+        groups.append(Group(port: endpoint.port, servers: [server]))
       }
     }
   }
@@ -68,8 +68,8 @@ struct APIServerEndpoints {
     let endpoints = ObjectKey(.endpoints, namespace: namespace, name: Self.service.name)
     var steps = [step(endpoints, (Self.skipLabel, "true"), ["subsets": subsets])]
     var names: Set<String> = []
-    for (place, group) in groups.enumerated() {
-      let name = place == 0 ? Self.service.name : "\(Self.service.name)-\(group.port)"
+    for (index, group) in groups.enumerated() {
+      let name = index == 0 ? Self.service.name : "\(Self.service.name)-\(group.port)"
       names.insert(name)
       let key = ObjectKey(.endpointSlice, namespace: namespace, name: name)
       steps.append(step(key, (Self.serviceLabel, Self.service.name), Self.slice(group)))
@@ -85,16 +85,16 @@ struct APIServerEndpoints {
     _ key: ObjectKey, _ label: (name: String, value: String),
     _ content: KeyValuePairs<String, JSONValue>
   ) -> Step? {
-    let present = view[key]
-    var described = AnyKind.Object(present?.json ?? JSONObject())
-    described.metadata.name = key.name
-    described.metadata.namespace = key.namespace
-    described.metadata.labels[label.name] = label.value
-    var object = described.json
+    let existing = view[key]
+    var updated = AnyKind.Object(existing?.json ?? JSONObject())
+    updated.metadata.name = key.name
+    updated.metadata.namespace = key.namespace
+    updated.metadata.labels[label.name] = label.value
+    var object = updated.json
     for (name, value) in content { object[name] = value }
-    guard let present else { return Step([.create(key.kind, object)]) }
-    guard object != present.json, !present.meta.isBeingDeleted else { return nil }
-    return Step([.update(from: present, to: object)])
+    guard let existing else { return Step([.create(key.kind, object)]) }
+    guard object != existing.json, !existing.meta.isBeingDeleted else { return nil }
+    return Step([.update(from: existing, to: object)])
   }
 
   // MARK: - Content
@@ -102,8 +102,8 @@ struct APIServerEndpoints {
   private var subsets: JSONValue {
     .array(
       groups.map { group in
-        let addresses = group.places.map { place in
-          CoreV1.EndpointAddress { ($0.ip, $0.nodeName) = (place.address, place.node) }.value
+        let addresses = group.servers.map { server in
+          CoreV1.EndpointAddress { ($0.ip, $0.nodeName) = (server.address, server.node) }.value
         }
         return ["addresses": .array(addresses), "ports": [Self.port(group)]]
       })
@@ -111,15 +111,15 @@ struct APIServerEndpoints {
 
   /// The family is the first server's: API servers of one port are alike.
   private static func slice(_ group: Group) -> KeyValuePairs<String, JSONValue> {
-    let isSix = group.places.first?.address.contains(":") == true
-    let endpoints = group.places.filter { $0.address.contains(":") == isSix }.map {
-      place in
+    let isIPv6 = group.servers.first?.address.contains(":") == true
+    let endpoints = group.servers.filter { $0.address.contains(":") == isIPv6 }.map {
+      server in
       DiscoveryV1.Endpoint {
-        ($0.addresses, $0.conditions.ready, $0.nodeName) = ([place.address], true, place.node)
+        ($0.addresses, $0.conditions.ready, $0.nodeName) = ([server.address], true, server.node)
       }.value
     }
     return [
-      "addressType": isSix ? "IPv6" : "IPv4", "endpoints": .array(endpoints),
+      "addressType": isIPv6 ? "IPv6" : "IPv4", "endpoints": .array(endpoints),
       "ports": [port(group)],
     ]
   }

@@ -18,20 +18,22 @@ public struct KubernetesServiceReconciler: Reconciler {
   /// The API server's port on its hosts, where nobody has said it.
   static let hostPort: Int64 = 6443
   private let address: String
-  private let endpoints: [APIServerFacts.Endpoint]
+  private let endpoints: [APIServerInfo.Endpoint]
 
   /// `ranges` must be those that the writers of Services have: the address is the first.
   /// `endpoints`: the API servers; without any, nothing is said of where they are.
   public init(
-    ranges: ServiceRanges = ServiceRanges(), endpoints: [APIServerFacts.Endpoint] = []
+    ranges: ServiceRanges = ServiceRanges(), endpoints: [APIServerInfo.Endpoint] = []
   ) {
     address = ranges.apiServerAddress
     self.endpoints = endpoints
   }
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let object = new ?? old, let key = object.objectKey else { return [] }
-    let isConcerned =
+    let isRelevant =
       switch key.kind {
       case .namespace: key.name == Self.key.namespace
       case .service, .endpoints: key.namespace == Self.key.namespace && key.name == Self.key.name
@@ -40,7 +42,7 @@ public struct KubernetesServiceReconciler: Reconciler {
         old.map { CoreV1.Node($0).status.addresses } != new.map { CoreV1.Node($0).status.addresses }
       default: false
       }
-    return isConcerned ? [.object(Self.key)] : []
+    return isRelevant ? [.object(Self.key)] : []
   }
 
   public func reconcile(

@@ -12,20 +12,20 @@ enum Announcers {
       return Plan([Step([.remove(stored)])])
     }
     let owner = StoreKey.object(ObjectKey(balanced: record.service))
-    guard let service = BalancedService(view[owner]), service.addresses.contains(address) else {
+    guard let service = LoadBalancerService(view[owner]), service.addresses.contains(address) else {
       // The view may have the record before it has the status that was written with it.
       let unchanged = view[owner].map(Guard.unchanged) ?? .absent(owner)
       return Plan([Step([.remove(stored)], guards: [unchanged])])
     }
-    var settled = record
-    settled.settle(address, among: able(to: address, of: service, in: view))
-    return settled == record
-      ? .nothing : Plan([Step([.put(stored.key, settled.json, from: stored)])])
+    var updated = record
+    updated.selectNodes(address, among: eligibleNodes(to: address, of: service, in: view))
+    return updated == record
+      ? .nothing : Plan([Step([.put(stored.key, updated.json, from: stored)])])
   }
 
   /// Returns the nodes that could announce an address, with their reports.
-  static func able(
-    to address: IPAddress, of service: BalancedService, in view: ClusterView
+  static func eligibleNodes(
+    to address: IPAddress, of service: LoadBalancerService, in view: ClusterView
   ) -> [String: BalancerReport] {
     var reports: [String: BalancerReport] = [:]
     for node in view.objects(.node).compactMap(BalancerNode.init) {
@@ -44,7 +44,7 @@ enum Announcers {
 
   /// Returns whether any node advertises the address over an established BGP session.
   static func isAdvertised(
-    _ address: IPAddress, of service: BalancedService, in view: ClusterView
+    _ address: IPAddress, of service: LoadBalancerService, in view: ClusterView
   ) -> Bool {
     let nodes: [String] =
       service.isLocal

@@ -8,7 +8,7 @@ public struct BalancerSettings: Equatable, Sendable {
   /// The path of the program that makes, changes and removes a cloud's balancers.
   public var provider: String?
   /// The time that one run of that program may take.
-  public var patience = Duration.seconds(60)
+  public var providerTimeout = Duration.seconds(60)
 
   public init() {}
 }

@@ -20,13 +20,13 @@ struct CloudBalancer {
   private let view: ClusterView
   private let object: StoredObject?
   /// The Service, provided that it wants a balancer of the cloud.
-  private let service: BalancedService?
-  private let ledger: CloudLedger
+  private let service: LoadBalancerService?
+  private let record: CloudBalancerRecord
 
   static let finalizer = "keelson.dev/load-balancer"
   private static let retries = Backoff(first: .seconds(1), longest: .seconds(300))
 
-  private enum Memory {
+  private enum SavedState {
     /// This leader has written the call down.
     case calling(ProviderCall)
     case pausing(until: WallTime)
@@ -37,99 +37,102 @@ struct CloudBalancer {
     key = .allocation(.cloudBalancer, name: uid)
     (self.settings, self.view) = (settings, view)
     object = view.object(uid: uid)
-    service = BalancedService(object).flatMap {
+    service = LoadBalancerService(object).flatMap {
       !$0.object.meta.isBeingDeleted && $0.balancerClass(settings, in: view) == .cloud ? $0 : nil
     }
-    ledger = CloudLedger(view[key]?.json ?? JSONObject())
+    record = CloudBalancerRecord(view[key]?.json ?? JSONObject())
   }
 
   func plan(_ context: inout PlanContext) -> Plan {
-    guard service != nil || view[key] != nil else { return release() }
+    guard service != nil || view[key] != nil else { return removeFinalizer() }
     guard let program = settings.provider else {
-      guard let service = service ?? leaving else { return .nothing }
+      guard let service = service ?? terminatingService else { return .nothing }
       let message = "the controller manager was started without --load-balancer-provider"
-      return service.show(service.ingress, .balancerFailed("NoProvider", message), at: context.now)
+      return service.planStatus(
+        service.ingress, .balancerFailed("NoProvider", message), at: context.now)
     }
-    if case .calling(let call)? = context.memory as? Memory {
-      guard let outcome = context.errandOutcome else {
+    if case .calling(let call)? = context.savedState as? SavedState {
+      guard let outcome = context.externalCallOutcome else {
         return .running(
           ExternalCall(
             program: program, arguments: [call.verb, name], input: call.input,
-            patience: settings.patience))
+            timeout: settings.providerTimeout))
       }
-      context.memory = nil
-      return end(call, outcome)
+      context.savedState = nil
+      return recordOutcome(call, outcome)
     }
     if let object, service != nil, !object.meta.finalizers.contains(Self.finalizer) {
-      return protect(object)
+      return addFinalizer(object)
     }
     // A Service must not be taken for gone only because the view lacks it yet.
-    if let written = view[key]?.modRevision, view.reached < written {
+    if let written = view[key]?.modRevision, view.syncedRevision < written {
       return .waiting(for: written)
     }
     let call = service.map { ProviderCall(ensuring: $0, in: view) } ?? .delete
-    let told = ledger.failure == nil ? service : service ?? leaving
-    let ingress = ledger.ingress.map(CoreV1.LoadBalancerIngress.init(value:))
-    var plan = told?.show(ingress, state, at: context.now) ?? .nothing
-    guard ledger.isUnderWay || ledger.failure != nil || ledger.input != call.input else {
+    let reported = record.failure == nil ? service : service ?? terminatingService
+    let ingress = record.ingress.map(CoreV1.LoadBalancerIngress.init(value:))
+    var plan = reported?.planStatus(ingress, state, at: context.now) ?? .nothing
+    guard record.isInFlight || record.failure != nil || record.input != call.input else {
       return plan
     }
-    plan.lookAgain = pause(before: call, &context)
-    guard plan.lookAgain == nil else { return plan }
-    context.memory = Memory.calling(call)
-    var begun = ledger
-    (begun.calls, begun.input, begun.isUnderWay) = (ledger.calls &+ 1, call.input, true)
+    plan.requeueAfter = pause(before: call, &context)
+    guard plan.requeueAfter == nil else { return plan }
+    context.savedState = SavedState.calling(call)
+    var started = record
+    (started.calls, started.input, started.isInFlight) = (record.calls &+ 1, call.input, true)
     let guards = object.map { [Guard.unchanged($0)] } ?? []
-    return Plan([Step([.put(key, begun.json, from: view[key])], guards: guards)])
+    return Plan([Step([.put(key, started.json, from: view[key])], guards: guards)])
   }
 
   /// Returns the time that has still to pass before a call; nil if it may be made now.
   private func pause(before call: ProviderCall, _ context: inout PlanContext) -> Duration? {
-    guard ledger.isUnderWay || ledger.input == call.input else { return nil }
-    if case .pausing(let end)? = context.memory as? Memory {
-      return end > context.now ? .milliseconds(end.milliseconds - context.now.milliseconds) : nil
+    guard record.isInFlight || record.input == call.input else { return nil }
+    if case .pausing(let deadline)? = context.savedState as? SavedState {
+      return deadline > context.now
+        ? .milliseconds(deadline.milliseconds - context.now.milliseconds) : nil
     }
     let pause =
-      ledger.isUnderWay
-      ? settings.patience
-      : Self.retries.delay(afterFailures: max(1, ledger.failures), random: &context.random)
-    let end = WallTime(milliseconds: context.now.milliseconds + pause.milliseconds)
-    context.memory = Memory.pausing(until: end)
+      record.isInFlight
+      ? settings.providerTimeout
+      : Self.retries.delay(afterFailures: max(1, record.failures), random: &context.random)
+    let deadline = WallTime(milliseconds: context.now.milliseconds + pause.milliseconds)
+    context.savedState = SavedState.pausing(until: deadline)
     return pause
   }
 
-  private func end(_ call: ProviderCall, _ outcome: ExternalCall.Outcome) -> Plan {
-    var ended = ledger
-    ended.isUnderWay = false
+  private func recordOutcome(_ call: ProviderCall, _ outcome: ExternalCall.Outcome) -> Plan {
+    var finished = record
+    finished.isInFlight = false
     do {
-      ended.ingress = try call.ingress(after: outcome)
-      (ended.failure, ended.failures) = (nil, 0)
+      finished.ingress = try call.ingress(after: outcome)
+      (finished.failure, finished.failures) = (nil, 0)
       if call == .delete, let stored = view[key] { return Plan([Step([.remove(stored)])]) }
     } catch {
-      ended.failure = "the provider failed to \(call.verb) load balancer \(name): \(error.reason)"
-      ended.failures += 1
+      finished.failure =
+        "the provider failed to \(call.verb) load balancer \(name): \(error.reason)"
+      finished.failures += 1
     }
-    var step = Step([.put(key, ended.json, from: view[key])])
+    var step = Step([.put(key, finished.json, from: view[key])])
     // A Service of another type has no condition that could tell of it.
-    if let object, service ?? leaving == nil, let failure = ended.failure {
-      step.event = EventNote(
+    if let object, service ?? terminatingService == nil, let failure = finished.failure {
+      step.event = PlannedEvent(
         regarding: object, type: .warning, reason: "DeleteLoadBalancerFailed", message: failure)
     }
     return Plan([step])
   }
 
   /// The Service, provided that it is deleted and waits for its balancer to go.
-  private var leaving: BalancedService? {
-    guard let service = BalancedService(object), service.object.meta.isBeingDeleted else {
+  private var terminatingService: LoadBalancerService? {
+    guard let service = LoadBalancerService(object), service.object.meta.isBeingDeleted else {
       return nil
     }
     return service.balancerClass(settings, in: view) == .cloud ? service : nil
   }
 
   private var state: Condition {
-    if let failure = ledger.failure { return .balancerFailed("SyncLoadBalancerFailed", failure) }
-    return ledger.isUnderWay
-      ? .balancerAwaited(
+    if let failure = record.failure { return .balancerFailed("SyncLoadBalancerFailed", failure) }
+    return record.isInFlight
+      ? .balancerPending(
         "EnsuringLoadBalancer",
         "a call to the load balancer provider, started by the previous "
           + "controller manager leader, may still be running")
@@ -138,14 +141,14 @@ struct CloudBalancer {
 
   // MARK: - The finalizer
 
-  private func protect(_ object: StoredObject) -> Plan {
+  private func addFinalizer(_ object: StoredObject) -> Plan {
     var updated = AnyKind.Object(object)
     updated.metadata.finalizers.append(Self.finalizer)
     return Plan([Step([.update(from: object, to: updated.json)])])
   }
 
-  private func release() -> Plan {
+  private func removeFinalizer() -> Plan {
     guard let object, object.meta.finalizers.contains(Self.finalizer) else { return .nothing }
-    return Plan([Step([.free(object, of: Self.finalizer)], guards: [.absent(key)])])
+    return Plan([Step([.removingFinalizer(object, named: Self.finalizer)], guards: [.absent(key)])])
   }
 }

@@ -25,7 +25,9 @@ public struct LoadBalancerReconciler: Reconciler {
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
     switch key {
     case .key(.object(let key)):
-      guard let service = BalancedService(view[key]) else { return Self.forget(view[key]) }
+      guard let service = LoadBalancerService(view[key]) else {
+        return Self.removeCondition(view[key])
+      }
       guard service.balancerClass(settings, in: view) == .local else { return .nothing }
       if settings.usesNodes, !service.hasPoolAddress(in: view) {
         return NodeAssignment(service: service, view: view).plan(at: context.now)
@@ -39,17 +41,21 @@ public struct LoadBalancerReconciler: Reconciler {
   }
 
   /// Takes the condition off a Service that has another type now.
-  private static func forget(_ service: StoredObject?) -> Plan {
+  private static func removeCondition(_ service: StoredObject?) -> Plan {
     guard let service else { return .nothing }
     var updated = CoreV1.Service(service)
-    guard updated.status.conditions[BalancedService.condition] != nil else { return .nothing }
-    updated.status.conditions.remove(BalancedService.condition)
+    guard updated.status.conditions[LoadBalancerService.conditionType] != nil else {
+      return .nothing
+    }
+    updated.status.conditions.remove(LoadBalancerService.conditionType)
     return Plan([Step([.updateStatus(from: service, to: updated.json)])])
   }
 
   // MARK: - What a change concerns
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let changed = new ?? old else { return [] }
     let keys: [StoreKey] =
       switch changed.key {
@@ -57,7 +63,8 @@ public struct LoadBalancerReconciler: Reconciler {
       case .object(let key) where key.kind == .node: self.keys(ofNode: key.name, old, new, view)
       case .actualBalancer: Self.keys(ofReport: old, new, view)
       case .record(.endpoints(let name, _)): Self.keys(ofEndpoints: name, view)
-      case .balancer: [changed.key] + Self.services(concernedBy: changed, isGone: new == nil, view)
+      case .balancer:
+        [changed.key] + Self.services(affectedBy: changed, isDeleted: new == nil, view)
       case .allocation(.cloudBalancer, _): [changed.key]
       default: []
       }
@@ -72,23 +79,23 @@ public struct LoadBalancerReconciler: Reconciler {
         || old.flatMap(BalancerNode.init) != new.flatMap(BalancerNode.init)
     case .object(let key)? where key.kind == .configMap: ReservedPorts.isList(key)
     case .desiredIngress?: old?.json["ports"] != new?.json["ports"]
-    default: BalancedService(old) != nil || BalancedService(new) != nil
+    default: LoadBalancerService(old) != nil || LoadBalancerService(new) != nil
     }
   }
 
   private static func keys(of object: StoredObject?) -> [StoreKey] {
     guard let object else { return [] }
-    let service = BalancedService(object)
+    let service = LoadBalancerService(object)
     guard
       service != nil || object.meta.finalizers.contains(CloudBalancer.finalizer)
-        || CoreV1.Service(object).status.conditions[BalancedService.condition] != nil
+        || CoreV1.Service(object).status.conditions[LoadBalancerService.conditionType] != nil
     else { return [] }
     return [object.key, .allocation(.cloudBalancer, name: object.meta.uid)]
       + (service?.addresses ?? []).map { .balancer("\($0)") }
   }
 
   private static func keys(ofEndpoints name: ServiceName, _ view: ClusterView) -> [StoreKey] {
-    guard let service = BalancedService(view[ObjectKey(balanced: name)]), service.isLocal else {
+    guard let service = LoadBalancerService(view[ObjectKey(balanced: name)]), service.isLocal else {
       return []
     }
     return keys(of: service.object)
@@ -116,10 +123,10 @@ public struct LoadBalancerReconciler: Reconciler {
 
   /// An address that comes free also concerns every Service that waits for one.
   private static func services(
-    concernedBy record: StoredObject, isGone: Bool, _ view: ClusterView
+    affectedBy record: StoredObject, isDeleted: Bool, _ view: ClusterView
   ) -> [StoreKey] {
-    guard !isGone else {
-      return view.objects(.service).compactMap { BalancedService($0)?.object.key }
+    guard !isDeleted else {
+      return view.objects(.service).compactMap { LoadBalancerService($0)?.object.key }
     }
     return BalancerRecord(record.json).map { [.object(ObjectKey(balanced: $0.service))] } ?? []
   }

@@ -6,14 +6,14 @@ import ReconcilerKit
 
 /// Gives a Service the addresses of the nodes. The Service proxies then forward its ports there.
 struct NodeAssignment {
-  let service: BalancedService
+  let service: LoadBalancerService
   let view: ClusterView
 
   func plan(at now: WallTime) -> Plan {
-    let taken = takenPorts
+    let used = usedPorts
     for port in Self.ports(of: service) {
-      guard let user = taken[port] else { continue }
-      return service.show(
+      guard let user = used[port] else { continue }
+      return service.planStatus(
         [],
         .balancerFailed(
           "PortInUse", "port \(port) of the nodes is used by \(user); choose another port"), at: now
@@ -24,35 +24,35 @@ struct NodeAssignment {
       BalancerNode.init
     )
     .filter { !service.isLocal || serving.contains($0.name) }
-    let wanted = service.spec.loadBalancerIP
+    let requestedIP = service.spec.loadBalancerIP
     let addresses = Set(nodes.flatMap(\.addresses)).sorted().filter {
-      service.families.contains($0.family) && (wanted.isEmpty || IPAddress(wanted) == $0)
+      service.families.contains($0.family) && (requestedIP.isEmpty || IPAddress(requestedIP) == $0)
     }
     let ingress = addresses.map { address in
       CoreV1.LoadBalancerIngress { ($0.ip, $0.ipMode) = ("\(address)", "VIP") }
     }
-    let lack =
-      "no ready node\(service.isLocal ? " with an endpoint" : "") has \(wanted.isEmpty ? "an address" : "its loadBalancerIP")"
+    let reasonText =
+      "no ready node\(service.isLocal ? " with an endpoint" : "") has \(requestedIP.isEmpty ? "an address" : "its loadBalancerIP")"
     let state: Condition =
       addresses.isEmpty
-      ? .balancerAwaited("NoNodes", lack)
+      ? .balancerPending("NoNodes", reasonText)
       : .balancerReady(Self.reason, "the nodes' own addresses are used")
-    return service.show(ingress, state, at: now)
+    return service.planStatus(ingress, state, at: now)
   }
 
   static let reason = "NodeAddresses"
 
-  private static func ports(of service: BalancedService) -> [String] {
+  private static func ports(of service: LoadBalancerService) -> [String] {
     service.spec.ports.map { "\($0.port)/\($0.protocol.isEmpty ? "TCP" : $0.protocol)" }
   }
 
   /// The users of ports. Of two Services, the older one keeps a port, as in the proxies.
-  private var takenPorts: [String: String] {
-    var taken: [String: String] = [:]
-    for other in view.members(of: .loadBalancers).compactMap(BalancedService.init)
+  private var usedPorts: [String: String] {
+    var used: [String: String] = [:]
+    for other in view.members(of: .loadBalancers).compactMap(LoadBalancerService.init)
     where other.object.createRevision < service.object.createRevision && other.usesNodes {
-      for port in Self.ports(of: other) { taken[port] = "the Service \(other.name)" }
+      for port in Self.ports(of: other) { used[port] = "the Service \(other.name)" }
     }
-    return taken.merging(ReservedPorts.users(in: view)) { $1 }
+    return used.merging(ReservedPorts.users(in: view)) { $1 }
   }
 }

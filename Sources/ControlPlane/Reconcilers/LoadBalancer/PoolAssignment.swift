@@ -9,11 +9,11 @@ import ReconcilerKit
 /// An address is taken by making its record, in the transaction that writes it into the Service's
 /// status. So no two Services get the same one, and no crash loses one.
 struct PoolAssignment {
-  let service: BalancedService
+  let service: LoadBalancerService
   let pool: AddressPool
   let view: ClusterView
 
-  private struct Lack: Error {
+  private struct AllocationFailure: Error {
     let state: Condition
 
     init(_ reason: String, _ message: String) { state = .balancerFailed(reason, message) }
@@ -21,14 +21,14 @@ struct PoolAssignment {
 
   func plan(at now: WallTime) -> Plan {
     var addresses: [IPAddress] = []
-    var lacks: [Lack] = []
+    var failures: [AllocationFailure] = []
     for family in families {
       do {
         addresses.append(try address(of: family))
       } catch {
-        lacks.append(error)
+        failures.append(error)
         // A mistake in `loadBalancerIP` must not cost a Service the address that it has.
-        if let present = own(family) { addresses.append(present) }
+        if let current = currentAddress(family) { addresses.append(current) }
       }
     }
     let records = addresses.map { (address: $0, record: view.balancer(at: $0) ?? newRecord($0)) }
@@ -38,53 +38,61 @@ struct PoolAssignment {
     let ingress = addresses.map { address in
       CoreV1.LoadBalancerIngress { ($0.ip, $0.ipMode) = ("\(address)", "VIP") }
     }
-    return service.show(ingress, lacks.first?.state ?? state(of: records), with: claims, at: now)
+    return service.planStatus(
+      ingress, failures.first?.state ?? state(of: records), with: claims, at: now)
   }
 
   /// A Service that only prefers two families is content with those that the pool has.
   private var families: [IPFamily] {
-    let offered = service.families.filter { pool.has($0) || own($0) != nil }
+    let offered = service.families.filter { pool.has($0) || currentAddress($0) != nil }
     return service.spec.ipFamilyPolicy == "PreferDualStack" && !offered.isEmpty
       ? offered : service.families
   }
 
-  private func own(_ family: IPFamily) -> IPAddress? {
+  private func currentAddress(_ family: IPFamily) -> IPAddress? {
     service.addresses.first {
       $0.family == family && view.balancer(at: $0)?.service == service.name
     }
   }
 
-  private func address(of family: IPFamily) throws(Lack) -> IPAddress {
-    if let wish = try wish(), wish.family == family {
-      guard wish != own(family), let objection = objection(to: wish) else { return wish }
-      throw Lack("AddressUnavailable", "its loadBalancerIP \(wish) \(objection)")
+  private func address(of family: IPFamily) throws(AllocationFailure) -> IPAddress {
+    if let requestedAddress = try requestedAddress(), requestedAddress.family == family {
+      guard requestedAddress != currentAddress(family),
+        let unavailableReason = unavailableReason(to: requestedAddress)
+      else { return requestedAddress }
+      throw AllocationFailure(
+        "AddressUnavailable", "its loadBalancerIP \(requestedAddress) \(unavailableReason)")
     }
-    if let present = own(family) { return present }
+    if let current = currentAddress(family) { return current }
     // Another controller may have given it, or its record was removed by hand.
-    if let shown = service.addresses.first(of: family), objection(to: shown) == nil { return shown }
+    if let existing = service.addresses.first(of: family), unavailableReason(to: existing) == nil {
+      return existing
+    }
     guard pool.has(family) else {
-      throw Lack("NoPool", "the load balancer pool has no \(family) addresses")
+      throw AllocationFailure("NoPool", "the load balancer pool has no \(family) addresses")
     }
     let seed = CRC32C.checksum(Bytes("\(service.name)"))
-    guard let free = pool.pick(family, seed: seed, isFree: { objection(to: $0) == nil }) else {
-      throw Lack("PoolExhausted", "every \(family) address in the load balancer pool is in use")
+    guard let free = pool.pick(family, seed: seed, isFree: { unavailableReason(to: $0) == nil })
+    else {
+      throw AllocationFailure(
+        "PoolExhausted", "every \(family) address in the load balancer pool is in use")
     }
     return free
   }
 
-  private func wish() throws(Lack) -> IPAddress? {
+  private func requestedAddress() throws(AllocationFailure) -> IPAddress? {
     let text = service.spec.loadBalancerIP
     guard !text.isEmpty else { return nil }
     guard let address = IPAddress(text), families.contains(address.family) else {
       let expected = families.map(\.description).joined(separator: " or ")
-      throw Lack(
+      throw AllocationFailure(
         "AddressUnavailable",
         "its loadBalancerIP \(text.prefix(64)) is not a valid \(expected) address")
     }
     return address
   }
 
-  private func objection(to address: IPAddress) -> String? {
+  private func unavailableReason(to address: IPAddress) -> String? {
     guard pool.contains(address) else { return "is not in the load balancer pool" }
     // Even a record in this Service's name is not taken up again, since it is about to be removed.
     if let record = view.balancer(at: address) {
@@ -100,7 +108,7 @@ struct PoolAssignment {
     let revision = view.objects(in: .network).map(\.modRevision).reduce(
       service.object.modRevision, max)
     var record = BalancerRecord(service: service.name, term: revision)
-    record.settle(address, among: Announcers.able(to: address, of: service, in: view))
+    record.selectNodes(address, among: Announcers.eligibleNodes(to: address, of: service, in: view))
     return record
   }
 
@@ -110,14 +118,14 @@ struct PoolAssignment {
     let unreachable = records.first {
       $0.record.nodes.isEmpty && !Announcers.isAdvertised($0.address, of: service, in: view)
     }
-    guard let silent = unreachable?.address else {
+    guard let unannounced = unreachable?.address else {
       let parts = records.map { address, record in
         record.nodes.first.map { "node/\($0) announces \(address)" } ?? "BGP advertises \(address)"
       }
       return .balancerReady("Announced", parts.joined(separator: ", "))
     }
     let nodes = service.isLocal ? "no node that runs an endpoint of the Service" : "no node"
-    return .balancerAwaited(
-      "NotAnnounced", "\(nodes) is available to announce the address \(silent)")
+    return .balancerPending(
+      "NotAnnounced", "\(nodes) is available to announce the address \(unannounced)")
   }
 }

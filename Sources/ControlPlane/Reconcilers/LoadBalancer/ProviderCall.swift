@@ -20,7 +20,7 @@ enum ProviderCall: Equatable, Sendable {
     "externalTrafficPolicy", "healthCheckNodePort",
   ]
 
-  init(ensuring service: BalancedService, in view: ClusterView) {
+  init(ensuring service: LoadBalancerService, in view: ClusterView) {
     var request = JSONObject()
     request["service"] = .string("\(service.name)")
     for field in Self.fields { request[field] = service.spec.json[field] }
@@ -48,8 +48,8 @@ enum ProviderCall: Equatable, Sendable {
     case .failed(let reason): throw Failure(reason: reason)
     case .done where self == .delete: return []
     case .done(let output):
-      guard case .success(let answer) = Result(catching: { try JSONValue(parsing: output) }),
-        let entries = answer["ingress"]?.array, !entries.isEmpty
+      guard case .success(let response) = Result(catching: { try JSONValue(parsing: output) }),
+        let entries = response["ingress"]?.array, !entries.isEmpty
       else {
         throw Failure(
           reason: #"invalid output; expected JSON such as {"ingress": [{"ip": "192.0.2.7"}]}"#)
@@ -64,7 +64,7 @@ enum ProviderCall: Equatable, Sendable {
       return ["ip": .string("\(address)"), "ipMode": mode]
     }
     if let name = given["hostname"]?.string?.lowercased(), IPAddress(name) == nil,
-      NameSyntax.subdomainComplaints(name).isEmpty
+      NameSyntax.validateSubdomain(name).isEmpty
     {
       return ["hostname": .string(name)]
     }

@@ -19,21 +19,25 @@ public struct NamespaceReconciler: Reconciler {
   /// Objects deleted in one plan.
   static let deletionsPerPlanMax = 500
   /// Those that kube-apiserver makes.
-  private static let always = ["default", "kube-node-lease", "kube-public", "kube-system"]
+  private static let systemNamespaces = [
+    "default", "kube-node-lease", "kube-public", "kube-system",
+  ]
   /// The finalizer in `spec.finalizers` that is ours to take off.
   private static let finalizer = "kubernetes"
   /// What namespaces hold, in the order of the keys.
-  private let builtIn: [Kind]
+  private let namespacedKinds: [Kind]
 
   /// Namespaces are emptied of objects of these kinds.
   public init(kinds: [Kind] = Kind.all) {
     collections = .of(kinds)
-    builtIn = kinds.filter(\.isNamespaced)
+    namespacedKinds = kinds.filter(\.isNamespaced)
   }
 
   // MARK: - What matters
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let key = (new ?? old)?.objectKey else { return [] }
     if key.kind == .namespace { return [.object(key)] }
     guard key.kind.isNamespaced else { return [] }
@@ -41,7 +45,7 @@ public struct NamespaceReconciler: Reconciler {
     return view[namespace]?.meta.isBeingDeleted == true ? [.object(namespace)] : []
   }
 
-  public func keys(unreadable key: ObjectKey, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(unreadable key: ObjectKey, in view: ClusterView) -> [WorkKey] {
     key.kind.isNamespaced ? [.object(ObjectKey(.namespace, name: key.namespace))] : []
   }
 
@@ -52,12 +56,12 @@ public struct NamespaceReconciler: Reconciler {
   ) -> Plan {
     switch key {
     case .everything:
-      let missing = Self.always.filter { view[ObjectKey(.namespace, name: $0)] == nil }
-      return Plan(missing.map(Self.creation), order: .independent)
+      let missing = Self.systemNamespaces.filter { view[ObjectKey(.namespace, name: $0)] == nil }
+      return Plan(missing.map(Self.createStep), order: .independent)
     case .key(.object(let key)):
       guard key.kind == .namespace else { return .nothing }
       guard let namespace = view[key] else {
-        if Self.always.contains(key.name) { return Plan([Self.creation(key.name)]) }
+        if Self.systemNamespaces.contains(key.name) { return Plan([Self.createStep(key.name)]) }
         // Earlier releases left unreadable objects behind when they deleted a namespace.
         return Plan(
           view.unreadableObjects(in: key.name).map {
@@ -65,41 +69,41 @@ public struct NamespaceReconciler: Reconciler {
           })
       }
       guard namespace.meta.isBeingDeleted else { return .nothing }
-      return empty(namespace, key.name, in: view, context)
+      return deleteContents(namespace, key.name, in: view, context)
     case .key: return .nothing
     }
   }
 
-  private static func creation(_ name: String) -> Step {
+  private static func createStep(_ name: String) -> Step {
     Step([.create(.namespace, CoreV1.Namespace { $0.metadata.name = name }.json)])
   }
 
   // MARK: - Deletion
 
-  private func contents(_ view: ClusterView) -> [Kind] {
-    builtIn + view.types.customKinds.filter(\.isNamespaced)
+  private func contentKinds(_ view: ClusterView) -> [Kind] {
+    namespacedKinds + view.types.customKinds.filter(\.isNamespaced)
   }
 
-  private func empty(
+  private func deleteContents(
     _ namespace: StoredObject, _ name: String, in view: ClusterView, _ context: PlanContext
   ) -> Plan {
     let deletions = deletions(name, in: view)
     if !deletions.isEmpty { return Plan(deletions, order: .independent) }
-    let remains = Remains(contents(view).map { ($0, view.objects($0, in: name)) })
-    if remains.isEmpty {
-      guard view.reached >= namespace.modRevision else {
+    let remaining = RemainingContent(contentKinds(view).map { ($0, view.objects($0, in: name)) })
+    if remaining.isEmpty {
+      guard view.syncedRevision >= namespace.modRevision else {
         return .waiting(for: namespace.modRevision)
       }
       // The objects of an unreadable definition cannot be listed.
       guard view.unreadableObjects(.customResourceDefinition).isEmpty else { return .nothing }
-      if let step = Self.finalization(namespace) { return Plan([step]) }
+      if let step = Self.finalizeStep(namespace) { return Plan([step]) }
     }
     var updated = CoreV1.Namespace(namespace)
     updated.status.phase = "Terminating"
-    for condition in remains.conditions {
+    for condition in remaining.conditions {
       updated.status.conditions.set(condition, at: context.now)
     }
-    if namespace.isSame(as: updated.json) { return .nothing }
+    if namespace.isEquivalent(to: updated.json) { return .nothing }
     return Plan([Step([.updateStatus(from: namespace, to: updated.json)])])
   }
 
@@ -112,7 +116,7 @@ public struct NamespaceReconciler: Reconciler {
     guard unreadable.isEmpty else {
       return unreadable.prefix(Self.deletionsPerPlanMax).map { Step([.remove($0)]) }
     }
-    let kinds = pods.isEmpty ? contents(view).filter { $0 != .pod } : [.pod]
+    let kinds = pods.isEmpty ? contentKinds(view).filter { $0 != .pod } : [.pod]
     var steps: [Step] = []
     for kind in kinds {
       for object in view.objects(kind, in: name) where !object.meta.isBeingDeleted {
@@ -125,7 +129,7 @@ public struct NamespaceReconciler: Reconciler {
 
   /// Takes our finalizer off; the registry removes the namespace with its last one. Nil when others
   /// hold it still.
-  private static func finalization(_ namespace: StoredObject) -> Step? {
+  private static func finalizeStep(_ namespace: StoredObject) -> Step? {
     var updated = CoreV1.Namespace(namespace)
     let finalizers = updated.spec.finalizers
     guard finalizers.contains(finalizer) else {

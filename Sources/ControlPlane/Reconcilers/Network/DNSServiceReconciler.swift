@@ -25,7 +25,9 @@ public struct DNSServiceReconciler: Reconciler {
 
   private var allocation: StoreKey { .allocation(.clusterAddress, name: address) }
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     let relevant = [.object(Self.service), .object(Self.namespace), allocation]
     return relevant.contains { $0 == (new ?? old)?.key } ? [.everything] : []
   }

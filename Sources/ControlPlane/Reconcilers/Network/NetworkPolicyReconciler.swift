@@ -24,12 +24,14 @@ public struct NetworkPolicyReconciler: Reconciler {
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let object = new ?? old else { return [] }
     var policyKeys: [WorkKey] {
       view.objects(.networkPolicy).compactMap(Self.key).map { .key(.policy($0)) }
     }
-    if Self.mayChangeLack(from: old, to: new) { return policyKeys }
+    if Self.mayChangeEnforcement(from: old, to: new) { return policyKeys }
     guard let key = Self.key(of: object) else { return [] }
     if key.isPolicy {
       if Self.hasPublishedPolicy(in: view, besides: key) { return [.key(.policy(key))] }
@@ -48,12 +50,13 @@ public struct NetworkPolicyReconciler: Reconciler {
       return isFirstOrLast ? .nothing : Plan(Self.steps(for: [key], in: view))
     }
     let records = view.objects(in: .network).compactMap(Self.key)
-    let wanted = view.objects(.networkPolicy).compactMap(Self.key)
-    let known = Set(wanted)
-    let gone = records.filter { $0.isPolicy && !known.contains($0) }
-    guard let first = wanted.first else {
+    let desired = view.objects(.networkPolicy).compactMap(Self.key)
+    let known = Set(desired)
+    let stale = records.filter { $0.isPolicy && !known.contains($0) }
+    guard let first = desired.first else {
       return Plan(
-        Self.steps(for: gone, in: view) + Self.steps(for: records.filter { !$0.isPolicy }, in: view)
+        Self.steps(for: stale, in: view)
+          + Self.steps(for: records.filter { !$0.isPolicy }, in: view)
       )
     }
     // Peers may lack a record even beside a published policy, if they were created while the only
@@ -61,7 +64,7 @@ public struct NetworkPolicyReconciler: Reconciler {
     let peers = (view.objects(.namespace) + view.objects(.pod)).compactMap(Self.key)
     let missing = Self.steps(for: peers.filter { view[.policy($0)] == nil }, in: view)
     // A node that knew the first policy without its peers would refuse what it allows.
-    let policies = (Self.hasPublishedPolicy(in: view) ? [] : [first]) + gone
+    let policies = (Self.hasPublishedPolicy(in: view) ? [] : [first]) + stale
     return Plan(missing + Self.steps(for: policies, in: view))
   }
 
@@ -87,13 +90,13 @@ public struct NetworkPolicyReconciler: Reconciler {
   /// Returns the steps that put these records right, in their order.
   private static func steps(for keys: [PolicyKey], in view: ClusterView) -> [Step] {
     let arePolicies = keys.contains(where: \.isPolicy)
-    let lack = arePolicies ? Self.lack(in: view) : nil
+    let enforcementWarning = arePolicies ? Self.enforcementWarning(in: view) : nil
     let intents = keys.compactMap { key -> Intent? in
       if view.isUnreadable(.policy(key)) { return nil }
-      let present = view[.policy(key)]
-      guard var value = Self.value(at: key, in: view) else { return present.map(Intent.remove) }
-      if key.isPolicy, let lack { value["warning"] = .string(lack) }
-      return present?.json == value ? nil : .put(.policy(key), value, from: present)
+      let existing = view[.policy(key)]
+      guard var value = Self.value(at: key, in: view) else { return existing.map(Intent.remove) }
+      if key.isPolicy, let enforcementWarning { value["warning"] = .string(enforcementWarning) }
+      return existing?.json == value ? nil : .put(.policy(key), value, from: existing)
     }
     // A policy may be large, and may need an event, so each has a step of its own.
     if arePolicies { return intents.map { Step([$0], event: warning($0, in: view)) } }
@@ -125,7 +128,7 @@ public struct NetworkPolicyReconciler: Reconciler {
 
   // MARK: - Nodes that do not enforce
 
-  private static func mayChangeLack(from old: StoredObject?, to new: StoredObject?) -> Bool {
+  private static func mayChangeEnforcement(from old: StoredObject?, to new: StoredObject?) -> Bool {
     if case .actualNode = (new ?? old)?.key {
       return old?.enforcesNetworkPolicies != new?.enforcesNetworkPolicies
     }
@@ -133,7 +136,7 @@ public struct NetworkPolicyReconciler: Reconciler {
   }
 
   /// Says which of Keelson's own nodes enforce no policies; nil if all do.
-  private static func lack(in view: ClusterView) -> String? {
+  private static func enforcementWarning(in view: ClusterView) -> String? {
     func node(of report: StoredObject) -> String? {
       guard case .actualNode(let name) = report.key else { return nil }
       return view[ObjectKey(.node, name: name)]?.meta.name
@@ -150,12 +153,12 @@ public struct NetworkPolicyReconciler: Reconciler {
   }
 
   /// The record keeps the warning, so that its event is told once.
-  private static func warning(_ intent: Intent, in view: ClusterView) -> EventNote? {
+  private static func warning(_ intent: Intent, in view: ClusterView) -> PlannedEvent? {
     guard case .put(.policy(.policy(let namespace, let name)), let value, let old) = intent,
       let text = value["warning"]?.string, text != old?.json["warning"]?.string,
       let policy = view[ObjectKey(.networkPolicy, namespace: namespace, name: name)]
     else { return nil }
-    return EventNote(regarding: policy, type: .warning, reason: "NotEnforced", message: text)
+    return PlannedEvent(regarding: policy, type: .warning, reason: "NotEnforced", message: text)
   }
 }
 

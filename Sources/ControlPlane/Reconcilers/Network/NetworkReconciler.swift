@@ -19,7 +19,9 @@ public struct NetworkReconciler: Reconciler {
       .of([.service, .endpointSlice, .node] + kinds.filter { $0 == .serviceCIDR }) + [.network]
   }
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     if case .record(let key) = (new ?? old)?.key { return [.key(.record(key))] }
     if (new ?? old)?.objectKey?.kind == .serviceCIDR {
       return view.objects(.node).map { .key(.record(.node($0.meta.name))) }
@@ -33,17 +35,17 @@ public struct NetworkReconciler: Reconciler {
 
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
     guard case .key(.record(let key)) = key else { return .nothing }
-    let present = view[.record(key)]
-    var wanted = view[Self.source(of: key)].flatMap(Self.record)
-    if case .node(let name, var record?)? = wanted {
+    let existing = view[.record(key)]
+    var desired = view[Self.source(of: key)].flatMap(Self.record)
+    if case .node(let name, var record?)? = desired {
       record.serviceRanges = ServiceRanges.added(in: view, includingDeleted: true)
-      wanted = .node(name, record)
+      desired = .node(name, record)
     }
-    guard let wanted, wanted.key == key, let value = wanted.value else {
-      return present.map { Plan([Step([.remove($0)])]) } ?? .nothing
+    guard let desired, desired.key == key, let value = desired.value else {
+      return existing.map { Plan([Step([.remove($0)])]) } ?? .nothing
     }
-    guard value != present?.value else { return .nothing }
-    return Plan([Step([.putRecord(key, value, from: present)])])
+    guard value != existing?.value else { return .nothing }
+    return Plan([Step([.putRecord(key, value, from: existing)])])
   }
 
   private static func record(of object: StoredObject) -> NetworkChange? {

@@ -19,14 +19,18 @@ public struct NodeLeases: Reconciler {
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     switch (new ?? old)?.key {
     case .heartbeat(let node), .actualNode(let node):
       old == nil || new == nil ? [.object(NodeLifecycle.key(of: node))] : []
     case .object(let key) where key.kind == .node: old == nil ? [.object(key)] : []
-    case .object(let key) where key.kind == .lease && key.namespace == ClusterView.nodeLeases:
+    case .object(let key)
+    where key.kind == .lease && key.namespace == ClusterView.nodeLeaseNamespace:
       [.object(NodeLifecycle.key(of: key.name))]
-    case .object(let key) where key.kind == .namespace && key.name == ClusterView.nodeLeases:
+    case .object(let key)
+    where key.kind == .namespace && key.name == ClusterView.nodeLeaseNamespace:
       old == nil ? view.objects(.node).map { .key($0.key) } : []
     case .object, .desiredPod, .grant, .actualPod, .candidate, .policy, .balancer, .allocation,
       .actualProxy, .actualBalancer, .desiredIngress, .actualIngress,
@@ -41,11 +45,11 @@ public struct NodeLeases: Reconciler {
   ) -> Plan {
     guard case .key(.object(let key)) = key, let node = view[key], !node.meta.isBeingDeleted,
       let heartbeat = view[.heartbeat(key.name)], view[.actualNode(key.name)] != nil,
-      let namespace = view[ObjectKey(.namespace, name: ClusterView.nodeLeases)],
+      let namespace = view[ObjectKey(.namespace, name: ClusterView.nodeLeaseNamespace)],
       !namespace.meta.isBeingDeleted
     else { return .nothing }
     let guards: [Guard] = [.exists(node), .exists(heartbeat)]
-    guard let lease = view[NodeSession.lease(of: key.name)] else {
+    guard let lease = view[NodeLiveness.lease(of: key.name)] else {
       return Plan([Step([.create(.lease, Self.lease(of: node))], guards: guards)])
     }
     // A client that writes back what it has read also stores the time that was shown to it.
@@ -58,7 +62,7 @@ public struct NodeLeases: Reconciler {
   private static func lease(of node: StoredObject) -> JSONObject {
     let (name, uid) = (node.meta.name, node.meta.uid)
     var lease = CoordinationV1.Lease.empty
-    lease.metadata = .init { ($0.name, $0.namespace) = (name, ClusterView.nodeLeases) }
+    lease.metadata = .init { ($0.name, $0.namespace) = (name, ClusterView.nodeLeaseNamespace) }
     lease.metadata.ownerReferences = [
       .init { ($0.apiVersion, $0.kind, $0.name, $0.uid) = ("v1", "Node", name, uid) }
     ]

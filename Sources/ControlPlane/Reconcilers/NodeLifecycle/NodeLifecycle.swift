@@ -11,7 +11,7 @@ public import ReconcilerKit
 ///                             +--> pods not ready, after `ReadinessGrace`
 ///
 /// A node is silent while its heartbeat key is gone. One that never reported is no node, unless
-/// somebody else registered it: a kubelet, which is judged by its Lease (`NodeSession`).
+/// somebody else registered it: a kubelet, which is judged by its Lease (`NodeLiveness`).
 public struct NodeLifecycle: Reconciler {
   public let name = "node-lifecycle"
   public let electsLeader = true
@@ -24,7 +24,7 @@ public struct NodeLifecycle: Reconciler {
 
   // MARK: - What matters
 
-  public func keys(
+  public func affectedKeys(
     old: StoredObject?, new: StoredObject?, in view: ClusterView
   ) -> [WorkKey] {
     guard let key = (new ?? old)?.key else { return [] }
@@ -32,13 +32,14 @@ public struct NodeLifecycle: Reconciler {
     case .object(let object) where object.kind == .node:
       return [.object(object)] + Self.nodesAtThreshold(view)
     case .object(let object) where object.kind == .pod:
-      return Self.troubledNode(of: new, in: view)
+      return Self.unhealthyNodeKeys(of: new, in: view)
     case .object(let object)
-    where object.kind == .lease && object.namespace == ClusterView.nodeLeases:
+    where object.kind == .lease && object.namespace == ClusterView.nodeLeaseNamespace:
       // A node that is heard already is looked at when it has been silent for long.
       guard let node = view[Self.key(of: object.name)] else { return [] }
-      let isNews = old == nil || new == nil || NodeSession.isKnownSilent(node, in: view)
-      return isNews ? [.key(node.key)] : []
+      let mayChangeState =
+        old == nil || new == nil || NodeLiveness.isKnownUnresponsive(node, in: view)
+      return mayChangeState ? [.key(node.key)] : []
     case .heartbeat(let node), .actualNode(let node):
       let own = WorkKey.object(Self.key(of: node))
       // Only coming and going counts; a report that changes does so often.
@@ -60,19 +61,19 @@ public struct NodeLifecycle: Reconciler {
   /// Returns the silent nodes if one change may have taken their share across the threshold, since
   /// their taints depend on that.
   private static func nodesAtThreshold(_ view: ClusterView) -> [WorkKey] {
-    guard abs(excessOfSilence(view)) <= 100 else { return [] }
-    return view.silentNodes.sorted().map { .object(key(of: $0)) }
+    guard abs(unresponsiveExcess(view)) <= 100 else { return [] }
+    return view.unresponsiveNodes.sorted().map { .object(key(of: $0)) }
   }
 
   /// The node of a pod that may have to leave it, or that it no longer vouches for.
-  private static func troubledNode(of pod: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  private static func unhealthyNodeKeys(of pod: StoredObject?, in view: ClusterView) -> [WorkKey] {
     guard let name = pod?.pod?.node, !name.isEmpty, let node = view[key(of: name)] else {
       return []
     }
-    let isTroubled =
-      NodeSession.isKnownSilent(node, in: view)
+    let isUnhealthy =
+      NodeLiveness.isKnownUnresponsive(node, in: view)
       || node.node?.taints.contains { $0.effect == .noExecute } ?? false
-    return isTroubled ? [.object(key(of: name))] : []
+    return isUnhealthy ? [.object(key(of: name))] : []
   }
 
   // MARK: - Planning
@@ -84,35 +85,35 @@ public struct NodeLifecycle: Reconciler {
     let report = view[.actualNode(key.name)]
     let heartbeat = view[.heartbeat(key.name)]
     guard let node = view[key] else {
-      guard let heartbeat else { return Self.clearAway(key, in: view) }
+      guard let heartbeat else { return Self.removeReports(key, in: view) }
       guard let report, Self.requestsRegistration(report) else { return .nothing }
       return Self.register(key, report, heartbeat)
     }
-    let session = NodeSession(of: node, key.name, in: view, now: context.now)
-    let upkeep = NodeUpkeep(
-      node: node, report: report, session: session, isDisrupted: Self.excessOfSilence(view) > 0,
+    let session = NodeLiveness(of: node, key.name, in: view, now: context.now)
+    let sync = NodeSync(
+      node: node, report: report, liveness: session, isDisrupted: Self.unresponsiveExcess(view) > 0,
       now: context.now)
     // If the status changed first, a new outage would keep the old taint's time and evict early.
-    if upkeep.hasStaleTaint, let step = upkeep.taintsStep { return Plan([step]) }
+    if sync.hasStaleTaint, let step = sync.taintsStep { return Plan([step]) }
     // A plan writes the Node once, because each step depends on the result of the previous one.
-    let step = upkeep.statusStep ?? upkeep.labelsStep ?? upkeep.taintsStep ?? upkeep.podRangeStep
+    let step = sync.statusStep ?? sync.labelsStep ?? sync.taintsStep ?? sync.podRangeStep
     if let step = step ?? ProxyCondition(of: node, in: view, now: context.now).step {
       return Plan([step])
     }
-    var eviction = PodEviction(node: node, session: session, now: context.now)
+    var eviction = PodEviction(node: node, liveness: session, now: context.now)
     eviction.plantedBug = context.plantedBug
     var plan = eviction.plan(for: view.pods(onNode: key.name), in: view)
-    if let wait = session.lookAgain { plan.lookAgain = min(plan.lookAgain ?? wait, wait) }
+    if let wait = session.requeueAfter { plan.requeueAfter = min(plan.requeueAfter ?? wait, wait) }
     return plan
   }
 
   /// Above this share of silent nodes it is more likely that the network fails than that they do
   /// (kube-controller-manager --unhealthy-zone-threshold).
-  private static let disruptedPercent = 55
+  private static let unhealthyThresholdPercent = 55
 
   /// Returns by how many hundredths of a node the silent ones are above that share.
-  private static func excessOfSilence(_ view: ClusterView) -> Int {
-    view.silentNodes.count * 100 - view.count(of: .node) * disruptedPercent
+  private static func unresponsiveExcess(_ view: ClusterView) -> Int {
+    view.unresponsiveNodes.count * 100 - view.count(of: .node) * unhealthyThresholdPercent
   }
 
   // MARK: - Coming and going
@@ -129,9 +130,9 @@ public struct NodeLifecycle: Reconciler {
     let reported = CoreV1.Node(report)
     var node = CoreV1.Node.empty
     node.metadata.name = key.name
-    node.metadata.labels = StringMap(NodeUpkeep.defaultLabels(key.name, report))
+    node.metadata.labels = StringMap(NodeSync.defaultLabels(key.name, report))
     node.metadata.labels.merge(reported.metadata.labels.dictionary)
-    NodeUpkeep.setPodRanges(of: &node.spec, reportedBy: report)
+    NodeSync.setPodRanges(of: &node.spec, reportedBy: report)
     // As with NodeRestriction, a node can set its taints only when its Node is created.
     node.spec.taints = reported.spec.taints
     return Plan([
@@ -141,7 +142,7 @@ public struct NodeLifecycle: Reconciler {
 
   /// A Node that was deleted while its agent is silent is gone permanently: what the agent reported
   /// goes too. Should it come back, it reports again.
-  private static func clearAway(_ key: ObjectKey, in view: ClusterView) -> Plan {
+  private static func removeReports(_ key: ObjectKey, in view: ClusterView) -> Plan {
     let guards: [Guard] = [.absent(.object(key)), .absent(.heartbeat(key.name))]
     let steps = view.entries(ofNode: key.name).compactMap { entry -> Step? in
       switch entry.key {

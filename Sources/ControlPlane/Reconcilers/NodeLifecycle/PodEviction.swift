@@ -8,17 +8,17 @@ import ReconcilerKit
 /// lifecycle controllers).
 struct PodEviction {
   let node: StoredObject
-  private let session: NodeSession
+  private let liveness: NodeLiveness
   let now: WallTime
   var plantedBug: PlantedBug?
 
-  init(node: StoredObject, session: NodeSession, now: WallTime) {
+  init(node: StoredObject, liveness: NodeLiveness, now: WallTime) {
     self.node = node
-    self.session = session
+    self.liveness = liveness
     self.now = now
   }
 
-  private var isSilent: Bool { !session.isHeard }
+  private var isUnresponsive: Bool { !liveness.isResponsive }
 
   private var taints: [Taint] {
     (node.node?.taints ?? []).filter { $0.effect == .noExecute }
@@ -27,57 +27,60 @@ struct PodEviction {
   func plan(for pods: ArraySlice<StoredObject>, in view: ClusterView) -> Plan {
     var plan = Plan(order: .independent)
     let taints = taints
-    guard !taints.isEmpty || isSilent else { return plan }
-    let graceEnd = isSilent ? ReadinessGrace.end(for: node, in: view, now: now) : nil
+    guard !taints.isEmpty || isUnresponsive else { return plan }
+    let graceEnd = isUnresponsive ? ReadinessGrace.end(for: node, in: view, now: now) : nil
     for pod in pods {
-      guard let facts = pod.pod, !facts.hasEnded else { continue }
-      if !pod.meta.isBeingDeleted, let due = due(pod, facts.demands, taints) {
-        if due <= now {
+      guard let info = pod.pod, !info.isTerminal else { continue }
+      if !pod.meta.isBeingDeleted, let evictionTime = evictionTime(pod, info.requirements, taints) {
+        if evictionTime <= now {
           plan.steps.append(evict(pod))
           continue
         }
-        let wait = wait(until: due)
-        plan.lookAgain = min(plan.lookAgain ?? wait, wait)
+        let wait = wait(until: evictionTime)
+        plan.requeueAfter = min(plan.requeueAfter ?? wait, wait)
       }
-      guard let graceEnd, facts.isReady else { continue }
+      guard let graceEnd, info.isReady else { continue }
       if graceEnd <= now {
         plan.steps.append(markNotReady(pod))
       } else {
         let wait = wait(until: graceEnd)
-        plan.lookAgain = min(plan.lookAgain ?? wait, wait)
+        plan.requeueAfter = min(plan.requeueAfter ?? wait, wait)
       }
     }
     return plan
   }
 
   /// A day at most: what pods tolerate may be more than a clock can count.
-  private func wait(until due: WallTime) -> Duration {
-    let (left, overflow) = due.milliseconds.subtractingReportingOverflow(now.milliseconds)
-    return overflow ? .seconds(86_400) : min(.milliseconds(left), .seconds(86_400))
+  private func wait(until evictionTime: WallTime) -> Duration {
+    let (remaining, overflow) = evictionTime.milliseconds.subtractingReportingOverflow(
+      now.milliseconds)
+    return overflow ? .seconds(86_400) : min(.milliseconds(remaining), .seconds(86_400))
   }
 
   /// When the pod has to leave; nil: never.
-  private func due(_ pod: StoredObject, _ demands: PodDemands, _ taints: [Taint]) -> WallTime? {
+  private func evictionTime(_ pod: StoredObject, _ requirements: PodRequirements, _ taints: [Taint])
+    -> WallTime?
+  {
     if plantedBug.is(.slowNodeReplaced), !taints.isEmpty { return now }
     var earliest: WallTime?
     for taint in taints {
       // Only the first toleration that matches counts (core/v1/helper GetMatchingTolerations).
-      let toleration = demands.tolerations.first { $0.tolerates(taint) }
-      let due: WallTime
+      let toleration = requirements.tolerations.first { $0.tolerates(taint) }
+      let evictionTime: WallTime
       if toleration == nil {
-        due = now
+        evictionTime = now
       } else if let seconds = toleration?.seconds {
-        due = Self.time(since(taint, pod), plus: seconds)
+        evictionTime = Self.time(tolerationStart(taint, pod), plus: seconds)
       } else {
         continue
       }
-      earliest = min(earliest ?? due, due)
+      earliest = min(earliest ?? evictionTime, evictionTime)
     }
     return earliest
   }
 
   /// The pod's time begins with the taint, or when the pod came to the node if that was later.
-  private func since(_ taint: Taint, _ pod: StoredObject) -> WallTime {
+  private func tolerationStart(_ taint: Taint, _ pod: StoredObject) -> WallTime {
     let bound = CoreV1.Pod(pod).status.conditions["PodScheduled"]?.lastTransitionTime
     return max(taint.timeAdded ?? now, bound ?? taint.timeAdded ?? now)
   }
@@ -91,19 +94,19 @@ struct PodEviction {
 
   /// The Node as it was read, and its silence: a node that came back keeps its pods.
   private var guards: [Guard] {
-    [.unchanged(node)] + (isSilent ? session.guards : [])
+    [.unchanged(node)] + (isUnresponsive ? liveness.guards : [])
   }
 
   private func evict(_ pod: StoredObject) -> Step {
-    let full = "\(pod.objectKey?.namespace ?? "")/\(pod.objectKey?.name ?? "")"
+    let podName = "\(pod.objectKey?.namespace ?? "")/\(pod.objectKey?.name ?? "")"
     var options = DeleteOptions()
     options.disruption = Disruption(
       reason: "DeletionByTaintManager", message: "Taint manager: deleting due to NoExecute taint")
     return Step(
       [.delete(pod, options)], guards: guards,
-      event: EventNote(
+      event: PlannedEvent(
         regarding: pod, reason: "TaintManagerEviction",
-        message: "Marking for deletion Pod \(full)"))
+        message: "Marking for deletion Pod \(podName)"))
   }
 
   private func markNotReady(_ pod: StoredObject) -> Step {
@@ -113,8 +116,8 @@ struct PodEviction {
       changed.status.conditions.replace(ready)
     }
     return Step(
-      [.updateStatus(from: pod, to: changed.json)], guards: session.guards,
-      event: EventNote(
+      [.updateStatus(from: pod, to: changed.json)], guards: liveness.guards,
+      event: PlannedEvent(
         regarding: pod, type: .warning, reason: "NodeNotReady", message: "Node is not ready"))
   }
 }

@@ -25,16 +25,16 @@ struct ProxyCondition {
     var changed = CoreV1.Node(node)
     let before = changed.status.conditions[Self.type]
     guard report != nil || before != nil else { return nil }
-    let (status, reason, message) = words
-    let told = before?.message ?? ""
-    guard before?.status != status || told != message else { return nil }
+    let (status, reason, message) = conditionFields
+    let previousMessage = before?.message ?? ""
+    guard before?.status != status || previousMessage != message else { return nil }
     var condition = Condition(Self.type, status, reason, message)
     condition.lastHeartbeatTime = now
     changed.status.conditions.set(condition, at: now)
-    return Step([.updateStatus(from: node, to: changed.json)], event: news(since: told))
+    return Step([.updateStatus(from: node, to: changed.json)], event: event(since: previousMessage))
   }
 
-  private var words: (status: String, reason: String, message: String) {
+  private var conditionFields: (status: String, reason: String, message: String) {
     guard let report else {
       return (
         "Unknown", "ProxySilent",
@@ -60,10 +60,10 @@ struct ProxyCondition {
   }
 
   /// Returns the Event for a sentence that the condition's last message did not have.
-  private func news(since told: String) -> EventNote? {
+  private func event(since previousMessage: String) -> PlannedEvent? {
     for case (let reason, let text?) in [("DriftRepaired", drift), ("ProxyFault", faults)]
-    where !told.contains(text) {
-      return EventNote(regarding: node, type: .warning, reason: reason, message: text)
+    where !previousMessage.contains(text) {
+      return PlannedEvent(regarding: node, type: .warning, reason: reason, message: text)
     }
     return nil
   }

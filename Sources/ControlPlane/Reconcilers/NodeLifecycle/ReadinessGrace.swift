@@ -29,12 +29,12 @@ enum ReadinessGrace {
         tainted, plus: followsDisruption ? reconnectSeconds : detectionSeconds)
     }
     let othersReadySince = view.objects(.node)
-      .filter { $0.node?.isReady == true && !NodeSession.isKnownSilent($0, in: view) }
+      .filter { $0.node?.isReady == true && !NodeLiveness.isKnownUnresponsive($0, in: view) }
       .compactMap(lastTransition(of:)).min()
     return PodEviction.time(max(unreachableSince, othersReadySince ?? now), plus: disruptionSeconds)
   }
 
   private static func lastTransition(of node: StoredObject) -> WallTime? {
-    NodeSession.readyCondition(of: node)?.lastTransitionTime
+    NodeLiveness.readyCondition(of: node)?.lastTransitionTime
   }
 }

@@ -21,17 +21,19 @@ public struct MirrorPods: Reconciler {
   public init() {}
 
   /// Returns the uid of the static pod that a pod mirrors; nil for all other pods.
-  static func original(of pod: StoredObject) -> String? {
+  static func staticPodUID(of pod: StoredObject) -> String? {
     pod.meta.annotations[hashKey].flatMap { $0.hasPrefix(uidPrefix) ? $0 : nil }
   }
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let object = new ?? old else { return [] }
     switch object.key {
     case .actualPod(_, let uid): return uid.hasPrefix(Self.uidPrefix) ? [.key(object.key)] : []
     case .heartbeat(let node): return Self.reports(view.entries(ofNode: node))
     case .object(let key) where key.kind == .pod:
-      guard let uid = Self.original(of: object), let node = object.pod?.node else { return [] }
+      guard let uid = Self.staticPodUID(of: object), let node = object.pod?.node else { return [] }
       // The pod's next version may be waiting for the name.
       return [.key(.actualPod(node: node, uid: uid))] + Self.reports(view.entries(ofNode: node))
     case .object(let key) where key.kind == .node && old == nil:
@@ -48,36 +50,39 @@ public struct MirrorPods: Reconciler {
   }
 
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
-    guard case .key(let place) = key, case .actualPod(let node, let uid) = place else {
+    guard case .key(let reportKey) = key, case .actualPod(let node, let uid) = reportKey else {
       return .nothing
     }
-    let report = view[place]
+    let report = view[reportKey]
     // An invalid report does not mean that the static pod is gone.
     if report?.json["failure"] != nil { return .nothing }
-    let asSeen = [report.map(Guard.unchanged) ?? .absent(place)]
+    let reportGuards = [report.map(Guard.unchanged) ?? .absent(reportKey)]
     let manifest = report?.json["staticPod"]?.object.map { CoreV1.Pod($0) }
-    guard let mirror = view.pods(onNode: node).first(where: { Self.original(of: $0) == uid }) else {
+    guard let mirror = view.pods(onNode: node).first(where: { Self.staticPodUID(of: $0) == uid })
+    else {
       guard let manifest else { return .nothing }
-      return Self.creation(manifest, uid: uid, on: node, guards: asSeen, in: view)
+      return Self.planCreation(manifest, uid: uid, on: node, guards: reportGuards, in: view)
     }
     guard let report, manifest != nil, !mirror.meta.isBeingDeleted else {
       if mirror.meta.isBeingDeleted, !mirror.meta.finalizers.isEmpty { return .nothing }
-      return Plan([Step([.delete(mirror, DeleteOptions(graceSeconds: 0))], guards: asSeen)])
+      return Plan([
+        Step([.delete(mirror, DeleteOptions(gracePeriodSeconds: 0))], guards: reportGuards)
+      ])
     }
     return PodStatusReconciler.merge(report, into: mirror, on: node, in: view, now: context.now)
   }
 
-  private static func creation(
+  private static func planCreation(
     _ manifest: CoreV1.Pod, uid: String, on node: String, guards: [Guard], in view: ClusterView
   ) -> Plan {
     let (name, namespace) = (manifest.metadata.name, manifest.metadata.namespace)
     guard name.hasSuffix(bytes: "-" + node), let key = PodSources.key(.pod, name, in: namespace),
-      view[key] == nil, !manifest.spec.isEmpty, isIndependent(manifest.spec),
+      view[key] == nil, !manifest.spec.isEmpty, hasNoReferences(manifest.spec),
       let owner = view[ObjectKey(.node, name: node)]
     else { return .nothing }
     // Nothing tells of every namespace that is made.
     guard view[ObjectKey(.namespace, name: namespace)] != nil else {
-      return Plan(lookAgain: .seconds(10))
+      return Plan(requeueAfter: .seconds(10))
     }
     var pod = CoreV1.Pod.empty
     pod.metadata = MetaV1.ObjectMeta {
@@ -86,7 +91,7 @@ public struct MirrorPods: Reconciler {
       $0.annotations.merge([
         hashKey: uid, "kubernetes.io/config.mirror": uid, "kubernetes.io/config.source": "file",
       ])
-      $0.ownerReferences = owner.asController
+      $0.ownerReferences = owner.controllerReferences
       $0.ownerReferences[0].blockOwnerDeletion = nil
     }
     pod.spec = manifest.spec
@@ -97,7 +102,7 @@ public struct MirrorPods: Reconciler {
 
   /// The API lets a node read what its pods name. So a report, which the node writes as it likes,
   /// must not make a pod that names anything.
-  private static func isIndependent(_ spec: CoreV1.PodSpec) -> Bool {
+  private static func hasNoReferences(_ spec: CoreV1.PodSpec) -> Bool {
     let references = PodReferences(of: CoreV1.Pod { $0.spec = spec })
     return spec.volumes.flatMap(\.json.members).allSatisfy { volumeFields.contains($0.name) }
       && spec.serviceAccountName.isEmpty && spec.serviceAccount.isEmpty

@@ -8,7 +8,7 @@ struct PodStatusMerge {
   let pod: StoredObject
   let report: StoredObject
   /// The node's heartbeat is gone: what it said last proves no longer that the pod is ready.
-  let isNodeSilent: Bool
+  let isNodeUnresponsive: Bool
   let now: WallTime
 
   /// The node decides these, and no other condition.
@@ -23,8 +23,8 @@ struct PodStatusMerge {
   /// The merged status, or nil if the report must be ignored because the pod has ended.
   var result: CoreV1.PodStatus? {
     let reported = CoreV1.Pod(report).status
-    guard let known = pod.pod, !reported.isEmpty else { return nil }
-    if known.hasEnded, report.pod?.phase != known.phase { return nil }
+    guard let info = pod.pod, !reported.isEmpty else { return nil }
+    if info.isTerminal, report.pod?.phase != info.phase { return nil }
     var status = CoreV1.Pod(pod).status
     status.phase = (report.pod?.phase ?? .pending).rawValue
     for name in [
@@ -42,8 +42,8 @@ struct PodStatusMerge {
       status.podIPs = [.init { $0.ip = reported.podIP }]
     }
     // Another component may have recorded why the pod ended.
-    if !known.hasEnded || !reported.reason.isEmpty { status.reason = reported.reason }
-    if !known.hasEnded || !reported.message.isEmpty { status.message = reported.message }
+    if !info.isTerminal || !reported.reason.isEmpty { status.reason = reported.reason }
+    if !info.isTerminal || !reported.message.isEmpty { status.message = reported.message }
     status.conditions = merging(reported, into: status.conditions)
     return status
   }
@@ -52,35 +52,37 @@ struct PodStatusMerge {
     var conditions = current
     let reported = report.conditions
     for type in Self.nodeConditions {
-      guard var wanted = reported[type] else {
+      guard var desired = reported[type] else {
         if Self.transientConditions.contains(type) { conditions.remove(type) }
         continue
       }
-      let present = conditions[type]
-      wanted.observedGeneration = present?.observedGeneration ?? 0
-      if type == "Ready" { applyReadinessGates(to: &wanted, in: conditions) }
-      let isOfReadiness = type == "Ready" || type == "ContainersReady"
-      if isNodeSilent, isOfReadiness, wanted.status == "True" { continue }
-      var since = wanted.lastTransitionTime
+      let existing = conditions[type]
+      desired.observedGeneration = existing?.observedGeneration ?? 0
+      if type == "Ready" { applyReadinessGates(to: &desired, in: conditions) }
+      let isReadinessCondition = type == "Ready" || type == "ContainersReady"
+      if isNodeUnresponsive, isReadinessCondition, desired.status == "True" { continue }
+      var since = desired.lastTransitionTime
       // A node reports when containers started and ended, but not when a probe's result changed.
-      if isOfReadiness, present != nil { since = nil }
+      if isReadinessCondition, existing != nil { since = nil }
       // A new pod is unready since its start, which tells StatefulSets that it was never ready.
-      if isOfReadiness, present == nil, wanted.status == "False", self.report.pod?.hasEnded != true
+      if isReadinessCondition, existing == nil, desired.status == "False",
+        self.report.pod?.isTerminal != true
       {
         since = report.startTime ?? pod.meta.creationTime
       }
-      wanted.lastTransitionTime = transitionTime(from: present, to: wanted.status, reported: since)
-      conditions.replace(wanted)
+      desired.lastTransitionTime = transitionTime(
+        from: existing, to: desired.status, reported: since)
+      conditions.replace(desired)
     }
     return conditions
   }
 
   /// Returns the time that the node reported, unless the condition has changed since then.
-  private func transitionTime(from present: Condition?, to status: String, reported: WallTime?)
+  private func transitionTime(from existing: Condition?, to status: String, reported: WallTime?)
     -> WallTime
   {
-    let last = present?.lastTransitionTime
-    if let last, present?.status == status { return last }
+    let last = existing?.lastTransitionTime
+    if let last, existing?.status == status { return last }
     guard let reported, reported > last ?? WallTime(milliseconds: .min) else { return now }
     return reported
   }

@@ -16,7 +16,7 @@ public struct PodStatusReconciler: Reconciler {
 
   public init() {}
 
-  public func keys(
+  public func affectedKeys(
     old: StoredObject?, new: StoredObject?, in view: ClusterView
   ) -> [WorkKey] {
     guard let object = new ?? old else { return [] }
@@ -43,12 +43,12 @@ public struct PodStatusReconciler: Reconciler {
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
-    guard case .key(let place) = key, case .actualPod(let node, let uid) = place,
-      let report = view[place], let pod = view.object(uid: uid), pod.objectKey?.kind == .pod,
+    guard case .key(let reportKey) = key, case .actualPod(let node, let uid) = reportKey,
+      let report = view[reportKey], let pod = view.object(uid: uid), pod.objectKey?.kind == .pod,
       pod.pod?.node == node, let desired = view[.desiredPod(node: node, uid: uid)]
     else { return .nothing }
     if pod.meta.isBeingDeleted, pod.meta.finalizers.isEmpty, Self.hasStopped(report, desired) {
-      let removal = Intent.delete(pod, DeleteOptions(graceSeconds: 0))
+      let removal = Intent.delete(pod, DeleteOptions(gracePeriodSeconds: 0))
       return Plan([Step([removal], guards: [.unchanged(report)])])
     }
     let isCurrent =
@@ -67,29 +67,29 @@ public struct PodStatusReconciler: Reconciler {
   ) -> Plan {
     let heartbeat = StoreKey.heartbeat(node)
     let merge = PodStatusMerge(
-      pod: pod, report: report, isNodeSilent: view[heartbeat] == nil, now: now)
+      pod: pod, report: report, isNodeUnresponsive: view[heartbeat] == nil, now: now)
     guard var merged = merge.result else { return .nothing }
     if isCurrent { merged.observedGeneration = pod.meta.generation }
-    var wanted = CoreV1.Pod(pod)
-    wanted.status = merged
-    guard !pod.isSame(as: wanted.json) else { return .nothing }
+    var updated = CoreV1.Pod(pod)
+    updated.status = merged
+    guard !pod.isEquivalent(to: updated.json) else { return .nothing }
     // Only together with another change: during an upgrade, an older copy removes these fields.
     for index in merged.conditions.indices
     where PodStatusMerge.nodeConditions.contains(merged.conditions[index].type) {
       merged.conditions[index].observedGeneration = merged.observedGeneration
     }
-    let (status, note) = PodTrouble(pod: pod, status: merged).nextWrite
-    wanted.status = status
+    let (status, event) = PodFailureEvents(pod: pod, status: merged).nextWrite
+    updated.status = status
     let guards: [Guard] = [
       .unchanged(report), view[heartbeat].map(Guard.unchanged) ?? .absent(heartbeat),
     ]
-    return Plan([Step([.updateStatus(from: pod, to: wanted.json)], guards: guards, event: note)])
+    return Plan([Step([.updateStatus(from: pod, to: updated.json)], guards: guards, event: event)])
   }
 
   /// Whether the node has acted on the deletion, and nothing of the pod runs or is mounted. A
   /// driver must not be asked to delete a volume that is still mounted.
   private static func hasStopped(_ report: StoredObject, _ desired: StoredObject) -> Bool {
-    guard desired.meta.isBeingDeleted, report.pod?.hasEnded == true,
+    guard desired.meta.isBeingDeleted, report.pod?.isTerminal == true,
       report.json["hasMounts"] != true,
       let revision = report.json["desiredRevision"]?.int64, revision >= desired.modRevision
     else { return false }

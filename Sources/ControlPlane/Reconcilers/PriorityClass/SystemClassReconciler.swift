@@ -11,7 +11,9 @@ public struct SystemClassReconciler: Reconciler {
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     new == nil && old?.objectKey?.kind == .priorityClass ? [.everything] : []
   }
 

@@ -24,7 +24,7 @@ struct DeletionOrder {
     let phase: Int
     let isReady: Bool
     let cost: Int32
-    let kin: Int
+    let relatedPodCount: Int
     /// The power of two of the time; -1 for none or one to come.
     let readyFor: Int
     let restarts: Int64
@@ -53,9 +53,9 @@ struct DeletionOrder {
       isBound: !node.isEmpty, phase: ordinal(pod?.phase ?? .pending),
       isReady: pod?.isReady ?? false,
       cost: cost(object.meta.annotations["controller.kubernetes.io/pod-deletion-cost"]),
-      kin: related[node] ?? 0, readyFor: power(since: pod?.readySince, now),
+      relatedPodCount: related[node] ?? 0, readyFor: log2Age(since: pod?.readySince, now),
       restarts: CoreV1.Pod(object).status.containerStatuses.map(\.restartCount).max() ?? 0,
-      age: power(since: object.meta.creationTime, now),
+      age: log2Age(since: object.meta.creationTime, now),
       uid: object.meta.uid)
   }
 
@@ -64,7 +64,9 @@ struct DeletionOrder {
     if left.phase != right.phase { return left.phase < right.phase }
     if left.isReady != right.isReady { return !left.isReady }
     if left.cost != right.cost { return left.cost < right.cost }
-    if left.kin != right.kin { return left.kin > right.kin }
+    if left.relatedPodCount != right.relatedPodCount {
+      return left.relatedPodCount > right.relatedPodCount
+    }
     // Kubernetes ends here with the uid when two ready pods' times are alike; the restarts and the
     // age still tell more.
     if left.isReady, left.readyFor != right.readyFor { return left.readyFor < right.readyFor }
@@ -73,7 +75,7 @@ struct DeletionOrder {
     return left.uid < right.uid
   }
 
-  private static func ordinal(_ phase: PodFacts.Phase) -> Int {
+  private static func ordinal(_ phase: PodSummary.Phase) -> Int {
     switch phase {
     case .pending: 0
     case .unknown: 1
@@ -90,7 +92,7 @@ struct DeletionOrder {
     return cost
   }
 
-  private static func power(since time: WallTime?, _ now: WallTime) -> Int {
+  private static func log2Age(since time: WallTime?, _ now: WallTime) -> Int {
     guard let time else { return -1 }
     let (passed, overflow) = now.milliseconds.subtractingReportingOverflow(time.milliseconds)
     guard !overflow, passed > 0 else { return -1 }

@@ -15,10 +15,10 @@ enum ReplacementBackoff {
   /// Returns the time before which no pod is to be made, or nil if one may be made now.
   static func end(after pods: [StoredObject], replicas: Int, now: WallTime) -> WallTime? {
     let window = now.adding(seconds: -windowSeconds)...now.adding(seconds: delaySecondsMax)
-    let births = pods.filter { $0.pod?.phase == .failed }.compactMap(\.meta.creationTime)
+    let creationTimes = pods.filter { $0.pod?.phase == .failed }.compactMap(\.meta.creationTime)
       .filter(window.contains)
-    let rounds = births.count / max(replicas, 1)
-    guard rounds >= roundsMin, let last = births.max() else { return nil }
+    let rounds = creationTimes.count / max(replicas, 1)
+    guard rounds >= roundsMin, let last = creationTimes.max() else { return nil }
     let end = last.adding(seconds: min(1 << min(rounds - roundsMin, 30), delaySecondsMax))
     return end > now ? end : nil
   }

@@ -34,12 +34,14 @@ public struct ReplicaSetReconciler: WorkloadController {
     for set: StoredObject, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
     guard let spec = ReplicaSetSpec(set) else { return .nothing }
-    if set.meta.isBeingDeleted { return Self.recount(set, spec, in: view, now: context.now) }
-    let custody = ControllerRefManager(
+    if set.meta.isBeingDeleted {
+      return Self.updateTerminatingStatus(set, spec, in: view, now: context.now)
+    }
+    let claimed = ControllerRefManager(
       .pod, by: set, matching: spec.selector, in: view, where: \.isActivePod)
-    let pods = custody.owned
+    let pods = claimed.owned
     let counts = PodCounts(of: pods, minReadySeconds: spec.minReadySeconds, now: context.now)
-    var steps = custody.steps
+    var steps = claimed.steps
     let control = PodControl(of: set)
     let surplus = pods.count - Int(spec.replicas)
     var missing = -surplus
@@ -52,7 +54,7 @@ public struct ReplicaSetReconciler: WorkloadController {
       let end = ReplacementBackoff.end(after: all, replicas: Int(spec.replicas), now: context.now)
       pause = end.map { context.wait(until: $0) }
     }
-    if pause != nil || !control.takesPods(in: view) { missing = 0 }
+    if pause != nil || !control.canCreatePods(in: view) { missing = 0 }
     if surplus > 0 {
       let order = DeletionOrder(pods, related: related(to: set, in: view), now: context.now)
       steps += order.first(min(surplus, PodControl.burst)).map { control.delete($0) }
@@ -67,39 +69,39 @@ public struct ReplicaSetReconciler: WorkloadController {
       return .burst(of: steps)
     }
     let status = Self.status(of: set, spec, pods, counts, in: view)
-    if !set.isSame(as: status.json) {
+    if !set.isEquivalent(to: status.json) {
       steps.append(Step([.updateStatus(from: set, to: status.json)]))
     }
-    return Plan(steps, lookAgain: [counts.nextAvailable, pause].compactMap { $0 }.min())
+    return Plan(steps, requeueAfter: [counts.nextAvailable, pause].compactMap { $0 }.min())
   }
 
   /// The registry refused one of its pods: the status says so until all are there.
-  public func explain(
+  public func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
     guard let set = owner(at: key, in: view), !set.meta.isBeingDeleted,
       let spec = ReplicaSetSpec(set)
     else { return .nothing }
     let pods = ControllerRefManager.controlled(.pod, by: set, in: view).filter(\.isActivePod)
-    let isShort = pods.count < Int(spec.replicas)
+    let needsMorePods = pods.count < Int(spec.replicas)
     let counts = PodCounts(of: pods, minReadySeconds: spec.minReadySeconds, now: context.now)
     var updated = Self.status(of: set, spec, pods, counts, in: view)
     var conditions = AppsV1.ReplicaSet(set).status.conditions
-    var event: EventNote?
+    var event: PlannedEvent?
     // Only the first failure is reported.
-    if !conditions.isTrue(Self.failure) {
-      let warning = PodControl(of: set).failure(rejection, creating: isShort)
+    if !conditions.isTrue(Self.failureCondition) {
+      let warning = PodControl(of: set).failure(rejection, creating: needsMorePods)
       conditions.set(
-        .init(Self.failure, "True", warning.reason, rejection.message), at: context.now)
+        .init(Self.failureCondition, "True", warning.reason, rejection.message), at: context.now)
       event = warning
     }
     updated.status.conditions = conditions
-    if set.isSame(as: updated.json) { return .nothing }
+    if set.isEquivalent(to: updated.json) { return .nothing }
     return Plan([Step([.updateStatus(from: set, to: updated.json)], event: event)])
   }
 
   /// apps/v1 ReplicaSetReplicaFailure.
-  static let failure = "ReplicaFailure"
+  static let failureCondition = "ReplicaFailure"
 
   /// The active pods of all ReplicaSets of the same controller, by node.
   private func related(to set: StoredObject, in view: ClusterView) -> [String: Int] {
@@ -122,13 +124,14 @@ public struct ReplicaSetReconciler: WorkloadController {
   // MARK: - Status
 
   /// A set that waits for its pods to go changes none of them, but tells how many are left.
-  private static func recount(
+  private static func updateTerminatingStatus(
     _ set: StoredObject, _ spec: ReplicaSetSpec, in view: ClusterView, now: WallTime
   ) -> Plan {
     let pods = ControllerRefManager.controlled(.pod, by: set, in: view).filter(\.isActivePod)
     let counts = PodCounts(of: pods, minReadySeconds: spec.minReadySeconds, now: now)
     let status = status(of: set, spec, pods, counts, in: view).json
-    return set.isSame(as: status) ? .nothing : Plan([Step([.updateStatus(from: set, to: status)])])
+    return set.isEquivalent(to: status)
+      ? .nothing : Plan([Step([.updateStatus(from: set, to: status)])])
   }
 
   /// Returns the ReplicaSet with its current status.
@@ -136,10 +139,10 @@ public struct ReplicaSetReconciler: WorkloadController {
     of set: StoredObject, _ spec: ReplicaSetSpec, _ pods: [StoredObject], _ counts: PodCounts,
     in view: ClusterView
   ) -> AppsV1.ReplicaSet {
-    let wanted = spec.template.metadata.labels.entries
+    let templateLabels = spec.template.metadata.labels.entries
     let labeled = pods.count { pod in
       let labels = pod.meta.labels
-      return wanted.allSatisfy { labels[$0.name] == $0.value }
+      return templateLabels.allSatisfy { labels[$0.name] == $0.value }
     }
     var updated = AppsV1.ReplicaSet(set)
     var status = updated.status
@@ -150,11 +153,11 @@ public struct ReplicaSetReconciler: WorkloadController {
     if set.objectKey?.kind == .replicaSet {
       let all = ControllerRefManager.controlled(.pod, by: set, in: view)
       status.terminatingReplicas = Int64(
-        all.count { $0.meta.isBeingDeleted && $0.pod?.hasEnded == false })
+        all.count { $0.meta.isBeingDeleted && $0.pod?.isTerminal == false })
     }
     status.observedGeneration = set.meta.generation
-    // `explain` sets it again if the next attempt fails too.
-    status.conditions.remove(failure)
+    // `reportRejection` sets it again if the next attempt fails too.
+    status.conditions.remove(failureCondition)
     updated.status = status
     return updated
   }

@@ -24,21 +24,23 @@ public struct QuotaReconciler: Reconciler {
 
   // MARK: - What matters
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let key = (new ?? old)?.objectKey, QuotaCount.counts(key.kind) else { return [] }
     let quotas = view.objects(.resourceQuota, in: key.namespace)
     guard !quotas.isEmpty else { return [] }
     if key.kind == .resourceQuota { return Self.keys(ofQuota: key, old, new, quotas) }
-    guard Self.usesOther(old, new) else { return [] }
+    guard Self.mayChangeUsage(old, new) else { return [] }
     return quotas.filter { quota in
-      guard QuotaCount.concerns(quota, key.kind) else { return false }
+      guard QuotaCount.applies(quota, key.kind) else { return false }
       // It was charged when the object was made.
       let isCharged = old == nil && quota.modRevision >= new?.createRevision ?? .max
       return !isCharged
     }.map { .key($0.key) }
   }
 
-  public func keys(unreadable key: ObjectKey, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(unreadable key: ObjectKey, in view: ClusterView) -> [WorkKey] {
     view.objects(.resourceQuota, in: key.namespace).map { .key($0.key) }
   }
 
@@ -52,16 +54,18 @@ public struct QuotaReconciler: Reconciler {
     var keys: [WorkKey] = []
     if new != nil { keys.append(.object(key)) }
     guard old == nil || new == nil else { return keys }
-    for quota in quotas where QuotaCount.concerns(quota, .resourceQuota) {
+    for quota in quotas where QuotaCount.applies(quota, .resourceQuota) {
       if !keys.contains(.key(quota.key)) { keys.append(.key(quota.key)) }
     }
     return keys
   }
 
   /// What an object uses can have changed.
-  private static func usesOther(_ old: StoredObject?, _ new: StoredObject?) -> Bool {
+  private static func mayChangeUsage(_ old: StoredObject?, _ new: StoredObject?) -> Bool {
     guard let old, let new else { return true }
-    if let before = old.pod, let after = new.pod, before.hasEnded != after.hasEnded { return true }
+    if let before = old.pod, let after = new.pod, before.isTerminal != after.isTerminal {
+      return true
+    }
     return old.meta.generation != new.meta.generation || old.pod == nil
   }
 
@@ -73,8 +77,8 @@ public struct QuotaReconciler: Reconciler {
     guard case .key(let key) = key, let quota = view[key], !quota.meta.isBeingDeleted else {
       return .nothing
     }
-    guard view.reached >= quota.modRevision else { return .waiting(for: quota.modRevision) }
-    guard let counted = QuotaCount.counted(quota, in: view) else { return .nothing }
+    guard view.syncedRevision >= quota.modRevision else { return .waiting(for: quota.modRevision) }
+    guard let counted = QuotaCount.recalculated(quota, in: view) else { return .nothing }
     return Plan([Step([.updateStatus(from: quota, to: counted)])])
   }
 }

@@ -13,7 +13,9 @@ public struct ProcessClassReconciler: Reconciler {
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     new == nil && old?.objectKey == Self.key ? [.everything] : []
   }
 

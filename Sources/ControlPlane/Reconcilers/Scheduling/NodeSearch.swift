@@ -5,69 +5,69 @@ import Objects
 struct NodeSearch {
   private var rankings: [Template: NodeRanking] = [:]
   /// How many nodes were looked at for pods that have no ranking yet.
-  private var efforts: [Template: Int] = [:]
+  private var examinedCounts: [Template: Int] = [:]
   /// A sample begins where the last one ended, so that every node has its turn.
-  private var nextPlace = 0
+  private var nextNodeIndex = 0
 
   /// The part of an applicant that a ranking depends on.
   private struct Template: Hashable {
-    let demands: PodDemands
+    let requirements: PodRequirements
     let siblings: Siblings?
     let images: [String]
     let scheduler: String
   }
 
   private static let rankingsMax = 16
-  private static let effortsMax = 4096
+  private static let examinedCountsMax = 4096
 
   /// Returns a place with the highest score; nil if no node takes the pod.
   mutating func best(
-    for applicant: PodSignature, _ filters: NodeFilters, _ profile: SchedulerProfile,
-    in snapshot: ClusterSnapshot, random: inout PRNG
+    for signature: PodSignature, _ filters: NodeFilters, _ profile: SchedulerProfile,
+    in snapshot: SchedulerSnapshot, random: inout PRNG
   ) -> Int? {
-    for name in [applicant.nominatedNode, applicant.demands.pinnedNode] {
-      guard let place = name.flatMap({ snapshot.places[$0] }) else { continue }
-      if filters.admits(snapshot.nodes[place]) { return place }
+    for name in [signature.nominatedNode, signature.requirements.pinnedNode] {
+      guard let index = name.flatMap({ snapshot.nodeIndexes[$0] }) else { continue }
+      if filters.isFeasible(snapshot.nodes[index]) { return index }
     }
-    guard applicant.demands.pinnedNode == nil else { return nil }
+    guard signature.requirements.pinnedNode == nil else { return nil }
     let template = Template(
-      demands: applicant.demands, siblings: applicant.siblings, images: applicant.images,
-      scheduler: applicant.scheduler)
-    let isPlain = filters.volumes == nil && filters.devices == nil && filters.around.isEmpty
+      requirements: signature.requirements, siblings: signature.siblings, images: signature.images,
+      scheduler: signature.scheduler)
+    let isPlain = filters.volumes == nil && filters.devices == nil && filters.topology.isEmpty
     let ranked =
       isPlain
-      ? rankings[template]?.candidates(for: applicant, profile, in: snapshot, random: &random) : nil
+      ? rankings[template]?.candidates(for: signature, profile, in: snapshot, random: &random) : nil
     let candidates = ranked ?? sample(filters, profile, in: snapshot, for: isPlain ? template : nil)
     let best = NodeScores(
-      applicant: applicant, around: filters.around, profile: profile, candidates: candidates,
+      signature: signature, topology: filters.topology, profile: profile, candidates: candidates,
       snapshot: snapshot
     ).best
     return best.count > 1 ? best[random.below(best.count)] : best.first
   }
 
   private mutating func sample(
-    _ filters: NodeFilters, _ profile: SchedulerProfile, in snapshot: ClusterSnapshot,
+    _ filters: NodeFilters, _ profile: SchedulerProfile, in snapshot: SchedulerSnapshot,
     for template: Template?
-  ) -> Candidates {
+  ) -> CandidateNodes {
     let count = snapshot.nodes.count
-    let wanted = profile.sampleSize(of: count)
-    var (places, looked) = ([Int](), 0)
-    while looked < count, places.count < wanted {
-      let place = (nextPlace + looked) % count
-      if filters.admits(snapshot.nodes[place]) { places.append(place) }
-      looked += 1
+    let sampleSize = profile.sampleSize(of: count)
+    var (indexes, examined) = ([Int](), 0)
+    while examined < count, indexes.count < sampleSize {
+      let index = (nextNodeIndex + examined) % count
+      if filters.isFeasible(snapshot.nodes[index]) { indexes.append(index) }
+      examined += 1
     }
-    nextPlace = (nextPlace + looked) % max(1, count)
-    if let template { note(effort: looked, for: template, nodeCount: count) }
-    return Candidates(places: places, count: places.count)
+    nextNodeIndex = (nextNodeIndex + examined) % max(1, count)
+    if let template { recordSample(examined: examined, for: template, nodeCount: count) }
+    return CandidateNodes(indexes: indexes, count: indexes.count)
   }
 
   /// A ranking costs a look at every node, so it is made once samples have cost as much.
-  private mutating func note(effort: Int, for template: Template, nodeCount: Int) {
-    if efforts.count == Self.effortsMax { efforts = [:] }
-    efforts[template, default: 0] += effort
-    guard efforts[template, default: 0] >= nodeCount else { return }
-    efforts[template] = nil
+  private mutating func recordSample(examined: Int, for template: Template, nodeCount: Int) {
+    if examinedCounts.count == Self.examinedCountsMax { examinedCounts = [:] }
+    examinedCounts[template, default: 0] += examined
+    guard examinedCounts[template, default: 0] >= nodeCount else { return }
+    examinedCounts[template] = nil
     if rankings.count == Self.rankingsMax {
       let oldest = rankings.values.map { $0.version ?? 0 }.min()
       rankings = rankings.filter { ($0.value.version ?? 0) != oldest }

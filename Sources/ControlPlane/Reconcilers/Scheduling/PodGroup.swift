@@ -7,7 +7,7 @@ struct PodGroup {
   /// So many of them must have a node.
   let minimum: Int64
   /// Says what is wrong with the minimum. Such a group never starts.
-  let mistake: String?
+  let validationError: String?
 
   struct Name: Hashable {
     let namespace: String
@@ -24,6 +24,7 @@ struct PodGroup {
     let given = pod.labels[Self.minimumKey] ?? pod.annotations[Self.minimumKey]
     let number = Int64(given ?? "1")
     minimum = max(1, number ?? .max)
-    mistake = number == nil ? "\(Self.minimumKey) of pod group \(text) must be an integer" : nil
+    validationError =
+      number == nil ? "\(Self.minimumKey) of pod group \(text) must be an integer" : nil
   }
 }

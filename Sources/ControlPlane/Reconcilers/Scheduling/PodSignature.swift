@@ -3,8 +3,8 @@ import Objects
 
 /// All that bears on where a pod may go. Pods with equal applicants get the same answer.
 struct PodSignature: Hashable {
-  let demands: PodDemands
-  let cohort: Cohort
+  let requirements: PodRequirements
+  let podClass: PodClass
   let siblings: Siblings?
   let priority: Int64
   /// False under `preemptionPolicy: Never`.
@@ -16,18 +16,20 @@ struct PodSignature: Hashable {
   /// The node on which room is being made for it.
   let nominatedNode: String?
   /// Claims belong to one pod, so this is the uid of a pod that has any.
-  let claimant: String?
+  let claimOwnerUID: String?
 
   init(_ pod: StoredObject) {
-    let (resident, spec) = (AssignedPod(pod), CoreV1.Pod(pod).spec)
-    (demands, cohort, siblings) = (resident.demands, resident.cohort, resident.siblings)
-    priority = resident.priority
+    let (assigned, spec) = (AssignedPod(pod), CoreV1.Pod(pod).spec)
+    (requirements, podClass, siblings) = (
+      assigned.requirements, assigned.podClass, assigned.siblings
+    )
+    priority = assigned.priority
     mayPreempt = spec.preemptionPolicy != "Never"
     scheduler = pod.schedulerName
     images = (spec.initContainers + spec.containers).map(\.image).filter { !$0.isEmpty }
 
     nominatedNode = pod.nominatedNode
-    claimant = pod.hasClaims ? pod.meta.uid : nil
+    claimOwnerUID = pod.hasClaims ? pod.meta.uid : nil
   }
 }
 

@@ -12,7 +12,7 @@ public import ReconcilerKit
 /// A pod whose claims wait for it is placed twice. First its claims get volumes, or the name of the
 /// node that is to make them; once they are bound, so is the pod.
 public struct Scheduler: Reconciler {
-  public var name: String { configuration.election }
+  public var name: String { configuration.electionName }
   public let fieldManager = "kube-scheduler"
   public let electsLeader = true
   public let eventSource = "default-scheduler"
@@ -31,34 +31,36 @@ public struct Scheduler: Reconciler {
   /// `kinds`: those that the cluster can have objects of.
   public init(_ configuration: SchedulerConfiguration = .init(), kinds: [Kind] = Kind.all) {
     self.configuration = configuration
-    let further = Self.optionalKinds.filter(kinds.contains)
-    collections = ([.pod, .node, .namespace] + further).map(Collection.objects)
+    let optional = Self.optionalKinds.filter(kinds.contains)
+    collections = ([.pod, .node, .namespace] + optional).map(Collection.objects)
   }
 
   /// Asks for a plan after any change that could help some pod. The index knows which ones.
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard !view.pods(onNode: "").isEmpty else { return [] }
     if [old, new].contains(where: { $0.map(isWaiting) ?? false }) { return [.everything] }
     var changes = ClusterChanges()
-    changes.note(old: old, new: new)
+    changes.record(old: old, new: new)
     return changes.isEmpty ? [] : [.everything]
   }
 
-  public func index(of view: ClusterView) -> (any ViewIndex)? {
+  public func makeIndex(of view: ClusterView) -> (any ViewIndex)? {
     SchedulerIndex(for: self, of: view)
   }
 
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
     guard key == .everything else { return .nothing }
-    let isKept = context.index != nil
+    let hasIndex = context.index != nil
     var index = context.index.take() as? SchedulerIndex ?? SchedulerIndex(for: self, of: view)
     let plan = index.plan(in: view, context: &context)
-    if isKept { context.index = index }
+    if hasIndex { context.index = index }
     return plan
   }
 
   func isWaiting(_ pod: StoredObject) -> Bool {
-    guard let facts = pod.pod, facts.node.isEmpty, !facts.isGated, !facts.hasEnded else {
+    guard let info = pod.pod, info.node.isEmpty, !info.isGated, !info.isTerminal else {
       return false
     }
     return configuration.profiles[pod.schedulerName] != nil && !pod.meta.isBeingDeleted

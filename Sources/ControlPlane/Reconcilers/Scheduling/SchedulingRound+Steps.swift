@@ -7,40 +7,46 @@ extension SchedulingRound {
   /// promised before it is made, also to the scheduler that comes after this one.
   mutating func steps(for pod: StoredObject, _ placement: Placement) -> [Step] {
     switch placement {
-    case .node(let place, let guards): [bind(pod, to: snapshot.nodes[place], guards: guards)]
+    case .node(let nodeIndex, let guards):
+      [bind(pod, to: snapshot.nodes[nodeIndex], guards: guards)]
     case .awaitsClaims(let steps): steps
-    case .preempting(let choice, let verdict?): nomination(of: pod, at: choice.place, verdict)
-    case .preempting(let choice, nil): evictions(for: pod, choice)
-    case .nowhere: []
+    case .preempting(let choice, let verdict?):
+      nominationSteps(of: pod, at: choice.nodeIndex, verdict)
+    case .preempting(let choice, nil): evictionSteps(for: pod, choice)
+    case .unschedulable: []
     }
   }
 
-  func nomination(of pod: StoredObject, at place: Int, _ verdict: SchedulingVerdict) -> [Step] {
-    let node = snapshot.nodes[place].name
+  func nominationSteps(of pod: StoredObject, at nodeIndex: Int, _ verdict: SchedulingVerdict)
+    -> [Step]
+  {
+    let node = snapshot.nodes[nodeIndex].name
     guard pod.nominatedNode != node else { return [] }
-    let note = UnschedulableNote(pod: pod, verdict: verdict, nominatedNode: node, now: context.now)
-    return note.step.map { [$0] } ?? []
+    let report = UnschedulableReport(
+      pod: pod, verdict: verdict, nominatedNode: node, now: context.now)
+    return report.step.map { [$0] } ?? []
   }
 
   private func bind(_ pod: StoredObject, to node: NodeState, guards: [Guard]) -> Step {
     Step(
       [.bind(pod: pod, node: node.name)], guards: [.unchanged(node.object)] + guards,
-      event: EventNote(
+      event: PlannedEvent(
         regarding: pod, reason: "Scheduled",
         message: "Successfully assigned \(pod.qualifiedName) to \(node.name)"))
   }
 
-  private mutating func evictions(for pod: StoredObject, _ choice: Preemption.Choice) -> [Step] {
-    let node = snapshot.nodes[choice.place]
+  private mutating func evictionSteps(for pod: StoredObject, _ choice: Preemption.Choice) -> [Step]
+  {
+    let node = snapshot.nodes[choice.nodeIndex]
     var options = DeleteOptions()
     options.disruption = Disruption(
       reason: "PreemptionByScheduler",
       message: "\(pod.schedulerName): preempting to accommodate a higher priority pod")
     return choice.victims.compactMap { victim in
-      var step = budgets.eviction(
+      var step = budgets.evictionStep(
         of: victim.pod, options, isForced: choice.isForced, at: context.now)
       step?.guards += [.unchanged(pod), .unchanged(node.object)]
-      step?.event = EventNote(
+      step?.event = PlannedEvent(
         regarding: victim.pod, reason: "Preempted",
         message: "Preempted by pod \(pod.qualifiedName) on node \(node.name)")
       return step

@@ -4,27 +4,27 @@ import ReconcilerKit
 
 /// One plan's placements. Each holds room in the snapshot, so that it counts for the next.
 struct SchedulingRound {
-  var snapshot = ClusterSnapshot()
+  var snapshot = SchedulerSnapshot()
   var search = NodeSearch()
   var deviceBackoff = DeviceBackoff()
-  private(set) var holds: [Hold] = []
+  private(set) var assumedPods: [AssumedPod] = []
   /// The nominated pods whose turn is yet to come, and whose room is kept meanwhile.
   private var reservations: [StoreKey: Int] = [:]
   private let view: ClusterView
   private let profiles: [String: SchedulerProfile]
   var context: PlanContext
-  private var volumes: VolumeLedger
-  private var devices: DeviceLedger
-  var budgets: BudgetLedger
+  private var volumes: VolumeBindingTracker
+  private var devices: DeviceAllocationTracker
+  var budgets: DisruptionBudgetTracker
   /// The victims that this plan has chosen.
-  private var doomed: Set<StoreKey> = []
+  private var victims: Set<StoreKey> = []
   /// Pods alike mostly come in a row, and then need not count their neighbours anew.
-  private var last: (applicant: PodSignature, around: Neighbourhood)?
+  private var last: (applicant: PodSignature, around: TopologyCounts)?
 
   /// Room that is held for a pod which is not bound yet.
-  struct Hold {
-    let resident: AssignedPod
-    let place: Int
+  struct AssumedPod {
+    let assigned: AssignedPod
+    let nodeIndex: Int
   }
 
   enum Placement {
@@ -33,67 +33,71 @@ struct SchedulingRound {
     case awaitsClaims([Step])
     /// The verdict is nil where the pod is nominated for that node already.
     case preempting(Preemption.Choice, SchedulingVerdict?)
-    case nowhere(SchedulingVerdict)
+    case unschedulable(SchedulingVerdict)
   }
 
   /// All that `undo` needs to take placements back.
-  struct Mark {
-    fileprivate let holds: Int
-    fileprivate let volumes: VolumeLedger
-    fileprivate let devices: DeviceLedger
-    fileprivate let budgets: BudgetLedger
-    fileprivate let doomed: Set<StoreKey>
+  struct Checkpoint {
+    fileprivate let assumedPods: Int
+    fileprivate let volumes: VolumeBindingTracker
+    fileprivate let devices: DeviceAllocationTracker
+    fileprivate let budgets: DisruptionBudgetTracker
+    fileprivate let victims: Set<StoreKey>
   }
 
   init(_ view: ClusterView, _ profiles: [String: SchedulerProfile], _ context: PlanContext) {
     (self.view, self.profiles, self.context) = (view, profiles, context)
-    (volumes, devices, budgets) = (VolumeLedger(view), DeviceLedger(view), BudgetLedger(view))
+    (volumes, devices, budgets) = (
+      VolumeBindingTracker(view), DeviceAllocationTracker(view), DisruptionBudgetTracker(view)
+    )
   }
 
-  var mark: Mark {
-    Mark(holds: holds.count, volumes: volumes, devices: devices, budgets: budgets, doomed: doomed)
+  var checkpoint: Checkpoint {
+    Checkpoint(
+      assumedPods: assumedPods.count, volumes: volumes, devices: devices, budgets: budgets,
+      victims: victims)
   }
 
-  mutating func undo(to mark: Mark) {
-    for hold in holds[mark.holds...].reversed() {
-      snapshot.remove(hold.resident.pod.key, at: hold.place)
+  mutating func undo(to checkpoint: Checkpoint) {
+    for assumed in assumedPods[checkpoint.assumedPods...].reversed() {
+      snapshot.remove(assumed.assigned.pod.key, at: assumed.nodeIndex)
     }
-    holds.removeLast(holds.count - mark.holds)
-    (volumes, devices) = (mark.volumes, mark.devices)
-    (budgets, doomed, last) = (mark.budgets, mark.doomed, nil)
+    assumedPods.removeLast(assumedPods.count - checkpoint.assumedPods)
+    (volumes, devices) = (checkpoint.volumes, checkpoint.devices)
+    (budgets, victims, last) = (checkpoint.budgets, checkpoint.victims, nil)
   }
 
   /// Keeps a nominated pod's room until its own turn, so that no pod before it takes the room that
   /// was made for it. It would have to preempt a second time.
   mutating func reserve(for pod: StoredObject) {
-    guard let place = pod.nominatedNode.flatMap({ snapshot.places[$0] }) else { return }
-    snapshot.add(AssignedPod(pod, standing: .nominated), at: place)
-    (reservations[pod.key], last) = (place, nil)
+    guard let nodeIndex = pod.nominatedNode.flatMap({ snapshot.nodeIndexes[$0] }) else { return }
+    snapshot.add(AssignedPod(pod, state: .nominated), at: nodeIndex)
+    (reservations[pod.key], last) = (nodeIndex, nil)
   }
 
   mutating func endReservation(of pod: StoreKey) {
-    guard let place = reservations.removeValue(forKey: pod) else { return }
-    snapshot.remove(pod, at: place)
+    guard let nodeIndex = reservations.removeValue(forKey: pod) else { return }
+    snapshot.remove(pod, at: nodeIndex)
     last = nil
   }
 
   /// Filters, scores, and draws among the best; or else looks for victims.
-  mutating func place(_ pod: StoredObject, as applicant: PodSignature) -> Placement {
+  mutating func schedule(_ pod: StoredObject, as signature: PodSignature) -> Placement {
     view.beginProcessing(.key(pod.key))
     endReservation(of: pod.key)
-    let placement = decide(pod, applicant)
+    let placement = decide(pod, signature)
     if case .preempting(let choice, _) = placement {
       for victim in choice.victims {
-        doomed.insert(victim.pod.key)
+        victims.insert(victim.pod.key)
         budgets.spend(on: victim.pod)
       }
-      hold(AssignedPod(pod, standing: .nominated), at: choice.place)
+      assume(AssignedPod(pod, state: .nominated), at: choice.nodeIndex)
     }
     return placement
   }
 
-  private mutating func decide(_ pod: StoredObject, _ applicant: PodSignature) -> Placement {
-    var filters = filters(applicant)
+  private mutating func decide(_ pod: StoredObject, _ signature: PodSignature) -> Placement {
+    var filters = filters(signature)
     var plugin = "VolumeBinding"
     let budget = DeviceBudget()
     defer { deviceBackoff.charge(budget.usedReserve, to: pod.meta.namespace, now: context.now) }
@@ -102,9 +106,10 @@ struct SchedulingRound {
       plugin = "DynamicResources"
       filters.devices = try devices.filter(for: pod, budget: budget)
     } catch {
-      return .nowhere(SchedulingVerdict(error.message, by: plugin, nodes: snapshot.nodes.count))
+      return .unschedulable(
+        SchedulingVerdict(error.message, by: plugin, nodes: snapshot.nodes.count))
     }
-    let profile = profiles[applicant.scheduler] ?? SchedulerProfile()
+    let profile = profiles[signature.scheduler] ?? SchedulerProfile()
     var random =
       profile.seed.map { PRNG(seed: pod.meta.name.utf8.reduce($0) { $0 &* 257 &+ UInt64($1) }) }
       ?? PRNG(seed: context.random.next())
@@ -112,65 +117,67 @@ struct SchedulingRound {
     if filters.volumes?.mayCreateLocalVolume == true {
       var strict = filters
       strict.volumes?.requiresLocalSpace = true
-      found = search.best(for: applicant, strict, profile, in: snapshot, random: &random)
+      found = search.best(for: signature, strict, profile, in: snapshot, random: &random)
     }
     found =
-      found ?? search.best(for: applicant, filters, profile, in: snapshot, random: &random)
-    if let found { return settle(pod, filters, at: found) }
-    let releases = filters.devices.map { devices.releases($0, for: pod) } ?? []
-    return releases.isEmpty ? makeRoom(applicant, filters, profile) : .awaitsClaims(releases)
+      found ?? search.best(for: signature, filters, profile, in: snapshot, random: &random)
+    if let found { return reserveNode(pod, filters, at: found) }
+    let releases = filters.devices.map { devices.releaseSteps($0, for: pod) } ?? []
+    return releases.isEmpty ? preempt(signature, filters, profile) : .awaitsClaims(releases)
   }
 
-  private mutating func settle(_ pod: StoredObject, _ filters: NodeFilters, at place: Int)
+  private mutating func reserveNode(_ pod: StoredObject, _ filters: NodeFilters, at nodeIndex: Int)
     -> Placement
   {
-    hold(AssignedPod(pod), at: place)
+    assume(AssignedPod(pod), at: nodeIndex)
     var (steps, guards, isReady) = ([Step](), [Guard](), true)
     if let claims = filters.volumes {
       (steps, guards, isReady) = (
-        volumes.settle(claims, on: snapshot.nodes[place]), claims.guards, claims.isReady
+        volumes.reserve(claims, on: snapshot.nodes[nodeIndex]), claims.guards, claims.isReady
       )
     }
     if let claims = filters.devices {
-      steps += devices.settle(claims, for: pod, on: snapshot.nodes[place])
+      steps += devices.reserve(claims, for: pod, on: snapshot.nodes[nodeIndex])
       if let more = devices.guards(of: claims, for: pod) { guards += more } else { isReady = false }
     }
-    return isReady ? .node(place, guards: guards) : .awaitsClaims(steps)
+    return isReady ? .node(nodeIndex, guards: guards) : .awaitsClaims(steps)
   }
 
-  private mutating func filters(_ applicant: PodSignature) -> NodeFilters {
-    let known = last?.applicant == applicant ? last?.around : nil
-    let around = known ?? Neighbourhood(of: applicant, in: snapshot)
-    last = (applicant, around)
-    return NodeFilters(demands: applicant.demands, around: around)
+  private mutating func filters(_ signature: PodSignature) -> NodeFilters {
+    let known = last?.applicant == signature ? last?.around : nil
+    let topology = known ?? TopologyCounts(of: signature, in: snapshot)
+    last = (signature, topology)
+    return NodeFilters(requirements: signature.requirements, topology: topology)
   }
 
-  private mutating func hold(_ resident: AssignedPod, at place: Int) {
-    snapshot.add(resident, at: place)
-    last?.around.count(resident.cohort, on: snapshot.nodes[place], by: 1)
-    holds.append(Hold(resident: resident, place: place))
+  private mutating func assume(_ assigned: AssignedPod, at nodeIndex: Int) {
+    snapshot.add(assigned, at: nodeIndex)
+    last?.around.count(assigned.podClass, on: snapshot.nodes[nodeIndex], by: 1)
+    assumedPods.append(AssumedPod(assigned: assigned, nodeIndex: nodeIndex))
   }
 
-  private mutating func makeRoom(
-    _ applicant: PodSignature, _ filters: NodeFilters, _ profile: SchedulerProfile
+  private mutating func preempt(
+    _ signature: PodSignature, _ filters: NodeFilters, _ profile: SchedulerProfile
   ) -> Placement {
-    var preemption = Preemption(for: applicant, filters)
+    var preemption = Preemption(for: signature, filters)
     if context.plantedBug.is(.equalsPreempted) { preemption.priorityLimit += 1 }
-    if context.plantedBug.is(.budgetPreempted) { preemption.mayBreakBudgets = true }
-    let outranks = snapshot.hasPod(below: preemption.priorityLimit)
-    guard profile.preempts, outranks || applicant.nominatedNode != nil, !snapshot.nodes.isEmpty
-    else { return .nowhere(SchedulingVerdict(filters, snapshot)) }
-    guard applicant.mayPreempt else {
-      return .nowhere(SchedulingVerdict(filters, snapshot, preemption: .declined))
+    if context.plantedBug.is(.budgetPreempted) { preemption.mayViolateBudgets = true }
+    let hasLowerPriorityPods = snapshot.hasPod(below: preemption.priorityLimit)
+    guard profile.preempts, hasLowerPriorityPods || signature.nominatedNode != nil,
+      !snapshot.nodes.isEmpty
+    else { return .unschedulable(SchedulingVerdict(filters, snapshot)) }
+    guard signature.mayPreempt else {
+      return .unschedulable(SchedulingVerdict(filters, snapshot, preemption: .notEligible))
     }
     let first = context.random.below(snapshot.nodes.count)
-    switch preemption.choose(in: snapshot, from: first, doomed: doomed, budgets: &budgets) {
+    switch preemption.choose(in: snapshot, from: first, earlierVictims: victims, budgets: &budgets)
+    {
     case .success(let choice):
-      let isNews = snapshot.nodes[choice.place].name != applicant.nominatedNode
-      return .preempting(choice, isNews ? SchedulingVerdict(filters, snapshot) : nil)
+      let isNewNomination = snapshot.nodes[choice.nodeIndex].name != signature.nominatedNode
+      return .preempting(choice, isNewNomination ? SchedulingVerdict(filters, snapshot) : nil)
     case .failure(let failure):
-      let note: SchedulingVerdict.PreemptionNote = failure == .budget ? .budget : .useless
-      return .nowhere(SchedulingVerdict(filters, snapshot, preemption: note))
+      let reason: SchedulingVerdict.PreemptionFailure = failure == .budget ? .budget : .notHelpful
+      return .unschedulable(SchedulingVerdict(filters, snapshot, preemption: reason))
     }
   }
 }

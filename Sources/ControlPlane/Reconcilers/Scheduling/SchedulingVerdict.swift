@@ -8,42 +8,43 @@ struct SchedulingVerdict: Equatable {
   private(set) var message: String
   /// `{"nodes":{"n1":"NodeResourcesFit: Insufficient cpu"},"more":7}`
   let json: String
-  private(set) var preemption: PreemptionNote?
+  private(set) var preemption: PreemptionFailure?
 
-  private struct Answer {
+  private struct NodeResult {
     let node: String
     /// Those of the first filter that refused.
-    let refusals: [Refusal]
+    let failures: [FilterFailure]
   }
 
   /// So many nodes are listed one by one; the annotation must stay small.
   static let listedMax = 50
 
   /// The reason why no lower-priority pod is preempted.
-  enum PreemptionNote: String {
-    case declined = "not eligible due to preemptionPolicy=Never"
-    case useless = "evicting lower-priority pods would not help on any node"
+  enum PreemptionFailure: String {
+    case notEligible = "not eligible due to preemptionPolicy=Never"
+    case notHelpful = "evicting lower-priority pods would not help on any node"
     case budget = "a PodDisruptionBudget protects the lower-priority pods"
   }
 
   /// Asks every node.
-  init(_ filters: NodeFilters, _ snapshot: ClusterSnapshot, preemption: PreemptionNote? = nil) {
-    let pinned = filters.demands.pinnedNode.flatMap { snapshot.places[$0] }
-    let answers = snapshot.nodes.indices.map { place in
-      let isAsked = pinned == nil || pinned == place
-      return Answer(
-        node: snapshot.nodes[place].name,
-        refusals: isAsked ? filters.refusals(by: snapshot.nodes[place]) : [.pinnedElsewhere])
+  init(_ filters: NodeFilters, _ snapshot: SchedulerSnapshot, preemption: PreemptionFailure? = nil)
+  {
+    let pinned = filters.requirements.pinnedNode.flatMap { snapshot.nodeIndexes[$0] }
+    let results = snapshot.nodes.indices.map { index in
+      let isEvaluated = pinned == nil || pinned == index
+      return NodeResult(
+        node: snapshot.nodes[index].name,
+        failures: isEvaluated ? filters.failures(by: snapshot.nodes[index]) : [.pinnedElsewhere])
     }
     self.preemption = preemption
-    message = Self.message(answers) + (preemption.map { " preemption: \($0.rawValue)." } ?? "")
-    json = JSONValue.object(Self.listing(answers.sorted { $0.node < $1.node })).text()
+    message = Self.message(results) + (preemption.map { " preemption: \($0.rawValue)." } ?? "")
+    json = JSONValue.object(Self.listing(results.sorted { $0.node < $1.node })).text()
   }
 
   /// For a pod that no node was asked about, because the obstacle is the same for all.
-  init(_ obstacle: String, by plugin: String, nodes: Int) {
-    message = "0/\(nodes) nodes are available: \(obstacle)."
-    json = (["all": .string("\(plugin): \(obstacle)")] as JSONValue).text()
+  init(_ reason: String, by plugin: String, nodes: Int) {
+    message = "0/\(nodes) nodes are available: \(reason)."
+    json = (["all": .string("\(plugin): \(reason)")] as JSONValue).text()
   }
 
   func prefaced(by text: String) -> SchedulingVerdict {
@@ -54,33 +55,33 @@ struct SchedulingVerdict: Equatable {
 
   /// Tells whether another message gives the same reasons, whatever its counts.
   func hasReasons(of other: String) -> Bool {
-    func words(_ text: String) -> [Substring] {
+    func tokens(_ text: String) -> [Substring] {
       text.split { " ,.".contains($0) }.filter { !$0.allSatisfy { $0.isNumber || $0 == "/" } }
         .sorted()
     }
-    return words(message) == words(other)
+    return tokens(message) == tokens(other)
   }
 
-  private static func message(_ answers: [Answer]) -> String {
-    guard !answers.isEmpty else { return "no nodes available to schedule pods" }
-    var counts: [Refusal: Int] = [:]
-    for answer in answers {
-      for refusal in answer.refusals { counts[refusal, default: 0] += 1 }
+  private static func message(_ results: [NodeResult]) -> String {
+    guard !results.isEmpty else { return "no nodes available to schedule pods" }
+    var counts: [FilterFailure: Int] = [:]
+    for result in results {
+      for failure in result.failures { counts[failure, default: 0] += 1 }
     }
     let reasons = counts.map { "\($0.value) \($0.key.reason)" }.sorted()
-    return "0/\(answers.count) nodes are available: \(reasons.joined(separator: ", "))."
+    return "0/\(results.count) nodes are available: \(reasons.joined(separator: ", "))."
   }
 
-  private static func listing(_ answers: [Answer]) -> JSONObject {
+  private static func listing(_ results: [NodeResult]) -> JSONObject {
     var nodes = JSONObject()
-    for answer in answers.prefix(listedMax) {
-      let reasons = answer.refusals.map(\.reason).joined(separator: ", ")
-      nodes[answer.node] = .string("\(answer.refusals.first?.filter ?? ""): \(reasons)")
+    for result in results.prefix(listedMax) {
+      let reasons = result.failures.map(\.reason).joined(separator: ", ")
+      nodes[result.node] = .string("\(result.failures.first?.filter ?? ""): \(reasons)")
     }
     var json = JSONObject()
     json["nodes"] = .object(nodes)
-    if answers.count > listedMax {
-      json["more"] = .number(JSONNumber(Int64(answers.count - listedMax)))
+    if results.count > listedMax {
+      json["more"] = .number(JSONNumber(Int64(results.count - listedMax)))
     }
     return json
   }

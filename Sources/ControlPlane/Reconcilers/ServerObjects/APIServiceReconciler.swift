@@ -44,7 +44,9 @@ public struct APIServiceReconciler: Reconciler {
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     []
   }
 
@@ -52,11 +54,11 @@ public struct APIServiceReconciler: Reconciler {
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
     guard key == .everything else { return .nothing }
-    let intents = Self.objects.compactMap { key, wanted -> Intent? in
-      guard let old = view[key] else { return .create(.apiService, wanted) }
+    let intents = Self.objects.compactMap { key, desired -> Intent? in
+      guard let old = view[key] else { return .create(.apiService, desired) }
       // Without the label it is somebody's own. `kubectl apply` adds a Service and keeps the label.
       var updated = APIRegistrationV1.APIService(old)
-      let spec = APIRegistrationV1.APIService(wanted).spec
+      let spec = APIRegistrationV1.APIService(desired).spec
       guard old.meta.labels[Self.label] != nil, updated.spec.service == nil,
         !old.meta.isBeingDeleted, updated.spec != spec
       else { return nil }

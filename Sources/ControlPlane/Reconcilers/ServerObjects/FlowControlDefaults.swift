@@ -12,22 +12,22 @@ struct FlowControlDefaults: Sendable {
   static let kubernetes = FlowControlDefaults()
 
   /// `false`: the object is left as somebody has made it.
-  static let autoupdate = "apf.kubernetes.io/autoupdate-spec"
+  static let autoupdateAnnotation = "apf.kubernetes.io/autoupdate-spec"
 
   subscript(key: ObjectKey) -> JSONObject? { byKey[key] }
 
   private init() {
     var objects: [(key: ObjectKey, object: JSONObject)] = []
     for line in "\(flowControlText)".split(byte: "\n") {
-      let words = line.split(byte: " ").map(String.init)
-      switch words[0] {
+      let tokens = line.split(byte: " ").map(String.init)
+      switch tokens[0] {
       case "level":
-        objects.append((ObjectKey(.priorityLevel, name: words[1]), Self.level(words)))
+        objects.append((ObjectKey(.priorityLevel, name: tokens[1]), Self.level(tokens)))
       case "flow":
-        objects.append((ObjectKey(.flowSchema, name: words[1]), Self.flow(words)))
+        objects.append((ObjectKey(.flowSchema, name: tokens[1]), Self.flow(tokens)))
       default:
         let last = objects.count - 1
-        objects[last].object.edit("spec") { Self.add(words, to: &$0) }
+        objects[last].object.edit("spec") { Self.add(tokens, to: &$0) }
       }
     }
     self.objects = objects
@@ -35,7 +35,7 @@ struct FlowControlDefaults: Sendable {
   }
 
   private static func object(_ name: String, _ spec: JSONObject) -> JSONObject {
-    let annotations = JSONObject([.init(name: autoupdate, value: "true")])
+    let annotations = JSONObject([.init(name: autoupdateAnnotation, value: "true")])
     return JSONObject([
       .init(
         name: "metadata", value: ["name": .string(name), "annotations": .object(annotations)]),
@@ -48,59 +48,61 @@ struct FlowControlDefaults: Sendable {
     return .number(number)
   }
 
-  private static func level(_ words: [String]) -> JSONObject {
+  private static func level(_ tokens: [String]) -> JSONObject {
     var bounds = JSONObject()
-    bounds["nominalConcurrencyShares"] = number(words[3])
-    bounds["lendablePercent"] = number(words[4])
-    guard words[2] == "Limited" else {
+    bounds["nominalConcurrencyShares"] = number(tokens[3])
+    bounds["lendablePercent"] = number(tokens[4])
+    guard tokens[2] == "Limited" else {
       return object(
-        words[1],
+        tokens[1],
         JSONObject([
-          .init(name: "type", value: .string(words[2])),
+          .init(name: "type", value: .string(tokens[2])),
           .init(name: "exempt", value: .object(bounds)),
         ]))
     }
     bounds["limitResponse"] = ["type": "Reject"]
-    if words.count > 5 {
+    if tokens.count > 5 {
       bounds["limitResponse"] = [
         "type": "Queue",
         "queuing": [
-          "queues": number(words[5]), "handSize": number(words[6]),
-          "queueLengthLimit": number(words[7]),
+          "queues": number(tokens[5]), "handSize": number(tokens[6]),
+          "queueLengthLimit": number(tokens[7]),
         ],
       ]
     }
     return object(
-      words[1],
+      tokens[1],
       JSONObject([
         .init(name: "type", value: "Limited"), .init(name: "limited", value: .object(bounds)),
       ]))
   }
 
-  private static func flow(_ words: [String]) -> JSONObject {
+  private static func flow(_ tokens: [String]) -> JSONObject {
     var spec = JSONObject()
-    spec["priorityLevelConfiguration"] = ["name": .string(words[2])]
-    spec["matchingPrecedence"] = number(words[3])
-    if words.count > 4 { spec["distinguisherMethod"] = ["type": .string(words[4])] }
-    return object(words[1], spec)
+    spec["priorityLevelConfiguration"] = ["name": .string(tokens[2])]
+    spec["matchingPrecedence"] = number(tokens[3])
+    if tokens.count > 4 { spec["distinguisherMethod"] = ["type": .string(tokens[4])] }
+    return object(tokens[1], spec)
   }
 
   /// One line of the schema's only rule.
-  private static func add(_ words: [String], to spec: inout JSONObject) {
+  private static func add(_ tokens: [String], to spec: inout JSONObject) {
     var rule = spec["rules"]?[0]?.object ?? JSONObject()
-    func texts(_ word: String) -> JSONValue {
-      .strings(word.split(byte: ",").map { $0 == "core" ? "" : String($0) })
+    func strings(_ token: String) -> JSONValue {
+      .strings(token.split(byte: ",").map { $0 == "core" ? "" : String($0) })
     }
-    if words[0] == "from" {
-      rule["subjects"] = .array(words.dropFirst().map(subject))
-    } else if words[1] == "at" {
-      rule["nonResourceRules"] = [["verbs": texts(words[0]), "nonResourceURLs": texts(words[2])]]
+    if tokens[0] == "from" {
+      rule["subjects"] = .array(tokens.dropFirst().map(subject))
+    } else if tokens[1] == "at" {
+      rule["nonResourceRules"] = [
+        ["verbs": strings(tokens[0]), "nonResourceURLs": strings(tokens[2])]
+      ]
     } else {
       var resources = JSONObject()
-      resources["verbs"] = texts(words[0])
-      resources["apiGroups"] = texts(words[1])
-      resources["resources"] = texts(words[2])
-      if words.last == "everywhere" { resources["clusterScope"] = true }
+      resources["verbs"] = strings(tokens[0])
+      resources["apiGroups"] = strings(tokens[1])
+      resources["resources"] = strings(tokens[2])
+      if tokens.last == "everywhere" { resources["clusterScope"] = true }
       resources["namespaces"] = ["*"]
       let others = rule["resourceRules"]?.array ?? []
       rule["resourceRules"] = .array(others + [.object(resources)])

@@ -17,7 +17,9 @@ public struct FlowControlReconciler: Reconciler {
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let key = (new ?? old)?.objectKey else { return [] }
     // A level that comes or goes is news for the schemas that name it.
     guard key.kind == .priorityLevel, old == nil || new == nil else { return [.object(key)] }
@@ -33,49 +35,51 @@ public struct FlowControlReconciler: Reconciler {
       let missing = FlowControlDefaults.kubernetes.objects.filter { view[$0.key] == nil }
       return Plan(missing.map { Step([.create($0.key.kind, $0.object)]) }, order: .independent)
     case .key(.object(let key)):
-      let wanted = FlowControlDefaults.kubernetes[key]
-      guard let present = view[key] else {
-        return wanted.map { Plan([Step([.create(key.kind, $0)])]) } ?? .nothing
+      let desired = FlowControlDefaults.kubernetes[key]
+      guard let existing = view[key] else {
+        return desired.map { Plan([Step([.create(key.kind, $0)])]) } ?? .nothing
       }
-      if let wanted, let step = Self.restoration(of: present, to: wanted) { return Plan([step]) }
-      return key.kind == .flowSchema ? Self.judge(present, in: view, context) : .nothing
+      if let desired, let step = Self.restoreStep(of: existing, to: desired) { return Plan([step]) }
+      return key.kind == .flowSchema
+        ? Self.planDanglingCondition(existing, in: view, context) : .nothing
     case .key: return .nothing
     }
   }
 
   /// Nil for an object that is as it should be, or as somebody wants it.
-  private static func restoration(of present: StoredObject, to wanted: JSONObject) -> Step? {
-    let isOurs: Bool
-    switch present.meta.annotations[FlowControlDefaults.autoupdate] {
-    case "true": isOurs = true
+  private static func restoreStep(of existing: StoredObject, to desired: JSONObject) -> Step? {
+    let isAutoUpdated: Bool
+    switch existing.meta.annotations[FlowControlDefaults.autoupdateAnnotation] {
+    case "true": isAutoUpdated = true
     // Never changed since it was made.
-    case nil: isOurs = present.meta.generation <= 1
-    default: isOurs = mandatory.contains(present.meta.name)
+    case nil: isAutoUpdated = existing.meta.generation <= 1
+    default: isAutoUpdated = mandatory.contains(existing.meta.name)
     }
-    guard isOurs, !present.meta.isBeingDeleted, present.json["spec"] != wanted["spec"] else {
+    guard isAutoUpdated, !existing.meta.isBeingDeleted, existing.json["spec"] != desired["spec"]
+    else {
       return nil
     }
-    var object = present.json
-    object["spec"] = wanted["spec"]
-    return Step([.update(from: present, to: object)])
+    var object = existing.json
+    object["spec"] = desired["spec"]
+    return Step([.update(from: existing, to: object)])
   }
 
   private static func level(of schema: StoredObject) -> String {
     schema.json["spec"]?["priorityLevelConfiguration"]?["name"]?.string ?? ""
   }
 
-  private static func judge(
+  private static func planDanglingCondition(
     _ schema: StoredObject, in view: ClusterView, _ context: PlanContext
   ) -> Plan {
     let level = level(of: schema)
-    let isThere = view[ObjectKey(.priorityLevel, name: level)] != nil
+    let exists = view[ObjectKey(.priorityLevel, name: level)] != nil
     let text =
       "This FlowSchema references the PriorityLevelConfiguration object named \"\(level)\" "
     var updated = AnyKind.Object(schema)
     updated.status.conditions.set(
       .init(
-        "Dangling", isThere ? "False" : "True", isThere ? "Found" : "NotFound",
-        text + (isThere ? "and it exists" : "but there is no such object")),
+        "Dangling", exists ? "False" : "True", exists ? "Found" : "NotFound",
+        text + (exists ? "and it exists" : "but there is no such object")),
       at: context.now)
     if updated.json == schema.json { return .nothing }
     return Plan([Step([.updateStatus(from: schema, to: updated.json)])])

@@ -2,13 +2,13 @@ import Objects
 
 /// Kinds that only the objects of this folder need.
 extension Kind {
-  static let apiService = kept(name: "apiservices")
-  static let flowSchema = kept(name: "flowschemas")
-  static let ipAddress = kept(name: "ipaddresses")
-  static let priorityLevel = kept(name: "prioritylevelconfigurations")
+  static let apiService = builtIn(name: "apiservices")
+  static let flowSchema = builtIn(name: "flowschemas")
+  static let ipAddress = builtIn(name: "ipaddresses")
+  static let priorityLevel = builtIn(name: "prioritylevelconfigurations")
 
-  private static func kept(name: String) -> Kind {
-    guard let kind = kept(plural: name) else { preconditionFailure("no \(name) are kept") }
+  private static func builtIn(name: String) -> Kind {
+    guard let kind = stored(plural: name) else { preconditionFailure("no \(name) are kept") }
     return kind
   }
 }

@@ -29,7 +29,9 @@ public struct ServiceAddressReconciler: Reconciler {
     networks = ranges.networks.map(\.description)
   }
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     if let new, Self.missingService(of: new, in: view) != nil {
       return [.key(new.key)] + Self.keys(for: new.key)
     }
@@ -53,8 +55,8 @@ public struct ServiceAddressReconciler: Reconciler {
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
     switch key {
-    case .everything, .key(.object(Self.range)): keepRange(in: view, context)
-    case .key(.object(let key)): Self.keep(key, in: view)
+    case .everything, .key(.object(Self.range)): syncServiceCIDR(in: view, context)
+    case .key(.object(let key)): Self.syncIPAddress(key, in: view)
     case .key(let key): Self.release(key, in: view)
     }
   }
@@ -66,7 +68,7 @@ public struct ServiceAddressReconciler: Reconciler {
     guard let allocation = view[key], let service = missingService(of: allocation, in: view) else {
       return .nothing
     }
-    guard view.reached >= allocation.modRevision else {
+    guard view.syncedRevision >= allocation.modRevision else {
       return .waiting(for: allocation.modRevision)
     }
     return Plan([Step([.remove(allocation)], guards: [.absent(service)])])
@@ -84,56 +86,56 @@ public struct ServiceAddressReconciler: Reconciler {
 
   // MARK: - The range
 
-  private func keepRange(in view: ClusterView, _ context: PlanContext) -> Plan {
-    guard let present = view[Self.range] else {
+  private func syncServiceCIDR(in view: ClusterView, _ context: PlanContext) -> Plan {
+    guard let existing = view[Self.range] else {
       let range = NetworkingV1.ServiceCIDR {
         ($0.metadata.name, $0.spec.cidrs) = (Self.range.name, networks)
       }
       return Plan([Step([.create(.serviceCIDR, range.json)])])
     }
-    guard !present.meta.isBeingDeleted else { return .nothing }
-    var updated = NetworkingV1.ServiceCIDR(present)
+    guard !existing.meta.isBeingDeleted else { return .nothing }
+    var updated = NetworkingV1.ServiceCIDR(existing)
     // The API lets a second range be added, but none be changed or removed.
     let listed = updated.spec.cidrs
     if !listed.isEmpty, listed.count < networks.count {
       updated.spec.cidrs += networks.dropFirst(listed.count)
-      return Plan([Step([.update(from: present, to: updated.json)])])
+      return Plan([Step([.update(from: existing, to: updated.json)])])
     }
     updated.status.conditions.set(
       .init("Ready", "True", "", "Kubernetes Service CIDR is ready"), at: context.now)
-    if present.isSame(as: updated.json) { return .nothing }
-    return Plan([Step([.updateStatus(from: present, to: updated.json)])])
+    if existing.isEquivalent(to: updated.json) { return .nothing }
+    return Plan([Step([.updateStatus(from: existing, to: updated.json)])])
   }
 
   // MARK: - One address
 
-  private static func keep(_ key: ObjectKey, in view: ClusterView) -> Plan {
+  private static func syncIPAddress(_ key: ObjectKey, in view: ClusterView) -> Plan {
     let allocation = StoreKey.allocation(.clusterAddress, name: key.name)
-    let present = view[key]
-    guard let taken = view[allocation] else {
+    let existing = view[key]
+    guard let allocated = view[allocation] else {
       // Others' are theirs.
-      guard let present, present.meta.labels[managerLabel] == manager,
-        !present.meta.isBeingDeleted
+      guard let existing, existing.meta.labels[managerLabel] == manager,
+        !existing.meta.isBeingDeleted
       else { return .nothing }
-      return Plan([Step([.delete(present, DeleteOptions())], guards: [.absent(allocation)])])
+      return Plan([Step([.delete(existing, DeleteOptions())], guards: [.absent(allocation)])])
     }
     let parent = NetworkingV1.ParentReference {
       $0.resource = "services"
-      $0.namespace = taken.json["namespace"]?.string ?? ""
-      $0.name = taken.json["name"]?.string ?? ""
+      $0.namespace = allocated.json["namespace"]?.string ?? ""
+      $0.name = allocated.json["name"]?.string ?? ""
     }
-    guard let present else {
+    guard let existing else {
       var address = NetworkingV1.IPAddress.empty
       address.metadata.name = key.name
       address.metadata.labels = StringMap([
         familyLabel: key.name.contains(":") ? "IPv6" : "IPv4", managerLabel: manager,
       ])
       address.spec.parentRef = parent
-      return Plan([Step([.create(.ipAddress, address.json)], guards: [.exists(taken)])])
+      return Plan([Step([.create(.ipAddress, address.json)], guards: [.exists(allocated)])])
     }
-    var updated = NetworkingV1.IPAddress(present)
-    guard updated.spec.parentRef != parent, !present.meta.isBeingDeleted else { return .nothing }
+    var updated = NetworkingV1.IPAddress(existing)
+    guard updated.spec.parentRef != parent, !existing.meta.isBeingDeleted else { return .nothing }
     updated.spec.parentRef = parent
-    return Plan([Step([.update(from: present, to: updated.json)], guards: [.exists(taken)])])
+    return Plan([Step([.update(from: existing, to: updated.json)], guards: [.exists(allocated)])])
   }
 }

@@ -15,7 +15,9 @@ public struct ServiceCIDRReconciler: Reconciler {
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     let isRange = (new ?? old)?.objectKey?.kind == .serviceCIDR
     return view.objects(.serviceCIDR).filter { isRange || new == nil && $0.meta.isBeingDeleted }
       .map { .key($0.key) }
@@ -28,9 +30,12 @@ public struct ServiceCIDRReconciler: Reconciler {
     let isProtected = object.meta.finalizers.contains(Self.finalizer)
     var ready = Condition("Ready", "True", "", "Kubernetes Service CIDR is ready")
     if object.meta.isBeingDeleted {
-      guard view.reached >= object.modRevision else { return .waiting(for: object.modRevision) }
+      guard view.syncedRevision >= object.modRevision else {
+        return .waiting(for: object.modRevision)
+      }
       guard let address = Self.address(needing: object, in: view) else {
-        return isProtected ? Plan([Step([.free(object, of: Self.finalizer)])]) : .nothing
+        return isProtected
+          ? Plan([Step([.removingFinalizer(object, named: Self.finalizer)])]) : .nothing
       }
       ready = Condition(
         "Ready", "False", "Terminating", "a Service still has the address \(address)")
@@ -43,7 +48,7 @@ public struct ServiceCIDRReconciler: Reconciler {
       ready = Condition("Ready", "False", "Unusable", problem)
     }
     updated.status.conditions.set(ready, at: context.now)
-    if object.isSame(as: updated.json) { return .nothing }
+    if object.isEquivalent(to: updated.json) { return .nothing }
     return Plan([Step([.updateStatus(from: object, to: updated.json)])])
   }
 

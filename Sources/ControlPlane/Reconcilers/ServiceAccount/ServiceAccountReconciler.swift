@@ -11,14 +11,16 @@ public struct ServiceAccountReconciler: Reconciler {
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
-    NamespaceContent.keys(of: .serviceAccount, named: "default", old: old, new: new)
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
+    PerNamespaceObject.keys(of: .serviceAccount, named: "default", old: old, new: new)
   }
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
-    guard let namespace = NamespaceContent.living(key, in: view) else { return .nothing }
+    guard let namespace = PerNamespaceObject.activeNamespace(key, in: view) else { return .nothing }
     let account = ObjectKey(.serviceAccount, namespace: namespace, name: "default")
     guard view[account] == nil else { return .nothing }
     return Plan([Step([.create(.serviceAccount, account.emptyObject)])])
@@ -32,9 +34,9 @@ public struct RootCertificatePublisher: Reconciler {
   public let electsLeader = true
   public let collections: [Collection] = [.objects(.namespace), .objects(.configMap)]
 
-  private static let map = PodSources.rootCertificates
-  private static let noteKey = "kubernetes.io/description"
-  private static let note =
+  private static let configMapName = PodSources.rootCertificates
+  private static let descriptionAnnotation = "kubernetes.io/description"
+  private static let descriptionText =
     "Contains a CA bundle that can be used to verify the kube-apiserver when using internal "
     + "endpoints such as the internal service IP or kubernetes.default.svc. No other usage is "
     + "guaranteed across distributions of Kubernetes clusters."
@@ -46,22 +48,25 @@ public struct RootCertificatePublisher: Reconciler {
     self.certificates = certificates
   }
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
-    NamespaceContent.keys(of: .configMap, named: Self.map, old: old, new: new)
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
+    PerNamespaceObject.keys(of: .configMap, named: Self.configMapName, old: old, new: new)
   }
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
-    guard !certificates.isEmpty, let namespace = NamespaceContent.living(key, in: view) else {
+    guard !certificates.isEmpty, let namespace = PerNamespaceObject.activeNamespace(key, in: view)
+    else {
       return .nothing
     }
-    let key = ObjectKey(.configMap, namespace: namespace, name: Self.map)
+    let key = ObjectKey(.configMap, namespace: namespace, name: Self.configMapName)
     let old = view[key]
     var map = CoreV1.ConfigMap(old?.json ?? key.emptyObject)
     map.data = StringMap(["ca.crt": certificates])
-    if (old?.meta.annotations[Self.noteKey] ?? "").isEmpty {
-      map.metadata.annotations[Self.noteKey] = Self.note
+    if (old?.meta.annotations[Self.descriptionAnnotation] ?? "").isEmpty {
+      map.metadata.annotations[Self.descriptionAnnotation] = Self.descriptionText
     }
     let object = map.json
     guard let old else { return Plan([Step([.create(.configMap, object)])]) }
@@ -71,7 +76,7 @@ public struct RootCertificatePublisher: Reconciler {
 }
 
 /// What every namespace holds one of.
-private enum NamespaceContent {
+private enum PerNamespaceObject {
   /// The namespace, where it or the object in it has changed.
   static func keys(
     of kind: Kind, named name: String, old: StoredObject?, new: StoredObject?
@@ -83,7 +88,7 @@ private enum NamespaceContent {
   }
 
   /// The name of a namespace that is not being deleted.
-  static func living(_ key: WorkKey, in view: ClusterView) -> String? {
+  static func activeNamespace(_ key: WorkKey, in view: ClusterView) -> String? {
     guard case .key(.object(let key)) = key, key.kind == .namespace, let namespace = view[key],
       !namespace.meta.isBeingDeleted
     else { return nil }

@@ -25,7 +25,9 @@ public struct TokenSecrets: Reconciler {
     (self.certificates, self.sign) = (certificates, sign)
   }
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let object = new ?? old, let key = object.objectKey, key.kind != .event else { return [] }
     // An account does not affect its Secrets by changing.
     if key.kind == .serviceAccount, old?.meta.uid == new?.meta.uid { return [] }
@@ -39,9 +41,9 @@ public struct TokenSecrets: Reconciler {
     guard case .key(let key) = key, let secret = view[key], !secret.meta.isBeingDeleted,
       CoreV1.Secret(secret).type == SecretTokenClaims.secretType
     else { return .nothing }
-    let owner = secret.neighbour(
+    let owner = secret.siblingKey(
       .serviceAccount, secret.meta.annotations[Self.nameAnnotation] ?? "")
-    let (account, guards) = (view[owner], [Guard.asSeen(owner, in: view)])
+    let (account, guards) = (view[owner], [Guard.unchangedOrAbsent(owner, in: view)])
     if let uid = secret.meta.annotations[Self.uidAnnotation], !uid.isEmpty, uid != account?.meta.uid
     {
       guard !view.isUnreadable(.object(owner)) else { return .nothing }
@@ -55,14 +57,14 @@ public struct TokenSecrets: Reconciler {
       else {
         let message =
           "cannot sign a token: check the controller manager's --service-account-private-key-file"
-        return .telling([.warning(secret, "TokenNotCreated", message)], in: view)
+        return .recording([.warning(secret, "TokenNotCreated", message)], in: view)
       }
       updated.data["token"] = Base64.encode(Bytes(token))
     }
     if !certificates.isEmpty { updated.data["ca.crt"] = Base64.encode(Bytes(certificates)) }
     updated.data["namespace"] = Base64.encode(Bytes(secret.meta.namespace))
     updated.metadata.annotations[Self.uidAnnotation] = account.meta.uid
-    return secret.isSame(as: updated.json)
+    return secret.isEquivalent(to: updated.json)
       ? .nothing : Plan([Step([.update(from: secret, to: updated.json)], guards: guards)])
   }
 }

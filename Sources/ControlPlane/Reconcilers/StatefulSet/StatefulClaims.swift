@@ -11,8 +11,8 @@ struct StatefulClaims {
   private let members: StatefulMembers
   private let view: ClusterView
   private let templates: [CoreV1.PersistentVolumeClaim]
-  private let goesWithSet: Bool
-  private let goesWhenScaled: Bool
+  private let deletesWithSet: Bool
+  private let deletesWhenScaled: Bool
 
   private var statefulSet: StoredObject { members.set.object }
 
@@ -21,8 +21,8 @@ struct StatefulClaims {
     self.view = view
     templates = members.spec.volumeClaimTemplates
     let policy = members.spec.persistentVolumeClaimRetentionPolicy
-    goesWithSet = policy?.whenDeleted == "Delete"
-    goesWhenScaled = policy?.whenScaled == "Delete"
+    deletesWithSet = policy?.whenDeleted == "Delete"
+    deletesWhenScaled = policy?.whenScaled == "Delete"
   }
 
   /// Returns the claims for a new pod, or nil while one is missing or about to vanish.
@@ -35,7 +35,7 @@ struct StatefulClaims {
   }
 
   /// Creates the claims that an ordinal lacks, as many as fit in one plan.
-  func creations(for identity: StatefulIdentity) -> [Step] {
+  func createSteps(for identity: StatefulIdentity) -> [Step] {
     let missing = templates.filter { claim(from: $0, of: identity) == nil }
     guard !missing.isEmpty else { return [] }
     return missing.prefix(PodControl(of: statefulSet).creationsMax).map { template in
@@ -46,15 +46,15 @@ struct StatefulClaims {
       claim.metadata.namespace = statefulSet.meta.namespace
       claim.metadata.labels.merge(members.spec.selector?.matchLabels.dictionary ?? [:])
       // An operator may name itself in the template, and a claim has one controller at most.
-      let isFree = !template.metadata.ownerReferences.contains { $0.controller == true }
-      if goesWithSet, isFree, let owner = reference(to: statefulSet) {
+      let hasNoController = !template.metadata.ownerReferences.contains { $0.controller == true }
+      if deletesWithSet, hasNoController, let owner = reference(to: statefulSet) {
         claim.json = claim.json.adding(owner: owner)
       }
       let message =
         "create Claim \(name) Pod \(identity.podName) in StatefulSet \(statefulSet.meta.name) success"
       return Step(
         [.create(.persistentVolumeClaim, claim.json)], guards: [.unchanged(statefulSet)],
-        event: EventNote(regarding: statefulSet, reason: "SuccessfulCreate", message: message))
+        event: PlannedEvent(regarding: statefulSet, reason: "SuccessfulCreate", message: message))
     }
   }
 
@@ -62,8 +62,8 @@ struct StatefulClaims {
   /// no pod, so that a change to `Retain` saves them too.
   func ownerChanges() -> [Step] {
     guard !templates.isEmpty else { return [] }
-    let held = ControllerRefManager.controlled(.persistentVolumeClaim, by: statefulSet, in: view)
-    let ordinals = Set(held.compactMap { OrdinalName($0.meta.name)?.ordinal }).union(
+    let owned = ControllerRefManager.controlled(.persistentVolumeClaim, by: statefulSet, in: view)
+    let ordinals = Set(owned.compactMap { OrdinalName($0.meta.name)?.ordinal }).union(
       members.pods.keys)
     return ordinals.sorted().map(members.identity).flatMap { identity in
       templates.compactMap { claim(from: $0, of: identity) }.compactMap {
@@ -74,24 +74,24 @@ struct StatefulClaims {
 
   private func ownerChange(of claim: StoredObject, _ identity: StatefulIdentity) -> Step? {
     guard !claim.meta.isBeingDeleted else { return nil }
-    var owner = goesWithSet ? statefulSet : nil
-    if goesWhenScaled, !members.wanted.contains(identity.ordinal) {
+    var owner = deletesWithSet ? statefulSet : nil
+    if deletesWhenScaled, !members.desiredOrdinals.contains(identity.ordinal) {
       owner = members.pods[identity.ordinal]?.object ?? owner
     }
     // A claim that something else controls is not for this set to dispose of.
     if let controller = claim.meta.controller, !isOwn(controller, identity) { owner = nil }
-    let wanted = owner.flatMap(reference)
-    let present = claim.meta.owners.filter { isOwn($0, identity) }
-    guard present.first != wanted || present.count > 1 else { return nil }
-    var changed = present.reduce(claim.json) { $0.without(owner: $1.uid) }
-    if let wanted { changed = changed.adding(owner: wanted) }
+    let desired = owner.flatMap(reference)
+    let current = claim.meta.owners.filter { isOwn($0, identity) }
+    guard current.first != desired || current.count > 1 else { return nil }
+    var changed = current.reduce(claim.json) { $0.without(owner: $1.uid) }
+    if let desired { changed = changed.adding(owner: desired) }
     return Step([.update(from: claim, to: changed)], guards: [.unchanged(statefulSet)])
   }
 
   private func claim(from template: CoreV1.PersistentVolumeClaim, of identity: StatefulIdentity)
     -> StoredObject?
   {
-    view[statefulSet.neighbour(.persistentVolumeClaim, identity.claimName(for: template))]
+    view[statefulSet.siblingKey(.persistentVolumeClaim, identity.claimName(for: template))]
   }
 
   /// Returns whether an owner is the set or the ordinal's pod, or an earlier one of the same name.

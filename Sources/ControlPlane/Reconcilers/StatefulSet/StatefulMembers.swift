@@ -4,27 +4,27 @@ import Objects
 
 /// The pods of a StatefulSet by their ordinals, beside the ordinals and revisions that it wants.
 struct StatefulMembers {
-  let set: RevisedSet
+  let set: SetSnapshot
   let spec: AppsV1.StatefulSetSpec
   /// The settings of the rolling update, or nil if the strategy is `OnDelete`.
   let rollingUpdate: AppsV1.RollingUpdateStatefulSetStrategy?
-  let wanted: Range<Int64>
+  let desiredOrdinals: Range<Int64>
   /// Pods below this ordinal stay at the `current` revision.
-  let firstUpdated: Int64
+  let partitionOrdinal: Int64
   /// The revision that was last rolled out to all pods, or else the first one.
   let current: ControllerRevision
   let pods: [Int64: SetPod]
 
-  init(_ set: RevisedSet) {
+  init(_ set: SetSnapshot) {
     self.set = set
     spec = AppsV1.StatefulSet(set.object).spec
     let strategy = spec.updateStrategy
     rollingUpdate = strategy.type == "OnDelete" ? nil : strategy.rollingUpdate ?? .empty
     let start = spec.ordinals?.start.asCount ?? 0
-    wanted = start..<start + (spec.replicas?.asCount ?? 1)
-    firstUpdated = start + (rollingUpdate?.partition?.asCount ?? 0)
+    desiredOrdinals = start..<start + (spec.replicas?.asCount ?? 1)
+    partitionOrdinal = start + (rollingUpdate?.partition?.asCount ?? 0)
     let label = AppsV1.StatefulSet(set.object).status.currentRevision
-    current = (label.isEmpty ? set.history.restored : set.history[label]) ?? set.head
+    current = (label.isEmpty ? set.history.restored : set.history[label]) ?? set.updateRevision
     pods = set.pods.reduce(into: [:]) { pods, pod in
       if let name = OrdinalName(pod.object.meta.name) { pods[name.ordinal] = pod }
     }
@@ -46,30 +46,30 @@ struct StatefulMembers {
   /// ready. A pod that is merely slow to start in a proven revision is thus left alone.
   func stuckOrdinals() -> Set<Int64> {
     guard rollingUpdate != nil else { return [] }
-    let suspects = pods.filter {
-      $0.key >= firstUpdated && !$0.value.isUpdated && $0.value.wasNeverReady
+    let candidates = pods.filter {
+      $0.key >= partitionOrdinal && !$0.value.isUpdated && $0.value.wasNeverReady
     }
-    guard !suspects.isEmpty else { return [] }
-    let isProven = set.pods.contains { isCurrent($0) && !$0.wasNeverReady }
-    return Set(suspects.filter { !isCurrent($0.value) || !isProven }.keys)
+    guard !candidates.isEmpty else { return [] }
+    let hasBeenReady = set.pods.contains { isCurrent($0) && !$0.wasNeverReady }
+    return Set(candidates.filter { !isCurrent($0.value) || !hasBeenReady }.keys)
   }
 
   private func isCurrent(_ pod: SetPod) -> Bool { pod.object.revisionLabel == current.label }
 
   /// The set's status (apps/v1 StatefulSetStatus).
   var status: JSONObject {
-    let staying = set.pods.filter { !$0.isLeaving }
+    let active = set.pods.filter { !$0.isTerminating }
     let ready = set.pods.count(where: \.isReady)
-    let updated = staying.count(where: \.isUpdated)
-    let isRolledOut = [set.pods.count, ready, updated].allSatisfy { $0 == wanted.count }
+    let updated = active.count(where: \.isUpdated)
+    let isRolledOut = [set.pods.count, ready, updated].allSatisfy { $0 == desiredOrdinals.count }
     var status = AppsV1.StatefulSet(set.object).status
     status.replicas = Int64(set.pods.count)
     status.readyReplicas = Int64(ready)
     status.availableReplicas = Int64(set.pods.count(where: \.isAvailable))
-    status.currentReplicas = Int64(isRolledOut ? updated : staying.count(where: isCurrent))
+    status.currentReplicas = Int64(isRolledOut ? updated : active.count(where: isCurrent))
     status.updatedReplicas = Int64(updated)
-    status.currentRevision = isRolledOut ? set.head.label : current.label
-    status.updateRevision = set.head.label
+    status.currentRevision = isRolledOut ? set.updateRevision.label : current.label
+    status.updateRevision = set.updateRevision.label
     status.collisionCount = status.collisionCount ?? 0
     return status.json
   }
@@ -78,9 +78,9 @@ struct StatefulMembers {
 extension SetPod {
   /// The condition Ready is false and has not changed since the node took the pod.
   fileprivate var wasNeverReady: Bool {
-    guard let facts = object.pod, !facts.isReady else { return false }
-    guard let changed = facts.readySince else { return true }
+    guard let info = object.pod, !info.isReady else { return false }
+    guard let changed = info.readySince else { return true }
     let start = CoreV1.Pod(object).status.startTime
-    return start.map { changed <= $0 } ?? (facts.phase == .pending)
+    return start.map { changed <= $0 } ?? (info.phase == .pending)
   }
 }

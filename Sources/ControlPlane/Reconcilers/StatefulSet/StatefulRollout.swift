@@ -21,7 +21,7 @@ struct StatefulRollout {
 
   /// An ended pod is replaced at this age at the earliest, so that a node which refuses the pod
   /// again and again does not keep the store busy.
-  private static let lifeMin = Duration.seconds(1)
+  private static let replacementAgeMin = Duration.seconds(1)
 
   init(_ members: StatefulMembers, in view: ClusterView) {
     self.members = members
@@ -39,10 +39,10 @@ struct StatefulRollout {
       claims.ownerChanges()
       + pods.compactMap { members.identity($0.ordinal).relabel($0.pod.object) }
     guard decision.steps.isEmpty else { return decision }
-    let replicas = pods.filter { members.wanted.contains($0.ordinal) }
-    let surplus = pods.filter { !members.wanted.contains($0.ordinal) }
-    let unhealthy = members.wanted.count - replicas.count(where: \.pod.isHealthy)
-    fill()
+    let replicas = pods.filter { members.desiredOrdinals.contains($0.ordinal) }
+    let surplus = pods.filter { !members.desiredOrdinals.contains($0.ordinal) }
+    let unhealthy = members.desiredOrdinals.count - replicas.count(where: \.pod.isHealthy)
+    createMissingPods()
     if isOrdered, unhealthy > 0 { return decision }
     remove(surplus)
     if isOrdered, !surplus.isEmpty { return decision }
@@ -50,8 +50,8 @@ struct StatefulRollout {
     return decision
   }
 
-  private mutating func fill() {
-    for ordinal in members.wanted {
+  private mutating func createMissingPods() {
+    for ordinal in members.desiredOrdinals {
       let pod = members.pods[ordinal]
       if pod?.isHealthy == true { continue }
       if let pod { repair(pod, at: ordinal) } else { create(ordinal) }
@@ -62,11 +62,12 @@ struct StatefulRollout {
   private mutating func create(_ ordinal: Int64) {
     let identity = members.identity(ordinal)
     guard let usable = claims.usable(by: identity) else {
-      decision.steps += claims.creations(for: identity)
+      decision.steps += claims.createSteps(for: identity)
       return
     }
-    let revision = ordinal < members.firstUpdated ? members.current : members.set.head
-    var step = control.create(identity.pod(of: revision), message: success("create", ordinal))
+    let revision = ordinal < members.partitionOrdinal ? members.current : members.set.updateRevision
+    var step = control.create(
+      identity.pod(of: revision), message: successMessage("create", ordinal))
     step.guards += usable.map(Guard.exists)
     if isOrdered, let predecessor = members.pods[ordinal - 1] {
       step.guards.append(.unchanged(predecessor.object))
@@ -75,22 +76,22 @@ struct StatefulRollout {
   }
 
   private mutating func repair(_ pod: SetPod, at ordinal: Int64) {
-    if pod.hasEnded {
-      let wait = Self.lifeMin - pod.age(at: members.set.now)
-      if wait > .zero { decision.waits.append(wait) } else { delete(pod, at: ordinal) }
+    if pod.isTerminal {
+      let wait = Self.replacementAgeMin - pod.age(at: members.set.now)
+      if wait > .zero { decision.requeueDelays.append(wait) } else { delete(pod, at: ordinal) }
     } else if stuck.contains(ordinal) {
       delete(pod, at: ordinal)
-    } else if pod.object.pod?.phase == .pending, !pod.isLeaving {
+    } else if pod.object.pod?.phase == .pending, !pod.isTerminating {
       // A claim may have been deleted before the pod came to a node.
-      decision.steps += claims.creations(for: members.identity(ordinal))
+      decision.steps += claims.createSteps(for: members.identity(ordinal))
     }
   }
 
   /// In order, a pod that is not healthy goes only if no other one is in trouble.
   private mutating func remove(_ surplus: [(ordinal: Int64, pod: SetPod)]) {
     for (ordinal, pod) in isOrdered ? surplus.prefix(1) : surplus[...] {
-      let isHopeless = pod.hasEnded || stuck.contains(ordinal)
-      if !isOrdered || pod.isHealthy || isHopeless
+      let cannotRecover = pod.isTerminal || stuck.contains(ordinal)
+      if !isOrdered || pod.isHealthy || cannotRecover
         || surplus.dropFirst().allSatisfy(\.pod.isHealthy)
       {
         delete(pod, at: ordinal)
@@ -102,30 +103,33 @@ struct StatefulRollout {
   /// field is given, a healthy pod also waits while so many are down in the whole set.
   private mutating func update(_ replicas: [(ordinal: Int64, pod: SetPod)], unhealthy: Int) {
     guard let rolling = members.rollingUpdate else { return }
-    let given = rolling.maxUnavailable?.scaled(of: Int64(members.wanted.count), rounding: .down)
-    let downMax = max(1, given ?? 1)
-    var down = unhealthy
+    let given = rolling.maxUnavailable?.scaled(
+      of: Int64(members.desiredOrdinals.count), rounding: .down)
+    let maxUnavailable = max(1, given ?? 1)
+    var unavailable = unhealthy
     var doneAbove: Int64 = 0
-    for (ordinal, pod) in replicas where ordinal >= members.firstUpdated {
-      guard members.wanted.upperBound - 1 - ordinal - doneAbove < downMax else { return }
+    for (ordinal, pod) in replicas where ordinal >= members.partitionOrdinal {
+      guard members.desiredOrdinals.upperBound - 1 - ordinal - doneAbove < maxUnavailable else {
+        return
+      }
       if pod.isUpdated {
         if pod.isHealthy { doneAbove += 1 }
         continue
       }
       if pod.isHealthy {
-        guard given == nil || down < downMax else { return }
-        down += 1
+        guard given == nil || unavailable < maxUnavailable else { return }
+        unavailable += 1
       }
       delete(pod, at: ordinal)
     }
   }
 
   private mutating func delete(_ pod: SetPod, at ordinal: Int64) {
-    guard !pod.isLeaving, deleted.insert(ordinal).inserted else { return }
-    decision.steps.append(control.delete(pod.object, message: success("delete", ordinal)))
+    guard !pod.isTerminating, deleted.insert(ordinal).inserted else { return }
+    decision.steps.append(control.delete(pod.object, message: successMessage("delete", ordinal)))
   }
 
-  private func success(_ verb: String, _ ordinal: Int64) -> String {
+  private func successMessage(_ verb: String, _ ordinal: Int64) -> String {
     let identity = members.identity(ordinal)
     return "\(verb) Pod \(identity.podName) in StatefulSet \(identity.set.meta.name) successful"
   }

@@ -23,24 +23,24 @@ struct StatefulSetReconciler: SetController {
       let stem = OrdinalName(claim.meta.name)?.stem
     else { return [] }
     return stem.indices.filter { stem[$0] == "-" }.compactMap { dash in
-      view[claim.neighbour(kind, String(stem[dash...].dropFirst()))]
+      view[claim.siblingKey(kind, String(stem[dash...].dropFirst()))]
     }
   }
 
-  func admits(_ pod: StoredObject, to set: StoredObject) -> Bool {
+  func canOwn(_ pod: StoredObject, to set: StoredObject) -> Bool {
     OrdinalName(pod.meta.name)?.stem == set.meta.name
   }
 
   func decide(
-    for set: RevisedSet, in view: ClusterView, context: inout PlanContext
+    for set: SetSnapshot, in view: ClusterView, context: inout PlanContext
   ) -> SetDecision {
     let members = StatefulMembers(set)
     var rollout = StatefulRollout(members, in: view)
-    if context.plantedBug.is(.ordinalOutOfTurn) { rollout.isOrdered = false }
+    if context.plantedBug.is(.ordinalOutOfOrder) { rollout.isOrdered = false }
     return rollout.decide()
   }
 
-  func status(ofLeaving set: StoredObject, pods: [StoredObject], now: WallTime) -> JSONObject? {
+  func status(ofTerminating set: StoredObject, pods: [StoredObject], now: WallTime) -> JSONObject? {
     let minReadySeconds = max(0, AppsV1.StatefulSet(set).spec.minReadySeconds)
     let counts = PodCounts(of: pods, minReadySeconds: minReadySeconds, now: now)
     var status = AppsV1.StatefulSet(set).status
@@ -52,18 +52,18 @@ struct StatefulSetReconciler: SetController {
     return status.json
   }
 
-  func warning(of rejection: Rejection, for set: StoredObject) -> EventNote {
-    var note = PodControl(of: set).failure(rejection)
+  func warning(of rejection: Rejection, for set: StoredObject) -> PlannedEvent {
+    var event = PodControl(of: set).failure(rejection)
     switch rejection {
     case .invalid(let kind, let name, _), .forbidden(let kind, let name, _),
       .alreadyExists(let kind, let name), .beingDeleted(let kind, let name):
       let noun = kind == .persistentVolumeClaim ? "Claim" : kind.name
-      note.message =
+      event.message =
         "create \(noun) \(name) in StatefulSet \(set.meta.name) failed error: \(rejection.message)"
     case .badRequest, .namespaceTerminating, .notFound, .conflict, .failed, .denied,
       .awaitsWebhooks, .awaitsConversion, .needsAPIServer:
       break
     }
-    return note
+    return event
   }
 }

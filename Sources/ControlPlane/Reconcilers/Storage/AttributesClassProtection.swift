@@ -13,7 +13,9 @@ public struct AttributesClassProtection: Reconciler {
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     view.objects(.volumeAttributesClass).filter(\.meta.isBeingDeleted).map { .key($0.key) }
   }
 
@@ -31,6 +33,7 @@ public struct AttributesClassProtection: Reconciler {
         ].contains(object.meta.name)
       }
     }
-    return isUsed ? .nothing : StorageProtection.free(object, of: Self.finalizer, in: view)
+    return isUsed
+      ? .nothing : StorageProtection.removeFinalizer(object, named: Self.finalizer, in: view)
   }
 }

@@ -14,7 +14,9 @@ public struct EphemeralClaims: Reconciler {
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let key = (new ?? old)?.objectKey else { return [] }
     if key.kind == .persistentVolumeClaim, new == nil {
       return view.members(of: .users(ofClaim: key)).map { .key($0.key) }
@@ -30,19 +32,19 @@ public struct EphemeralClaims: Reconciler {
       })
   }
 
-  public func explain(
+  public func reportRejection(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
     guard case .key(let key) = key, let pod = view[key],
       let volume = Self.missing(of: pod, in: view).first
     else { return .nothing }
     let text = "ephemeral volume \(volume.name): create PVC \(volume.claim.name): "
-    return .telling([.warning(pod, "FailedBinding", text + rejection.message)], in: view)
+    return .recording([.warning(pod, "FailedBinding", text + rejection.message)], in: view)
   }
 
   private static func missing(of pod: StoredObject, in view: ClusterView) -> [EphemeralVolume] {
     let namespace = view[ObjectKey(.namespace, name: pod.meta.namespace)]
-    guard pod.pod?.hasEnded == false, !pod.meta.isBeingDeleted,
+    guard pod.pod?.isTerminal == false, !pod.meta.isBeingDeleted,
       namespace?.meta.isBeingDeleted != true
     else { return [] }
     return EphemeralVolume.all(of: pod).filter { view[$0.claim] == nil }
@@ -77,7 +79,7 @@ struct EphemeralVolume {
     created.metadata = MetaV1.ObjectMeta {
       ($0.name, $0.namespace) = (claim.name, claim.namespace)
       ($0.labels, $0.annotations) = (template.metadata.labels, template.metadata.annotations)
-      $0.ownerReferences = pod.asController
+      $0.ownerReferences = pod.controllerReferences
     }
     created.spec = template.spec
     return created.json

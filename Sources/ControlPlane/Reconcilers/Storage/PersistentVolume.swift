@@ -43,7 +43,7 @@ struct PersistentVolume {
   private var accessModes: [String] { spec.accessModes }
 
   /// A claim gets the least that will do: the fewest access modes, and of those the least room.
-  var worth: (Int, Quantity) { (accessModes.count, capacity) }
+  var fitRank: (Int, Quantity) { (accessModes.count, capacity) }
 
   func isReachable(from node: ObjectMeta) -> Bool { nodes?.contains { $0.matches(node) } ?? true }
 
@@ -59,7 +59,7 @@ struct PersistentVolume {
 
   /// Makes a step depend on the claim being, or not being, as the view has it.
   func claimGuards(in view: ClusterView) -> [Guard] {
-    claimKey.map { [.asSeen($0, in: view)] } ?? []
+    claimKey.map { [.unchangedOrAbsent($0, in: view)] } ?? []
   }
 
   /// Says in Kubernetes' words why the volume is not what the claim asks for.

@@ -20,11 +20,13 @@ public struct StorageProtection: Reconciler {
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let object = new ?? old, let key = object.objectKey else { return [] }
     switch key.kind {
     case .persistentVolumeClaim, .persistentVolume:
-      return ([object] + view.members(of: .volumes(naming: key))).filter(\.meta.isBeingDeleted)
+      return ([object] + view.members(of: .volumes(referencing: key))).filter(\.meta.isBeingDeleted)
         .map { .key($0.key) }
     case .pod:
       return (old?.claimKeys ?? []).filter { view[$0]?.meta.isBeingDeleted == true }
@@ -37,7 +39,7 @@ public struct StorageProtection: Reconciler {
   private static func uses(_ pod: StoredObject, _ claim: StoredObject) -> Bool {
     let awaitsClaim =
       pod.meta.deletionGraceSeconds == 0 && claim.meta.controller?.uid == pod.meta.uid
-    return pod.pod?.node.isEmpty == false && pod.pod?.hasEnded == false && !awaitsClaim
+    return pod.pod?.node.isEmpty == false && pod.pod?.isTerminal == false && !awaitsClaim
   }
 
   public func reconcile(
@@ -50,24 +52,27 @@ public struct StorageProtection: Reconciler {
       let isUsed =
         view.members(of: .users(ofClaim: key)).contains { Self.uses($0, object) }
         || !view.unreadableObjects(.pod, in: key.namespace).isEmpty
-      return isUsed ? .nothing : Self.free(object, of: Self.claimFinalizer, in: view)
+      return isUsed ? .nothing : Self.removeFinalizer(object, named: Self.claimFinalizer, in: view)
     case .persistentVolume:
       // The phase follows the binding by one write.
       let volume = PersistentVolume(object)
       let isBound =
         volume?.phase == "Bound" || volume?.claim(in: view)?.volumeName == key.name
         || volume?.claimKey.map { view.isUnreadable(.object($0)) } == true
-      return isBound ? .nothing : Self.free(object, of: Self.volumeFinalizer, in: view)
+      return isBound
+        ? .nothing : Self.removeFinalizer(object, named: Self.volumeFinalizer, in: view)
     default: return .nothing
     }
   }
 
   /// Only a view that has heard of everything up to the object's mark can say that nobody uses it.
-  static func free(
-    _ object: StoredObject, of finalizer: String, in view: ClusterView
+  static func removeFinalizer(
+    _ object: StoredObject, named finalizer: String, in view: ClusterView
   ) -> Plan {
     guard object.meta.finalizers.contains(finalizer) else { return .nothing }
-    guard view.reached >= object.modRevision else { return .waiting(for: object.modRevision) }
-    return Plan([Step([.free(object, of: finalizer)])])
+    guard view.syncedRevision >= object.modRevision else {
+      return .waiting(for: object.modRevision)
+    }
+    return Plan([Step([.removingFinalizer(object, named: finalizer)])])
   }
 }

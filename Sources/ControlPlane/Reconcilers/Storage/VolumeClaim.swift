@@ -37,13 +37,13 @@ struct VolumeClaim {
   }
 
   var wasBound: Bool { meta.annotations[Self.completedAnnotation] != nil }
-  var isForOnePod: Bool { accessModes.contains("ReadWriteOncePod") }
+  var isReadWriteOncePod: Bool { accessModes.contains("ReadWriteOncePod") }
   var selectedNode: String? { meta.annotations[Self.selectedNodeAnnotation] }
   var accessModes: [String] { spec.accessModes }
   var request: Quantity { spec.resources.requests["storage"] ?? .zero }
 
   /// The claim asks for more than it has been given.
-  var wantsToGrow: Bool { phase == "Bound" && request > status.capacity["storage"] ?? request }
+  var needsExpansion: Bool { phase == "Bound" && request > status.capacity["storage"] ?? request }
 
   /// Nil leaves the choice to the cluster, whereas an empty name asks for no class.
   var className: String? { meta.annotations[StorageClass.betaAnnotation] ?? spec.storageClassName }
@@ -86,7 +86,7 @@ struct VolumeClaim {
 
   /// Returns a volume that a user, the scheduler or a provisioner has set aside for the claim.
   func reservedVolume(in view: ClusterView) -> PersistentVolume? {
-    view.members(of: .volumes(naming: key)).lazy.compactMap(PersistentVolume.init).first {
+    view.members(of: .volumes(referencing: key)).lazy.compactMap(PersistentVolume.init).first {
       $0.isReserved(for: self) && $0.mismatch(with: self, ignoringClass: true) == nil
     }
   }
@@ -95,7 +95,7 @@ struct VolumeClaim {
   func matches(among free: [PersistentVolume]) -> [PersistentVolume] {
     let selector = selector
     return free.filter { $0.mismatch(with: self) == nil && selector.matches($0.meta.labels) }
-      .sorted { $0.worth < $1.worth }
+      .sorted { $0.fitRank < $1.fitRank }
   }
 
   private var selector: LabelSelector { spec.selector.map { LabelSelector($0) } ?? .everything }
@@ -104,7 +104,7 @@ struct VolumeClaim {
 
   /// Says why the pod must not use this claim: it has the name that one of the pod's ephemeral
   /// volumes would have, but is somebody else's.
-  func complaint(against pod: StoredObject) -> String? {
+  func ownershipError(forPod pod: StoredObject) -> String? {
     guard meta.controller?.uid != pod.meta.uid,
       EphemeralVolume.isClaim(key, of: pod)
     else { return nil }

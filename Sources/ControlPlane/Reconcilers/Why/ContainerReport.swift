@@ -27,7 +27,7 @@ struct ContainerReport {
   var title: String { "\(isInit ? "init " : "")container \(status.name)" }
   var isReady: Bool { status.ready }
   var isRunning: Bool { status.state.running != nil }
-  var hasSucceeded: Bool { status.state.terminated?.exitCode == 0 && !isLooping }
+  var hasSucceeded: Bool { status.state.terminated?.exitCode == 0 && !isCrashLooping }
 
   var waitingMessage: String? {
     status.state.waiting.flatMap { $0.message.isEmpty ? nil : clause(of: $0.message) }
@@ -46,14 +46,14 @@ struct ContainerReport {
   }
 
   /// A container that keeps exiting is seen in any state, and only sometimes in its back-off.
-  private var isLooping: Bool {
+  private var isCrashLooping: Bool {
     status.state.waiting?.reason == "CrashLoopBackOff"
-      || (restarts > 1 && !isReady && exit != nil && pod.pod?.hasEnded == false
+      || (restarts > 1 && !isReady && exit != nil && pod.pod?.isTerminal == false
         && !(isInit && status.state.terminated?.exitCode == 0))
   }
 
   /// Describes the container's last termination; nil if it has never terminated.
-  var ending: String? {
+  var terminationDescription: String? {
     guard let exit else { return nil }
     switch exit.reason {
     case "OOMKilled":
@@ -64,7 +64,7 @@ struct ContainerReport {
     }
   }
 
-  var remedy: String {
+  var suggestion: String {
     switch exit?.reason {
     case "OOMKilled": "give it more memory"
     case "StartError" where exit?.message.contains(bytes: "cgroup") == true:
@@ -76,26 +76,27 @@ struct ContainerReport {
   }
 
   /// Explains a container failure that will not resolve automatically; nil if there is none.
-  var trouble: Explanation? {
+  var problem: Explanation? {
     let image = awaitedVolumeImage ?? spec?.image ?? ""
     let policy = awaitedVolumeImage == nil ? "imagePullPolicy" : "the volume's pullPolicy"
     switch status.state.waiting?.reason {
     case "ErrImagePull", "ImagePullBackOff", "InvalidImageName":
       return Explanation(
         "the image \(image) cannot be pulled", pullFailure,
-        remedy: "check the image name, the registry and the pod's imagePullSecrets")
+        suggestion: "check the image name, the registry and the pod's imagePullSecrets")
     case "ErrImageNeverPull":
       return Explanation(
         "the image \(image) is not on the node, and \(policy) is Never",
-        remedy: "load it with 'keelson image load', or change \(policy)")
+        suggestion: "load it with 'keelson image load', or change \(policy)")
     case "CreateContainerConfigError", "CreateContainerError", "RunContainerError":
       return Explanation(
         "\(title) cannot be created", waitingMessage ?? "the node reported no reason")
     default:
-      guard isLooping, let ending else { return nil }
+      guard isCrashLooping, let terminationDescription else { return nil }
       return Explanation(
-        "\(title) keeps exiting", "after \(counted(restarts, "restart")) it \(ending)",
-        remedy: remedy)
+        "\(title) keeps exiting",
+        "after \(pluralize(restarts, "restart")) it \(terminationDescription)",
+        suggestion: suggestion)
     }
   }
 

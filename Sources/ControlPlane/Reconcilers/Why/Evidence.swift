@@ -12,7 +12,7 @@ public struct Evidence: Sendable {
   public private(set) var isPartial = false
 
   /// No true answer can be given to a user who may not list these objects.
-  public struct Lack: Error, Equatable, Sendable {
+  public struct MissingPermission: Error, Equatable, Sendable {
     public let kind: Kind
     /// This is nil for the whole cluster.
     public let namespace: String?
@@ -21,22 +21,22 @@ public struct Evidence: Sendable {
   /// Picks from a view of all objects. `mayList` gets a nil namespace for the whole cluster.
   public init(
     about subject: StoredObject, in cluster: ClusterView, mayList: (Kind, String?) -> Bool
-  ) throws(Lack) {
+  ) throws(MissingPermission) {
     self.subject = subject
     let own = subject.meta.namespace
     // The definitions only tell which kinds there are, which discovery tells every user.
     if subject.meta.isBeingDeleted { add(.customResourceDefinition, in: nil, from: cluster) }
-    for (kind, namespace) in Inquiry.reads(for: subject, types: cluster.types) {
+    for (kind, namespace) in Explainer.requiredObjects(for: subject, types: cluster.types) {
       if mayList(kind, namespace) {
         add(kind, in: namespace, from: cluster)
         continue
       }
       isPartial = true
-      let isNear = kind.isNamespaced && !own.isEmpty
-      if isNear, mayList(kind, own) {
+      let isInOwnNamespace = kind.isNamespaced && !own.isEmpty
+      if isInOwnNamespace, mayList(kind, own) {
         add(kind, in: own, from: cluster)
       } else if isEssential(kind) {
-        throw Lack(kind: kind, namespace: isNear ? own : namespace)
+        throw MissingPermission(kind: kind, namespace: isInOwnNamespace ? own : namespace)
       }
     }
     _ = view.put(subject)
@@ -61,6 +61,6 @@ public struct Evidence: Sendable {
 extension StoredObject {
   /// Adds the kind's name, which explanations say and a custom object's key does not tell.
   public func named(as kind: Kind) -> StoredObject {
-    kind.isCustom ? seen(as: kind, json) : self
+    kind.isCustom ? retyped(as: kind, json) : self
   }
 }

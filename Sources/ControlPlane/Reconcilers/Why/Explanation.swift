@@ -5,14 +5,14 @@ public struct Explanation: Equatable, Sendable {
   /// Whole clauses, each of which is so because of the next one.
   public private(set) var chain: [String]
   /// Says what would help, as a clause.
-  public internal(set) var remedy: String?
+  public internal(set) var suggestion: String?
   /// Rows with numbers, below a row of titles.
   var table: [[String]] = []
   /// Lines that follow the table.
   var notes: [String] = []
 
-  init(_ chain: String..., remedy: String? = nil) {
-    (self.chain, self.remedy) = (chain, remedy)
+  init(_ chain: String..., suggestion: String? = nil) {
+    (self.chain, self.suggestion) = (chain, suggestion)
   }
 
   /// Returns the explanation of something that is so because of this.
@@ -25,10 +25,10 @@ public struct Explanation: Equatable, Sendable {
   /// The causes and the remedy as one sentence.
   public var sentence: String {
     var text = chain[0]
-    for (place, clause) in chain.dropFirst().enumerated() {
-      text += (place == 0 ? " because " : ": ") + clause
+    for (index, clause) in chain.dropFirst().enumerated() {
+      text += (index == 0 ? " because " : ": ") + clause
     }
-    return text + (remedy.map { "; \($0)" } ?? "") + "."
+    return text + (suggestion.map { "; \($0)" } ?? "") + "."
   }
 
   /// The numbers behind the sentence, as lines; empty where there are none.
@@ -39,12 +39,12 @@ public struct Explanation: Equatable, Sendable {
 }
 
 /// Returns `1 pod` or `3 pods`.
-func counted(_ count: some BinaryInteger, _ noun: String) -> String {
+func pluralize(_ count: some BinaryInteger, _ noun: String) -> String {
   "\(count) \(noun)\(count == 1 ? "" : "s")"
 }
 
 /// Returns `a, b and c`.
-func listed(_ items: [String]) -> String {
+func formatList(_ items: [String]) -> String {
   guard let last = items.last, items.count > 1 else { return items.joined() }
   return items.dropLast().joined(separator: ", ") + " and " + last
 }

@@ -9,13 +9,13 @@ struct QuotaExcess {
   /// Reads a refusal, whose form Kubernetes has fixed; nil for any other text:
   /// `exceeded quota: small, requested: pods=1, used: pods=2, limited: pods=2`.
   init?(_ reason: String) {
-    let words = reason.split(byte: " ")
-    guard words.count == 9, words.starts(with: ["exceeded", "quota:"]) else { return nil }
-    quota = String(words[2].dropLast())
-    let lists = [4, 6, 8].map { words[$0].split(byte: ",").map { $0.split(byte: "=") } }
-    for (asked, (used, hard)) in zip(lists[0], zip(lists[1], lists[2])) {
-      let amounts = [asked, used, hard].compactMap { Quantity(String($0.last ?? "")) }
-      guard amounts.count == 3, let name = asked.first else { return nil }
+    let tokens = reason.split(byte: " ")
+    guard tokens.count == 9, tokens.starts(with: ["exceeded", "quota:"]) else { return nil }
+    quota = String(tokens[2].dropLast())
+    let lists = [4, 6, 8].map { tokens[$0].split(byte: ",").map { $0.split(byte: "=") } }
+    for (requested, (used, hard)) in zip(lists[0], zip(lists[1], lists[2])) {
+      let amounts = [requested, used, hard].compactMap { Quantity(String($0.last ?? "")) }
+      guard amounts.count == 3, let name = requested.first else { return nil }
       resources.append((String(name), amounts[0], amounts[1], amounts[2]))
     }
   }
@@ -26,16 +26,16 @@ struct QuotaExcess {
       "\(resource.name)=\(Self.sum(resource.used, count, times: resource.asked))"
     }
     return Explanation(
-      "resourcequota/\(quota) does not allow another pod", listed(uses),
-      remedy: "raise the quota to \(listed(needs))")
+      "resourcequota/\(quota) does not allow another pod", formatList(uses),
+      suggestion: "raise the quota to \(formatList(needs))")
   }
 
   /// Multiplies by doubling, which keeps the quantity's form.
   private static func sum(_ base: Quantity, _ count: Int64, times each: Quantity) -> Quantity {
-    var (total, power, left) = (base, each, count)
-    while left > 0 {
-      if left % 2 == 1 { total = power.adding(total) ?? total }
-      (power, left) = (power.adding(power) ?? power, left / 2)
+    var (total, power, remaining) = (base, each, count)
+    while remaining > 0 {
+      if remaining % 2 == 1 { total = power.adding(total) ?? total }
+      (power, remaining) = (power.adding(power) ?? power, remaining / 2)
     }
     return total
   }

@@ -11,14 +11,14 @@ struct ControllerRefManager {
   /// Adoptions and releases; none relies on another.
   private(set) var steps: [Step] = []
 
-  /// `isOfConcern` leaves out what is of no concern, such as ended pods. An owner that has
+  /// `isIncluded` leaves out what is of no concern, such as ended pods. An owner that has
   /// looked up its objects already passes them as `controlled`.
   init(
     _ kind: Kind, by owner: StoredObject, matching selector: LabelSelector, in view: ClusterView,
-    controlled: [StoredObject]? = nil, where isOfConcern: (StoredObject) -> Bool = { _ in true }
+    controlled: [StoredObject]? = nil, where isIncluded: (StoredObject) -> Bool = { _ in true }
   ) {
     guard let ownerKey = owner.objectKey, !owner.meta.uid.isEmpty else { return }
-    for object in controlled ?? Self.controlled(kind, by: owner, in: view) where isOfConcern(object)
+    for object in controlled ?? Self.controlled(kind, by: owner, in: view) where isIncluded(object)
     {
       if selector.matches(object.meta.labels) {
         owned.append(object)
@@ -28,7 +28,7 @@ struct ControllerRefManager {
     }
     var adopted: [StoredObject] = []
     for object in view.uncontrolled(kind, in: ownerKey.namespace, matching: selector)
-    where !object.meta.isBeingDeleted && isOfConcern(object) {
+    where !object.meta.isBeingDeleted && isIncluded(object) {
       adopted.append(object)
       // An owner that is being deleted meanwhile adopts nobody.
       steps.append(
@@ -75,7 +75,7 @@ extension OwnerReference {
 
 extension StoredObject {
   /// The `ownerReferences` of a new object that this one controls.
-  var asController: [MetaV1.OwnerReference] {
+  var controllerReferences: [MetaV1.OwnerReference] {
     objectKey.map { [OwnerReference.controller(self, $0).view] } ?? []
   }
 }

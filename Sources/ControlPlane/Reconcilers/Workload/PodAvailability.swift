@@ -18,7 +18,7 @@ struct PodCounts: Equatable {
       active += 1
       guard pod.isReady else { continue }
       ready += 1
-      guard let wait = pod.untilAvailable(minReadySeconds: minReadySeconds, now: now) else {
+      guard let wait = pod.timeUntilAvailable(minReadySeconds: minReadySeconds, now: now) else {
         continue
       }
       if wait == .zero {
@@ -32,13 +32,13 @@ struct PodCounts: Equatable {
 
 extension StoredObject {
   /// A pod that has neither ended nor is on its way out (controller.IsPodActive).
-  var isActivePod: Bool { pod?.hasEnded == false && !meta.isBeingDeleted }
+  var isActivePod: Bool { pod?.isTerminal == false && !meta.isBeingDeleted }
 }
 
-extension PodFacts {
+extension PodSummary {
   /// How long a ready pod must stay so to count as available (podutil.IsPodAvailable): zero for one
   /// that is, nil for one that is not ready or does not say since when.
-  func untilAvailable(minReadySeconds: Int64, now: WallTime) -> Duration? {
+  func timeUntilAvailable(minReadySeconds: Int64, now: WallTime) -> Duration? {
     guard isReady else { return nil }
     guard minReadySeconds > 0 else { return .zero }
     guard let readySince else { return nil }

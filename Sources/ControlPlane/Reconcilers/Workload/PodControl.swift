@@ -22,7 +22,7 @@ struct PodControl {
 
   /// Returns whether new pods are of any use: not if the owner or its namespace is being deleted.
   /// A namespace that is not in the view may come yet.
-  func takesPods(in view: ClusterView) -> Bool {
+  func canCreatePods(in view: ClusterView) -> Bool {
     let namespace = owner.objectKey.flatMap { view[ObjectKey(.namespace, name: $0.namespace)] }
     return !owner.meta.isBeingDeleted && namespace?.meta.isBeingDeleted != true
   }
@@ -42,23 +42,25 @@ struct PodControl {
   /// Puts one warning in the place of the steps that would make an object which the owner's
   /// selector misses. That happens if the selector names a label which the controller sets itself.
   /// Such an object would be released and made again without end.
-  func screening(_ steps: [Step], by selector: LabelSelector, in view: ClusterView) -> [Step] {
-    let kept = steps.filter { step in
+  func droppingUnselected(_ steps: [Step], by selector: LabelSelector, in view: ClusterView)
+    -> [Step]
+  {
+    let selected = steps.filter { step in
       guard case .create(let kind, let object)? = step.intents.first,
         kind == .pod || kind == .controllerRevision
       else { return true }
       return selector.matches(AnyKind.Object(object).metadata.labels.dictionary)
     }
-    guard kept.count < steps.count else { return steps }
+    guard selected.count < steps.count else { return steps }
     let message =
       "Error creating: spec.selector uses a label that the controller sets itself. "
       + "Recreate \(owner.meta.name) with a selector that uses only your own labels."
-    return kept + Plan.telling([.warning(owner, "FailedCreate", message)], in: view).steps
+    return selected + Plan.recording([.warning(owner, "FailedCreate", message)], in: view).steps
   }
 
   /// Returns the warning that the registry refused to make, or to delete, a pod.
-  func failure(_ rejection: Rejection, creating: Bool = true) -> EventNote {
-    EventNote(
+  func failure(_ rejection: Rejection, creating: Bool = true) -> PlannedEvent {
+    PlannedEvent(
       regarding: owner, type: .warning, reason: creating ? "FailedCreate" : "FailedDelete",
       message: "Error \(creating ? "creating" : "deleting"): \(rejection.message)")
   }
@@ -66,7 +68,7 @@ struct PodControl {
   private func step(_ intent: Intent, _ reason: String, _ message: String) -> Step {
     Step(
       [intent], guards: [.unchanged(owner)],
-      event: EventNote(regarding: owner, reason: reason, message: message))
+      event: PlannedEvent(regarding: owner, reason: reason, message: message))
   }
 }
 

@@ -17,7 +17,7 @@ extension CoreV1.PodTemplateSpec {
     meta.annotations = metadata.annotations
     meta.annotations.merge(annotations)
     meta.finalizers = metadata.finalizers
-    meta.ownerReferences = owner.asController
+    meta.ownerReferences = owner.controllerReferences
     return CoreV1.Pod {
       ($0.apiVersion, $0.kind, $0.metadata, $0.spec) = (
         Kind.pod.apiVersion, Kind.pod.name, meta, spec

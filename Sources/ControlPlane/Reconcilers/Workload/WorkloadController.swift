@@ -36,7 +36,9 @@ extension WorkloadController {
 
   public func mayAdopt(_ object: StoredObject) -> Bool { true }
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     ownerKeys(old: old, new: new, in: view)
   }
 
@@ -44,17 +46,19 @@ extension WorkloadController {
   func ownerKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
     guard let key = (new ?? old)?.objectKey else { return [] }
     if key.kind == kind { return [.object(key)] }
-    var concerned: [StoredObject] = []
+    var affected: [StoredObject] = []
     if owns.contains(key.kind) {
-      concerned = [old, new].compactMap {
+      affected = [old, new].compactMap {
         $0.flatMap { ControllerRefManager.controller(of: $0, kind, in: view) }
       }
-      if let new, seeksOwner(new, after: old) { concerned += owners(selecting: new, in: view) }
+      if let new, needsAdoptionCheck(new, after: old) {
+        affected += owners(selecting: new, in: view)
+      }
     } else if watches.contains(key.kind) {
-      concerned = owners(watching: old, new, in: view)
+      affected = owners(watching: old, new, in: view)
     }
     var seen: Set<StoreKey> = []
-    return concerned.filter { seen.insert($0.key).inserted }.map { .key($0.key) }
+    return affected.filter { seen.insert($0.key).inserted }.map { .key($0.key) }
   }
 
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
@@ -75,7 +79,7 @@ extension WorkloadController {
 
   /// An object that nobody adopted is offered again only if that can end otherwise, so that the
   /// status updates of a bare pod do not search the owners.
-  private func seeksOwner(_ object: StoredObject, after old: StoredObject?) -> Bool {
+  private func needsAdoptionCheck(_ object: StoredObject, after old: StoredObject?) -> Bool {
     guard object.meta.controller == nil, !object.meta.isBeingDeleted, mayAdopt(object) else {
       return false
     }

@@ -11,31 +11,31 @@ struct WorkloadScale {
   /// It is nil if the object has no valid selector.
   let selector: LabelSelector?
 
-  private static let usualPath = MemberPath(".spec.replicas")
+  private static let defaultPath = MemberPath(".spec.replicas")
 
   /// Says why a custom object has no scale. The message is meant for users.
-  struct Missing: Error {
+  struct NoScaleError: Error {
     let message: String
   }
 
   /// Throws where a GET of the object's scale subresource would fail.
-  init(of object: StoredObject, in view: ClusterView) throws(Missing) {
+  init(of object: StoredObject, in view: ClusterView) throws(NoScaleError) {
     guard let kind = object.objectKey?.kind, kind.isCustom else {
-      (path, selector) = (Self.usualPath, LabelSelector(ofWorkload: object))
+      (path, selector) = (Self.defaultPath, LabelSelector(ofWorkload: object))
       replicas = AnyKind.Workload(object).spec.replicas?.asCount ?? 1
       return
     }
     guard let custom = view.types[kind]?.kind(of: object.json)?.custom,
       let paths = custom.version.scale
     else {
-      throw Missing(message: "\(kind.name) \"\(object.meta.name)\" has no scale subresource")
+      throw NoScaleError(message: "\(kind.name) \"\(object.meta.name)\" has no scale subresource")
     }
     let json = custom.read(object.json)
-    path = paths.wanted
-    guard let wanted = path.value(in: json) else {
-      throw Missing(message: "the spec replicas field \"\(path.text)\" does not exist")
+    path = paths.specReplicas
+    guard let desired = path.value(in: json) else {
+      throw NoScaleError(message: "the spec replicas field \"\(path.text)\" does not exist")
     }
-    replicas = min(max(wanted.int64 ?? 0, 0), Int64(Int32.max))
+    replicas = min(max(desired.int64 ?? 0, 0), Int64(Int32.max))
     selector = paths.selector?.value(in: json)?.string.flatMap { text in
       text.isEmpty ? nil : try? LabelSelector(parsing: text)
     }

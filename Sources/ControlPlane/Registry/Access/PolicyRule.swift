@@ -34,9 +34,9 @@ public struct PolicyRule: Hashable, Sendable {
   /// A field of another type than its own counts as absent.
   public init(_ json: JSONValue) {
     self.init(
-      verbs: Self.texts(json["verbs"]), groups: Self.texts(json["apiGroups"]),
-      resources: Self.texts(json["resources"]), names: Self.texts(json["resourceNames"]),
-      paths: Self.texts(json["nonResourceURLs"]))
+      verbs: Self.strings(json["verbs"]), groups: Self.strings(json["apiGroups"]),
+      resources: Self.strings(json["resources"]), names: Self.strings(json["resourceNames"]),
+      paths: Self.strings(json["nonResourceURLs"]))
   }
 
   /// The rules of a Role or ClusterRole, in their order.
@@ -44,7 +44,7 @@ public struct PolicyRule: Hashable, Sendable {
     (role["rules"]?.array ?? []).map(PolicyRule.init)
   }
 
-  private static func texts(_ value: JSONValue?) -> [String] {
+  private static func strings(_ value: JSONValue?) -> [String] {
     (value?.array ?? []).compactMap(\.string)
   }
 

@@ -10,7 +10,7 @@ extension AdmissionChain {
   }
 
   /// A policy that denied the reviews of access would shut out every client that asks them first.
-  private static let unjudgedGroups = ["authentication.k8s.io", "authorization.k8s.io"]
+  private static let exemptGroups = ["authentication.k8s.io", "authorization.k8s.io"]
 
   /// One evaluation of a policy: for one binding, and one of its params.
   struct Invocation {
@@ -21,13 +21,13 @@ extension AdmissionChain {
     let version: Kind
   }
 
-  func askPolicies(notes: inout AdmissionNotes) throws(Rejection) {
+  func evaluatePolicies(notes: inout AdmissionNotes) throws(Rejection) {
     var decisions = PolicyDecisions()
     var byVersion: [String: ExpressionInputs] = [:]
     for (policy, bindings) in view.admission.validatingPolicies.bound {
       for call in try invocations(of: policy, bindings, &decisions) {
-        let inputs = try inputs(in: call.version, known: &byVersion)
-        decisions.judge(inputs.with(params: call.params), by: policy, call.binding)
+        let inputs = try inputs(in: call.version, cache: &byVersion)
+        decisions.evaluate(inputs.with(params: call.params), by: policy, call.binding)
       }
     }
     notes.add(decisions.notes)
@@ -35,14 +35,14 @@ extension AdmissionChain {
   }
 
   /// Applies a mutating policy. Returns whether it has changed the object.
-  mutating func mutate(by policy: Policy, _ bindings: [PolicyBinding], _ settle: Edit)
+  mutating func mutate(by policy: Policy, _ bindings: [PolicyBinding], _ applyDefaults: Edit)
     throws(Rejection) -> Bool
   {
     guard let before = request.object, request.operation != .connect else { return false }
     var decisions = PolicyDecisions()
     for call in try invocations(of: policy, bindings, &decisions) {
-      if let failure = try mutate(by: call, settle) {
-        decisions.failed(policy, call.binding, failure)
+      if let failure = try mutate(by: call, applyDefaults) {
+        decisions.recordMutationFailure(policy, call.binding, failure)
       }
     }
     if let denial = decisions.denial(of: request) { throw .denied(denial) }
@@ -50,14 +50,14 @@ extension AdmissionChain {
   }
 
   /// Applies each mutation to the result of the previous one. Returns the first failure.
-  private mutating func mutate(by call: Invocation, _ settle: Edit) throws(Rejection)
+  private mutating func mutate(by call: Invocation, _ applyDefaults: Edit) throws(Rejection)
     -> ExpressionFailure?
   {
     var failure: ExpressionFailure?
     for (index, mutation) in call.policy.mutations.enumerated() {
-      let shown = try versioned(call.version)
-      guard let object = shown.request.object else { break }
-      let inputs = inputs(shown).with(params: call.params)
+      let versionedRequest = try versioned(call.version)
+      guard let object = versionedRequest.request.object else { break }
+      let inputs = inputs(versionedRequest).with(params: call.params)
       let mutated: JSONObject
       do throws(ExpressionFailure) {
         if index == 0, try !call.policy.conditions.areMet(by: inputs) { break }
@@ -74,7 +74,7 @@ extension AdmissionChain {
       }
       guard mutated != object else { continue }
       var result = try unversioned(mutated)
-      try settle(&result)
+      try applyDefaults(&result)
       request.object = result
     }
     return failure
@@ -84,15 +84,15 @@ extension AdmissionChain {
   private func invocations(
     of policy: Policy, _ bindings: [PolicyBinding], _ decisions: inout PolicyDecisions
   ) throws(Rejection) -> [Invocation] {
-    guard !Self.unjudgedGroups.contains(request.resource.group),
+    guard !Self.exemptGroups.contains(request.resource.group),
       let version = try version(for: policy.filter)
     else { return [] }
     let paramKind = policy.paramKind.flatMap {
-      view.keptKind(apiVersion: $0.apiVersion, name: $0.name)
+      view.storedKind(apiVersion: $0.apiVersion, name: $0.name)
     }
     if let named = policy.paramKind, paramKind == nil {
-      guard server != nil else { throw Self.need(of: policy) }
-      decisions.misconfigured(
+      guard server != nil else { throw Self.delegationError(of: policy) }
+      decisions.recordMisconfiguration(
         policy, nil,
         "failed to find resource referenced by paramKind: '\(named.apiVersion), Kind=\(named.name)'"
       )
@@ -101,21 +101,21 @@ extension AdmissionChain {
     var calls: [Invocation] = []
     for binding in bindings where try self.version(for: binding.filter) != nil {
       // Only an API server's view is sure to hold the roles, and the params of any kind.
-      let lacksParams = binding.params != nil && paramKind.map(heldKinds.contains) == false
-      guard server != nil || !(policy.asksAuthorizer || lacksParams) else {
-        throw Self.need(of: policy)
+      let lacksParams = binding.params != nil && paramKind.map(cachedKinds.contains) == false
+      guard server != nil || !(policy.usesAuthorizer || lacksParams) else {
+        throw Self.delegationError(of: policy)
       }
       let found: [StoredObject?]
       do {
         found = try params(of: paramKind, binding.params)
       } catch {
-        decisions.misconfigured(policy, binding, error.text)
+        decisions.recordMisconfiguration(policy, binding, error.text)
         continue
       }
       for params in found {
         calls.append(
           Invocation(
-            policy: policy, binding: binding, params: try shown(params, as: paramKind),
+            policy: policy, binding: binding, params: try clientView(params, as: paramKind),
             version: version))
       }
     }
@@ -123,21 +123,22 @@ extension AdmissionChain {
   }
 
   private func inputs(
-    in version: Kind, known: inout [String: ExpressionInputs]
+    in version: Kind, cache: inout [String: ExpressionInputs]
   ) throws(Rejection) -> ExpressionInputs {
-    if let inputs = known[version.apiVersion] { return inputs }
-    let made = inputs(try versioned(version))
-    known[version.apiVersion] = made
-    return made
+    if let inputs = cache[version.apiVersion] { return inputs }
+    let created = inputs(try versioned(version))
+    cache[version.apiVersion] = created
+    return created
   }
 
   /// Returns params as a client reads them in the version that the policy names.
-  private func shown(_ params: StoredObject?, as kind: Kind?) throws(Rejection) -> JSONObject? {
+  private func clientView(_ params: StoredObject?, as kind: Kind?) throws(Rejection) -> JSONObject?
+  {
     guard let json = params?.versionedJSON, let kind else { return nil }
     return try converted(kind.custom?.read(json) ?? json, to: kind)
   }
 
-  private static func need(of policy: Policy) -> Rejection {
+  private static func delegationError(of policy: Policy) -> Rejection {
     .needsAPIServer(for: "\(policy.kindName) '\(policy.name)'")
   }
 
@@ -165,7 +166,7 @@ extension AdmissionChain {
       } else {
         view[ObjectKey(kind, namespace: namespace, name: reference.name)].map { [$0] } ?? []
       }
-    guard !found.isEmpty || reference.allowsAbsence else {
+    guard !found.isEmpty || reference.allowsNotFound else {
       throw MissingParams(
         text: "no params found for policy binding with `Deny` parameterNotFoundAction")
     }

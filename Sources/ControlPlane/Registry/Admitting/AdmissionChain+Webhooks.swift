@@ -16,7 +16,7 @@ extension AdmissionChain {
   /// - Returns: the request's object, which is nil for a deletion.
   /// - Throws: a webhook's denial, or the call that has to be made first.
   mutating func mutate(
-    notes: inout AdmissionNotes, settle: Edit = { _ in }, readmit: Edit = { _ in }
+    notes: inout AdmissionNotes, applyDefaults: Edit = { _ in }, readmit: Edit = { _ in }
   ) throws(Rejection) -> JSONObject? {
     let (policies, webhooks) = (view.admission.mutatingPolicies.bound, view.admission.mutating)
     // These have seen the object as it is now, and ask to see it again if it changes.
@@ -28,14 +28,14 @@ extension AdmissionChain {
       {
         let (isChanged, isReinvoked): (Bool, Bool)
         if step < policies.count {
-          isChanged = try mutate(by: policies[step].policy, policies[step].bindings, settle)
+          isChanged = try mutate(by: policies[step].policy, policies[step].bindings, applyDefaults)
           isReinvoked = policies[step].policy.isReinvoked
         } else {
           let index = step - policies.count
           guard let versioned = try match(webhooks[index]) else { continue }
           let call = webhooks[index].call(about: versioned, round: round)
           isChanged = try mutate(
-            by: call, webhooks[index], at: "round_\(round)_index_\(index)", &notes, settle)
+            by: call, webhooks[index], at: "round_\(round)_index_\(index)", &notes, applyDefaults)
           isReinvoked = webhooks[index].isReinvoked
         }
         if isChanged {
@@ -55,23 +55,23 @@ extension AdmissionChain {
 
   /// Returns whether the webhook has changed the object.
   private mutating func mutate(
-    by call: WebhookCall, _ webhook: Webhook, at place: String, _ notes: inout AdmissionNotes,
-    _ settle: Edit
+    by call: WebhookCall, _ webhook: Webhook, at position: String, _ notes: inout AdmissionNotes,
+    _ applyDefaults: Edit
   ) throws(Rejection) -> Bool {
-    guard let answer = server?.answers[call] else { throw .awaitsWebhooks([call]) }
+    guard let response = server?.responses[call] else { throw .awaitsWebhooks([call]) }
     let before = request.object
     defer {
       let record: JSONValue = [
         "configuration": .string(webhook.configuration), "webhook": .string(webhook.name),
         "mutated": .bool(request.object != before),
       ]
-      notes.auditAnnotations["mutation.webhook.admission.k8s.io/\(place)"] = record.text()
+      notes.auditAnnotations["mutation.webhook.admission.k8s.io/\(position)"] = record.text()
     }
-    let opening = "failed-open.mutation.webhook.admission.k8s.io/\(place)"
-    guard let patch = try Self.take(answer, of: webhook, opening: opening, &notes),
+    let failedOpenKey = "failed-open.mutation.webhook.admission.k8s.io/\(position)"
+    guard let patch = try Self.handle(response, of: webhook, failedOpenKey: failedOpenKey, &notes),
       var object = try patched(by: patch, of: webhook)
     else { return false }
-    try settle(&object)
+    try applyDefaults(&object)
     request.object = object
     return object != before
   }
@@ -79,7 +79,7 @@ extension AdmissionChain {
   /// Returns nil if the patch changes nothing.
   private func patched(by patch: Bytes, of webhook: Webhook) throws(Rejection) -> JSONObject? {
     guard let version = try version(for: webhook.filter) else { return nil }
-    guard let shown = try versioned(version).request.object else {
+    guard let original = try versioned(version).request.object else {
       guard patch != "[]", patch != "null" else { return nil }
       throw .denied(
         .internalError(
@@ -88,43 +88,43 @@ extension AdmissionChain {
     }
     let object: JSONObject
     do {
-      object = try WebhookPatch.apply(patch, to: shown, of: request.documentKind ?? version)
+      object = try WebhookPatch.apply(patch, to: original, of: request.documentKind ?? version)
     } catch {
       throw .denied(error)
     }
-    return object == shown ? nil : try unversioned(object)
+    return object == original ? nil : try unversioned(object)
   }
 
   /// All of them are called at once. Of several refusals the first by the webhooks' order counts.
-  func askValidatingWebhooks(notes: inout AdmissionNotes) throws(Rejection) {
-    var answered: [(Webhook, WebhookResponse)] = []
+  func evaluateValidatingWebhooks(notes: inout AdmissionNotes) throws(Rejection) {
+    var responses: [(Webhook, WebhookResponse)] = []
     var missing: [WebhookCall] = []
     for webhook in view.admission.validating {
       guard let call = try match(webhook).map({ webhook.call(about: $0) }) else { continue }
-      if let answer = server?.answers[call] {
-        answered.append((webhook, answer))
+      if let response = server?.responses[call] {
+        responses.append((webhook, response))
       } else {
         missing.append(call)
       }
     }
     guard missing.isEmpty else { throw .awaitsWebhooks(missing) }
-    var refusal: Rejection?
-    for (index, (webhook, answer)) in answered.enumerated() {
-      let opening = "failed-open.validating.webhook.admission.k8s.io/round_0_index_\(index)"
+    var firstRejection: Rejection?
+    for (index, (webhook, response)) in responses.enumerated() {
+      let failedOpenKey = "failed-open.validating.webhook.admission.k8s.io/round_0_index_\(index)"
       do {
-        _ = try Self.take(answer, of: webhook, opening: opening, &notes)
+        _ = try Self.handle(response, of: webhook, failedOpenKey: failedOpenKey, &notes)
       } catch {
-        refusal = refusal ?? error
+        firstRejection = firstRejection ?? error
       }
     }
-    if let refusal { throw refusal }
+    if let firstRejection { throw firstRejection }
   }
 
   /// Returns the request as the webhook is to see it, or nil if it is not for this webhook.
   private func match(_ webhook: Webhook) throws(Rejection) -> VersionedRequest? {
     guard let version = try version(for: webhook.filter) else { return nil }
     let versioned = try versioned(version)
-    if !webhook.conditions.isEmpty, server != nil || !webhook.conditions.asksAuthorizer {
+    if !webhook.conditions.isEmpty, server != nil || !webhook.conditions.usesAuthorizer {
       do {
         guard try webhook.conditions.areMet(by: inputs(versioned)) else { return nil }
       } catch {
@@ -139,19 +139,20 @@ extension AdmissionChain {
   }
 
   /// Returns the patch of an answer that lets the request pass. A failure that is ignored is noted
-  /// for the audit log under the key `opening`.
-  private static func take(
-    _ answer: WebhookResponse, of webhook: Webhook, opening: String, _ notes: inout AdmissionNotes
+  /// for the audit log under the key `failedOpenKey`.
+  private static func handle(
+    _ response: WebhookResponse, of webhook: Webhook, failedOpenKey: String,
+    _ notes: inout AdmissionNotes
   ) throws(Rejection) -> Bytes? {
-    switch answer {
-    case .allowed(let patch, let told):
-      notes.add(told)
+    switch response {
+    case .allowed(let patch, let webhookNotes):
+      notes.add(webhookNotes)
       return patch
-    case .denied(let denial, let told):
-      notes.add(told)
+    case .denied(let denial, let webhookNotes):
+      notes.add(webhookNotes)
       throw .denied(denial)
     case .failed where webhook.failsOpen:
-      notes.auditAnnotations[opening] = webhook.name
+      notes.auditAnnotations[failedOpenKey] = webhook.name
       return nil
     case .failed(let reason):
       throw .denied(

@@ -16,10 +16,10 @@ public struct AdmissionChain {
   var request: AdmissionRequest
   let view: ClusterView
   let server: AdmissionContext.Server?
-  /// See `AdmissionContext.heldKinds`.
-  var heldKinds: Set<Kind> = []
+  /// See `AdmissionContext.cachedKinds`.
+  var cachedKinds: Set<Kind> = []
   /// The request's objects are in this version, which need not be the client's.
-  private let held: Kind
+  private let objectVersion: Kind
 
   /// Returns nil if the cluster has nothing that could be asked about the request.
   public init?(
@@ -31,8 +31,8 @@ public struct AdmissionChain {
     self.request = request
     self.view = view
     self.server = server
-    let apiVersion = (request.object ?? request.old)?["apiVersion"]?.string
-    held =
+    let apiVersion = (request.object ?? request.oldObject)?["apiVersion"]?.string
+    objectVersion =
       view.versions(of: request.resource).first { $0.apiVersion == apiVersion } ?? request.resource
   }
 
@@ -42,14 +42,14 @@ public struct AdmissionChain {
     notes: inout AdmissionNotes
   ) throws(Rejection) -> JSONObject? {
     let object = try mutate(notes: &notes)
-    try judge(notes: &notes)
+    try validate(notes: &notes)
     return object
   }
 
   /// Asks the policies, then the validating webhooks. A policy's denial saves the calls.
-  func judge(notes: inout AdmissionNotes) throws(Rejection) {
-    try askPolicies(notes: &notes)
-    try askValidatingWebhooks(notes: &notes)
+  func validate(notes: inout AdmissionNotes) throws(Rejection) {
+    try evaluatePolicies(notes: &notes)
+    try evaluateValidatingWebhooks(notes: &notes)
   }
 
   // MARK: - Matching
@@ -67,7 +67,7 @@ public struct AdmissionChain {
 
   /// Returns nil for an object of the whole cluster, which every namespace selector takes.
   private func namespaceLabels() throws(Rejection) -> [String: String]? {
-    if request.resource == .namespace, let object = request.object ?? request.old {
+    if request.resource == .namespace, let object = request.object ?? request.oldObject {
       return ObjectMeta(of: object).labels
     }
     guard request.resource.isNamespaced else { return nil }
@@ -82,29 +82,29 @@ public struct AdmissionChain {
   // MARK: - Versions
 
   func versioned(_ version: Kind) throws(Rejection) -> VersionedRequest {
-    var shown = request
+    var result = request
     if request.documentKind == nil {
-      if let object = request.object { shown.object = try converted(object, to: version) }
-      if let old = request.old { shown.old = try converted(old, to: version) }
+      if let object = request.object { result.object = try converted(object, to: version) }
+      if let old = request.oldObject { result.oldObject = try converted(old, to: version) }
     }
-    return VersionedRequest(shown, in: version)
+    return VersionedRequest(result, in: version)
   }
 
   /// Returns an object that a webhook has patched in the version that the chain holds.
   func unversioned(_ object: JSONObject) throws(Rejection) -> JSONObject {
-    request.documentKind == nil ? try converted(object, to: held) : object
+    request.documentKind == nil ? try converted(object, to: objectVersion) : object
   }
 
   /// Returns the object in another version of its kind. Admission converts nowhere else.
   func converted(_ object: JSONObject, to version: Kind) throws(Rejection) -> JSONObject {
     guard version.custom?.needsWebhook(from: object["apiVersion"]?.string) == true else {
-      return KindVersion.shown(object, as: version)
+      return KindVersion.served(object, as: version)
     }
     guard let server else {
       throw .needsAPIServer(for: "the conversion webhook of \(version.plural).\(version.group)")
     }
     let call = ConversionCall(object, to: version)
-    switch server.answers.conversions[call] {
+    switch server.responses.conversions[call] {
     case .success(let converted)?: return converted
     case .failure(let denial)?: throw .denied(denial)
     case nil: throw .awaitsConversion(call)

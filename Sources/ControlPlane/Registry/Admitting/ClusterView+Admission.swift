@@ -15,16 +15,16 @@ extension ClusterView {
     grouping: ResourceTable.kubernetes.resources.map(\.kind), by: { $0 })
 
   /// Returns the kind that a policy's `paramKind` names, or nil if no such objects are kept.
-  func keptKind(apiVersion: String, name: String) -> Kind? {
+  func storedKind(apiVersion: String, name: String) -> Kind? {
     let resource = types.table.resource(apiVersion: apiVersion, kind: name)
-    return resource?.keptKind == nil ? nil : resource?.kind
+    return resource?.storedKind == nil ? nil : resource?.kind
   }
 
   /// These are the kinds of the params that the cluster's policies read.
   public var paramKinds: Set<Kind> {
     let named = (admission.validatingPolicies.bound + admission.mutatingPolicies.bound).compactMap(
       \.policy.paramKind)
-    return Set(named.compactMap { keptKind(apiVersion: $0.apiVersion, name: $0.name) })
+    return Set(named.compactMap { storedKind(apiVersion: $0.apiVersion, name: $0.name) })
   }
 }
 

@@ -46,7 +46,7 @@ extension DelegatedStep {
       return json.bytes
     }
 
-    private static func json(ofCompare compare: ObjectTransaction.Expectation) -> JSONValue {
+    private static func json(ofCompare compare: ObjectTransaction.Precondition) -> JSONValue {
       let key = JSONValue.string(compare.key.text)
       switch compare.revision {
       case .modified(let revision): return ["key": key, "modified": .number(revision)]
@@ -71,9 +71,9 @@ extension DelegatedStep {
         compares: compares.compactMap(compare), writes: writes.compactMap(write))
       transaction.warnings = (json["warnings"]?.array ?? []).compactMap(\.string)
       transaction.sharedUpdates = (json["sharedUpdates"]?.array ?? []).compactMap(sharedUpdate)
-      let isWhole =
+      let isComplete =
         transaction.compares.count == compares.count && transaction.writes.count == writes.count
-      return isWhole ? transaction : nil
+      return isComplete ? transaction : nil
     }
 
     private static func sharedUpdate(_ json: JSONValue) -> SharedUpdate? {
@@ -83,7 +83,7 @@ extension DelegatedStep {
       return SharedUpdate(key: key, old: old, new: new)
     }
 
-    private static func compare(_ json: JSONValue) -> ObjectTransaction.Expectation? {
+    private static func compare(_ json: JSONValue) -> ObjectTransaction.Precondition? {
       guard let key = json["key"]?.string else { return nil }
       if let revision = json["created"]?.int64 {
         return .init(key: Bytes(key), revision: .created(revision))

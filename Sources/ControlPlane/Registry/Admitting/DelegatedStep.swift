@@ -56,12 +56,12 @@ public struct DelegatedStep: Hashable, Sendable {
     case .bind(let pod, let node): return change("bind", pod, .string(node))
     case .delete(let old, let options):
       var json = options.json
-      json["droppedFinalizer"] = options.droppedFinalizer.map(JSONValue.string)
+      json["droppedFinalizer"] = options.finalizerToRemove.map(JSONValue.string)
       json["disruption"] = options.disruption.map {
         ["reason": .string($0.reason), "message": .string($0.message)]
       }
       return change("delete", old, .object(json))
-    case .put, .mark, .putRecord, .remove: return nil
+    case .put, .putMarker, .putRecord, .remove: return nil
     }
   }
 }
@@ -117,7 +117,7 @@ extension DelegatedStep {
       // The writer may have seen a custom object in another version than it is stored in.
       let seen = view.types[key.kind]?.kinds.first { $0.version == json["version"]?.string }
       let old =
-        seen.map { stored.seen(as: $0, $0.custom?.shown(stored.json) ?? stored.json) }
+        seen.map { stored.retyped(as: $0, $0.custom?.served(stored.json) ?? stored.json) }
         ?? view.types.typed(stored)
       switch (verb, old.objectKey?.kind ?? key.kind) {
       case ("update", _): return .update(from: old, to: object)
@@ -138,9 +138,9 @@ extension DelegatedStep {
 
     private static func options(_ json: JSONObject) -> DeleteOptions {
       var options = DeleteOptions(
-        graceSeconds: json["gracePeriodSeconds"]?.int64,
+        gracePeriodSeconds: json["gracePeriodSeconds"]?.int64,
         propagation: json["propagationPolicy"]?.string.flatMap(DeleteOptions.Propagation.init))
-      options.droppedFinalizer = json["droppedFinalizer"]?.string
+      options.finalizerToRemove = json["droppedFinalizer"]?.string
       options.disruption = json["disruption"]?.object.map {
         Disruption(reason: $0["reason"]?.string ?? "", message: $0["message"]?.string ?? "")
       }

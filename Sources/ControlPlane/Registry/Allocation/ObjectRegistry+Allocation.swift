@@ -12,7 +12,7 @@ extension ObjectRegistry {
   ///
   /// Kubernetes repairs allocations that lost their Service, as it writes the two one after the
   /// other. Only an unreadable Service leaves one: what a Service holds is a function of its
-  /// spec (`ServiceHoldings`), and every Txn that makes, changes or removes a spec compares the
+  /// spec (`ServiceAllocations`), and every Txn that makes, changes or removes a spec compares the
   /// Service and writes just what that function gains and loses.
   func allocate(
     for key: ObjectKey, _ object: inout JSONObject, replacing old: JSONObject? = nil,
@@ -25,53 +25,54 @@ extension ObjectRegistry {
     var families = ServiceFamilies(
       object["spec"]?.object ?? JSONObject(), replacing: before,
       configured: ranges.networks.map(\.family))
-    let objections = families.settle()
-    guard objections.isEmpty else { throw .invalid(.service, name: key.name, objections) }
-    var allocation = ServiceAllocation(
-      ranges: ranges, key: key, spec: families.spec, held: ServiceHoldings(before),
+    let familyErrors = families.resolve()
+    guard familyErrors.isEmpty else { throw .invalid(.service, name: key.name, familyErrors) }
+    var allocation = ServiceAllocator(
+      ranges: ranges, key: key, spec: families.spec, previous: ServiceAllocations(before),
       isNew: old == nil, view: view)
     let errors = try allocation.fill(&context.random)
     guard errors.isEmpty else { throw .invalid(.service, name: key.name, errors) }
     object["spec"] = .object(allocation.spec)
-    let holdings = ServiceHoldings(allocation.spec)
-    let held = ServiceHoldings(before)
+    let allocations = ServiceAllocations(allocation.spec)
+    let previous = ServiceAllocations(before)
     let value: JSONValue = [
       "kind": "Service", "namespace": .string(key.namespace), "name": .string(key.name),
       "uid": object["metadata"]?["uid"] ?? .null,
     ]
     var writes: [ObjectTransaction.Write] = []
-    let (oldKeys, newKeys) = (Set(held.keys), Set(holdings.keys))
-    for taken in holdings.keys where !oldKeys.contains(taken) {
-      transaction.compares.append(.init(key: taken.bytes, modRevision: 0))
-      writes.append(.put(key: taken, value: Bytes(value.text())))
+    let (oldKeys, newKeys) = (Set(previous.keys), Set(allocations.keys))
+    for allocated in allocations.keys where !oldKeys.contains(allocated) {
+      transaction.compares.append(.init(key: allocated.bytes, modRevision: 0))
+      writes.append(.put(key: allocated, value: Bytes(value.text())))
     }
-    for left in held.keys where !newKeys.contains(left) {
-      writes.append(.delete(key: left))
+    for released in previous.keys where !newKeys.contains(released) {
+      writes.append(.delete(key: released))
     }
     return writes
   }
 
   /// Frees a removed Service's addresses and node ports, and deletes its Endpoints.
-  func release(_ object: JSONObject, at place: ObjectKey, into transaction: inout ObjectTransaction)
-  {
-    guard place.kind == .service else { return }
-    for key in ServiceHoldings(object["spec"]?.object ?? JSONObject()).keys {
+  func release(
+    _ object: JSONObject, at serviceKey: ObjectKey, into transaction: inout ObjectTransaction
+  ) {
+    guard serviceKey.kind == .service else { return }
+    for key in ServiceAllocations(object["spec"]?.object ?? JSONObject()).keys {
       transaction.writes.append(.delete(key: key))
     }
     // A later Service of this name must not lead to these addresses. Only here is it known that
     // hand-written Endpoints have lost their Service, and do not wait for one.
-    let endpoints = ObjectKey(.endpoints, namespace: place.namespace, name: place.name)
+    let endpoints = ObjectKey(.endpoints, namespace: serviceKey.namespace, name: serviceKey.name)
     transaction.writes.append(.delete(key: .object(endpoints)))
   }
 }
 
 /// What a Service holds of the cluster's addresses and ports.
-struct ServiceHoldings {
+struct ServiceAllocations {
   private(set) var addresses: [String] = []
   private(set) var ports: [Int64] = []
 
   init(_ json: JSONObject) {
-    let spec = ServiceSpec(json)
+    let spec = ServiceSpecFields(json)
     if spec.needsAddress, !spec.isHeadless {
       for text in spec.addresses {
         // However it is written, an address is given once.
@@ -92,22 +93,23 @@ struct ServiceHoldings {
 }
 
 /// One Service on its way to what it asks for.
-struct ServiceAllocation {
+struct ServiceAllocator {
   let ranges: ServiceRanges
   let key: ObjectKey
   private(set) var spec: JSONObject
-  let held: ServiceHoldings
+  let previous: ServiceAllocations
   let isNew: Bool
   let view: ClusterView
 
   init(
-    ranges: ServiceRanges, key: ObjectKey, spec: JSONObject, held: ServiceHoldings, isNew: Bool,
+    ranges: ServiceRanges, key: ObjectKey, spec: JSONObject, previous: ServiceAllocations,
+    isNew: Bool,
     view: ClusterView
   ) {
     self.ranges = ranges
     self.key = key
     self.spec = spec
-    self.held = held
+    self.previous = previous
     self.isNew = isNew
     self.view = view
   }
@@ -123,26 +125,27 @@ struct ServiceAllocation {
 
   private func isAllocated(address: String) -> Bool {
     isReserved(.allocation(.clusterAddress, name: address))
-      || [.servicesWithAddress(address), .servicesWithOtherAddresses].flatMap(holdings).contains {
-        $0.addresses.contains(address)
-      }
+      || [.servicesWithAddress(address), .servicesWithNonCanonicalAddresses].flatMap(allocations)
+        .contains {
+          $0.addresses.contains(address)
+        }
   }
 
   private func isAllocated(port: Int64) -> Bool {
     isReserved(.allocation(.nodePort, name: String(port)))
-      || holdings(in: .servicesWithNodePort(port)).contains { $0.ports.contains(port) }
+      || allocations(in: .servicesWithNodePort(port)).contains { $0.ports.contains(port) }
   }
 
-  private func holdings(in group: ObjectGroup) -> [ServiceHoldings] {
+  private func allocations(in group: ObjectGroup) -> [ServiceAllocations] {
     view.members(of: group).filter { $0.objectKey != key }.map {
-      ServiceHoldings($0.json["spec"]?.object ?? JSONObject())
+      ServiceAllocations($0.json["spec"]?.object ?? JSONObject())
     }
   }
 
   /// Returns whether an allocation key exists and names another Service.
   private func isReserved(_ allocation: StoreKey) -> Bool {
-    guard let holder = view[allocation]?.json else { return false }
-    return holder["namespace"]?.string != key.namespace || holder["name"]?.string != key.name
+    guard let owner = view[allocation]?.json else { return false }
+    return owner["namespace"]?.string != key.namespace || owner["name"]?.string != key.name
   }
 
   // MARK: - Addresses
@@ -151,14 +154,14 @@ struct ServiceAllocation {
   private mutating func addresses(
     _ random: inout PRNG
   ) throws(Rejection) -> [FieldError] {
-    let read = ServiceSpec(spec)
+    let read = ServiceSpecFields(spec)
     guard read.needsAddress, !read.isHeadless else { return [] }
     var addresses = read.addresses
-    for (place, family) in read.families.enumerated() {
+    for (index, family) in read.families.enumerated() {
       // A Service may keep an address of a family that the cluster has lost.
       let networks = IPFamily(rawValue: family).map(ranges.networks(of:)) ?? []
       guard !networks.isEmpty else { continue }
-      if place >= addresses.count {
+      if index >= addresses.count {
         var free: String?
         for range in networks where free == nil {
           free = ServiceRanges.freeAddress(in: range, isDefault: range == networks[0], &random) {
@@ -170,8 +173,8 @@ struct ServiceAllocation {
           throw .failed("Internal error occurred: failed to allocate a serviceIP: range is full")
         }
         addresses.append(free)
-      } else if let reason = refusal(of: addresses[place], in: networks) {
-        let detail = "failed to allocate IP \(addresses[place]): \(reason)"
+      } else if let reason = rejectionReason(of: addresses[index], in: networks) {
+        let detail = "failed to allocate IP \(addresses[index]): \(reason)"
         return [.invalidSpec("clusterIPs", GoText.list(addresses), detail)]
       }
     }
@@ -181,10 +184,10 @@ struct ServiceAllocation {
   }
 
   /// Says why an address that the Service asks for is not to be had.
-  private func refusal(of text: String, in networks: [IPRange]) -> String? {
+  private func rejectionReason(of text: String, in networks: [IPRange]) -> String? {
     let address = IPAddress(literal: text)
-    if let address, held.addresses.contains(address.description) { return nil }
-    guard let address, networks.contains(where: { $0.offers(address) }) else {
+    if let address, previous.addresses.contains(address.description) { return nil }
+    guard let address, networks.contains(where: { $0.isAllocatable(address) }) else {
       return "the provided IP (\(text)) is not in the valid range. "
         + "The range of valid IPs is \(networks.map(\.description).joined(separator: ", "))"
     }
@@ -196,42 +199,45 @@ struct ServiceAllocation {
   private mutating func nodePorts(
     _ random: inout PRNG
   ) throws(Rejection) -> [FieldError] {
-    let read = ServiceSpec(spec)
+    let read = ServiceSpecFields(spec)
     var errors: [FieldError] = []
-    var own = Set(ServiceHoldings(spec).ports)
+    var own = Set(ServiceAllocations(spec).ports)
     var ports = read.ports
     // Ports of a new Service with one number, by TCP and by UDP, share a node port; those with
     // another number have another one (initNodePorts). Later changes are free to differ.
     var shared: [Int64: Int64] = [:]
     for port in read.ports where isNew {
-      guard let number = port["port"]?.int64, let asked = port["nodePort"]?.int64, asked != 0,
+      guard let number = port["port"]?.int64, let requested = port["nodePort"]?.int64,
+        requested != 0,
         shared[number] == nil
       else { continue }
-      shared[number] = asked
+      shared[number] = requested
     }
-    var taken: Set<Int64> = []
+    var allocated: Set<Int64> = []
     var seen: Set<Int64> = []
-    for (place, port) in read.ports.enumerated() {
+    for (index, port) in read.ports.enumerated() {
       let number = port["port"]?.int64 ?? 0
       let isFirst = seen.insert(number).inserted
-      if let asked = port["nodePort"]?.int64, asked != 0 {
-        let isTaken = (isFirst || asked != shared[number]) && !taken.insert(asked).inserted
+      if let requested = port["nodePort"]?.int64, requested != 0 {
+        let isDuplicate =
+          (isFirst || requested != shared[number]) && !allocated.insert(requested).inserted
         let reason =
-          isNew && isTaken ? "provided port is already allocated" : refusal(of: asked)
+          isNew && isDuplicate
+          ? "provided port is already allocated" : rejectionReason(of: requested)
         guard let reason else { continue }
-        errors.append(.invalidSpec("ports[\(place)].nodePort", String(asked), reason))
+        errors.append(.invalidSpec("ports[\(index)].nodePort", String(requested), reason))
       } else if read.needsNodePorts, var object = port.object {
         var given = shared[number]
         if given == nil { given = try freePort(&own, &random) }
         if isNew { shared[number] = given }
         object["nodePort"] = given.map { .number($0) }
-        ports[place] = .object(object)
+        ports[index] = .object(object)
       }
     }
     if ports != read.ports { spec["ports"] = .array(ports) }
     guard read.needsHealthPort else { return errors }
     if let number = spec["healthCheckNodePort"]?.int64, number != 0 {
-      if let reason = refusal(of: number) {
+      if let reason = rejectionReason(of: number) {
         errors.append(.invalidSpec("healthCheckNodePort", String(number), reason))
       }
     } else {
@@ -241,8 +247,8 @@ struct ServiceAllocation {
   }
 
   /// Why a port that the Service asks for is not to be had.
-  private func refusal(of port: Int64) -> String? {
-    if held.ports.contains(port) { return nil }
+  private func rejectionReason(of port: Int64) -> String? {
+    if previous.ports.contains(port) { return nil }
     guard ranges.nodePorts.contains(port) else {
       let range = "\(ranges.nodePorts.lowerBound)-\(ranges.nodePorts.upperBound)"
       return "provided port is not in the valid range. The range of valid ports is \(range)"

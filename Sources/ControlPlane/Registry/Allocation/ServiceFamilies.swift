@@ -21,13 +21,15 @@ struct ServiceFamilies {
     self.configured = configured.map(\.rawValue)
   }
 
-  private var read: ServiceSpec { ServiceSpec(spec) }
+  private var parsed: ServiceSpecFields { ServiceSpecFields(spec) }
   private var policy: String? { spec["ipFamilyPolicy"]?.string }
   private var isSingle: Bool { policy == "SingleStack" }
 
   /// A Service with neither an address nor a selector may have any family, because others say
   /// where it leads.
-  private var isOpen: Bool { read.isHeadless && spec["selector"]?.object?.isEmpty != false }
+  private var allowsAnyFamily: Bool {
+    parsed.isHeadless && spec["selector"]?.object?.isEmpty != false
+  }
 
   /// A Service that merely prefers two families stays as it is when the cluster gains or loses one.
   private var keepsPreference: Bool {
@@ -38,20 +40,20 @@ struct ServiceFamilies {
   }
 
   /// Completes the spec, or returns what is wrong with it.
-  mutating func settle() -> [FieldError] {
-    guard read.needsAddress, !keepsPreference else { return [] }
+  mutating func resolve() -> [FieldError] {
+    guard parsed.needsAddress, !keepsPreference else { return [] }
     if policy == nil {
       spec["ipFamilyPolicy"] =
-        isOpen && read.families.count != 1 ? "RequireDualStack" : "SingleStack"
+        allowsAnyFamily && parsed.families.count != 1 ? "RequireDualStack" : "SingleStack"
     }
     if isSingle { dropSecondFamily() }
-    var errors = contradictions
+    var errors = policyConflicts
     errors += inferFromAddresses()
-    if errors.isEmpty, !isOpen { errors = unconfigured }
+    if errors.isEmpty, !allowsAnyFamily { errors = unconfiguredFamilyErrors }
     guard errors.isEmpty else { return errors }
-    let asked = read.families
-    let offered = isOpen ? IPFamily.allCases.map(\.rawValue) : configured
-    let families = asked + offered.filter { !asked.contains($0) }
+    let requested = parsed.families
+    let offered = allowsAnyFamily ? IPFamily.allCases.map(\.rawValue) : configured
+    let families = requested + offered.filter { !requested.contains($0) }
     spec["ipFamilies"] = .strings(Array(families.prefix(isSingle ? 1 : 2)))
     return []
   }
@@ -64,7 +66,7 @@ struct ServiceFamilies {
   }
 
   /// Complains of lists that are too long for the policy, or were shortened against it.
-  private var contradictions: [FieldError] {
+  private var policyConflicts: [FieldError] {
     let lists = [
       (field: "clusterIPs", one: "cluster IP", many: "cluster IPs"),
       (field: "ipFamilies", one: "IP family", many: "IP families"),
@@ -83,26 +85,26 @@ struct ServiceFamilies {
 
   /// Names the families of the addresses that the user has chosen.
   private mutating func inferFromAddresses() -> [FieldError] {
-    for (place, text) in read.addresses.enumerated().dropFirst(read.families.count) {
+    for (index, text) in parsed.addresses.enumerated().dropFirst(parsed.families.count) {
       guard let family = IPAddress(literal: text)?.family.rawValue else { continue }
       guard configured.contains(family) else {
         let detail = "\(family) is not configured on this cluster"
-        return [.invalidSpec("clusterIPs[\(place)]", GoText.list(read.addresses), detail)]
+        return [.invalidSpec("clusterIPs[\(index)]", GoText.list(parsed.addresses), detail)]
       }
-      spec["ipFamilies"] = .strings(read.families + [family])
+      spec["ipFamilies"] = .strings(parsed.families + [family])
     }
     return []
   }
 
-  private var unconfigured: [FieldError] {
+  private var unconfiguredFamilyErrors: [FieldError] {
     var errors: [FieldError] = []
     if policy == "RequireDualStack", configured.count < 2 {
       errors.append(policyError("this cluster is not configured for dual-stack services"))
     }
-    for (place, family) in read.families.enumerated() where !configured.contains(family) {
+    for (index, family) in parsed.families.enumerated() where !configured.contains(family) {
       errors.append(
         .invalidSpec(
-          "ipFamilies[\(place)]", GoText.quoted(family), "not configured on this cluster"))
+          "ipFamilies[\(index)]", GoText.quoted(family), "not configured on this cluster"))
     }
     return errors
   }

@@ -19,7 +19,7 @@ public struct ServiceRanges: Equatable, Sendable {
   public static let published = ObjectKey(.serviceCIDR, name: "kubernetes")
 
   /// Free addresses are drawn from so many at the start of a range. A /64 has too many to count.
-  private static let drawnAddressesMax: UInt128 = 1 << 24
+  private static let allocatableAddressesMax: UInt128 = 1 << 24
 
   /// A network of another form, one of less than four addresses, or ports beyond 1...65535 are
   /// programmer errors: flags are checked where they are read.
@@ -75,10 +75,10 @@ public struct ServiceRanges: Equatable, Sendable {
   static func freeAddress(
     in range: IPRange, isDefault: Bool = true, _ random: inout PRNG, isAllocated: (String) -> Bool
   ) -> String? {
-    func text(_ place: Int) -> String { range.first.advanced(by: UInt128(place + 1)).description }
-    let count = Int(min(range.serviceAddressCount, drawnAddressesMax))
+    func text(_ index: Int) -> String { range.first.advanced(by: UInt128(index + 1)).description }
+    let count = Int(min(range.serviceAddressCount, allocatableAddressesMax))
     let offset = count < 16 ? 0 : min(max(16, count / 16), 256)
-    return freePlace(count, reserved: offset, &random) {
+    return freeIndex(count, reserved: offset, &random) {
       !(isDefault && ($0 == 0 || $0 == 9)) && !isAllocated(text($0))
     }.map(text)
   }
@@ -87,20 +87,20 @@ public struct ServiceRanges: Equatable, Sendable {
   func freePort(_ random: inout PRNG, isAllocated: (Int64) -> Bool) -> Int64? {
     let offset = nodePorts.count < 16 ? 0 : min(max(16, nodePorts.count / 32), 128)
     let first = nodePorts.lowerBound
-    return Self.freePlace(nodePorts.count, reserved: offset, &random) {
+    return Self.freeIndex(nodePorts.count, reserved: offset, &random) {
       !isAllocated(first + Int64($0))
     }.map { first + Int64($0) }
   }
 
   /// Beginning at a random place, so that nearly full ranges cost one walk.
-  private static func freePlace(
+  private static func freeIndex(
     _ count: Int, reserved: Int, _ random: inout PRNG, where isFree: (Int) -> Bool
   ) -> Int? {
     for band in [reserved..<count, 0..<reserved] where !band.isEmpty {
       let start = random.below(band.count)
       for step in 0..<band.count {
-        let place = band.lowerBound + (start + step) % band.count
-        if isFree(place) { return place }
+        let index = band.lowerBound + (start + step) % band.count
+        if isFree(index) { return index }
       }
     }
     return nil
@@ -111,7 +111,7 @@ extension IPRange {
   /// Services get neither the network's own address nor IPv4's broadcast address.
   fileprivate var serviceAddressCount: UInt128 { last.bits - first.bits - (family == .v4 ? 1 : 0) }
 
-  func offers(_ address: IPAddress) -> Bool {
+  func isAllocatable(_ address: IPAddress) -> Bool {
     contains(address) && address != first && address.bits - first.bits <= serviceAddressCount
   }
 }
@@ -125,7 +125,7 @@ extension IPAddress {
 
 extension Kind {
   public static let serviceCIDR: Kind = {
-    guard let kind = kept(plural: "servicecidrs") else { preconditionFailure("the kind is kept") }
+    guard let kind = stored(plural: "servicecidrs") else { preconditionFailure("the kind is kept") }
     return kind
   }()
 }

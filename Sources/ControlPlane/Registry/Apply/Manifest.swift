@@ -64,8 +64,8 @@ public struct ManifestProblem: Error, Equatable, Sendable {
 extension ManifestProblem: CustomStringConvertible {
   /// `web.yaml:5:3: spec.replicas: expected a whole number`
   public var description: String {
-    let place = "\(file == "-" ? "standard input" : file):\(position.line):\(position.column): "
-    return place + (path.isEmpty ? "" : path + ": ") + text
+    let location = "\(file == "-" ? "standard input" : file):\(position.line):\(position.column): "
+    return location + (path.isEmpty ? "" : path + ": ") + text
   }
 }
 

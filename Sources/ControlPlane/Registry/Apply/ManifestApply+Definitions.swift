@@ -17,20 +17,20 @@ extension ManifestApply {
 
   /// Returns the Txn that grants a definition its names, as an API server does after it has written
   /// one. It is nil where there is nothing to grant.
-  public static func settlement(
+  public static func establishTransaction(
     of name: String, in view: ClusterView, _ context: PlanContext
   ) -> ObjectTransaction? {
     var context = context
     // No API server is at hand to call webhooks, and the status follows from the spec alone.
     context.admission.isExempt = true
-    return DefinitionLife.settlement(of: name, in: view, ObjectRegistry(writer: ""), &context)
+    return CRDLifecycle.statusTransaction(of: name, in: view, ObjectRegistry(writer: ""), &context)
   }
 
-  static func settle(
+  static func establish(
     _ name: String, in view: inout ClusterView, at revision: Int64, _ context: PlanContext
   ) {
-    guard let transaction = settlement(of: name, in: view, context) else { return }
-    do throws(ClusterView.Refusal) {
+    guard let transaction = establishTransaction(of: name, in: view, context) else { return }
+    do throws(ClusterView.CompareFailure) {
       try view.apply(transaction, at: revision)
     } catch {
       preconditionFailure("a Txn does not fit the view that it was made from")
@@ -62,6 +62,6 @@ extension ManifestApply {
     let resolved = Manifest(
       kind: kind, served: kind, namespace: manifest.namespace, name: manifest.name,
       json: manifest.json, source: manifest.source)
-    return (resolved, stored.map { $0.seen(as: kind, custom.shown($0.json)) })
+    return (resolved, stored.map { $0.retyped(as: kind, custom.served($0.json)) })
   }
 }

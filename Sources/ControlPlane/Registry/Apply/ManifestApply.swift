@@ -17,8 +17,8 @@ public struct ManifestApply: Sendable {
 
   public enum Mode: Equatable, Sendable {
     case clientSide
-    /// `takesFields`: from other managers too.
-    case serverSide(takesFields: Bool)
+    /// `force`: from other managers too.
+    case serverSide(force: Bool)
   }
 
   public enum Outcome: String, Sendable {
@@ -57,14 +57,14 @@ public struct ManifestApply: Sendable {
     var keys: [ObjectKey] = []
     var seen: Set<ObjectKey> = []
     for manifest in manifests {
-      var wanted = [manifest.key]
+      var needed = [manifest.key]
       if !manifest.namespace.isEmpty {
-        wanted += [ObjectKey(.namespace, name: manifest.namespace), DefaultPodSecurity.key]
+        needed += [ObjectKey(.namespace, name: manifest.namespace), DefaultPodSecurity.key]
       }
       if let definition = manifest.kind.custom?.definition.object.objectKey {
-        wanted.append(definition)
+        needed.append(definition)
       }
-      for key in wanted where seen.insert(key).inserted { keys.append(key) }
+      for key in needed where seen.insert(key).inserted { keys.append(key) }
     }
     return keys
   }
@@ -73,23 +73,23 @@ public struct ManifestApply: Sendable {
   public func admissionPrefixes(of manifests: [Manifest]) -> [Bytes] {
     let namespaces = Set(manifests.map(\.namespace).filter { !$0.isEmpty }).sorted()
     var prefixes: [Bytes] = []
-    for collection in registry.admissionCollections + Self.moreCollections(manifests) {
+    for collection in registry.admissionCollections + Self.additionalCollections(manifests) {
       guard case .objects(let kind) = collection, kind.isNamespaced else {
         if collection != .objects(.namespace) { prefixes.append(collection.prefix) }
         continue
       }
-      prefixes += namespaces.map { Bytes("/registry/\(kind.folder)/\($0)/") }
+      prefixes += namespaces.map { Bytes("/registry/\(kind.directory)/\($0)/") }
     }
     return prefixes
   }
 
   /// What is read for kinds that users make and reconcilers do not.
-  private static func moreCollections(_ manifests: [Manifest]) -> [Collection] {
+  private static func additionalCollections(_ manifests: [Manifest]) -> [Collection] {
     let kinds = Set(manifests.map(\.kind))
     var collections: [Collection] = []
     if kinds.contains(.service) { collections += [.allocations, .objects(.serviceCIDR)] }
-    if let ingresses = Kind.kept(plural: "ingresses"), kinds.contains(ingresses),
-      let classes = Kind.kept(plural: "ingressclasses")
+    if let ingresses = Kind.stored(plural: "ingresses"), kinds.contains(ingresses),
+      let classes = Kind.stored(plural: "ingressclasses")
     {
       collections.append(.objects(classes))
     }
@@ -128,18 +128,18 @@ public struct ManifestApply: Sendable {
     let manager = FieldManager(
       name: fieldManager, operation: mode == .clientSide ? .update : .apply,
       apiVersion: manifest.served.apiVersion)
-    let writer = context.manager
+    let previousManager = context.manager
     context.manager = manager
-    defer { context.manager = writer }
-    let wanted: JSONObject
+    defer { context.manager = previousManager }
+    let desired: JSONObject
     switch mode {
-    case .clientSide: wanted = try Self.merged(manifest, into: current?.json)
-    case .serverSide(let takesFields):
-      wanted = try Self.applied(
-        manifest, to: current?.json, by: manager, takesFields: takesFields, at: context.now)
+    case .clientSide: desired = try Self.merged(manifest, into: current?.json)
+    case .serverSide(let force):
+      desired = try Self.applied(
+        manifest, to: current?.json, by: manager, force: force, at: context.now)
     }
     let intent: Intent =
-      current.map { .update(from: $0, to: wanted) } ?? .create(manifest.kind, wanted)
+      current.map { .update(from: $0, to: desired) } ?? .create(manifest.kind, desired)
     let transaction: ObjectTransaction
     var delegated: DelegatedStep?
     do throws(Rejection) {
@@ -211,14 +211,14 @@ public struct ManifestApply: Sendable {
         continue
       }
       revision += 1
-      do throws(ClusterView.Refusal) {
+      do throws(ClusterView.CompareFailure) {
         try view.apply(transaction, at: revision)
       } catch {
         preconditionFailure("a Txn does not fit the view that it was made from")
       }
       if manifest.kind == .customResourceDefinition {
         revision += 1
-        Self.settle(manifest.name, in: &view, at: revision, context)
+        Self.establish(manifest.name, in: &view, at: revision, context)
       }
     }
     return (view, problems)
@@ -238,7 +238,7 @@ public struct ManifestApply: Sendable {
 
   /// What the API server applies itself.
   private static func applied(
-    _ manifest: Manifest, to current: JSONObject?, by manager: FieldManager, takesFields: Bool,
+    _ manifest: Manifest, to current: JSONObject?, by manager: FieldManager, force: Bool,
     at now: WallTime
   ) throws(ManifestFailure) -> JSONObject {
     do throws(ApplyFailure) {
@@ -247,7 +247,7 @@ public struct ManifestApply: Sendable {
       return try ManagedFields.apply(
         KindVersion.stored(json, of: manifest.kind),
         to: current.map { ManagedFields.upgraded($0, to: manager) }, of: manifest.kind,
-        by: manager, force: takesFields, at: now)
+        by: manager, force: force, at: now)
     } catch {
       throw .notApplied(error)
     }
@@ -259,19 +259,19 @@ public struct ManifestApply: Sendable {
   ) throws(ManifestFailure) -> JSONObject {
     let type = Schema.kubernetes.type(of: manifest.served)
     guard let current else {
-      var wanted = LastApplied.annotated(manifest.json)
+      var desired = LastApplied.annotated(manifest.json)
       // What a file of an older object remembers says nothing of a new one (kubectl's helper).
-      wanted.edit("metadata") { $0["resourceVersion"] = nil }
+      desired.edit("metadata") { $0["resourceVersion"] = nil }
       return KindVersion.stored(
-        type?.decoded(wanted, dropsNullEntries: true) ?? wanted, of: manifest.kind)
+        type?.decoded(desired, dropsNullEntries: true) ?? desired, of: manifest.kind)
     }
-    let shown = KindVersion.shown(current, as: manifest.served)
+    let shown = KindVersion.served(current, as: manifest.served)
     let written = LastApplied.annotated(manifest.json)
     // A null takes away what is there.
-    let wanted =
+    let desired =
       type.map { written.keepingNulls(in: $0.decoded(written, dropsNullEntries: true)) } ?? written
     let patch = ThreeWayMerge.patch(
-      original: LastApplied.manifest(of: shown), modified: wanted, current: shown, type: type)
+      original: LastApplied.manifest(of: shown), modified: desired, current: shown, type: type)
     do throws(StrategicMergeError) {
       let merged = try StrategicMerge.apply(patch, to: shown, type: type)
       return KindVersion.stored(
@@ -289,7 +289,7 @@ extension JSONObject {
     for member in members {
       switch (member.value, other[member.name]) {
       case (.null, nil): result[member.name] = .null
-      case (let value, let now?): result[member.name] = value.keepingNulls(in: now)
+      case (let value, let otherValue?): result[member.name] = value.keepingNulls(in: otherValue)
       case (_, nil): continue
       }
     }
@@ -300,9 +300,10 @@ extension JSONObject {
 extension JSONValue {
   fileprivate func keepingNulls(in other: JSONValue) -> JSONValue {
     switch (self, other) {
-    case (.object(let object), .object(let now)): .object(object.keepingNulls(in: now))
-    case (.array(let elements), .array(let now)):
-      .array(zip(elements, now).map { $0.keepingNulls(in: $1) })
+    case (.object(let object), .object(let otherValue)):
+      .object(object.keepingNulls(in: otherValue))
+    case (.array(let elements), .array(let otherValue)):
+      .array(zip(elements, otherValue).map { $0.keepingNulls(in: $1) })
     default: other
     }
   }

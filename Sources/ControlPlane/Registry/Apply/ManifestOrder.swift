@@ -25,12 +25,12 @@ enum ManifestOrder {
 
   private static let ranks: [String: Int] = {
     var ranks: [String: Int] = [:]
-    for (place, plural) in first.enumerated() { ranks[plural] = place - first.count }
-    for (place, plural) in last.enumerated() { ranks[plural] = place + 1 }
+    for (index, plural) in first.enumerated() { ranks[plural] = index - first.count }
+    for (index, plural) in last.enumerated() { ranks[plural] = index + 1 }
     return ranks
   }()
 
-  static func rank(of kind: Kind) -> Int { ranks[kind.folder] ?? 0 }
+  static func rank(of kind: Kind) -> Int { ranks[kind.directory] ?? 0 }
 }
 
 extension ManifestApply {

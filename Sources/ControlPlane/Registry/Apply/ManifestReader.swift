@@ -73,11 +73,11 @@ public struct ManifestReader: Sendable {
       return readList(value, source)
     }
     let resource = types.table.resource(apiVersion: apiVersion, kind: kind)
-    guard let resource, let kept = resource.keptKind else {
-      return noteUnknown(apiVersion, kind, source)
+    guard let resource, let storedKind = resource.storedKind else {
+      return recordUnknownKind(apiVersion, kind, source)
     }
-    guard fits(object, resource.kind, source) else { return }
-    take(object, kept, served: resource.kind, source)
+    guard matchesSchema(object, resource.kind, source) else { return }
+    addManifest(object, storedKind, served: resource.kind, source)
   }
 
   private mutating func readList(_ list: JSONValue, _ source: Manifest.Source) {
@@ -108,13 +108,13 @@ public struct ManifestReader: Sendable {
     return nil
   }
 
-  private mutating func noteUnknown(
+  private mutating func recordUnknownKind(
     _ apiVersion: String, _ kind: String, _ source: Manifest.Source
   ) {
-    if let place = unknownKinds.firstIndex(where: {
+    if let index = unknownKinds.firstIndex(where: {
       $0.apiVersion == apiVersion && $0.name == kind
     }) {
-      return unknownKinds[place].count += 1
+      return unknownKinds[index].count += 1
     }
     unknownKinds.append(UnknownKind(apiVersion: apiVersion, name: kind, source))
   }
@@ -123,10 +123,10 @@ public struct ManifestReader: Sendable {
 
   /// Holds the object against its type, strictly: a field that the type does not have is most often
   /// a slip. What must be there, and which words a field may hold, the registry tells.
-  private mutating func fits(
+  private mutating func matchesSchema(
     _ object: JSONObject, _ kind: Kind, _ source: Manifest.Source
   ) -> Bool {
-    if let custom = kind.custom { return fits(object, custom, source) }
+    if let custom = kind.custom { return matchesSchema(object, custom, source) }
     guard let type = Schema.kubernetes.type(of: kind) else {
       preconditionFailure("the schema has no \(kind.name)")
     }
@@ -152,7 +152,7 @@ public struct ManifestReader: Sendable {
     return problems.count == before
   }
 
-  private mutating func fits(
+  private mutating func matchesSchema(
     _ object: JSONObject, _ custom: CustomVersion, _ source: Manifest.Source
   ) -> Bool {
     let before = problems.count
@@ -190,7 +190,7 @@ public struct ManifestReader: Sendable {
 
   // MARK: - Names
 
-  private mutating func take(
+  private mutating func addManifest(
     _ object: JSONObject, _ kind: Kind, served: Kind, _ source: Manifest.Source
   ) {
     let meta = object["metadata"]

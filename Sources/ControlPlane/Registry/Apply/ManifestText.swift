@@ -65,12 +65,12 @@ struct ManifestText: Sendable {
       if let cause = template(in: rest, start, Self.templates.dropLast()) {
         return cause
       }
-      let inFront = rest.indices.filter { place in
-        rest[..<place].last { $0 != " " }.map { ":-[{,".unicodeScalars.contains($0) } ?? true
+      let tokenStarts = rest.indices.filter { index in
+        rest[..<index].last { $0 != " " }.map { ":-[{,".unicodeScalars.contains($0) } ?? true
       }
-      for place in inFront {
-        let column = TextPosition(line: line, column: 1 + place - rest.startIndex)
-        if let cause = lookalike(in: rest[place...place], column, isName: false) { return cause }
+      for index in tokenStarts {
+        let column = TextPosition(line: line, column: 1 + index - rest.startIndex)
+        if let cause = lookalike(in: rest[index...index], column, isName: false) { return cause }
       }
     }
     return nil
@@ -104,11 +104,11 @@ struct ManifestText: Sendable {
     in scalars: ArraySlice<Unicode.Scalar>, _ start: TextPosition, isName: Bool
   ) -> Cause? {
     guard
-      let place = scalars.firstIndex(where: {
+      let index = scalars.firstIndex(where: {
         Self.looksLikeAnother($0) || isName && !$0.isASCII
       })
     else { return nil }
-    let scalar = scalars[place]
+    let scalar = scalars[index]
     let name = scalar.properties.name ?? scalar.properties.nameAlias ?? "control character"
     let number = String(scalar.value, radix: 16, uppercase: true)
     let padding = String(repeating: "0", count: max(0, 4 - number.count))
@@ -119,7 +119,7 @@ struct ManifestText: Sendable {
         ? "remove it" : "replace it with the ASCII equivalent"
     return Cause(
       position: TextPosition(
-        line: start.line, column: start.column + place - scalars.startIndex),
+        line: start.line, column: start.column + index - scalars.startIndex),
       found: String(Character(scalar)),
       text: "unexpected character U+\(padding)\(number) (\(name.lowercased())); \(advice)")
   }
@@ -154,18 +154,18 @@ struct ManifestText: Sendable {
     for (opening, closing, advice) in templates {
       let opening = Array(opening.unicodeScalars)
       guard
-        let place = scalars.indices.first(where: {
+        let index = scalars.indices.first(where: {
           scalars[$0...].starts(with: opening)
         })
       else { continue }
       var text = String.UnicodeScalarView()
-      for scalar in scalars[place...] {
+      for scalar in scalars[index...] {
         text.append(scalar)
         if String(text).hasSuffix(closing) { break }
       }
       return Cause(
         position: TextPosition(
-          line: start.line, column: start.column + place - scalars.startIndex),
+          line: start.line, column: start.column + index - scalars.startIndex),
         found: String(text), text: "\(String(text)) is a template expression; \(advice)")
     }
     return nil

@@ -17,7 +17,7 @@ public struct ResourceArgument: Equatable, Sendable {
     case nothing
     case unknown(String)
     /// A kind of Kubernetes that this cluster does not keep.
-    case notKept(Kind)
+    case notStored(Kind)
     /// `deploy/web` beside `pods`.
     case mixed
     case noName(String)
@@ -59,14 +59,14 @@ public struct ResourceArgument: Equatable, Sendable {
 
   /// The category `all`, of what is kept.
   private static func everything(in table: ResourceTable) -> [Kind] {
-    table.resources.filter { $0.isKept && $0.categories.contains("all") }.map(\.kind)
+    table.resources.filter { $0.isStored && $0.categories.contains("all") }.map(\.kind)
   }
 
   private static func kind(_ name: String, in table: ResourceTable) throws(Failure) -> Kind {
     guard let resource = table.resource(named: name) else {
       throw .unknown(name)
     }
-    guard resource.isKept else { throw .notKept(resource.kind) }
+    guard resource.isStored else { throw .notStored(resource.kind) }
     return resource.kind
   }
 }
@@ -75,10 +75,10 @@ extension ResourceArgument.Failure: CustomStringConvertible {
   /// As kubectl words it.
   public var description: String {
     switch self {
-    case .nothing: "You must specify the type of resource. Use one of: \(Self.kept)"
+    case .nothing: "You must specify the type of resource. Use one of: \(Self.storedKinds)"
     case .unknown(let name): "the server doesn't have a resource type \"\(name)\""
-    case .notKept(let kind):
-      "this cluster does not store \(kind.plural); supported types: \(Self.kept)"
+    case .notStored(let kind):
+      "this cluster does not store \(kind.plural); supported types: \(Self.storedKinds)"
     case .mixed:
       "there is no need to specify a resource type as a separate argument when passing arguments "
         + "in resource/name form (e.g. 'get resource/<resource_name>' instead of 'get resource "
@@ -91,7 +91,7 @@ extension ResourceArgument.Failure: CustomStringConvertible {
     }
   }
 
-  private static var kept: String { Kind.all.map(\.plural).joined(separator: ", ") }
+  private static var storedKinds: String { Kind.all.map(\.plural).joined(separator: ", ") }
 }
 
 extension Kind {

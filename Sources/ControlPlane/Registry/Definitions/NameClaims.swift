@@ -20,44 +20,46 @@ struct NameClaims {
 
   /// Takes the names that the others hold, and those that older ones are about to get.
   init(against own: CustomDefinition, in group: [CustomDefinition]) {
-    for other in group where other.isEstablished { hold(other.accepted) }
+    for other in group where other.isEstablished { reserve(other.accepted) }
     let older = group.filter { $0.object.createRevision < own.object.createRevision }
     for other in older.sorted(by: { $0.object.createRevision < $1.object.createRevision })
-    where !other.isEstablished || other.wanted != other.accepted {
+    where !other.isEstablished || other.requested != other.accepted {
       let outcome = outcome(for: other)
-      if other.isEstablished || outcome.conflict == nil { hold(outcome.accepted) }
+      if other.isEstablished || outcome.conflict == nil { reserve(outcome.accepted) }
     }
   }
 
-  private mutating func hold(_ names: DefinedNames) {
+  private mutating func reserve(_ names: DefinedNames) {
     resources.formUnion(names.resourceNames)
     kinds.formUnion(names.kindNames)
   }
 
   /// A name that is taken stays as the definition had it before.
   func outcome(for definition: CustomDefinition) -> Outcome {
-    let wanted = definition.wanted
+    let requested = definition.requested
     let held = definition.isEstablished ? definition.accepted : DefinedNames(nil)
     var outcome = Outcome(accepted: held)
     func claim<Name>(
       _ path: WritableKeyPath<DefinedNames, Name>, _ names: [String], _ reason: String,
       isKind: Bool = false
     ) {
-      let taken = isKind ? kinds : resources
+      let used = isKind ? kinds : resources
       let own = Set(isKind ? held.kindNames : held.resourceNames)
-      let texts = names.filter { taken.contains($0) && !own.contains($0) }.map {
+      let texts = names.filter { used.contains($0) && !own.contains($0) }.map {
         "\(GoText.quoted($0)) is already in use"
       }
-      guard !texts.isEmpty else { return outcome.accepted[keyPath: path] = wanted[keyPath: path] }
+      guard !texts.isEmpty else {
+        return outcome.accepted[keyPath: path] = requested[keyPath: path]
+      }
       let message = texts.count == 1 ? texts[0] : "[\(texts.joined(separator: ", "))]"
       outcome.conflict = (reason, message)
     }
-    claim(\.plural, [wanted.plural], "PluralConflict")
-    claim(\.aliases.singular, [wanted.aliases.singular], "SingularConflict")
-    claim(\.aliases.shortNames, wanted.aliases.shortNames, "ShortNamesConflict")
-    claim(\.kind, [wanted.kind], "KindConflict", isKind: true)
-    claim(\.listKind, [wanted.listKind], "ListKindConflict", isKind: true)
-    outcome.accepted.aliases.categories = wanted.aliases.categories
+    claim(\.plural, [requested.plural], "PluralConflict")
+    claim(\.aliases.singular, [requested.aliases.singular], "SingularConflict")
+    claim(\.aliases.shortNames, requested.aliases.shortNames, "ShortNamesConflict")
+    claim(\.kind, [requested.kind], "KindConflict", isKind: true)
+    claim(\.listKind, [requested.listKind], "ListKindConflict", isKind: true)
+    outcome.accepted.aliases.categories = requested.aliases.categories
     return outcome
   }
 }

@@ -8,12 +8,12 @@ extension ObjectRegistry {
   /// Returns the intent with a kind that carries its definition, and makes the Txn compare that
   /// definition. So no object is written under a schema that was replaced, and none is created once
   /// its definition is being deleted.
-  static func defined(
+  static func resolvingDefinition(
     _ intent: Intent, in view: ClusterView, into transaction: inout ObjectTransaction
   ) throws(Rejection) -> Intent {
     func rely(on kind: Kind?) {
       guard let definition = kind?.custom?.definition.object else { return }
-      transaction.expect(definition.key, modRevision: definition.modRevision)
+      transaction.addCompare(definition.key, modRevision: definition.modRevision)
     }
     func typed(_ object: StoredObject) -> StoredObject {
       let typed = view.types.typed(object)
@@ -24,14 +24,14 @@ extension ObjectRegistry {
     case .create(let kind, let json):
       guard kind.custom?.definition.object.meta.isBeingDeleted != true else {
         let name = json["metadata"]?["name"]?.string ?? ""
-        throw .forbidden(kind, name: name, reason: CustomDefinition.refusalWhileTerminating)
+        throw .forbidden(kind, name: name, reason: CustomDefinition.terminatingMessage)
       }
       rely(on: kind)
       return intent
     case .update(let old, let json): return .update(from: typed(old), to: json)
     case .updateStatus(let old, let json): return .updateStatus(from: typed(old), to: json)
     case .delete(let old, let options): return .delete(typed(old), options)
-    case .updateSubresource, .bind, .put, .mark, .putRecord, .remove: return intent
+    case .updateSubresource, .bind, .put, .putMarker, .putRecord, .remove: return intent
     }
   }
 
@@ -45,7 +45,7 @@ extension ObjectRegistry {
     }
     let isCurrent = stored["apiVersion"]?.string == custom.storageAPIVersion
     guard !isCurrent || custom.read(stored) != stored else { return }
-    transaction.expect(old.key, modRevision: old.modRevision)
+    transaction.addCompare(old.key, modRevision: old.modRevision)
     transaction.put(key, custom.version.normalized(old.json))
   }
 }

@@ -9,7 +9,7 @@ public import ReconcilerKit
 /// The budget's status may be out of date, so the transaction also compares the pods that must stay
 /// healthy.
 public enum VoluntaryEviction {
-  public enum Refusal: Error, Hashable, Sendable {
+  public enum Failure: Error, Hashable, Sendable {
     case severalBudgets
     /// The reconciler has not seen the budget's newest spec.
     case unprocessed(budget: String)
@@ -27,7 +27,7 @@ public enum VoluntaryEviction {
   public static func step(
     evicting pod: StoredObject, _ options: DeleteOptions = DeleteOptions(), in view: ClusterView,
     at now: WallTime
-  ) throws(Refusal) -> Step {
+  ) throws(Failure) -> Step {
     var options = options
     if options.disruption == nil {
       options.disruption = Disruption(
@@ -40,8 +40,8 @@ public enum VoluntaryEviction {
       budget.status.disruptionsAllowed, max(0, budget.status.desiredHealthy)
     )
     let healthy = budget.pods(in: view).filter(DisruptionBudget.isHealthy)
-    let staying = healthy.filter { $0.key != pod.key }
-    guard allowed > 0, staying.count >= desired else {
+    let remaining = healthy.filter { $0.key != pod.key }
+    guard allowed > 0, remaining.count >= desired else {
       throw .exhausted(
         budget: budget.stored.meta.name, desired: desired,
         healthy: min(Int64(healthy.count), budget.status.currentHealthy))
@@ -50,7 +50,7 @@ public enum VoluntaryEviction {
     var disrupted = budget.status.disruptedPods ?? JSONObject()
     disrupted[pod.meta.name] = .string(now.rfc3339)
     budget.status.disruptedPods = disrupted
-    let compared = staying.prefix(min(Int(desired), comparedPodsMax))
+    let compared = remaining.prefix(min(Int(desired), comparedPodsMax))
     return Step([budget.update, deletion], guards: compared.map(Guard.unchanged))
   }
 
@@ -65,19 +65,19 @@ public enum VoluntaryEviction {
   /// Returns nil if the pod's end disrupts nothing.
   public static func budgetToSpend(
     on pod: StoredObject, in view: ClusterView
-  ) throws(Refusal) -> DisruptionBudget? {
-    guard let facts = pod.pod, !facts.hasEnded, facts.phase != .pending, !pod.meta.isBeingDeleted
+  ) throws(Failure) -> DisruptionBudget? {
+    guard let info = pod.pod, !info.isTerminal, info.phase != .pending, !pod.meta.isBeingDeleted
     else { return nil }
     let budgets = DisruptionBudget.covering([pod], in: view)
     guard let budget = budgets.first else { return nil }
     guard budgets.count == 1 else { throw .severalBudgets }
-    if facts.isReady { return budget }
+    if info.isReady { return budget }
     let desired = max(0, budget.status.desiredHealthy)
     let isMet = desired > 0 && budget.status.currentHealthy >= desired
     return isMet || budget.spec.unhealthyPodEvictionPolicy == "AlwaysAllow" ? nil : budget
   }
 
-  private static func checkStatus(of budget: DisruptionBudget) throws(Refusal) {
+  private static func checkStatus(of budget: DisruptionBudget) throws(Failure) {
     let name = budget.stored.meta.name
     if budget.status.observedGeneration < budget.stored.meta.generation {
       throw .unprocessed(budget: name)

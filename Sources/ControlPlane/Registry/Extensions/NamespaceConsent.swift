@@ -6,7 +6,9 @@ public import ReconcilerKit
 /// Admission of the extensions that a namespace must allow with a label.
 public enum NamespaceConsent {
   /// Refuses a pod or a pod template with such an annotation that is new or changed.
-  static func check(_ object: JSONObject, _ attempt: ObjectRegistry.Attempt, in view: ClusterView)
+  static func check(
+    _ object: JSONObject, _ attempt: ObjectRegistry.WriteAttempt, in view: ClusterView
+  )
     throws(Rejection)
   {
     guard let path = PodSecurity.podPath(in: attempt.kind) else { return }
@@ -34,10 +36,10 @@ public enum NamespaceConsent {
     guard ContainerControl.Exec(command).user != nil,
       case .namespaceLabel(let label)? = ExtensionPermission(of: ContainerControl.anyUserVariable)
     else { return }
-    let settings = PodSettings(.object(pod.json), under: SecurityStandard())
+    let settings = PodSecurityChecks(.object(pod.json), under: SecurityStandard())
     let holders = [settings.spec] + settings.containers.filter { $0["name"]?.string == name }
     let setsIdentity = holders.contains { holder in
-      ["runAsUser", "runAsGroup"].contains { PodSettings.setting([$0], of: holder) != nil }
+      ["runAsUser", "runAsGroup"].contains { PodSecurityChecks.setting([$0], of: holder) != nil }
     }
     let labels = view[ObjectKey(.namespace, name: pod.meta.namespace)]?.meta.labels ?? [:]
     // A namespace that `keelson compose` has created belongs to the project's author.

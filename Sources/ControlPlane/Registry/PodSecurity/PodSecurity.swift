@@ -24,15 +24,15 @@ enum PodSecurity {
 
   /// Refuses a pod that breaks the enforced standard, and a namespace with wrong labels. A workload
   /// is never refused: its pods are.
-  static func judge(
-    _ object: JSONObject, _ attempt: ObjectRegistry.Attempt, in view: ClusterView,
+  static func validate(
+    _ object: JSONObject, _ attempt: ObjectRegistry.WriteAttempt, in view: ClusterView,
     notes: inout AdmissionNotes
   ) throws(Rejection) {
     let kind = attempt.kind
     let isEphemeral = attempt.subresource == Intent.Subresource.ephemeralContainers.rawValue
     guard !kind.isCustom, attempt.subresource.isEmpty || isEphemeral else { return }
     if kind == .namespace {
-      return try judge(namespace: object, replacing: attempt.old, in: view, notes: &notes)
+      return try validate(namespace: object, replacing: attempt.old, in: view, notes: &notes)
     }
     guard let path = podPath(in: kind) else { return }
     let namespace = object["metadata"]?["namespace"]?.string ?? ""
@@ -43,28 +43,30 @@ enum PodSecurity {
     if kind == .pod, let old = attempt.old, images(of: pod) == images(of: .object(old.json)) {
       return
     }
-    func breach(of standard: SecurityStandard) -> String? {
+    func violationMessage(of standard: SecurityStandard) -> String? {
       let violations = standard.violations(of: pod, in: view).map(\.description)
       return violations.isEmpty
         ? nil : "PodSecurity \"\(standard)\": \(violations.joined(separator: ", "))"
     }
     notes.auditAnnotations[SecurityLabels.prefix + "audit-violations"] =
-      breach(of: labels.audit).map { "would violate \($0)" }
+      violationMessage(of: labels.audit).map { "would violate \($0)" }
     if kind == .pod {
       notes.auditAnnotations[SecurityLabels.prefix + "enforce-policy"] = "\(labels.enforce)"
-      if let breach = breach(of: labels.enforce) {
+      if let violationMessage = violationMessage(of: labels.enforce) {
         let name = object["metadata"]?["name"]?.string ?? ""
-        throw .forbidden(kind, name: name, reason: "violates \(breach)")
+        throw .forbidden(kind, name: name, reason: "violates \(violationMessage)")
       }
     }
-    if let breach = breach(of: labels.warn) { notes.warnings.append("would violate \(breach)") }
+    if let violationMessage = violationMessage(of: labels.warn) {
+      notes.warnings.append("would violate \(violationMessage)")
+    }
   }
 
   private static func images(of pod: JSONValue) -> [JSONValue?] {
-    PodSettings(pod, under: SecurityStandard()).containers.map { $0["image"] }
+    PodSecurityChecks(pod, under: SecurityStandard()).containers.map { $0["image"] }
   }
 
-  private static func judge(
+  private static func validate(
     namespace: JSONObject, replacing old: StoredObject?, in view: ClusterView,
     notes: inout AdmissionNotes
   ) throws(Rejection) {
@@ -83,8 +85,8 @@ enum PodSecurity {
     let hadLevel = old.meta.labels[SecurityLabels.prefix + "enforce"] != nil
     let hasLevel = new.meta.labels[SecurityLabels.prefix + "enforce"] != nil
     let (now, was) = (labels.enforce, hasLevel && !hadLevel ? SecurityStandard() : before.enforce)
-    let isEased = was.level == .restricted && now.minorVersion == was.minorVersion
-    guard now != was, now.level != .privileged, !isEased else { return }
+    let isRelaxed = was.level == .restricted && now.minorVersion == was.minorVersion
+    guard now != was, now.level != .privileged, !isRelaxed else { return }
     notes.warnings += warnings(aboutPodsIn: name, under: now, view)
   }
 
@@ -136,7 +138,8 @@ enum PodSecurity {
     return warnings
       + names.map { reasons, names in
         let others = names.count - 1
-        let more = others == 0 ? "" : " (and \(others) \(PodSettings.plural("other pod", others)))"
+        let more =
+          others == 0 ? "" : " (and \(others) \(PodSecurityChecks.plural("other pod", others)))"
         return "\(names.min() ?? "")\(more): \(reasons)"
       }.sorted()
   }

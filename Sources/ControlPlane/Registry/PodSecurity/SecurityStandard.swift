@@ -17,9 +17,9 @@ struct SecurityStandard: Equatable, CustomStringConvertible {
   func isAtLeast(_ minor: Int) -> Bool { minorVersion ?? .max >= minor }
 
   /// Returns what a pod or a pod template does that the standard forbids, in Kubernetes' order.
-  func violations(of pod: JSONValue, in view: ClusterView) -> [PodSettings.Violation] {
+  func violations(of pod: JSONValue, in view: ClusterView) -> [PodSecurityChecks.Violation] {
     guard level != .privileged else { return [] }
-    var pod = PodSettings(pod, under: self)
+    var pod = PodSecurityChecks(pod, under: self)
     pod.runtimeHandler = pod.spec["runtimeClassName"]?.string.map { name in
       view[ObjectKey(.runtimeClass, name: name)]?.json["handler"]?.string ?? name
     }
@@ -48,12 +48,12 @@ struct SecurityLabels {
       labels[Self.prefix + "enforce"] = .string(DefaultPodSecurity.level(in: view).rawValue)
     }
     guard labels.members.contains(where: { $0.name.hasPrefix(Self.prefix) }) else { return }
-    enforce = read("enforce", labels, ifWrong: .restricted)
-    let isEnforceGood = !errors.contains { $0.path.hasSuffix("enforce]") }
-    audit = read("audit", labels, ifWrong: .privileged)
-    warn = read("warn", labels, ifWrong: .privileged)
+    enforce = read("enforce", labels, ifInvalid: .restricted)
+    let isEnforceValid = !errors.contains { $0.path.hasSuffix("enforce]") }
+    audit = read("audit", labels, ifInvalid: .privileged)
+    warn = read("warn", labels, ifInvalid: .privileged)
     // The writer of a workload should hear that its pods will be refused.
-    guard isEnforceGood, labels[Self.prefix + "warn"] == nil else { return }
+    guard isEnforceValid, labels[Self.prefix + "warn"] == nil else { return }
     warn.level = enforce.level
     if labels[Self.prefix + "warn-version"] == nil { warn.minorVersion = enforce.minorVersion }
   }
@@ -61,26 +61,26 @@ struct SecurityLabels {
   var restrictsNothing: Bool { [enforce, audit, warn].allSatisfy { $0.level == .privileged } }
 
   private mutating func read(
-    _ mode: String, _ labels: JSONObject, ifWrong fallback: SecurityStandard.Level
+    _ mode: String, _ labels: JSONObject, ifInvalid fallback: SecurityStandard.Level
   ) -> SecurityStandard {
     var standard = SecurityStandard()
     if let text = labels[Self.prefix + mode]?.string {
       let level = SecurityStandard.Level(rawValue: text)
       standard.level = level ?? fallback
-      if level == nil { refuse(mode, text, "must be one of privileged, baseline, restricted") }
+      if level == nil { addError(mode, text, "must be one of privileged, baseline, restricted") }
     }
     if let text = labels[Self.prefix + mode + "-version"]?.string, text != "latest" {
       standard.minorVersion = Int(text.dropFirst(3)).flatMap {
         $0 >= 0 && text == "v1.\($0)" ? $0 : nil
       }
       if standard.minorVersion == nil {
-        refuse(mode + "-version", text, "must be \"latest\" or \"v1.x\"")
+        addError(mode + "-version", text, "must be \"latest\" or \"v1.x\"")
       }
     }
     return standard
   }
 
-  private mutating func refuse(_ label: String, _ text: String, _ detail: String) {
+  private mutating func addError(_ label: String, _ text: String, _ detail: String) {
     errors.append(
       FieldError(
         path: "metadata.labels[\(Self.prefix)\(label)]", type: .invalid,

@@ -42,8 +42,8 @@ public enum ArchiveIndex {
   public static func entries(docker bytes: Bytes) throws(ImageError) -> [Entry] {
     (try JSONValue(bytes, as: dockerPath).array ?? []).flatMap { entry in
       let content = Content.files(
-        configuration: entry["Config"]?.string ?? "", layers: entry.texts("Layers"))
-      let names: [String?] = entry.texts("RepoTags")
+        configuration: entry["Config"]?.string ?? "", layers: entry.strings("Layers"))
+      let names: [String?] = entry.strings("RepoTags")
       return (names.isEmpty ? [nil] : names).map { Entry(name: $0, content: content) }
     }
   }
@@ -51,10 +51,10 @@ public enum ArchiveIndex {
   public static func path(of blob: Descriptor) -> String { "blobs/sha256/" + blob.digest.hex }
 
   /// An image on its way into an archive; `blob` points to its manifest.
-  public typealias Saved = (name: ImageReference, blob: Descriptor, manifest: ImageManifest)
+  public typealias ExportedImage = (name: ImageReference, blob: Descriptor, manifest: ImageManifest)
 
   /// The files beside the blobs that make one archive readable in both formats.
-  public static func files(for images: [Saved]) -> [(path: String, contents: Bytes)] {
+  public static func files(for images: [ExportedImage]) -> [(path: String, contents: Bytes)] {
     let oci = images.map { image in
       let name = JSONValue.string(image.name.description)
       return image.blob.json(
@@ -64,8 +64,8 @@ public enum ArchiveIndex {
       let tags: [ImageReference] = if case .tag = image.name.version { [image.name] } else { [] }
       return [
         "Config": .string(path(of: image.manifest.configuration)),
-        "RepoTags": JSONValue(texts: tags),
-        "Layers": JSONValue(texts: image.manifest.layers.map(path)),
+        "RepoTags": JSONValue(strings: tags),
+        "Layers": JSONValue(strings: image.manifest.layers.map(path)),
       ]
     }
     let documents: [(String, JSONValue)] = [

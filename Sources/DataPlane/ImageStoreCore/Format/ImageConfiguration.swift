@@ -15,8 +15,8 @@ public struct ImageConfiguration: Sendable {
   public init(diffID: ContentDigest, command: [String], environment: [String]) {
     document = [
       "architecture": .string(Platform.host.architecture), "os": .string(Platform.host.system),
-      "config": ["Env": JSONValue(texts: environment), "Cmd": JSONValue(texts: command)],
-      "rootfs": ["type": "layers", "diff_ids": JSONValue(texts: [diffID])],
+      "config": ["Env": JSONValue(strings: environment), "Cmd": JSONValue(strings: command)],
+      "rootfs": ["type": "layers", "diff_ids": JSONValue(strings: [diffID])],
     ]
   }
 
@@ -28,14 +28,14 @@ public struct ImageConfiguration: Sendable {
   public func diffIDs(
     of manifest: ImageManifest, on platform: Platform
   ) throws(ImageError) -> [ContentDigest] {
-    if let own = Platform(document), own.system != platform.system {
-      throw .wrongPlatform(wanted: platform, offered: [own])
+    if let imagePlatform = Platform(document), imagePlatform.system != platform.system {
+      throw .wrongPlatform(expected: platform, available: [imagePlatform])
     }
     // Another type would give the layers another meaning (config.md, rootfs).
     if let type = document["rootfs"]?["type"]?.string, type != "layers" {
       throw .malformed(Self.subject, reason: "its rootfs.type is \(type), expected \"layers\"")
     }
-    let digests = (document["rootfs"]?.texts("diff_ids") ?? []).compactMap { ContentDigest($0) }
+    let digests = (document["rootfs"]?.strings("diff_ids") ?? []).compactMap { ContentDigest($0) }
     guard digests.count == manifest.layers.count else {
       throw .malformed(
         Self.subject, reason: "it has \(digests.count) diff_ids for \(manifest.layers.count) layers"
@@ -45,16 +45,17 @@ public struct ImageConfiguration: Sendable {
   }
 
   /// Describes a stored image to the containers that use it.
-  public func describe(_ stored: StoredImage, layerPath: (ContentDigest) -> String) -> LocalImage {
+  public func localImage(_ stored: StoredImage, layerPath: (ContentDigest) -> String) -> LocalImage
+  {
     let defaults = document["config"] ?? .null
     var image = LocalImage(id: stored.id.description)
     image.digestName = "\(stored.repository)@\(stored.digest)"
     image.layers = stored.diffIDs.map(layerPath)
     image.sizeBytes = stored.sizeBytes
-    image.entrypoint = defaults.texts("Entrypoint")
-    image.command = defaults.texts("Cmd")
-    image.environment = defaults.texts("Env")
-    image.workingFolder = defaults["WorkingDir"]?.string ?? ""
+    image.entrypoint = defaults.strings("Entrypoint")
+    image.command = defaults.strings("Cmd")
+    image.environment = defaults.strings("Env")
+    image.workingDirectory = defaults["WorkingDir"]?.string ?? ""
     image.user = defaults["User"]?.string ?? ""
     image.stopSignal = defaults["StopSignal"]?.string ?? ""
     image.volumes = defaults["Volumes"]?.object?.members.map(\.name).sorted() ?? []

@@ -8,7 +8,7 @@ public struct ImageManifest: Equatable, Sendable {
   public let layers: [Descriptor]
 
   /// A tag leads to a manifest, or to an index that points to one for each platform.
-  public enum Reading: Equatable, Sendable {
+  public enum Parsed: Equatable, Sendable {
     case manifest(ImageManifest)
     case index(chosen: Descriptor)
   }
@@ -27,7 +27,7 @@ public struct ImageManifest: Equatable, Sendable {
     "application/vnd.oci.image.config.v1+json", "application/vnd.docker.container.image.v1+json",
   ]
 
-  public static func read(_ bytes: Bytes, for platform: Platform) throws(ImageError) -> Reading {
+  public static func read(_ bytes: Bytes, for platform: Platform) throws(ImageError) -> Parsed {
     let subject = "the manifest"
     let document = try JSONValue(bytes, as: subject)
     guard document["schemaVersion"]?.int64 == 2 else {
@@ -42,7 +42,7 @@ public struct ImageManifest: Equatable, Sendable {
         throw .malformed(
           subject, reason: "it has the fields of both an image index and an image manifest")
       }
-      return .index(chosen: try choose(among: entries, for: platform))
+      return .index(chosen: try selectManifest(among: entries, for: platform))
     }
     // Registries also hold charts and signatures. Old images call their configuration an octet
     // stream, so only a vendor's type tells.
@@ -68,15 +68,16 @@ public struct ImageManifest: Equatable, Sendable {
       && entry["artifactType"]?.string.map(imageTypes.contains) != false
   }
 
-  private static func choose(
-    among entries: [JSONValue], for wanted: Platform
+  private static func selectManifest(
+    among entries: [JSONValue], for platform: Platform
   ) throws(ImageError) -> Descriptor {
     let entries = entries.filter(isImage)
-    let ranked = entries.compactMap { entry in wanted.rank(ofEntry: entry).map { (entry, $0) } }
+    let ranked = entries.compactMap { entry in platform.rank(ofEntry: entry).map { (entry, $0) } }
     guard let best = ranked.min(by: { $0.1 < $1.1 }) else {
       // Attestations stand in an index under the system "unknown".
-      let offered = entries.compactMap { $0["platform"].flatMap(Platform.init) }
-      throw .wrongPlatform(wanted: wanted, offered: offered.filter { $0.system != "unknown" })
+      let available = entries.compactMap { $0["platform"].flatMap(Platform.init) }
+      throw .wrongPlatform(
+        expected: platform, available: available.filter { $0.system != "unknown" })
     }
     return try Descriptor(best.0)
   }

@@ -24,7 +24,7 @@ public enum LayerChange: Equatable, Sendable {
       }
       self = .whiteout(path.parent.appending(name))
     } else {
-      guard entry.kind == .folder || !path.isRoot else {
+      guard entry.kind == .directory || !path.isRoot else {
         throw .tar("the entry for the root path (/) is not a directory; rebuild the image")
       }
       var entry = entry

@@ -37,7 +37,7 @@ public struct LayerDirectories: Equatable, Sendable {
       found.isImplicit = record["implicit"]?.bool == true
       found.isOpaque = record["opaque"]?.bool == true
       found.hasWhiteouts = record["whiteouts"]?.bool == true
-      let (names, values) = (record.texts("names"), record.texts("values"))
+      let (names, values) = (record.strings("names"), record.strings("values"))
       for (name, value) in zip(names.map(Base64.decode), values.map(Base64.decode)) {
         guard let name, let value else { throw damaged }
         found.attributes[name] = value
@@ -56,8 +56,8 @@ public struct LayerDirectories: Equatable, Sendable {
       return [
         "path": .string(Base64.encode(path.bytes)), "implicit": .bool(found.isImplicit),
         "opaque": .bool(found.isOpaque), "whiteouts": .bool(found.hasWhiteouts),
-        "names": JSONValue(texts: attributes.map { Base64.encode($0.key) }),
-        "values": JSONValue(texts: attributes.map { Base64.encode($0.value) }),
+        "names": JSONValue(strings: attributes.map { Base64.encode($0.key) }),
+        "values": JSONValue(strings: attributes.map { Base64.encode($0.value) }),
       ]
     }
     return Bytes(JSONValue.array(records).text())

@@ -16,7 +16,7 @@ public struct MetadataLayerPlan {
   private var merged: [TarPath: [Int]]
 
   /// The result of looking up a path in a layer.
-  public enum Found: Equatable, Sendable {
+  public enum LookupResult: Equatable, Sendable {
     case nothing
     /// The entry has the directory's path without symbolic links, and no extended attributes.
     case directory(TarEntry)
@@ -25,7 +25,8 @@ public struct MetadataLayerPlan {
   }
 
   /// Looks up a path in the layer with the given index. Symbolic links resolve within that layer.
-  public typealias LookUp = (_ layer: Int, _ path: TarPath, _ followsLinks: Bool) throws -> Found
+  public typealias LookUp = (_ layer: Int, _ path: TarPath, _ followsLinks: Bool) throws ->
+    LookupResult
 
   private static let setGroupID: UInt32 = 0o2000
 
@@ -59,8 +60,8 @@ public struct MetadataLayerPlan {
 
   /// Computes the metadata of an implicit directory. That of its parent is already known.
   private mutating func inherit(_ path: TarPath, in layer: Int) throws {
-    guard let own = try directory(path, in: layer) else { return }
-    var result = own
+    guard let onDisk = try directory(path, in: layer) else { return }
+    var result = onDisk
     // mkdir(2) takes the group from a parent that has the set-group-ID bit.
     if let parent = inherited[layer][path.parent], parent.mode & Self.setGroupID != 0 {
       result.group = parent.group
@@ -69,21 +70,21 @@ public struct MetadataLayerPlan {
       let found = try lookUp(lower, path, true)
       if found == .nothing { continue }
       if case .directory(let entry) = found {
-        result = complete(entry, in: lower)
-        (result.path, result.modified) = (path, own.modified)
+        result = addingMetadata(entry, in: lower)
+        (result.path, result.modified) = (path, onDisk.modified)
       }
       break
     }
-    if result != own { inherited[layer][path] = result }
+    if result != onDisk { inherited[layer][path] = result }
   }
 
   private func directory(_ path: TarPath, in layer: Int) throws -> TarEntry? {
     guard case .directory(let entry) = try lookUp(layer, path, false) else { return nil }
-    return complete(entry, in: layer)
+    return addingMetadata(entry, in: layer)
   }
 
   /// Adds the metadata that lstat(2) does not report.
-  private func complete(_ entry: TarEntry, in layer: Int) -> TarEntry {
+  private func addingMetadata(_ entry: TarEntry, in layer: Int) -> TarEntry {
     var entry = entry
     entry.attributes = layers[layer][entry.path].attributes
     return inherited[layer][entry.path] ?? entry

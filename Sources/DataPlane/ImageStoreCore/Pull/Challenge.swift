@@ -5,23 +5,23 @@ struct Challenge: Equatable {
   private(set) var parameters: [String: String] = [:]
 
   /// Reads a field, which may hold several: `Basic realm="a", Bearer realm="b",service="c"`.
-  static func all(in field: String) -> [Challenge] {
+  static func parseAll(in field: String) -> [Challenge] {
     var challenges: [Challenge] = []
     var rest = field[...]
     while !rest.isEmpty {
       let head = rest.prefix { $0 != "=" && $0 != "," }
-      var words = head.split(whereSeparator: \.isWhitespace).map { $0.lowercased() }
+      var tokens = head.split(whereSeparator: \.isWhitespace).map { $0.lowercased() }
       rest = rest[head.endIndex...]
-      let name = rest.popFirst() == "=" ? words.popLast() : nil
-      if let scheme = words.first { challenges.append(Challenge(scheme: scheme)) }
+      let name = rest.popFirst() == "=" ? tokens.popLast() : nil
+      if let scheme = tokens.first { challenges.append(Challenge(scheme: scheme)) }
       guard let name, let last = challenges.indices.last else { continue }
-      let value = takeValue(from: &rest)
+      let value = readValue(from: &rest)
       challenges[last].parameters[name] = challenges[last].parameters[name] ?? value
     }
     return challenges
   }
 
-  private static func takeValue(from rest: inout Substring) -> String {
+  private static func readValue(from rest: inout Substring) -> String {
     var value = ""
     var isQuoted = false
     while let character = rest.popFirst() {

@@ -46,18 +46,18 @@ public struct PullPlan: Sendable {
 
   /// Advances to the next route that may succeed. If none is left, throws an error that lists the
   /// failure of each endpoint.
-  public mutating func failed(_ error: ImageError) throws(ImageError) {
+  public mutating func handleFailure(_ error: ImageError) throws(ImageError) {
     if case .host = error { throw error }
     if case .diskFull = error { throw error }
     let endpoint = routes.removeFirst().endpoint
     let failure = ImageError.EndpointFailure(endpoint: endpoint, error: error)
     if !failures.contains(failure) { failures.append(failure) }
-    if !Self.dependsOnUser(error) { routes.removeAll { $0.endpoint == endpoint } }
+    if !Self.dependsOnCredential(error) { routes.removeAll { $0.endpoint == endpoint } }
     if routes.isEmpty { throw .endpoints(failures, providerErrors: providerErrors) }
   }
 
   /// Some registries respond with "not found" to a user who lacks access to a repository.
-  private static func dependsOnUser(_ error: ImageError) -> Bool {
-    if case .refused(_, let status, _) = error { (400..<500).contains(status) } else { false }
+  private static func dependsOnCredential(_ error: ImageError) -> Bool {
+    if case .rejected(_, let status, _) = error { (400..<500).contains(status) } else { false }
   }
 }

@@ -14,10 +14,10 @@ public struct RegistryFetch: Sendable {
   private let resource: Resource
   private let isHead: Bool
   /// The URL of the resource at the endpoint.
-  private let home: URL
+  private let resourceURL: URL
   /// The URL that sent the last challenge, and the `Authorization` value that satisfies it.
-  private var challenger: URL
-  private var proof: String?
+  private var challengeURL: URL
+  private var authorizationHeader: String?
   /// The token service, while a token is being requested.
   private var realm: URL?
   /// The body of the token request, if it uses an identity token.
@@ -73,18 +73,20 @@ public struct RegistryFetch: Sendable {
     guard let url = URL(web: target, relativeTo: base) else {
       preconditionFailure("a valid name gives a valid URL")
     }
-    (self.url, home, challenger) = (url, url, url)
+    (self.url, resourceURL, challengeURL) = (url, url, url)
     self.route = route
     self.resource = resource
     self.isHead = isHead
-    proof = authorization
+    authorizationHeader = authorization
     usesRange = isBlob
     // A mirror that is down must not delay every pull from the next endpoint for long.
     retry = RetryPolicy(retriesMax: route.hasFallback && !isBlob ? 1 : 4)
   }
 
   /// The `Authorization` value that the endpoint has accepted. Later fetches can start with it.
-  public var authorization: String? { challenger.hasOrigin(of: home) ? proof : nil }
+  public var authorization: String? {
+    challengeURL.hasOrigin(of: resourceURL) ? authorizationHeader : nil
+  }
 
   /// Returns the next request. `storedBytes` is the amount of content that the caller already has.
   public mutating func request(storedBytes: Int64) -> Request {
@@ -92,8 +94,8 @@ public struct RegistryFetch: Sendable {
     var request = Request(
       method: "GET", url: url, fields: ["user-agent": Bytes("keelson/" + ProductVersion.text)])
     // Credentials are never sent to another scheme, host or port after a redirect.
-    let isSameOrigin = url.hasOrigin(of: realm ?? challenger)
-    if isSameOrigin, let value = realm == nil ? proof : credential?.basic {
+    let isSameOrigin = url.hasOrigin(of: realm ?? challengeURL)
+    if isSameOrigin, let value = realm == nil ? authorizationHeader : credential?.basic {
       request.fields.append("authorization", Bytes(value))
     }
     guard realm == nil else {
@@ -127,12 +129,12 @@ public struct RegistryFetch: Sendable {
     let document = JSONValue(lenient: body)
     switch status.rawValue {
     case 200:
-      try takeToken(from: document)
+      try storeToken(from: document)
       return .zero
     case 301, 302, 303, 307, 308:
       redirects += 1
       guard redirects <= Self.redirectsMax else { throw failure("too many redirects") }
-      try go(to: fields["location"]?.utf8 ?? "", allowsHTTP: realm == nil && hasKnownDigest)
+      try redirect(to: fields["location"]?.utf8 ?? "", allowsHTTP: realm == nil && hasKnownDigest)
       return .zero
     case 401 where !wasChallenged:
       if try respond(to: fields.values(of: "www-authenticate")) { return .zero }
@@ -151,7 +153,7 @@ public struct RegistryFetch: Sendable {
     }
     let message = ["details", "error_description"].compactMap { document[$0] }.first
     let detail = (document["errors"]?[0]?["message"] ?? message)?.string ?? status.reason
-    throw .refused(
+    throw .rejected(
       subject: subject, status: status.rawValue,
       detail: String(detail.prefix(200)) + (retryAfter.map { ", retry after \($0.goText)" } ?? ""))
   }
@@ -174,13 +176,13 @@ public struct RegistryFetch: Sendable {
   /// Names the current request in messages. It omits the query, which may contain a signature.
   public var subject: String {
     if realm != nil { return "requesting an access token from \(url.authority)" }
-    return resource.description + (url.hasOrigin(of: home) ? "" : " at \(url.authority)")
+    return resource.description + (url.hasOrigin(of: resourceURL) ? "" : " at \(url.authority)")
   }
 
   /// Whether a GET may succeed after a HEAD has failed with this error. Some registries do not
   /// implement HEAD.
   public static func retriesWithGet(after error: ImageError) -> Bool {
-    guard case .refused(_, let status, _) = error else { return false }
+    guard case .rejected(_, let status, _) = error else { return false }
     return status != 401 && !RetryPolicy.isTemporary(StatusCode(rawValue: status))
   }
 
@@ -193,15 +195,15 @@ public struct RegistryFetch: Sendable {
 
   /// The route's credential. The target of a redirect never gets it, even after a challenge.
   private var credential: RegistryCredential? {
-    challenger.hasOrigin(of: home) ? route.credential : nil
+    challengeURL.hasOrigin(of: resourceURL) ? route.credential : nil
   }
 
   /// Starts again at the endpoint, because the token and a signed redirect may have expired.
   private mutating func restart() {
-    (url, realm, wasChallenged, redirects) = (home, nil, false, 0)
+    (url, realm, wasChallenged, redirects) = (resourceURL, nil, false, 0)
   }
 
-  private mutating func go(to location: String, allowsHTTP: Bool = false) throws(ImageError) {
+  private mutating func redirect(to location: String, allowsHTTP: Bool = false) throws(ImageError) {
     guard !location.isEmpty, let next = URL(web: location, relativeTo: url) else {
       throw failure("the server redirected to an invalid URL")
     }
@@ -215,22 +217,22 @@ public struct RegistryFetch: Sendable {
 
   /// Prepares the request that satisfies a challenge. Returns false if there is none.
   private mutating func respond(to fields: [Bytes]) throws(ImageError) -> Bool {
-    (wasChallenged, challenger, proof) = (true, url, nil)
-    let challenges = fields.flatMap { Challenge.all(in: $0.name) }
+    (wasChallenged, challengeURL, authorizationHeader) = (true, url, nil)
+    let challenges = fields.flatMap { Challenge.parseAll(in: $0.name) }
     if let bearer = challenges.first(where: { $0.scheme == "bearer" }) {
       if case .bearerToken(let token)? = credential {
-        proof = "Bearer " + token
+        authorizationHeader = "Bearer " + token
       } else {
         try requestToken(bearer)
       }
       return true
     }
-    proof = credential?.basic
-    return proof != nil && challenges.contains { $0.scheme == "basic" }
+    authorizationHeader = credential?.basic
+    return authorizationHeader != nil && challenges.contains { $0.scheme == "basic" }
   }
 
   private mutating func requestToken(_ challenge: Challenge) throws(ImageError) {
-    guard let place = challenge.parameters["realm"] else {
+    guard let realmURL = challenge.parameters["realm"] else {
       throw failure("the server requires a token but did not specify the token service URL (realm)")
     }
     let scopes = challenge.parameters["scope"] ?? "repository:\(route.path):pull"
@@ -242,20 +244,20 @@ public struct RegistryFetch: Sendable {
       // OAuth 2.0 refresh token grant (RFC 6749 §6).
       let grant = [("grant_type", "refresh_token"), ("refresh_token", token)]
       tokenForm = encoded(grant + [("client_id", "keelson"), ("scope", scopes)] + service)
-      try go(to: place)
+      try redirect(to: realmURL)
     } else {
       tokenForm = nil
       let query = encoded(scopes.split(byte: " ").map { ("scope", String($0)) } + service)
-      try go(to: place + (place.contains("?") ? "&" : "?") + query)
+      try redirect(to: realmURL + (realmURL.contains("?") ? "&" : "?") + query)
     }
     realm = url
   }
 
-  private mutating func takeToken(from response: JSONValue) throws(ImageError) {
+  private mutating func storeToken(from response: JSONValue) throws(ImageError) {
     let tokens = ["token", "access_token"].compactMap { response[$0]?.string }
     guard let token = tokens.first(where: { !$0.isEmpty }), RegistryCredential.isToken(token)
     else { throw failure("the response does not contain a token") }
-    (proof, realm, url) = ("Bearer " + token, nil, challenger)
+    (authorizationHeader, realm, url) = ("Bearer " + token, nil, challengeURL)
   }
 
   private func failure(_ reason: String) -> ImageError {

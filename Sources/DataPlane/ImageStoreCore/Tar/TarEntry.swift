@@ -15,7 +15,7 @@ public struct TarEntry: Hashable, Sendable {
 
   public enum Kind: Hashable, Sendable {
     case file(sizeBytes: Int64)
-    case folder
+    case directory
     case symbolicLink(to: Bytes)
     case hardLink(to: TarPath)
     case characterDevice(major: UInt32, minor: UInt32)

@@ -30,8 +30,9 @@ struct TarHeader {
     precondition(block.count == Self.blockBytes, "a header is one block")
     self.block = block
     // Some old programs add up the bytes as signed numbers.
-    let (stated, sum) = (number(Field.checksum), Self.checksum(of: block))
-    guard stated == sum || stated == sum - 256 * Int64(block.count { $0 >= 0x80 }) else {
+    let (storedChecksum, sum) = (number(Field.checksum), Self.checksum(of: block))
+    guard storedChecksum == sum || storedChecksum == sum - 256 * Int64(block.count { $0 >= 0x80 })
+    else {
       throw .tar("a header has an invalid checksum; the file is corrupt or is not in tar format")
     }
   }
@@ -71,7 +72,7 @@ struct TarHeader {
   private func kind(of name: Bytes, _ records: [Bytes: Bytes]) throws(ImageError) -> TarEntry.Kind {
     let link = records["linkpath"]?.beforeZero ?? text(Field.link)
     switch type {
-    case "\0" where name.array.last == UInt8(ascii: "/"), "5": return .folder
+    case "\0" where name.array.last == UInt8(ascii: "/"), "5": return .directory
     case "\0", "0", "7": return .file(sizeBytes: try value(Field.size, or: records["size"]))
     case "1": return .hardLink(to: TarPath(bytes: link))
     case "2": return .symbolicLink(to: link)
@@ -108,8 +109,8 @@ struct TarHeader {
   private func text(_ field: Range<Int>) -> Bytes { Bytes(block)[field].beforeZero }
 
   private static func time(_ record: Bytes) -> Duration? {
-    let (whole, fraction) = record.name.cut(at: ".")
-    guard let seconds = Int64(whole) else { return nil }
+    let (integerPart, fraction) = record.name.cut(at: ".")
+    guard let seconds = Int64(integerPart) else { return nil }
     let nanoseconds = seconds < 0 ? nil : UInt32(((fraction ?? "") + "000000000").prefix(9))
     return .seconds(seconds) + .nanoseconds(nanoseconds ?? 0)
   }

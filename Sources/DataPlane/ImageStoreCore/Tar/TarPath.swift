@@ -13,11 +13,11 @@ public struct TarPath: Hashable, Comparable, Sendable, CustomStringConvertible {
 
   /// A `..` at the root refers to the root, as it does in a container.
   public init(bytes: Bytes) {
-    var kept: [Bytes] = []
+    var normalized: [Bytes] = []
     for part in Self.components(of: bytes.beforeZero) where part != "." {
-      if part == ".." { _ = kept.popLast() } else { kept.append(part) }
+      if part == ".." { _ = normalized.popLast() } else { normalized.append(part) }
     }
-    self.bytes = Bytes(Array(kept.map(\.array).joined(separator: [Self.slash])))
+    self.bytes = Bytes(Array(normalized.map(\.array).joined(separator: [Self.slash])))
   }
 
   /// Splits a path at its slashes, and keeps the components `.` and `..`.

@@ -7,7 +7,7 @@ public import Base
 /// Reads a tar in the formats ustar, pax and GNU, however its bytes are cut. It keeps no contents.
 public struct TarReader: Sendable {
   private var state = State.header
-  private var gathered = ByteBuffer()
+  private var buffer = ByteBuffer()
   /// Bytes to pass over before the next header.
   private var padding = 0
   /// These apply to the next entry.
@@ -31,7 +31,7 @@ public struct TarReader: Sendable {
     case extended(type: Unicode.Scalar, sizeBytes: Int)
     case sparseMap(sizeBytes: Int64, storedBytes: Int64)
     case contents(remainingBytes: Int64)
-    case ended
+    case finished
   }
 
   private static let recordBytesMax = 1 << 20
@@ -42,47 +42,51 @@ public struct TarReader: Sendable {
     var input = bytes
     while !input.isEmpty {
       switch state {
-      case .header where padding > 0: padding -= Self.take(padding, from: &input).count
+      case .header where padding > 0: padding -= Self.consume(padding, from: &input).count
       case .header:
-        if let block = gather(TarHeader.blockBytes, from: &input) { try begin(block, &events) }
+        if let block = accumulate(TarHeader.blockBytes, from: &input) {
+          try parseHeader(block, &events)
+        }
       case .extended(let type, let size):
-        if let text = gather(size, from: &input) { try note(text, type: type) }
+        if let text = accumulate(size, from: &input) { try parseExtendedHeader(text, type: type) }
       case .sparseMap(let size, let stored):
-        guard let block = gather(TarHeader.blockBytes, from: &input) else { break }
+        guard let block = accumulate(TarHeader.blockBytes, from: &input) else { break }
         let rest = stored - Int64(block.count)
         guard rest >= 0 else { throw SparseMap.invalid }
         state = .sparseMap(sizeBytes: size, storedBytes: rest)
-        if try sparseMap.read(block: block) { try beginSparse(size, storedBytes: rest, &events) }
+        if try sparseMap.read(block: block) {
+          try startSparseFile(size, storedBytes: rest, &events)
+        }
       case .contents(let remaining):
-        let part = Self.take(Int(remaining), from: &input)
+        let part = Self.consume(Int(remaining), from: &input)
         events.append(.contents(part))
-        expect(remaining - Int64(part.count), &events)
-      case .ended: return
+        expectContents(remaining - Int64(part.count), &events)
+      case .finished: return
       }
     }
   }
 
   /// Throws if the input ends within an entry. Some writers omit the closing zeros.
   public func finish() throws(ImageError) {
-    guard state == .ended || (state == .header && gathered.isEmpty && records.isEmpty) else {
+    guard state == .finished || (state == .header && buffer.isEmpty && records.isEmpty) else {
       throw .tar("it is truncated")
     }
   }
 
-  private static func take(_ count: Int, from input: inout Bytes) -> Bytes {
+  private static func consume(_ count: Int, from input: inout Bytes) -> Bytes {
     let part = input.prefix(min(count, input.count))
     input = input.dropFirst(part.count)
     return part
   }
 
-  private mutating func gather(_ count: Int, from input: inout Bytes) -> Bytes? {
-    gathered.write(Self.take(count - gathered.count, from: &input))
-    return gathered.count == count ? gathered.take() : nil
+  private mutating func accumulate(_ count: Int, from input: inout Bytes) -> Bytes? {
+    buffer.write(Self.consume(count - buffer.count, from: &input))
+    return buffer.count == count ? buffer.take() : nil
   }
 
-  private mutating func begin(_ block: Bytes, _ events: inout [Event]) throws(ImageError) {
+  private mutating func parseHeader(_ block: Bytes, _ events: inout [Event]) throws(ImageError) {
     guard block.firstOffset(where: { $0 != 0 }) != nil else {
-      state = .ended
+      state = .finished
       return
     }
     let header = try TarHeader(block.array)
@@ -106,24 +110,24 @@ public struct TarReader: Sendable {
     guard case .file = entry.kind, let sparseSize else {
       sparseMap = SparseMap()
       events.append(.begin(entry))
-      return expect(stored, &events)
+      return expectContents(stored, &events)
     }
     let size = try SparseMap.number(sparseSize.array)
     entry.kind = .file(sizeBytes: size)
     events.append(.begin(entry))
     state = .sparseMap(sizeBytes: size, storedBytes: stored)
-    if !isMapInContents { try beginSparse(size, storedBytes: stored, &events) }
+    if !isMapInContents { try startSparseFile(size, storedBytes: stored, &events) }
   }
 
-  private mutating func beginSparse(
+  private mutating func startSparseFile(
     _ sizeBytes: Int64, storedBytes: Int64, _ events: inout [Event]
   ) throws(ImageError) {
     segments = try sparseMap.segments(sizeBytes: sizeBytes, storedBytes: storedBytes).reversed()
     sparseMap = SparseMap()
-    expect(0, &events)
+    expectContents(0, &events)
   }
 
-  private mutating func expect(_ count: Int64, _ events: inout [Event]) {
+  private mutating func expectContents(_ count: Int64, _ events: inout [Event]) {
     var remaining = count
     while remaining == 0, let next = segments.popLast() {
       if next.holeBytes > 0 { events.append(.hole(sizeBytes: next.holeBytes)) }
@@ -133,18 +137,19 @@ public struct TarReader: Sendable {
     if remaining == 0 { events.append(.end) }
   }
 
-  private mutating func note(_ text: Bytes, type: Unicode.Scalar) throws(ImageError) {
+  private mutating func parseExtendedHeader(_ text: Bytes, type: Unicode.Scalar) throws(ImageError)
+  {
     state = .header
     switch type {
     case "L": records["path"] = text
     case "K": records["linkpath"] = text
-    case "x": try note(records: text)
+    case "x": try parse(records: text)
     default: break  // Global records are ignored, as containerd ignores them.
     }
   }
 
   /// Each record is `length key=value` and a line feed; the length counts all of that.
-  private mutating func note(records text: Bytes) throws(ImageError) {
+  private mutating func parse(records text: Bytes) throws(ImageError) {
     var rest = text
     while !rest.isEmpty {
       guard let space = rest.firstOffset(where: { $0 == UInt8(ascii: " ") }),

@@ -6,11 +6,11 @@ public enum TarWriter {
   private typealias Field = TarHeader.Field
 
   /// Two blocks of zeros end an archive.
-  public static let ending = Bytes([UInt8](repeating: 0, count: 2 * TarHeader.blockBytes))
+  public static let endOfArchive = Bytes([UInt8](repeating: 0, count: 2 * TarHeader.blockBytes))
   /// Eleven octal digits hold no more.
   private static let plainSizeMax: Int64 = (1 << 33) - 1
 
-  public static func folder(_ path: TarPath, mode: UInt32) -> Bytes {
+  public static func directory(_ path: TarPath, mode: UInt32) -> Bytes {
     header("\(path)/", type: "5", mode: mode)
   }
 
@@ -26,7 +26,7 @@ public enum TarWriter {
   }
 
   private static func padding(after size: Int64) -> Bytes {
-    ending.prefix(TarHeader.padding(after: size))
+    endOfArchive.prefix(TarHeader.padding(after: size))
   }
 
   private static func header(

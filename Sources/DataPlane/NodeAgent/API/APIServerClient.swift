@@ -31,12 +31,12 @@ final class APIServerClient {
       return (client(), client(), client())
     }
     recorder = CoreHost(EventRecorder(node: configuration.node), on: loop)
-    recorder.carryOut { [weak self] in self?.perform($0) }
+    recorder.setEffectHandler { [weak self] in self?.perform($0) }
   }
 
   /// Asks for a token. `completion` never runs within this call.
   func token(
-    _ request: TokenRequest, completion: @escaping (Result<AccountToken, HostFailure>) -> Void
+    _ request: PodTokenRequest, completion: @escaping (Result<IssuedToken, HostFailure>) -> Void
   ) {
     fetch(request.call, request.outcome, request.failure, completion: completion)
   }
@@ -69,8 +69,8 @@ final class APIServerClient {
 
   /// Sends a TokenReview or a SubjectAccessReview. `completion` never runs within this call.
   func review(
-    _ review: AccessReview,
-    completion: @escaping (Result<AccessReview.Result, HostFailure>) -> Void
+    _ review: NodeAccessReview,
+    completion: @escaping (Result<NodeAccessReview.Result, HostFailure>) -> Void
   ) {
     guard let clients else {
       let failure = HostFailure(
@@ -92,15 +92,16 @@ final class APIServerClient {
 
   /// Keeps pods from being scheduled to the devices of a driver that has left the node.
   func deleteResourceSlices(of driver: String) {
-    send(DRADriver.withdrawal(of: driver, from: node), by: clients?.events) { [logger] outcome in
+    send(DRADriver.deleteSlicesCall(of: driver, from: node), by: clients?.events) {
+      [logger] outcome in
       if case .success(let response) = outcome, response.status == .ok { return }
       logger.warn("failed to delete the ResourceSlices of a removed driver", ["driver": driver])
     }
   }
 
   /// Has the notice written as an Event a moment later, if there is an API server.
-  func record(_ notice: PodNotice) {
-    if clients != nil { recorder.take(.noticed(notice)) }
+  func record(_ event: PodEventRecord) {
+    if clients != nil { recorder.enqueue(.record(event)) }
   }
 
   func close() {
@@ -113,26 +114,27 @@ final class APIServerClient {
   private func perform(_ effect: EventRecorder.Effect) {
     switch effect {
     case .wake(let due): recorder.wake(at: due)
-    case .send(let call): send(call, by: clients?.events) { [weak self] in self?.eventAnswered($0) }
+    case .send(let call):
+      send(call, by: clients?.events) { [weak self] in self?.handleEventResponse($0) }
     }
   }
 
-  private func eventAnswered(_ outcome: HTTPClient.Outcome) {
+  private func handleEventResponse(_ outcome: HTTPClient.Outcome) {
     var status: Int?
-    var trouble: String?
+    var errorMessage: String?
     switch outcome {
     case .success(let response):
       let code = Int(response.status.rawValue)
       status = code
       // The recorder recovers from these two statuses.
-      if code >= 300, code != 404, code != 409 { trouble = response.body.prefix(300).text }
-    case .failure(let error): trouble = "\(error)"
+      if code >= 300, code != 404, code != 409 { errorMessage = response.body.prefix(300).text }
+    case .failure(let error): errorMessage = "\(error)"
     }
-    if let trouble, !areEventsFailing {
-      logger.warn("failed to send an Event to the API server", ["error": trouble])
+    if let errorMessage, !areEventsFailing {
+      logger.warn("failed to send an Event to the API server", ["error": errorMessage])
     }
-    areEventsFailing = trouble != nil
-    recorder.take(.answered(status: status))
+    areEventsFailing = errorMessage != nil
+    recorder.enqueue(.responseReceived(status: status))
   }
 
   private func send(

@@ -5,7 +5,7 @@ public import NodeAgentCore
 public struct AgentConfiguration: Sendable {
   public var node: String
   /// Everything the agent and its pods' supervisors keep lies below it.
-  public var folder: String
+  public var directory: String
   /// What the node reports as its InternalIP.
   public var address: String
   public var backoff: RestartBackoff
@@ -18,14 +18,14 @@ public struct AgentConfiguration: Sendable {
   /// Whether pods other than static ones may run as host processes.
   public var allowsHostProcesses = true
   /// Several nodes may share it.
-  public var imageFolder: String
+  public var imageDirectory: String
   /// Mirrors and credentials of registries, in the form of k3s. The file need not exist.
   public var registriesFile: String
   public var credentialProviders: CredentialProviders?
   /// The file of the network namespace from which images are pulled; nil for the agent's own.
   public var pullNetwork: String?
   /// The manifests of static pods lie here. The folder need not exist.
-  public var manifestFolder: String?
+  public var manifestDirectory: String?
   /// The directory for container logs. Nil selects the default, and an empty path selects the pod
   /// directories.
   public var podLogsDirectory: String?
@@ -46,23 +46,23 @@ public struct AgentConfiguration: Sendable {
   public var leaseSeconds: Int64 = 10
 
   public init(
-    node: String, folder: String, address: String, backoff: RestartBackoff = RestartBackoff(),
+    node: String, directory: String, address: String, backoff: RestartBackoff = RestartBackoff(),
     executable: String
   ) {
     self.node = node
-    self.folder = folder
+    self.directory = directory
     self.address = address
     self.backoff = backoff
     self.executable = executable
-    imageFolder = folder + "/images"
-    registriesFile = folder + "/registries.yaml"
+    imageDirectory = directory + "/images"
+    registriesFile = directory + "/registries.yaml"
   }
 
   /// Names the agent's process while it has a session with the store.
   public static let sessionName = "session"
 
-  var sessionPath: String { folder + "/" + Self.sessionName }
-  var podsFolder: String { NodeDirectory(folder).podsPath }
-  var lockPath: String { folder + "/lock" }
-  var leasePath: String { NodeDirectory(folder).leasePath }
+  var sessionPath: String { directory + "/" + Self.sessionName }
+  var podsDirectory: String { NodeDirectory(directory).podsPath }
+  var lockPath: String { directory + "/lock" }
+  var leasePath: String { NodeDirectory(directory).leasePath }
 }

@@ -79,8 +79,8 @@ public struct CredentialProviders: Sendable {
     let overridden = provider.environment.map(name)
     program.environment =
       Machine.environment.filter { !overridden.contains(name($0)) } + provider.environment
-    let run = try ProgramRun(program, input: provider.request(for: image), patience: Self.timeout)
-    guard run.hasSucceeded else { throw HostFailure(run.complaint) }
+    let run = try SubprocessRun(program, input: provider.request(for: image), timeout: Self.timeout)
+    guard run.hasSucceeded else { throw HostFailure(run.errorSummary) }
     return try provider.response(run.output, for: image)
   }
 }

@@ -11,7 +11,7 @@ struct DiskReserve {
   private static let bytes = 4 << 20
 
   /// Reserves the space, unless it is already reserved.
-  func hold() {
+  func allocate() {
     if Files.exists(path) { return }
     do throws(Errno) {
       try Files.open(path, [.write, .create]).write(Bytes([UInt8](repeating: 1, count: Self.bytes)))
@@ -24,7 +24,7 @@ struct DiskReserve {
   }
 
   /// Runs a write, and runs it once more with the reserve's room if the disk is full.
-  func backing(_ write: () throws(PodDirectoryError) -> Void) throws(PodDirectoryError) {
+  func retryingIfDiskFull(_ write: () throws(PodDirectoryError) -> Void) throws(PodDirectoryError) {
     do throws(PodDirectoryError) {
       try write()
     } catch .system(_, .noSpace) where Files.exists(path) {

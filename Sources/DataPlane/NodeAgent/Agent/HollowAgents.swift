@@ -14,35 +14,39 @@ public final class HollowAgents {
   /// Each node has a heartbeat under a lease of its own; the client's certificate must allow the
   /// keys of all of them, and the certificate of the port must name them all.
   public init(
-    _ nodes: [HollowNode.Configuration], port wanted: AgentPortConfiguration?, client: StoreClient,
+    _ nodes: [HollowNode.Configuration], port portConfiguration: AgentPortConfiguration?,
+    client: StoreClient,
     loop: EventLoop, logger: Logger
   ) throws(Errno) {
     self.logger = logger
-    port = if let wanted { try HollowPort(wanted, loop: loop, logger: logger) } else { nil }
+    port =
+      if let portConfiguration {
+        try HollowPort(portConfiguration, loop: loop, logger: logger)
+      } else { nil }
     agents = nodes.map { [port] node in
       var node = node
       node.port = port.map { Int($0.address.port) }
       return HollowAgent(node, client: client, loop: loop, logger: logger)
     }
-    let named = Dictionary(uniqueKeysWithValues: zip(nodes.map(\.agent.node), agents))
-    port?.usage = { named[$0]?.host.core.usage(at: Machine.wallTime()) }
+    let agentsByNode = Dictionary(uniqueKeysWithValues: zip(nodes.map(\.agent.node), agents))
+    port?.usage = { agentsByNode[$0]?.host.core.usage(at: Machine.wallTime()) }
   }
 
   public func start() {
-    for agent in agents { agent.host.take(.start) }
+    for agent in agents { agent.host.enqueue(.start) }
     logger.info("hollow nodes started", ["nodes": agents.count])
   }
 
   /// What ran is gone once `body` runs.
   public func stop(then body: @escaping () -> Void) {
     port?.close()
-    var left = agents.count
+    var remaining = agents.count
     for agent in agents {
       agent.onStopped = {
-        left -= 1
-        if left == 0 { body() }
+        remaining -= 1
+        if remaining == 0 { body() }
       }
-      agent.host.take(.stop)
+      agent.host.enqueue(.stop)
     }
   }
 }
@@ -61,19 +65,19 @@ private final class HollowAgent {
     self.logger = logger
     let host = CoreHost(HollowNode(node), on: loop)
     self.host = host
-    caller = StoreCaller(client: client, logger: logger) { host.take(.store($0)) }
-    host.carryOut { [weak self] in self?.perform($0) }
+    caller = StoreCaller(client: client, logger: logger) { host.enqueue(.store($0)) }
+    host.setEffectHandler { [weak self] in self?.perform($0) }
   }
 
   private func perform(_ effect: HollowNode.Effect) {
     switch effect {
     case .store(let effect): caller.perform(effect)
     case .wake(let due): host.wake(at: due)
-    case .note(let note):
+    case .log(let entry):
       logger.log(
-        note.isWarning ? .warn : .info, note.text, pairs: [["node", name]] + note.fields)
+        entry.isWarning ? .warn : .info, entry.text, pairs: [["node", name]] + entry.fields)
     // Hollow nodes speak to no API server.
-    case .notice: break
+    case .recordEvent: break
     case .stopped:
       host.close()
       caller.close()

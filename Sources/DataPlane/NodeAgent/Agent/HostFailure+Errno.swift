@@ -2,20 +2,22 @@ import Base
 import Linux
 import NodeAgentCore
 
-/// Runs system calls. Their error becomes a failure that reads "cannot `what`: the error".
+/// Runs system calls. Their error becomes a failure that reads "cannot `action`: the error".
 func trying<Value: ~Copyable>(
-  to what: @autoclosure () -> String, _ body: () throws(Errno) -> Value
+  to action: @autoclosure () -> String, _ body: () throws(Errno) -> Value
 ) throws(HostFailure) -> Value {
   do throws(Errno) {
     return try body()
   } catch {
-    throw HostFailure("cannot \(what()): \(error)")
+    throw HostFailure("cannot \(action()): \(error)")
   }
 }
 
 /// Runs system calls of which one error is to be expected, and returns nil for that one.
 @discardableResult
-func unless<Value>(_ expected: Errno, _ body: () throws(Errno) -> Value) throws(Errno) -> Value? {
+func ignoringErrno<Value>(_ expected: Errno, _ body: () throws(Errno) -> Value) throws(Errno)
+  -> Value?
+{
   do {
     return try body()
   } catch {
@@ -31,7 +33,7 @@ func readStateFile<Value>(
   let bytes = try trying(to: "read \(path)") { () throws(Errno) -> Bytes? in
     do throws(Errno) {
       return try Files.read(path)
-    } catch .notFound, .notFolder {
+    } catch .notFound, .notDirectory {
       return nil
     }
   }

@@ -9,30 +9,30 @@ final class ManifestDirectory {
   private let path: String
   private let node: String
   private let logger: Logger
-  private let tell: ([StaticPod]) -> Void
+  private let onChange: ([StaticPod]) -> Void
   private var watch: DirectoryWatchSource?
   private var timer: RepeatingTimer?
   /// By file name. A file that has become wrong keeps its pod, so a typing error stops nothing.
   private var pods: [String: StaticPod] = [:]
-  private var complaints: [String: String] = [:]
+  private var reportedErrors: [String: String] = [:]
 
   /// This finds a folder that is made later, and links whose targets change. It is the kubelet's
   /// `--file-check-frequency`.
   private static let interval = Duration.seconds(20)
-  private static let endings = [".yaml", ".yml", ".json"]
+  private static let fileExtensions = [".yaml", ".yml", ".json"]
   private static let fileBytesMax: UInt64 = 1 << 20
 
   init(
     _ path: String, node: String, loop: EventLoop, logger: Logger,
-    tell: @escaping ([StaticPod]) -> Void
+    onChange: @escaping ([StaticPod]) -> Void
   ) throws(Errno) {
     self.path = path
     self.node = node
     self.logger = logger
-    self.tell = tell
-    watch = try DirectoryWatchSource(loop: loop) { [weak self] _ in self?.read() }
-    timer = loop.scheduleRepeating(every: Self.interval) { [weak self] in self?.read() }
-    read()
+    self.onChange = onChange
+    watch = try DirectoryWatchSource(loop: loop) { [weak self] _ in self?.reload() }
+    timer = loop.scheduleRepeating(every: Self.interval) { [weak self] in self?.reload() }
+    reload()
   }
 
   func close() {
@@ -40,49 +40,51 @@ final class ManifestDirectory {
     timer?.cancel()
   }
 
-  private func read() {
+  private func reload() {
     var names: [String] = []
     do throws(Errno) {
       _ = try watch?.add(path)
       names = try Files.list(path).sorted()
     } catch {
-      guard error == .notFound else { return complain(of: "", "\(error)") }
+      guard error == .notFound else { return reportError(file: "", "\(error)") }
     }
     // Editors keep their copies under names with a dot or a further ending.
-    names = names.filter { !$0.hasPrefix(bytes: ".") && Self.endings.contains(where: $0.hasSuffix) }
+    names = names.filter {
+      !$0.hasPrefix(bytes: ".") && Self.fileExtensions.contains(where: $0.hasSuffix)
+    }
     pods = pods.filter { names.contains($0.key) }
     var distinct: [StaticPod] = []
     for name in names {
       guard let pod = readPod(name) ?? pods[name] else { continue }
       pods[name] = pod
-      if distinct.contains(where: { StaticPod.haveOneName($0.uid, pod.uid) }) {
-        complain(of: name, "another manifest file already defines a pod with the same name")
+      if distinct.contains(where: { StaticPod.haveSameName($0.uid, pod.uid) }) {
+        reportError(file: name, "another manifest file already defines a pod with the same name")
       } else {
         distinct.append(pod)
       }
     }
-    tell(distinct)
+    onChange(distinct)
   }
 
   private func readPod(_ name: String) -> StaticPod? {
     do {
       let status = try Files.status("\(path)/\(name)")
       guard status.kind == .file, status.size <= Self.fileBytesMax else {
-        complain(of: name, "the manifest must be a regular file of at most 1 MiB")
+        reportError(file: name, "the manifest must be a regular file of at most 1 MiB")
         return nil
       }
       return try StaticPod(manifest: try Files.read("\(path)/\(name)"), node: node) {
         Hex.encode(Digest.hash($0, .sha256).prefix(8))
       }
     } catch {
-      complain(of: name, (error as? StaticPod.Refusal)?.message ?? "\(error)")
+      reportError(file: name, (error as? StaticPod.ManifestError)?.message ?? "\(error)")
       return nil
     }
   }
 
   /// Logs a persistent error only once.
-  private func complain(of name: String, _ reason: String) {
-    guard complaints.updateValue(reason, forKey: name) != reason else { return }
+  private func reportError(file name: String, _ reason: String) {
+    guard reportedErrors.updateValue(reason, forKey: name) != reason else { return }
     logger.warn(
       "ignoring a static pod manifest", ["file": "\(path)/\(name)", "error": reason])
   }

@@ -27,7 +27,7 @@ extension NodeAgent {
     let isEnforced: Bool
     do throws(Errno) {
       capacity = try HostResources.pidCapacity() ?? 0
-      isEnforced = PodCgroups(hierarchy: try CgroupHierarchy.discover()).limitsPIDs
+      isEnforced = HostProcessCgroups(hierarchy: try CgroupHierarchy.discover()).limitsPIDs
     } catch {
       guard resources.requiresPIDLimits else { return nil }
       throw .system("cannot read the host's PID limits", error)
@@ -49,7 +49,7 @@ extension NodeAgent {
   func limitParentCgroup() {
     for setting in parentCgroupSettings {
       do throws(Errno) {
-        try CgroupHome.discover().apply(setting)
+        try ParentCgroup.discover().apply(setting)
       } catch {
         // The condition `LimitsUnkept` reports an agent that may not write cgroups.
         if [.notFound, .noDevice, .accessDenied].contains(error) { continue }

@@ -21,10 +21,10 @@ public final class NodeAgent {
   let configuration: AgentConfiguration
   let host: CoreHost<AgentCore>
   let logger: Logger
-  let supplier: PrerequisiteRunner
+  let prerequisiteRunner: PrerequisiteRunner
   private let loop: EventLoop
-  private let caller: StoreCaller
-  private let lookout: PressureMonitor
+  private let storeCaller: StoreCaller
+  private let pressureMonitor: PressureMonitor
   private let metrics: AgentMetrics
   private let archive: PodArchive
   /// It is nil on a node that enforces no network policies.
@@ -34,8 +34,8 @@ public final class NodeAgent {
   private var runtime: ProcessRuntime?
   private(set) var agentPort: AgentPort?
   private var manifests: ManifestDirectory?
-  private var reports: RepeatingTimer?
-  private var dnsWarnings: RepeatingTimer?
+  private var reportTimer: RepeatingTimer?
+  private var dnsWarningTimer: RepeatingTimer?
   /// It is nil until the agent has started.
   private(set) var storage: StorageMonitor?
   /// It is nil on a node that uses no CNI plugins.
@@ -48,15 +48,15 @@ public final class NodeAgent {
     /// Another agent is using the directory.
     case locked(String)
     case system(String, Errno)
-    case folder(PodDirectoryError)
+    case directory(PodDirectoryError)
     /// The host cannot enforce a setting.
     case configuration(String)
 
     public var message: String {
       switch self {
       case .locked(let path): "another node agent is using this directory: \(path) is locked"
-      case .system(let what, let errno): "\(what): \(errno)"
-      case .folder(let error): error.message
+      case .system(let operation, let errno): "\(operation): \(errno)"
+      case .directory(let error): error.message
       case .configuration(let message): message
       }
     }
@@ -87,7 +87,7 @@ public final class NodeAgent {
     let host = CoreHost(AgentCore(agent), on: loop)
     self.host = host
     metrics = AgentMetrics(configuration, host: host)
-    caller = StoreCaller(client: client, logger: logger) { host.take(.store($0)) }
+    storeCaller = StoreCaller(client: client, logger: logger) { host.enqueue(.store($0)) }
     registration = RegistrationWatch(
       node: configuration.node, client: client, loop: loop, logger: logger)
     do throws(Errno) {
@@ -95,34 +95,36 @@ public final class NodeAgent {
         configuration.network.enforcesPolicies
         ? try PolicyEnforcer(configuration, client: client, loop: loop, logger: logger) : nil
       self.policies = policies
-      try Files.makeFolders(configuration.podsFolder)
+      try Files.makeDirectories(configuration.podsDirectory)
       // Else all pods share one block group, where each new file is sought past all that just went.
-      Files.spreadFolders(in: configuration.podsFolder)
+      Files.spreadDirectories(in: configuration.podsDirectory)
       lock = try Files.open(configuration.lockPath, [.write, .create], mode: 0o600)
       guard try lock.tryLock() else { throw Errno.wouldBlock }
-      supplier = try PrerequisiteRunner(configuration, loop: loop, logger: logger) { uid, event in
+      prerequisiteRunner = try PrerequisiteRunner(configuration, loop: loop, logger: logger) {
+        uid, event in
         guard case .host(.addresses(let addresses)) = event, let policies else {
-          return host.take(.supply(uid: uid, event))
+          return host.enqueue(.prerequisite(uid: uid, event))
         }
-        policies.admit(uid, at: addresses) { refusal in
-          host.take(.supply(uid: uid, refusal.map { .host(.failed($0)) } ?? event))
+        policies.admit(uid, at: addresses) { failure in
+          host.enqueue(.prerequisite(uid: uid, failure.map { .host(.failed($0)) } ?? event))
         }
       }
-      archive = try PodArchive(of: NodeDirectory(configuration.folder), loop: loop, logger: logger)
-      lookout = try PressureMonitor(
-        configuration, host: host, images: supplier.images, loop: loop, logger: logger)
+      archive = try PodArchive(
+        of: NodeDirectory(configuration.directory), loop: loop, logger: logger)
+      pressureMonitor = try PressureMonitor(
+        configuration, host: host, images: prerequisiteRunner.images, loop: loop, logger: logger)
     } catch {
       if error == .wouldBlock { throw .locked(configuration.lockPath) }
-      throw .system(configuration.folder, error)
+      throw .system(configuration.directory, error)
     }
-    supplier.onPluginsChange = { [weak self] in self?.reportNode() }
+    prerequisiteRunner.onPluginsChange = { [weak self] in self?.reportNode() }
     registration.onChange = { [weak self] in self?.reportNode() }
-    supplier.apiServer.onResponse = metrics.countAPIRequest
-    host.carryOut { [weak self] in self?.perform($0) }
+    prerequisiteRunner.apiServer.onResponse = metrics.countAPIRequest
+    host.setEffectHandler { [weak self] in self?.perform($0) }
     host.onStep = { [weak self] _ in
       // A client that follows a log learns that its container has ended.
-      self?.agentPort?.recordsChanged()
-      self?.metrics.stepped()
+      self?.agentPort?.observedStateChanged()
+      self?.metrics.coreDidStep()
     }
   }
 
@@ -134,20 +136,22 @@ public final class NodeAgent {
         [weak self, host, metrics] events in
         for case .observed(let uid, _, _) in events {
           self?.limitParentCgroup()
-          metrics.recordChanged(of: uid)
+          metrics.observedStateChanged(of: uid)
         }
-        for case .called(let call, let outcome) in events { metrics.count(outcome, of: call) }
-        for event in events { host.take(.runtime(event)) }
+        for case .callCompleted(let call, let outcome) in events {
+          metrics.count(outcome, of: call)
+        }
+        for event in events { host.enqueue(.runtime(event)) }
       }
     } catch {
       throw .system("inotify", error)
     }
     self.runtime = runtime
-    let pods: [KeptPod]
+    let pods: [StoredPod]
     do throws(PodDirectoryError) {
-      pods = try runtime.inherited()
+      pods = try runtime.recoverPods()
     } catch {
-      throw .folder(error)
+      throw .directory(error)
     }
     archive.start(with: pods.map(\.uid))
     try listen()
@@ -156,18 +160,18 @@ public final class NodeAgent {
     logger.info("node agent started", ["node": configuration.node, "pods": pods.count])
     // First, so that what the node has is known before a pod is taken.
     reportNode()
-    lookout.start()
-    var inheritance = AgentCore.Inheritance(lease: savedLease(), pods: pods)
+    pressureMonitor.start()
+    var recoveredState = AgentCore.RecoveredState(lease: savedLease(), pods: pods)
     do throws(HostFailure) {
-      inheritance.stagedVolumes = Set(
-        try MountRecords(of: NodeDirectory(configuration.folder)).names())
+      recoveredState.stagedVolumes = Set(
+        try MountRecords(of: NodeDirectory(configuration.directory)).names())
     } catch {
       throw .configuration(error.message)
     }
-    host.take(.start(inheritance))
-    try followManifests()
-    reports = loop.scheduleRepeating(every: Self.nodeReportInterval) { [weak self] in
-      self?.supplier.images.collectGarbage()
+    host.enqueue(.start(recoveredState))
+    try watchManifests()
+    reportTimer = loop.scheduleRepeating(every: Self.nodeReportInterval) { [weak self] in
+      self?.prerequisiteRunner.images.collectGarbage()
       self?.runtime?.restoreReserve()
       self?.reportNode()
     }
@@ -177,29 +181,31 @@ public final class NodeAgent {
       throw .system("start a thread", error)
     }
     storage?.start(pods: { [host] in host.core.runningPods }) { [weak self] in self?.reportNode() }
-    dnsWarnings = loop.scheduleRepeating(every: .seconds(5)) { [supplier] in
-      for warning in supplier.work.network.takeDNSWarnings() { supplier.apiServer.record(warning) }
+    dnsWarningTimer = loop.scheduleRepeating(every: .seconds(5)) { [prerequisiteRunner] in
+      for warning in prerequisiteRunner.executor.network.drainDNSWarnings() {
+        prerequisiteRunner.apiServer.record(warning)
+      }
     }
   }
 
   /// The pods go on: their supervisors do not need the agent. Then `body` runs.
   public func stop(then body: @escaping () -> Void) {
     onStopped = body
-    host.take(.stop)
+    host.enqueue(.stop)
   }
 
-  private func startPolicies(for pods: [KeptPod]) throws(Failure) {
+  private func startPolicies(for pods: [StoredPod]) throws(Failure) {
     guard let policies else {
       do throws(Errno) {
-        try Files.removeTree(PolicyEnforcer.cachePath(in: configuration.folder))
-        return try PolicyKernel.removeTables(nodeFolder: configuration.folder)
+        try Files.removeTree(PolicyEnforcer.cachePath(in: configuration.directory))
+        return try KernelPolicyTable.removeTables(nodeDirectory: configuration.directory)
       } catch {
         throw .system("cannot remove the nftables table for network policies", error)
       }
     }
     policies.start(
       with: pods.map { pod in
-        let directory = PodDirectory("\(configuration.podsFolder)/\(pod.uid)")
+        let directory = PodDirectory("\(configuration.podsDirectory)/\(pod.uid)")
         // After a reboot, another pod may get these addresses.
         let isStale = PodNetwork.hasLostSandbox(directory)
         return (pod, isStale ? [] : PodNetwork.addresses(of: directory))
@@ -207,24 +213,26 @@ public final class NodeAgent {
   }
 
   private func monitorCNI() throws(Failure) {
-    guard configuration.network.cniConfigurationFolder != nil, configuration.runtime == .containers
+    guard configuration.network.cniConfigurationDirectory != nil,
+      configuration.runtime == .containers
     else { return }
     do throws(Errno) {
       cni = try CNIMonitor(
-        supplier.work.network, loop: loop, logger: logger, record: supplier.apiServer.record)
+        prerequisiteRunner.executor.network, loop: loop, logger: logger,
+        record: prerequisiteRunner.apiServer.record)
     } catch {
       throw .system("cannot start the threads for CNI plugins", error)
     }
     cni?.onChange = { [weak self] in self?.reportNode() }
   }
 
-  private func followManifests() throws(Failure) {
-    guard let path = configuration.manifestFolder else { return host.take(.staticPods([])) }
+  private func watchManifests() throws(Failure) {
+    guard let path = configuration.manifestDirectory else { return host.enqueue(.staticPods([])) }
     do throws(Errno) {
-      if path.hasPrefix(bytes: configuration.folder + "/") { try Files.makeFolders(path) }
+      if path.hasPrefix(bytes: configuration.directory + "/") { try Files.makeDirectories(path) }
       manifests = try ManifestDirectory(path, node: configuration.node, loop: loop, logger: logger)
       {
-        [host] in host.take(.staticPods($0))
+        [host] in host.enqueue(.staticPods($0))
       }
     } catch {
       throw .system(path, error)
@@ -232,18 +240,18 @@ public final class NodeAgent {
   }
 
   private func listen() throws(Failure) {
-    guard let wanted = configuration.agentPort else { return }
+    guard let portConfiguration = configuration.agentPort else { return }
     do throws(Errno) {
-      let places = OwnPods(host: host)
-      let pages = try NodeEndpoints(
+      let logLocator = AgentLogLocator(host: host)
+      let endpoints = try NodeEndpoints(
         configuration, host: host, metrics: metrics, archive: archive, loop: loop, logger: logger)
       let port = try AgentPort(
-        wanted, agent: configuration, places: places, pages: pages,
-        apiServer: supplier.apiServer, loop: loop, logger: logger.named("kubelet-api"))
+        portConfiguration, agent: configuration, logLocator: logLocator, endpoints: endpoints,
+        apiServer: prerequisiteRunner.apiServer, loop: loop, logger: logger.named("kubelet-api"))
       agentPort = port
       logger.info("serving container logs and streams", ["address": port.address])
     } catch {
-      throw .system("cannot listen on \(wanted.address)", error)
+      throw .system("cannot listen on \(portConfiguration.address)", error)
     }
   }
 
@@ -257,48 +265,49 @@ public final class NodeAgent {
   private func perform(_ effect: AgentCore.Effect) {
     policies?.observe(effect)
     switch effect {
-    case .store(let effect): caller.perform(effect)
+    case .store(let effect): storeCaller.perform(effect)
     case .runtime(let command):
       metrics.observe(command)
       runtime?.perform(command)
-    case .supply(let uid, let command): supplier.perform(command, for: uid)
-    case .volume(let name, let order):
-      supplier.perform(order, forVolume: name) { [weak self, host] outcome in
+    case .prerequisite(let uid, let command): prerequisiteRunner.perform(command, for: uid)
+    case .volume(let name, let operation):
+      prerequisiteRunner.perform(operation, forVolume: name) { [weak self, host] outcome in
         // The scheduler must see the remaining space before it places the next volume.
-        switch order {
-        case .make, .recover, .delete, .softDelete: self?.reportNode()
-        case .keep, .deleteIfEmpty, .use, .release: break
+        switch operation {
+        case .create, .recover, .delete, .softDelete: self?.reportNode()
+        case .retain, .deleteIfEmpty, .use, .release: break
         }
-        host.take(.volume(name: name, outcome))
+        host.enqueue(.volume(name: name, outcome))
       }
-    case .notice(let notice):
-      archive.note(notice)
-      supplier.apiServer.record(notice)
+    case .recordEvent(let event):
+      archive.record(event)
+      prerequisiteRunner.apiServer.record(event)
     case .saveLease(let lease): save(lease: lease)
-    case .markSession(let hasSession):
-      mark(hasSession: hasSession)
+    case .sessionChanged(let hasSession):
+      saveSessionState(hasSession: hasSession)
       if hasSession { registration.restart() }
-    case .markShutdown(let shutdown, let progress): lookout.mark(progress, of: shutdown)
-    case .survey(let survey): lookout.perform(survey)
+    case .shutdownProgress(let shutdown, let progress):
+      pressureMonitor.saveProgress(progress, of: shutdown)
+    case .scanUsage(let request): pressureMonitor.perform(request)
     case .wake(let due): host.wake(at: due)
-    case .note(let note):
-      logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
+    case .log(let entry):
+      logger.log(entry.isWarning ? .warn : .info, entry.text, pairs: entry.fields)
     case .stopped: finish()
     }
   }
 
   private func finish() {
     host.close()
-    caller.close()
-    supplier.close()
-    lookout.close()
+    storeCaller.close()
+    prerequisiteRunner.close()
+    pressureMonitor.close()
     policies?.close()
     registration.close()
-    dnsWarnings?.cancel()
+    dnsWarningTimer?.cancel()
     storage?.close()
     cni?.close()
     manifests?.close()
-    reports?.cancel()
+    reportTimer?.cancel()
     agentPort?.close()
     runtime?.close()
     archive.close { [self] in onStopped.take()?() }
@@ -323,10 +332,10 @@ public final class NodeAgent {
   }
 
   /// Records the session state for other processes, such as `keelson up`.
-  private func mark(hasSession: Bool) {
+  private func saveSessionState(hasSession: Bool) {
     do throws(Errno) {
-      if hasSession, let own = try ProcessIdentity.current() {
-        try Files.replace(configuration.sessionPath, with: own.line)
+      if hasSession, let process = try ProcessIdentity.current() {
+        try Files.replace(configuration.sessionPath, with: process.line)
       } else {
         try Files.removeTree(configuration.sessionPath)
       }
@@ -339,12 +348,12 @@ public final class NodeAgent {
 }
 
 /// The agent's pods, for its port.
-private struct OwnPods: LogPlaces {
+private struct AgentLogLocator: PodLogLocator {
   let host: CoreHost<AgentCore>
 
-  func logPlace(namespace: String, name: String) -> PodLogPlace? {
-    host.core.logPlace(namespace: namespace, name: name)
+  func logInfo(namespace: String, name: String) -> PodLogInfo? {
+    host.core.logInfo(namespace: namespace, name: name)
   }
 
-  func logPlace(uid: String) -> PodLogPlace? { host.core.logPlace(uid: uid) }
+  func logInfo(uid: String) -> PodLogInfo? { host.core.logInfo(uid: uid) }
 }

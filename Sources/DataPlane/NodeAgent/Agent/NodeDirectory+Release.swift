@@ -3,7 +3,7 @@ public import NodeAgentCore
 
 extension NodeDirectory {
   /// The troubles that `releaseHost` met.
-  public struct Remains {
+  public struct ReleaseResult {
     /// A process, a mount or the like may be left, and only the node's folder says which.
     public var failures: [HostFailure] = []
     /// A pod's network did not let it go. Its links have ended with its namespace all the same.
@@ -15,38 +15,39 @@ extension NodeDirectory {
   ///
   /// Neither the agent nor a supervisor may run. One pod's failure does not keep the others from
   /// being released, and the call may be repeated.
-  public func releaseHost() -> Remains {
-    let network = PodNetwork(NetworkSettings(), nodeFolder: path)
-    var remains = Remains()
+  public func releaseHost() -> ReleaseResult {
+    let network = PodNetwork(NetworkSettings(), nodeDirectory: path)
+    var result = ReleaseResult()
     do throws(HostFailure) {
-      for pod in try pods() { release(pod, from: network, noting: &remains) }
+      for pod in try pods() { release(pod, from: network, recordingFailuresIn: &result) }
       try ExternalVolumes.detachAll(of: self)
       for volume in try volumes() { try volume.unmount() }
       try network.removeAll()
       try trying(to: "remove the nftables table for network policies") { () throws(Errno) in
-        try PolicyKernel.removeTables(nodeFolder: path)
+        try KernelPolicyTable.removeTables(nodeDirectory: path)
       }
-      try ShutdownFiles(self).withdraw()
+      try ShutdownFiles(self).cancel()
     } catch {
-      remains.failures.append(error)
+      result.failures.append(error)
     }
-    return remains
+    return result
   }
 
-  private func release(_ pod: PodDirectory, from network: PodNetwork, noting remains: inout Remains)
-  {
+  private func release(
+    _ pod: PodDirectory, from network: PodNetwork, recordingFailuresIn result: inout ReleaseResult
+  ) {
     do throws(HostFailure) {
-      try ContainerRemains.remove(pod)
+      try ContainerCleanup.remove(pod)
       do throws(HostFailure) {
         try network.detach(pod)
       } catch {
         // A CNI plugin whose daemon was itself a pod would fail for ever.
-        remains.networkFailures.append(HostFailure("pod \(pod.uid): \(error.message)"))
+        result.networkFailures.append(HostFailure("pod \(pod.uid): \(error.message)"))
       }
       try VolumeDirectories(pod).unmount()
       try PodSandbox(pod).release()
     } catch {
-      remains.failures.append(HostFailure("pod \(pod.uid): \(error.message)"))
+      result.failures.append(HostFailure("pod \(pod.uid): \(error.message)"))
     }
   }
 }

@@ -10,16 +10,16 @@ public struct NodeDirectory: Sendable {
     self.path = path
   }
 
-  init(holding pod: PodDirectory) {
-    path = Files.folder(of: Files.folder(of: pod.path))
+  init(containing pod: PodDirectory) {
+    path = Files.directory(of: Files.directory(of: pod.path))
   }
 
   /// The same folder by a path without links and dots.
   var resolved: NodeDirectory {
     do throws(Errno) {
-      let folder = try Files.open(path, [.read, .folder])
-      defer { extendLifetime(folder) }
-      return NodeDirectory(try Files.linkTarget(folder.procPath))
+      let directory = try Files.open(path, [.read, .directory])
+      defer { extendLifetime(directory) }
+      return NodeDirectory(try Files.linkTarget(directory.procPath))
     } catch {
       // Whoever uses the folder meets the failure and reports it.
       return self
@@ -48,10 +48,10 @@ public struct NodeDirectory: Sendable {
       guard !Files.exists(leasePath), try pods().isEmpty else { return .process }
       return Self.defaultRuntime
     }
-    let mark = try trying(to: "read \(runtimePath)") { () throws(Errno) in
+    let contents = try trying(to: "read \(runtimePath)") { () throws(Errno) in
       try Files.read(runtimePath).text
     }
-    guard let runtime = RuntimeClass(rawValue: mark.filter { !$0.isWhitespace }) else {
+    guard let runtime = RuntimeClass(rawValue: contents.filter { !$0.isWhitespace }) else {
       throw HostFailure(
         "cannot determine how this node runs pods: the file \(runtimePath) is invalid; "
           + "start the node agent with --runtime containers or --runtime process")
@@ -59,19 +59,19 @@ public struct NodeDirectory: Sendable {
     return runtime
   }
 
-  public func remember(_ runtime: RuntimeClass) throws(HostFailure) {
+  public func saveRuntime(_ runtime: RuntimeClass) throws(HostFailure) {
     try trying(to: "write \(runtimePath)") { () throws(Errno) in
-      let mark = Bytes(runtime.rawValue + "\n")
+      let contents = Bytes(runtime.rawValue + "\n")
       // An agent has to start on a full disk too.
-      if Files.exists(runtimePath), try Files.read(runtimePath) == mark { return }
-      try Files.replace(runtimePath, with: mark)
+      if Files.exists(runtimePath), try Files.read(runtimePath) == contents { return }
+      try Files.replace(runtimePath, with: contents)
     }
   }
 
   /// Returns the reason why containers cannot run from this directory, or nil if they can.
-  public func obstacleToContainers() -> HostFailure? {
+  public func containerSupportError() -> HostFailure? {
     do throws(HostFailure) {
-      _ = try OCIRuntime.find(nodeFolder: path).get()
+      _ = try OCIRuntime.find(nodeDirectory: path).get()
       try PodNetworkRequirements.check()
       return nil
     } catch {

@@ -15,21 +15,21 @@ final class PrerequisiteRunner {
   let apiServer: APIServerClient
   private let configuration: AgentConfiguration
   private let loop: EventLoop
-  private(set) var work: HostWork
+  private(set) var executor: HostStepExecutor
   /// Called when the node's CSI drivers or devices have changed.
   var onPluginsChange: () -> Void = {}
   private var startedPlugins: NodePlugins?
   private let logger: Logger
-  private let makers: WorkerPool
+  private let setupPool: WorkerPool
   /// Removals and measurements wait for the kernel or walk whole trees; no start waits behind them.
-  private let cleaners: WorkerPool
+  private let cleanupPool: WorkerPool
   /// A volume may take minutes to grow; no pod waits behind that unless the volume is its own.
-  private let provisioners: WorkerPool
+  private let volumePool: WorkerPool
   private let warmer: CgroupLockWarmer
   private let deliver: (_ uid: String, PrerequisiteEvent) -> Void
-  private var foundRuntime: OCIRuntime?
-  private var repairs: RepeatingTimer?
-  private var sweeps: RepeatingTimer?
+  private var cachedRuntime: OCIRuntime?
+  private var repairTimer: RepeatingTimer?
+  private var layerCleanupTimer: RepeatingTimer?
   private var unusedLayers: [String: Int] = [:]
 
   /// The proxy looks for drift as often.
@@ -43,13 +43,14 @@ final class PrerequisiteRunner {
     self.loop = loop
     self.deliver = deliver
     self.logger = logger
-    work = HostWork(network: PodNetwork(configuration.network, nodeFolder: configuration.folder))
-    makers = try WorkerPool(threads: 8)
-    cleaners = try WorkerPool(threads: 4)
-    provisioners = try WorkerPool(threads: 2)
+    executor = HostStepExecutor(
+      network: PodNetwork(configuration.network, nodeDirectory: configuration.directory))
+    setupPool = try WorkerPool(threads: 8)
+    cleanupPool = try WorkerPool(threads: 4)
+    volumePool = try WorkerPool(threads: 2)
     warmer = try CgroupLockWarmer()
     images = try ImageService(
-      folder: configuration.imageFolder, registriesFile: configuration.registriesFile,
+      directory: configuration.imageDirectory, registriesFile: configuration.registriesFile,
       cluster: configuration.apiServers?.settings.tls?.settings,
       network: configuration.pullNetwork, loop: loop, logger: logger.named("images"))
     images.collectionPolicy = configuration.imageCollection
@@ -57,17 +58,18 @@ final class PrerequisiteRunner {
     if let providers = configuration.credentialProviders {
       images.credentials = { providers.credentials(for: $0, logger: logger.named("images")) }
     }
-    repairs = loop.scheduleRepeating(every: Self.repairInterval) { [weak self] in
+    repairTimer = loop.scheduleRepeating(every: Self.repairInterval) { [weak self] in
       self?.repairNetwork(logger)
     }
-    sweeps = loop.scheduleRepeating(every: KeptLayers.sweepInterval) { [weak self] in
-      self?.sweepLayers()
+    layerCleanupTimer = loop.scheduleRepeating(every: PersistentLayers.sweepInterval) {
+      [weak self] in
+      self?.removeUnusedLayers()
     }
   }
 
-  private func sweepLayers() {
-    let layers = KeptLayers(node: NodeDirectory(configuration.folder))
-    loop.offload(to: cleaners) { [unusedLayers] in
+  private func removeUnusedLayers() {
+    let layers = PersistentLayers(node: NodeDirectory(configuration.directory))
+    loop.offload(to: cleanupPool) { [unusedLayers] in
       Result { try layers.sweep(after: unusedLayers) }
     } completion: { [weak self] outcome in
       self?.unusedLayers = (try? outcome.get()) ?? [:]
@@ -77,9 +79,10 @@ final class PrerequisiteRunner {
   }
 
   private func repairNetwork(_ logger: Logger) {
-    guard foundRuntime != nil else { return }
+    guard cachedRuntime != nil else { return }
     loop.offload(
-      to: cleaners, { [work] in Result { () throws(HostFailure) in try work.network.repair() } },
+      to: cleanupPool,
+      { [executor] in Result { () throws(HostFailure) in try executor.network.repair() } },
       completion: { outcome in
         guard case .failure(let failure) = outcome else {
           return ProcessProblems.set([], of: "pod network")
@@ -93,8 +96,8 @@ final class PrerequisiteRunner {
   }
 
   func close() {
-    repairs?.cancel()
-    sweeps?.cancel()
+    repairTimer?.cancel()
+    layerCleanupTimer?.cancel()
     startedPlugins?.close()
     images.close()
     apiServer.close()
@@ -103,10 +106,10 @@ final class PrerequisiteRunner {
   /// The host's OCI runtime, or why it has none. It is looked for until it is found, so that a
   /// package may be installed under an agent that runs.
   func runtime() -> Result<OCIRuntime, HostFailure> {
-    if let foundRuntime { return .success(foundRuntime) }
+    if let cachedRuntime { return .success(cachedRuntime) }
     let outcome = OCIRuntime.find(
-      nodeFolder: configuration.folder, handlers: configuration.runtimeHandlers)
-    if case .success(let runtime) = outcome { foundRuntime = runtime }
+      nodeDirectory: configuration.directory, handlers: configuration.runtimeHandlers)
+    if case .success(let runtime) = outcome { cachedRuntime = runtime }
     return outcome
   }
 
@@ -120,11 +123,11 @@ final class PrerequisiteRunner {
       if let startedPlugins { return startedPlugins }
       let plugins = try trying(to: "set up the directory for plugins") { () throws(Errno) in
         try NodePlugins(
-          NodeDirectory(configuration.folder), apiServer: apiServer, loop: loop,
+          NodeDirectory(configuration.directory), apiServer: apiServer, loop: loop,
           logger: logger.named("plugins"))
       }
       plugins.onChange = { [weak self] in self?.onPluginsChange() }
-      (startedPlugins, work.externalVolumes, work.claims) = (
+      (startedPlugins, executor.externalVolumes, executor.claims) = (
         plugins, plugins.volumes, plugins.claims
       )
       return plugins
@@ -132,82 +135,87 @@ final class PrerequisiteRunner {
   }
 
   func perform(_ command: PrerequisiteCommand, for uid: String) {
-    let folder = PodDirectory("\(configuration.podsFolder)/\(uid)")
-    let answer = { [deliver] event in deliver(uid, event) }
+    let directory = PodDirectory("\(configuration.podsDirectory)/\(uid)")
+    let respond = { [deliver] event in deliver(uid, event) }
     switch command {
-    case .host(let step): take(step, in: folder) { answer(.host($0)) }
+    case .host(let step): run(step, in: directory) { respond(.host($0)) }
     case .image(let container, let request):
-      images.provide(
-        request, holder: folder.path,
-        progress: { answer(.pulling(container: container, request, $0)) },
-        completion: { answer(.image(container: container, request, $0)) })
-    case .token(let request): apiServer.token(request) { answer(.token(request, $0)) }
+      images.ensureImage(
+        request, holder: directory.path,
+        progress: { respond(.pulling(container: container, request, $0)) },
+        completion: { respond(.image(container: container, request, $0)) })
+    case .token(let request): apiServer.token(request) { respond(.token(request, $0)) }
     case .mount(let request):
       switch plugins() {
-      case .success(let plugins): plugins.mount(request) { answer(.mounted(request, failure: $0)) }
-      case .failure(let failure): answer(.mounted(request, failure: failure))
+      case .success(let plugins): plugins.mount(request) { respond(.mounted(request, failure: $0)) }
+      case .failure(let failure): respond(.mounted(request, failure: failure))
       }
-    case .measure(let request): startedPlugins?.measure(request) { answer(.measured(request, $0)) }
+    case .measure(let request): startedPlugins?.measure(request) { respond(.measured(request, $0)) }
     case .files(let container, let files):
       loop.offload(
-        to: makers,
-        { Result { () throws(HostFailure) in try EnvironmentFile.read(files, of: folder) } },
-        completion: { answer(.files(container: container, $0)) })
+        to: setupPool,
+        {
+          Result { () throws(HostFailure) in try VolumeEnvironmentFile.read(files, of: directory) }
+        },
+        completion: { respond(.files(container: container, $0)) })
     case .devices(let request):
-      let finish = { answer(.devices(container: request.container, $0)) }
+      let finish = { respond(.devices(container: request.container, $0)) }
       guard configuration.runtime == .containers else { return finish(.success(ContainerEdits())) }
       switch plugins() {
-      case .success(let plugins): plugins.allocate(request, for: folder, completion: finish)
+      case .success(let plugins): plugins.allocate(request, for: directory, completion: finish)
       case .failure(let failure): finish(.failure(failure))
       }
     }
   }
 
   func perform(
-    _ order: VolumeOrder, forVolume name: String, completion: @escaping (VolumeOutcome) -> Void
+    _ operation: DesiredVolumeState, forVolume name: String,
+    completion: @escaping (VolumeOutcome) -> Void
   ) {
-    guard order.isForCSI else {
-      let volume = LocalVolume(name, of: NodeDirectory(configuration.folder))
-      let keeps = configuration.deletedVolumeRetention > .zero
+    guard operation.isForCSI else {
+      let volume = LocalVolume(name, of: NodeDirectory(configuration.directory))
+      let retainsDeleted = configuration.deletedVolumeRetention > .zero
       return loop.offload(
-        to: provisioners, { volume.carryOut(order, keepsDeleted: keeps) }, completion: completion)
+        to: volumePool, { volume.execute(operation, retainsDeleted: retainsDeleted) },
+        completion: completion)
     }
     switch plugins() {
-    case .success(let plugins): plugins.carryOut(order, forVolume: name, completion: completion)
-    case .failure where order == .release && configuration.runtime != .containers:
+    case .success(let plugins): plugins.execute(operation, forVolume: name, completion: completion)
+    case .failure where operation == .release && configuration.runtime != .containers:
       completion(.deleted)
     case .failure(let failure): completion(.failed(failure.message))
     }
   }
 
-  private func take(
-    _ step: HostStep, in folder: PodDirectory, completion: @escaping (HostStep.Answer) -> Void
+  private func run(
+    _ step: HostStep, in directory: PodDirectory, completion: @escaping (HostStep.Outcome) -> Void
   ) {
-    if case .makeSandbox = step, case .failure(let lack) = runtime() {
-      return completion(.failed(lack))
+    if case .createSandbox = step, case .failure(let failure) = runtime() {
+      return completion(.failed(failure))
     }
     var pool =
       switch step {
-      case .makeSandbox, .attachNetwork, .writeVolumes: makers
-      case .measureStorage, .remove: cleaners
+      case .createSandbox, .attachNetwork, .writeVolumes: setupPool
+      case .measureStorage, .remove: cleanupPool
       }
-    if step == .remove(.volumes), MountRecords(of: folder).exists || ClaimPreparer.hasClaims(folder)
+    if step == .remove(.volumes),
+      MountRecords(of: directory).exists || ClaimPreparer.hasClaims(directory)
     {
       switch plugins() {
       case .success(let plugins): pool = plugins.workers
       case .failure(let failure): return completion(.failed(failure))
       }
     }
-    if pool === makers { warmer.warm() }
+    if pool === setupPool { warmer.warm() }
     loop.offload(
-      to: pool, { [work] in work.take(step, in: folder) },
-      completion: { [apiServer] answer in
-        if case .attachNetwork(let spec, _) = step, case .addresses = answer,
-          let warning = PodNetwork.bandwidthWarning(for: folder, spec)
+      to: pool, { [executor] in executor.run(step, in: directory) },
+      completion: { [apiServer] result in
+        if case .attachNetwork(let spec, _) = step, case .addresses = result,
+          let warning = PodNetwork.bandwidthWarning(for: directory, spec)
         {
           apiServer.record(warning)
         }
-        completion(answer)
+        completion(result)
       })
   }
 }

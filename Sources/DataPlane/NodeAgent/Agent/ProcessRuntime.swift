@@ -14,49 +14,51 @@ final class ProcessRuntime {
   private let configuration: AgentConfiguration
   private let loop: EventLoop
   private let logger: Logger
-  private let deliver: ([PodEvent]) -> Void
+  private let deliver: ([PodRuntimeEvent]) -> Void
   private let supervisors: SupervisorProcesses
   private let reserve: DiskReserve
   private let archive: PodArchive
   private let logs: NodeLogs
   private var watch: DirectoryWatchSource?
-  private var pods: [String: Place] = [:]
+  private var pods: [String: TrackedPod] = [:]
   private var podsByToken: [DirectoryWatchSource.Token: String] = [:]
-  private var caller: ContainerCaller?
+  private var caller: ContainerCallRunner?
   private var exitCheck: RepeatingTimer?
 
   private static let exitCheckInterval = Duration.seconds(5)
 
-  private struct Place {
-    let folder: PodDirectory
+  private struct TrackedPod {
+    let directory: PodDirectory
     let watch: DirectoryWatchSource.Token
-    var orders: DesiredPodState?
+    var desiredState: DesiredPodState?
   }
 
   /// `deliver` is called at once, also from within `perform`.
   init(
     _ configuration: AgentConfiguration, archive: PodArchive, loop: EventLoop, logger: Logger,
-    deliver: @escaping ([PodEvent]) -> Void
+    deliver: @escaping ([PodRuntimeEvent]) -> Void
   ) throws(Errno) {
     self.configuration = configuration
     self.archive = archive
     self.loop = loop
     self.logger = logger
     self.deliver = deliver
-    reserve = DiskReserve(path: configuration.folder + "/reserve", logger: logger)
-    if configuration.runtime == .containers { reserve.hold() }
+    reserve = DiskReserve(path: configuration.directory + "/reserve", logger: logger)
+    if configuration.runtime == .containers { reserve.allocate() }
     logs = NodeLogs(configuration, logger: logger)
     supervisors = try SupervisorProcesses(
       executable: configuration.executable, loop: loop, logger: logger)
-    watch = try DirectoryWatchSource(loop: loop) { [weak self] changes in self?.changed(changes) }
+    watch = try DirectoryWatchSource(loop: loop) { [weak self] changes in
+      self?.handleChanges(changes)
+    }
     if watch?.isPolling == true {
       logger.warn(
         "reached the per-user inotify limit; polling for file changes twice a second instead; "
           + "increase the sysctl fs.inotify.max_user_instances or fs.inotify.max_user_watches")
     }
-    caller = try ContainerCaller(podsFolder: configuration.podsFolder, loop: loop) {
+    caller = try ContainerCallRunner(podsDirectory: configuration.podsDirectory, loop: loop) {
       [weak self] call, outcome in
-      self?.deliver([.called(call, outcome)])
+      self?.deliver([.callCompleted(call, outcome)])
     }
     exitCheck = loop.scheduleRepeating(every: Self.exitCheckInterval) { [supervisors, logs] in
       deliver(supervisors.unrecordedExits())
@@ -75,81 +77,82 @@ final class ProcessRuntime {
 
   /// Takes back the room that a full disk was given, so that the next eviction can be ordered too.
   func restoreReserve() {
-    if configuration.runtime == .containers { reserve.hold() }
+    if configuration.runtime == .containers { reserve.allocate() }
   }
 
   // MARK: - What is there
 
   /// Returns the pods of the previous agent. Call it once, before any command.
-  func inherited() throws(PodDirectoryError) -> [KeptPod] {
+  func recoverPods() throws(PodDirectoryError) -> [StoredPod] {
     let names: [String]
     do throws(Errno) {
-      names = try Files.list(configuration.podsFolder)
+      names = try Files.list(configuration.podsDirectory)
     } catch {
-      throw .system(path: configuration.podsFolder, error)
+      throw .system(path: configuration.podsDirectory, error)
     }
-    var kept: [KeptPod] = []
+    var stored: [StoredPod] = []
     for uid in names.sorted() where Pod.isValidUID(uid) {
-      let folder = folder(uid)
+      let directory = directory(uid)
       do throws(PodDirectoryError) {
         // A folder without it was made by an agent that ended before the pod was taken up.
-        guard let desired = try folder.recoverDesired(logger: logger) else { continue }
-        logs.configure(folder, desired)
-        kept.append(try add(folder, desired))
+        guard let spec = try directory.recoverSpec(logger: logger) else { continue }
+        logs.configure(directory, spec)
+        stored.append(try add(directory, spec))
       } catch {
         logger.error(
           "failed to load an existing pod from disk", ["pod": uid, "error": error.message])
       }
     }
-    return kept
+    return stored
   }
 
-  private func folder(_ uid: String) -> PodDirectory {
-    PodDirectory("\(configuration.podsFolder)/\(uid)")
+  private func directory(_ uid: String) -> PodDirectory {
+    PodDirectory("\(configuration.podsDirectory)/\(uid)")
   }
 
   private func add(
-    _ folder: PodDirectory, _ desired: DesiredPodFile
-  ) throws(PodDirectoryError) -> KeptPod {
+    _ directory: PodDirectory, _ spec: StoredPodSpec
+  ) throws(PodDirectoryError) -> StoredPod {
     guard let watch else { preconditionFailure("pods are added while the agent runs") }
     let token: DirectoryWatchSource.Token
     do throws(Errno) {
-      token = try watch.add(folder.path)
+      token = try watch.add(directory.path)
     } catch {
-      throw .system(path: folder.path, error)
+      throw .system(path: directory.path, error)
     }
     // An earlier agent may have ended between writing the orders and ringing.
-    try folder.ring()
-    let (record, isSupervised) = try observe(folder)
-    let orders = try folder.recoverOrders(after: record, logger: logger)
-    let kept = KeptPod(
-      uid: folder.uid, desired: desired, orders: orders, record: record,
+    try directory.notifySupervisor()
+    let (observedState, isSupervised) = try observe(directory)
+    let desiredState = try directory.recoverDesiredState(after: observedState, logger: logger)
+    let stored = StoredPod(
+      uid: directory.uid, spec: spec, desiredState: desiredState, observedState: observedState,
       isSupervised: isSupervised)
-    pods[folder.uid] = Place(folder: folder, watch: token, orders: orders)
-    podsByToken[token] = folder.uid
-    return kept
+    pods[directory.uid] = TrackedPod(directory: directory, watch: token, desiredState: desiredState)
+    podsByToken[token] = directory.uid
+    return stored
   }
 
-  private func changed(_ changes: [DirectoryWatchSource.Change]) {
-    var touched: Set<String> = []
+  private func handleChanges(_ changes: [DirectoryWatchSource.Change]) {
+    var changedPods: Set<String> = []
     for change in changes {
-      guard let token = change.folder else {
-        touched.formUnion(pods.keys)
+      guard let token = change.directory else {
+        changedPods.formUnion(pods.keys)
         continue
       }
-      let isOfSupervisor = [PodDirectory.recordName, PodDirectory.lockName].contains(change.name)
-      if isOfSupervisor, let uid = podsByToken[token] { touched.insert(uid) }
+      let isSupervisorFile = [PodDirectory.observedStateFileName, PodDirectory.lockName].contains(
+        change.name)
+      if isSupervisorFile, let uid = podsByToken[token] { changedPods.insert(uid) }
     }
-    for uid in touched.sorted() { deliver(observed(uid)) }
+    for uid in changedPods.sorted() { deliver(observationEvents(uid)) }
   }
 
   /// Reads the supervisor's observed state, and whether the supervisor is running.
-  private func observed(_ uid: String) -> [PodEvent] {
-    guard let folder = pods[uid]?.folder else { return [] }
+  private func observationEvents(_ uid: String) -> [PodRuntimeEvent] {
+    guard let directory = pods[uid]?.directory else { return [] }
     do throws(PodDirectoryError) {
-      let (record, isSupervised) = try observe(folder)
-      if let record { archive.note(record, of: uid) }
-      return [.observed(uid: uid, record, isSupervised: isSupervised)]
+      let (observedState, isSupervised) = try observe(directory)
+      if let observedState { archive.record(observedState, of: uid) }
+      return [.observed(uid: uid, observedState, isSupervised: isSupervised)]
     } catch {
       logger.error(
         "failed to read a pod's container statuses from disk",
@@ -159,66 +162,70 @@ final class ProcessRuntime {
   }
 
   private func observe(
-    _ folder: PodDirectory
+    _ directory: PodDirectory
   ) throws(PodDirectoryError) -> (record: ObservedPodState?, isSupervised: Bool) {
-    try supervisors.observe(folder) { [self] in deliver(observed(folder.uid)) }
+    try supervisors.observe(directory) { [self] in deliver(observationEvents(directory.uid)) }
   }
 
   /// To be called on SIGCHLD.
   func childrenChanged() {
-    supervisors.reap { caller?.childEnded(pid: $0, exit: $1) }
+    supervisors.reap { caller?.childExited(pid: $0, exit: $1) }
   }
 
   // MARK: - Commands
 
-  func perform(_ command: PodCommand) {
+  func perform(_ command: PodRuntimeCommand) {
     switch command {
-    case .keep(let uid, let desired): keep(uid, desired)
-    case .order(let uid, let orders): order(uid, orders)
+    case .saveSpec(let uid, let spec): saveSpec(uid, spec)
+    case .saveDesiredState(let uid, let desiredState): saveDesiredState(uid, desiredState)
     case .startSupervisor(let uid): startSupervisor(uid)
     case .call(let call): caller?.perform(call)
-    case .forget(let uid): forget(uid)
+    case .removePod(let uid): removePod(uid)
     }
   }
 
-  private func keep(_ uid: String, _ desired: DesiredPodFile) {
-    let folder = folder(uid)
+  private func saveSpec(_ uid: String, _ spec: StoredPodSpec) {
+    let directory = directory(uid)
     do throws(PodDirectoryError) {
-      if pods[uid] == nil { try folder.make() }
-      try reserve.backing { () throws(PodDirectoryError) in try folder.write(desired) }
-      logs.configure(folder, desired)
-      let kept =
+      if pods[uid] == nil { try directory.create() }
+      try reserve.retryingIfDiskFull { () throws(PodDirectoryError) in try directory.write(spec) }
+      logs.configure(directory, spec)
+      let stored =
         pods[uid] == nil
-        ? try add(folder, desired) : KeptPod(uid: uid, desired: desired)
-      archive.beginHistory(of: uid)
-      deliver([.kept(kept)])
+        ? try add(directory, spec) : StoredPod(uid: uid, spec: spec)
+      archive.startHistory(of: uid)
+      deliver([.specSaved(stored)])
     } catch {
       logger.error(
         "failed to save the pod specification to disk", ["pod": uid, "error": error.message])
-      deliver([.notKept(uid: uid)])
+      deliver([.specSaveFailed(uid: uid)])
     }
   }
 
-  private func order(_ uid: String, _ orders: DesiredPodState) {
+  private func saveDesiredState(_ uid: String, _ desiredState: DesiredPodState) {
     do throws(PodDirectoryError) {
-      try reserve.backing { () throws(PodDirectoryError) in try folder(uid).write(orders) }
-      pods[uid]?.orders = orders
-      deliver([.ordered(uid: uid, orders)])
+      try reserve.retryingIfDiskFull { () throws(PodDirectoryError) in
+        try directory(uid).write(desiredState)
+      }
+      pods[uid]?.desiredState = desiredState
+      deliver([.desiredStateSaved(uid: uid, desiredState)])
     } catch {
       logger.error(
         "failed to save a pod's desired state to disk",
         ["pod": uid, "error": error.message])
-      deliver([.notOrdered(uid: uid)])
+      deliver([.desiredStateSaveFailed(uid: uid)])
     }
   }
 
   /// Writes the orders again if their file was damaged, since a new supervisor depends on it.
-  private func restoreOrders(of uid: String) {
-    guard let folder = pods[uid]?.folder, let orders = pods[uid]?.orders else { return }
+  private func restoreDesiredState(of uid: String) {
+    guard let directory = pods[uid]?.directory, let desiredState = pods[uid]?.desiredState else {
+      return
+    }
     do throws(PodDirectoryError) {
-      guard try PodDirectory.unlessDamaged(folder.orders) == nil else { return }
-      folder.setAside(PodDirectory.ordersName, logger: logger)
-      try folder.write(orders)
+      guard try PodDirectory.unlessCorrupt(directory.readDesiredState) == nil else { return }
+      directory.saveCorruptCopy(PodDirectory.desiredStateFileName, logger: logger)
+      try directory.write(desiredState)
     } catch {
       logger.error(
         "cannot access the file that contains a pod's desired state",
@@ -227,18 +234,18 @@ final class ProcessRuntime {
   }
 
   private func startSupervisor(_ uid: String) {
-    restoreOrders(of: uid)
-    supervisors.start(for: folder(uid)) { [self] end in
-      deliver(observed(uid) + [.supervisorEnded(uid: uid, end)])
+    restoreDesiredState(of: uid)
+    supervisors.start(for: directory(uid)) { [self] end in
+      deliver(observationEvents(uid) + [.supervisorExited(uid: uid, end)])
     }
   }
 
-  private func forget(_ uid: String) {
-    guard let place = pods.removeValue(forKey: uid) else { return }
-    podsByToken[place.watch] = nil
-    supervisors.forget(place.folder)
+  private func removePod(_ uid: String) {
+    guard let tracked = pods.removeValue(forKey: uid) else { return }
+    podsByToken[tracked.watch] = nil
+    supervisors.removePod(tracked.directory)
     do throws(Errno) {
-      try archive.take(place.folder)
+      try archive.add(tracked.directory)
       restoreReserve()
     } catch {
       logger.error("failed to remove the pod directory", ["pod": uid, "error": error])

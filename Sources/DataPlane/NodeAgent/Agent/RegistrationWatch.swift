@@ -27,9 +27,9 @@ final class RegistrationWatch {
     let host = CoreHost(
       RegistrationTracker(node: node, state: state, entropy: Machine.randomWord()), on: loop)
     let caller = StoreCaller(client: client, logger: logger) { [weak host] in
-      host?.take(.store($0))
+      host?.enqueue(.store($0))
     }
-    host.carryOut { [weak self, weak host] effect in
+    host.setEffectHandler { [weak self, weak host] effect in
       switch effect {
       case .store(let effect): caller.perform(effect)
       case .changed(let state): self?.update(state)
@@ -37,7 +37,7 @@ final class RegistrationWatch {
       }
     }
     running = (host, caller)
-    host.take(.start)
+    host.enqueue(.start)
   }
 
   func close() {

@@ -22,7 +22,7 @@ final class StorageMonitor {
   func start(pods: @escaping () -> [RunningPod], onDiskChange: @escaping () -> Void) {
     timer = loop.scheduleRepeating(every: Self.interval) { [weak self] in
       guard let self, !exchange(&isChecking, with: true) else { return }
-      let (pods, directory, lock) = (pods(), configuration.folder, configuration.lockPath)
+      let (pods, directory, lock) = (pods(), configuration.directory, configuration.lockPath)
       loop.offload(to: worker) {
         ProcessProblems.set(Self.fullClaims(of: pods, beside: directory), of: "volumes")
         return Files.writeFailure(ofExisting: lock).map {

@@ -9,21 +9,21 @@ final class SupervisorProcesses {
   private let executable: String
   private let loop: EventLoop
   private let logger: Logger
-  private let children = Children()
-  private var template: SupervisorTemplateLink?
+  private let children = ChildReaper()
+  private var template: SupervisorTemplateClient?
   /// The pods whose supervisor is a child of this agent.
-  private var parented: Set<PodDirectory> = []
+  private var podsWithChild: Set<PodDirectory> = []
   /// The supervisors that an earlier agent started.
-  private var inherited: [PodDirectory: Inherited] = [:]
-  private var records: [PodDirectory: ObservedPodState] = [:]
+  private var adopted: [PodDirectory: AdoptedSupervisor] = [:]
+  private var observedStates: [PodDirectory: ObservedPodState] = [:]
 
-  private enum Inherited {
+  private enum AdoptedSupervisor {
     case watched(ProcessWatcher)
     /// The lock is changing hands, and its file does not name its holder yet.
-    case awaited(LoopTimer)
+    case retrying(LoopTimer)
   }
 
-  private static let lastWordsBytesMax = 1024
+  private static let logTailBytesMax = 1024
   private static let handoverDelay = Duration.milliseconds(100)
 
   init(executable: String, loop: EventLoop, logger: Logger) throws(Errno) {
@@ -34,34 +34,34 @@ final class SupervisorProcesses {
     Signal.pipe.ignore()
   }
 
-  /// `onEnd` runs once, and within this call if the supervisor cannot be started.
-  func start(for pod: PodDirectory, onEnd: @escaping (SupervisorEnd) -> Void) {
+  /// `onExit` runs once, and within this call if the supervisor cannot be started.
+  func start(for pod: PodDirectory, onExit: @escaping (SupervisorExit) -> Void) {
     do throws(Errno) {
-      let pid = try runningTemplate(in: Files.folder(of: pod.path)).startSupervisor(for: pod)
-      parented.insert(pod)
+      let pid = try runningTemplate(in: Files.directory(of: pod.path)).startSupervisor(for: pod)
+      podsWithChild.insert(pod)
       children.watch(pid) { [self] exit in
-        parented.remove(pod)
-        onEnd(end(exit, in: pod))
+        podsWithChild.remove(pod)
+        onExit(classifyExit(exit, in: pod))
       }
     } catch {
       // A late answer must not be taken for that of the next request.
-      endTemplate()
+      stopTemplate()
       logger.error(
         "failed to start a pod supervisor (the process that runs a pod's containers)",
         ["pod": pod.uid, "error": error])
-      onEnd(.failed("cannot start the pod supervisor: \(error)"))
+      onExit(.failed("cannot start the pod supervisor: \(error)"))
     }
   }
 
-  private func runningTemplate(in podsFolder: String) throws(Errno) -> SupervisorTemplateLink {
+  private func runningTemplate(in podsDirectory: String) throws(Errno) -> SupervisorTemplateClient {
     if let template { return template }
-    let started = try SupervisorTemplateLink(executable: executable, podsFolder: podsFolder)
+    let started = try SupervisorTemplateClient(executable: executable, podsDirectory: podsDirectory)
     template = started
     children.watch(started.process.pid) { [self] _ in template = nil }
     return started
   }
 
-  private func endTemplate() {
+  private func stopTemplate() {
     guard let process = template.take()?.process else { return }
     children.unwatch(process.pid)
     do throws(Errno) {
@@ -74,18 +74,18 @@ final class SupervisorProcesses {
     }
   }
 
-  private func end(_ exit: ProcessExit, in pod: PodDirectory) -> SupervisorEnd {
+  private func classifyExit(_ exit: ProcessExit, in pod: PodDirectory) -> SupervisorExit {
     switch exit {
-    case .exited(0), .exited(PodSupervisor.Failure.locked.exitCode): .inOrder
+    case .exited(0), .exited(PodSupervisor.Failure.locked.exitCode): .normal
     case .exited(let code):
-      .failed(lastWords(in: pod) ?? "the pod supervisor exited with code \(code)")
+      .failed(lastLogLine(in: pod) ?? "the pod supervisor exited with code \(code)")
     case .killed: .killed
     }
   }
 
-  private func lastWords(in pod: PodDirectory) -> String? {
+  private func lastLogLine(in pod: PodDirectory) -> String? {
     do throws(Errno) {
-      let text = try Files.tail(pod.supervisorLogPath, bytes: Self.lastWordsBytesMax).text
+      let text = try Files.tail(pod.supervisorLogPath, bytes: Self.logTailBytesMax).text
       return text.split(byte: "\n").last.map(String.init)
     } catch {
       logger.warn(
@@ -102,31 +102,32 @@ final class SupervisorProcesses {
   ) throws(PodDirectoryError) -> (record: ObservedPodState?, isSupervised: Bool) {
     // The lock first: a record read before the supervisor's end might not be its last.
     let isSupervised = try pod.isSupervised()
-    if !isSupervised, !parented.contains(pod) {
-      records[pod] = try pod.recoverRecord(lastKnown: records[pod], logger: logger)
-    } else if let record = try PodDirectory.unlessDamaged(pod.record) {
-      records[pod] = record
-    } else if records[pod] != nil {
+    if !isSupervised, !podsWithChild.contains(pod) {
+      observedStates[pod] = try pod.recoverObservedState(
+        lastKnown: observedStates[pod], logger: logger)
+    } else if let record = try PodDirectory.unlessCorrupt(pod.readObservedState) {
+      observedStates[pod] = record
+    } else if observedStates[pod] != nil {
       // The supervisor writes its record again.
-      try pod.ring()
+      try pod.notifySupervisor()
     }
     if !isSupervised {
       unwatch(pod)
-    } else if !parented.contains(pod), inherited[pod] == nil {
-      inherited[pod] = watchHolder(of: pod) { [self] in
-        inherited[pod] = nil
+    } else if !podsWithChild.contains(pod), adopted[pod] == nil {
+      adopted[pod] = watchLockHolder(of: pod) { [self] in
+        adopted[pod] = nil
         onChange()
       }
     }
-    return (records[pod], isSupervised)
+    return (observedStates[pod], isSupervised)
   }
 
   /// Finds containers that have exited although their record says that they run. A supervisor
   /// cannot record an exit while the disk is full or read-only.
-  func unrecordedExits() -> [PodEvent] {
-    records.flatMap { pod, record in
+  func unrecordedExits() -> [PodRuntimeEvent] {
+    observedStates.flatMap { pod, record in
       record.containers.compactMap(\.running?.process).filter(Self.hasExited).map {
-        PodEvent.exitUnrecorded(uid: pod.uid, $0)
+        PodRuntimeEvent.exitUnrecorded(uid: pod.uid, $0)
       }
     }
   }
@@ -142,51 +143,55 @@ final class SupervisorProcesses {
   }
 
   /// Watching the lock's file is not enough: the kernel tells of its closing before it unlocks it.
-  private func watchHolder(of pod: PodDirectory, onChange: @escaping () -> Void) -> Inherited {
+  private func watchLockHolder(of pod: PodDirectory, onChange: @escaping () -> Void)
+    -> AdoptedSupervisor
+  {
     do throws(Errno) {
       guard let holder = try pod.lockHolder() else { throw .noProcess }
       return .watched(try ProcessWatcher(pid: holder.pid, loop: loop, onExit: onChange))
     } catch {
-      return .awaited(loop.schedule(after: Self.handoverDelay, onChange))
+      return .retrying(loop.schedule(after: Self.handoverDelay, onChange))
     }
   }
 
   private func unwatch(_ pod: PodDirectory) {
-    switch inherited.removeValue(forKey: pod) {
+    switch adopted.removeValue(forKey: pod) {
     case .watched(let watcher): watcher.cancel()
-    case .awaited(let timer): loop.cancel(timer)
+    case .retrying(let timer): loop.cancel(timer)
     case nil: break
     }
   }
 
-  func forget(_ pod: PodDirectory) {
+  func removePod(_ pod: PodDirectory) {
     unwatch(pod)
-    records[pod] = nil
+    observedStates[pod] = nil
   }
 
   func close() {
-    endTemplate()
-    for pod in inherited.keys { unwatch(pod) }
+    stopTemplate()
+    for pod in adopted.keys { unwatch(pod) }
   }
 
   /// To be called on SIGCHLD; `other` hears of every child that is no supervisor. Children that
   /// other threads have started are left to them.
   func reap(other: (Int32, ProcessExit) -> Void) {
     children.reap { pid, exit in
-      noteEnd(ofOrphan: pid, exit)
+      recordExit(ofOrphan: pid, exit)
       other(pid, exit)
     }
   }
 
   /// Leaves a container's end for the pod's next supervisor, which is not that container's parent.
-  private func noteEnd(ofOrphan pid: Int32, _ exit: ProcessExit) {
-    for (pod, record) in records {
+  private func recordExit(ofOrphan pid: Int32, _ exit: ProcessExit) {
+    for (pod, record) in observedStates {
       for container in record.containers {
         guard let process = container.running?.process, process.pid == pid else { continue }
-        let folder = AttemptDirectory(pod: pod, container: container.name)
+        let directory = AttemptDirectory(pod: pod, container: container.name)
         do throws(Errno) {
-          guard try process.hasExecuted(), folder.notedEnd(of: process) == nil else { continue }
-          try folder.write(ExitNote(process: process, end: ProcessEnd(exit)))
+          guard try process.hasExecuted(), directory.recordedExit(of: process) == nil else {
+            continue
+          }
+          try directory.write(ExitRecord(process: process, status: ProcessExitStatus(exit)))
         } catch {
           logger.warn(
             "failed to record a container's exit status", ["pod": pod.uid, "error": error])

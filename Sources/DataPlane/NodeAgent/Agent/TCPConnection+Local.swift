@@ -7,6 +7,6 @@ extension TCPConnection {
     local socket: consuming Socket, loop: EventLoop, delegate: any TCPConnectionDelegate
   ) throws(Errno) {
     try self.init(socket, peer: SocketAddress(.anyV4, port: 0), loop: loop, delegate: delegate)
-    deliversRest = true
+    drainsInputOnClose = true
   }
 }

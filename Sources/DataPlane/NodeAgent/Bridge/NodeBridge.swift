@@ -27,32 +27,32 @@ public struct NodeBridge {
   }
 
   /// Creates the bridge and its NAT rules. If two clusters try concurrently, one fails.
-  public func make(sparing inner: [IPRange]) throws(HostFailure) {
+  public func create(excluding internalRanges: [IPRange]) throws(HostFailure) {
     try trying(to: "create the bridge \(BridgeLayout.name)") { () throws(Errno) in
       var kernel = try NetlinkSocket(.route)
       let request = NetworkLink.addBridge(
         named: BridgeLayout.name, hardwareAddress: layout.hardwareAddress,
-        mtu: try kernel.outwardMTU())
-      try NetlinkSocket.change(request, unless: .exists)
+        mtu: try kernel.defaultRouteMTU())
+      try NetlinkSocket.change(request, ignoring: .exists)
       guard try link(BridgeLayout.name).hardwareAddress == layout.hardwareAddress else {
         throw .exists
       }
       try bringUp(BridgeLayout.name, addresses: layout.addresses(ofNode: 0))
     }
-    try makeWayOut(sparing: inner)
+    try installNAT(excluding: internalRanges)
   }
 
   /// Puts back the nodes' way out if a firewall's reload has flushed it, and tells whether it did.
-  public func restoreWayOut(sparing inner: [IPRange]) throws(HostFailure) -> Bool {
-    var isWhole = true
-    for range in layout.ranges where try !Self.table(range.family).exists() { isWhole = false }
-    guard !isWhole, try owner() == .thisCluster else { return false }
-    try makeWayOut(sparing: inner)
+  public func restoreNAT(excluding internalRanges: [IPRange]) throws(HostFailure) -> Bool {
+    var isIntact = true
+    for range in layout.ranges where try !Self.table(range.family).exists() { isIntact = false }
+    guard !isIntact, try owner() == .thisCluster else { return false }
+    try installNAT(excluding: internalRanges)
     return true
   }
 
   /// Pins the host's own network namespace, so that processes on further nodes can enter it.
-  public func pinHost(at path: String) throws(HostFailure) {
+  public func mountHostNamespace(at path: String) throws(HostFailure) {
     guard !Mounts.isMountPoint(path) else { return }
     try trying(to: "bind-mount the host's network namespace at \(path)") { () throws(Errno) in
       try Files.open(path, [.read, .create]).close()
@@ -66,15 +66,15 @@ public struct NodeBridge {
     try trying(to: "connect the network namespace \(namespace) to the bridge") { () throws(Errno) in
       if !Mounts.isMountPoint(namespace) {
         // A link that is left over leads to a namespace that nobody can enter any more.
-        try NetlinkSocket.change(NetworkLink.delete(named: port.name), unless: .noDevice)
-        try Namespaces.make(.network, at: namespace)
+        try NetlinkSocket.change(NetworkLink.delete(named: port.name), ignoring: .noDevice)
+        try Namespaces.create(.network, at: namespace)
       }
       let bridge = try link(BridgeLayout.name)
       let peer = try Files.open(namespace, .read)
       let pair = NetworkLink.addVeth(
         named: port.name, hardwareAddress: port.hardwareAddress, mtu: bridge.mtu,
-        peer: BridgeLayout.nodeEnd, peerNamespace: peer.rawValue)
-      try NetlinkSocket.change(pair, unless: .exists)
+        peer: BridgeLayout.nodeInterface, peerNamespace: peer.rawValue)
+      try NetlinkSocket.change(pair, ignoring: .exists)
       try peer.close()
       let portIndex = try link(port.name).index
       var kernel = try NetlinkSocket(.route)
@@ -85,7 +85,7 @@ public struct NodeBridge {
       ])
       try bringUp(port.name, addresses: [])
       try Namespaces.within(network: namespace) { () throws(Errno) in
-        try configureNodeEnd(addresses: layout.addresses(ofNode: index))
+        try configureNodeInterface(addresses: layout.addresses(ofNode: index))
       }
     }
   }
@@ -103,20 +103,20 @@ public struct NodeBridge {
     NFTable(name: BridgeLayout.table, family: family)
   }
 
-  private func makeWayOut(sparing inner: [IPRange]) throws(HostFailure) {
+  private func installNAT(excluding internalRanges: [IPRange]) throws(HostFailure) {
     for range in layout.ranges {
-      try Self.table(range.family).load(layout.rules(for: range, sparing: inner))
+      try Self.table(range.family).load(layout.rules(for: range, excluding: internalRanges))
     }
   }
 
-  private func configureNodeEnd(addresses: [IPAddress]) throws(Errno) {
+  private func configureNodeInterface(addresses: [IPAddress]) throws(Errno) {
     var kernel = try NetlinkSocket(.route)
     try kernel.perform([NetworkLink.setUp(index: NetworkLink.loopbackIndex)])
-    try bringUp(BridgeLayout.nodeEnd, addresses: addresses)
-    let waysOut = layout.addresses(ofNode: 0).map {
+    try bringUp(BridgeLayout.nodeInterface, addresses: addresses)
+    let defaultRoutes = layout.addresses(ofNode: 0).map {
       NetworkRoute(to: IPRange(all: $0.family), via: $0)
     }
-    try kernel.perform(waysOut.map(\.replacement))
+    try kernel.perform(defaultRoutes.map(\.replacement))
   }
 
   private func bringUp(_ name: String, addresses: [IPAddress]) throws(Errno) {
@@ -125,7 +125,7 @@ public struct NodeBridge {
     for (address, range) in zip(addresses, layout.ranges) {
       let request = NetworkLink.addAddress(
         address, prefixLength: range.prefixLength, scope: .global, index: index)
-      try NetlinkSocket.change(request, unless: .exists)
+      try NetlinkSocket.change(request, ignoring: .exists)
     }
     var kernel = try NetlinkSocket(.route)
     try kernel.perform([NetworkLink.setUp(index: index)])
@@ -133,12 +133,12 @@ public struct NodeBridge {
 
   private func link(_ name: String) throws(Errno) -> NetworkLink {
     var kernel = try NetlinkSocket(.route)
-    return try kernel.answer(to: NetworkLink.find(named: name), NetworkLink.init)
+    return try kernel.reply(to: NetworkLink.find(named: name), NetworkLink.init)
   }
 
   private func removeLink(_ name: String) throws(HostFailure) {
     try trying(to: "remove the network interface \(name)") { () throws(Errno) in
-      try NetlinkSocket.change(NetworkLink.delete(named: name), unless: .noDevice)
+      try NetlinkSocket.change(NetworkLink.delete(named: name), ignoring: .noDevice)
     }
   }
 }

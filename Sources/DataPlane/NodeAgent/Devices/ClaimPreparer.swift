@@ -12,7 +12,7 @@ final class ClaimPreparer: Sendable {
   private let client: PluginClient
   private let registry: LoopBound<PluginRegistry>
   /// Held from reading the pods' files until one is written.
-  private let records = Guarded(false)
+  private let recordsLock = Guarded(false)
   /// Held while a driver is called, so that a shared claim is not prepared and unprepared at once.
   private let driverLocks = Guarded<[String: Guarded<Bool>]>([:])
 
@@ -28,9 +28,9 @@ final class ClaimPreparer: Sendable {
     let claims = uses.map(\.claim)
     // A pod whose driver has never registered must not wait for that driver when it is deleted.
     for name in Set(claims.flatMap(\.drivers)).sorted() { _ = try driver(named: name) }
-    try records.with { _ throws(HostFailure) in
+    try recordsLock.with { _ throws(HostFailure) in
       guard try Self.claims(of: pod) != claims else { return }
-      for other in try self.claims(besides: pod) {
+      for other in try self.claims(excluding: pod) {
         // The scheduler reuses the devices of a force-deleted pod while it may still run.
         guard let device = claims.lazy.compactMap({ $0.conflict(with: other) }).first else {
           continue
@@ -60,7 +60,7 @@ final class ClaimPreparer: Sendable {
     var remaining = try Self.claims(of: pod)
     while let claim = remaining.popLast() {
       try holdingLocks(of: claim.drivers.sorted()[...]) { () throws(HostFailure) in
-        if try !claims(besides: pod).contains(where: { $0.uid == claim.uid }) {
+        if try !claims(excluding: pod).contains(where: { $0.uid == claim.uid }) {
           for name in claim.drivers.sorted() {
             let driver = try driver(named: name)
             try driver.checkUnprepared(
@@ -99,7 +99,7 @@ final class ClaimPreparer: Sendable {
     return found
   }
 
-  private func claims(besides pod: PodDirectory) throws(HostFailure) -> [PodClaim] {
+  private func claims(excluding pod: PodDirectory) throws(HostFailure) -> [PodClaim] {
     Array(try node.pods().filter { $0.uid != pod.uid }.map(Self.claims).joined())
   }
 

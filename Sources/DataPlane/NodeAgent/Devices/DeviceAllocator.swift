@@ -43,21 +43,24 @@ final class DeviceAllocator: Sendable {
   /// Frees the devices of a pod whose containers have been removed.
   static func release(_ pod: PodDirectory) throws(HostFailure) {
     try trying(to: "remove \(file(of: pod))") { () throws(Errno) in
-      _ = try unless(.notFound) { () throws(Errno) in try Files.remove(file(of: pod)) }
+      _ = try ignoringErrno(.notFound) { () throws(Errno) in try Files.remove(file(of: pod)) }
     }
   }
 
   private func allocation(of resource: String, _ request: DeviceRequest, for pod: PodDirectory)
     throws(HostFailure) -> DeviceAllocation
   {
-    let boot = try trying(to: "read the boot ID") { () throws(Errno) in try HostIdentity.boot() }
-    let own = try Self.allocations(of: pod)
-    let earlier = own.first { $0.container == request.container && $0.resource == resource }
-    if let earlier, earlier.boot == boot { return earlier }
+    let boot = try trying(to: "read the boot ID") { () throws(Errno) in try HostIdentity.bootID() }
+    let podAllocations = try Self.allocations(of: pod)
+    let existing = podAllocations.first {
+      $0.container == request.container && $0.resource == resource
+    }
+    if let existing, existing.boot == boot { return existing }
     let plugin = try plugins.plugin(for: resource)
     let others = try node.pods().filter { $0.uid != pod.uid }.map(Self.allocations)
     let choice = try DeviceChoice(
-      of: resource, for: request, among: plugin.devices, own: own, others: Array(others.joined()))
+      of: resource, for: request, among: plugin.devices, own: podAllocations,
+      others: Array(others.joined()))
     var preferred: [String] = []
     if let call = plugin.preferenceCall(for: choice) {
       preferred = try DevicePlugin.preferredIDs(client.send(call, to: plugin.socket))
@@ -66,7 +69,7 @@ final class DeviceAllocator: Sendable {
     let allocation = DeviceAllocation(
       of: ids, for: choice, by: plugin,
       response: try client.send(plugin.allocateCall(ids), to: plugin.socket), boot: boot)
-    let bytes = DeviceAllocation.encode(own.filter { $0 != earlier } + [allocation])
+    let bytes = DeviceAllocation.encode(podAllocations.filter { $0 != existing } + [allocation])
     try trying(to: "write \(Self.file(of: pod))") { () throws(Errno) in
       try Files.replace(Self.file(of: pod), with: bytes)
     }
@@ -85,7 +88,7 @@ final class DeviceAllocator: Sendable {
       try trying(to: "read the CDI files in \(directory)") { () throws(Errno) in
         for name in try Files.list(directory).sorted()
         where name.hasSuffix(".json") || name.hasSuffix(".yaml") {
-          let bytes = try unless(.notFound) { () throws(Errno) in
+          let bytes = try ignoringErrno(.notFound) { () throws(Errno) in
             try Files.read("\(directory)/\(name)")
           }
           if let bytes { specs.add(bytes, file: name, in: directory) }

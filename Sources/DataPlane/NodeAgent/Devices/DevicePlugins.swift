@@ -19,7 +19,7 @@ final class DevicePlugins: Sendable {
   init(_ node: NodeDirectory, client: PluginClient, watches: LoopBound<DeviceWatches>) throws(Errno)
   {
     let file = node.path + "/device-resources"
-    let text = try unless(.notFound) { () throws(Errno) in try Files.read(file).text }
+    let text = try ignoringErrno(.notFound) { () throws(Errno) in try Files.read(file).text }
     known = Guarded(Set((text ?? "").split(byte: "\n").map(String.init)))
     (self.file, self.client, self.watches) = (file, client, watches)
   }
@@ -28,7 +28,7 @@ final class DevicePlugins: Sendable {
 
   func connect(resource: String, socket: String) throws(HostFailure) {
     guard resource.contains(byte: "/"), !resource.contains(bytes: "kubernetes.io/"),
-      NameSyntax.qualifiedNameComplaints(resource).isEmpty
+      NameSyntax.validateQualifiedName(resource).isEmpty
     else { throw HostFailure("\"\(resource)\" is not the name of an extended resource") }
     let plugin = DevicePlugin(
       socket: socket, options: try client.send(DevicePlugin.optionsCall, to: socket))

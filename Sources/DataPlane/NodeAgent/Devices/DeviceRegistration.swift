@@ -23,7 +23,7 @@ final class DeviceRegistration: HTTPServerDelegate {
     (self.plugins, self.workers, self.loop, self.logger) = (plugins, workers, loop, logger)
     // Plugins register again when their socket is removed, or when this one is created.
     for path in try Files.list(directory).map({ "\(directory)/\($0)" }) {
-      try unless(.notFound) { () throws(Errno) in
+      try ignoringErrno(.notFound) { () throws(Errno) in
         if try Files.status(path, followLinks: false).kind == .socket { try Files.remove(path) }
       }
     }
@@ -40,7 +40,7 @@ final class DeviceRegistration: HTTPServerDelegate {
     -> CallAdmission
   {
     call.path == Bytes("/" + DevicePlugin.registerMethod)
-      ? .accept(tag: 0) : .refuse(GRPCStatus(.unimplemented))
+      ? .accept(tag: 0) : .reject(GRPCStatus(.unimplemented))
   }
 
   func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {
@@ -51,7 +51,7 @@ final class DeviceRegistration: HTTPServerDelegate {
       }
     } completion: { [self] result in
       guard case .failure(let failure) = result else {
-        server?.sendAnswer(Bytes(), on: stream)
+        server?.sendUnaryResponse(Bytes(), on: stream)
         return
       }
       logger.warn("failed to register a device plugin", ["error": failure.message])

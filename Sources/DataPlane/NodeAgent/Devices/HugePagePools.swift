@@ -30,8 +30,8 @@ enum HugePagePools {
     guard !sizes.isEmpty, let mount = mount(in: hierarchy) else { return }
     let (group, isV2) = (mount + path, mount == hierarchy.unifiedMount)
     try trying(to: "set the huge page limits in \(group)") { () throws(Errno) in
-      try Files.makeFolders(group, mode: 0o755)
-      if let failure = hierarchy.delegate(["hugetlb"], below: Files.folder(of: group)).first {
+      try Files.makeDirectories(group, mode: 0o755)
+      if let failure = hierarchy.delegate(["hugetlb"], below: Files.directory(of: group)).first {
         throw failure.cause
       }
       // With the limit on reservations, mmap(2) fails. Otherwise a later access would get SIGBUS.

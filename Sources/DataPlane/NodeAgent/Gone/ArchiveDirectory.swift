@@ -12,18 +12,18 @@ import PodHistory
 /// Nothing is synced, so that no pod's start waits behind it. A file that a loss of power has torn
 /// is passed over until it expires.
 struct ArchiveDirectory: Sendable {
-  private let histories: String
-  private let arrivals: String
-  private let pods: String
+  private let historiesPath: String
+  private let pendingPath: String
+  private let podsPath: String
 
   /// Names a pod's folder that waits to be condensed.
-  struct Arrival: Sendable {
+  struct PendingPod: Sendable {
     let uid: String
     let time: WallTime
   }
 
   struct File: Sendable {
-    let name: GoneFileName
+    let name: DeletedPodFileName
     let bytes: Int
   }
 
@@ -31,80 +31,83 @@ struct ArchiveDirectory: Sendable {
   private static let summaryBytes = 4096
 
   init(of node: NodeDirectory) {
-    histories = node.path + "/gone/histories"
-    arrivals = node.path + "/gone/arrivals"
-    pods = node.path + "/gone/pods"
+    historiesPath = node.path + "/gone/histories"
+    pendingPath = node.path + "/gone/arrivals"
+    podsPath = node.path + "/gone/pods"
   }
 
   // MARK: - Histories
 
   func savedHistories() throws(Errno) -> [String: PodHistory] {
     var saved: [String: PodHistory] = [:]
-    for uid in try names(in: histories) {
-      saved[uid] = PodHistory(file: try Files.read("\(histories)/\(uid)"))
+    for uid in try names(in: historiesPath) {
+      saved[uid] = PodHistory(file: try Files.read("\(historiesPath)/\(uid)"))
     }
     return saved
   }
 
   func save(_ history: PodHistory, of uid: String) throws(Errno) {
-    try make(histories)
-    try Files.replaceUnsynced("\(histories)/\(uid)", with: history.file)
+    try ensureDirectory(historiesPath)
+    try Files.replaceUnsynced("\(historiesPath)/\(uid)", with: history.file)
   }
 
-  func removeHistory(of uid: String) throws(Errno) { try Files.removeTree("\(histories)/\(uid)") }
+  func removeHistory(of uid: String) throws(Errno) {
+    try Files.removeTree("\(historiesPath)/\(uid)")
+  }
 
   // MARK: - Arrivals
 
   /// Takes the folder away from the node's pods, by one rename.
-  func receive(_ pod: PodDirectory) throws(Errno) -> Arrival {
-    let arrival = Arrival(uid: pod.uid, time: Machine.wallTime())
-    try make(arrivals)
-    try Files.rename(pod.path, to: folder(of: arrival).path)
-    return arrival
+  func moveToPending(_ pod: PodDirectory) throws(Errno) -> PendingPod {
+    let pending = PendingPod(uid: pod.uid, time: Machine.wallTime())
+    try ensureDirectory(pendingPath)
+    try Files.rename(pod.path, to: directory(of: pending).path)
+    return pending
   }
 
-  func waitingArrivals() throws(Errno) -> [Arrival] {
-    try names(in: arrivals).sorted().compactMap { name in
+  func pendingPods() throws(Errno) -> [PendingPod] {
+    try names(in: pendingPath).sorted().compactMap { name in
       let parts = name.split(byte: "_", maxSplits: 1)
       guard parts.count == 2, let time = Int64(parts[0]) else { return nil }
-      return Arrival(uid: String(parts[1]), time: WallTime(milliseconds: time))
+      return PendingPod(uid: String(parts[1]), time: WallTime(milliseconds: time))
     }
   }
 
   /// The directories of the deleted pods that have not been archived yet.
-  func waitingDirectories() throws(Errno) -> [PodDirectory] {
-    try waitingArrivals().map { folder(of: $0) }
+  func pendingDirectories() throws(Errno) -> [PodDirectory] {
+    try pendingPods().map { directory(of: $0) }
   }
 
   /// Writes the pod's file. Returns nil where the folder holds no pod that can be read.
-  func condense(_ arrival: Arrival, history: PodHistory) throws -> File? {
-    let folder = folder(of: arrival)
-    guard let desired = try folder.desired() else { return nil }
-    let kept = KeptPod(
-      uid: arrival.uid, desired: desired, orders: try folder.orders(), record: try folder.record())
-    let pod = GonePod(kept, history: history, goneAt: arrival.time) { container, attempt in
-      Self.lastLines(of: folder.logPath(container: container, attempt: attempt))
+  func archive(_ pending: PendingPod, history: PodHistory) throws -> File? {
+    let directory = directory(of: pending)
+    guard let spec = try directory.readSpec() else { return nil }
+    let stored = StoredPod(
+      uid: pending.uid, spec: spec, desiredState: try directory.readDesiredState(),
+      observedState: try directory.readObservedState())
+    let pod = DeletedPod(stored, history: history, deletedAt: pending.time) { container, attempt in
+      Self.lastLines(of: directory.logPath(container: container, attempt: attempt))
     }
-    guard let pod, let name = GoneFileName(of: pod) else { return nil }
+    guard let pod, let name = DeletedPodFileName(of: pod) else { return nil }
     // A draft that a crash or a full disk cuts short goes with the pod's folder.
-    let (draft, file) = (folder.path + "/condensed", pod.file)
-    try Files.open(draft, [.write, .create, .truncate], mode: 0o600).write(file)
-    try make(pods)
-    try Files.rename(draft, to: path(of: name))
+    let (temporaryPath, file) = (directory.path + "/condensed", pod.file)
+    try Files.open(temporaryPath, [.write, .create, .truncate], mode: 0o600).write(file)
+    try ensureDirectory(podsPath)
+    try Files.rename(temporaryPath, to: path(of: name))
     return File(name: name, bytes: file.count)
   }
 
-  func remove(_ arrival: Arrival) throws(Errno) {
-    try folder(of: arrival).remove()
-    try removeHistory(of: arrival.uid)
+  func remove(_ pending: PendingPod) throws(Errno) {
+    try directory(of: pending).remove()
+    try removeHistory(of: pending.uid)
   }
 
-  private func folder(of arrival: Arrival) -> PodDirectory {
-    PodDirectory("\(arrivals)/\(arrival.time.milliseconds)_\(arrival.uid)")
+  private func directory(of pending: PendingPod) -> PodDirectory {
+    PodDirectory("\(pendingPath)/\(pending.time.milliseconds)_\(pending.uid)")
   }
 
   private static func lastLines(of path: String) -> Bytes {
-    var lines = LogLines(LogOptions())
+    var lines = CRILogDecoder(ContainerLogOptions())
     var text = ByteBuffer()
     do throws(Errno) {
       let reader = try LogFileReader(path: path, tailLines: LogTail.linesMax)
@@ -124,41 +127,41 @@ struct ArchiveDirectory: Sendable {
     }
   }
 
-  func remove(_ name: GoneFileName) throws(Errno) { try Files.removeTree(path(of: name)) }
+  func remove(_ name: DeletedPodFileName) throws(Errno) { try Files.removeTree(path(of: name)) }
 
-  func search(_ query: GoneQuery) throws(Errno) -> GoneList {
+  func search(_ query: DeletedPodQuery) throws(Errno) -> DeletedPodList {
     let now = Machine.wallTime()
-    var list = GoneList()
+    var list = DeletedPodList()
     for name in try fileNames().reversed() where !name.isExpired(at: now) {
       guard query.namespace.isEmpty || query.namespace == name.namespace,
         let summary = try summary(in: name), query.matches(summary)
       else { continue }
       list.isTruncated = list.pods.count == query.limit
       if list.isTruncated { break }
-      let whole = query.name.isEmpty ? nil : GonePod(wholeIn: try Files.read(path(of: name)))
-      list.pods.append(whole ?? summary)
+      let full = query.name.isEmpty ? nil : DeletedPod(fullRecordIn: try Files.read(path(of: name)))
+      list.pods.append(full ?? summary)
     }
     return list
   }
 
-  private func summary(in name: GoneFileName) throws(Errno) -> GonePod? {
+  private func summary(in name: DeletedPodFileName) throws(Errno) -> DeletedPod? {
     let head = try Files.open(path(of: name), .read).read(Self.summaryBytes, at: 0)
-    if let summary = GonePod(summaryIn: head) { return summary }
-    return GonePod(summaryIn: try Files.read(path(of: name)))
+    if let summary = DeletedPod(summaryIn: head) { return summary }
+    return DeletedPod(summaryIn: try Files.read(path(of: name)))
   }
 
-  private func fileNames() throws(Errno) -> [GoneFileName] {
-    try names(in: pods).compactMap { GoneFileName($0) }.sorted()
+  private func fileNames() throws(Errno) -> [DeletedPodFileName] {
+    try names(in: podsPath).compactMap { DeletedPodFileName($0) }.sorted()
   }
 
-  private func path(of name: GoneFileName) -> String { "\(pods)/\(name.text)" }
+  private func path(of name: DeletedPodFileName) -> String { "\(podsPath)/\(name.text)" }
 
-  private func names(in folder: String) throws(Errno) -> [String] {
-    Files.exists(folder) ? try Files.list(folder) : []
+  private func names(in directory: String) throws(Errno) -> [String] {
+    Files.exists(directory) ? try Files.list(directory) : []
   }
 
   /// Folders are made when they are needed: an agent has to start on a full disk too.
-  private func make(_ folder: String) throws(Errno) {
-    if !Files.exists(folder) { try Files.makeFolders(folder) }
+  private func ensureDirectory(_ directory: String) throws(Errno) {
+    if !Files.exists(directory) { try Files.makeDirectories(directory) }
   }
 }

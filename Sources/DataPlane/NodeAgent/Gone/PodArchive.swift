@@ -14,23 +14,23 @@ import PodHistory
 /// pod that went before it. A failure is logged and never holds a pod up. Every verb is for the
 /// loop's thread.
 final class PodArchive {
-  private let folder: ArchiveDirectory
+  private let directory: ArchiveDirectory
   private let loop: EventLoop
   private let logger: Logger
   private let worker: WorkerPool
   /// Holds an entry for each pod on the node, by its uid.
   private var histories: [String: PodHistory] = [:]
   private var unsaved: Set<String> = []
-  private var retention = GoneRetention()
+  private var retention = DeletedPodRetention()
   private var searchCount = 0
   private var timer: RepeatingTimer?
 
-  private static let upkeepInterval = Duration.seconds(10)
+  private static let syncInterval = Duration.seconds(10)
   /// More searches than this are refused, since the folders of pods wait behind them.
   private static let searchesMax = 32
 
   init(of node: NodeDirectory, loop: EventLoop, logger: Logger) throws(Errno) {
-    folder = ArchiveDirectory(of: node)
+    directory = ArchiveDirectory(of: node)
     self.loop = loop
     self.logger = logger
     worker = try WorkerPool(threads: 1)
@@ -38,26 +38,26 @@ final class PodArchive {
 
   /// Resumes the work of the previous agent. `uids` lists the pods that it left on the node.
   func start(with uids: [String]) {
-    work("list the archived logs and status of deleted pods") {
+    runOnWorker("list the archived logs and status of deleted pods") {
       try $0.files()
     } then: { [self] in
       $0.forEach(retain)
       remove(retention.expire(at: Machine.wallTime()))
     }
     do throws(Errno) {
-      var saved = try folder.savedHistories()
-      for arrival in try folder.waitingArrivals() {
-        condense(arrival, history: saved.removeValue(forKey: arrival.uid))
+      var saved = try directory.savedHistories()
+      for pending in try directory.pendingPods() {
+        archive(pending, history: saved.removeValue(forKey: pending.uid))
       }
       for uid in uids { histories[uid] = saved.removeValue(forKey: uid) }
-      for uid in saved.keys { try folder.removeHistory(of: uid) }
+      for uid in saved.keys { try directory.removeHistory(of: uid) }
     } catch {
       logger.warn(
         "failed to load pod status history from disk; 'keelson gone' output may be incomplete",
         ["error": error])
     }
-    uids.forEach(beginHistory)
-    timer = loop.scheduleRepeating(every: Self.upkeepInterval) { [weak self] in
+    uids.forEach(startHistory)
+    timer = loop.scheduleRepeating(every: Self.syncInterval) { [weak self] in
       guard let self else { return }
       if !unsaved.isEmpty { saveHistories {} }
       remove(retention.expire(at: Machine.wallTime()))
@@ -72,19 +72,19 @@ final class PodArchive {
 
   // MARK: - While a pod is there
 
-  func beginHistory(of uid: String) {
+  func startHistory(of uid: String) {
     if histories[uid] == nil { histories[uid] = PodHistory() }
   }
 
-  func note(_ notice: PodNotice) {
-    changeHistory(of: notice.pod.uid) { $0.add(notice, at: Machine.wallTime()) }
+  func record(_ event: PodEventRecord) {
+    changeHistory(of: event.pod.uid) { $0.add(event, at: Machine.wallTime()) }
   }
 
-  func note(_ record: ObservedPodState, of uid: String) {
-    changeHistory(of: uid) { $0.add(record) }
+  func record(_ observedState: ObservedPodState, of uid: String) {
+    changeHistory(of: uid) { $0.add(observedState) }
   }
 
-  func note(_ usage: NodeUsage) {
+  func record(_ usage: NodeUsage) {
     for (uid, pod) in usage.pods {
       for (name, used) in pod.containers { changeHistory(of: uid) { $0.add(used, of: name) } }
     }
@@ -99,8 +99,8 @@ final class PodArchive {
   private func saveHistories(then completion: @escaping () -> Void) {
     let changed = histories.filter { unsaved.contains($0.key) }
     unsaved = []
-    work("save the status history of pods") { folder in
-      for (uid, history) in changed { try folder.save(history, of: uid) }
+    runOnWorker("save the status history of pods") { directory in
+      for (uid, history) in changed { try directory.save(history, of: uid) }
     }
     loop.offload(to: worker, {}, completion: { completion() })
   }
@@ -109,10 +109,10 @@ final class PodArchive {
 
   /// Takes over the folder of a pod of which nothing runs. Where the folder cannot be moved, as on
   /// a full disk, it is removed.
-  func take(_ pod: PodDirectory) throws(Errno) {
+  func add(_ pod: PodDirectory) throws(Errno) {
     let history = histories.removeValue(forKey: pod.uid)
     do {
-      condense(try folder.receive(pod), history: history)
+      archive(try directory.moveToPending(pod), history: history)
     } catch {
       logger.warn(
         "failed to archive the logs and status of a deleted pod", ["pod": pod.uid, "error": error])
@@ -121,47 +121,49 @@ final class PodArchive {
   }
 
   /// Fails with `busy` while too many searches wait.
-  func search(_ query: GoneQuery, completion: @escaping (Result<GoneList, Errno>) -> Void) {
+  func search(
+    _ query: DeletedPodQuery, completion: @escaping (Result<DeletedPodList, Errno>) -> Void
+  ) {
     guard searchCount < Self.searchesMax else { return completion(.failure(.busy)) }
     searchCount += 1
-    loop.offload(to: worker) { [folder] in
-      Result { () throws(Errno) in try folder.search(query) }
+    loop.offload(to: worker) { [directory] in
+      Result { () throws(Errno) in try directory.search(query) }
     } completion: { [self] result in
       searchCount -= 1
       completion(result)
     }
   }
 
-  private func condense(_ arrival: ArchiveDirectory.Arrival, history: PodHistory?) {
-    work("archive the logs and status of a deleted pod") { folder in
-      try folder.condense(arrival, history: history ?? PodHistory())
+  private func archive(_ pending: ArchiveDirectory.PendingPod, history: PodHistory?) {
+    runOnWorker("archive the logs and status of a deleted pod") { directory in
+      try directory.archive(pending, history: history ?? PodHistory())
     } then: { [self] file in
       if let file { retain(file) }
     }
-    work("remove the pod directory") { try $0.remove(arrival) }
+    runOnWorker("remove the pod directory") { try $0.remove(pending) }
   }
 
   private func retain(_ file: ArchiveDirectory.File) {
     remove(retention.add(file.name, bytes: file.bytes))
   }
 
-  private func remove(_ names: [GoneFileName]) {
+  private func remove(_ names: [DeletedPodFileName]) {
     for name in names {
-      work("remove the archived logs and status of a deleted pod") { try $0.remove(name) }
+      runOnWorker("remove the archived logs and status of a deleted pod") { try $0.remove(name) }
     }
   }
 
   /// Runs `body` on the worker. If it fails, that is logged and `completion` is not called.
-  private func work<Value: Sendable>(
-    _ purpose: String, _ body: @escaping @Sendable (ArchiveDirectory) throws -> Value,
+  private func runOnWorker<Value: Sendable>(
+    _ action: String, _ body: @escaping @Sendable (ArchiveDirectory) throws -> Value,
     then completion: @escaping (Value) -> Void = { _ in }
   ) {
-    loop.offload(to: worker) { [folder] in
-      Result { try body(folder) }
+    loop.offload(to: worker) { [directory] in
+      Result { try body(directory) }
     } completion: { [logger] result in
       switch result {
       case .success(let value): completion(value)
-      case .failure(let error): logger.warn("failed to \(purpose)", ["error": "\(error)"])
+      case .failure(let error): logger.warn("failed to \(action)", ["error": "\(error)"])
       }
     }
   }

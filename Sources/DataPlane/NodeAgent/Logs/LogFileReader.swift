@@ -24,19 +24,19 @@ final class LogFileReader {
 
   /// Starts at the beginning, or before the last `tailLines` lines. A missing log is empty.
   init(path: String, tailLines: Int?) throws(Errno) {
-    self.path = PodLogs.resolve(path)
+    self.path = PodLogFiles.resolve(path)
     if let tailLines { try seek(before: tailLines) } else { file = try nextFile() }
   }
 
   private static func open(_ path: String) throws(Errno) -> OpenLog? {
-    try unless(.notFound) { () throws(Errno) in try OpenLog(path) }
+    try ignoringErrno(.notFound) { () throws(Errno) in try OpenLog(path) }
   }
 
   /// Oldest first. Call it after opening the current file, so that a rotation skips no file.
   private func rotatedFiles() throws(Errno) -> [(path: String, status: FileStatus)] {
     var files: [(path: String, status: FileStatus)] = []
-    for path in try PodLogs.rotatedFiles(of: path) {
-      let status = try unless(.notFound) { () throws(Errno) in
+    for path in try PodLogFiles.rotatedFiles(of: path) {
+      let status = try ignoringErrno(.notFound) { () throws(Errno) in
         try Files.status(path, followLinks: false)
       }
       if let status, status.kind == .file { files.append((path, status)) }
@@ -50,35 +50,35 @@ final class LogFileReader {
     var missing = lines
     file = try Self.open(path)
     let older = try rotatedFiles().prefix { $0.status.inode != file?.inode }
-    if let file { offset = try Self.start(of: &missing, in: file) }
+    if let file { offset = try Self.tailOffset(of: &missing, in: file) }
     for rotated in older.reversed() where missing > 0 || file == nil {
       guard let log = try Self.open(rotated.path) else { return }
       file = log
-      offset = try Self.start(of: &missing, in: log)
+      offset = try Self.tailOffset(of: &missing, in: log)
     }
   }
 
   /// Where the last `lines` lines begin; what the file lacks of them stays in `lines`.
-  private static func start(of lines: inout Int, in log: OpenLog) throws(Errno) -> UInt64 {
+  private static func tailOffset(of lines: inout Int, in log: OpenLog) throws(Errno) -> UInt64 {
     let size = try log.descriptor.status().size
     if lines == 0 { return size }
     var end = size
     // The last line's own end begins no line.
-    var breaks = -1
+    var newlines = -1
     while end > 0 {
       let begin = end > UInt64(readBytes) ? end - UInt64(readBytes) : 0
       let bytes = try log.descriptor.read(Int(end - begin), at: begin)
-      for place in stride(from: bytes.count - 1, through: 0, by: -1)
-      where bytes[place] == UInt8(ascii: "\n") {
-        breaks += 1
-        if breaks == lines {
+      for position in stride(from: bytes.count - 1, through: 0, by: -1)
+      where bytes[position] == UInt8(ascii: "\n") {
+        newlines += 1
+        if newlines == lines {
           lines = 0
-          return begin + UInt64(place) + 1
+          return begin + UInt64(position) + 1
         }
       }
       end = begin
     }
-    lines -= max(0, breaks + 1)
+    lines -= max(0, newlines + 1)
     return 0
   }
 
@@ -87,10 +87,10 @@ final class LogFileReader {
   /// Returns no bytes at the end of the log. A later call can return more.
   func read() throws(Errno) -> Bytes {
     while true {
-      if let file, let bytes = try take(file) { return bytes }
+      if let file, let bytes = try readChunk(file) { return bytes }
       guard let next = try nextFile() else { return Bytes() }
       // The file may have grown between the last read and its rotation.
-      if let file, let bytes = try take(file) { return bytes }
+      if let file, let bytes = try readChunk(file) { return bytes }
       (file, offset) = (next, 0)
     }
   }
@@ -111,7 +111,7 @@ final class LogFileReader {
     return current
   }
 
-  private func take(_ log: OpenLog) throws(Errno) -> Bytes? {
+  private func readChunk(_ log: OpenLog) throws(Errno) -> Bytes? {
     let bytes = try log.descriptor.read(Self.readBytes, at: offset)
     offset += UInt64(bytes.count)
     return bytes.isEmpty ? nil : bytes

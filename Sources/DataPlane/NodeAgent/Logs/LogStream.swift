@@ -8,11 +8,11 @@ final class LogStream {
   private let source: Source
   private let follow: Bool
   private var reader: LogFileReader?
-  private var lines: LogLines
+  private var lines: CRILogDecoder
   /// Of the folder that the log is in, where it is followed.
   var watch: DirectoryWatchSource.Token?
   /// Nil until the request has been answered.
-  var outlet: (any LogOutlet)?
+  var sink: (any LogSink)?
 
   /// The log of one attempt.
   struct Source {
@@ -25,16 +25,16 @@ final class LogStream {
   enum Next {
     case bytes(Bytes)
     /// Nothing now; more may come.
-    case nothing
+    case pending
     case end
     case failed(Errno)
   }
 
-  init(_ source: Source, _ options: LogOptions) throws(Errno) {
+  init(_ source: Source, _ options: ContainerLogOptions) throws(Errno) {
     self.source = source
     follow = options.follow
     reader = try LogFileReader(path: source.path, tailLines: options.tailLines)
-    lines = LogLines(options)
+    lines = CRILogDecoder(options)
   }
 
   var path: String { source.path }
@@ -42,17 +42,17 @@ final class LogStream {
   func close() { reader = nil }
 
   /// The next part of the answer.
-  func next(_ places: any LogPlaces) -> Next {
+  func next(_ locator: any PodLogLocator) -> Next {
     // The question first: what is written before a container's end is then read.
     let isRunning =
       follow
-      && places.logPlace(uid: source.uid)?
+      && locator.logInfo(uid: source.uid)?
         .isRunning(source.container, attempt: source.attempt) == true
     var output = ByteBuffer()
     do throws(Errno) {
       while output.isEmpty, !lines.isDone {
         guard let bytes = try reader?.read(), !bytes.isEmpty else {
-          return isRunning ? .nothing : .end
+          return isRunning ? .pending : .end
         }
         lines.append(bytes, into: &output)
       }

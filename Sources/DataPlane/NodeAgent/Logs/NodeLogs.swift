@@ -18,12 +18,12 @@ final class NodeLogs {
     directory = chosen.isEmpty ? nil : chosen
     guard let directory else { return }
     do throws(Errno) {
-      try PodLogs.makePublicDirectory(directory)
-      try NodeDirectory(configuration.folder).removeOrphanedLogs(in: directory)
-      try PodLogs.makePublicDirectory(PodLogs.linksDirectory)
+      try PodLogFiles.makePublicDirectory(directory)
+      try NodeDirectory(configuration.directory).removeOrphanedLogs(in: directory)
+      try PodLogFiles.makePublicDirectory(PodLogFiles.linksDirectory)
     } catch {
       logger.warn(
-        "failed to prepare \(directory) and \(PodLogs.linksDirectory); log collectors will not "
+        "failed to prepare \(directory) and \(PodLogFiles.linksDirectory); log collectors will not "
           + "find container logs unless both directories are writable", ["error": error])
     }
   }
@@ -32,9 +32,9 @@ final class NodeLogs {
     -> String
   {
     guard configuration.runtime == .containers else { return "" }
-    guard KubeletDirectory.isUsedByKubelet else { return PodLogs.defaultDirectory }
+    guard KubeletDirectory.isUsedByKubelet else { return PodLogFiles.defaultDirectory }
     logger.warn(
-      "not using \(PodLogs.defaultDirectory), because a kubelet has run on this host and would "
+      "not using \(PodLogFiles.defaultDirectory), because a kubelet has run on this host and would "
         + "delete the logs of pods that it does not know; to use it, set --pod-logs-dir",
       ["found": KubeletDirectory.stateFile])
     return ""
@@ -42,8 +42,8 @@ final class NodeLogs {
 
   /// Saves the pod's log settings if they have changed. A pod keeps its first location, so that
   /// its logs can be found and removed after `--pod-logs-dir` has changed.
-  func configure(_ pod: PodDirectory, _ desired: DesiredPodFile) {
-    let saved = PodLogs(pod).settings
+  func configure(_ pod: PodDirectory, _ spec: StoredPodSpec) {
+    let saved = PodLogFiles(pod).settings
     var settings = saved
     settings.rotation = rotation
     // In a copy of a cluster directory, the location belongs to the original pod.
@@ -52,7 +52,7 @@ final class NodeLogs {
     }
     if settings.location == nil, let directory {
       settings.location = PodLogSettings.Location(
-        ofPod: desired.value, uid: pod.uid, in: directory, owner: pod.path)
+        ofPod: spec.value, uid: pod.uid, in: directory, owner: pod.path)
     }
     guard settings != saved else { return }
     do throws(Errno) {
@@ -80,29 +80,31 @@ extension NodeDirectory {
   public func removeContainerLogs() throws(HostFailure) {
     let pods = try resolved.pods()
     try trying(to: "remove the container logs of \(path)") { () throws(Errno) in
-      for pod in pods { try PodLogs(pod).remove() }
-      for pod in try ArchiveDirectory(of: self).waitingDirectories() { try PodLogs(pod).remove() }
+      for pod in pods { try PodLogFiles(pod).remove() }
+      for pod in try ArchiveDirectory(of: self).pendingDirectories() {
+        try PodLogFiles(pod).remove()
+      }
       // An unprivileged user might not be allowed to list the directory.
-      try unless(.accessDenied) { () throws(Errno) in
-        try resolved.removeLogs(in: PodLogs.defaultDirectory) { _ in true }
+      try ignoringErrno(.accessDenied) { () throws(Errno) in
+        try resolved.removeLogs(in: PodLogFiles.defaultDirectory) { _ in true }
       }
     }
   }
 
   /// Removes the logs of this node's pods that no longer exist and are not being archived.
   fileprivate func removeOrphanedLogs(in directory: String) throws(Errno) {
-    let archived = Set(try ArchiveDirectory(of: self).waitingArrivals().map(\.uid))
+    let archived = Set(try ArchiveDirectory(of: self).pendingPods().map(\.uid))
     try removeLogs(in: directory) { !Files.exists($0.path) && !archived.contains($0.uid) }
   }
 
   private func removeLogs(in directory: String, where isObsolete: (PodDirectory) -> Bool)
     throws(Errno)
   {
-    for name in try PodLogs.names(in: directory) {
-      guard let owner = PodLogs.owner(of: "\(directory)/\(name)"),
-        Files.folder(of: owner) == podsPath, isObsolete(PodDirectory(owner))
+    for name in try PodLogFiles.names(in: directory) {
+      guard let owner = PodLogFiles.owner(of: "\(directory)/\(name)"),
+        Files.directory(of: owner) == podsPath, isObsolete(PodDirectory(owner))
       else { continue }
-      try PodLogs.remove(shared: "\(directory)/\(name)")
+      try PodLogFiles.remove(shared: "\(directory)/\(name)")
     }
   }
 }

@@ -14,9 +14,9 @@ final class AgentMetrics {
   private let runningContainers: Gauge
   private let startDurations: Histogram
   /// Holds the time at which each pod arrived whose containers have not all been started yet.
-  private var arrivals: [String: Instant] = [:]
+  private var firstSeenTimes: [String: Instant] = [:]
   /// The records of these starting pods have changed since the core's last step.
-  private var changed: Set<String> = []
+  private var changedPods: Set<String> = []
 
   private static let startSecondsBounds = [0.05, 0.1, 0.25, 0.5, 1, 2, 5, 10, 30, 60, 300, 1800]
 
@@ -36,13 +36,13 @@ final class AgentMetrics {
       bounds: Self.startSecondsBounds)
     registry.gauge(
       "kubernetes_build_info", help: "Always 1, with the Kubernetes version as labels.",
-      labels: ["git_version": HostFacts.kubeletVersion]
+      labels: ["git_version": HostInfo.kubeletVersion]
     ).set(1)
-    addLifetime(of: "server", configuration.agentPort?.tls)
-    addLifetime(of: "client", configuration.apiServers?.settings.tls)
+    addCertificateTTLGauge(of: "server", configuration.agentPort?.tls)
+    addCertificateTTLGauge(of: "client", configuration.apiServers?.settings.tls)
   }
 
-  private func addLifetime(of role: String, _ tls: TLSContext?) {
+  private func addCertificateTTLGauge(of role: String, _ tls: TLSContext?) {
     guard let path = tls?.settings.credentials?.certificateFile else { return }
     registry.computedGauge(
       "kubelet_certificate_manager_\(role)_ttl_seconds",
@@ -65,37 +65,39 @@ final class AgentMetrics {
     ).increment()
   }
 
-  func count(_ outcome: CallOutcome, of call: ContainerCall) {
+  func count(_ outcome: ContainerCallResult, of call: ContainerCall) {
     probes.add(outcome, of: call, in: host.core)
   }
 
-  func page() -> String {
+  func render() -> String {
     let running = host.core.runningContainers
     runningPods.set(Set(running.map(\.pod)).count)
     runningContainers.set(running.count)
     return registry.render()
   }
 
-  func observe(_ command: PodCommand) {
+  func observe(_ command: PodRuntimeCommand) {
     switch command {
-    case .keep(let uid, _):
-      if arrivals[uid] == nil, !host.core.hasStarted(uid) { arrivals[uid] = Machine.now() }
-    case .forget(let uid):
-      arrivals[uid] = nil
+    case .saveSpec(let uid, _):
+      if firstSeenTimes[uid] == nil, !host.core.hasStarted(uid) {
+        firstSeenTimes[uid] = Machine.now()
+      }
+    case .removePod(let uid):
+      firstSeenTimes[uid] = nil
       probes.remove(pod: uid)
-    case .order, .startSupervisor, .call: break
+    case .saveDesiredState, .startSupervisor, .call: break
     }
   }
 
-  func recordChanged(of uid: String) {
-    if arrivals[uid] != nil { changed.insert(uid) }
+  func observedStateChanged(of uid: String) {
+    if firstSeenTimes[uid] != nil { changedPods.insert(uid) }
   }
 
   /// Call it after each step of the core, which then knows the changed records.
-  func stepped() {
-    for uid in exchange(&changed, with: []) where host.core.hasStarted(uid) {
-      guard let arrival = arrivals.removeValue(forKey: uid) else { continue }
-      startDurations.observe(Machine.now() - arrival)
+  func coreDidStep() {
+    for uid in exchange(&changedPods, with: []) where host.core.hasStarted(uid) {
+      guard let firstSeen = firstSeenTimes.removeValue(forKey: uid) else { continue }
+      startDurations.observe(Machine.now() - firstSeen)
     }
   }
 }

@@ -4,20 +4,20 @@ import NodeAgentCore
 
 extension NodeStats {
   /// Reads the kernel's counters, on any thread. A container that has just ended is left out.
-  static func read(_ pods: [RunningPod], podsFolder: String) throws(Errno) -> NodeStats {
-    let home = try CgroupHome.discover()
-    let sample = try UsageSample.read(pods.flatMap(\.containers), podsFolder: podsFolder)
-    var figures = NodeStats(
+  static func read(_ pods: [RunningPod], podsDirectory: String) throws(Errno) -> NodeStats {
+    let home = try ParentCgroup.discover()
+    let sample = try UsageSample.read(pods.flatMap(\.containers), podsDirectory: podsDirectory)
+    var stats = NodeStats(
       at: sample.moment.wall, host: sample.node, processors: Machine.processorCount,
-      memoryBytes: (try HostFacts.memory()["MemTotal"] ?? 0) * 1024)
-    figures.bootTime = readBootTime()
-    figures.interfaces = InterfaceCounters.all(in: Files.kernelText("/proc/net/dev"))
+      memoryBytes: (try HostInfo.memoryInfo()["MemTotal"] ?? 0) * 1024)
+    stats.bootTime = readBootTime()
+    stats.interfaces = InterfaceCounters.all(in: Files.kernelText("/proc/net/dev"))
       .filter { !$0.name.hasPrefix("veth") }
     var devices: [String: String] = [:]
     for pod in pods {
       let containers = pod.containers.compactMap { container in
         sample.containers[container].map { counters -> ContainerStats in
-          var group = container.group(in: home, podsFolder: podsFolder).groupFigures
+          var group = container.cgroup(in: home, podsDirectory: podsDirectory).stats
           for (index, disk) in (group?.disks ?? []).enumerated() {
             let path = devices[disk.device] ?? devicePath(disk.device)
             devices[disk.device] = path
@@ -27,13 +27,13 @@ extension NodeStats {
         }
       }
       guard let pid = containers.first?.container.run.process.pid else { continue }
-      var read = PodStats(pod, containers: containers)
+      var podStats = PodStats(pod, containers: containers)
       if pod.hasOwnNetwork {
-        read.interfaces = InterfaceCounters.all(in: Files.kernelText("/proc/\(pid)/net/dev"))
+        podStats.interfaces = InterfaceCounters.all(in: Files.kernelText("/proc/\(pid)/net/dev"))
       }
-      figures.pods.append(read)
+      stats.pods.append(podStats)
     }
-    return figures
+    return stats
   }
 
   private static func readBootTime() -> WallTime? {
@@ -66,13 +66,14 @@ extension VolumeStats {
 
 extension StatsSummary {
   /// Walks the pods' directories, which blocks the thread.
-  static func read(_ pods: [RunningPod], node: String, podsFolder: String) throws(Errno) -> Self {
+  static func read(_ pods: [RunningPod], node: String, podsDirectory: String) throws(Errno) -> Self
+  {
     var summary = StatsSummary(
-      node: node, stats: try NodeStats.read(pods, podsFolder: podsFolder),
-      fileSystem: VolumeStats(try Files.space(podsFolder)))
+      node: node, stats: try NodeStats.read(pods, podsDirectory: podsDirectory),
+      fileSystem: VolumeStats(try Files.space(podsDirectory)))
     for pod in pods {
       let uid = pod.name.uid
-      summary.diskBytes[uid] = DiskUse(ofPod: PodDirectory("\(podsFolder)/\(uid)")).bytes
+      summary.diskBytes[uid] = DiskUsage(ofPod: PodDirectory("\(podsDirectory)/\(uid)")).bytes
       for path in pod.claimPaths.values { summary.volumes[path] = VolumeStats.read(at: path) }
     }
     return summary

@@ -9,15 +9,15 @@ import NodeAgentCore
 final class BridgeFilter: Sendable {
   private let isNeeded = Guarded(false)
 
-  private static let switches = ["iptables", "ip6tables"].map {
+  private static let sysctlPaths = ["iptables", "ip6tables"].map {
     "/proc/sys/net/bridge/bridge-nf-call-\($0)"
   }
 
   /// Pods are on a bridge, and the kernel has no such switches.
-  var isLacking: Bool { isNeeded.with { $0 } && !Self.switches.allSatisfy(Files.exists) }
+  var isUnavailable: Bool { isNeeded.with { $0 } && !Self.sysctlPaths.allSatisfy(Files.exists) }
 
   /// Takes the chain by which a pod is connected.
-  func note(_ chain: CNIChain?) throws(HostFailure) {
+  func enableIfNeeded(_ chain: CNIChain?) throws(HostFailure) {
     guard chain?.plugins.contains(where: { $0.type == "bridge" }) == true else { return }
     isNeeded.with { $0 = true }
     try repair()
@@ -25,8 +25,8 @@ final class BridgeFilter: Sendable {
 
   func repair() throws(HostFailure) {
     guard isNeeded.with({ $0 }) else { return }
-    for path in Self.switches where Files.exists(path) {
-      try trying(to: "write \(path)") { () throws(Errno) in try Files.switchOn(path) }
+    for path in Self.sysctlPaths where Files.exists(path) {
+      try trying(to: "write \(path)") { () throws(Errno) in try Files.enableSysctl(path) }
     }
   }
 }

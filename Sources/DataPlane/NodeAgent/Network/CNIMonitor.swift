@@ -11,7 +11,7 @@ final class CNIMonitor {
   private let network: PodNetwork
   private let loop: EventLoop
   private let logger: Logger
-  private let record: (PodNotice) -> Void
+  private let record: (PodEventRecord) -> Void
   /// Has two threads, so that a slow GC or CHECK does not delay STATUS.
   private let workers: WorkerPool
   private var timer: RepeatingTimer?
@@ -25,7 +25,8 @@ final class CNIMonitor {
 
   /// Blocks for the first STATUS, so that a restart of the agent does not make the node NotReady.
   init(
-    _ network: PodNetwork, loop: EventLoop, logger: Logger, record: @escaping (PodNotice) -> Void
+    _ network: PodNetwork, loop: EventLoop, logger: Logger,
+    record: @escaping (PodEventRecord) -> Void
   ) throws(Errno) {
     self.network = network
     self.loop = loop

@@ -18,16 +18,16 @@ struct CNIPlugins {
   static func configuredChain(
     _ settings: NetworkSettings, for pod: SandboxSpec? = nil
   ) throws(HostFailure) -> CNIChain? {
-    guard let folder = settings.cniConfigurationFolder else { return nil }
-    let names = try trying(to: "list the CNI configurations in \(folder)") { () throws(Errno) in
-      try Files.list(folder)
+    guard let directory = settings.cniConfigurationDirectory else { return nil }
+    let names = try trying(to: "list the CNI configurations in \(directory)") { () throws(Errno) in
+      try Files.list(directory)
     }
     guard let name = CNIChain.chosenFile(among: names) else {
       throw HostFailure(
-        "\(folder) has no .conflist, .conf or .json file; add a CNI network configuration to "
+        "\(directory) has no .conflist, .conf or .json file; add a CNI network configuration to "
           + "that directory")
     }
-    let path = folder + "/" + name
+    let path = directory + "/" + name
     let bytes = try trying(to: "read \(path)") { () throws(Errno) in try Files.read(path) }
     return try CNIChain(
       parsing: bytes, path: path, ports: pod?.ports ?? [],
@@ -47,7 +47,8 @@ struct CNIPlugins {
     }
     guard let result, !result.addresses.isEmpty else {
       throw HostFailure(
-        "the CNI plugins did not assign an IP address to the pod's interface \(PodLink.podEnd)")
+        "the CNI plugins did not assign an IP address to the pod's interface \(PodLink.defaultPodInterface)"
+      )
     }
     return result
   }
@@ -108,13 +109,13 @@ struct CNIPlugins {
     var program = ProcessSpecification(try executable(of: plugin))
     program.environment =
       Machine.environment.filter { !$0.hasPrefix("CNI_") && !$0.hasPrefix("PATH=") }
-      + ["PATH=" + ProgramRun.searchPath]
+      + ["PATH=" + SubprocessRun.searchPath]
       + chain.environment(command, for: attachment, namespace: namespace)
-    let run = try ProgramRun(
-      program, input: input, patience: command == .status ? Self.statusTimeout : Self.timeout)
+    let run = try SubprocessRun(
+      program, input: input, timeout: command == .status ? Self.statusTimeout : Self.timeout)
     guard run.hasSucceeded else {
-      let complaint = CNIChain.complaint(in: run.output) ?? run.complaint
-      throw HostFailure("the CNI plugin \(plugin.type) failed on \(command.rawValue): \(complaint)")
+      let message = CNIChain.errorMessage(in: run.output) ?? run.errorSummary
+      throw HostFailure("the CNI plugin \(plugin.type) failed on \(command.rawValue): \(message)")
     }
     return run.output
   }

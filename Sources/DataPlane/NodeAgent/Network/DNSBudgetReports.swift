@@ -19,12 +19,12 @@ public struct DNSBudgetReports: Sendable {
   }
 
   /// Removes the reports, and returns their warnings. It reads only the names of the files.
-  func take(resolvers: ResolverLinks) -> [PodNotice] {
+  func drain(resolvers: ResolverLinks) -> [PodEventRecord] {
     ((try? Files.list(directory)) ?? []).compactMap { name in
       guard let address = name.removingPrefix(Self.prefix).flatMap({ IPAddress(String($0)) }),
         (try? Files.remove("\(directory)/\(name)")) != nil, let pod = resolvers.pod(at: address)
       else { return nil }
-      return PodNotice(
+      return PodEventRecord(
         pod: pod, fieldPath: "", isWarning: true, reason: "DNSBudgetExceeded",
         message: "DNS queries were dropped or failed, because the pods of this namespace on this "
           + "node sent too many; see 'keelson help shared-services'")

@@ -21,7 +21,7 @@ public struct KeelsonPlugin {
     var input = Bytes("")
     var (output, code) = (Bytes(""), Int32(0))
     do throws(CNIError) {
-      input = try failing(with: .ioFailure) { () throws(HostFailure) in try readInput() }
+      input = try withErrorCode(with: .ioFailure) { () throws(HostFailure) in try readInput() }
       if Machine.environmentValue("CNI_COMMAND") == "VERSION" {
         output = CNIRequest.versionResponse(to: input)
       } else {
@@ -41,7 +41,7 @@ public struct KeelsonPlugin {
 
   private static func readInput() throws(HostFailure) -> Bytes {
     var input = ByteBuffer()
-    while input.count <= ProgramRun.keptBytesMax {
+    while input.count <= SubprocessRun.outputBytesMax {
       let part = try trying(to: "read standard input") { () throws(Errno) in
         try StandardStream.input.read(1 << 16)
       }
@@ -61,7 +61,7 @@ public struct KeelsonPlugin {
   }
 
   private static func namespaceID(_ path: String) throws(CNIError) -> UInt64 {
-    try failing(with: .unknownContainer) { () throws(HostFailure) in
+    try withErrorCode(with: .unknownContainer) { () throws(HostFailure) in
       try trying(to: "open the network namespace \(path)") { () throws(Errno) in
         try Files.status(path).inode
       }
@@ -83,7 +83,7 @@ public struct KeelsonPlugin {
       let valid = try request.validAttachments()
       try locked { () throws(HostFailure) in try remove { !valid.contains($0) } }
     case .status:
-      try failing(with: .unavailable) { () throws(HostFailure) in
+      try withErrorCode(with: .unavailable) { () throws(HostFailure) in
         _ = try NFTable.program()
         // The lookup fails if the kernel has no nftables or the caller lacks privileges.
         _ = try NFTable(name: CNIRequest.pluginType, family: .v4).exists()
@@ -94,9 +94,9 @@ public struct KeelsonPlugin {
 
   @discardableResult
   private func locked<Value>(_ body: () throws(HostFailure) -> Value) throws(CNIError) -> Value {
-    try failing(with: .operationFailed) { () throws(HostFailure) in
+    try withErrorCode(with: .operationFailed) { () throws(HostFailure) in
       try trying(to: "create \(recordDirectory)") { () throws(Errno) in
-        try Files.makeFolders(recordDirectory)
+        try Files.makeDirectories(recordDirectory)
       }
       return try withDirectoryLock(directory, body)
     }
@@ -108,7 +108,7 @@ public struct KeelsonPlugin {
     let (settings, key) = (try request.settings(), request.attachment)
     let name = "\(request.network)/\(key.containerID)/\(key.interfaceName)"
     let link = PodLink(
-      name: PodLink.hostName(for: Hex.encode(Digest.hash(Bytes(name), .sha256))),
+      name: PodLink.hostInterfaceName(for: Hex.encode(Digest.hash(Bytes(name), .sha256))),
       podInterface: key.interfaceName, ports: try request.ports())
     return try locked { () throws(HostFailure) in
       // A host port of a container that no longer exists must not lead to a reused address.
@@ -120,7 +120,7 @@ public struct KeelsonPlugin {
       }
       try SmallFile.write(CNIRecord(key, link: link).encoded, at: recordPath(link))
       do throws(HostFailure) {
-        let addresses = try NodeRouter(settings, nodeFolder: directory)
+        let addresses = try NodeRouter(settings, nodeDirectory: directory)
           .connect(link, to: request.namespace)
         let interface = try Self.interface(link.podInterface, in: request.namespace)
         return request.result(
@@ -149,7 +149,7 @@ public struct KeelsonPlugin {
   /// Removes the selected attachments, and those whose veth pair no longer exists. The last
   /// attachment's removal also removes the network's rules and routes.
   private func remove(where isSelected: (CNIRequest.Attachment) -> Bool) throws(HostFailure) {
-    let router = NodeRouter(NetworkSettings(), nodeFolder: directory)
+    let router = NodeRouter(NetworkSettings(), nodeDirectory: directory)
     var failure: HostFailure?
     for record in try records() {
       do throws(HostFailure) {
@@ -176,18 +176,19 @@ public struct KeelsonPlugin {
     guard let link = try records().first(where: { $0.attachment == request.attachment })?.link
     else { throw HostFailure("the container is not attached to the network \(request.network)") }
     guard let settings else { return try load(filter.existenceCheck) }
-    guard let outer = try Self.interface(link.name), outer.isUp,
-      let inner = try Self.interface(link.podInterface, in: request.namespace), inner.isUp
+    guard let hostSide = try Self.interface(link.name), hostSide.isUp,
+      let containerSide = try Self.interface(link.podInterface, in: request.namespace),
+      containerSide.isUp
     else { throw HostFailure("the veth pair \(link.name) is missing or down") }
     for network in settings.families {
       guard let address = addresses.first(where: { network.podRange.contains($0) }) else {
         continue
       }
       let missing = try trying(to: "read addresses and routes") { () throws(Errno) in
-        try missingItem(for: address, outer: outer, inner: inner)
+        try missingItem(for: address, hostSide: hostSide, containerSide: containerSide)
       }
       if let missing { throw HostFailure("\(missing) is missing") }
-      let routing = NodeRouting(range: network.podRange, nodeFolder: directory)
+      let routing = NodeRouting(range: network.podRange, nodeDirectory: directory)
       for table in [routing.table] + (link.ports.isEmpty ? [] : [link.table])
       where try !NFTable(name: table, family: network.family).exists() {
         throw HostFailure("the nftables table \(table) is missing")
@@ -196,16 +197,17 @@ public struct KeelsonPlugin {
   }
 
   private func missingItem(
-    for address: IPAddress, outer: NetworkLink, inner: NetworkLink
+    for address: IPAddress, hostSide: NetworkLink, containerSide: NetworkLink
   ) throws(Errno) -> String? {
     var host = try NetlinkSocket(.route)
     var pod = try NetlinkSocket.routes(in: request.namespace)
     let family = address.family
     let assigned = try pod.dump(LinkAddress.list(family)) { try LinkAddress($0) }
-    guard assigned.contains(where: { $0.address == address && $0.linkIndex == inner.index }) else {
+    guard assigned.contains(where: { $0.address == address && $0.linkIndex == containerSide.index })
+    else {
       return "the address \(address) of the container"
     }
-    guard host.route(to: address)?.linkIndex == outer.index else {
+    guard host.route(to: address)?.linkIndex == hostSide.index else {
       return "the host's route to \(address)"
     }
     let routes = try pod.dump(NetworkRoute.list(family)) { try NetworkRoute($0) }
@@ -236,14 +238,14 @@ public struct KeelsonPlugin {
   ) throws(HostFailure) -> NetworkLink? {
     try trying(to: "look up the interface \(name) in \(namespace)") { () throws(Errno) in
       var kernel = try NetlinkSocket.routes(in: namespace)
-      return try unless(.noDevice) { () throws(Errno) in
-        try kernel.answer(to: NetworkLink.find(named: name), NetworkLink.init)
+      return try ignoringErrno(.noDevice) { () throws(Errno) in
+        try kernel.reply(to: NetworkLink.find(named: name), NetworkLink.init)
       }
     }
   }
 }
 
-private func failing<Value>(
+private func withErrorCode<Value>(
   with code: CNIError.Code, _ body: () throws(HostFailure) -> Value
 ) throws(CNIError) -> Value {
   do throws(HostFailure) {

@@ -11,16 +11,16 @@ extension NetlinkSocket {
     try Namespaces.within(network: namespace) { () throws(Errno) in try NetlinkSocket(.route) }
   }
 
-  /// Changes a link or route of the host. The error `done` says that it was so already.
-  static func change(_ request: NetlinkMessage, unless done: Errno) throws(Errno) {
+  /// Changes a link or route of the host. The error `expected` says that it was so already.
+  static func change(_ request: NetlinkMessage, ignoring expected: Errno) throws(Errno) {
     var kernel = try NetlinkSocket(.route)
-    try unless(done) { () throws(Errno) in try kernel.perform([request]) }
+    try ignoringErrno(expected) { () throws(Errno) in try kernel.perform([request]) }
   }
 }
 
 extension Files {
   /// Sets a switch under /proc/sys.
-  static func switchOn(_ path: String) throws(Errno) { try open(path, .write).write("1") }
+  static func enableSysctl(_ path: String) throws(Errno) { try open(path, .write).write("1") }
 }
 
 /// Runs `body` with a lock on a directory, which applies to other threads and other processes.
@@ -28,7 +28,7 @@ func withDirectoryLock<Value>(
   _ path: String, exclusive: Bool = true, _ body: () throws(HostFailure) -> Value
 ) throws(HostFailure) -> Value {
   let lock = try trying(to: "open \(path)") { () throws(Errno) in
-    try Files.open(path, [.read, .folder])
+    try Files.open(path, [.read, .directory])
   }
   defer { extendLifetime(lock) }
   try trying(to: "lock \(path)") { () throws(Errno) in try lock.lock(exclusive: exclusive) }

@@ -8,31 +8,31 @@ struct NFTable {
   let name: String
   let family: IPFamily
 
-  private static let patience = Duration.seconds(30)
+  private static let timeout = Duration.seconds(30)
 
   func exists() throws(HostFailure) -> Bool {
     try trying(to: "look up the nftables table \(name)") { () throws(Errno) in
       var kernel = try NetlinkSocket(.netfilter)
-      return try unless(.notFound) { () throws(Errno) in
-        try kernel.answer(to: NFTQuery.table(named: name, family: family))
+      return try ignoringErrno(.notFound) { () throws(Errno) in
+        try kernel.reply(to: NFTQuery.table(named: name, family: family))
       } != nil
     }
   }
 
   /// The path of `nft`.
   static func program() throws(HostFailure) -> String {
-    guard let nft = Process.find("nft", path: ProgramRun.searchPath) else {
+    guard let nft = Process.find("nft", path: SubprocessRun.searchPath) else {
       throw HostFailure("pod networking requires the nft program: install the nftables package")
     }
     return nft
   }
 
   func load(_ script: String) throws(HostFailure) {
-    let run = try ProgramRun(
+    let run = try SubprocessRun(
       ProcessSpecification(Self.program(), ["-f", "-"]), input: Bytes(script),
-      patience: Self.patience)
+      timeout: Self.timeout)
     guard run.hasSucceeded else {
-      throw HostFailure("nft failed to update the table \(name): \(run.complaint)")
+      throw HostFailure("nft failed to update the table \(name): \(run.errorSummary)")
     }
   }
 

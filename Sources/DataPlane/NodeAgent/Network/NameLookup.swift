@@ -10,21 +10,21 @@ struct NameLookup {
   let sandbox: PodSandbox
   let family: IPFamily
 
-  private static let patience = Duration.seconds(1)
+  private static let timeout = Duration.seconds(1)
   /// The pod can write both files.
   private static let fileBytesMax = 1 << 20
 
-  func resolve(_ name: String) throws(Errno) -> NetworkProbe.Answer {
+  func resolve(_ name: String) throws(Errno) -> NetworkProbe.Response {
     for line in try Files.tail(sandbox.hostsPath, bytes: Self.fileBytesMax).text.split(byte: "\n") {
-      let words = line.split(whereSeparator: \.isWhitespace).map(String.init)
-      if words.dropFirst().contains(name), IPAddress(words[0])?.family == family {
-        return NetworkProbe.Answer([words[0]])
+      let fields = line.split(whereSeparator: \.isWhitespace).map(String.init)
+      if fields.dropFirst().contains(name), IPAddress(fields[0])?.family == family {
+        return NetworkProbe.Response([fields[0]])
       }
     }
     let resolver = ResolverConfiguration(
       parsing: try Files.tail(sandbox.resolverPath, bytes: Self.fileBytesMax).text)
     guard let server = resolver.servers.first.flatMap({ SocketHost($0) }) else {
-      return NetworkProbe.Answer(failure: "the pod's resolv.conf does not list a DNS server")
+      return NetworkProbe.Response(failure: "the pod's resolv.conf does not list a DNS server")
     }
     let searched = name.hasSuffix(bytes: ".") ? [] : resolver.searches.map { "\(name).\($0)" }
     let isQualified = name.count(where: { $0 == "." }) >= resolver.dotsThreshold
@@ -32,28 +32,28 @@ struct NameLookup {
     for (index, candidate) in candidates.compactMap({ DomainName($0) }).enumerated() {
       do {
         let found = try addresses(of: candidate, at: SocketAddress(server, port: 53))
-        guard found.isEmpty else { return NetworkProbe.Answer(found.map(\.description)) }
+        guard found.isEmpty else { return NetworkProbe.Response(found.map(\.description)) }
       } catch {
         // A server that has already responded is up, and is only waiting for its upstreams.
         let reason = "the DNS server \(server) is not responding: \(error.description.lowercased())"
-        return NetworkProbe.Answer(failure: index > 0 ? nil : reason)
+        return NetworkProbe.Response(failure: index > 0 ? nil : reason)
       }
     }
-    return NetworkProbe.Answer()
+    return NetworkProbe.Response()
   }
 
   private func addresses(of name: DomainName, at server: SocketAddress) throws(Errno) -> [IPAddress]
   {
     let loop = try EventLoop()
-    var arrival: UDPPort.Arrival?
-    let port = try UDPPort(DatagramSocket.connect(to: server), loop: loop) { arrival = $0 }
+    var received: UDPPort.ReceiveResult?
+    let port = try UDPPort(DatagramSocket.connect(to: server), loop: loop) { received = $0 }
     defer { port.close() }
     let query = DNSMessage(
       id: UInt16(truncatingIfNeeded: Machine.randomWord()), flags: .recursionDesired,
       question: Question(name, family == .v4 ? .a : .aaaa), edns: DNSMessage.EDNS())
     try port.send(query.encoded(), to: server)
-    _ = loop.run(atMost: Self.patience) { arrival != nil }
-    guard let bytes = try arrival?.get().bytes else { throw .timedOut }
+    _ = loop.run(atMost: Self.timeout) { received != nil }
+    guard let bytes = try received?.get().bytes else { throw .timedOut }
     do {
       return try DNSMessage(decoding: bytes).answer.records.compactMap(\.data.address)
     } catch {

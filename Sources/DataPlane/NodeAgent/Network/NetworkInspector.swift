@@ -14,38 +14,42 @@ struct NetworkInspector: Sendable {
 
   private static let connectMillisecondsMax: Int32 = 2000
 
-  func answer(_ question: NetworkProbe.Question) -> NetworkProbe.Answer {
+  func run(_ query: NetworkProbe.Kind) -> NetworkProbe.Response {
     do throws(Errno) {
-      guard let namespace else { return try look(question) }
-      return try Namespaces.within(network: namespace) { () throws(Errno) in try look(question) }
+      guard let namespace else { return try runInCurrentNamespace(query) }
+      return try Namespaces.within(network: namespace) { () throws(Errno) in
+        try runInCurrentNamespace(query)
+      }
     } catch {
-      return NetworkProbe.Answer(failure: error.description.lowercased())
+      return NetworkProbe.Response(failure: error.description.lowercased())
     }
   }
 
-  private func look(_ question: NetworkProbe.Question) throws(Errno) -> NetworkProbe.Answer {
-    switch question {
+  private func runInCurrentNamespace(_ query: NetworkProbe.Kind) throws(Errno)
+    -> NetworkProbe.Response
+  {
+    switch query {
     case .resolve(let name, let family):
       guard let pod else { throw .notSupported }
       return try NameLookup(sandbox: PodSandbox(pod), family: family).resolve(name)
     case .enforcement:
-      return NetworkProbe.Answer(
+      return NetworkProbe.Response(
         failure: enforcesPolicies ? nil : "the node agent runs with --policy=off")
     case .rule(let frontend, let endpoints):
-      return NetworkProbe.Answer(try missing(endpoints, of: frontend).map(\.description))
+      return NetworkProbe.Response(try missingEndpoints(endpoints, of: frontend).map(\.description))
     // Connecting a datagram socket looks the route up, and sends nothing.
     case .route(let address):
       _ = try DatagramSocket.connect(to: SocketAddress(SocketHost(address), port: 9))
     case .forwarding(let family):
       let path = "/proc/sys/net/" + (family == .v4 ? "ipv4/ip_forward" : "ipv6/conf/all/forwarding")
       let isOff = try Files.read(path).text.hasPrefix("0")
-      return NetworkProbe.Answer(
+      return NetworkProbe.Response(
         failure: isOff ? "to enable forwarding, write 1 to \(path) on that node" : nil)
     case .listeners(let transport):
-      return NetworkProbe.Answer(try Self.listeners(of: transport).map(\.description))
+      return NetworkProbe.Response(try Self.listeners(of: transport).map(\.description))
     case .connect(let endpoint): _ = try Self.connect(to: endpoint)
     }
-    return NetworkProbe.Answer()
+    return NetworkProbe.Response()
   }
 
   /// Returns the listening sockets in the network namespace of the calling thread.
@@ -70,7 +74,7 @@ struct NetworkInspector: Sendable {
 
   // MARK: - Rules
 
-  private func missing(_ wanted: [IPEndpoint], of frontend: Frontend) throws(Errno)
+  private func missingEndpoints(_ expected: [IPEndpoint], of frontend: Frontend) throws(Errno)
     -> [IPEndpoint]
   {
     var kernel = try NetlinkSocket(.netfilter)
@@ -78,13 +82,13 @@ struct NetworkInspector: Sendable {
       let request = NFTQuery.elements(
         of: set, in: NFTablesPlan.tableName(for: .nftables),
         family: frontend.endpoint.address.family)
-      return try unless(.notFound) { () throws(Errno) in
-        Array(try kernel.dump(request, despiteChanges: true, NFTElement.all).joined())
+      return try ignoringErrno(.notFound) { () throws(Errno) in
+        Array(try kernel.dump(request, ignoringChanges: true, NFTElement.all).joined())
       } ?? []
     }
     let sets = NFTablesPlan.lookupSets
     let missing = NFTablesPlan.missing(
-      wanted, of: frontend, served: try elements(sets.served),
+      expected, of: frontend, served: try elements(sets.served),
       endpoints: try elements(sets.endpoints))
     guard Files.exists(IPVSListing.path) else { return missing }
     let text = try Files.read(IPVSListing.path)

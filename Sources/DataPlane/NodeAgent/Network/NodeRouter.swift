@@ -19,7 +19,7 @@ final class NodeRouter: Sendable {
   /// With WireGuard and CNI plugins, the tables that drop unencrypted pod traffic.
   private let pluginRoutings: [NodeRouting]
   private let settings: NetworkSettings
-  private let folder: String
+  private let directory: String
   /// This process has prepared the host for these. Its lock also guards the folder's files.
   private let prepared = Guarded<Set<NodeRouting>>([])
   /// The connected pods by their links' names. Its lock keeps a repair apart from a removal.
@@ -27,14 +27,17 @@ final class NodeRouter: Sendable {
 
   private static let lastAddressName = "last-address"
 
-  init(_ settings: NetworkSettings, nodeFolder: String) {
-    routings = settings.families.map { NodeRouting(range: $0.podRange, nodeFolder: nodeFolder) }
-    let protectsPlugins = settings.overlay == .wireguard && settings.cniConfigurationFolder != nil
+  init(_ settings: NetworkSettings, nodeDirectory: String) {
+    routings = settings.families.map {
+      NodeRouting(range: $0.podRange, nodeDirectory: nodeDirectory)
+    }
+    let protectsPlugins =
+      settings.overlay == .wireguard && settings.cniConfigurationDirectory != nil
     pluginRoutings = (protectsPlugins ? settings.families : []).map {
-      NodeRouting(range: $0.podRange, nodeFolder: nodeFolder + "/cni")
+      NodeRouting(range: $0.podRange, nodeDirectory: nodeDirectory + "/cni")
     }
     self.settings = settings
-    folder = nodeFolder + "/network"
+    directory = nodeDirectory + "/network"
   }
 
   /// Creates the pod's link, which must not exist, and returns the pod's addresses.
@@ -50,7 +53,7 @@ final class NodeRouter: Sendable {
     try trying(to: "assign the IP addresses \(addresses) to the pod") { () throws(Errno) in
       try pair.configurePodEnd(addresses: addresses)
     }
-    try HostPorts(link: link).open(to: addresses, settings)
+    try PodHostPorts(link: link).open(to: addresses, settings)
     connected.with { $0[link.name] = (link, addresses) }
     return addresses
   }
@@ -73,7 +76,7 @@ final class NodeRouter: Sendable {
     try trying(to: "change the MTU of \(link.name)") { () throws(Errno) in
       try VethPair.setMTU(podMTU(), of: link, namespace: namespace)
     }
-    try HostPorts(link: link).open(to: addresses, settings)
+    try PodHostPorts(link: link).open(to: addresses, settings)
     connected.with { $0[link.name] = (link, addresses) }
   }
 
@@ -89,7 +92,7 @@ final class NodeRouter: Sendable {
     if prepared.with({ !$0.isDisjoint(with: pluginRoutings) }) { try protectPluginPods() }
     try connected.with { pods throws(HostFailure) in
       try restoreTables(for: pods.values.flatMap(\.addresses))
-      for pod in pods.values { try HostPorts(link: pod.link).open(to: pod.addresses, settings) }
+      for pod in pods.values { try PodHostPorts(link: pod.link).open(to: pod.addresses, settings) }
       let failures = pods.sorted { $0.key < $1.key }.flatMap { name, pod in
         pod.addresses.compactMap { Self.restoreRoute(to: $0, link: name) }
       }
@@ -121,22 +124,23 @@ final class NodeRouter: Sendable {
   func disconnect(_ link: PodLink) throws(HostFailure) {
     connected.with { $0[link.name] = nil }
     // The ports go first, so that they never lead to an address that another pod may take.
-    try HostPorts(link: link).close()
+    try PodHostPorts(link: link).close()
     try trying(to: "remove the veth pair \(link.name)") { () throws(Errno) in
-      try NetlinkSocket.change(NetworkLink.delete(named: link.name), unless: .noDevice)
+      try NetlinkSocket.change(NetworkLink.delete(named: link.name), ignoring: .noDevice)
     }
   }
 
   /// Forwarding stays on, because others on the host may have come to rely on it.
   func removeAll() throws(HostFailure) {
-    guard Files.exists(folder) else { return }
-    let names = try trying(to: "list \(folder)") { () throws(Errno) in try Files.list(folder) }
+    guard Files.exists(directory) else { return }
+    let names = try trying(to: "list \(directory)") { () throws(Errno) in try Files.list(directory)
+    }
     for name in names where !name.hasPrefix(Self.lastAddressName) {
-      let path = folder + "/" + name
+      let path = directory + "/" + name
       if let routing = try SmallFile.read(at: path, as: NodeRouting.init(decoding:)) {
         try NFTable(routing).remove()
         try trying(to: "remove the route to \(routing.range)") { () throws(Errno) in
-          try NetlinkSocket.change(routing.unreachable.deletion, unless: .noProcess)
+          try NetlinkSocket.change(routing.unreachable.deletion, ignoring: .noProcess)
         }
       }
       try SmallFile.remove(at: path)
@@ -158,11 +162,13 @@ final class NodeRouter: Sendable {
             + "another range with 'keelson up --cluster-cidr' or, if you start the node agent "
             + "manually, with 'keelson agent --pod-cidr'")
       }
-      try trying(to: "create \(folder)") { () throws(Errno) in try Files.makeFolders(folder) }
-      try SmallFile.write(routing.encoded, at: folder + "/" + routing.table)
+      try trying(to: "create \(directory)") { () throws(Errno) in
+        try Files.makeDirectories(directory)
+      }
+      try SmallFile.write(routing.encoded, at: directory + "/" + routing.table)
       try trying(to: "set up routing for \(routing.range) on this host") { () throws(Errno) in
-        try NetlinkSocket.change(routing.unreachable.addition, unless: .exists)
-        try IPStack.forward(routing.range.family)
+        try NetlinkSocket.change(routing.unreachable.addition, ignoring: .exists)
+        try IPStack.enableForwarding(routing.range.family)
       }
       try table.load(
         isForPlugins ? routing.pluginEncryptionRules(settings) : routing.rules(settings))
@@ -182,7 +188,7 @@ final class NodeRouter: Sendable {
   private func podMTU() throws(Errno) -> UInt32 {
     if let mtu = settings.podMTU { return mtu }
     var kernel = try NetlinkSocket(.route)
-    let outward = try kernel.outwardMTU()
+    let outward = try kernel.defaultRouteMTU()
     guard let address = settings.nodeAddress else { return outward }
     return min(outward, settings.overlay.mtu(over: try kernel.mtu(at: .v4(address))))
   }
@@ -192,7 +198,7 @@ final class NodeRouter: Sendable {
     // The address of a pod whose route was deleted is not free.
     let used = connected.with { Set($0.values.flatMap(\.addresses)) }
     return try prepared.with { _ throws(HostFailure) in
-      let lastPath = folder + "/" + Self.lastAddressName + (range.family == .v4 ? "" : "-v6")
+      let lastPath = directory + "/" + Self.lastAddressName + (range.family == .v4 ? "" : "-v6")
       let last = try SmallFile.read(at: lastPath).flatMap { IPAddress($0.text) }
       let address = try trying(to: "add a route to the pod") { () throws(Errno) in
         try pair.routeFirstFree(

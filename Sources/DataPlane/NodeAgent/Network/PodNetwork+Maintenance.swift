@@ -4,17 +4,17 @@ import NodeAgentCore
 
 /// The CNI operations STATUS, GC and CHECK. They may run in parallel with any other call.
 extension PodNetwork {
-  struct Maintenance: Sendable {
+  struct MaintenanceResult: Sendable {
     var failures: [HostFailure] = []
     /// One for each pod that failed CHECK.
-    var warnings: [PodNotice] = []
+    var warnings: [PodEventRecord] = []
   }
 
   /// The directory whose lock keeps GC (exclusive) apart from ADD and DEL (shared). The nodes of
   /// `keelson up` share one, because plugins store the state of all these nodes in one place.
   var lockDirectory: String {
-    let parent = Files.folder(of: nodeDirectory)
-    return parent.split(byte: "/").last == "nodes" ? parent : nodeDirectory
+    let parent = Files.directory(of: nodePath)
+    return parent.split(byte: "/").last == "nodes" ? parent : nodePath
   }
 
   /// Returns the reason why the CNI plugins cannot set up a pod, or nil if they can.
@@ -29,15 +29,15 @@ extension PodNetwork {
     }
   }
 
-  func maintain() -> Maintenance {
-    var outcome = Maintenance()
+  func maintain() -> MaintenanceResult {
+    var outcome = MaintenanceResult()
     do throws(HostFailure) {
       outcome.failures = try collectGarbage()
     } catch {
       outcome.failures = [error]
     }
     do throws(HostFailure) {
-      for pod in try NodeDirectory(nodeDirectory).pods() {
+      for pod in try NodeDirectory(nodePath).pods() {
         if let warning = check(PodSandbox(pod)) { outcome.warnings.append(warning) }
       }
     } catch {
@@ -56,8 +56,8 @@ extension PodNetwork {
 
   private func attachedSandboxIDs() throws(HostFailure) -> [String] {
     let root = lockDirectory
-    var nodes = [nodeDirectory]
-    if root != nodeDirectory {
+    var nodes = [nodePath]
+    if root != nodePath {
       nodes = try trying(to: "list \(root)") { () throws(Errno) in
         try Files.list(root).map { root + "/" + $0 }
       }
@@ -75,7 +75,7 @@ extension PodNetwork {
     return ids.sorted()
   }
 
-  private func check(_ sandbox: PodSandbox) -> PodNotice? {
+  private func check(_ sandbox: PodSandbox) -> PodEventRecord? {
     guard case .success(let attachment?) = Result(catching: { try sandbox.attachment() }),
       let chain = attachment.chain, chain.allows(.check)
     else { return nil }
@@ -92,7 +92,7 @@ extension PodNetwork {
     } catch {
       // The pod may have been deleted in the meantime.
       guard Files.exists(sandbox.resultPath) else { return nil }
-      return PodNotice(
+      return PodEventRecord(
         pod: attachment.pod, fieldPath: "", isWarning: true, reason: "NetworkCheckFailed",
         message: "\(error.message); if the pod has no connectivity, recreate it")
     }

@@ -11,16 +11,16 @@ public import NodeAgentCore
 /// All calls block. They may run for several pods at once, but only one for each pod.
 public final class PodNetwork: Sendable {
   let settings: NetworkSettings
-  let nodeDirectory: String
+  let nodePath: String
   private let router: NodeRouter
   private let resolvers: ResolverLinks
   let bridgeFilter = BridgeFilter()
 
-  public init(_ settings: NetworkSettings, nodeFolder: String) {
+  public init(_ settings: NetworkSettings, nodeDirectory: String) {
     self.settings = settings
-    nodeDirectory = nodeFolder
-    router = NodeRouter(settings, nodeFolder: nodeFolder)
-    resolvers = ResolverLinks(nodeFolder: nodeFolder)
+    nodePath = nodeDirectory
+    router = NodeRouter(settings, nodeDirectory: nodeDirectory)
+    resolvers = ResolverLinks(nodeDirectory: nodeDirectory)
   }
 
   /// Connects the pod and completes its sandbox. It answers the pod's addresses, which stay the
@@ -28,24 +28,24 @@ public final class PodNetwork: Sendable {
   func attach(
     _ pod: PodDirectory, _ spec: SandboxSpec, in sandbox: Sandbox
   ) throws(HostFailure) -> [String] {
-    let folder = PodSandbox(pod)
+    let podSandbox = PodSandbox(pod)
     // A pod that runs already is not judged by settings that came later.
-    if !folder.isCompleted, let refusal = settings.refusal(of: spec) {
-      throw HostFailure(refusal.message)
+    if !podSandbox.isCompleted, let failure = settings.admissionFailure(of: spec) {
+      throw HostFailure(failure.message)
     }
     var addresses: [String] = []
     if let namespace = sandbox.network {
-      if let known = try resume(folder, sandboxID: sandbox.id, namespace: namespace) {
-        addresses = known
+      if let existing = try resume(podSandbox, sandboxID: sandbox.id, namespace: namespace) {
+        addresses = existing
       } else {
         addresses = try connect(pod, spec, sandboxID: sandbox.id, namespace: namespace)
       }
-      if !spec.privateAddresses.isEmpty, !folder.isCompleted {
+      if !spec.privateAddresses.isEmpty, !podSandbox.isCompleted {
         let used = (addresses + settings.clusterDNS).compactMap { IPAddress($0) }
         try PrivateSubnets(pod: pod).connect(spec, in: namespace, clusterAddresses: used)
       }
     }
-    try folder.complete(sandbox, spec, addresses: addresses, settings: settings)
+    try podSandbox.complete(sandbox, spec, addresses: addresses, settings: settings)
     return addresses
   }
 
@@ -58,7 +58,7 @@ public final class PodNetwork: Sendable {
 
   /// Whether the pod was connected in a sandbox that certainly no longer exists.
   static func hasLostSandbox(_ pod: PodDirectory) -> Bool {
-    guard let boot = try? Machine.bootName(), let attachment = try? PodSandbox(pod).attachment()
+    guard let boot = try? Machine.bootID(), let attachment = try? PodSandbox(pod).attachment()
     else { return false }
     return !attachment.sandboxID.hasSuffix(boot.filter(\.isHexDigit))
   }
@@ -74,7 +74,7 @@ public final class PodNetwork: Sendable {
   }
 
   /// Returns a warning if a connected pod has bandwidth annotations that are not enforced.
-  static func bandwidthWarning(for pod: PodDirectory, _ spec: SandboxSpec) -> PodNotice? {
+  static func bandwidthWarning(for pod: PodDirectory, _ spec: SandboxSpec) -> PodEventRecord? {
     guard !spec.bandwidth.isEmpty else { return nil }
     do {
       return spec.bandwidthWarning(chain: try PodSandbox(pod).attachment()?.chain)
@@ -84,24 +84,24 @@ public final class PodNetwork: Sendable {
   }
 
   /// Returns the warnings that the node's DNS server has reported since the last call.
-  func takeDNSWarnings() -> [PodNotice] {
-    DNSBudgetReports(in: nodeDirectory + "/dns").take(resolvers: resolvers)
+  func drainDNSWarnings() -> [PodEventRecord] {
+    DNSBudgetReports(in: nodePath + "/dns").drain(resolvers: resolvers)
   }
 
   /// Undoes whatever was done for the pod, by its records alone.
   public func detach(_ pod: PodDirectory) throws(HostFailure) {
-    let folder = PodSandbox(pod)
-    let result = try SmallFile.read(at: folder.resultPath, as: NetworkResult.init(decoding:))
+    let podSandbox = PodSandbox(pod)
+    let result = try SmallFile.read(at: podSandbox.resultPath, as: NetworkResult.init(decoding:))
     try resolvers.remove(addresses: result?.addresses ?? [])
     // From here on `attach` must not take the pod for connected, but a repeated DEL still wants the
     // result.
-    try trying(to: "rename \(folder.resultPath)") { () throws(Errno) in
-      guard Files.exists(folder.resultPath) else { return }
-      try Files.rename(folder.resultPath, to: folder.formerResultPath)
+    try trying(to: "rename \(podSandbox.resultPath)") { () throws(Errno) in
+      guard Files.exists(podSandbox.resultPath) else { return }
+      try Files.rename(podSandbox.resultPath, to: podSandbox.previousResultPath)
     }
-    if let attachment = try folder.attachment() { try undo(attachment, in: folder) }
-    try SmallFile.remove(at: folder.formerResultPath)
-    try SmallFile.remove(at: folder.attachmentPath)
+    if let attachment = try podSandbox.attachment() { try undo(attachment, in: podSandbox) }
+    try SmallFile.remove(at: podSandbox.previousResultPath)
+    try SmallFile.remove(at: podSandbox.attachmentPath)
   }
 
   /// Puts back the tables that somebody has removed. It may run beside any other call.
@@ -113,12 +113,13 @@ public final class PodNetwork: Sendable {
   /// Removes the node's own tables and routes, by its records alone.
   public func removeAll() throws(HostFailure) { try router.removeAll() }
 
-  private func undo(_ attachment: PodAttachment, in folder: PodSandbox) throws(HostFailure) {
+  private func undo(_ attachment: PodAttachment, in podSandbox: PodSandbox) throws(HostFailure) {
     guard let chain = attachment.chain else { return try router.disconnect(PodLink(attachment)) }
-    let namespace = try folder.network(ofSandbox: attachment.sandboxID)
-    let result = try SmallFile.read(at: folder.formerResultPath, as: NetworkResult.init(decoding:))
+    let namespace = try podSandbox.network(ofSandbox: attachment.sandboxID)
+    let result = try SmallFile.read(
+      at: podSandbox.previousResultPath, as: NetworkResult.init(decoding:))
     // DEL must not overlap with the pod's CHECK or with GC.
-    try withDirectoryLock(folder.path) { () throws(HostFailure) in
+    try withDirectoryLock(podSandbox.path) { () throws(HostFailure) in
       try withDirectoryLock(lockDirectory, exclusive: false) { () throws(HostFailure) in
         try CNIPlugins(chain: chain, attachment: attachment, namespace: namespace).delete(result)
       }
@@ -126,11 +127,11 @@ public final class PodNetwork: Sendable {
   }
 
   /// Finds the addresses of a pod that is connected already, and restores rules that it has lost.
-  private func resume(_ folder: PodSandbox, sandboxID: String, namespace: String)
+  private func resume(_ podSandbox: PodSandbox, sandboxID: String, namespace: String)
     throws(HostFailure) -> [String]?
   {
-    guard let attachment = try folder.attachment(), attachment.sandboxID == sandboxID,
-      let result = try SmallFile.read(at: folder.resultPath, as: NetworkResult.init(decoding:))
+    guard let attachment = try podSandbox.attachment(), attachment.sandboxID == sandboxID,
+      let result = try SmallFile.read(at: podSandbox.resultPath, as: NetworkResult.init(decoding:))
     else { return nil }
     if attachment.chain == nil {
       try router.adopt(
@@ -139,13 +140,13 @@ public final class PodNetwork: Sendable {
     } else {
       try router.protectPluginPods()
     }
-    try bridgeFilter.note(attachment.chain)
+    try bridgeFilter.enableIfNeeded(attachment.chain)
     // Earlier releases made links that the DNS server cannot follow.
     if let address = result.addresses.first.flatMap({ IPAddress($0) }),
       resolvers.pod(at: address) != attachment.pod
     {
       // The pod runs without them too, as it must on a full disk.
-      try? resolvers.add(folder, of: attachment.pod, addresses: result.addresses)
+      try? resolvers.add(podSandbox, of: attachment.pod, addresses: result.addresses)
     }
     return result.addresses
   }
@@ -153,31 +154,31 @@ public final class PodNetwork: Sendable {
   private func connect(
     _ pod: PodDirectory, _ spec: SandboxSpec, sandboxID: String, namespace: String
   ) throws(HostFailure) -> [String] {
-    let folder = PodSandbox(pod)
-    let isDamaged = try folder.attachment() == nil && Files.exists(folder.attachmentPath)
+    let podSandbox = PodSandbox(pod)
+    let isCorrupt = try podSandbox.attachment() == nil && Files.exists(podSandbox.attachmentPath)
     try detach(pod)
     let chain = try CNIPlugins.configuredChain(settings, for: spec)
     let attachment = PodAttachment(spec, sandboxID: sandboxID, chain: chain)
     // `detach` could not tell which link the pod has.
-    if isDamaged { try undo(attachment, in: folder) }
+    if isCorrupt { try undo(attachment, in: podSandbox) }
     let result: NetworkResult
     if let chain {
       try router.protectPluginPods()
       // Plugins keep their addresses on disk, so their DEL is owed even after a loss of power.
-      try trying(to: "write \(folder.attachmentPath)") { () throws(Errno) in
-        try Files.replace(folder.attachmentPath, with: attachment.encoded)
-        try Files.syncFolder(pod.path)
+      try trying(to: "write \(podSandbox.attachmentPath)") { () throws(Errno) in
+        try Files.replace(podSandbox.attachmentPath, with: attachment.encoded)
+        try Files.syncDirectory(pod.path)
       }
       result = try withDirectoryLock(lockDirectory, exclusive: false) { () throws(HostFailure) in
         try CNIPlugins(chain: chain, attachment: attachment, namespace: namespace).add()
       }
-      try bridgeFilter.note(chain)
+      try bridgeFilter.enableIfNeeded(chain)
     } else {
-      try SmallFile.write(attachment.encoded, at: folder.attachmentPath)
+      try SmallFile.write(attachment.encoded, at: podSandbox.attachmentPath)
       result = NetworkResult(addresses: try router.connect(PodLink(attachment), to: namespace))
     }
-    try SmallFile.write(result.encoded, at: folder.resultPath)
-    try resolvers.add(folder, of: spec.pod, addresses: result.addresses)
+    try SmallFile.write(result.encoded, at: podSandbox.resultPath)
+    try resolvers.add(podSandbox, of: spec.pod, addresses: result.addresses)
     return result.addresses
   }
 }
@@ -185,7 +186,7 @@ public final class PodNetwork: Sendable {
 extension PodSandbox {
   var attachmentPath: String { path + "/attachment" }
   var resultPath: String { path + "/result" }
-  fileprivate var formerResultPath: String { path + "/result.former" }
+  fileprivate var previousResultPath: String { path + "/result.former" }
 
   func attachment() throws(HostFailure) -> PodAttachment? {
     try SmallFile.read(at: attachmentPath, as: PodAttachment.init(decoding:))

@@ -9,10 +9,10 @@ import StoreClient
 /// pod's network policies are in the kernel. Every verb is for the loop's thread.
 final class PolicyEnforcer {
   private let host: CoreHost<PolicyCore>
-  private let caller: StoreCaller
+  private let storeCaller: StoreCaller
   private let logger: Logger
-  private let kernels: [PolicyKernel]
-  private var waiting: [String: (HostFailure?) -> Void] = [:]
+  private let tables: [KernelPolicyTable]
+  private var pendingAdmissions: [String: (HostFailure?) -> Void] = [:]
   private let loop: EventLoop
   private let worker: WorkerPool
   private let cachePath: String
@@ -20,7 +20,7 @@ final class PolicyEnforcer {
   /// The latest contents of the disk cache that have not been saved yet.
   private var unsaved: Bytes??
   /// These orders wait until so many saves have finished.
-  private var delayed: (orders: [IPFamily: PolicyCore.Order], saves: Int)?
+  private var delayed: (orders: [IPFamily: PolicyCore.Command], saves: Int)?
 
   static func cachePath(in nodeDirectory: String) -> String { nodeDirectory + "/network-policies" }
 
@@ -28,73 +28,74 @@ final class PolicyEnforcer {
     throws(Errno)
   {
     worker = try WorkerPool(threads: 1)
-    (self.loop, cachePath) = (loop, Self.cachePath(in: configuration.folder))
+    (self.loop, cachePath) = (loop, Self.cachePath(in: configuration.directory))
     let nameServers = configuration.network.clusterDNS.compactMap { IPAddress($0) }
     let host = CoreHost(
       PolicyCore(nameServers: nameServers, entropy: Machine.randomWord()), on: loop)
     self.host = host
     self.logger = logger
-    caller = StoreCaller(client: client, logger: logger) { host.take(.store($0)) }
-    kernels = IPFamily.allCases.map { PolicyKernel($0, nodeFolder: configuration.folder) }
-    host.carryOut { [weak self] in self?.perform($0) }
+    storeCaller = StoreCaller(client: client, logger: logger) { host.enqueue(.store($0)) }
+    tables = IPFamily.allCases.map { KernelPolicyTable($0, nodeDirectory: configuration.directory) }
+    host.setEffectHandler { [weak self] in self?.perform($0) }
   }
 
   /// Takes the pods that an earlier life has left, each with the addresses that it has.
-  func start(with pods: [(pod: KeptPod, addresses: [String])]) {
+  func start(with pods: [(pod: StoredPod, addresses: [String])]) {
     for (pod, addresses) in pods {
-      host.take(.described(uid: pod.uid, pod.desired.value))
-      host.take(.addressed(uid: pod.uid, addresses.compactMap { IPAddress($0) }))
+      host.enqueue(.podUpdated(uid: pod.uid, pod.spec.value))
+      host.enqueue(.addressesChanged(uid: pod.uid, addresses.compactMap { IPAddress($0) }))
     }
-    host.take(.start(tables: kernels.filter(\.mayHaveTable).map(\.family)))
-    guard Files.exists(cachePath), !kernels.contains(where: \.hasTable) else { return }
+    host.enqueue(.start(tables: tables.filter(\.mayHaveTable).map(\.family)))
+    guard Files.exists(cachePath), !tables.contains(where: \.hasTable) else { return }
     // An unreadable cache counts as corrupt.
-    host.take(.cached((try? Files.read(cachePath)) ?? Bytes()))
+    host.enqueue(.cached((try? Files.read(cachePath)) ?? Bytes()))
   }
 
   /// Learns of the node's pods from what the agent has done for them.
   func observe(_ effect: AgentCore.Effect) {
-    if case .runtime(.keep(let uid, let desired)) = effect {
-      host.take(.described(uid: uid, desired.value))
-    } else if case .runtime(.forget(let uid)) = effect {
-      host.take(.described(uid: uid, nil))
-    } else if case .supply(let uid, .host(.remove(.network))) = effect {
-      host.take(.addressed(uid: uid, []))
+    if case .runtime(.saveSpec(let uid, let spec)) = effect {
+      host.enqueue(.podUpdated(uid: uid, spec.value))
+    } else if case .runtime(.removePod(let uid)) = effect {
+      host.enqueue(.podUpdated(uid: uid, nil))
+    } else if case .prerequisite(let uid, .host(.remove(.network))) = effect {
+      host.enqueue(.addressesChanged(uid: uid, []))
     }
   }
 
   /// Runs `body` once the pod may start, or with the reason why it may not.
   func admit(_ uid: String, at addresses: [String], then body: @escaping (HostFailure?) -> Void) {
     guard !addresses.isEmpty else { return body(nil) }
-    waiting[uid] = body
-    host.take(.attached(uid: uid, addresses.compactMap { IPAddress($0) }))
+    pendingAdmissions[uid] = body
+    host.enqueue(.attached(uid: uid, addresses.compactMap { IPAddress($0) }))
   }
 
   /// The table stays, so the policies go on holding.
   func close() {
     host.close()
-    caller.close()
+    storeCaller.close()
   }
 
   private func perform(_ effect: PolicyCore.Effect) {
     switch effect {
-    case .store(let effect): caller.perform(effect)
+    case .store(let effect): storeCaller.perform(effect)
     case .save(let contents):
       unsaved = .some(contents)
       saveNext()
-    case .write(let orders):
-      guard isSaving else { return write(orders) }
-      delayed = (orders, saves: unsaved == nil ? 1 : 2)
-    case .admit(let uid, let refusal):
-      waiting.removeValue(forKey: uid)?(refusal.map { HostFailure($0) })
+    case .write(let commands):
+      guard isSaving else { return write(commands) }
+      delayed = (commands, saves: unsaved == nil ? 1 : 2)
+    case .admit(let uid, let reason):
+      pendingAdmissions.removeValue(forKey: uid)?(reason.map { HostFailure($0) })
     case .wake(let due): host.wake(at: due)
-    case .note(let note): logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
+    case .log(let entry):
+      logger.log(entry.isWarning ? .warn : .info, entry.text, pairs: entry.fields)
     }
   }
 
-  private func write(_ orders: [IPFamily: PolicyCore.Order]) {
+  private func write(_ commands: [IPFamily: PolicyCore.Command]) {
     var outcomes: [IPFamily: PolicyCore.Outcome] = [:]
-    for kernel in kernels { outcomes[kernel.family] = orders[kernel.family].map(kernel.carryOut) }
-    host.take(.done(outcomes))
+    for table in tables { outcomes[table.family] = commands[table.family].map(table.execute) }
+    host.enqueue(.done(outcomes))
   }
 
   private func saveNext() {
@@ -110,7 +111,7 @@ final class PolicyEnforcer {
       }
       isSaving = false
       delayed?.saves -= 1
-      if delayed?.saves == 0, let orders = delayed.take()?.orders { write(orders) }
+      if delayed?.saves == 0, let commands = delayed.take()?.orders { write(commands) }
       saveNext()
     }
   }

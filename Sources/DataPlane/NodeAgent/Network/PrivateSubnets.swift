@@ -25,10 +25,10 @@ struct PrivateSubnets {
         throw HostFailure(
           "the private subnet \(subnet) contains the cluster address \(address); choose another")
       }
-      let shared = try namespace(
+      let subnetNamespace = try namespace(
         named: "\(Self.filePrefix)\(spec.pod.namespace)_\(subnet.first)_\(subnet.prefixLength)")
       let isConnected = try trying(to: "connect to the subnet \(subnet)") { () throws(Errno) in
-        try Self.addInterface("net\(index)", for: request, in: network, to: shared)
+        try Self.addInterface("net\(index)", for: request, in: network, to: subnetNamespace)
       }
       guard isConnected else {
         throw HostFailure(
@@ -48,28 +48,28 @@ struct PrivateSubnets {
 
   /// Mounts the subnet's namespace in the sandbox, and returns the path.
   private func namespace(named name: String) throws(HostFailure) -> String {
-    let (node, own) = (NodeDirectory(holding: pod), "\(PodSandbox(pod).path)/\(name)")
+    let (node, mountPath) = (NodeDirectory(containing: pod), "\(PodSandbox(pod).path)/\(name)")
     try withDirectoryLock(node.podsPath) { () throws(HostFailure) in
       let paths = try node.pods().map { "\(PodSandbox($0).path)/\(name)" }
-      try trying(to: "mount \(own)") { () throws(Errno) in
-        try Mounts.removeTree(own)
+      try trying(to: "mount \(mountPath)") { () throws(Errno) in
+        try Mounts.removeTree(mountPath)
         guard let existing = paths.first(where: Mounts.isMountPoint) else {
-          return try Namespaces.make(.network, at: own)
+          return try Namespaces.create(.network, at: mountPath)
         }
-        try Files.open(own, [.write, .create]).close()
-        try Mounts.mount(existing, at: own, [.bind])
+        try Files.open(mountPath, [.write, .create]).close()
+        try Mounts.mount(existing, at: mountPath, [.bind])
       }
     }
-    return own
+    return mountPath
   }
 
   /// Returns false if all candidate addresses are in use.
   private static func addInterface(
-    _ name: String, for request: PrivateAddress, in network: String, to shared: String
+    _ name: String, for request: PrivateAddress, in network: String, to subnetNamespace: String
   ) throws(Errno) -> Bool {
     try removeInterface(name, in: network)
     var kernel = try NetlinkSocket.routes(in: network)
-    let peerNamespace = try Files.open(shared, .read)
+    let peerNamespace = try Files.open(subnetNamespace, .read)
     defer { extendLifetime(peerNamespace) }
     for address in request.candidates {
       // A replacement pod gets the same MAC address, so the other pods' ARP caches stay valid.
@@ -84,11 +84,11 @@ struct PrivateSubnets {
       } catch .exists {
         continue
       }
-      try addToBridge("port\(id)", in: shared)
+      try addToBridge("port\(id)", in: subnetNamespace)
       try Namespaces.within(network: network) { () throws(Errno) in
         try IPStack.setIPv6(address.family == .v6, onLink: name)
       }
-      let index = try kernel.answer(to: NetworkLink.find(named: name), NetworkLink.init).index
+      let index = try kernel.reply(to: NetworkLink.find(named: name), NetworkLink.init).index
       try kernel.perform([
         NetworkLink.setUp(index: index),
         NetworkLink.addAddress(
@@ -99,16 +99,16 @@ struct PrivateSubnets {
     return false
   }
 
-  private static func addToBridge(_ name: String, in shared: String) throws(Errno) {
-    var kernel = try NetlinkSocket.routes(in: shared)
-    try unless(.exists) { () throws(Errno) in
+  private static func addToBridge(_ name: String, in subnetNamespace: String) throws(Errno) {
+    var kernel = try NetlinkSocket.routes(in: subnetNamespace)
+    try ignoringErrno(.exists) { () throws(Errno) in
       try kernel.perform([
         NetworkLink.addBridge(
           named: bridge, hardwareAddress: PodLink.gatewayHardwareAddress, mtu: mtu)
       ])
     }
-    let master = try kernel.answer(to: NetworkLink.find(named: bridge), NetworkLink.init).index
-    let port = try kernel.answer(to: NetworkLink.find(named: name), NetworkLink.init).index
+    let master = try kernel.reply(to: NetworkLink.find(named: bridge), NetworkLink.init).index
+    let port = try kernel.reply(to: NetworkLink.find(named: name), NetworkLink.init).index
     try kernel.perform([
       NetworkLink.setUp(index: master), NetworkLink.join(index: port, bridge: master),
       NetworkLink.setUp(index: port),
@@ -117,7 +117,7 @@ struct PrivateSubnets {
 
   private static func removeInterface(_ name: String, in network: String) throws(Errno) {
     var kernel = try NetlinkSocket.routes(in: network)
-    try unless(.noDevice) { () throws(Errno) in
+    try ignoringErrno(.noDevice) { () throws(Errno) in
       try kernel.perform([NetworkLink.delete(named: name)])
     }
   }

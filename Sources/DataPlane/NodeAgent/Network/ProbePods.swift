@@ -24,14 +24,15 @@ public final class ProbePods: Sendable {
   public init(_ settings: NetworkSettings, directory: String) throws(HostFailure) {
     try Self.remove()
     let (range, router) = (
-      settings.families[0].podRange, NodeRouter(settings, nodeFolder: directory)
+      settings.families[0].podRange, NodeRouter(settings, nodeDirectory: directory)
     )
     let hostBits = (UInt32(1) << UInt32(32 - max(range.prefixLength, 1))) - 1
     func pod(_ link: String, at address: IPAddress) throws(HostFailure) -> TestPod {
       try trying(to: "create a test pod") { () throws(Errno) in
         let pod = try TestPod(mountPoint: directory + "/probe-namespace", addresses: [address])
         try router.connect(
-          PodLink(name: link, podInterface: PodLink.podEnd, ports: []), to: pod.namespacePath,
+          PodLink(name: link, podInterface: PodLink.defaultPodInterface, ports: []),
+          to: pod.namespacePath,
           at: address)
         return pod
       }
@@ -80,7 +81,7 @@ public final class ProbePods: Sendable {
   public static func remove() throws(HostFailure) {
     for name in linkNames {
       try trying(to: "remove the veth pair \(name)") { () throws(Errno) in
-        try NetlinkSocket.change(NetworkLink.delete(named: name), unless: .noDevice)
+        try NetlinkSocket.change(NetworkLink.delete(named: name), ignoring: .noDevice)
       }
     }
   }

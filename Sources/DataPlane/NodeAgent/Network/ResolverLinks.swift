@@ -8,22 +8,22 @@ public import NodeAgentCore
 public struct ResolverLinks: Sendable {
   public let path: String
 
-  public init(nodeFolder: String) {
-    path = nodeFolder + "/resolvers"
+  public init(nodeDirectory: String) {
+    path = nodeDirectory + "/resolvers"
   }
 
   /// Returns nil for an address that no pod of this node has.
   public func pod(at address: IPAddress) -> PodName? {
-    let words = (try? Files.linkTarget("\(path)/\(address).pod"))?.split(byte: " ") ?? []
-    guard words.count == 3 else { return nil }
-    return PodName(namespace: String(words[0]), name: String(words[1]), uid: String(words[2]))
+    let fields = (try? Files.linkTarget("\(path)/\(address).pod"))?.split(byte: " ") ?? []
+    guard fields.count == 3 else { return nil }
+    return PodName(namespace: String(fields[0]), name: String(fields[1]), uid: String(fields[2]))
   }
 
   func add(_ sandbox: PodSandbox, of pod: PodName, addresses: [String]) throws(HostFailure) {
     try remove(addresses: addresses)
     for link in links(addresses) {
       try trying(to: "create \(link)") { () throws(Errno) in
-        try Files.makeFolders(path)
+        try Files.makeDirectories(path)
         try Files.makeLink(link + ".pod", to: "\(pod.namespace) \(pod.name) \(pod.uid)")
         do throws(Errno) {
           try Files.makeHardLink(link, to: sandbox.resolverPath)

@@ -12,14 +12,14 @@ public final class TestPodNetwork {
 
   /// `directory` records the changes to the node. `remove` also undoes those of an earlier process.
   public init(_ settings: NetworkSettings, directory: String) {
-    router = NodeRouter(settings, nodeFolder: directory)
+    router = NodeRouter(settings, nodeDirectory: directory)
     self.directory = directory
   }
 
   /// Adds a test pod to the node in whose network namespace the calling thread runs.
   public func addPod() throws(HostFailure) -> TestPod {
     let empty = try trying(to: "create a network namespace") { () throws(Errno) in
-      try Files.makeFolders(directory)
+      try Files.makeDirectories(directory)
       return try TestPod(mountPoint: directory + "/namespace", addresses: [])
     }
     let id = "t" + String(UInt32(truncatingIfNeeded: Machine.randomWord()), radix: 16)
@@ -50,7 +50,7 @@ public final class TestPod: Sendable {
 
   init(mountPoint: String, addresses: [IPAddress]) throws(Errno) {
     assigned = Guarded(addresses)
-    try Namespaces.make(.network, at: mountPoint)
+    try Namespaces.create(.network, at: mountPoint)
     let namespace = try Files.open(mountPoint, .read)
     try Mounts.removeTree(mountPoint)
     self.namespace = namespace

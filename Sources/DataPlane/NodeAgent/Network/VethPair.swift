@@ -21,10 +21,10 @@ struct VethPair {
     try peerNamespace.close()
     self.namespace = namespace
     podInterface = link.podInterface
-    hostIndex = try kernel.answer(to: NetworkLink.find(named: link.name), NetworkLink.init).index
+    hostIndex = try kernel.reply(to: NetworkLink.find(named: link.name), NetworkLink.init).index
     try IPStack.setIPv6(families.contains(.v6), onLink: link.name)
     if link.servesLoopback {
-      try Files.switchOn("/proc/sys/net/ipv4/conf/\(link.name)/route_localnet")
+      try Files.enableSysctl("/proc/sys/net/ipv4/conf/\(link.name)/route_localnet")
     }
     let gateways = families.map { [hostIndex] in
       NetworkLink.addAddress(
@@ -59,7 +59,7 @@ struct VethPair {
       index: link.index)
     let route = NetworkRoute(to: IPRange(only: address), linkIndex: link.index)
     for request in [NetworkLink.setUp(index: link.index), gateway, route.addition] {
-      try NetlinkSocket.change(request, unless: .exists)
+      try NetlinkSocket.change(request, ignoring: .exists)
     }
     return kernel.route(to: address)?.linkIndex == link.index
   }
@@ -67,12 +67,12 @@ struct VethPair {
   /// Changes the MTU of both ends, if the host's end has another one.
   static func setMTU(_ mtu: UInt32, of link: PodLink, namespace: String) throws(Errno) {
     var host = try NetlinkSocket(.route)
-    guard let outer = try host.link(named: link.name), outer.mtu != mtu else { return }
+    guard let hostSide = try host.link(named: link.name), hostSide.mtu != mtu else { return }
     var pod = try NetlinkSocket.routes(in: namespace)
-    if let inner = try pod.link(named: link.podInterface) {
-      try pod.perform([NetworkLink.setMTU(mtu, index: inner.index)])
+    if let podSide = try pod.link(named: link.podInterface) {
+      try pod.perform([NetworkLink.setMTU(mtu, index: podSide.index)])
     }
-    try host.perform([NetworkLink.setMTU(mtu, index: outer.index)])
+    try host.perform([NetworkLink.setMTU(mtu, index: hostSide.index)])
   }
 
   func configurePodEnd(addresses: [IPAddress]) throws(Errno) {
@@ -82,7 +82,7 @@ struct VethPair {
       }
     }
     var kernel = try NetlinkSocket.routes(in: namespace)
-    let index = try kernel.answer(to: NetworkLink.find(named: podInterface), NetworkLink.init)
+    let index = try kernel.reply(to: NetworkLink.find(named: podInterface), NetworkLink.init)
       .index
     let requests = addresses.flatMap { address in
       let (family, gateway) = (address.family, PodLink.gateway(address.family))

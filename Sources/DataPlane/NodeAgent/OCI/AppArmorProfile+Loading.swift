@@ -6,15 +6,15 @@ extension AppArmorProfile {
   /// Loads the default profile into the kernel, replacing the version of any other release. It
   /// waits for a child process, so no other thread may reap children at the same time.
   static func load() throws(HostFailure) {
-    guard let parser = Process.find("apparmor_parser", path: ProgramRun.searchPath) else {
+    guard let parser = Process.find("apparmor_parser", path: SubprocessRun.searchPath) else {
       throw HostFailure(
         "apparmor_parser is not installed; install it (on Debian: apt-get install apparmor) and "
           + "restart the node agent")
     }
-    let run = try ProgramRun(
+    let run = try SubprocessRun(
       ProcessSpecification(parser, ["--replace", "--skip-cache", "--quiet"]), input: Bytes(text),
-      patience: .seconds(60))
-    guard run.hasSucceeded else { throw HostFailure("apparmor_parser failed: \(run.complaint)") }
+      timeout: .seconds(60))
+    guard run.hasSucceeded else { throw HostFailure("apparmor_parser failed: \(run.errorSummary)") }
   }
 
   /// Selects the profile for programs that this thread, or a child that it forks, executes.

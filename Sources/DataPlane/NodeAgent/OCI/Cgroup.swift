@@ -5,22 +5,22 @@ import NodeAgentCore
 /// One control group, which has a folder in each hierarchy.
 struct Cgroup: Sendable {
   let version: CgroupVersion
-  let folders: [String]
+  let directories: [String]
   /// The folders that hold the files of the controllers `memory`, `cpu`, `cpuacct` and `pids`.
-  let controllerFolders: [String: String]
+  let controllerDirectories: [String: String]
   /// This is the group's path from the root of a hierarchy.
   var name = ""
 
   /// How long killed processes may take to leave.
-  private static let patience = Duration.seconds(5)
+  private static let killTimeout = Duration.seconds(5)
 
   /// A process joins the group by writing to each of these.
-  var processFiles: [String] { folders.map { $0 + "/cgroup.procs" } }
+  var processFiles: [String] { directories.map { $0 + "/cgroup.procs" } }
 
   /// The like for a process of one thread, in the hierarchies that have the group. Moving a thread,
   /// as version 1 can, takes no lock that every fork of the host waits for.
-  var entryFiles: [String] {
-    folders.compactMap { [$0 + "/tasks", $0 + "/cgroup.procs"].first(where: Files.exists) }
+  var threadJoinFiles: [String] {
+    directories.compactMap { [$0 + "/tasks", $0 + "/cgroup.procs"].first(where: Files.exists) }
   }
 
   // MARK: - Limits
@@ -39,43 +39,46 @@ struct Cgroup: Sendable {
   }
 
   /// Refuses a memory limit below what the group uses.
-  func set(_ wanted: CgroupValues) throws(HostFailure) {
+  func set(_ desired: CgroupValues) throws(HostFailure) {
     let old = values.memoryBytes
-    let limit = wanted.memoryBytes ?? .max
+    let limit = desired.memoryBytes ?? .max
     let tooLow = HostFailure(
       "cannot decrease the memory limit to \(limit) bytes: current usage is higher")
     // cgroup v2 would free memory by killing processes, whereas v1 returns EBUSY.
-    if version == .v2, limit < old ?? .max, heldBytes >= limit { throw tooLow }
-    for one in wanted.settings(version, countsSwap: has(version.swapFile), oldMemoryBytes: old) {
+    if version == .v2, limit < old ?? .max, unreclaimableBytes >= limit { throw tooLow }
+    for setting in desired.settings(
+      version, hasSwapAccounting: has(version.swapFile), oldMemoryBytes: old)
+    {
       do throws(Errno) {
-        try write(one)
+        try write(setting)
       } catch {
         if error == .busy { throw tooLow }
-        throw HostFailure("cannot set \(path(of: one.file) ?? one.file) to \(one.text): \(error)")
+        throw HostFailure(
+          "cannot set \(path(of: setting.file) ?? setting.file) to \(setting.text): \(error)")
       }
     }
   }
 
   /// How often the kernel killed a process of the group for want of memory.
-  var outOfMemoryKills: Int { Int(figure("oom_kill", in: version.killsFile)) }
+  var outOfMemoryKills: Int { Int(statValue("oom_kill", in: version.oomKillsFile)) }
 
   /// The memory that the kernel cannot free by dropping cached files; on version 2 only.
-  private var heldBytes: Int64 {
+  private var unreclaimableBytes: Int64 {
     let all = number(in: "memory.current") ?? 0
-    return all - figure("active_file", in: "memory.stat")
-      - figure("inactive_file", in: "memory.stat")
+    return all - statValue("active_file", in: "memory.stat")
+      - statValue("inactive_file", in: "memory.stat")
   }
 
   // MARK: - Members
 
   var threads: [Int32] {
-    controllerFolders["cpu"].map { Self.numbers(in: "\($0)/\(version.threadsFile)") } ?? []
+    controllerDirectories["cpu"].map { Self.numbers(in: "\($0)/\(version.threadsFile)") } ?? []
   }
 
-  func hasGroupsBelow() throws(Errno) -> Bool {
-    guard let folder = controllerFolders["memory"] else { return false }
+  func hasChildGroups() throws(Errno) -> Bool {
+    guard let directory = controllerDirectories["memory"] else { return false }
     // A folder has two links of its own, and one for each folder in it.
-    return try Files.status(folder).linkCount > 2
+    return try Files.status(directory).linkCount > 2
   }
 
   /// Removes the group and those below it, and kills the processes that are still in them.
@@ -83,33 +86,34 @@ struct Cgroup: Sendable {
     // A removed group of version 1 lingers for a while, and its parent's quota cannot go below its
     // own until then.
     if version == .v1, has(version.quotaFile) { try write(.init(version.quotaFile, "-1")) }
-    let deadline = Machine.now() + Self.patience
-    for folder in folders { try Self.remove(folder, by: deadline) }
+    let deadline = Machine.now() + Self.killTimeout
+    for directory in directories { try Self.remove(directory, by: deadline) }
   }
 
-  private static func remove(_ folder: String, by deadline: Instant) throws(Errno) {
-    while Files.exists(folder) {
+  private static func remove(_ directory: String, by deadline: Instant) throws(Errno) {
+    while Files.exists(directory) {
       do throws(Errno) {
-        return try Files.removeFolder(folder)
+        return try Files.removeDirectory(directory)
       } catch {
         if error == .notFound { return }
         guard error == .busy, Machine.now() < deadline else { throw error }
       }
-      for name in try Files.list(folder) where Files.exists("\(folder)/\(name)/cgroup.procs") {
-        try remove("\(folder)/\(name)", by: deadline)
+      for name in try Files.list(directory) where Files.exists("\(directory)/\(name)/cgroup.procs")
+      {
+        try remove("\(directory)/\(name)", by: deadline)
       }
-      try killMembers(of: folder)
+      try killMembers(of: directory)
     }
   }
 
   /// Waits a moment for the last of them to end.
-  private static func killMembers(of folder: String) throws(Errno) {
-    let members = numbers(in: folder + "/cgroup.procs")
+  private static func killMembers(of directory: String) throws(Errno) {
+    let members = numbers(in: directory + "/cgroup.procs")
     for pid in members {
       do throws(Errno) {
         let handle = try ProcessDescriptor(pid: pid)
         // The handle is on whoever has the pid now: only a member may be killed.
-        guard isMember(pid, of: folder) else { continue }
+        guard isMember(pid, of: directory) else { continue }
         try handle.signal(.kill)
         guard pid == members.last else { continue }
         var epoll = try Epoll()
@@ -122,17 +126,17 @@ struct Cgroup: Sendable {
     }
   }
 
-  private static func isMember(_ pid: Int32, of folder: String) -> Bool {
+  private static func isMember(_ pid: Int32, of directory: String) -> Bool {
     Files.kernelText("/proc/\(pid)/cgroup").split(byte: "\n").contains { line in
       let group = line.drop { $0 != "/" }
-      return group.hasPrefix(CgroupHome.path) && folder.hasSuffix(group)
+      return group.hasPrefix(ParentCgroup.path) && directory.hasSuffix(group)
     }
   }
 
   // MARK: - Files
 
   private func path(of file: String) -> String? {
-    controllerFolders[String(file.prefix { $0 != "." })].map { "\($0)/\(file)" }
+    controllerDirectories[String(file.prefix { $0 != "." })].map { "\($0)/\(file)" }
   }
 
   private func text(of file: String) -> String { path(of: file).map(Files.kernelText) ?? "" }
@@ -140,15 +144,15 @@ struct Cgroup: Sendable {
   func number(in file: String) -> Int64? { Int64(text(of: file).prefix { $0.isNumber }) }
 
   /// Reads a line `name number`; 0 where there is none.
-  func figure(_ name: String, in file: String) -> Int64 { figures(in: file)(name) }
+  func statValue(_ name: String, in file: String) -> Int64 { statValues(in: file)(name) }
 
   /// Reads such a file once, for looking up several of its lines.
-  func figures(in file: String) -> (_ name: String) -> Int64 {
+  func statValues(in file: String) -> (_ name: String) -> Int64 {
     let lines = text(of: file).utf8.split(separator: UInt8(ascii: "\n"))
     return { name in
-      let head = "\(name) ".utf8
-      let line = lines.first { $0.starts(with: head) }
-      return line.flatMap { Int64(Substring($0.dropFirst(head.count))) } ?? 0
+      let prefix = "\(name) ".utf8
+      let line = lines.first { $0.starts(with: prefix) }
+      return line.flatMap { Int64(Substring($0.dropFirst(prefix.count))) } ?? 0
     }
   }
 

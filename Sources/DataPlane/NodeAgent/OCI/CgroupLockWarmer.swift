@@ -10,9 +10,9 @@ import Linux
 final class CgroupLockWarmer: Sendable {
   private let worker: WorkerPool
   /// The time at which the moves stop; nil while there are none.
-  private let end = Guarded<Instant?>(nil)
+  private let deadline = Guarded<Instant?>(nil)
 
-  private static let lead = Duration.milliseconds(25)
+  private static let warmDuration = Duration.milliseconds(25)
   /// This is less than a grace period.
   private static let pauseMilliseconds: Int32 = 6
 
@@ -22,14 +22,14 @@ final class CgroupLockWarmer: Sendable {
 
   /// Keeps moving from now on for as long as runc may take to come to its own move.
   func warm() {
-    let isMoving = end.with { end in
-      defer { end = Machine.now() + Self.lead }
-      return end != nil
+    let isMoving = deadline.with { deadline in
+      defer { deadline = Machine.now() + Self.warmDuration }
+      return deadline != nil
     }
-    if !isMoving { worker.run { [self] in keepMoving() } }
+    if !isMoving { worker.run { [self] in runNoOpMoves() } }
   }
 
-  private func keepMoving() {
+  private func runNoOpMoves() {
     do throws(Errno) {
       var epoll = try Epoll()
       var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
@@ -37,25 +37,25 @@ final class CgroupLockWarmer: Sendable {
       repeat {
         try Files.open(file, .write).write("0")
         try epoll.wait(milliseconds: Self.pauseMilliseconds, into: &events)
-      } while !stopsNow()
+      } while !shouldStop()
     } catch {
       // The start then takes as long as it would have anyway.
-      end.with { $0 = nil }
+      deadline.with { $0 = nil }
     }
   }
 
-  private func stopsNow() -> Bool {
-    end.with { end in
-      if let due = end, due <= Machine.now() { end = nil }
-      return end == nil
+  private func shouldStop() -> Bool {
+    deadline.with { deadline in
+      if let due = deadline, due <= Machine.now() { deadline = nil }
+      return deadline == nil
     }
   }
 
   /// It is looked up for each run of moves, since an administrator may have moved the agent.
   private static func ownProcessFile() throws(Errno) -> String {
-    let own = try Files.read("/proc/self/cgroup").text.utf8.split(separator: UInt8(ascii: "\n"))
-    guard let mount = try CgroupHome.discover().hierarchy.unifiedMount,
-      let line = own.last, line.starts(with: "0::".utf8)
+    let lines = try Files.read("/proc/self/cgroup").text.utf8.split(separator: UInt8(ascii: "\n"))
+    guard let mount = try ParentCgroup.discover().hierarchy.unifiedMount,
+      let line = lines.last, line.starts(with: "0::".utf8)
     else { throw .notFound }
     return "\(mount)\(Substring(line.dropFirst(3)))/cgroup.procs"
   }

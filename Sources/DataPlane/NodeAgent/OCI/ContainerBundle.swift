@@ -11,50 +11,51 @@ import Objects
 ///     process               how further commands run in the container
 ///     seccomp               the filter as the runtime has compiled it
 ///     rootfs, upper, work   the overlay
-///     layer                 the path that replaces upper and work; see `KeptLayers`
+///     layer                 the path that replaces upper and work; see `PersistentLayers`
 ///     volumes/<n>           the directory for a `VOLUME` of the image
 ///
 /// Each attempt gets a new one, and none outlasts a reboot, so nothing in it is synced.
 struct ContainerBundle: Sendable {
   let path: String
-  private let folder: PodDirectory
+  private let directory: PodDirectory
   private let container: String
 
   private static let defaultProfile = "/usr/share/containers/seccomp.json"
 
-  init(_ folder: PodDirectory, container: String) {
-    self.folder = folder
+  init(_ directory: PodDirectory, container: String) {
+    self.directory = directory
     self.container = container
-    path = "\(folder.path)/containers/\(container)"
+    path = "\(directory.path)/containers/\(container)"
   }
 
   /// Replaces whatever an earlier attempt left. The pod's cgroup must exist.
-  func make(
-    _ spec: ContainerSpec, in sandbox: Sandbox, quality: PodResources.Quality, mounts: [BindMount],
+  func create(
+    _ spec: ContainerSpec, in sandbox: Sandbox, qosClass: PodResources.QoSClass,
+    mounts: [BindMount],
     processNamespace: String?
   ) throws(HostFailure) {
     guard let oci = spec.oci else { preconditionFailure("a host's process has no bundle") }
     try remove()
-    let cgroups = try ContainerCgroups(folder)
+    let cgroups = try ContainerCgroups(directory)
     let host = try trying(to: "list the host's devices") { () throws(Errno) in
       try ContainerHost.read(podGroup: cgroups.pod, withDevices: oci.security.isPrivileged)
     }
-    let root = ContainerRoot(path: try placeOfRoot(for: sandbox.users), bundle: path)
-    let layers = KeptLayers(node: NodeDirectory(holding: folder))
-    let kept = try layers.claim(oci.options, container: container, of: folder)
-    if let kept { try SmallFile.write(Bytes(kept), at: path + "/layer") }
-    try root.mount(layers: oci.image.layers, users: sandbox.users, kept: kept)
+    let root = ContainerRoot(path: try prepareRootPath(for: sandbox.users), bundle: path)
+    let layers = PersistentLayers(node: NodeDirectory(containing: directory))
+    let persistentLayer = try layers.claim(oci.options, container: container, of: directory)
+    if let persistentLayer { try SmallFile.write(Bytes(persistentLayer), at: path + "/layer") }
+    try root.mount(layers: oci.image.layers, users: sandbox.users, persistentLayer: persistentLayer)
     var plan = BundlePlan(spec, in: sandbox, on: host)
-    plan.quality = quality
+    plan.qosClass = qosClass
     plan.processNamespace = processNamespace
     plan.seccomp = try profile(for: oci.security)
     plan.accounts = ImageAccounts(
       passwd: try root.text(of: "/etc/passwd"), group: try root.text(of: "/etc/group"))
     plan.volumes = mounts
     plan.devices = try
-      (oci.edits.deviceNodes + VolumeDirectories(folder).deviceNodes(oci.blockDevices))
+      (oci.edits.deviceNodes + VolumeDirectories(directory).deviceNodes(oci.blockDevices))
       .map(ContainerHost.Device.all).flatMap(\.self)
-    plan.imageMounts = try root.makeVolumes(plan.imageVolumes, users: sandbox.users)
+    plan.imageMounts = try root.createVolumes(plan.imageVolumes, users: sandbox.users)
     let process = try plan.process()
     let configuration = plan.configuration(
       process, root: root.path, cgroup: cgroups.path(container: container))
@@ -75,12 +76,12 @@ struct ContainerBundle: Sendable {
   /// Reads the accounts again, because many images create or renumber their user when they start.
   private func currentAccounts() throws(HostFailure) -> ImageAccounts {
     guard
-      let place = (try? JSONValue(parsing: Files.read(path + "/config.json")))?["root"]?["path"]?
+      let rootPath = (try? JSONValue(parsing: Files.read(path + "/config.json")))?["root"]?["path"]?
         .string
     else {
       throw HostFailure("cannot read the OCI bundle \(path)")
     }
-    let root = ContainerRoot(path: place, bundle: path)
+    let root = ContainerRoot(path: rootPath, bundle: path)
     return ImageAccounts(
       passwd: try root.text(of: "/etc/passwd"), group: try root.text(of: "/etc/group"))
   }
@@ -95,14 +96,14 @@ struct ContainerBundle: Sendable {
     }
   }
 
-  /// The directory of the writable layer, if that is one of the `KeptLayers`.
-  var keptLayer: String? { try? Files.read(path + "/layer").text }
+  /// The directory of the writable layer, if that is one of the `PersistentLayers`.
+  var persistentLayerPath: String? { try? Files.read(path + "/layer").text }
 
   func remove() throws(HostFailure) {
-    if let keptLayer { KeptLayers.noteUse(of: keptLayer) }
+    if let persistentLayerPath { PersistentLayers.markUsed(of: persistentLayerPath) }
     try trying(to: "remove the OCI bundle \(path)") { () throws(Errno) in
       // The overlay goes first: its folders must not change while it is mounted.
-      if Files.exists(openPlace) { try Mounts.removeTree(openPlace) }
+      if Files.exists(userNamespaceMountPath) { try Mounts.removeTree(userNamespaceMountPath) }
       try Mounts.detach(path + "/rootfs")
       try Mounts.removeTree(path)
     }
@@ -112,7 +113,7 @@ struct ContainerBundle: Sendable {
 
   /// Copies the filter that the runtime has loaded into a container that is created and not yet
   /// started, so that probes can load the very same. To be called on the thread that reaps.
-  func keepSeccompFilter(of pid: Int32) {
+  func saveSeccompFilter(of pid: Int32) {
     do {
       guard try process().hasSeccompFilter else { return }
       try write("seccomp.new", ContainerEntry.seccompFilter(of: pid))
@@ -134,7 +135,7 @@ struct ContainerBundle: Sendable {
       )
       .restricted(for: security, allowsNamespaces: security.seccomp != .runtimeDefault)
     case .localhost(let name):
-      try Self.profile(at: "\(NodeDirectory(holding: folder).path)/seccomp/\(name)")
+      try Self.profile(at: "\(NodeDirectory(containing: directory).path)/seccomp/\(name)")
     }
   }
 
@@ -151,21 +152,23 @@ struct ContainerBundle: Sendable {
 
   /// The runtime walks to the overlay as the root of the pod's user namespace, to whom the node's
   /// folder is closed. So the overlay is mounted here, where that user alone may enter.
-  private var openPlace: String { "/run/keelson-" + folder.groupName(container: container) }
+  private var userNamespaceMountPath: String {
+    "/run/keelson-" + directory.cgroupName(container: container)
+  }
 
-  private func placeOfRoot(for users: Sandbox.UserNamespace?) throws(HostFailure) -> String {
+  private func prepareRootPath(for users: Sandbox.UserNamespace?) throws(HostFailure) -> String {
     try trying(to: "create the OCI bundle \(path)") { () throws(Errno) in
       // It comes first, since it is by this folder that the open place is found and removed.
-      try Files.makeFolders(path)
+      try Files.makeDirectories(path)
       // The runtime refuses a root whose path holds a link.
       guard let users else {
-        let bundle = try Files.open(path, [.read, .folder])
+        let bundle = try Files.open(path, [.read, .directory])
         return try Files.linkTarget(bundle.procPath) + "/rootfs"
       }
-      try Files.makeFolder(openPlace)
-      try Files.setOwner(openPlace, user: nil, group: users.firstHostID)
-      try Files.setMode(openPlace, 0o710)
-      return openPlace + "/rootfs"
+      try Files.makeDirectory(userNamespaceMountPath)
+      try Files.setOwner(userNamespaceMountPath, user: nil, group: users.firstHostID)
+      try Files.setMode(userNamespaceMountPath, 0o710)
+      return userNamespaceMountPath + "/rootfs"
     }
   }
 

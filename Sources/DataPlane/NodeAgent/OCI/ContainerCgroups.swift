@@ -10,26 +10,26 @@ import NodeAgentCore
 /// Tracing agents read the container ID from the path. Earlier releases did not append it.
 /// Pods of all qualities of service are siblings, weighed by their requests.
 struct ContainerCgroups: Sendable {
-  private let home: CgroupHome
+  private let parent: ParentCgroup
   private let name: String
-  private let folder: PodDirectory
+  private let directory: PodDirectory
 
-  init(_ folder: PodDirectory) throws(HostFailure) {
-    self.init(folder, in: try trying(to: "find the cgroup hierarchy", CgroupHome.discover))
+  init(_ directory: PodDirectory) throws(HostFailure) {
+    self.init(directory, in: try trying(to: "find the cgroup hierarchy", ParentCgroup.discover))
   }
 
-  init(_ folder: PodDirectory, in home: CgroupHome) {
-    self.home = home
-    self.folder = folder
-    name = "pod-" + folder.hostWideName
+  init(_ directory: PodDirectory, in parent: ParentCgroup) {
+    self.parent = parent
+    self.directory = directory
+    name = "pod-" + directory.hostWideName
   }
 
-  var pod: Cgroup { home.group(name) }
+  var pod: Cgroup { parent.group(name) }
 
-  func group(container: String) -> Cgroup { home.group(name(of: container)) }
+  func group(container: String) -> Cgroup { parent.group(name(of: container)) }
 
   /// The container's group from the root of a hierarchy, as config.json names it.
-  func path(container: String) -> String { "\(CgroupHome.path)/\(name(of: container))" }
+  func path(container: String) -> String { "\(ParentCgroup.path)/\(name(of: container))" }
 
   /// Makes the pod's group. While containers run in it, its limits are raised and never lowered:
   /// that is left to `resize`, which lowers theirs first.
@@ -40,10 +40,10 @@ struct ContainerCgroups: Sendable {
         "resources.limits.memory is too low (\(bytes) bytes): specify a unit, for example 128Mi")
     }
     let pod = pod
-    let (missing, isInUse) = try trying(to: "create the cgroup \(CgroupHome.path)/\(name)") {
-      () throws(Errno) in (try home.make(name), try pod.hasGroupsBelow())
+    let (missing, isInUse) = try trying(to: "create the cgroup \(ParentCgroup.path)/\(name)") {
+      () throws(Errno) in (try parent.createChild(name), try pod.hasChildGroups())
     }
-    if let shortcoming = missing.compactMap(\.shortcoming).first { throw HostFailure(shortcoming) }
+    if let message = missing.compactMap(\.enforcementError).first { throw HostFailure(message) }
     let values = CgroupValues(resources.total)
     try pod.set(isInUse ? values.widened(to: pod.values) : values)
   }
@@ -58,7 +58,7 @@ struct ContainerCgroups: Sendable {
 
   /// Sets a container's limits for huge pages, in bytes by page size, before it is created.
   func limitHugePages(of container: String, to limits: [Int64: Int64]) throws(HostFailure) {
-    try HugePagePools.limit(group: path(container: container), to: limits, in: home.hierarchy)
+    try HugePagePools.limit(group: path(container: container), to: limits, in: parent.hierarchy)
   }
 
   /// Changes the pod's group and those of its running containers, so that at no moment a container
@@ -86,13 +86,13 @@ struct ContainerCgroups: Sendable {
   }
 
   func removeAll() throws(HostFailure) {
-    try trying(to: "remove the cgroup \(CgroupHome.path)/\(name)", pod.remove)
-    home.removeIfEmpty()
+    try trying(to: "remove the cgroup \(ParentCgroup.path)/\(name)", pod.remove)
+    parent.removeIfEmpty()
   }
 
   /// Without a prefix, a container named `tasks` would meet the kernel's file of that name.
   private func name(of container: String) -> String {
-    let id = AttemptDirectory(pod: folder, container: container).runtime?.id
+    let id = AttemptDirectory(pod: directory, container: container).runtime?.id
     return "\(name)/container-\(container)" + (id.map { "-" + $0 } ?? "")
   }
 }

@@ -4,18 +4,18 @@ import NodeAgentCore
 
 extension ContainerHost {
   /// Entries of /dev of which every container has its own.
-  private static let ownEntries: Set<String> = [
+  private static let privateEntries: Set<String> = [
     "/dev/console", "/dev/mqueue", "/dev/ptmx", "/dev/pts", "/dev/shm",
   ]
 
   /// Reads the facts from /proc and /sys, as the calling process finds them.
   static func read(podGroup: Cgroup, withDevices: Bool) throws(Errno) -> ContainerHost {
-    let kibibytes = Int64(word(after: "MemTotal:", in: "/proc/meminfo")) ?? 0
-    var host = ContainerHost(architecture: HostFacts.ownArchitecture, memoryBytes: kibibytes << 10)
+    let kibibytes = Int64(firstField(after: "MemTotal:", in: "/proc/meminfo")) ?? 0
+    var host = ContainerHost(architecture: HostInfo.hostArchitecture, memoryBytes: kibibytes << 10)
     host.capabilities = ownCapabilities
-    host.ownOOMScore = Int(word(after: "", in: "/proc/self/oom_score_adj")) ?? 0
+    host.ownOOMScore = Int(firstField(after: "", in: "/proc/self/oom_score_adj")) ?? 0
     host.cgroups = podGroup.version
-    host.countsSwap = podGroup.has(podGroup.version.swapFile)
+    host.hasSwapAccounting = podGroup.has(podGroup.version.swapFile)
     host.modules = ownModules
     if withDevices { host.devices = try devices(in: "/dev") }
     return host
@@ -23,8 +23,8 @@ extension ContainerHost {
 
   /// The security modules at the time when this process first needed them.
   static let ownModules = SecurityModules(
-    hasAppArmor: word(after: "", in: "/sys/module/apparmor/parameters/enabled") == "Y",
-    enforcesSELinux: hasSELinux && word(after: "", in: "/sys/fs/selinux/enforce") != "0")
+    hasAppArmor: firstField(after: "", in: "/sys/module/apparmor/parameters/enabled") == "Y",
+    enforcesSELinux: hasSELinux && firstField(after: "", in: "/sys/fs/selinux/enforce") != "0")
   static let hasSELinux = Files.exists("/sys/fs/selinux/enforce")
 
   /// The effective capabilities of this process, which never change.
@@ -32,26 +32,27 @@ extension ContainerHost {
 
   /// The effective capabilities of a process in /proc, or nil if it has exited.
   static func capabilities(ofProcess name: String) -> Capabilities? {
-    UInt64(word(after: "CapEff:", in: "/proc/\(name)/status"), radix: 16)
+    UInt64(firstField(after: "CapEff:", in: "/proc/\(name)/status"), radix: 16)
       .map(Capabilities.init(rawValue:))
   }
 
   /// The first word behind the name, in the first line that begins with it.
-  private static func word(after name: String, in path: String) -> Substring {
+  private static func firstField(after name: String, in path: String) -> Substring {
     let lines = Files.kernelText(path).utf8.split(separator: UInt8(ascii: "\n"))
     guard let line = lines.first(where: { $0.starts(with: name.utf8) }) else { return "" }
     return Substring(line).dropFirst(name.count).split(whereSeparator: \.isWhitespace).first ?? ""
   }
 
-  fileprivate static func devices(in folder: String) throws(Errno) -> [Device] {
+  fileprivate static func devices(in directory: String) throws(Errno) -> [Device] {
     var found: [Device] = []
-    for path in try Files.list(folder).map({ "\(folder)/\($0)" }) where !ownEntries.contains(path) {
+    for path in try Files.list(directory).map({ "\(directory)/\($0)" })
+    where !privateEntries.contains(path) {
       if let node = DeviceNode(at: path) {
         found.append(
           Device(
             path: path, isBlock: node.isBlock, number: (node.major, node.minor), mode: node.mode,
             owner: (node.user, node.group)))
-      } else if try Files.status(path, followLinks: false).kind == .folder {
+      } else if try Files.status(path, followLinks: false).kind == .directory {
         found += try devices(in: path)
       }
     }
@@ -61,28 +62,32 @@ extension ContainerHost {
 
 extension ContainerHost.Device {
   /// Returns the device, or all devices below a directory such as /dev/dri.
-  static func all(_ wanted: ContainerEdits.DeviceNode) throws(HostFailure) -> [Self] {
-    guard (try? Files.status(wanted.hostPath))?.kind == .folder else { return [try Self(wanted)] }
-    let found = try trying(to: "list \(wanted.hostPath)") { () throws(Errno) in
-      try ContainerHost.devices(in: wanted.hostPath)
+  static func all(_ request: ContainerEdits.DeviceNode) throws(HostFailure) -> [Self] {
+    guard (try? Files.status(request.hostPath))?.kind == .directory else {
+      return [try Self(request)]
+    }
+    let found = try trying(to: "list \(request.hostPath)") { () throws(Errno) in
+      try ContainerHost.devices(in: request.hostPath)
     }
     return try found.map { device throws(HostFailure) in
-      let path = wanted.path + device.path.dropFirst(wanted.hostPath.count)
-      return try Self(.init(path: path, hostPath: device.path, permissions: wanted.permissions))
+      let path = request.path + device.path.dropFirst(request.hostPath.count)
+      return try Self(.init(path: path, hostPath: device.path, permissions: request.permissions))
     }
   }
 
   /// Reads the host's file of a device that a container gets.
-  init(_ wanted: ContainerEdits.DeviceNode) throws(HostFailure) {
-    let path = try trying(to: "find the device \(wanted.hostPath)") { () throws(Errno) in
-      let file = try Files.locate(wanted.hostPath, in: Files.open("/", [.read, .folder]), .asRoot)
+  init(_ request: ContainerEdits.DeviceNode) throws(HostFailure) {
+    let path = try trying(to: "find the device \(request.hostPath)") { () throws(Errno) in
+      let file = try Files.locate(
+        request.hostPath, in: Files.open("/", [.read, .directory]), .asRoot)
       defer { extendLifetime(file) }
       return try Files.linkTarget(file.procPath)
     }
     guard let node = DeviceNode(at: path) else { throw HostFailure("\(path) is not a device") }
     self.init(
-      path: wanted.path, isBlock: node.isBlock, number: (node.major, node.minor),
-      mode: wanted.mode ?? node.mode, owner: (wanted.user ?? node.user, wanted.group ?? node.group),
-      permissions: wanted.permissions)
+      path: request.path, isBlock: node.isBlock, number: (node.major, node.minor),
+      mode: request.mode ?? node.mode,
+      owner: (request.user ?? node.user, request.group ?? node.group),
+      permissions: request.permissions)
   }
 }

@@ -16,8 +16,8 @@ struct ContainerRoot {
   private static let volumesMax = 256
   private static let copyTimeout = Duration.seconds(600)
 
-  /// Mounts the layers, of which the lowest is first. `kept` is a directory from `KeptLayers`.
-  func mount(layers: [String], users: Sandbox.UserNamespace?, kept: String? = nil)
+  /// Mounts the layers, of which the lowest is first. `persistentLayer` is a directory from `PersistentLayers`.
+  func mount(layers: [String], users: Sandbox.UserNamespace?, persistentLayer: String? = nil)
     throws(HostFailure)
   {
     // The kernel refuses a folder that is named twice, and the higher one hides the lower anyway.
@@ -32,20 +32,22 @@ struct ContainerRoot {
     if let users {
       lower = try trying(to: "apply hostUsers: false, which requires idmapped mounts (Linux 5.19)")
       {
-        () throws(Errno) in try shift(lower, into: users)
+        () throws(Errno) in try idMap(lower, into: users)
       }
     }
     try trying(to: "mount overlayfs in \(bundle) (this directory must not be on overlayfs)") {
       () throws(Errno) in
-      let (upper, work) = ((kept ?? bundle) + "/upper", (kept ?? bundle) + "/work")
-      for folder in [path, upper, work] { try Files.makeFolders(folder) }
+      let (upper, work) = (
+        (persistentLayer ?? bundle) + "/upper", (persistentLayer ?? bundle) + "/work"
+      )
+      for directory in [path, upper, work] { try Files.makeDirectories(directory) }
       try Files.setMode(upper, 0o755)
       try Files.setOwner(upper, user: users?.firstHostID, group: users?.firstHostID)
       // An image without layers stands on the empty mount point.
       try Self.withShortNames(for: [upper, work] + (lower.isEmpty ? [path] : lower)) {
         names throws(Errno) in
         // Without `volatile`, unmounting syncs the whole disk. With it, fsync does nothing.
-        let durability = kept == nil ? "volatile," : ""
+        let durability = persistentLayer == nil ? "volatile," : ""
         let options = "upperdir=\(names[0]),workdir=\(names[1]),index=off,\(durability)lowerdir="
         try Mounts.mount(
           "overlay", at: path, type: "overlay",
@@ -74,7 +76,7 @@ struct ContainerRoot {
 
   /// Creates a directory on the node's disk for each `VOLUME` of the image. As under containerd, it
   /// starts as a copy of the image's directory.
-  func makeVolumes(_ targets: [String], users: Sandbox.UserNamespace?) throws(HostFailure)
+  func createVolumes(_ targets: [String], users: Sandbox.UserNamespace?) throws(HostFailure)
     -> [BindMount]
   {
     guard targets.count <= Self.volumesMax else {
@@ -89,11 +91,11 @@ struct ContainerRoot {
         if let found = try locate(target) {
           original = try Files.linkTarget(found.procPath)
           let status = try found.status()
-          guard status.kind == .folder, original != path else { return false }
+          guard status.kind == .directory, original != path else { return false }
           // A name that is not UTF-8 is changed by decoding, and could then name a symbolic link.
           guard try Files.status(original ?? path) == status else { throw .invalid }
         }
-        try Files.makeFolders(source)
+        try Files.makeDirectories(source)
         try Files.setMode(source, 0o755)
         try Files.setOwner(source, user: users?.firstHostID, group: users?.firstHostID)
         return true
@@ -107,50 +109,50 @@ struct ContainerRoot {
 
   /// Copies a directory with its owners, modes and attributes, without following symbolic links.
   private static func copy(_ source: String, to target: String) throws(HostFailure) {
-    guard let program = Process.find("cp", path: ProgramRun.searchPath) else {
+    guard let program = Process.find("cp", path: SubprocessRun.searchPath) else {
       throw HostFailure(
         "the cp program is not installed on the node: install the coreutils package")
     }
-    let run = try ProgramRun(
+    let run = try SubprocessRun(
       ProcessSpecification(program, ["-a", source + "/.", target]), input: Bytes(),
-      patience: copyTimeout)
+      timeout: copyTimeout)
     guard run.hasSucceeded else {
       throw HostFailure(
-        "cannot copy the image's files into a volume (Dockerfile VOLUME): \(run.complaint)")
+        "cannot copy the image's files into a volume (Dockerfile VOLUME): \(run.errorSummary)")
     }
   }
 
   private func locate(_ file: String) throws(Errno) -> FileDescriptor? {
     do throws(Errno) {
-      return try Files.locate(file, in: Files.open(path, [.read, .folder]), .asRoot)
+      return try Files.locate(file, in: Files.open(path, [.read, .directory]), .asRoot)
     } catch {
-      guard error == .notFound || error == .notFolder else { throw error }
+      guard error == .notFound || error == .notDirectory else { throw error }
       return nil
     }
   }
 
   /// An overlay cannot be shifted as a whole, but it can stand on shifted layers.
-  private func shift(_ layers: [String], into users: Sandbox.UserNamespace) throws(Errno)
+  private func idMap(_ layers: [String], into users: Sandbox.UserNamespace) throws(Errno)
     -> [String]
   {
     let namespace = try Files.open(users.path, .read)
-    var shifted: [String] = []
+    var mapped: [String] = []
     for layer in layers {
-      let target = "\(bundle)/layers/\(shifted.count)"
-      try Files.makeFolders(target)
-      try Mounts.bind(layer, at: target, shiftedInto: namespace, isReadOnly: true)
-      shifted.append(target)
+      let target = "\(bundle)/layers/\(mapped.count)"
+      try Files.makeDirectories(target)
+      try Mounts.bind(layer, at: target, idMappedTo: namespace, isReadOnly: true)
+      mapped.append(target)
     }
-    return shifted
+    return mapped
   }
 
   /// Names folders by open descriptors: such names are short, and hold no comma or colon.
   private static func withShortNames(
-    for folders: [String], after names: [String] = [], _ body: ([String]) throws(Errno) -> Void
+    for directories: [String], after names: [String] = [], _ body: ([String]) throws(Errno) -> Void
   ) throws(Errno) {
-    guard names.count < folders.count else { return try body(names) }
-    let next = try Files.open(folders[names.count], [.read, .folder])
-    try withShortNames(for: folders, after: names + [next.procPath], body)
+    guard names.count < directories.count else { return try body(names) }
+    let next = try Files.open(directories[names.count], [.read, .directory])
+    try withShortNames(for: directories, after: names + [next.procPath], body)
     try next.close()
   }
 }

@@ -14,15 +14,15 @@ public struct OCIRuntime: Sendable {
   private static let requiredCapabilities = ["CAP_SYS_ADMIN", "CAP_NET_ADMIN"]
 
   /// The NVIDIA GPU Operator installs its runtimes outside of PATH.
-  private static let searchPath = ProgramRun.searchPath + ":/usr/local/nvidia/toolkit"
+  private static let searchPath = SubprocessRun.searchPath + ":/usr/local/nvidia/toolkit"
 
   /// Finds the default runtime, or the reason why this host cannot run containers. It changes
   /// nothing on the host, and waits for a child, so no other thread may reap at the same time.
   public static func find(
-    nodeFolder: String, handlers: RuntimeHandlers = .wellKnown
+    nodeDirectory: String, handlers: RuntimeHandlers = .wellKnown
   ) -> Result<OCIRuntime, HostFailure> {
     Result { () throws(HostFailure) in
-      try checkHost(nodeFolder: nodeFolder)
+      try checkHost(nodeDirectory: nodeDirectory)
       let path = try path(of: handlers.resolved(isInstalled: isInstalled).defaultProgram)
       let runtime = OCIRuntime(path: path, version: try version(of: path))
       if runtime.version.hasPrefix(bytes: "crun:") { try checkCgroupsForCrun() }
@@ -38,7 +38,7 @@ public struct OCIRuntime: Sendable {
   public static func capability(missingFrom pid: Int32) -> String? {
     guard let other = ContainerHost.capabilities(ofProcess: "\(pid)") else { return nil }
     return requiredCapabilities.first {
-      ContainerHost.ownCapabilities.holds($0) && !other.holds($0)
+      ContainerHost.ownCapabilities.has($0) && !other.has($0)
     }
   }
 
@@ -53,14 +53,14 @@ public struct OCIRuntime: Sendable {
     return path
   }
 
-  private static func checkHost(nodeFolder: String) throws(HostFailure) {
+  private static func checkHost(nodeDirectory: String) throws(HostFailure) {
     guard Machine.userID == 0 else { throw HostFailure("only root can run containers") }
-    guard !nodeFolder.contains(byte: ",") else {
+    guard !nodeDirectory.contains(byte: ",") else {
       throw HostFailure(
         "runc does not support paths that contain a comma: "
-          + "use a directory other than \(nodeFolder)")
+          + "use a directory other than \(nodeDirectory)")
     }
-    for name in requiredCapabilities where !ContainerHost.ownCapabilities.holds(name) {
+    for name in requiredCapabilities where !ContainerHost.ownCapabilities.has(name) {
       throw HostFailure(
         "containers require the capability \(name), which this process does not have: "
           + "if Keelson runs in a container, start that with --privileged")
@@ -93,14 +93,16 @@ public struct OCIRuntime: Sendable {
             + "if Keelson runs in a container, start that with --privileged")
       }
     }
-    var folder = nodeFolder
-    while !Files.exists(folder), folder != Files.folder(of: folder) {
-      folder = Files.folder(of: folder)
+    var directory = nodeDirectory
+    while !Files.exists(directory), directory != Files.directory(of: directory) {
+      directory = Files.directory(of: directory)
     }
-    let space = try trying(to: "inspect \(folder)") { () throws(Errno) in try Files.space(folder) }
+    let space = try trying(to: "inspect \(directory)") { () throws(Errno) in
+      try Files.space(directory)
+    }
     guard space.fileSystem != overlayFileSystem else {
       throw HostFailure(
-        "\(nodeFolder) is on overlayfs, which cannot store container root file systems: "
+        "\(nodeDirectory) is on overlayfs, which cannot store container root file systems: "
           + "run 'keelson down', and use --dir to choose a directory on another file system, "
           + "such as a Docker volume")
     }
@@ -126,14 +128,14 @@ public struct OCIRuntime: Sendable {
       return output.text
     }
     // For example, "runc version 1.1.5+ds1" or "NVIDIA Container Runtime version 1.17.0".
-    let words = text.split(whereSeparator: \.isWhitespace)
-    guard let index = words.firstIndex(where: { $0.lowercased().hasPrefix("version") }),
-      index > 0, index + 1 < words.count
+    let fields = text.split(whereSeparator: \.isWhitespace)
+    guard let index = fields.firstIndex(where: { $0.lowercased().hasPrefix("version") }),
+      index > 0, index + 1 < fields.count
     else {
       throw HostFailure(
         "\(path) --version did not print a version: run it to see its error, "
           + "and check that the program is an OCI runtime")
     }
-    return "\(words[0].lowercased())://\(words[index + 1].prefix { $0 != "+" })"
+    return "\(fields[0].lowercased())://\(fields[index + 1].prefix { $0 != "+" })"
   }
 }

@@ -8,7 +8,7 @@ public enum OOMScore {
 
   /// Protects the calling process and its children, unless it runs in a pod.
   public static func protectDaemon() {
-    if Files.kernelText("/proc/self/cgroup").contains(bytes: ":\(CgroupHome.path)/") { return }
+    if Files.kernelText("/proc/self/cgroup").contains(bytes: ":\(ParentCgroup.path)/") { return }
     // A missing or read-only /proc must not keep a daemon from starting.
     try? set(daemon, of: Machine.processID)
   }
@@ -20,7 +20,7 @@ public enum OOMScore {
 
   /// Sets a score. Without CAP_SYS_RESOURCE, lowering it has no effect.
   static func set(_ score: Int, of pid: Int32) throws(Errno) {
-    try unless(.accessDenied) { () throws(Errno) in
+    try ignoringErrno(.accessDenied) { () throws(Errno) in
       try Files.open("/proc/\(pid)/oom_score_adj", .write).write(Bytes(String(score)))
     }
   }
@@ -29,6 +29,6 @@ public enum OOMScore {
   static func spawn(_ specification: ProcessSpecification, score: Int) throws(Errno) -> Process {
     let gated = try GatedProcess(specification)
     try set(score, of: gated.pid)
-    return try gated.open()
+    return try gated.resume()
   }
 }

@@ -39,7 +39,7 @@ struct KubeletDirectory: Sendable {
   func share() throws(HostFailure) {
     // The agent and several pod supervisors may do this at the same time.
     let lock = try trying(to: "lock \(path)") { () throws(Errno) in
-      let file = try Files.open(path, [.read, .folder])
+      let file = try Files.open(path, [.read, .directory])
       try file.lock()
       return file
     }
@@ -47,24 +47,24 @@ struct KubeletDirectory: Sendable {
     let propagation = BindMount.Propagation.bidirectional
     guard (try? propagation.require(at: path)) == nil else { return }
     if !Mounts.isMountPoint(path) {
-      try trying(to: "create \(bindMark)") { () throws(Errno) in
-        try Files.open(bindMark, [.write, .create]).close()
+      try trying(to: "create \(bindMarkerPath)") { () throws(Errno) in
+        try Files.open(bindMarkerPath, [.write, .create]).close()
       }
     }
     try propagation.enable(at: path)
   }
 
   /// Exists if `share` has bound the directory onto itself, as opposed to an administrator.
-  private var bindMark: String { path + "/.keelson-bind" }
+  private var bindMarkerPath: String { path + "/.keelson-bind" }
 
   /// Undoes `share`, unless the directory belongs to another node.
   func unshare(for node: NodeDirectory) throws(HostFailure) {
-    guard Files.exists(bindMark),
+    guard Files.exists(bindMarkerPath),
       isPrivate || (try? Files.linkTarget(Self.ownerLink)) == node.resolved.path
     else { return }
     try trying(to: "unmount \(path)") { () throws(Errno) in
       try Mounts.detach(path)
-      try Files.remove(bindMark)
+      try Files.remove(bindMarkerPath)
     }
   }
 
@@ -74,31 +74,33 @@ struct KubeletDirectory: Sendable {
     let target = onHost(name)
     try trying(to: "remove the mount point \(target)") { () throws(Errno) in
       do throws(Errno) {
-        try Files.removeFolder(target)
-      } catch .notFolder {
+        try Files.removeDirectory(target)
+      } catch .notDirectory {
         try Files.remove(target)
-      } catch .notFound, .folderNotEmpty {
+      } catch .notFound, .directoryNotEmpty {
         // Some drivers remove the mount point, and some leave files in it.
       }
     }
     // The directories of CSI drivers are shared by volumes, and may be needed again at any moment.
-    var parent = Files.folder(of: target)
-    let isOfPod = target.hasPrefix(bytes: path + "/pods/")
-    while parent != path + "/pods", (try? Files.removeFolder(parent)) != nil, isOfPod {
-      parent = Files.folder(of: parent)
+    var parent = Files.directory(of: target)
+    let isPodPath = target.hasPrefix(bytes: path + "/pods/")
+    while parent != path + "/pods", (try? Files.removeDirectory(parent)) != nil, isPodPath {
+      parent = Files.directory(of: parent)
     }
   }
 
   /// Chooses the node's directory, if that has not been done yet, and creates what is missing.
   static func create(for node: NodeDirectory, logger: Logger) throws(Errno) -> KubeletDirectory {
     if !Files.exists(node.kubeletPath), try !isHostDirectoryUsable(by: node.resolved) {
-      try Files.makeFolders(node.kubeletPath, mode: 0o755)
+      try Files.makeDirectories(node.kubeletPath, mode: 0o755)
       logger.info(
         "\(KubeletPath.root) is in use or not writable; this node's pods get a separate directory",
         ["directory": node.kubeletPath])
     }
     let directory = KubeletDirectory(of: node)
-    for name in subdirectories { try Files.makeFolders("\(directory.path)/\(name)", mode: 0o750) }
+    for name in subdirectories {
+      try Files.makeDirectories("\(directory.path)/\(name)", mode: 0o750)
+    }
     return directory
   }
 
@@ -115,13 +117,13 @@ struct KubeletDirectory: Sendable {
 
   /// Returns whether the node has the real directory. A node that was deleted gives it up.
   private static func claim(for node: NodeDirectory) throws(Errno) -> Bool {
-    try PodLogs.makePublicDirectory(KubeletPath.root)
-    let lock = try Files.open(KubeletPath.root, [.read, .folder])
+    try PodLogFiles.makePublicDirectory(KubeletPath.root)
+    let lock = try Files.open(KubeletPath.root, [.read, .directory])
     defer { extendLifetime(lock) }
     try lock.lock()
     if Files.exists(ownerLink) { return try Files.linkTarget(ownerLink) == node.path }
     guard !isUsedByKubelet else { return false }
-    try unless(.notFound) { () throws(Errno) in try Files.remove(ownerLink) }
+    try ignoringErrno(.notFound) { () throws(Errno) in try Files.remove(ownerLink) }
     try Files.makeLink(ownerLink, to: node.path)
     try lock.sync()
     return true

@@ -40,7 +40,7 @@ final class NodePlugins {
       apiServer: LoopBound(apiServer, on: loop))
     volumes = ExternalVolumes(node, kubelet: kubelet, services: services)
     claims = ClaimPreparer(node, client: client, registry: LoopBound(registry, on: loop))
-    registry.onDriverGone = { apiServer.deleteResourceSlices(of: $0) }
+    registry.onDriverRemoved = { apiServer.deleteResourceSlices(of: $0) }
     registration = try DeviceRegistration(
       kubelet, plugins: devices, workers: workers, loop: loop, logger: logger)
     try registry.start()
@@ -68,11 +68,13 @@ final class NodePlugins {
     loop.offload(to: workers, { [volumes] in volumes.measure(request) }, completion: completion)
   }
 
-  func carryOut(
-    _ order: VolumeOrder, forVolume name: String, completion: @escaping (VolumeOutcome) -> Void
+  func execute(
+    _ operation: DesiredVolumeState, forVolume name: String,
+    completion: @escaping (VolumeOutcome) -> Void
   ) {
     loop.offload(
-      to: workers, { [volumes] in volumes.carryOut(order, forVolume: name) }, completion: completion
+      to: workers, { [volumes] in volumes.execute(operation, forVolume: name) },
+      completion: completion
     )
   }
 

@@ -8,20 +8,20 @@ import NodeAgentCore
 final class PluginRegistry {
   var onChange: () -> Void = {}
   /// Called for a DRA driver that has been gone for longer than a restart takes.
-  var onDriverGone: (String) -> Void = { _ in }
+  var onDriverRemoved: (String) -> Void = { _ in }
   private let kubelet: KubeletDirectory
   private let client: PluginClient
   private let devices: DevicePlugins
   private let workers: WorkerPool
   private let logger: Logger
   private var watch: DirectoryWatchSource?
-  private var retry: LoopTimer?
-  private var probe: LoopTimer?
+  private var retryTimer: LoopTimer?
+  private var probeTimer: LoopTimer?
   /// The DRA drivers that were registered at the last scan.
   private var knownDrivers: Set<String> = []
   private var sockets: [Registration: State] = [:]
   /// The sockets that existed at the start and have not been tried yet.
-  private var initial: Set<Registration> = []
+  private var initialSockets: Set<Registration> = []
   private var waiters: [() -> Void] = []
 
   /// A socket file. A plugin that restarts creates another one at the same path.
@@ -60,18 +60,18 @@ final class PluginRegistry {
   func start() throws(Errno) {
     watch = try DirectoryWatchSource(loop: client.loop) { [weak self] _ in self?.scan() }
     scan()
-    initial = Set(sockets.keys)
+    initialSockets = Set(sockets.keys)
   }
 
   func close() {
     watch.take()?.close()
-    for case let timer? in [retry.take(), probe.take()] { client.loop.cancel(timer) }
+    for case let timer? in [retryTimer.take(), probeTimer.take()] { client.loop.cancel(timer) }
   }
 
   /// The CSI drivers by name; nil until each initial socket has been tried. While a driver is being
   /// replaced, the newer socket counts.
   var csiDrivers: [String: CSIDriver]? {
-    guard initial.isEmpty else { return nil }
+    guard initialSockets.isEmpty else { return nil }
     var drivers: [String: CSIDriver] = [:]
     for case .csi(let driver) in plugins { drivers[driver.name] = driver }
     return drivers
@@ -90,7 +90,7 @@ final class PluginRegistry {
 
   /// Finds a DRA driver, after the initial sockets have been tried.
   func draDriver(named name: String, completion: @escaping (DRADriver?) -> Void) {
-    if initial.isEmpty { return completion(draDrivers[name]) }
+    if initialSockets.isEmpty { return completion(draDrivers[name]) }
     waiters.append { [weak self] in completion(self?.draDrivers[name]) }
   }
 
@@ -105,7 +105,7 @@ final class PluginRegistry {
     let found = Set(find(in: kubelet.onHost(KubeletPath.registry), depth: 0))
     let hasRemoved = !found.isSuperset(of: sockets.keys)
     sockets = sockets.filter { found.contains($0.key) }
-    followDrivers()
+    monitorDrivers()
     var next: Instant?
     for socket in found {
       switch sockets[socket] {
@@ -116,10 +116,10 @@ final class PluginRegistry {
       case .registering, .registered: break
       }
     }
-    if let timer = retry.take() { client.loop.cancel(timer) }
-    retry = next.map { due in
+    if let timer = retryTimer.take() { client.loop.cancel(timer) }
+    retryTimer = next.map { due in
       client.loop.schedule(after: max(.zero, due - Machine.now())) { [weak self] in
-        self?.retry = nil
+        self?.retryTimer = nil
         self?.scan()
       }
     }
@@ -127,15 +127,17 @@ final class PluginRegistry {
   }
 
   /// Reports the DRA drivers that stay away, and schedules the next probe of the others.
-  private func followDrivers() {
+  private func monitorDrivers() {
     for name in knownDrivers.subtracting(draDrivers.keys) {
       _ = client.loop.schedule(after: Self.driverRestartTime) { [weak self] in
-        if let self, watch != nil, draDrivers[name] == nil { onDriverGone(name) }
+        if let self, watch != nil, draDrivers[name] == nil { onDriverRemoved(name) }
       }
     }
     knownDrivers = Set(draDrivers.keys)
-    guard probe == nil, !knownDrivers.isEmpty else { return }
-    probe = client.loop.schedule(after: Self.probeInterval) { [weak self] in self?.probeDrivers() }
+    guard probeTimer == nil, !knownDrivers.isEmpty else { return }
+    probeTimer = client.loop.schedule(after: Self.probeInterval) { [weak self] in
+      self?.probeDrivers()
+    }
   }
 
   /// Unregisters the DRA drivers that do not respond. A driver that was killed leaves its socket.
@@ -147,12 +149,12 @@ final class PluginRegistry {
     client.loop.offload(
       to: workers,
       { candidates.filter { (try? client.send(PluginInfo.call, to: $0.path)) == nil } },
-      completion: { [weak self] silent in
+      completion: { [weak self] unresponsive in
         guard let self else { return }
-        for socket in silent where sockets[socket] != nil {
+        for socket in unresponsive where sockets[socket] != nil {
           sockets[socket] = .failed(failures: 0, retryAt: Machine.now())
         }
-        probe = nil
+        probeTimer = nil
         scan()
       })
   }
@@ -166,7 +168,7 @@ final class PluginRegistry {
     return names.filter { !$0.hasPrefix(bytes: ".") }.flatMap { name -> [Registration] in
       let path = "\(directory)/\(name)"
       guard let status = try? Files.status(path, followLinks: false) else { return [] }
-      if status.kind == .folder { return find(in: path, depth: depth + 1) }
+      if status.kind == .directory { return find(in: path, depth: depth + 1) }
       let socket = Registration(
         path: path, inode: status.inode, modifiedNanoseconds: status.modifiedNanoseconds)
       return status.kind == .socket ? [socket] : []
@@ -186,14 +188,14 @@ final class PluginRegistry {
   }
 
   private func finish(_ socket: Registration, _ result: Result<Plugin, HostFailure>) {
-    let isLastInitial = initial.remove(socket) != nil && initial.isEmpty
+    let isLastInitial = initialSockets.remove(socket) != nil && initialSockets.isEmpty
     var isRegistered = false
     switch (sockets[socket], result) {
     case (.registering, .success(let plugin)):
       (sockets[socket], isRegistered) = (.registered(plugin), true)
       logger.info("registered a plugin", ["socket": socket.path])
     case (.registering(let failures), .failure(let failure)):
-      let delay = Self.backoff.delay(streak: failures + 1)
+      let delay = Self.backoff.delay(restarts: failures + 1)
       sockets[socket] = .failed(failures: failures + 1, retryAt: Machine.now() + delay)
       // The first attempt can come before the plugin listens.
       if failures == 1 {
@@ -204,7 +206,7 @@ final class PluginRegistry {
     }
     scan()
     if isRegistered || isLastInitial { onChange() }
-    while initial.isEmpty, let waiter = waiters.popLast() { waiter() }
+    while initialSockets.isEmpty, let waiter = waiters.popLast() { waiter() }
   }
 
   /// Asks a plugin what it is, and tells it the result. Blocks the thread.

@@ -26,46 +26,49 @@ import Transport
 /// On the loop's thread only.
 final class AgentPort {
   private let configuration: AgentPortConfiguration
-  private let pages: NodeEndpoints
+  private let endpoints: NodeEndpoints
   private let loop: EventLoop
   private let logger: Logger
-  private let podsFolder: String
+  private let podsDirectory: String
   private let enforcesPolicies: Bool
-  private let places: any LogPlaces
+  private let logLocator: any PodLogLocator
   private let authorizer: PortAuthorizer
-  private let neighbours: NeighbourMetrics
+  private let componentMetrics: ComponentMetricsProxy
   private lazy var server = HTTPServer(
     loop: loop, delegate: self, logger: logger, limits: limits)
   private lazy var systemLogs = SystemLogs(server: server)
-  private var logs: LogDesk?
+  private var logs: LogRequestHandler?
   private var volumes: VolumeDownloads?
   private var uploads: VolumeUploads?
   /// It is made for the first probe of the network.
-  private var inspectors: WorkerPool?
+  private var inspectorPool: WorkerPool?
   private var sessions: [HTTPStreamID: SessionConnection] = [:]
   private(set) var address: SocketAddress
 
   init(
-    _ configuration: AgentPortConfiguration, agent: AgentConfiguration, places: any LogPlaces,
-    pages: NodeEndpoints, apiServer: APIServerClient, loop: EventLoop, logger: Logger
+    _ configuration: AgentPortConfiguration, agent: AgentConfiguration,
+    logLocator: any PodLogLocator,
+    endpoints: NodeEndpoints, apiServer: APIServerClient, loop: EventLoop, logger: Logger
   ) throws(Errno) {
-    self.places = places
+    self.logLocator = logLocator
     self.loop = loop
     self.logger = logger
     self.configuration = configuration
-    self.pages = pages
-    podsFolder = agent.podsFolder
+    self.endpoints = endpoints
+    podsDirectory = agent.podsDirectory
     enforcesPolicies = agent.network.enforcesPolicies
     address = configuration.address
     authorizer = PortAuthorizer(
       configuration, node: agent.node, apiServer: apiServer, logger: logger)
-    neighbours = NeighbourMetrics(nodeAddress: agent.address, loop: loop)
-    logs = try LogDesk(
-      server: server, podsFolder: podsFolder, places: places, loop: loop, logger: logger)
+    componentMetrics = ComponentMetricsProxy(nodeAddress: agent.address, loop: loop)
+    logs = try LogRequestHandler(
+      server: server, podsDirectory: podsDirectory, locator: logLocator, loop: loop, logger: logger)
     volumes = try VolumeDownloads(
-      server: server, node: NodeDirectory(Files.folder(of: podsFolder)), loop: loop, logger: logger)
+      server: server, node: NodeDirectory(Files.directory(of: podsDirectory)), loop: loop,
+      logger: logger)
     uploads = VolumeUploads(
-      server: server, node: NodeDirectory(Files.folder(of: podsFolder)), loop: loop, logger: logger)
+      server: server, node: NodeDirectory(Files.directory(of: podsDirectory)), loop: loop,
+      logger: logger)
     address = try server.listen(as: configuration, logger: logger)
   }
 
@@ -79,142 +82,151 @@ final class AgentPort {
 
   func close() {
     for session in sessions.values {
-      session.take(.interrupted(reason: "the node agent is shutting down"))
+      session.handle(.interrupted(reason: "the node agent is shutting down"))
     }
     server.close()
     logs?.close()
-    pages.usage.close()
+    endpoints.usage.close()
   }
 
   /// Somebody's record changed: containers may have ended.
-  func recordsChanged() { logs?.recordsChanged() }
+  func observedStateChanged() { logs?.observedStateChanged() }
 
   private func route(
     _ request: HTTPRequest, path parts: [String], on id: HTTPStreamID
-  ) throws(StreamRefusal) {
+  ) throws(AgentPortError) {
     // POST, because a user who may only read `nodes/proxy` must not read volumes through an API
     // server.
     if request.method == "POST", (2...3).contains(parts.count), parts[0] == "volumes" {
       guard configuration.isAPIServer(request.peer) else {
-        throw StreamRefusal(.forbidden, "only the control plane can copy volumes\n")
+        throw AgentPortError(.forbidden, "only the control plane can copy volumes\n")
       }
       if parts.count == 2 {
-        try volumes?.begin(parts[1], on: id)
+        try volumes?.start(parts[1], on: id)
       } else {
         try uploads?.handle(parts[2], volume: parts[1], request, on: id)
       }
       return
     }
     guard request.method == "GET" || request.method == "POST" && !request.fields.upgrades.isEmpty
-    else { throw StreamRefusal(.methodNotAllowed, "Method Not Allowed\n") }
+    else { throw AgentPortError(.methodNotAllowed, "Method Not Allowed\n") }
     guard let query = URLQuery(request.query.array[...]) else {
-      throw StreamRefusal(.badRequest, "the query string is not valid percent-encoded UTF-8")
+      throw AgentPortError(.badRequest, "the query string is not valid percent-encoded UTF-8")
     }
     let purpose: StreamPurpose
     switch (parts.first, parts.count) {
     case ("healthz", 1): return server.respond(.ok, text: "ok", on: id)
-    case ("usage", 2): return pages.usage.measure { [server] in server.respond(with: $0, on: id) }
+    case ("usage", 2):
+      return endpoints.usage.measure { [server] in server.respond(with: $0, on: id) }
     case ("metrics", _), ("stats", _), ("gone", _), ("pods", _), ("runningpods", _), ("configz", _):
-      return try answer(page: parts, query, on: id)
-    case ("logs", _): return try systemLogs.begin(Array(parts.dropFirst()), query, on: id)
-    case ("network", 2): return try answer(NetworkProbe(node: parts[1], query: query), on: id)
+      return try serve(path: parts, query, on: id)
+    case ("logs", _): return try systemLogs.handle(Array(parts.dropFirst()), query, on: id)
+    case ("network", 2): return try serve(NetworkProbe(node: parts[1], query: query), on: id)
     case ("containerLogs", 4):
-      logs?.begin(request, namespace: parts[1], pod: parts[2], container: parts[3], on: id)
+      logs?.handle(request, namespace: parts[1], pod: parts[2], container: parts[3], on: id)
       return
     case ("exec", 4): purpose = try .exec(in: parts[3], query)
     case ("attach", 4): purpose = try .attach(to: parts[3], query)
     case ("portForward", 3): purpose = try .forward(query)
-    default: throw StreamRefusal(.notFound, "404 page not found\n")
+    default: throw AgentPortError(.notFound, "404 page not found\n")
     }
-    guard let pod = places.logPlace(namespace: parts[1], name: parts[2]) else {
-      throw StreamRefusal(.notFound, "pod does not exist")
+    guard let pod = logLocator.logInfo(namespace: parts[1], name: parts[2]) else {
+      throw AgentPortError(.notFound, "pod does not exist")
     }
-    try beginSession(purpose, in: pod, request.fields, on: id)
+    try startSession(purpose, in: pod, request.fields, on: id)
   }
 
-  private func answer(page: [String], _ query: URLQuery, on id: HTTPStreamID) throws(StreamRefusal)
+  private func serve(path: [String], _ query: URLQuery, on id: HTTPStreamID) throws(AgentPortError)
   {
-    if page.dropLast() == ["metrics"], let other = NeighbourMetrics.Component(rawValue: page[1]) {
-      return neighbours.relay(other, to: id, of: server)
+    if path.dropLast() == ["metrics"],
+      let component = ComponentMetricsProxy.Component(rawValue: path[1])
+    {
+      return componentMetrics.relay(component, to: id, of: server)
     }
     let reply: NodeEndpoints.Reply = { [server] result in
       switch result {
-      case .success(let page):
-        server.respond(.ok, ["content-type": page.contentType], body: page.body, on: id)
+      case .success(let path):
+        server.respond(.ok, ["content-type": path.contentType], body: path.body, on: id)
       case .failure(let error): server.respond(.internalServerError, text: "\(error)", on: id)
       }
     }
-    switch page {
-    case ["metrics"]: pages.own(reply)
-    case ["metrics", "resource"]: pages.containers(as: \.resourcePage, reply)
-    case ["metrics", "cadvisor"]: pages.containers(as: \.cadvisorPage, reply)
-    case ["stats", "summary"]: pages.summary(reply)
-    case ["metrics", "probes"]: reply(.success(pages.probes))
-    case ["pods"]: pages.pods(reply)
-    case ["runningpods"]: reply(.success(pages.runningPods))
+    switch path {
+    case ["metrics"]: endpoints.agentMetrics(reply)
+    case ["metrics", "resource"]: endpoints.containerMetrics(as: \.resourceMetrics, reply)
+    case ["metrics", "cadvisor"]: endpoints.containerMetrics(as: \.cadvisorMetrics, reply)
+    case ["stats", "summary"]: endpoints.summary(reply)
+    case ["metrics", "probes"]: reply(.success(endpoints.probes))
+    case ["pods"]: endpoints.pods(reply)
+    case ["runningpods"]: reply(.success(endpoints.runningPods))
     case ["configz"]:
       var settings = configuration.kubeletConfiguration
       settings["port"] = .number(JSONNumber(Int64(address.port)))
-      reply(.success(NodeEndpoints.Page(json: ["kubeletconfig": .object(settings)])))
+      reply(.success(NodeEndpoints.Response(json: ["kubeletconfig": .object(settings)])))
     case ["gone"]:
       do {
-        pages.gonePods(try GoneQuery(forAgent: query), reply)
+        endpoints.deletedPods(try DeletedPodQuery(forAgent: query), reply)
       } catch {
-        throw StreamRefusal(.badRequest, error.message)
+        throw AgentPortError(.badRequest, error.message)
       }
-    default: throw StreamRefusal(.notFound, "404 page not found\n")
+    default: throw AgentPortError(.notFound, "404 page not found\n")
     }
   }
 
-  private func answer(_ probe: NetworkProbe?, on id: HTTPStreamID) throws(StreamRefusal) {
-    guard let probe else { throw StreamRefusal(.badRequest, "invalid network probe request") }
-    let place = probe.pod.flatMap { places.logPlace(namespace: $0.namespace, name: $0.name) }
-    guard probe.pod == nil || place != nil else {
-      throw StreamRefusal(.notFound, "pod does not exist")
+  private func serve(_ probe: NetworkProbe?, on id: HTTPStreamID) throws(AgentPortError) {
+    guard let probe else { throw AgentPortError(.badRequest, "invalid network probe request") }
+    let podInfo = probe.pod.flatMap { logLocator.logInfo(namespace: $0.namespace, name: $0.name) }
+    guard probe.pod == nil || podInfo != nil else {
+      throw AgentPortError(.notFound, "pod does not exist")
     }
-    let pod = place.map { PodDirectory("\(podsFolder)/\($0.uid)") }
+    let pod = podInfo.map { PodDirectory("\(podsDirectory)/\($0.uid)") }
     let inspector: NetworkInspector
     let pool: WorkerPool
     do {
       inspector = NetworkInspector(
-        pod: pod, namespace: try pod?.orders()?.sandbox?.network, enforcesPolicies: enforcesPolicies
+        pod: pod, namespace: try pod?.readDesiredState()?.sandbox?.network,
+        enforcesPolicies: enforcesPolicies
       )
-      pool = try inspectors ?? WorkerPool(threads: 2)
+      pool = try inspectorPool ?? WorkerPool(threads: 2)
     } catch {
-      throw StreamRefusal(.internalServerError, "\(error)")
+      throw AgentPortError(.internalServerError, "\(error)")
     }
-    inspectors = pool
+    inspectorPool = pool
     loop.offload(to: pool) {
-      inspector.answer(probe.question)
-    } completion: { [server] answer in
+      inspector.run(probe.kind)
+    } completion: { [server] result in
       server.respond(
-        .ok, ["content-type": "application/json"], body: Bytes(answer.json.text()), on: id)
+        .ok, ["content-type": "application/json"], body: Bytes(result.json.text()), on: id)
     }
   }
 
-  private func beginSession(
-    _ purpose: StreamPurpose, in pod: PodLogPlace, _ fields: HeaderFields, on id: HTTPStreamID
-  ) throws(StreamRefusal) {
-    let entrance = PodEntrance(PodDirectory("\(podsFolder)/\(pod.uid)"), places: places, loop: loop)
-    if case .command(let request) = purpose, !entrance.runningContainers.contains(request.container)
+  private func startSession(
+    _ purpose: StreamPurpose, in pod: PodLogInfo, _ fields: HeaderFields, on id: HTTPStreamID
+  ) throws(AgentPortError) {
+    let connector = PodConnector(
+      PodDirectory("\(podsDirectory)/\(pod.uid)"), logLocator: logLocator, loop: loop)
+    if case .command(let request) = purpose,
+      !connector.runningContainers.contains(request.container)
     {
-      throw StreamRefusal(
+      throw AgentPortError(
         .internalServerError, "container not found (\"\(request.container)\")")
     }
     let session = try StreamSession(purpose, fields: fields) { Digest.hash($0, .sha1) }
-    let connection = SessionConnection(session, entrance: entrance, logger: logger) { [weak self] in
+    let connection = SessionConnection(session, connector: connector, logger: logger) {
+      [weak self] in
       self?.sessions[id] = nil
     }
-    if server.switchProtocols(session.answer, on: id, to: connection) { sessions[id] = connection }
+    if server.switchProtocols(session.responseHeaders, on: id, to: connection) {
+      sessions[id] = connection
+    }
   }
 }
 
 extension AgentPort: AgentPortDelegate {
   func received(_ request: HTTPRequest, on stream: HTTPStreamID) {
     let path = request.path.text.split(byte: "/").map(String.init)
-    authorizer.authorize(request, path: path, on: stream) { [self] refusal in
-      do throws(StreamRefusal) {
-        if let refusal { throw refusal }
+    authorizer.authorize(request, path: path, on: stream) { [self] rejection in
+      do throws(AgentPortError) {
+        if let rejection { throw rejection }
         try route(request, path: path, on: stream)
       } catch {
         server.respond(error.status, text: error.text, on: stream)
@@ -224,14 +236,14 @@ extension AgentPort: AgentPortDelegate {
 
   func requestClosed(on stream: HTTPStreamID) {
     authorizer.cancel(stream)
-    logs?.forget(stream)
+    logs?.removeStream(stream)
     systemLogs.cancel(stream)
     volumes?.cancel(stream)
   }
 
   func requestWritable(on stream: HTTPStreamID) {
-    logs?.pump(stream)
-    systemLogs.pump(stream)
-    volumes?.pump(stream)
+    logs?.sendAvailable(stream)
+    systemLogs.sendAvailable(stream)
+    volumes?.sendAvailable(stream)
   }
 }

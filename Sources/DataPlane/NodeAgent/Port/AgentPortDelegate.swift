@@ -14,7 +14,7 @@ extension AgentPortDelegate {
   func callOpened(
     _ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer
   ) -> CallAdmission {
-    .refuse(GRPCStatus(.unimplemented, "this port serves only logs, streams and metrics"))
+    .reject(GRPCStatus(.unimplemented, "this port serves only logs, streams and metrics"))
   }
 
   func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {}

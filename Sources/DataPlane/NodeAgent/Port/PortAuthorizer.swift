@@ -10,7 +10,7 @@ import Transport
 /// `AccessCheck` to an API server. Use it only on the loop's thread.
 final class PortAuthorizer {
   /// Receives nil if the request is allowed.
-  typealias Completion = (StreamRefusal?) -> Void
+  typealias Completion = (AgentPortError?) -> Void
 
   private let node: String
   private let configuration: AgentPortConfiguration
@@ -63,42 +63,42 @@ final class PortAuthorizer {
     while let step = checks[id]?.check.next {
       switch step {
       case .allow: return finish(id, nil)
-      case .refuse(let refusal): return finish(id, refusal)
+      case .reject(let rejection): return finish(id, rejection)
       case .review(let review):
         // The cache must not keep tokens.
         let key = Digest.hash(review.call.body, .sha256)
         guard let result = cache.result(for: key, at: Machine.now()) else {
           return send(review, key: key, for: id)
         }
-        checks[id]?.check.take(result)
+        checks[id]?.check.handle(result)
       }
     }
   }
 
-  private func finish(_ id: HTTPStreamID, _ refusal: StreamRefusal?) {
-    checks.removeValue(forKey: id)?.completion(refusal)
+  private func finish(_ id: HTTPStreamID, _ rejection: AgentPortError?) {
+    checks.removeValue(forKey: id)?.completion(rejection)
   }
 
-  private func send(_ review: AccessReview, key: Bytes, for id: HTTPStreamID) {
+  private func send(_ review: NodeAccessReview, key: Bytes, for id: HTTPStreamID) {
     let waiting = reviews[key]?.count
     guard waiting.map({ $0 < Self.requestsPerReviewMax }) ?? (reviews.count < Self.reviewsMax)
     else {
       return finish(
-        id, StreamRefusal(.tooManyRequests, "too many requests await authorization; try again\n"))
+        id, AgentPortError(.tooManyRequests, "too many requests await authorization; try again\n"))
     }
     reviews[key, default: []].append(id)
     guard waiting == nil else { return }
     apiServer.review(review) { [weak self] in self?.received($0, key: key) }
   }
 
-  private func received(_ outcome: Result<AccessReview.Result, HostFailure>, key: Bytes) {
+  private func received(_ outcome: Result<NodeAccessReview.Result, HostFailure>, key: Bytes) {
     let waiting = reviews.removeValue(forKey: key) ?? []
     switch outcome {
     case .success(let result):
       isFailing = false
       cache.add(result, for: key, at: Machine.now())
       for id in waiting {
-        checks[id]?.check.take(result)
+        checks[id]?.check.handle(result)
         advance(id)
       }
     case .failure(let failure):
@@ -108,7 +108,7 @@ final class PortAuthorizer {
       isFailing = true
       // The client may be anonymous, so the details stay in the log.
       let text = "cannot check the credentials with an API server; see the node agent's log\n"
-      for id in waiting { finish(id, StreamRefusal(.serviceUnavailable, text)) }
+      for id in waiting { finish(id, AgentPortError(.serviceUnavailable, text)) }
     }
   }
 }

@@ -31,9 +31,9 @@ final class SystemLogs {
   }
 
   /// `segments` are the percent-encoded path segments after `/logs`.
-  func begin(_ segments: [String], _ query: URLQuery, on id: HTTPStreamID) throws(StreamRefusal) {
+  func handle(_ segments: [String], _ query: URLQuery, on id: HTTPStreamID) throws(AgentPortError) {
     guard query["query"] == nil else {
-      throw StreamRefusal(
+      throw AgentPortError(
         .badRequest, "node log queries are not supported; request a file, such as /logs/syslog\n")
     }
     let names = segments.compactMap {
@@ -42,38 +42,39 @@ final class SystemLogs {
     let path = names.joined(separator: "/")
     guard names.count == segments.count, !path.utf8.contains(0),
       !path.split(byte: "/").contains("..")
-    else { throw StreamRefusal(.badRequest, "invalid URL path\n") }
+    else { throw AgentPortError(.badRequest, "invalid URL path\n") }
     guard downloads.count < Self.downloadsMax else {
-      throw StreamRefusal(.tooManyRequests, "too many log files are being downloaded; try again\n")
+      throw AgentPortError(.tooManyRequests, "too many log files are being downloaded; try again\n")
     }
     do throws(Errno) {
       try serve(path, on: id)
     } catch {
-      if error == .notFound || error == .notFolder {
-        throw StreamRefusal(.notFound, "404 page not found\n")
+      if error == .notFound || error == .notDirectory {
+        throw AgentPortError(.notFound, "404 page not found\n")
       }
-      throw StreamRefusal(.internalServerError, "cannot read \(Self.directory)/\(path): \(error)\n")
+      throw AgentPortError(
+        .internalServerError, "cannot read \(Self.directory)/\(path): \(error)\n")
     }
   }
 
   private func serve(_ path: String, on id: HTTPStreamID) throws(Errno) {
-    let root = try Files.open("/", [.read, .folder])
-    let top = try Files.locate(Self.directory, in: root, .asRoot)
+    let root = try Files.open("/", [.read, .directory])
+    let logRoot = try Files.locate(Self.directory, in: root, .asRoot)
     let found = try Files.locate("\(Self.directory)/\(path)", in: root, .asRoot)
     // A pod that mounts /var/log can create symbolic links in it, to any file of the host.
     guard
       try (Files.linkTarget(found.procPath) + "/").hasPrefix(
-        bytes: Files.linkTarget(top.procPath) + "/")
+        bytes: Files.linkTarget(logRoot.procPath) + "/")
     else { throw .notFound }
     let status = try found.status()
-    if status.kind == .folder {
+    if status.kind == .directory {
       let fields: HeaderFields = ["content-type": "text/html; charset=utf-8"]
       return server.respond(.ok, fields, body: Bytes(try Self.listing(found.procPath)), on: id)
     }
     guard status.kind == .file else { throw .notFound }
     downloads[id] = try Download(path: found.procPath, size: status.size)
     server.sendHead(.ok, ["content-type": "text/plain; charset=utf-8"], on: id)
-    pump(id)
+    sendAvailable(id)
   }
 
   private static func listing(_ directory: String) throws(Errno) -> String {
@@ -90,7 +91,7 @@ final class SystemLogs {
   }
 
   /// Sends the file as fast as the client reads it.
-  func pump(_ id: HTTPStreamID) {
+  func sendAvailable(_ id: HTTPStreamID) {
     while let download = downloads[id], !server.isCongested(id) {
       do throws(Errno) {
         let count = Int(min(Self.chunkBytes, download.size - download.offset))

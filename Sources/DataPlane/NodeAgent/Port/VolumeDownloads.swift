@@ -40,14 +40,14 @@ final class VolumeDownloads {
     if snapshot.exists { cleanUp { snapshot throws(HostFailure) in try snapshot.recover() } }
   }
 
-  func begin(_ name: String, on id: HTTPStreamID) throws(StreamRefusal) {
+  func start(_ name: String, on id: HTTPStreamID) throws(AgentPortError) {
     guard download == nil else {
-      throw StreamRefusal(.tooManyRequests, "another backup is copying this node's volumes\n")
+      throw AgentPortError(.tooManyRequests, "another backup is copying this node's volumes\n")
     }
     let download = Download(id)
     self.download = download
     loop.offload(to: worker) { [snapshot] in
-      Result { () throws(HostFailure) in try snapshot.take(of: name) }
+      Result { () throws(HostFailure) in try snapshot.create(of: name) }
     } completion: { [self] result in
       download.isWorking = false
       switch result {
@@ -56,7 +56,7 @@ final class VolumeDownloads {
         let names = Bytes(stream.volumes.joined(separator: ","))
         server.sendHead(
           .ok, ["content-type": "application/x-tar", "keelson-volumes": names], on: id)
-        pump(id)
+        sendAvailable(id)
       case .failure(let error):
         self.download = nil
         cleanUp { snapshot throws(HostFailure) in try snapshot.remove() }
@@ -66,7 +66,7 @@ final class VolumeDownloads {
   }
 
   /// Sends the archive as fast as the client reads it.
-  func pump(_ id: HTTPStreamID) {
+  func sendAvailable(_ id: HTTPStreamID) {
     guard let download, download.id == id, !download.isWorking, let stream = download.stream else {
       return
     }
@@ -89,7 +89,7 @@ final class VolumeDownloads {
       case .success(let part):
         if part.isEmpty { self.download = nil }
         server.sendBody(part, isLast: part.isEmpty, on: id)
-        pump(id)
+        sendAvailable(id)
       case .failure(let error):
         logger.error("failed to send a copy of volumes", ["error": error.message])
         self.download = nil
@@ -101,7 +101,7 @@ final class VolumeDownloads {
   func cancel(_ id: HTTPStreamID) {
     guard download?.id == id else { return }
     download?.isCanceled = true
-    pump(id)
+    sendAvailable(id)
   }
 
   private func abort(_ stream: VolumeSnapshot.Stream, on id: HTTPStreamID) {

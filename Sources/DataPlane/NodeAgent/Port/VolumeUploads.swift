@@ -35,13 +35,13 @@ final class VolumeUploads {
   }
 
   func handle(_ action: String, volume: String, _ request: HTTPRequest, on id: HTTPStreamID)
-    throws(StreamRefusal)
+    throws(AgentPortError)
   {
     guard Self.isName(volume), let query = URLQuery(request.query.array[...]),
       let operation = operation(action, volume: volume, query, body: request.body)
-    else { throw StreamRefusal(.badRequest, "invalid volume request") }
+    else { throw AgentPortError(.badRequest, "invalid volume request") }
     guard let worker = startWorker() else {
-      throw StreamRefusal(.internalServerError, "cannot start a thread")
+      throw AgentPortError(.internalServerError, "cannot start a thread")
     }
     if let timer = expiry.take() { loop.cancel(timer) }
     activeRequests += 1
@@ -115,7 +115,7 @@ final class VolumeUploads {
     throws(HostFailure)
   {
     try trying(to: "write \(archive)") { () throws(Errno) in
-      try Files.makeFolders(Files.folder(of: archive))
+      try Files.makeDirectories(Files.directory(of: archive))
       let file = try Files.open(archive, [.write, .create])
       do throws(Errno) {
         guard try file.status().size >= offset else { throw .notFound }

@@ -4,33 +4,33 @@ import NodeAgentCore
 
 /// Reads how much memory, disk and process ids the host has left.
 struct HostResources {
-  let nodeFolder: String
-  let imageFolder: String
+  let nodeDirectory: String
+  let imageDirectory: String
 
   /// A signal that cannot be read is left out, and so evicts nobody. The images' folder, for one,
   /// does not exist before the first image.
   func read() -> [PressureSignal: AvailableResource] {
-    var stocks: [PressureSignal: AvailableResource] = [:]
-    stocks[.memory] = Self.ifReadable(Self.memory)
-    stocks[.processes] = Self.ifReadable(Self.processes)
+    var resources: [PressureSignal: AvailableResource] = [:]
+    resources[.memory] = Self.ifReadable(Self.memory)
+    resources[.processes] = Self.ifReadable(Self.processes)
     let disks: [(String, bytes: PressureSignal, inodes: PressureSignal)] = [
-      (nodeFolder, .nodeBytes, .nodeInodes), (imageFolder, .imageBytes, .imageInodes),
+      (nodeDirectory, .nodeBytes, .nodeInodes), (imageDirectory, .imageBytes, .imageInodes),
     ]
-    for (folder, bytes, inodes) in disks {
-      guard let space = Self.ifReadable({ try Files.space(folder) }) else { continue }
-      stocks[bytes] = AvailableResource(space.availableBytes, of: space.totalBytes)
-      stocks[inodes] = AvailableResource(space.freeInodes, of: space.totalInodes)
+    for (directory, bytes, inodes) in disks {
+      guard let space = Self.ifReadable({ try Files.space(directory) }) else { continue }
+      resources[bytes] = AvailableResource(space.availableBytes, of: space.totalBytes)
+      resources[inodes] = AvailableResource(space.freeInodes, of: space.totalInodes)
     }
-    return stocks
+    return resources
   }
 
   /// Tells whether the removal of images would free any of this resource.
   func isUsedByImages(_ signal: PressureSignal) -> Bool {
     guard signal.pressure == .disk else { return false }
-    let isOneDisk = Self.ifReadable {
-      try Files.status(nodeFolder).device == Files.status(imageFolder).device
+    let isSameDisk = Self.ifReadable {
+      try Files.status(nodeDirectory).device == Files.status(imageDirectory).device
     }
-    return !signal.isUsedByPods || isOneDisk == true
+    return !signal.isUsedByPods || isSameDisk == true
   }
 
   private static func ifReadable<Value>(_ read: () throws -> Value?) -> Value? {
@@ -38,7 +38,7 @@ struct HostResources {
   }
 
   private static func memory() throws(Errno) -> AvailableResource? {
-    let kibibytes = try HostFacts.memory()
+    let kibibytes = try HostInfo.memoryInfo()
     guard let available = kibibytes["MemAvailable"], let total = kibibytes["MemTotal"] else {
       return nil
     }
@@ -47,8 +47,8 @@ struct HostResources {
 
   /// The maximum number of processes and threads on the host.
   static func pidCapacity() throws(Errno) -> Int64? {
-    guard let idsMax = try HostFacts.number("/proc/sys/kernel/pid_max"),
-      let threadsMax = try HostFacts.number("/proc/sys/kernel/threads-max")
+    guard let idsMax = try HostInfo.readNumber("/proc/sys/kernel/pid_max"),
+      let threadsMax = try HostInfo.readNumber("/proc/sys/kernel/threads-max")
     else { return nil }
     return min(idsMax, threadsMax)
   }

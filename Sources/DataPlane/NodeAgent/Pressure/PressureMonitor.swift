@@ -11,8 +11,8 @@ final class PressureMonitor {
   private let images: ImageService
   private let loop: EventLoop
   private let logger: Logger
-  private let stocks: HostResources
-  private let surveyor: Surveyor
+  private let hostResources: HostResources
+  private let usageScanner: PodUsageScanner
   private let shutdownFiles: ShutdownFiles
   /// The second thread serves a shortage of memory while the first walks through a full disk.
   private let workers: WorkerPool
@@ -21,7 +21,7 @@ final class PressureMonitor {
   private var isExpiring = false
   private var expiryDue = Machine.now()
   private var timer: RepeatingTimer?
-  private var lastComplaint: String?
+  private var lastError: String?
 
   private static let interval = Duration.seconds(1)
 
@@ -33,36 +33,37 @@ final class PressureMonitor {
     self.images = images
     self.loop = loop
     self.logger = logger
-    stocks = HostResources(nodeFolder: configuration.folder, imageFolder: configuration.imageFolder)
-    surveyor = Surveyor(podsFolder: configuration.podsFolder)
-    shutdownFiles = ShutdownFiles(NodeDirectory(configuration.folder))
-    deletedVolumes = DeletedVolumes(in: NodeDirectory(configuration.folder).volumesPath)
+    hostResources = HostResources(
+      nodeDirectory: configuration.directory, imageDirectory: configuration.imageDirectory)
+    usageScanner = PodUsageScanner(podsDirectory: configuration.podsDirectory)
+    shutdownFiles = ShutdownFiles(NodeDirectory(configuration.directory))
+    deletedVolumes = DeletedVolumes(in: NodeDirectory(configuration.directory).volumesPath)
     retention = configuration.deletedVolumeRetention
     workers = try WorkerPool(threads: 2)
   }
 
   func start() {
-    look()
-    timer = loop.scheduleRepeating(every: Self.interval) { [weak self] in self?.look() }
+    poll()
+    timer = loop.scheduleRepeating(every: Self.interval) { [weak self] in self?.poll() }
   }
 
   func close() { timer?.cancel() }
 
-  private func look() {
-    host.take(.measured(stocks.read()))
+  private func poll() {
+    host.enqueue(.resourcesMeasured(hostResources.read()))
     expireDeletedVolumes()
     do throws(HostFailure) {
-      host.take(.shutdown(try shutdownFiles.announcement()))
+      host.enqueue(.shutdown(try shutdownFiles.activeRequest()))
     } catch {
-      complain(error)
+      reportError(error)
     }
   }
 
-  func mark(_ progress: NodeShutdown.Progress, of shutdown: NodeShutdown) {
+  func saveProgress(_ progress: NodeShutdown.Progress, of shutdown: NodeShutdown) {
     do throws(HostFailure) {
-      try shutdownFiles.mark(progress, of: shutdown)
+      try shutdownFiles.saveProgress(progress, of: shutdown)
     } catch {
-      complain(error)
+      reportError(error)
     }
   }
 
@@ -78,43 +79,43 @@ final class PressureMonitor {
       Result { () throws(Errno) in try deletedVolumes.expire(after: age) }
     } completion: { [self] outcome in
       if case .failure(let error) = outcome {
-        complain(HostFailure("cannot remove a deleted volume: \(error)"))
+        reportError(HostFailure("cannot remove a deleted volume: \(error)"))
       }
       next()
     }
   }
 
   /// Deleted volumes are removed before any image or pod.
-  func perform(_ survey: Survey) {
-    guard [.nodeBytes, .nodeInodes].contains(survey.signal) else {
-      return removeImages(for: survey)
+  func perform(_ scan: UsageScan) {
+    guard [.nodeBytes, .nodeInodes].contains(scan.signal) else {
+      return removeImages(for: scan)
     }
-    removeDeletedVolumes(olderThan: .zero) { [self] in removeImages(for: survey) }
+    removeDeletedVolumes(olderThan: .zero) { [self] in removeImages(for: scan) }
   }
 
-  private func removeImages(for survey: Survey) {
-    guard stocks.isUsedByImages(survey.signal) else { return measure(survey) }
-    images.removeUnused { [self] in measure(survey) }
+  private func removeImages(for scan: UsageScan) {
+    guard hostResources.isUsedByImages(scan.signal) else { return measure(scan) }
+    images.removeUnused { [self] in measure(scan) }
   }
 
-  private func measure(_ survey: Survey) {
+  private func measure(_ scan: UsageScan) {
     let running = host.core.runningContainers
-    loop.offload(to: workers) { [surveyor] in
-      Result { () throws(HostFailure) in try surveyor.perform(survey, running: running) }
+    loop.offload(to: workers) { [usageScanner] in
+      Result { () throws(HostFailure) in try usageScanner.perform(scan, running: running) }
     } completion: { [self] outcome in
-      var uses: [String: PodUse] = [:]
+      var usage: [String: PodResourceUsage] = [:]
       switch outcome {
-      case .success(let measured): uses = measured
-      case .failure(let failure): complain(failure)
+      case .success(let measured): usage = measured
+      case .failure(let failure): reportError(failure)
       }
-      host.take(.surveyed(survey.signal, uses: uses, stocks: stocks.read()))
+      host.enqueue(.usageScanned(scan.signal, usage: usage, available: hostResources.read()))
     }
   }
 
   /// Logs a persistent failure only once.
-  private func complain(_ failure: HostFailure) {
-    guard failure.message != lastComplaint else { return }
-    lastComplaint = failure.message
+  private func reportError(_ failure: HostFailure) {
+    guard failure.message != lastError else { return }
+    lastError = failure.message
     logger.warn(
       "failed to monitor the node for resource pressure or shutdown", ["error": failure.message])
   }

@@ -12,14 +12,14 @@ import Transport
 /// answered once, and never within the call; for the loop's thread only.
 final class NetworkProber {
   private let loop: EventLoop
-  private let answer: (ContainerCall, CallOutcome) -> Void
+  private let completeCall: (ContainerCall, ContainerCallResult) -> Void
   private var clients: (plain: HTTPClient, secure: HTTPClient, workers: WorkerPool)?
 
   private static let redirectsMax = 10
 
-  init(loop: EventLoop, answer: @escaping (ContainerCall, CallOutcome) -> Void) {
+  init(loop: EventLoop, completeCall: @escaping (ContainerCall, ContainerCallResult) -> Void) {
     self.loop = loop
-    self.answer = answer
+    self.completeCall = completeCall
   }
 
   // MARK: - Requests
@@ -39,9 +39,11 @@ final class NetworkProber {
       // `https` is then answered with what is missing.
       settings.tls = nil
     }
-    let made = (plain: plain, secure: HTTPClient(loop: loop, settings: settings), workers: workers)
-    clients = made
-    return (isSecure ? made.secure : made.plain, workers)
+    let created = (
+      plain: plain, secure: HTTPClient(loop: loop, settings: settings), workers: workers
+    )
+    clients = created
+    return (isSecure ? created.secure : created.plain, workers)
   }
 
   func request(_ get: ContainerAction.HTTPGet, for call: ContainerCall) {
@@ -51,7 +53,7 @@ final class NetworkProber {
     do throws(URLError) {
       request(try URL(text), get, for: call, redirects: 0, since: Machine.now())
     } catch {
-      loop.submitLocally { [self] in answer(call, .failed("\(text): \(error)")) }
+      loop.submitLocally { [self] in completeCall(call, .failed("\(text): \(error)")) }
     }
   }
 
@@ -77,27 +79,29 @@ final class NetworkProber {
       client = try self.client(isSecure: url.scheme == "https").0
     } catch {
       return loop.submitLocally { [self] in
-        answer(call, .failed("cannot start a worker thread: \(error)"))
+        completeCall(call, .failed("cannot start a worker thread: \(error)"))
       }
     }
-    let left = max(.zero, call.timeout - (Machine.now() - start))
-    client.send("GET", url, fields: fields, timeout: left) { [self] outcome in
+    let remaining = max(.zero, call.timeout - (Machine.now() - start))
+    client.send("GET", url, fields: fields, timeout: remaining) { [self] outcome in
       switch outcome {
-      case .failure(let error): answer(call, .failed("Get \"\(url)\": \(error.probeText)"))
+      case .failure(let error): completeCall(call, .failed("Get \"\(url)\": \(error.probeMessage)"))
       case .success(let response):
         let code = response.status.rawValue
-        if let next = Self.target(of: response, from: url) {
+        if let next = Self.redirectTarget(of: response, from: url) {
           guard redirects < Self.redirectsMax else {
-            return answer(call, .failed("Get \"\(next)\": stopped after \(redirects) redirects"))
+            return completeCall(
+              call, .failed("Get \"\(next)\": stopped after \(redirects) redirects"))
           }
           return request(next, get, for: call, redirects: redirects + 1, since: start)
         }
         if !isHook, (300..<400).contains(code) {
           let body = response.body[0..<min(response.body.count, CommandResult.outputBytesMax)]
-          return answer(call, .warning("Probe terminated redirects, Response body: \(body.text)"))
+          return completeCall(
+            call, .warning("Probe terminated redirects, Response body: \(body.text)"))
         }
         // A hook has been delivered, whatever the answer.
-        answer(
+        completeCall(
           call,
           isHook || (200..<300).contains(code)
             ? .succeeded : .failed("HTTP probe failed with statuscode: \(code)"))
@@ -107,12 +111,12 @@ final class NetworkProber {
 
   /// Where a redirect leads to on the same host; one that leads elsewhere is a success, as for the
   /// kubelet.
-  private static func target(of response: HTTPResponse, from url: URL) -> URL? {
+  private static func redirectTarget(of response: HTTPResponse, from url: URL) -> URL? {
     guard [301, 302, 303, 307, 308].contains(response.status.rawValue),
       let location = response.fields["location"]?.text
     else { return nil }
-    guard let target = try? url.following(location) else { return nil }
-    return target.host == url.host ? target : nil
+    guard let redirectTarget = try? url.following(location) else { return nil }
+    return redirectTarget.host == url.host ? redirectTarget : nil
   }
 
   // MARK: - Connections
@@ -128,7 +132,7 @@ final class NetworkProber {
       workers = try client(isSecure: false).1
     } catch {
       return loop.submitLocally { [self] in
-        answer(call, .failed("cannot start a worker thread: \(error)"))
+        completeCall(call, .failed("cannot start a worker thread: \(error)"))
       }
     }
     // A name may take the system's resolver its time.
@@ -140,10 +144,10 @@ final class NetworkProber {
       }
     } completion: { [self] outcome in
       switch outcome {
-      case .failure(let error): answer(call, .failed("\(host): \(error)"))
+      case .failure(let error): completeCall(call, .failed("\(host): \(error)"))
       case .success(let addresses):
         guard let address = addresses.first else {
-          return answer(call, .failed("\(host) does not resolve to an IP address"))
+          return completeCall(call, .failed("\(host) does not resolve to an IP address"))
         }
         connect(to: address, for: call)
       }
@@ -152,12 +156,12 @@ final class NetworkProber {
 
   private func connect(to address: SocketAddress, for call: ContainerCall) {
     let attempt = ConnectionAttempt { [self] reason in
-      answer(call, reason.map { .failed($0.probeText(address)) } ?? .succeeded)
+      completeCall(call, reason.map { .failed($0.probeMessage(address)) } ?? .succeeded)
     }
     do throws(Errno) {
       _ = try TCPConnection(to: address, timeout: call.timeout, loop: loop, delegate: attempt)
     } catch {
-      loop.submitLocally { [self] in answer(call, .failed(error.probeText(address))) }
+      loop.submitLocally { [self] in completeCall(call, .failed(error.probeMessage(address))) }
     }
   }
 
@@ -174,11 +178,11 @@ final class NetworkProber {
       loop.submitLocally { client.close() }
       switch outcome {
       case .failure(let error):
-        answer(call, .failed(error.probeText(endpoint, timeout: call.timeout)))
+        completeCall(call, .failed(error.probeMessage(endpoint, timeout: call.timeout)))
       case .success(let response):
         let status = Self.servingStatus(response)
-        let complaint = "service unhealthy (responded with \"\(status)\")"
-        answer(call, status == "SERVING" ? .succeeded : .failed(complaint))
+        let message = "service unhealthy (responded with \"\(status)\")"
+        completeCall(call, status == "SERVING" ? .succeeded : .failed(message))
       }
     }
   }
@@ -227,28 +231,29 @@ private final class ConnectionAttempt: TCPConnectionDelegate {
 // MARK: - Failures in the words that people search for
 
 extension Errno {
-  fileprivate func probeText(_ address: SocketAddress) -> String {
+  fileprivate func probeMessage(_ address: SocketAddress) -> String {
     "dial tcp \(address): connect: \(description.lowercased())"
   }
 }
 
 extension TCPCloseReason {
-  fileprivate func probeText(_ address: SocketAddress) -> String {
+  fileprivate func probeMessage(_ address: SocketAddress) -> String {
     switch self {
-    case .failed(let errno): errno.probeText(address)
+    case .failed(let errno): errno.probeMessage(address)
     case .connectTimedOut: "dial tcp \(address): i/o timeout"
-    case .local, .peer: Errno.connectionReset.probeText(address)
+    case .local, .peer: Errno.connectionReset.probeMessage(address)
     }
   }
 }
 
 extension HTTPClientError {
-  fileprivate var probeText: String {
+  fileprivate var probeMessage: String {
     switch self {
-    case .unreachable(.closed(let address, .connection(let errno))): errno.probeText(address)
+    case .unreachable(.closed(let address, .connection(let errno))): errno.probeMessage(address)
     case .timedOut: "context deadline exceeded (Client.Timeout exceeded while awaiting headers)"
-    case .cutShort(.peer): "EOF"
-    case .unreachable, .unsupportedScheme, .broken, .cutShort, .bodyTooLarge, .invalidProxy,
+    case .truncated(.peer): "EOF"
+    case .unreachable, .unsupportedScheme, .invalidResponse, .truncated, .bodyTooLarge,
+      .invalidProxy,
       .rejectedByProxy:
       description
     }
@@ -256,7 +261,7 @@ extension HTTPClientError {
 }
 
 extension GRPCCallError {
-  fileprivate func probeText(_ endpoint: Endpoint, timeout: Duration) -> String {
+  fileprivate func probeMessage(_ endpoint: Endpoint, timeout: Duration) -> String {
     let within = "within \(timeout.components.seconds)s"
     return switch self {
     case .status(let status) where status.code == GRPCStatusCode.unimplemented.rawValue:

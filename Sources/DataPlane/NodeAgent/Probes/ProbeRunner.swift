@@ -10,27 +10,27 @@ import NodeAgentCore
 /// It is a process apart from the agent because each command begins as a copy of it, within reach
 /// of the container: it holds no keys, and its program is on a read-only mount.
 public final class ProbeRunner: EventSource {
-  private let podsFolder: String
+  private let podsDirectory: String
   private let loop: EventLoop
   private let listener: Socket
-  private let cgroups: CgroupHome
+  private let cgroups: ParentCgroup
   private let boot: String
   private var sessions: [Int32: ProbeSession] = [:]
   private var groupFiles: [ProcessIdentity: [String]] = [:]
   /// The AppArmor profile that the next command inherits; nil for none.
   private var appArmorProfile: String?
 
-  private static let rememberedMax = 1024
+  private static let cacheEntriesMax = 1024
   /// The descriptors that the agent hands down, after the three standard ones.
-  static let listenerNumber: Int32 = 3
-  static let programNumber: Int32 = 4
+  static let listenerDescriptor: Int32 = 3
+  static let programDescriptor: Int32 = 4
 
-  public init(podsFolder: String, loop: EventLoop) throws(Errno) {
-    self.podsFolder = podsFolder
+  public init(podsDirectory: String, loop: EventLoop) throws(Errno) {
+    self.podsDirectory = podsDirectory
     self.loop = loop
-    listener = Socket(owning: Self.listenerNumber)
-    cgroups = try CgroupHome.discover()
-    boot = try HostIdentity.boot()
+    listener = Socket(owning: Self.listenerDescriptor)
+    cgroups = try ParentCgroup.discover()
+    boot = try HostIdentity.bootID()
     // A program that was started by a descriptor bears its number as a name.
     try Files.open("/proc/self/comm", .write).write("keelson")
   }
@@ -64,23 +64,23 @@ public final class ProbeRunner: EventSource {
     }
     let entry = try entry(for: request.command, in: target)
     try trying(to: "enter the container") { () throws(Errno) in
-      let first = try ProcessDescriptor(pid: target.process.pid)
+      let mainProcess = try ProcessDescriptor(pid: target.process.pid)
       // The handle is on whoever has the pid now.
       guard try target.process.isAlive(boot: boot) else { throw .noProcess }
-      sessions[try session.start(entry, beside: first, loop: loop).pid] = session
+      sessions[try session.start(entry, alongside: mainProcess, loop: loop).pid] = session
     }
   }
 
   private func entry(
     for command: [String], in target: ProbeTarget
   ) throws(HostFailure) -> ContainerEntry {
-    let folder = PodDirectory("\(podsFolder)/\(target.uid)")
-    let bundle = ContainerBundle(folder, container: target.container)
+    let directory = PodDirectory("\(podsDirectory)/\(target.uid)")
+    let bundle = ContainerBundle(directory, container: target.container)
     let process = try bundle.process()
     var entry = ContainerEntry()
-    entry.cgroupFiles = groupFiles(of: target, in: folder)
+    entry.cgroupFiles = groupFiles(of: target, in: directory)
     guard process.allowsDirectEntry, !entry.cgroupFiles.isEmpty,
-      AttemptDirectory(pod: folder, container: target.container).allowsDirectEntry
+      AttemptDirectory(pod: directory, container: target.container).allowsDirectEntry
     else { throw HostFailure("commands in this container must be run through its OCI runtime") }
     if process.appArmorProfile != appArmorProfile {
       try trying(to: "select the AppArmor profile") { () throws(Errno) in
@@ -96,22 +96,23 @@ public final class ProbeRunner: EventSource {
     entry.programs = process.candidates(for: command[0])
     entry.arguments = command
     entry.environment = process.environment
-    entry.folder = process.folder
+    entry.directory = process.directory
     entry.user = process.user.id
     entry.group = process.user.group
     entry.otherGroups = process.user.groups
     entry.capabilities = process.capabilities.rawValue
     entry.forbidsNewPrivileges = process.forbidsNewPrivileges
     entry.oomScoreAdjustment = process.oomScore
-    entry.joinsUsers = process.hasOwnUsers
+    entry.joinsUserNamespace = process.hasUserNamespace
     return entry
   }
 
   /// Only these paths are remembered: a container's variables would reach other containers' probes.
-  private func groupFiles(of target: ProbeTarget, in folder: PodDirectory) -> [String] {
-    if let known = groupFiles[target.process] { return known }
-    if groupFiles.count == Self.rememberedMax { groupFiles.removeAll() }
-    let files = ContainerCgroups(folder, in: cgroups).group(container: target.container).entryFiles
+  private func groupFiles(of target: ProbeTarget, in directory: PodDirectory) -> [String] {
+    if let cached = groupFiles[target.process] { return cached }
+    if groupFiles.count == Self.cacheEntriesMax { groupFiles.removeAll() }
+    let files = ContainerCgroups(directory, in: cgroups).group(container: target.container)
+      .threadJoinFiles
     groupFiles[target.process] = files
     return files
   }
@@ -119,7 +120,7 @@ public final class ProbeRunner: EventSource {
   private func reap() {
     do throws(Errno) {
       while let (pid, exit) = try Process.pollAny() {
-        sessions.removeValue(forKey: pid)?.ended(exit)
+        sessions.removeValue(forKey: pid)?.processExited(exit)
       }
     } catch {
       precondition(error == .noChild, "children cannot be waited for: \(error)")
@@ -155,7 +156,7 @@ private final class ProbeSession: TCPConnectionDelegate {
   }
 
   func start(
-    _ entry: ContainerEntry, beside first: borrowing ProcessDescriptor, loop: EventLoop
+    _ entry: ContainerEntry, alongside mainProcess: borrowing ProcessDescriptor, loop: EventLoop
   ) throws(Errno) -> Process {
     let pipe = try Pipe()
     output = try ContainerOutput(pipe.reader.duplicate(), loop: loop) { [weak self] bytes, _ in
@@ -163,12 +164,12 @@ private final class ProbeSession: TCPConnectionDelegate {
       sentBytes += bytes.count
       connection?.write(SupervisorFrame.output(bytes).encoded)
     }
-    let started = try entry.start(beside: first, output: pipe.writer)
+    let started = try entry.start(beside: mainProcess, output: pipe.writer)
     process = started
     return started
   }
 
-  func ended(_ exit: ProcessExit) {
+  func processExited(_ exit: ProcessExit) {
     process = nil
     output?.detach()
     connection?.write(SupervisorFrame.exited(code: exit.shellCode).encoded)

@@ -8,14 +8,14 @@ import NodeAgentCore
 /// reboot, so that the pod gets the ids back that own its files.
 struct HostIDClaim {
   let recordPath: String
-  var claimsFolder = "/run"
+  var claimsDirectory = "/run"
   /// Range `n` begins at id `n` × 65,536. Neither useradd nor systemd hands these ranges out, and
   /// they end below 2³¹, beyond which many programs fail.
   var ranges: Range<UInt16> = 0x7000..<0x7FFE
 
   /// Claims a free range, or finds the one that the pod has.
   func ensure() throws(HostFailure) -> Range<UInt32> {
-    let range = try trying(to: "allocate user IDs in \(claimsFolder)", claimAny)
+    let range = try trying(to: "allocate user IDs in \(claimsDirectory)", claimAny)
     guard let range else {
       throw HostFailure(
         "cannot create a user namespace for the pod (hostUsers: false): all \(ranges.count) "
@@ -25,13 +25,13 @@ struct HostIDClaim {
   }
 
   func release() throws(Errno) {
-    guard let range = try recorded(), try isOurs(range) else { return }
+    guard let range = try recordedRange(), try isOwned(range) else { return }
     try Files.remove(claimPath(range))
   }
 
   private func claimAny() throws(Errno) -> UInt16? {
-    if let range = try recorded() {
-      if try isOurs(range) { return range }
+    if let range = try recordedRange() {
+      if try isOwned(range) { return range }
       if try claim(range) { return range }
     }
     // A random start seldom meets the range of a pod that has just gone, or is not yet back.
@@ -46,26 +46,26 @@ struct HostIDClaim {
   }
 
   private func claim(_ range: UInt16) throws(Errno) -> Bool {
-    try unless(.exists) { () throws(Errno) in
+    try ignoringErrno(.exists) { () throws(Errno) in
       try Files.makeLink(claimPath(range), to: recordPath)
     } != nil
   }
 
   /// Files are compared, because the next command may spell the pod's folder differently.
-  private func isOurs(_ range: UInt16) throws(Errno) -> Bool {
-    try unless(.notFound) { () throws(Errno) in
+  private func isOwned(_ range: UInt16) throws(Errno) -> Bool {
+    try ignoringErrno(.notFound) { () throws(Errno) in
       try Files.status(Files.linkTarget(claimPath(range)), followLinks: false)
         == Files.status(recordPath, followLinks: false)
     } ?? false
   }
 
-  private func recorded() throws(Errno) -> UInt16? {
-    let text = try unless(.notFound) { () throws(Errno) in try Files.linkTarget(recordPath) }
+  private func recordedRange() throws(Errno) -> UInt16? {
+    let text = try ignoringErrno(.notFound) { () throws(Errno) in try Files.linkTarget(recordPath) }
     guard let text, let range = UInt16(text), ranges.contains(range) else { return nil }
     return range
   }
 
   private func claimPath(_ range: UInt16) -> String {
-    "\(claimsFolder)/keelson-ids-\(UInt32(range) << 16)"
+    "\(claimsDirectory)/keelson-ids-\(UInt32(range) << 16)"
   }
 }

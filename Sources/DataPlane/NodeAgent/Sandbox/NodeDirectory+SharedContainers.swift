@@ -7,11 +7,12 @@ extension NodeDirectory {
   {
     for pod in try pods().sorted(by: { $0.uid < $1.uid }) {
       // Another pod's damaged files must not prevent this container from starting.
-      guard let orders = try? pod.orders(), let sandbox = orders.sandbox else { continue }
-      for order in orders.containers
-      where order.spec.oci?.options.sharedName == name && order.stop == nil {
-        guard let process = try? pod.record()?[order.spec.name]?.running?.process,
-          ProcessSight(of: process, boot: boot) != .gone
+      guard let desiredState = try? pod.readDesiredState(), let sandbox = desiredState.sandbox
+      else { continue }
+      for container in desiredState.containers
+      where container.spec.oci?.options.sharedName == name && container.stop == nil {
+        guard let process = try? pod.readObservedState()?[container.spec.name]?.running?.process,
+          ProcessActivity(of: process, boot: boot) != .exited
         else { continue }
         return (sandbox, process.pid)
       }

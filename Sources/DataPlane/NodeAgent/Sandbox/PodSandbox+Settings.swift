@@ -17,7 +17,7 @@ extension PodSandbox {
     _ sandbox: Sandbox, _ spec: SandboxSpec, addresses: [String], settings: NetworkSettings
   ) throws(HostFailure) {
     guard !isCompleted else { return }
-    for sysctl in spec.sysctlsInForce { try Self.apply(sysctl, in: sandbox) }
+    for sysctl in spec.effectiveSysctls { try Self.apply(sysctl, in: sandbox) }
     let resolver = spec.resolver(host: try Self.hostResolver(spec, settings), settings: settings)
     let hosts =
       spec.usesHostNetwork
@@ -30,12 +30,13 @@ extension PodSandbox {
 
   private static func apply(_ sysctl: Sysctl, in sandbox: Sandbox) throws(HostFailure) {
     let kind: Namespaces.Kind = sysctl.namespace == .ipc ? .ipc : .network
-    guard sysctl.namespace != nil, let pin = kind == .ipc ? sandbox.ipc : sandbox.network else {
+    guard sysctl.namespace != nil, let namespacePath = kind == .ipc ? sandbox.ipc : sandbox.network
+    else {
       throw HostFailure(
         "cannot set sysctl \(sysctl.name): this pod shares the setting with the host")
     }
     try trying(to: "set sysctl \(sysctl.name) to \"\(sysctl.value)\"") { () throws(Errno) in
-      try Namespaces.within(kind, at: pin) { () throws(Errno) in
+      try Namespaces.within(kind, at: namespacePath) { () throws(Errno) in
         // The kernel stops reading where a value has more words than it wants.
         let value = Bytes(sysctl.hostValue(users: sandbox.users) + "\n")
         guard try Files.open(sysctl.path, .write).writeSome(value) == value.count else {

@@ -36,11 +36,11 @@ struct PodSandbox: Sendable {
 
   /// Returns the existing sandbox, or creates one with a new ID.
   func ensure(_ spec: SandboxSpec) throws(HostFailure) -> Sandbox {
-    try trying(to: "create \(path)") { () throws(Errno) in try Files.makeFolders(path) }
+    try trying(to: "create \(path)") { () throws(Errno) in try Files.makeDirectories(path) }
     var sandbox = layout(spec, hostIDs: spec.usesHostUsers ? nil : try hostIDs.ensure())
     return try trying(to: "create the pod sandbox in \(path)") { () throws(Errno) in
       // A pod that shares everything with its host has no mount whose loss would show a reboot.
-      let boot = try Machine.bootName().filter(\.isHexDigit)
+      let boot = try Machine.bootID().filter(\.isHexDigit)
       let mounts = [
         sandbox.network, sandbox.ipc, sandbox.uts, sandbox.users?.path,
         spec.usesHostIPC ? nil : sharedMemoryPath,
@@ -49,11 +49,11 @@ struct PodSandbox: Sendable {
         sandbox.id = id
         return sandbox
       }
-      for remnant in [idPath, completedPath, hostnamePath, hostsPath, resolverPath] + mounts {
-        try Mounts.removeTree(remnant)
+      for stalePath in [idPath, completedPath, hostnamePath, hostsPath, resolverPath] + mounts {
+        try Mounts.removeTree(stalePath)
       }
-      try makeNamespaces(of: sandbox, hostname: spec.hostname)
-      try makeFiles(spec, owner: sandbox.users?.firstHostID)
+      try createNamespaces(of: sandbox, hostname: spec.hostname)
+      try createFiles(spec, owner: sandbox.users?.firstHostID)
       sandbox.id = Hex.digits(Machine.randomWord()) + boot
       try Files.makeLink(idPath, to: sandbox.id)
       return sandbox
@@ -66,7 +66,7 @@ struct PodSandbox: Sendable {
     try trying(to: "release the namespaces in \(path)") { () throws(Errno) in
       try Files.removeTree(idPath)
       let names = try Files.list(path)
-      try PrivateSubnets.disconnect(pin(.network), sandboxFiles: names)
+      try PrivateSubnets.disconnect(namespacePath(.network), sandboxFiles: names)
       for name in names { try Mounts.detach("\(path)/\(name)") }
       try hostIDs.release()
     }
@@ -79,20 +79,23 @@ struct PodSandbox: Sendable {
 
   /// Finds the network namespace of the sandbox `id`; nil where that sandbox stands no longer.
   func network(ofSandbox id: String) throws(HostFailure) -> String? {
-    let standing = try trying(to: "read \(idPath)", recordedID)
-    return standing == id && Mounts.isMountPoint(pin(.network)) ? pin(.network) : nil
+    let currentID = try trying(to: "read \(idPath)", recordedID)
+    return currentID == id && Mounts.isMountPoint(namespacePath(.network))
+      ? namespacePath(.network) : nil
   }
 
-  private func pin(_ kind: Namespaces.Kind) -> String { path + "/" + kind.rawValue }
+  private func namespacePath(_ kind: Namespaces.Kind) -> String { path + "/" + kind.rawValue }
 
   private func recordedID() throws(Errno) -> String? {
-    try unless(.notFound) { () throws(Errno) in try Files.linkTarget(idPath) }
+    try ignoringErrno(.notFound) { () throws(Errno) in try Files.linkTarget(idPath) }
   }
 
   private func layout(_ spec: SandboxSpec, hostIDs: Range<UInt32>?) -> Sandbox {
     var sandbox = Sandbox(id: "")
-    if !spec.usesHostNetwork { (sandbox.network, sandbox.uts) = (pin(.network), pin(.uts)) }
-    if !spec.usesHostIPC { sandbox.ipc = pin(.ipc) }
+    if !spec.usesHostNetwork {
+      (sandbox.network, sandbox.uts) = (namespacePath(.network), namespacePath(.uts))
+    }
+    if !spec.usesHostIPC { sandbox.ipc = namespacePath(.ipc) }
     sandbox.users = hostIDs.map {
       Sandbox.UserNamespace(path: usersPath, firstHostID: $0.lowerBound, count: UInt32($0.count))
     }
@@ -106,26 +109,26 @@ struct PodSandbox: Sendable {
     return sandbox
   }
 
-  private func makeNamespaces(of sandbox: Sandbox, hostname: String) throws(Errno) {
+  private func createNamespaces(of sandbox: Sandbox, hostname: String) throws(Errno) {
     if let users = sandbox.users {
-      try Namespaces.makeUsers(
+      try Namespaces.createUserNamespace(
         at: users.path, hostIDs: users.firstHostID..<users.firstHostID + users.count)
     }
     let owner = sandbox.users?.path
-    if let ipc = sandbox.ipc { try Namespaces.make(.ipc, at: ipc, ownedBy: owner) }
+    if let ipc = sandbox.ipc { try Namespaces.create(.ipc, at: ipc, ownedBy: owner) }
     if let uts = sandbox.uts {
-      try Namespaces.make(.uts, at: uts, ownedBy: owner)
+      try Namespaces.create(.uts, at: uts, ownedBy: owner)
       try Namespaces.setHostName(hostname, in: uts)
     }
     if let network = sandbox.network {
-      try Namespaces.make(.network, at: network, ownedBy: owner)
+      try Namespaces.create(.network, at: network, ownedBy: owner)
       var kernel = try NetlinkSocket.routes(in: network)
       try kernel.perform([NetworkLink.setUp(index: NetworkLink.loopbackIndex)])
     }
   }
 
   /// Two of the files stay empty until `PodNetwork` knows the pod's addresses.
-  private func makeFiles(_ spec: SandboxSpec, owner: UInt32?) throws(Errno) {
+  private func createFiles(_ spec: SandboxSpec, owner: UInt32?) throws(Errno) {
     let hostname = spec.usesHostNetwork ? try Machine.hostName() : spec.hostname
     for (file, text) in [(hostnamePath, hostname + "\n"), (hostsPath, ""), (resolverPath, "")] {
       try Files.open(file, [.write, .create]).write(Bytes(text))
@@ -133,9 +136,9 @@ struct PodSandbox: Sendable {
       try Files.setOwner(file, user: owner, group: owner)
     }
     guard !spec.usesHostIPC else { return }
-    try Files.makeFolder(sharedMemoryPath)
+    try Files.makeDirectory(sharedMemoryPath)
     try Mounts.mount(
-      "shm", at: sharedMemoryPath, type: "tmpfs", [.noSetUser, .noDevices, .noPrograms],
+      "shm", at: sharedMemoryPath, type: "tmpfs", [.noSetUID, .noDevices, .noExec],
       options: "mode=1777,size=\(Self.sharedMemoryBytes)")
     try Files.setOwner(sharedMemoryPath, user: owner, group: owner)
   }

@@ -8,7 +8,7 @@ enum SmallFile {
   /// Answers nil where the file does not exist.
   static func read(at path: String) throws(HostFailure) -> Bytes? {
     try trying(to: "read \(path)") { () throws(Errno) in
-      try unless(.notFound) { () throws(Errno) in try Files.read(path) }
+      try ignoringErrno(.notFound) { () throws(Errno) in try Files.read(path) }
     }
   }
 

@@ -9,7 +9,7 @@ import Transport
 /// On the loop's thread only.
 final class SessionConnection {
   private var session: StreamSession
-  private let entrance: PodEntrance
+  private let connector: PodConnector
   private let logger: Logger
   private let onEnd: () -> Void
   private var client: Channel?
@@ -17,7 +17,7 @@ final class SessionConnection {
   private var lastActivity: Instant
   private var idleCheck: RepeatingTimer?
 
-  private enum Bounds {
+  private enum Limits {
     /// A kubelet's `streamingConnectionIdleTimeout`.
     static let idle = Duration.seconds(4 * 3600)
     /// A client has this long to hang up once all has been said.
@@ -28,26 +28,27 @@ final class SessionConnection {
     static let unsentBytes = 4 << 20
   }
 
-  init(_ session: StreamSession, entrance: PodEntrance, logger: Logger, onEnd: @escaping () -> Void)
-  {
+  init(
+    _ session: StreamSession, connector: PodConnector, logger: Logger, onEnd: @escaping () -> Void
+  ) {
     self.onEnd = onEnd
     self.session = session
-    self.entrance = entrance
+    self.connector = connector
     self.logger = logger
-    lastActivity = entrance.loop.now
+    lastActivity = connector.loop.now
   }
 
-  func take(_ event: StreamSession.Event) {
-    lastActivity = entrance.loop.now
+  func handle(_ event: StreamSession.Event) {
+    lastActivity = connector.loop.now
     var effects: [StreamSession.Effect] = []
     session.step(event, into: &effects)
     for effect in effects { perform(effect) }
-    paceClient()
+    updateBackpressure()
   }
 
-  func paceClient() {
+  func updateBackpressure() {
     guard let client else { return }
-    if client.unsentCount > Bounds.unsentBytes || links.values.contains(where: \.isCongested) {
+    if client.unsentCount > Limits.unsentBytes || links.values.contains(where: \.isCongested) {
       client.pauseReading()
     } else {
       client.resumeReading()
@@ -60,24 +61,24 @@ final class SessionConnection {
     case .send(let bytes): client?.send(bytes)
     case .link(let id, let command):
       if case .connect = command {
-        links[id] = SessionLink(id, entrance: entrance, session: self)
+        links[id] = SessionLink(id, connector: connector, session: self)
         links[id]?.isPaused = client?.isCongested == true
       }
       let link = command == .disconnect ? links.removeValue(forKey: id) : links[id]
       link?.perform(command)
-    case .close(.clientLeft), .close(.interrupted): close()
-    case .close(let ending):
+    case .close(.clientDisconnected), .close(.interrupted): close()
+    case .close(let reason):
       logger.warn(
         "closing an exec, attach or port-forward session: the client sent invalid data",
-        ["pod": entrance.folder.uid, "reason": "\(ending)"])
+        ["pod": connector.directory.uid, "reason": "\(reason)"])
       close()
     }
   }
 
   private func closeIfIdle() {
-    let patience = session.isFinished ? Bounds.idleWhenFinished : Bounds.idle
-    guard entrance.loop.now - lastActivity >= patience else { return }
-    take(.interrupted(reason: "the session was idle for too long"))
+    let timeout = session.isFinished ? Limits.idleWhenFinished : Limits.idle
+    guard connector.loop.now - lastActivity >= timeout else { return }
+    handle(.interrupted(reason: "the session was idle for too long"))
   }
 
   private func close() {
@@ -94,19 +95,19 @@ extension SessionConnection: ChannelDelegate {
   func opened(_ channel: Channel) {
     client = channel
     channel.deliverInputAfterReset()
-    idleCheck = entrance.loop.scheduleRepeating(every: Bounds.idleCheck) { [weak self] in
+    idleCheck = connector.loop.scheduleRepeating(every: Limits.idleCheck) { [weak self] in
       self?.closeIfIdle()
     }
-    take(.switched)
+    handle(.switched)
   }
 
-  func received(_ bytes: Bytes, on channel: Channel) { take(.received(bytes)) }
+  func received(_ bytes: Bytes, on channel: Channel) { handle(.received(bytes)) }
 
   func peerClosed(_ channel: Channel) { close() }
 
   func congestionChanged(_ channel: Channel) {
     for link in links.values { link.isPaused = channel.isCongested }
-    paceClient()
+    updateBackpressure()
   }
 
   func closed(_ channel: Channel, because reason: ChannelCloseReason) {

@@ -10,33 +10,35 @@ import NodeAgentCore
 /// On the loop's thread only.
 final class SessionLink {
   private let id: LinkID
-  private let entrance: PodEntrance
+  private let connector: PodConnector
   /// Nil once the session has given the link up.
   private weak var session: SessionConnection?
   private var connection: TCPConnection?
   private var isConnected = false
   private var isToSupervisor = false
-  private var untried: [SocketAddress] = []
+  private var remainingAddresses: [SocketAddress] = []
   private var failures: [String] = []
   /// Output waits here until it is known which address takes it.
-  private var early = ByteBuffer()
+  private var pendingOutput = ByteBuffer()
   private var hasOutputEnded = false
 
   /// The pod has this long to finish once the client has ended its side. kubectl says the same for
   /// a client that is gone, and then drops what comes, for ever. containerd allows one second.
-  private static let halfOpenMax = Duration.seconds(10)
+  private static let halfOpenTimeout = Duration.seconds(10)
   /// The time that a command has to read the input of a client that has disconnected.
   private static let deliveryTimeout = Duration.seconds(3600)
 
   var isPaused = false {
-    didSet { followPause() }
+    didSet { applyPause() }
   }
 
-  var isCongested: Bool { early.count > PodEntrance.marks.high || connection?.isCongested == true }
+  var isCongested: Bool {
+    pendingOutput.count > PodConnector.watermarks.high || connection?.isCongested == true
+  }
 
-  init(_ id: LinkID, entrance: PodEntrance, session: SessionConnection) {
+  init(_ id: LinkID, connector: PodConnector, session: SessionConnection) {
     self.id = id
-    self.entrance = entrance
+    self.connector = connector
     self.session = session
   }
 
@@ -46,20 +48,23 @@ final class SessionLink {
     case .connect(.supervisor):
       isToSupervisor = true
       do {
-        connected(try entrance.connectToSupervisor(for: self))
+        connected(try connector.connectToSupervisor(for: self))
       } catch {
-        giveUp("\(error)")
+        reportUnreachable("\(error)")
       }
     case .connect(.port(let port)):
-      untried = [SocketAddress(.loopbackV4, port: port), SocketAddress(.loopbackV6, port: port)]
+      remainingAddresses = [
+        SocketAddress(.loopbackV4, port: port), SocketAddress(.loopbackV6, port: port),
+      ]
       tryNextAddress()
-    case .send(let bytes): if isConnected { connection?.write(bytes) } else { early.write(bytes) }
+    case .send(let bytes):
+      if isConnected { connection?.write(bytes) } else { pendingOutput.write(bytes) }
     case .endOutput:
       hasOutputEnded = true
-      entrance.loop.schedule(after: Self.halfOpenMax) { [weak self, id] in
-        self?.session?.take(.link(id, .closed))
+      connector.loop.schedule(after: Self.halfOpenTimeout) { [weak self, id] in
+        self?.session?.handle(.link(id, .closed))
       }
-      if isConnected { connection?.endOutput() }
+      if isConnected { connection?.shutdownOutput() }
     case .disconnect: disconnect()
     }
   }
@@ -72,31 +77,36 @@ final class SessionLink {
     guard isToSupervisor else { return connection.close() }
     // The supervisor closes the connection after it has read all input.
     isPaused = false
-    connection.endOutput()
-    entrance.loop.schedule(after: Self.deliveryTimeout) { [weak connection] in connection?.abort() }
-  }
-
-  private func tryNextAddress() {
-    guard !untried.isEmpty else { return giveUp(failures.joined(separator: ", ")) }
-    let address = untried.removeFirst()
-    do {
-      connection = try entrance.connect(to: address, for: self)
-      if connection == nil { giveUp("the pod is not running") }
-    } catch {
-      failed(address, because: "\(error)")
+    connection.shutdownOutput()
+    connector.loop.schedule(after: Self.deliveryTimeout) { [weak connection] in connection?.abort()
     }
   }
 
-  private func failed(_ address: SocketAddress, because reason: String) {
+  private func tryNextAddress() {
+    guard !remainingAddresses.isEmpty else {
+      return reportUnreachable(failures.joined(separator: ", "))
+    }
+    let address = remainingAddresses.removeFirst()
+    do {
+      connection = try connector.connect(to: address, for: self)
+      if connection == nil { reportUnreachable("the pod is not running") }
+    } catch {
+      connectFailed(address, because: "\(error)")
+    }
+  }
+
+  private func connectFailed(_ address: SocketAddress, because reason: String) {
     failures.append("dial tcp \(address): connect: \(reason.lowercased())")
     tryNextAddress()
   }
 
-  private func giveUp(_ reason: String) {
-    entrance.loop.submitLocally { [self] in session?.take(.link(id, .unreachable(reason: reason))) }
+  private func reportUnreachable(_ reason: String) {
+    connector.loop.submitLocally { [self] in
+      session?.handle(.link(id, .unreachable(reason: reason)))
+    }
   }
 
-  private func followPause() {
+  private func applyPause() {
     if isPaused { connection?.pauseReading() } else { connection?.resumeReading() }
   }
 }
@@ -105,23 +115,23 @@ extension SessionLink: TCPConnectionDelegate {
   func connected(_ connection: TCPConnection) {
     self.connection = connection
     isConnected = true
-    connection.deliversRest = true
-    connection.write(early.take())
-    if hasOutputEnded { connection.endOutput() }
-    followPause()
-    session?.paceClient()
+    connection.drainsInputOnClose = true
+    connection.write(pendingOutput.take())
+    if hasOutputEnded { connection.shutdownOutput() }
+    applyPause()
+    session?.updateBackpressure()
   }
 
   func received(_ bytes: Bytes, on connection: TCPConnection) {
-    session?.take(.link(id, .received(bytes)))
+    session?.handle(.link(id, .received(bytes)))
   }
 
   func peerClosed(_ connection: TCPConnection) {
     if session == nil, isToSupervisor { connection.abort() }
-    session?.take(.link(id, .ended))
+    session?.handle(.link(id, .ended))
   }
 
-  func congestionChanged(_ connection: TCPConnection) { session?.paceClient() }
+  func congestionChanged(_ connection: TCPConnection) { session?.updateBackpressure() }
 
   func closed(_ connection: TCPConnection, because reason: TCPCloseReason) {
     self.connection = nil
@@ -129,9 +139,9 @@ extension SessionLink: TCPConnectionDelegate {
     switch reason {
     // A server may accept and reset before this side has looked: it was reached all the same.
     case .failed(let errno) where !isConnected && errno != .connectionReset:
-      failed(connection.peerAddress, because: "\(errno)")
-    case .connectTimedOut: failed(connection.peerAddress, because: "connection timed out")
-    case .failed, .local, .peer: session.take(.link(id, .closed))
+      connectFailed(connection.peerAddress, because: "\(errno)")
+    case .connectTimedOut: connectFailed(connection.peerAddress, because: "connection timed out")
+    case .failed, .local, .peer: session.handle(.link(id, .closed))
     }
   }
 }

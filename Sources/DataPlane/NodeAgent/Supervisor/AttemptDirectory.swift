@@ -23,7 +23,7 @@ struct AttemptDirectory {
   var runcRoot: String { path + "/runc" }
   var terminationLog: String { path + "/termination-log" }
   /// Holds the container's input or terminal open while the pod has no supervisor.
-  var keeper: PauseProcess { PauseProcess(file: path + "/keeper") }
+  var stdinHolder: PauseProcess { PauseProcess(file: path + "/keeper") }
 
   /// The container's ID and the program of its OCI runtime. It is nil for a host process, and for a
   /// container that an earlier release created, which always uses runc.
@@ -43,23 +43,23 @@ struct AttemptDirectory {
     try Files.replaceUnsynced(path + "/runtime", with: Bytes("\(id) \(program)"))
   }
 
-  func fifo(_ stream: ContainerLog.Stream) -> String { "\(path)/\(stream.rawValue)" }
+  func fifo(_ stream: CRILogEncoder.Stream) -> String { "\(path)/\(stream.rawValue)" }
 
   /// The note lies outside the folder, because the record is saved only after the sweep.
-  private var notePath: String { "\(pod.path)/exits/\(container)" }
+  private var exitRecordPath: String { "\(pod.path)/exits/\(container)" }
 
-  func write(_ note: ExitNote) throws(Errno) {
-    try Files.makeFolders(Files.folder(of: notePath))
-    try Files.replaceUnsynced(notePath, with: note.encoded)
+  func write(_ record: ExitRecord) throws(Errno) {
+    try Files.makeDirectories(Files.directory(of: exitRecordPath))
+    try Files.replaceUnsynced(exitRecordPath, with: record.encoded)
   }
 
-  func notedEnd(of process: ProcessIdentity) -> ProcessEnd? {
-    lastNote.flatMap { $0.process == process ? $0.end : nil }
+  func recordedExit(of process: ProcessIdentity) -> ProcessExitStatus? {
+    lastExitRecord.flatMap { $0.process == process ? $0.status : nil }
   }
 
-  var lastNote: ExitNote? {
+  var lastExitRecord: ExitRecord? {
     // There is no note if nothing has exited since the host started.
-    try? ExitNote(decoding: Files.read(notePath))
+    try? ExitRecord(decoding: Files.read(exitRecordPath))
   }
 }
 
@@ -67,8 +67,8 @@ extension Files {
   /// Replaces a file so that readers see the old contents or the new ones, whoever is killed. After
   /// a loss of power the file may be empty.
   static func replaceUnsynced(_ path: String, with bytes: Bytes) throws(Errno) {
-    let draft = "\(path).\(Machine.processID)"
-    try open(draft, [.write, .create, .truncate]).write(bytes)
-    try rename(draft, to: path)
+    let temporaryPath = "\(path).\(Machine.processID)"
+    try open(temporaryPath, [.write, .create, .truncate]).write(bytes)
+    try rename(temporaryPath, to: path)
   }
 }

@@ -5,7 +5,7 @@ public import NodeAgentCore
 /// What names this host's present life.
 public enum HostIdentity {
   /// The kernel's random name of this boot.
-  public static func boot() throws(Errno) -> String { try Machine.bootName() }
+  public static func bootID() throws(Errno) -> String { try Machine.bootID() }
 }
 
 extension ProcessIdentity {
@@ -13,7 +13,7 @@ extension ProcessIdentity {
   public static func current() throws(Errno) -> ProcessIdentity? {
     guard let status = try ProcessStatus.read(pid: Machine.processID) else { return nil }
     return ProcessIdentity(
-      pid: status.pid, startTicks: status.startTicks, boot: try HostIdentity.boot())
+      pid: status.pid, startTicks: status.startTicks, boot: try HostIdentity.bootID())
   }
 
   /// Whether this very process lives; a zombie does not. `boot` is the present one.
@@ -27,11 +27,12 @@ extension ProcessIdentity {
 
   /// Nil where the text is no such line.
   public init?(line: Bytes) {
-    let words = line.text.split(whereSeparator: { $0 == " " || $0 == "\n" })
-    guard words.count == 3, let pid = Int32(words[0]), pid > 1, let ticks = UInt64(words[1]) else {
+    let fields = line.text.split(whereSeparator: { $0 == " " || $0 == "\n" })
+    guard fields.count == 3, let pid = Int32(fields[0]), pid > 1, let ticks = UInt64(fields[1])
+    else {
       return nil
     }
-    self.init(pid: pid, startTicks: ticks, boot: String(words[2]))
+    self.init(pid: pid, startTicks: ticks, boot: String(fields[2]))
   }
 
   /// What a file names; nil where there is none or it is torn.

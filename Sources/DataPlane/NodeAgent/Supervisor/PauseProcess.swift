@@ -7,30 +7,32 @@ import NodeAgentCore
 struct PauseProcess {
   let file: String
 
-  private static let endLimit = Duration.seconds(2)
+  private static let exitTimeout = Duration.seconds(2)
 
   /// Starts it unless it lives, and answers its pid.
   @discardableResult
   func ensure(_ specification: PauseSpecification, boot: String) throws(Errno) -> Int32 {
-    if let known = ProcessIdentity.read(file), try known.isAlive(boot: boot) { return known.pid }
+    if let recorded = ProcessIdentity.read(file), try recorded.isAlive(boot: boot) {
+      return recorded.pid
+    }
     let gated = try GatedProcess(specification)
     try Files.replaceUnsynced(file, with: ProcessIdentity(ofChild: gated.pid, boot: boot).line)
-    return try gated.open().pid
+    return try gated.resume().pid
   }
 
   /// The descriptor that it keeps open; nil where it has ended.
-  func kept(boot: String) throws(Errno) -> SharedDescriptor? {
-    guard let known = ProcessIdentity.read(file), try known.isAlive(boot: boot),
-      let handle = try known.handle(boot: boot)
+  func heldDescriptor(boot: String) throws(Errno) -> SharedDescriptor? {
+    guard let recorded = ProcessIdentity.read(file), try recorded.isAlive(boot: boot),
+      let handle = try recorded.handle(boot: boot)
     else { return nil }
     return SharedDescriptor(try handle.copyDescriptor(0))
   }
 
   /// Kills it, with all that runs in its namespace, and waits for that.
-  func end(boot: String) throws(Errno) {
-    guard let known = ProcessIdentity.read(file) else { return }
-    try known.signal(.kill, boot: boot)
-    guard try known.awaitEnd(within: Self.endLimit, boot: boot) else { throw .timedOut }
+  func terminate(boot: String) throws(Errno) {
+    guard let recorded = ProcessIdentity.read(file) else { return }
+    try recorded.signal(.kill, boot: boot)
+    guard try recorded.waitForExit(within: Self.exitTimeout, boot: boot) else { throw .timedOut }
   }
 }
 

@@ -5,10 +5,10 @@ import NodeAgentCore
 
 extension PodDirectoryError {
   /// Whether the file itself is unusable, so that reading it again would not help.
-  var isDamage: Bool {
+  var isCorruption: Bool {
     switch self {
     case .contents: true
-    case .system(_, let errno): [.inputOutput, .badMessage, .isFolder].contains(errno)
+    case .system(_, let errno): [.inputOutput, .badMessage, .isDirectory].contains(errno)
     }
   }
 }
@@ -16,53 +16,57 @@ extension PodDirectoryError {
 /// Replaces damaged state files. Each is kept as `<name>.damaged`.
 extension PodDirectory {
   /// Reads a file, and returns nil if it is damaged.
-  static func unlessDamaged<Value>(_ read: () throws(PodDirectoryError) -> Value?)
+  static func unlessCorrupt<Value>(_ read: () throws(PodDirectoryError) -> Value?)
     throws(PodDirectoryError) -> Value?
   {
     do { return try read() } catch {
-      guard error.isDamage else { throw error }
+      guard error.isCorruption else { throw error }
       return nil
     }
   }
 
   /// Reads the desired pod. A pod that has begun is left as it is until its spec is known again,
   /// since stopping it would delete its volumes.
-  func recoverDesired(logger: Logger) throws(PodDirectoryError) -> DesiredPodFile? {
-    let found = try Self.unlessDamaged(desired)
-    guard found?.value.isEmpty != false, hasBegun else { return found }
-    setAside("desired", logger: logger)
+  func recoverSpec(logger: Logger) throws(PodDirectoryError) -> StoredPodSpec? {
+    let found = try Self.unlessCorrupt(readSpec)
+    guard found?.value.isEmpty != false, hasStarted else { return found }
+    saveCorruptCopy("desired", logger: logger)
     return .unknown
   }
 
   /// Reads the record. A damaged or missing one is replaced by `lastKnown`, or else rebuilt from
   /// the orders. No other process may supervise the pod.
-  func recoverRecord(lastKnown: ObservedPodState? = nil, logger: Logger) throws(PodDirectoryError)
+  func recoverObservedState(lastKnown: ObservedPodState? = nil, logger: Logger)
+    throws(PodDirectoryError)
     -> ObservedPodState?
   {
-    if let intact = try Self.unlessDamaged(record) { return intact }
-    guard lastKnown != nil || Files.exists("\(path)/\(Self.recordName)") else { return nil }
-    let orders = try Self.unlessDamaged(orders)
+    if let intact = try Self.unlessCorrupt(readObservedState) { return intact }
+    guard lastKnown != nil || Files.exists("\(path)/\(Self.observedStateFileName)") else {
+      return nil
+    }
+    let desiredState = try Self.unlessCorrupt(readDesiredState)
     let replacement =
       lastKnown
-      ?? ObservedPodState(rebuiltFrom: orders, at: Machine.wallTime()) {
-        AttemptDirectory(pod: self, container: $0).lastNote?.end
+      ?? ObservedPodState(rebuiltFrom: desiredState, at: Machine.wallTime()) {
+        AttemptDirectory(pod: self, container: $0).lastExitRecord?.status
       }
-    setAside(Self.recordName, logger: logger)
+    saveCorruptCopy(Self.observedStateFileName, logger: logger)
     try write(replacement)
     return replacement
   }
 
   /// Reads the orders. If those of a pod that has begun are lost, its containers have no spec any
   /// more. The supervisor is then replaced, and the next one stops them.
-  func recoverOrders(after record: ObservedPodState?, logger: Logger) throws(PodDirectoryError)
+  func recoverDesiredState(after observedState: ObservedPodState?, logger: Logger)
+    throws(PodDirectoryError)
     -> DesiredPodState?
   {
-    if let intact = try Self.unlessDamaged(orders) { return intact }
-    guard hasBegun || Files.exists("\(path)/\(Self.ordersName)") else { return nil }
-    setAside(Self.ordersName, logger: logger)
+    if let intact = try Self.unlessCorrupt(readDesiredState) { return intact }
+    guard hasStarted || Files.exists("\(path)/\(Self.desiredStateFileName)") else { return nil }
+    saveCorruptCopy(Self.desiredStateFileName, logger: logger)
     do throws(Errno) {
-      guard hasBegun else {
-        try Files.removeTree("\(path)/\(Self.ordersName)")
+      guard hasStarted else {
+        try Files.removeTree("\(path)/\(Self.desiredStateFileName)")
         return nil
       }
       if let holder = try lockHolder(),
@@ -73,20 +77,20 @@ extension PodDirectory {
     } catch {
       throw .system(path: path, error)
     }
-    let empty = DesiredPodState(generation: (record?.generation ?? 0) + 1, containers: [])
+    let empty = DesiredPodState(generation: (observedState?.generation ?? 0) + 1, containers: [])
     try write(empty)
     return empty
   }
 
   /// Keeps a file for diagnosis. It stays in place until it is replaced, because a missing record
   /// means that no container has started.
-  func setAside(_ name: String, logger: Logger) {
+  func saveCorruptCopy(_ name: String, logger: Logger) {
     let (file, copy) = ("\(path)/\(name)", "\(path)/\(name).damaged")
     logger.warn("recreating a damaged or missing pod state file", ["path": file])
     guard Files.exists(file) else { return }
     do throws(Errno) {
       try Files.removeTree(copy)
-      if try Files.status(file).kind == .folder { return try Files.rename(file, to: copy) }
+      if try Files.status(file).kind == .directory { return try Files.rename(file, to: copy) }
       try Files.makeHardLink(copy, to: file)
     } catch {
       logger.warn(

@@ -27,7 +27,7 @@ public enum PodDirectoryError: Error, Equatable, Sendable, CustomStringConvertib
 ///     record          what it did, by the supervisor, which alone holds `lock`
 ///     streams         the supervisor's socket
 ///     logging         the `PodLogSettings`, by the agent
-///     logs/<container>/<attempt>.log, usually a link (see `PodLogs`)
+///     logs/<container>/<attempt>.log, usually a link (see `PodLogFiles`)
 ///
 /// Each file is replaced as a whole, so a crash leaves the old one or the new one. Until the pod
 /// has begun, the agent does not wait for the disk: nothing has run, and a pod that a loss of power
@@ -49,8 +49,8 @@ public struct PodDirectory: Hashable, Sendable {
   var attemptsPath: String { path + "/run" }
   /// Holds a folder for each `runc exec` that is under way.
   var callsPath: String { path + "/calls" }
-  public static let ordersName = "orders"
-  public static let recordName = "record"
+  public static let desiredStateFileName = "orders"
+  public static let observedStateFileName = "record"
   public static let lockName = "lock"
 
   /// A name that is unique on the host, also where agents of several nodes share it: folders
@@ -58,26 +58,28 @@ public struct PodDirectory: Hashable, Sendable {
   var hostWideName: String { "\(uid)-\(String(CRC32C.checksum(Bytes(path)), radix: 16))" }
 
   /// The like for one container; it names the control group of a host's process.
-  func groupName(container: String) -> String { "\(hostWideName)-\(container)" }
+  func cgroupName(container: String) -> String { "\(hostWideName)-\(container)" }
 
   /// The log file of one attempt of a container, or a link to that file.
   public func logPath(container: String, attempt: Int) -> String {
     "\(path)/logs/\(container)/\(attempt).log"
   }
 
-  public func desired() throws(PodDirectoryError) -> DesiredPodFile? {
+  public func readSpec() throws(PodDirectoryError) -> StoredPodSpec? {
     guard let (path, bytes) = try read("desired") else { return nil }
     // It counts as gone, so it is torn down unless the store wants it.
-    if isTorn(bytes) { return DesiredPodFile(revision: 0, isGone: true, value: Bytes()) }
+    if isTorn(bytes) { return StoredPodSpec(revision: 0, isKeyDeleted: true, value: Bytes()) }
     do throws(PodFileError) {
-      return try DesiredPodFile(decoding: bytes)
+      return try StoredPodSpec(decoding: bytes)
     } catch {
       throw .contents(path: path, error)
     }
   }
 
-  public func orders() throws(PodDirectoryError) -> DesiredPodState? {
-    guard let (path, bytes) = try read(Self.ordersName), !isTorn(bytes) else { return nil }
+  public func readDesiredState() throws(PodDirectoryError) -> DesiredPodState? {
+    guard let (path, bytes) = try read(Self.desiredStateFileName), !isTorn(bytes) else {
+      return nil
+    }
     do throws(PodFileError) {
       return try DesiredPodState(decoding: bytes)
     } catch {
@@ -85,8 +87,8 @@ public struct PodDirectory: Hashable, Sendable {
     }
   }
 
-  public func record() throws(PodDirectoryError) -> ObservedPodState? {
-    guard let (path, bytes) = try read(Self.recordName) else { return nil }
+  public func readObservedState() throws(PodDirectoryError) -> ObservedPodState? {
+    guard let (path, bytes) = try read(Self.observedStateFileName) else { return nil }
     do throws(PodFileError) {
       return try ObservedPodState(decoding: bytes)
     } catch {
@@ -94,25 +96,25 @@ public struct PodDirectory: Hashable, Sendable {
     }
   }
 
-  public func write(_ desired: DesiredPodFile) throws(PodDirectoryError) {
-    try write("desired", desired.encoded)
+  public func write(_ spec: StoredPodSpec) throws(PodDirectoryError) {
+    try write("desired", spec.encoded)
   }
 
   /// Writes the orders and wakes the supervisor.
-  public func write(_ orders: DesiredPodState) throws(PodDirectoryError) {
-    try write(Self.ordersName, orders.encoded)
+  public func write(_ desiredState: DesiredPodState) throws(PodDirectoryError) {
+    try write(Self.desiredStateFileName, desiredState.encoded)
     // A pod that was given up stays so, although it may never get a record.
-    if orders.failure != nil { try sync() }
-    try ring()
+    if desiredState.failure != nil { try sync() }
+    try notifySupervisor()
   }
 
-  public func write(_ record: ObservedPodState) throws(PodDirectoryError) {
-    try write(Self.recordName, record.encoded)
+  public func write(_ observedState: ObservedPodState) throws(PodDirectoryError) {
+    try write(Self.observedStateFileName, observedState.encoded)
   }
 
-  public func make() throws(PodDirectoryError) {
+  public func create() throws(PodDirectoryError) {
     do throws(Errno) {
-      try Files.makeFolders(path)
+      try Files.makeDirectories(path)
     } catch {
       throw .system(path: path, error)
     }
@@ -123,7 +125,7 @@ public struct PodDirectory: Hashable, Sendable {
   func remove() throws(Errno) {
     try Files.removeTree(path + "/desired")
     // A read-only /var/log must not prevent the removal. The next agent removes orphaned logs.
-    let logRemoval = Result { () throws(Errno) in try PodLogs(self).remove() }
+    let logRemoval = Result { () throws(Errno) in try PodLogFiles(self).remove() }
     try Mounts.removeTree(path)
     try logRemoval.get()
   }
@@ -131,11 +133,12 @@ public struct PodDirectory: Hashable, Sendable {
   /// Makes the folder and the agent's files in it durable.
   func sync() throws(PodDirectoryError) {
     do throws(Errno) {
-      for file in ["\(path)/desired", "\(path)/\(Self.ordersName)"] where Files.exists(file) {
+      for file in ["\(path)/desired", "\(path)/\(Self.desiredStateFileName)"]
+      where Files.exists(file) {
         try Files.open(file, .read).sync()
       }
-      try Files.syncFolder(path)
-      try Files.syncFolder(Files.folder(of: path))
+      try Files.syncDirectory(path)
+      try Files.syncDirectory(Files.directory(of: path))
     } catch {
       throw .system(path: path, error)
     }
@@ -173,7 +176,7 @@ public struct PodDirectory: Hashable, Sendable {
   }
 
   /// Makes the supervisor read the orders.
-  func ring() throws(PodDirectoryError) {
+  func notifySupervisor() throws(PodDirectoryError) {
     do throws(Errno) {
       _ = try connectToStreams()
     } catch {
@@ -186,8 +189,8 @@ public struct PodDirectory: Hashable, Sendable {
 
   /// Whether a supervisor has made an attempt's folder or a record, either of which it follows
   /// with its only sync of the agent's files.
-  var hasBegun: Bool {
-    Files.exists(attemptsPath) || Files.exists("\(path)/\(Self.recordName)")
+  var hasStarted: Bool {
+    Files.exists(attemptsPath) || Files.exists("\(path)/\(Self.observedStateFileName)")
   }
 
   /// Whether the power went before the file was synced, which leaves it empty or with holes.
@@ -208,12 +211,14 @@ public struct PodDirectory: Hashable, Sendable {
   private func write(_ name: String, _ bytes: Bytes) throws(PodDirectoryError) {
     let file = path + "/" + name
     do throws(Errno) {
-      if name == Self.recordName || hasBegun { return try Files.replace(file, with: bytes) }
+      if name == Self.observedStateFileName || hasStarted {
+        return try Files.replace(file, with: bytes)
+      }
       try Files.replaceUnsynced(file, with: bytes)
     } catch {
       throw .system(path: file, error)
     }
     // The supervisor has just begun, and may have synced the file before this one.
-    if hasBegun { try sync() }
+    if hasStarted { try sync() }
   }
 }

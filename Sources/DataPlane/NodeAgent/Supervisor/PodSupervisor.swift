@@ -10,15 +10,15 @@ public final class PodSupervisor {
   private let context: SupervisorContext
   private let lock: FileDescriptor
   private let host: CoreHost<PodSupervision>
-  private var attempts: [String: Attempt] = [:]
-  private var isFolderSynced = false
+  private var attempts: [String: ContainerAttempt] = [:]
+  private var isDirectorySynced = false
   private var isDone = false
 
   /// Why no supervisor runs; each has an exit code of its own.
   public enum Failure: Error {
     /// Another supervisor holds the lock.
     case locked
-    case folder(PodDirectoryError)
+    case directory(PodDirectoryError)
     case system(String, Errno)
     /// A container that a lost supervisor left cannot be taken over; it runs on.
     case adoption(container: String, cause: String)
@@ -27,7 +27,7 @@ public final class PodSupervisor {
     public var exitCode: Int32 {
       switch self {
       case .locked: 75
-      case .folder, .system: 74
+      case .directory, .system: 74
       case .adoption: 70
       }
     }
@@ -35,8 +35,8 @@ public final class PodSupervisor {
     public var message: String {
       switch self {
       case .locked: "another pod supervisor is already running for this pod"
-      case .folder(let error): error.message
-      case .system(let what, let errno): "\(what): \(errno)"
+      case .directory(let error): error.message
+      case .system(let operation, let errno): "\(operation): \(errno)"
       case .adoption(let container, let cause): "container \(container): \(cause)"
       }
     }
@@ -45,137 +45,146 @@ public final class PodSupervisor {
   /// How long a node that goes down waits for its processes.
   private static let shutdownGraceMilliseconds: Int64 = 10_000
   /// How long clients may take to read the last output of a pod that has ended.
-  private static let farewellLimit = Duration.seconds(5)
+  private static let drainTimeout = Duration.seconds(5)
   /// How long the copy of runc is used. Each agent makes a new one, and old pods must not keep all.
-  private static let runcCopyLife = Duration.seconds(10)
+  private static let runcCopyLifetime = Duration.seconds(10)
 
   /// Takes the pod's lock, or fails at once. Call it before any other thread is started.
-  public init(folder: PodDirectory, runc: RuncCopy, loop: EventLoop, logger: Logger) throws(Failure)
+  public init(directory: PodDirectory, runc: RuncCopy, loop: EventLoop, logger: Logger)
+    throws(Failure)
   {
     do throws(Errno) {
-      lock = try Files.open(folder.lockPath, [.write, .create], mode: 0o600)
-      let boot = try HostIdentity.boot()
+      lock = try Files.open(directory.lockPath, [.write, .create], mode: 0o600)
+      let boot = try HostIdentity.bootID()
       context = SupervisorContext(
-        folder: folder, loop: loop, logger: logger, boot: boot, runc: runc)
+        directory: directory, loop: loop, logger: logger, boot: boot, runc: runc)
     } catch {
-      throw .system("cannot start the pod supervisor in \(folder.path)", error)
+      throw .system("cannot start the pod supervisor in \(directory.path)", error)
     }
-    guard try Self.take(lock, of: folder) else { throw .locked }
+    guard try Self.acquire(lock, of: directory) else { throw .locked }
     // Only now: until it ended, the supervisor before this one may still have written.
     do throws(PodDirectoryError) {
       host = CoreHost(
-        PodSupervision(record: try folder.recoverRecord(logger: logger) ?? ObservedPodState()),
+        PodSupervision(
+          observedState: try directory.recoverObservedState(logger: logger) ?? ObservedPodState()),
         on: loop)
     } catch {
-      throw .folder(error)
+      throw .directory(error)
     }
-    host.carryOut { [weak self] in self?.perform($0) }
+    host.setEffectHandler { [weak self] in self?.perform($0) }
   }
 
   /// Takes the lock, and writes this process's pid into its file. It tries for half a second: an
   /// agent that asks for the lock's state holds it for a moment, and so does a child of a killed
   /// supervisor until its exec. It never waits for a living supervisor: if that one were told to
   /// end, this one would take its place unnoticed, on a node that is going down.
-  private static func take(
-    _ lock: borrowing FileDescriptor, of folder: PodDirectory
+  private static func acquire(
+    _ lock: borrowing FileDescriptor, of directory: PodDirectory
   ) throws(Failure) -> Bool {
     let deadline = Machine.now() + .milliseconds(500)
     do throws(Errno) {
       while try !lock.tryLock() {
-        guard Machine.now() < deadline, try folder.lockHolder() == nil else { return false }
+        guard Machine.now() < deadline, try directory.lockHolder() == nil else { return false }
         pause(milliseconds: 5)
       }
       try lock.truncate(to: 0)
       try lock.write(Bytes("\(Machine.processID)\n"), at: 0)
       return true
     } catch {
-      throw .system(folder.lockPath, error)
+      throw .system(directory.lockPath, error)
     }
   }
 
   /// Serves until nothing runs and nothing is expected.
   public func run() throws(Failure) {
-    let port: StreamPort
-    let remains: [AttemptDirectory]
+    let port: SupervisorStreamListener
+    let leftovers: [AttemptDirectory]
     do throws(Errno) {
       port = try listen()
-      remains = try AttemptDirectory.all(in: context.folder)
-      try Files.removeTree(context.folder.callsPath)
+      leftovers = try AttemptDirectory.all(in: context.directory)
+      try Files.removeTree(context.directory.callsPath)
     } catch {
-      throw .system("cannot start the pod supervisor in \(context.folder.path)", error)
+      throw .system("cannot start the pod supervisor in \(context.directory.path)", error)
     }
     // Read the desired state after `listen`, so that no update notification is missed.
-    let orders: DesiredPodState?
+    let desiredState: DesiredPodState?
     do throws(PodDirectoryError) {
-      orders = try context.folder.orders()
+      desiredState = try context.directory.readDesiredState()
     } catch {
-      throw .folder(error)
+      throw .directory(error)
     }
-    host.take(.start(boot: context.boot, found: try adopt(remains, orders)))
-    if let orders { host.take(.ordered(orders)) }
-    _ = context.loop.schedule(after: Self.runcCopyLife, context.runc.release)
+    host.enqueue(.start(boot: context.boot, found: try adopt(leftovers, desiredState)))
+    if let desiredState { host.enqueue(.desiredStateChanged(desiredState)) }
+    _ = context.loop.schedule(after: Self.runcCopyLifetime, context.runc.release)
     context.loop.run { isDone }
-    _ = context.loop.run(atMost: Self.farewellLimit) { port.sessionCount == 0 }
+    _ = context.loop.run(atMost: Self.drainTimeout) { port.sessionCount == 0 }
     context.children.reap()
-    context.tolerating("stop the pause process") {
-      try context.folder.pause.end(boot: context.boot)
+    context.tryOrLog("stop the pause process") {
+      try context.directory.pause.terminate(boot: context.boot)
     }
     context.children.reap()
   }
 
   // MARK: - Events
 
-  private func listen() throws(Errno) -> StreamPort {
+  private func listen() throws(Errno) -> SupervisorStreamListener {
     try Machine.becomeSubreaper()
     Signal.pipe.ignore()
-    _ = try SignalSource([.child, .terminate, .interrupt], loop: context.loop, handler: received)
-    return try StreamPort(context, onRing: readFiles) { [self] name in
-      let isOpen = host.core.record[name]?.running != nil && attempts[name]?.isRunning == true
-      return isOpen ? attempts[name] : nil
+    _ = try SignalSource(
+      [.child, .terminate, .interrupt], loop: context.loop, handler: handleSignal)
+    return try SupervisorStreamListener(context, onNotify: reloadState) { [self] name in
+      let isRunning =
+        host.core.observedState[name]?.running != nil && attempts[name]?.isRunning == true
+      return isRunning ? attempts[name] : nil
     }
   }
 
   private func adopt(
-    _ remains: [AttemptDirectory], _ orders: DesiredPodState?
-  ) throws(Failure) -> [String: PodSupervision.Finding] {
-    var found: [String: PodSupervision.Finding] = [:]
-    for folder in remains { found[folder.container] = .remains }
-    for spec in orders?.containers.map(\.spec) ?? [] {
-      guard let running = host.core.record[spec.name]?.running, running.process.boot == context.boot
+    _ leftovers: [AttemptDirectory], _ desiredState: DesiredPodState?
+  ) throws(Failure) -> [String: PodSupervision.RecoveredContainer] {
+    var recovered: [String: PodSupervision.RecoveredContainer] = [:]
+    for directory in leftovers { recovered[directory.container] = .needsCleanup }
+    for spec in desiredState?.containers.map(\.spec) ?? [] {
+      guard let running = host.core.observedState[spec.name]?.running,
+        running.process.boot == context.boot
       else { continue }
       do throws(HostFailure) {
-        let attempt = try Attempt(
-          spec, number: running.attempt, quality: orders?.oomQuality ?? .bestEffort, context,
-          report: host.take)
+        let attempt = try ContainerAttempt(
+          spec, number: running.attempt, qosClass: desiredState?.oomQoSClass ?? .bestEffort,
+          context,
+          report: host.enqueue)
         attempts[spec.name] = attempt
-        found[spec.name] = try trying(to: "recover the running container") { () throws(Errno) in
+        recovered[spec.name] = try trying(to: "recover the running container") { () throws(Errno) in
           try attempt.adopt(running.process)
         }
       } catch {
         throw .adoption(container: spec.name, cause: error.message)
       }
     }
-    return found
+    return recovered
   }
 
-  private func readFiles() {
+  private func reloadState() {
     do throws(PodDirectoryError) {
-      if !host.core.record.containers.isEmpty,
-        try PodDirectory.unlessDamaged(context.folder.record) == nil
+      if !host.core.observedState.containers.isEmpty,
+        try PodDirectory.unlessCorrupt(context.directory.readObservedState) == nil
       {
-        context.folder.setAside(PodDirectory.recordName, logger: context.logger)
+        context.directory.saveCorruptCopy(
+          PodDirectory.observedStateFileName, logger: context.logger)
         save()
       }
-      if let orders = try context.folder.orders() { host.take(.ordered(orders)) }
+      if let desiredState = try context.directory.readDesiredState() {
+        host.enqueue(.desiredStateChanged(desiredState))
+      }
     } catch {
       context.logger.error("failed to read the pod's state files", ["error": error.message])
     }
   }
 
-  private func received(_ signal: Signal) {
+  private func handleSignal(_ signal: Signal) {
     if signal == .child { return context.children.reap() }
     context.logger.info("shutting down", ["signal": signal.number])
-    host.take(.shutdown(graceMilliseconds: Self.shutdownGraceMilliseconds))
+    host.enqueue(.shutdown(graceMilliseconds: Self.shutdownGraceMilliseconds))
   }
 
   // MARK: - Effects
@@ -184,49 +193,52 @@ public final class PodSupervisor {
     switch effect {
     case .spawn(let spec, let attempt): spawn(spec, number: attempt)
     case .save: save()
-    case .open(let name): attempts[name]?.open(runtimeID: host.core.record[name]?.runtimeID ?? "")
+    case .unpause(let name):
+      attempts[name]?.unpause(runtimeID: host.core.observedState[name]?.runtimeID ?? "")
     case .signal(let name, let signal): attempts[name]?.send(signal)
-    case .sweep(let name, let process): sweep(name, process)
+    case .cleanUp(let name, let process): cleanUp(name, process)
     case .resize(let pod, let containers): resize(pod, containers)
     case .wake(let due): host.wake(at: due)
-    case .end:
+    case .exit:
       host.close()
       isDone = true
     }
   }
 
   private func spawn(_ spec: ContainerSpec, number: Int) {
-    guard let orders = host.core.orders else { preconditionFailure("a spawn follows orders") }
-    let pod = PodSetting(orders: orders, record: host.core.record)
+    guard let desiredState = host.core.desiredState else {
+      preconditionFailure("a spawn follows orders")
+    }
+    let pod = PodStateSnapshot(desiredState: desiredState, observedState: host.core.observedState)
     do throws(HostFailure) {
-      let attempt = try Attempt(
-        spec, number: number, quality: orders.oomQuality, context, report: host.take)
-      context.tolerating("remove old logs") {
-        try PodLogs(context.folder).removeOld(container: spec.name, attempt: number)
+      let attempt = try ContainerAttempt(
+        spec, number: number, qosClass: desiredState.oomQoSClass, context, report: host.enqueue)
+      context.tryOrLog("remove old logs") {
+        try PodLogFiles(context.directory).removeOld(container: spec.name, attempt: number)
       }
       try attempt.spawn(in: pod)
       attempts[spec.name] = attempt
       // While runc makes the container this costs no time.
-      context.tolerating("flush the pod directory to disk", syncFolder)
+      context.tryOrLog("flush the pod directory to disk", syncDirectory)
     } catch {
-      host.take(.startFailed(name: spec.name, attempt: number, message: error.message))
+      host.enqueue(.startFailed(name: spec.name, attempt: number, message: error.message))
     }
   }
 
-  private func sweep(_ name: String, _ process: ProcessIdentity?) {
+  private func cleanUp(_ name: String, _ process: ProcessIdentity?) {
     attempts.removeValue(forKey: name)?.close()
-    let folder = AttemptDirectory(pod: context.folder, container: name)
-    context.tolerating("clean up container \(name)") {
-      try ContainerRemains.remove(folder, process: process, boot: context.boot)
+    let directory = AttemptDirectory(pod: context.directory, container: name)
+    context.tryOrLog("clean up container \(name)") {
+      try ContainerCleanup.remove(directory, process: process, boot: context.boot)
     }
   }
 
   private func resize(_ pod: PodResources, _ containers: [String: ContainerResources]) {
     do throws(HostFailure) {
-      try ContainerCgroups(context.folder).resize(pod: pod, containers: containers)
-      host.take(.resized(failure: nil))
+      try ContainerCgroups(context.directory).resize(pod: pod, containers: containers)
+      host.enqueue(.resized(failure: nil))
     } catch {
-      host.take(.resized(failure: error.message))
+      host.enqueue(.resized(failure: error.message))
     }
   }
 
@@ -237,8 +249,8 @@ public final class PodSupervisor {
   private func save() {
     while true {
       do throws(PodDirectoryError) {
-        try context.folder.write(host.core.record)
-        return try syncFolder()
+        try context.directory.write(host.core.observedState)
+        return try syncDirectory()
       } catch {
         context.logger.error(
           "failed to save the state of the pod's containers to disk; retrying",
@@ -249,9 +261,9 @@ public final class PodSupervisor {
   }
 
   /// Makes the agent's files durable. Once the pod has begun, the agent syncs what it writes.
-  private func syncFolder() throws(PodDirectoryError) {
-    if !isFolderSynced { try context.folder.sync() }
-    isFolderSynced = true
+  private func syncDirectory() throws(PodDirectoryError) {
+    if !isDirectorySynced { try context.directory.sync() }
+    isDirectorySynced = true
   }
 
   /// A time in which nothing else happens.

@@ -27,16 +27,16 @@ extension ProcessIdentity {
   /// Signals this very process; it is no error if it has ended.
   func signal(_ signal: Signal, boot: String) throws(Errno) {
     guard let handle = try handle(boot: boot) else { return }
-    try unless(.noProcess) { () throws(Errno) in try handle.signal(signal) }
+    try ignoringErrno(.noProcess) { () throws(Errno) in try handle.signal(signal) }
   }
 
   /// Blocks until it has ended; false where it still lives after the limit.
-  func awaitEnd(within limit: Duration, boot: String) throws(Errno) -> Bool {
+  func waitForExit(within timeout: Duration, boot: String) throws(Errno) -> Bool {
     guard let handle = try handle(boot: boot) else { return true }
     var epoll = try Epoll()
     try epoll.add(handle.rawValue, .readable, data: 0)
     var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
-    try epoll.wait(milliseconds: Int32(clamping: limit.milliseconds), into: &events)
+    try epoll.wait(milliseconds: Int32(clamping: timeout.milliseconds), into: &events)
     return !events.isEmpty
   }
 
@@ -47,7 +47,7 @@ extension ProcessIdentity {
   }
 }
 
-extension ProcessEnd {
+extension ProcessExitStatus {
   init(_ exit: ProcessExit) {
     switch exit {
     case .exited(let code): self.init(code: code)

@@ -14,33 +14,33 @@ public enum SupervisorTemplate {
 
   /// Makes supervisors until the agent has ended, and then returns nil. Within each supervisor it
   /// returns that pod's folder, and `runc` holds the present copy.
-  public static func serve(podsFolder: String, runc: RuncCopy) throws(Errno) -> PodDirectory? {
+  public static func serve(podsDirectory: String, runc: RuncCopy) throws(Errno) -> PodDirectory? {
     let program = try Machine.executablePath()
     // If this fails, a real start fails too and reports it for its pod.
-    try? StartRehearsal.run()
+    try? SupervisorWarmUp.run()
     while true {
       let uid = try StandardStream.input.read(messageBytesMax).text
-      guard Pod.isValidUID(uid), try !hasAgentEnded() else { return nil }
-      let pod = PodDirectory("\(podsFolder)/\(uid)")
-      runc.renew { try OCIRuntime.path(of: RuntimeHandlers.runc) }
-      let answer: Int32
+      guard Pod.isValidUID(uid), try !hasAgentExited() else { return nil }
+      let pod = PodDirectory("\(podsDirectory)/\(uid)")
+      runc.refresh { try OCIRuntime.path(of: RuntimeHandlers.runc) }
+      let response: Int32
       do throws(Errno) {
         let log = try Files.open(pod.supervisorLogPath, [.write, .create, .append])
         let arguments = [program, "pod-supervisor", "--folder", pod.path]
-        guard let copy = try Process.forkSibling(shownAs: arguments, output: log) else {
+        guard let child = try Process.forkSibling(shownAs: arguments, output: log) else {
           return pod
         }
-        answer = copy.pid
+        response = child.pid
       } catch {
-        answer = -error.rawValue
+        response = -error.rawValue
       }
-      try StandardStream.output.write(Bytes(String(answer)))
+      try StandardStream.output.write(Bytes(String(response)))
     }
   }
 
   /// A request can outlast its agent in the pipe. The next agent makes its own, and if there is
   /// none, nobody would know of the supervisor and end it.
-  private static func hasAgentEnded() throws(Errno) -> Bool {
+  private static func hasAgentExited() throws(Errno) -> Bool {
     var epoll = try Epoll()
     try epoll.add(StandardStream.input.rawValue, .hungUp, data: 0)
     var events: [(data: UInt64, readiness: Epoll.Readiness)] = []

@@ -6,31 +6,31 @@ import NodeAgentCore
 /// kubelet's.
 struct TerminationMessage {
   private let oci: OCIContainer
-  private let folder: AttemptDirectory
+  private let directory: AttemptDirectory
 
   private static let fileBytesMax = 4096
   private static let logBytesMax = 2048
   private static let logLinesMax = 80
 
-  init(_ oci: OCIContainer, in folder: AttemptDirectory) {
+  init(_ oci: OCIContainer, in directory: AttemptDirectory) {
     self.oci = oci
-    self.folder = folder
+    self.directory = directory
   }
 
   /// Makes the empty file, which any user of the container may write.
   func makeMounts() throws(Errno) -> [BindMount] {
     if oci.terminationMessagePath.isEmpty { return [] }
-    try Files.open(folder.terminationLog, [.write, .create]).close()
-    try Files.setMode(folder.terminationLog, 0o666)
-    return [BindMount(source: folder.terminationLog, target: oci.terminationMessagePath)]
+    try Files.open(directory.terminationLog, [.write, .create]).close()
+    try Files.setMode(directory.terminationLog, 0o666)
+    return [BindMount(source: directory.terminationLog, target: oci.terminationMessagePath)]
   }
 
   func read(attempt: Int, hasFailed: Bool) throws(Errno) -> String {
-    let written = try Files.tail(folder.terminationLog, bytes: Self.fileBytesMax)
+    let written = try Files.tail(directory.terminationLog, bytes: Self.fileBytesMax)
     guard written.isEmpty, hasFailed, oci.fallsBackToLogs else { return written.text }
-    let path = folder.pod.logPath(container: folder.container, attempt: attempt)
+    let path = directory.pod.logPath(container: directory.container, attempt: attempt)
     let reader = try LogFileReader(path: path, tailLines: Self.logLinesMax)
-    var lines = LogLines(LogOptions())
+    var lines = CRILogDecoder(ContainerLogOptions())
     var text = ByteBuffer()
     while case let bytes = try reader.read(), !bytes.isEmpty { lines.append(bytes, into: &text) }
     return String(decoding: text.take().array.suffix(Self.logBytesMax), as: UTF8.self)

@@ -6,13 +6,14 @@ extension UsageSample {
   /// Reads three small files for each container, on any thread. A container that has just ended is
   /// left out.
   static func read(
-    _ containers: [RunningContainer], podsFolder: String
+    _ containers: [RunningContainer], podsDirectory: String
   ) throws(Errno) -> UsageSample {
-    let home = try CgroupHome.discover()
+    let parent = try ParentCgroup.discover()
     let moment = Moment(instant: Machine.now(), wall: Machine.wallTime())
     var sample = UsageSample(at: moment, node: try .ofHost(), containers: [:])
     for container in containers {
-      sample.containers[container] = container.group(in: home, podsFolder: podsFolder).counters
+      sample.containers[container] =
+        container.cgroup(in: parent, podsDirectory: podsDirectory).counters
     }
     // An agent that may make no control groups still runs processes, each in a session of its own.
     let ungrouped = containers.filter { $0.runtime == .process && sample.containers[$0] == nil }
@@ -26,11 +27,11 @@ extension UsageSample {
 }
 
 extension RunningContainer {
-  func group(in home: CgroupHome, podsFolder: String) -> Cgroup {
-    let folder = PodDirectory("\(podsFolder)/\(pod)")
+  func cgroup(in parent: ParentCgroup, podsDirectory: String) -> Cgroup {
+    let directory = PodDirectory("\(podsDirectory)/\(pod)")
     return switch runtime {
-    case .containers: ContainerCgroups(folder, in: home).group(container: name)
-    case .process: home.group(folder.groupName(container: name))
+    case .containers: ContainerCgroups(directory, in: parent).group(container: name)
+    case .process: parent.group(directory.cgroupName(container: name))
     }
   }
 }
@@ -48,7 +49,7 @@ extension UsageSample.Counters {
     let line = try Files.read("/proc/stat").text.prefix { $0 != "\n" }
     let ticks = line.split(byte: " ").compactMap { Int64($0) }.prefix(7)
     let busy = (ticks.prefix(3) + ticks.dropFirst(5)).reduce(0, +)
-    let memory = try HostFacts.memory()
+    let memory = try HostInfo.memoryInfo()
     return Self(
       cpuTime: .milliseconds(busy * 10),
       workingSetBytes: ((memory["MemTotal"] ?? 0) - (memory["MemAvailable"] ?? 0)) * 1024)

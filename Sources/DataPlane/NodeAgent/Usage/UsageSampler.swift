@@ -9,7 +9,7 @@ import Objects
 final class UsageSampler {
   /// Hears of the usage after each sample.
   var onUsage: (NodeUsage) -> Void = { _ in }
-  private let podsFolder: String
+  private let podsDirectory: String
   private let loop: EventLoop
   private let logger: Logger
   private let containers: () -> [RunningContainer]
@@ -23,10 +23,10 @@ final class UsageSampler {
   private static let interval = Duration.seconds(10)
 
   init(
-    podsFolder: String, loop: EventLoop, logger: Logger,
+    podsDirectory: String, loop: EventLoop, logger: Logger,
     containers: @escaping () -> [RunningContainer]
   ) throws(Errno) {
-    self.podsFolder = podsFolder
+    self.podsDirectory = podsDirectory
     self.loop = loop
     self.logger = logger
     self.containers = containers
@@ -44,11 +44,11 @@ final class UsageSampler {
   }
 
   private func sample(then completion: @escaping () -> Void) {
-    guard meter.wantsSample(at: Machine.now()) else { return completion() }
+    guard meter.needsSample(at: Machine.now()) else { return completion() }
     waiting.append(completion)
     guard waiting.count == 1 else { return }
-    loop.offload(to: worker) { [containers = containers(), podsFolder] in
-      Result { () throws(Errno) in try UsageSample.read(containers, podsFolder: podsFolder) }
+    loop.offload(to: worker) { [containers = containers(), podsDirectory] in
+      Result { () throws(Errno) in try UsageSample.read(containers, podsDirectory: podsDirectory) }
     } completion: { [self] result in
       switch result {
       case .success(let sample):

@@ -10,23 +10,25 @@ struct ChangeSignaller {
   let pod: PodDirectory
 
   /// Call it once the volumes are written. Returns nil if no signal was due.
-  func deliver(_ wish: ChangeSignal) throws(HostFailure) -> ChangeSignal.Outcome? {
+  func deliver(_ request: ChangeSignal) throws(HostFailure) -> ChangeSignal.Outcome? {
     let advice = "correct the annotation \(ChangeSignal.annotation)"
-    guard let signal = Signal(stopSignal: wish.signal) else {
-      return .failed(wish, cause: "unknown signal; \(advice)")
+    guard let signal = Signal(stopSignal: request.signal) else {
+      return .failed(request, cause: "unknown signal; \(advice)")
     }
-    guard !wish.volumes.isEmpty else {
+    guard !request.volumes.isEmpty else {
       return .failed(
-        wish,
+        request,
         cause: "the container must mount a ConfigMap or Secret without using subPath; \(advice)"
       )
     }
-    let note = "\(pod.path)/volumes/.signalled-\(wish.container)"
-    let (known, present) = (try SmallFile.read(at: note), try versions(of: wish.volumes))
-    if known == present { return nil }
-    let isSent = known == nil ? false : try send(signal, to: wish.container)
-    try SmallFile.write(present, at: note)
-    return isSent ? .sent(wish) : nil
+    let recordPath = "\(pod.path)/volumes/.signalled-\(request.container)"
+    let (recorded, current) = (
+      try SmallFile.read(at: recordPath), try versions(of: request.volumes)
+    )
+    if recorded == current { return nil }
+    let isSent = recorded == nil ? false : try send(signal, to: request.container)
+    try SmallFile.write(current, at: recordPath)
+    return isSent ? .sent(request) : nil
   }
 
   private func versions(of volumes: [String]) throws(HostFailure) -> Bytes {
@@ -43,13 +45,13 @@ struct ChangeSignaller {
   private func send(_ signal: Signal, to container: String) throws(HostFailure) -> Bool {
     let process: ProcessIdentity?
     do throws(PodDirectoryError) {
-      process = try pod.record()?[container]?.running?.process
+      process = try pod.readObservedState()?[container]?.running?.process
     } catch {
       throw HostFailure(error.message)
     }
     return try trying(to: "signal container \(container)") { () throws(Errno) in
       guard let process, try process.hasExecuted() else { return false }
-      try process.signal(signal, boot: try HostIdentity.boot())
+      try process.signal(signal, boot: try HostIdentity.bootID())
       return true
     }
   }

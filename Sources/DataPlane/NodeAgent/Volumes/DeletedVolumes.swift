@@ -26,7 +26,7 @@ struct DeletedVolumes: Sendable {
   func add(_ directory: String, named name: String, claim: String) throws(Errno) {
     let record = "\(Machine.wallTime().milliseconds) \(claim)"
     try Files.replace(directory + "/deleted", with: Bytes(record))
-    try Files.makeFolders(path)
+    try Files.makeDirectories(path)
     try locked { () throws(Errno) in
       // A restored backup can bring back a volume of the same name.
       try remove(name)
@@ -67,10 +67,10 @@ struct DeletedVolumes: Sendable {
 
   /// Removes volumes until the disk has enough space, or none if removing all would not be enough.
   /// The condition gets the disk, and a number of bytes to count as free.
-  func makeRoom(until isEnough: (FileSystemSpace, UInt64) -> Bool) throws(Errno) {
+  func freeSpace(until isEnough: (FileSystemSpace, UInt64) -> Bool) throws(Errno) {
     try removeOldest { _ throws(Errno) in
       let disk = try Files.space(path)
-      return !isEnough(disk, 0) && isEnough(disk, UInt64(DiskUse(of: [path]).bytes))
+      return !isEnough(disk, 0) && isEnough(disk, UInt64(DiskUsage(of: [path]).bytes))
     }
   }
 
@@ -85,19 +85,19 @@ struct DeletedVolumes: Sendable {
 
   private func move(_ source: String, to target: String) throws(Errno) {
     try Files.rename(source, to: target)
-    for moved in [target, source] { try Files.syncFolder(Files.folder(of: moved)) }
+    for moved in [target, source] { try Files.syncDirectory(Files.directory(of: moved)) }
   }
 
   private func remove(_ name: String) throws(Errno) {
     let directory = "\(path)/\(name)"
     guard Files.exists(directory) else { return }
     try Files.removeTree(directory + "/deleted")
-    try Files.syncFolder(directory)
+    try Files.syncDirectory(directory)
     try Mounts.removeTree(directory)
   }
 
   private func locked<Value>(_ body: () throws(Errno) -> Value) throws(Errno) -> Value {
-    let lock = try Files.open(path, [.read, .folder])
+    let lock = try Files.open(path, [.read, .directory])
     try lock.lock()
     defer { extendLifetime(lock) }
     return try body()

@@ -23,7 +23,7 @@ struct HostVolume {
     }
     if let group, let found {
       try trying(to: "change the group of \(host.path) to \(group)") { () throws(Errno) in
-        try share(found, with: group)
+        try applyGroup(found, with: group)
       }
     }
     try trying(to: "create \(link)") { () throws(Errno) in
@@ -35,8 +35,8 @@ struct HostVolume {
   private var expected: (kind: FileStatus.Kind, name: String)? {
     switch host.kind {
     case .unchecked: nil
-    case .folder, .folderOrNew: (.folder, "directory")
-    case .file, .fileOrNew: (.file, "file")
+    case .directory, .directoryOrCreate: (.directory, "directory")
+    case .file, .fileOrCreate: (.file, "file")
     case .socket: (.socket, "socket file")
     case .characterDevice: (.characterDevice, "character device")
     case .blockDevice: (.blockDevice, "block device")
@@ -46,33 +46,35 @@ struct HostVolume {
   private func create() throws(Errno) {
     switch host.kind {
     // containerd makes a folder for a path without a type, and manifests rely on that.
-    case .unchecked, .folderOrNew:
-      try Files.makeFolders(host.path, mode: 0o755)
+    case .unchecked, .directoryOrCreate:
+      try Files.makeDirectories(host.path, mode: 0o755)
       try Files.setMode(host.path, 0o755)
-    case .fileOrNew:
+    case .fileOrCreate:
       try Files.open(host.path, [.write, .create]).close()
       try Files.setMode(host.path, 0o644)
-    case .folder, .file, .socket, .characterDevice, .blockDevice: break
+    case .directory, .file, .socket, .characterDevice, .blockDevice: break
     }
   }
 
-  private func share(_ root: FileStatus, with group: UInt32) throws(Errno) {
+  private func applyGroup(_ root: FileStatus, with group: UInt32) throws(Errno) {
     guard let policy = host.groupChange else { return }
-    let folderBits = 0o770 | VolumeOwners.inheritsGroup
+    let directoryBits = 0o770 | VolumeOwners.setGroupIDBit
     func missingBits(_ status: FileStatus) -> UInt32 {
-      (status.kind == .folder ? folderBits : 0o660) & ~status.mode
+      (status.kind == .directory ? directoryBits : 0o660) & ~status.mode
     }
-    func isShared(_ status: FileStatus) -> Bool {
+    func hasGroupAccess(_ status: FileStatus) -> Bool {
       status.kind == .link || status.group == group && missingBits(status) == 0
     }
-    if policy == .onRootMismatch, isShared(root) { return }
+    if policy == .onRootMismatch, hasGroupAccess(root) { return }
     // The path itself may be a link of the administrator's, which is to be followed.
-    let folder = host.path + "/."
-    try DirectoryWalk.visit(folder) { entry throws(Errno) in
-      if !isShared(entry.status) { try entry.share(with: group, adding: missingBits(entry.status)) }
+    let directory = host.path + "/."
+    try DirectoryWalk.visit(directory) { entry throws(Errno) in
+      if !hasGroupAccess(entry.status) {
+        try entry.share(with: group, adding: missingBits(entry.status))
+      }
     }
     // The root comes last, since `onRootMismatch` takes it for a sign that all is done.
-    try Files.setOwner(folder, user: nil, group: group)
-    try Files.setMode(folder, root.mode | folderBits)
+    try Files.setOwner(directory, user: nil, group: group)
+    try Files.setMode(directory, root.mode | directoryBits)
   }
 }

@@ -23,7 +23,7 @@ struct LocalFileSystem {
   func mount(at target: String) throws(HostFailure) {
     if Mounts.isMountPoint(target) { return }
     try trying(to: "create \(target)") { () throws(Errno) in
-      try Files.makeFolders(target, mode: 0o711)
+      try Files.makeDirectories(target, mode: 0o711)
     }
     var arguments = ["--source", source, "--target", target]
     let options =

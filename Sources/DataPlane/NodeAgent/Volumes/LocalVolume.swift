@@ -24,40 +24,41 @@ struct LocalVolume {
   }
 
   /// Returns nil for a path of the host that is none of the node's volumes.
-  init?(serving path: String, of node: NodeDirectory) {
+  init?(atPath path: String, of node: NodeDirectory) {
     guard let name = path.split(byte: "/").dropLast(2).last else { return nil }
     self.init(String(name), of: node)
-    guard path == data, Files.exists(folder) else { return nil }
+    guard path == data, Files.exists(directory) else { return nil }
   }
 
-  private var folder: String { "\(node.volumesPath)/\(name)" }
-  var image: VolumeImage { .init(file: folder + "/image", mountPoint: folder + "/files") }
+  private var directory: String { "\(node.volumesPath)/\(name)" }
+  var image: VolumeImage { .init(file: directory + "/image", mountPoint: directory + "/files") }
   var data: String { image.mountPoint + "/data" }
-  private var sizeFile: String { folder + "/size" }
-  private var reasonFile: String { folder + "/unlimited" }
-  private var isPlainFolder: Bool { Files.exists(reasonFile) }
+  private var sizeFile: String { directory + "/size" }
+  private var reasonFile: String { directory + "/unlimited" }
+  private var isPlainDirectory: Bool { Files.exists(reasonFile) }
   /// A volume is made under this name, which no other can have, and so appears complete.
-  private var draft: LocalVolume { LocalVolume("." + name, of: node) }
+  private var staging: LocalVolume { LocalVolume("." + name, of: node) }
 
-  /// Without `keepsDeleted`, every deletion removes the data at once.
-  func carryOut(_ order: VolumeOrder, keepsDeleted: Bool = true) -> VolumeOutcome {
+  /// Without `retainsDeleted`, every deletion removes the data at once.
+  func execute(_ operation: DesiredVolumeState, retainsDeleted: Bool = true) -> VolumeOutcome {
     do throws(HostFailure) {
-      switch order {
-      case .make(let bytes):
-        let reason = bytes == VolumeOrder.unlimitedBytes ? "the PVC requests no size limit" : nil
-        if !Files.exists(folder) { try make(bytes: bytes, unlimitedReason: reason) }
-        return try keep(bytes: bytes)
-      case .keep(let bytes): return try keep(bytes: bytes)
+      switch operation {
+      case .create(let bytes):
+        let reason =
+          bytes == DesiredVolumeState.unlimitedBytes ? "the PVC requests no size limit" : nil
+        if !Files.exists(directory) { try create(bytes: bytes, unlimitedReason: reason) }
+        return try ensureReady(bytes: bytes)
+      case .retain(let bytes): return try ensureReady(bytes: bytes)
       case .recover(let bytes, let source, let claim):
-        if !Files.exists(folder) { try recover(source, claim: claim) }
-        return try keep(bytes: bytes)
-      case .softDelete(let claim) where keepsDeleted:
-        try draft.remove()
+        if !Files.exists(directory) { try recover(source, claim: claim) }
+        return try ensureReady(bytes: bytes)
+      case .softDelete(let claim) where retainsDeleted:
+        try staging.remove()
         try softDelete(claim: claim)
         return .deleted
       case .delete, .softDelete, .deleteIfEmpty:
-        try draft.remove()
-        if order == .deleteIfEmpty, try hasFiles() { return .deleted }
+        try staging.remove()
+        if operation == .deleteIfEmpty, try hasFiles() { return .deleted }
         try remove()
         return .deleted
       case .use, .release: return .failed("\(name) is not a CSI volume")
@@ -69,10 +70,10 @@ struct LocalVolume {
 
   /// Mounts the volume and keeps it mounted while `link` makes a pod one of its users. This needs
   /// no order, so pods find their data after a reboot although the store is away.
-  func lend(_ link: () throws(HostFailure) -> Void) throws(HostFailure) {
+  func withMounted(_ link: () throws(HostFailure) -> Void) throws(HostFailure) {
     let lock = try lock()
     defer { extendLifetime(lock) }
-    if !isPlainFolder {
+    if !isPlainDirectory {
       let wasMounted = image.isMounted
       try mount()
       do throws(HostFailure) {
@@ -88,7 +89,7 @@ struct LocalVolume {
 
   /// Returns the reason why the volume is a plain directory, or nil if it has its own file system.
   func unlimitedReason() throws(HostFailure) -> String? {
-    isPlainFolder ? try read(reasonFile) : nil
+    isPlainDirectory ? try read(reasonFile) : nil
   }
 
   /// Gives back the mount and the loop device, as a reboot would.
@@ -101,58 +102,58 @@ struct LocalVolume {
   /// Creates the volume. `populate` receives the directory that contains `data`. With
   /// `unlimitedReason`, the volume is a plain directory. With `replaces`, existing data is set
   /// aside once the new data is complete.
-  func make(
+  func create(
     bytes: Int64, unlimitedReason: String? = nil, replaces: Bool = false,
     populate: (String) throws(HostFailure) -> Void = { _ throws(HostFailure) in }
   ) throws(HostFailure) {
-    try draft.remove()
-    try draft.fill(bytes: bytes, unlimitedReason: unlimitedReason)
+    try staging.remove()
+    try staging.initialize(bytes: bytes, unlimitedReason: unlimitedReason)
     do throws(HostFailure) {
-      try populate(draft.image.mountPoint)
+      try populate(staging.image.mountPoint)
       if replaces { try setAside() }
     } catch {
-      try draft.remove()
+      try staging.remove()
       throw error
     }
-    try trying(to: "create \(folder)") { () throws(Errno) in
-      try Files.rename(draft.folder, to: folder)
-      try Files.syncFolder(node.volumesPath)
-      try Files.syncFolder(node.path)
+    try trying(to: "create \(directory)") { () throws(Errno) in
+      try Files.rename(staging.directory, to: directory)
+      try Files.syncDirectory(node.volumesPath)
+      try Files.syncDirectory(node.path)
     }
   }
 
-  private func fill(bytes: Int64, unlimitedReason: String?) throws(HostFailure) {
-    try makeDataFolder()
-    if let reason = unlimitedReason ?? VolumeImage.obstacle {
+  private func initialize(bytes: Int64, unlimitedReason: String?) throws(HostFailure) {
+    try makeDataDirectory()
+    if let reason = unlimitedReason ?? VolumeImage.unsupportedReason {
       return try write(reason, to: reasonFile)
     }
     // In a plain directory a write to a full disk fails at once, instead of being lost later.
-    if let refusal = try image.reserve(bytes: bytes) {
+    if let reason = try image.reserve(bytes: bytes) {
       try image.remove()
-      return try write(refusal, to: reasonFile)
+      return try write(reason, to: reasonFile)
     }
     try image.format(from: image.mountPoint)
-    try trying(to: "remove \(data)") { () throws(Errno) in try Files.removeFolder(data) }
+    try trying(to: "remove \(data)") { () throws(Errno) in try Files.removeDirectory(data) }
     do throws(HostFailure) {
       try image.mount()
     } catch {
       try image.remove()
-      try makeDataFolder()
+      try makeDataDirectory()
       return try write(error.message, to: reasonFile)
     }
     try write("\(bytes)", to: sizeFile)
   }
 
   /// The folder is open to every user of a pod. Those above it keep the host's users out.
-  private func makeDataFolder() throws(HostFailure) {
+  private func makeDataDirectory() throws(HostFailure) {
     try trying(to: "create \(data)") { () throws(Errno) in
-      try Files.makeFolders(data, mode: 0o700)
+      try Files.makeDirectories(data, mode: 0o700)
       try Files.setMode(data, 0o777)
     }
   }
 
   private func hasFiles() throws(HostFailure) -> Bool {
-    guard Files.exists(folder) else { return false }
+    guard Files.exists(directory) else { return false }
     let lock = try lock()
     defer { extendLifetime(lock) }
     if Files.exists(image.file) { try image.mount() }
@@ -162,29 +163,29 @@ struct LocalVolume {
 
   /// Moves the data to the `DeletedVolumes` under a new name, from which no claim can recover it.
   func setAside() throws(HostFailure) {
-    guard Files.exists(folder) else { return }
+    guard Files.exists(directory) else { return }
     let lock = try lock()
     defer { extendLifetime(lock) }
     guard try !isInUse() else { throw HostFailure("a pod on the node is using the volume") }
     try unmount()
-    try trying(to: "move \(folder)") { () throws(Errno) in
+    try trying(to: "move \(directory)") { () throws(Errno) in
       try DeletedVolumes(in: node.volumesPath)
-        .add(folder, named: "\(name).replaced-\(Machine.wallTime().milliseconds)", claim: "-")
+        .add(directory, named: "\(name).replaced-\(Machine.wallTime().milliseconds)", claim: "-")
     }
   }
 
   private func softDelete(claim: String) throws(HostFailure) {
-    guard Files.exists(folder) else { return }
+    guard Files.exists(directory) else { return }
     let lock = try lock()
     defer { extendLifetime(lock) }
     try unmount()
-    try trying(to: "delete \(folder)") { () throws(Errno) in
+    try trying(to: "delete \(directory)") { () throws(Errno) in
       do throws(Errno) {
-        try DeletedVolumes(in: node.volumesPath).add(folder, named: name, claim: claim)
+        try DeletedVolumes(in: node.volumesPath).add(directory, named: name, claim: claim)
       } catch {
         // On a full disk, the volume would be removed next anyway.
         guard error == .noSpace else { throw error }
-        try Mounts.removeTree(folder)
+        try Mounts.removeTree(directory)
       }
     }
   }
@@ -194,7 +195,7 @@ struct LocalVolume {
       throw HostFailure("waiting until the volume \(source) is deleted, to recover its data")
     }
     let isRecovered = try trying(to: "recover \(source)") { () throws(Errno) in
-      try DeletedVolumes(in: node.volumesPath).recover(source, claim: claim, to: folder)
+      try DeletedVolumes(in: node.volumesPath).recover(source, claim: claim, to: directory)
     }
     guard isRecovered else {
       throw HostFailure(
@@ -205,34 +206,34 @@ struct LocalVolume {
   }
 
   private func remove() throws(HostFailure) {
-    guard Files.exists(folder) else { return }
+    guard Files.exists(directory) else { return }
     let lock = try lock()
     defer { extendLifetime(lock) }
     try unmount()
-    try trying(to: "remove \(folder)") { () throws(Errno) in
-      try Mounts.removeTree(folder)
-      try Files.syncFolder(node.volumesPath)
+    try trying(to: "remove \(directory)") { () throws(Errno) in
+      try Mounts.removeTree(directory)
+      try Files.syncDirectory(node.volumesPath)
     }
   }
 
   // MARK: - Keeping
 
-  private func keep(bytes: Int64) throws(HostFailure) -> VolumeOutcome {
-    guard isPlainFolder || Files.exists(image.file) else {
+  private func ensureReady(bytes: Int64) throws(HostFailure) -> VolumeOutcome {
+    guard isPlainDirectory || Files.exists(image.file) else {
       throw HostFailure(
-        "the volume data in \(folder) is missing: restore that directory, or delete the "
+        "the volume data in \(directory) is missing: restore that directory, or delete the "
           + "PersistentVolumeClaim; if the PVC was moved after a backup that was then restored, "
           + "run 'keelson hosts move-claim' again")
     }
-    if isPlainFolder { return .ready(path: data, unlimitedBecause: try read(reasonFile)) }
+    if isPlainDirectory { return .ready(path: data, unlimitedReason: try read(reasonFile)) }
     let lock = try lock()
     defer { extendLifetime(lock) }
     let wasMounted = image.isMounted
     try mount()
-    var refusal = try image.protectWrites()
-    if refusal == nil { refusal = try image.reserve(bytes: bytes) }
-    if let refusal {
-      throw HostFailure("\(refusal); free disk space on the node, or move the data to a new PVC")
+    var reason = try image.protectWrites()
+    if reason == nil { reason = try image.reserve(bytes: bytes) }
+    if let reason {
+      throw HostFailure("\(reason); free disk space on the node, or move the data to a new PVC")
     }
     return try grow(wasMounted: wasMounted) ? .ready(path: data) : .awaitsRestart
   }
@@ -278,7 +279,7 @@ struct LocalVolume {
   /// A pod that has ended does not count, since its successor may come before it is cleared away.
   private func isInUse() throws(HostFailure) -> Bool {
     try node.pods().filter { VolumeDirectories($0).hostPaths.contains(data) }.contains { pod in
-      (try? pod.orders()?.isReleased != true) ?? true
+      (try? pod.readDesiredState()?.isReleased != true) ?? true
     }
   }
 
@@ -286,8 +287,8 @@ struct LocalVolume {
 
   /// Orders and pods are served by different threads.
   private func lock() throws(HostFailure) -> FileDescriptor {
-    try trying(to: "lock \(folder)") { () throws(Errno) in
-      let descriptor = try Files.open(folder, [.read, .folder])
+    try trying(to: "lock \(directory)") { () throws(Errno) in
+      let descriptor = try Files.open(directory, [.read, .directory])
       try descriptor.lock()
       return descriptor
     }

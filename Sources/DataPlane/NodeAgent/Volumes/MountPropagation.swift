@@ -5,15 +5,15 @@ import NodeAgentCore
 /// Mounts pass between host and container only below a shared mount (mount_namespaces(7)).
 extension BindMount.Propagation {
   /// Makes a folder of the pod's own a shared mount, where this propagation needs one.
-  func enable(at folder: String) throws(HostFailure) {
+  func enable(at directory: String) throws(HostFailure) {
     if self == .isolated { return }
-    try trying(to: "make \(folder) a shared mount") { () throws(Errno) in
-      if !Mounts.isMountPoint(folder) {
-        try Mounts.mount(folder, at: folder, .bind)
+    try trying(to: "make \(directory) a shared mount") { () throws(Errno) in
+      if !Mounts.isMountPoint(directory) {
+        try Mounts.mount(directory, at: directory, .bind)
         // As a peer of the disk's mount it would leave a hidden copy of every mount below it.
-        try Mounts.mount("", at: folder, .makePrivate)
+        try Mounts.mount("", at: directory, .makePrivate)
       }
-      try Mounts.mount("", at: folder, .makeShared)
+      try Mounts.mount("", at: directory, .makeShared)
     }
   }
 
@@ -37,7 +37,7 @@ extension BindMount.Propagation {
         line.split { $0 == " " || $0 == "\t" }
       }
     }
-    let file = try Files.locate(path, in: try Files.open("/", [.read, .folder]), .asRoot)
+    let file = try Files.locate(path, in: try Files.open("/", [.read, .directory]), .asRoot)
     let id = try rows("fdinfo/\(file.rawValue)").first { $0.first == "mnt_id:" }?.last
     try file.close()
     let fields = try rows("mountinfo").first { $0.first == id } ?? []

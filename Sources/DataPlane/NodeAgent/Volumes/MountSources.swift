@@ -10,24 +10,26 @@ struct MountSources {
   /// The folder of the pod's volumes.
   let volumes: String
   /// The folder in which this container's subPaths are bound.
-  let pins: String
+  let bindDirectory: String
   let users: Sandbox.UserNamespace?
   let kubelet: KubeletDirectory
 
   func prepare(_ mounts: [VolumeMount]) throws(HostFailure) -> [BindMount] {
-    try trying(to: "remove \(pins)") { () throws(Errno) in try Mounts.removeTree(pins) }
+    try trying(to: "remove \(bindDirectory)") { () throws(Errno) in
+      try Mounts.removeTree(bindDirectory)
+    }
     let binds = try mounts.enumerated().map { index, mount throws(HostFailure) in
-      var source = try source(of: mount, pin: "\(pins)/\(index)")
+      var source = try source(of: mount, bindPath: "\(bindDirectory)/\(index)")
       if let users, try hostPath(of: mount) != nil {
-        source = try shift(source, of: mount, into: users, at: "\(pins)/\(index)-shifted")
+        source = try idMap(source, of: mount, into: users, at: "\(bindDirectory)/\(index)-shifted")
       }
       var bind = BindMount(source: source, target: mount.target, access: mount.access)
       bind.propagation = mount.propagation
       return bind
     }
     for inner in binds {
-      let around = binds.indices.filter { inner.target.hasPrefix(bytes: binds[$0].target + "/") }
-      guard let outer = around.max(by: { binds[$0].target.count < binds[$1].target.count }),
+      let enclosing = binds.indices.filter { inner.target.hasPrefix(bytes: binds[$0].target + "/") }
+      guard let outer = enclosing.max(by: { binds[$0].target.count < binds[$1].target.count }),
         binds[outer].access != .writable, try hostPath(of: mounts[outer]) == nil
       else { continue }
       try makeMountPoint(for: inner, in: binds[outer])
@@ -35,7 +37,7 @@ struct MountSources {
     return binds
   }
 
-  private func source(of mount: VolumeMount, pin: String) throws(HostFailure) -> String {
+  private func source(of mount: VolumeMount, bindPath: String) throws(HostFailure) -> String {
     let host = try hostPath(of: mount)
     let root = host ?? "\(volumes)/\(mount.volume)"
     if host == nil {
@@ -49,10 +51,10 @@ struct MountSources {
       let found = try Self.locate(mount.subPath, in: root, creates: mount.createsSubPath)
       // The copies of other pods' mounts would keep them from being removed.
       if volumes.hasPrefix(bytes: try Files.linkTarget(found.procPath) + "/") { throw .busy }
-      try makePin(pin, isFolder: found.status().kind == .folder)
-      try Mounts.mount(found.procPath, at: pin, [.bind, .recursive])
+      try createBindTarget(bindPath, isDirectory: found.status().kind == .directory)
+      try Mounts.mount(found.procPath, at: bindPath, [.bind, .recursive])
       try found.close()
-      return pin
+      return bindPath
     } catch {
       let reasons: [Errno: String] = [
         .crossesDevices: "a symbolic link points outside the volume",
@@ -65,29 +67,29 @@ struct MountSources {
     }
   }
 
-  private func makePin(_ pin: String, isFolder: Bool) throws(Errno) {
-    try Files.makeFolders(pins, mode: 0o711)
-    if isFolder {
-      try Files.makeFolder(pin)
+  private func createBindTarget(_ bindPath: String, isDirectory: Bool) throws(Errno) {
+    try Files.makeDirectories(bindDirectory, mode: 0o711)
+    if isDirectory {
+      try Files.makeDirectory(bindPath)
     } else {
-      try Files.open(pin, [.write, .create]).close()
+      try Files.open(bindPath, [.write, .create]).close()
     }
   }
 
   /// Returns an ID-mapped mount of a path of the host. Without it, all files would belong to
   /// `nobody` in the pod's user namespace.
-  private func shift(
-    _ source: String, of mount: VolumeMount, into users: Sandbox.UserNamespace, at pin: String
+  private func idMap(
+    _ source: String, of mount: VolumeMount, into users: Sandbox.UserNamespace, at bindPath: String
   ) throws(HostFailure) -> String {
     guard mount.propagation == .isolated else {
       throw HostFailure(
         "volume \"\(mount.volume)\": mountPropagation is not supported when hostUsers is false")
     }
     do throws(Errno) {
-      try makePin(pin, isFolder: Files.status(source).kind == .folder)
+      try createBindTarget(bindPath, isDirectory: Files.status(source).kind == .directory)
       try Mounts.bind(
-        source, at: pin, shiftedInto: Files.open(users.path, .read), isReadOnly: false)
-      return pin
+        source, at: bindPath, idMappedTo: Files.open(users.path, .read), isReadOnly: false)
+      return bindPath
     } catch {
       let reason =
         error == .invalid ? "its file system does not support ID-mapped mounts" : "\(error)"
@@ -97,9 +99,10 @@ struct MountSources {
 
   /// Nil for a volume that lies in the pod's folder.
   private func hostPath(of mount: VolumeMount) throws(HostFailure) -> String? {
-    let place = "\(volumes)/\(mount.volume)"
-    return try trying(to: "find the volume \(place)") { () throws(Errno) in
-      try Files.status(place, followLinks: false).kind == .link ? Files.linkTarget(place) : nil
+    let volumePath = "\(volumes)/\(mount.volume)"
+    return try trying(to: "find the volume \(volumePath)") { () throws(Errno) in
+      try Files.status(volumePath, followLinks: false).kind == .link
+        ? Files.linkTarget(volumePath) : nil
     }
   }
 
@@ -107,11 +110,11 @@ struct MountSources {
   private func makeMountPoint(for inner: BindMount, in outer: BindMount) throws(HostFailure) {
     try trying(to: "create a mount point for \(inner.target)") { () throws(Errno) in
       var parts = VolumePath.parts(inner.target).dropFirst(VolumePath.parts(outer.target).count)
-      let file = try Files.status(inner.source).kind == .folder ? nil : parts.popLast()
-      let folder = try Self.locate(parts.joined(separator: "/"), in: outer.source)
+      let file = try Files.status(inner.source).kind == .directory ? nil : parts.popLast()
+      let directory = try Self.locate(parts.joined(separator: "/"), in: outer.source)
       guard let file else { return }
-      try unless(.exists) { () throws(Errno) in
-        try Files.open(file, in: folder, [.write, .create, .exclusive]).close()
+      try ignoringErrno(.exists) { () throws(Errno) in
+        try Files.open(file, in: directory, [.write, .create, .exclusive]).close()
       }
     }
   }
@@ -120,8 +123,8 @@ struct MountSources {
   private static func locate(_ path: String, in volume: String, creates: Bool = true) throws(Errno)
     -> FileDescriptor
   {
-    let root = try Files.open(volume, [.read, .folder])
-    let model = try root.status()
+    let root = try Files.open(volume, [.read, .directory])
+    let rootStatus = try root.status()
     var found = try root.duplicate()
     var walked = "."
     for part in VolumePath.parts(path) {
@@ -133,12 +136,12 @@ struct MountSources {
         found = try Files.locate(walked, in: root, .beneath)
       } catch .notFound where creates {
         // Another pod with this volume may be faster.
-        try unless(.exists) { () throws(Errno) in
-          try Files.makeFolder(part, in: found, mode: model.mode)
+        try ignoringErrno(.exists) { () throws(Errno) in
+          try Files.makeDirectory(part, in: found, mode: rootStatus.mode)
         }
-        found = try Files.open(part, in: found, [.read, .folder, .noFollow])
-        try Files.setOwner(found.procPath + "/.", user: model.owner, group: model.group)
-        try Files.setMode(found.procPath, model.mode)
+        found = try Files.open(part, in: found, [.read, .directory, .noFollow])
+        try Files.setOwner(found.procPath + "/.", user: rootStatus.owner, group: rootStatus.group)
+        try Files.setMode(found.procPath, rootStatus.mode)
       }
     }
     return found
@@ -150,7 +153,7 @@ struct MountSources {
     -> String
   {
     let base = try Files.linkTarget(volume.procPath)
-    let host = try Files.open("/", [.read, .folder])
+    let host = try Files.open("/", [.read, .directory])
     let target: String
     do throws(Errno) {
       let file = try Files.locate("\(base)/\(path)", in: host, .asRoot)

@@ -25,64 +25,66 @@ struct ProjectedDirectory {
   func ensure(_ files: [ExactString: VolumeContents.File]) throws(Errno) {
     let link = "\(path)/\(Self.current)"
     var version = try Self.version(at: path)
-    if try !holds(files, in: "\(path)/\(version)") {
+    if try !matches(files, in: "\(path)/\(version)") {
       version = "..\((Int(version.dropFirst(2)) ?? 0) &+ 1)"
       try write(files, to: "\(path)/\(version)")
-      let draft = link + "_tmp"
-      try Files.removeTree(draft)
-      try Files.makeLink(draft, to: version)
-      try Files.rename(draft, to: link)
+      let temporaryLink = link + "_tmp"
+      try Files.removeTree(temporaryLink)
+      try Files.makeLink(temporaryLink, to: version)
+      try Files.rename(temporaryLink, to: link)
     }
-    try show(
+    try linkEntries(
       Set(files.keys.compactMap { VolumePath.parts($0.string).first.map { ExactString($0) } }),
       of: version)
   }
 
-  private func holds(
-    _ files: [ExactString: VolumeContents.File], in folder: String
+  private func matches(
+    _ files: [ExactString: VolumeContents.File], in directory: String
   ) throws(Errno) -> Bool {
-    guard Files.exists(folder) else { return false }
+    guard Files.exists(directory) else { return false }
     for (name, file) in files {
-      let place = "\(folder)/\(name.string)"
-      guard Files.exists(place) else { return false }
-      let status = try Files.status(place)
+      let entryPath = "\(directory)/\(name.string)"
+      guard Files.exists(entryPath) else { return false }
+      let status = try Files.status(entryPath)
       guard status.kind == .file, status.mode == file.mode, status.group == owners.group,
-        status.owner == owners.root + file.owner, try Files.read(place) == file.bytes
+        status.owner == owners.root + file.owner, try Files.read(entryPath) == file.bytes
       else { return false }
     }
     var count = 0
-    try DirectoryWalk.visit(folder) { if $0.status.kind == .file { count += 1 } }
+    try DirectoryWalk.visit(directory) { if $0.status.kind == .file { count += 1 } }
     return count == files.count
   }
 
-  private func write(_ files: [ExactString: VolumeContents.File], to folder: String) throws(Errno) {
-    try Files.removeTree(folder)
-    try owners.makeFolder(folder, mode: 0o755)
+  private func write(_ files: [ExactString: VolumeContents.File], to directory: String)
+    throws(Errno)
+  {
+    try Files.removeTree(directory)
+    try owners.makeDirectory(directory, mode: 0o755)
     for (name, file) in files {
-      var above = folder
+      var parent = directory
       for part in VolumePath.parts(name.string).dropLast() {
-        above += "/" + part
-        try owners.makeFolder(above, mode: 0o755)
+        parent += "/" + part
+        try owners.makeDirectory(parent, mode: 0o755)
       }
-      let place = "\(folder)/\(name.string)"
-      try Files.open(place, [.write, .create, .exclusive]).write(file.bytes)
-      try Files.setOwner(place, user: owners.root + file.owner, group: owners.group)
-      try Files.setMode(place, file.mode)
+      let entryPath = "\(directory)/\(name.string)"
+      try Files.open(entryPath, [.write, .create, .exclusive]).write(file.bytes)
+      try Files.setOwner(entryPath, user: owners.root + file.owner, group: owners.group)
+      try Files.setMode(entryPath, file.mode)
     }
   }
 
   /// Links the names at the top of a version, and removes other versions and their links.
-  private func show(_ names: Set<ExactString>, of version: String) throws(Errno) {
+  private func linkEntries(_ names: Set<ExactString>, of version: String) throws(Errno) {
     let present = Set(try Files.list(path).map { ExactString($0) })
     for name in names.subtracting(present).map(\.string) {
       try Files.makeLink("\(path)/\(name)", to: "\(Self.current)/\(name)")
     }
     for name in present.subtracting(names).map(\.string)
     where name != Self.current && name != version {
-      let place = "\(path)/\(name)"
+      let entryPath = "\(path)/\(name)"
       // Anything else is a container's subPath or mount point.
-      let isLink = try Files.status(place, followLinks: false).kind == .link
-      if isLink || name.hasPrefix(bytes: "..") { try Files.removeTree(place) }
+      let isLink = try Files.status(entryPath, followLinks: false).kind == .link
+      if isLink || name.hasPrefix(bytes: "..") { try Files.removeTree(entryPath) }
     }
   }
 }

@@ -21,7 +21,7 @@ struct VolumeDirectories: Sendable {
     let owners = try VolumeOwners(of: contents, in: sandbox.users)
     try trying(to: "create \(path)") { () throws(Errno) in
       // Closed to the host's users, since the volumes in it are open to all.
-      try Files.makeFolders(path, mode: 0o700)
+      try Files.makeDirectories(path, mode: 0o700)
       guard sandbox.users != nil, try Files.status(path).owner != owners.root else { return }
       try Files.setOwner(path, user: owners.root, group: nil)
     }
@@ -37,37 +37,41 @@ struct VolumeDirectories: Sendable {
   private func ensure(
     _ backing: VolumeContents.Backing, named name: String, _ owners: VolumeOwners, group: UInt32?
   ) throws(HostFailure) {
-    let place = "\(path)/\(name)"
+    let volumePath = "\(path)/\(name)"
     switch backing {
-    case .disk: try ensureFolder(at: place, owners)
-    case .memory(let bytesMax): try ensureMemory(at: place, bytesMax: bytesMax, owners)
+    case .disk: try ensureDirectory(at: volumePath, owners)
+    case .memory(let bytesMax): try ensureMemory(at: volumePath, bytesMax: bytesMax, owners)
     case .hugePages(let pageBytes, let bytesMax):
-      try ensureHugePages(at: place, pageBytes: pageBytes, bytesMax: bytesMax, owners)
+      try ensureHugePages(at: volumePath, pageBytes: pageBytes, bytesMax: bytesMax, owners)
     case .host(let host): try ensure(host, named: name, group: group)
     case .image(let layers):
-      if Mounts.isMountPoint(place) { return }
+      if Mounts.isMountPoint(volumePath) { return }
       let overlay = "\(path)/.mounts/\(name)"
       try trying(to: "remove \(overlay)") { () throws(Errno) in try Mounts.removeTree(overlay) }
-      try ContainerRoot(path: place, bundle: overlay).mount(layers: layers, users: owners.users)
+      try ContainerRoot(path: volumePath, bundle: overlay).mount(
+        layers: layers, users: owners.users)
     case .external: break
     case .files(let files):
-      try ensureMemory(at: place, bytesMax: nil, owners)
-      try trying(to: "write the files of \(place)") { () throws(Errno) in
-        try ProjectedDirectory(path: place, owners: owners).ensure(files)
+      try ensureMemory(at: volumePath, bytesMax: nil, owners)
+      try trying(to: "write the files of \(volumePath)") { () throws(Errno) in
+        try ProjectedDirectory(path: volumePath, owners: owners).ensure(files)
       }
     }
   }
 
-  private func ensure(_ given: HostPath, named name: String, group: UInt32?) throws(HostFailure) {
-    let node = NodeDirectory(holding: pod)
-    var host = given
+  private func ensure(_ requested: HostPath, named name: String, group: UInt32?) throws(HostFailure)
+  {
+    let node = NodeDirectory(containing: pod)
+    var host = requested
     host.path = KubeletDirectory(of: node).onHost(host.path)
-    if let local = LocalVolume(serving: host.path, of: node) {
+    if let local = LocalVolume(atPath: host.path, of: node) {
       guard host.fileSystem?.options.isEmpty != false else {
         throw HostFailure(
           "mountOptions are not supported for a volume that Keelson has provisioned")
       }
-      return try local.lend { () throws(HostFailure) in try link([name], to: host, group: group) }
+      return try local.withMounted { () throws(HostFailure) in
+        try link([name], to: host, group: group)
+      }
     }
     if let fileSystem = LocalFileSystem(host) {
       host.path = "\(node.resolved.podsPath)/\(pod.uid)/volumes/.mounts/\(name)"
@@ -79,47 +83,48 @@ struct VolumeDirectories: Sendable {
   /// Makes volumes refer to a path of the host. The group is not shifted for a user namespace,
   /// because such a pod gets an ID-mapped mount.
   func link(_ names: [String], to host: HostPath, group: UInt32?) throws(HostFailure) {
-    try trying(to: "create \(path)") { () throws(Errno) in try Files.makeFolders(path, mode: 0o700)
+    try trying(to: "create \(path)") { () throws(Errno) in
+      try Files.makeDirectories(path, mode: 0o700)
     }
     for name in names { try HostVolume(host).ensure(linkedAt: "\(path)/\(name)", group: group) }
   }
 
   private func ensureHugePages(
-    at place: String, pageBytes: Int64, bytesMax: Int64?, _ owners: VolumeOwners
+    at volumePath: String, pageBytes: Int64, bytesMax: Int64?, _ owners: VolumeOwners
   ) throws(HostFailure) {
-    if Mounts.isMountPoint(place) { return }
+    if Mounts.isMountPoint(volumePath) { return }
     let size = bytesMax.map { ",size=\($0)" } ?? ""
     let options = "pagesize=\(pageBytes),mode=1777,uid=\(owners.root),gid=\(owners.group)\(size)"
-    try trying(to: "mount a hugetlbfs at \(place)") { () throws(Errno) in
-      try Files.makeFolders(place)
-      try Mounts.mount("hugetlbfs", at: place, type: "hugetlbfs", options: options)
+    try trying(to: "mount a hugetlbfs at \(volumePath)") { () throws(Errno) in
+      try Files.makeDirectories(volumePath)
+      try Mounts.mount("hugetlbfs", at: volumePath, type: "hugetlbfs", options: options)
     }
   }
 
-  private func ensureFolder(at place: String, _ owners: VolumeOwners) throws(HostFailure) {
-    if Files.exists(place) { return }
+  private func ensureDirectory(at volumePath: String, _ owners: VolumeOwners) throws(HostFailure) {
+    if Files.exists(volumePath) { return }
     // It appears complete, so that a mode which a container has chosen is never set back.
-    let draft = path + "/.new"
-    try trying(to: "create \(place)") { () throws(Errno) in
-      try owners.makeFolder(draft, mode: 0o777)
-      try Files.rename(draft, to: place)
+    let temporaryPath = path + "/.new"
+    try trying(to: "create \(volumePath)") { () throws(Errno) in
+      try owners.makeDirectory(temporaryPath, mode: 0o777)
+      try Files.rename(temporaryPath, to: volumePath)
     }
   }
 
   private func ensureMemory(
-    at place: String, bytesMax: Int64?, _ owners: VolumeOwners
+    at volumePath: String, bytesMax: Int64?, _ owners: VolumeOwners
   ) throws(HostFailure) {
-    if Mounts.isMountPoint(place) { return }
-    let mode = String(owners.folderMode(0o1777), radix: 8)
+    if Mounts.isMountPoint(volumePath) { return }
+    let mode = String(owners.directoryMode(0o1777), radix: 8)
     let size = bytesMax.map { ",size=\($0)" } ?? ""
     let options = "mode=\(mode),uid=\(owners.root),gid=\(owners.group)\(size)"
-    try trying(to: "mount a tmpfs at \(place)") { () throws(Errno) in
-      try Files.makeFolders(place)
+    try trying(to: "mount a tmpfs at \(volumePath)") { () throws(Errno) in
+      try Files.makeDirectories(volumePath)
       do throws(Errno) {
-        try Mounts.mount("tmpfs", at: place, type: "tmpfs", options: options + ",noswap")
+        try Mounts.mount("tmpfs", at: volumePath, type: "tmpfs", options: options + ",noswap")
       } catch .invalid {
         // Linux knows that option since 6.4.
-        try Mounts.mount("tmpfs", at: place, type: "tmpfs", options: options)
+        try Mounts.mount("tmpfs", at: volumePath, type: "tmpfs", options: options)
       }
     }
   }
@@ -128,7 +133,7 @@ struct VolumeDirectories: Sendable {
   var hostPaths: [String] {
     // The pod may have no volumes yet, or they are being removed.
     (try? Files.list(path).compactMap { name in
-      try unless(.invalid) { () throws(Errno) in try Files.linkTarget("\(path)/\(name)") }
+      try ignoringErrno(.invalid) { () throws(Errno) in try Files.linkTarget("\(path)/\(name)") }
     }) ?? []
   }
 
@@ -137,13 +142,15 @@ struct VolumeDirectories: Sendable {
   func release(hostPath: String) throws(HostFailure) {
     guard hostPaths.contains(hostPath) else { return }
     do {
-      for spec in try pod.orders()?.containers.map(\.spec) ?? [] {
+      for spec in try pod.readDesiredState()?.containers.map(\.spec) ?? [] {
         let sources = try (spec.oci?.mounts ?? []).map { mount in
-          try unless(.invalid) { () throws(Errno) in try Files.linkTarget("\(path)/\(mount.volume)")
+          try ignoringErrno(.invalid) { () throws(Errno) in
+            try Files.linkTarget("\(path)/\(mount.volume)")
           }
         }
         guard sources.contains(hostPath) else { continue }
-        try pod.record()?[spec.name]?.running?.process.signal(.kill, boot: HostIdentity.boot())
+        try pod.readObservedState()?[spec.name]?.running?.process.signal(
+          .kill, boot: HostIdentity.bootID())
         try Mounts.removeTree("\(path)/.subpaths/\(spec.name)")
       }
     } catch {
@@ -159,14 +166,14 @@ struct VolumeDirectories: Sendable {
     throws(HostFailure) -> [BindMount]
   {
     try MountSources(
-      volumes: path, pins: "\(path)/.subpaths/\(container)", users: users,
-      kubelet: KubeletDirectory(of: NodeDirectory(holding: pod))
+      volumes: path, bindDirectory: "\(path)/.subpaths/\(container)", users: users,
+      kubelet: KubeletDirectory(of: NodeDirectory(containing: pod))
     ).prepare(mounts)
   }
 
   /// Returns the device files for a container's block volumes.
   func deviceNodes(_ volumes: [VolumeMount]) -> [ContainerEdits.DeviceNode] {
-    let directory = "\(NodeDirectory(holding: pod).resolved.podsPath)/\(pod.uid)/volumes"
+    let directory = "\(NodeDirectory(containing: pod).resolved.podsPath)/\(pod.uid)/volumes"
     return volumes.map {
       ContainerEdits.DeviceNode(
         path: $0.target, hostPath: "\(directory)/\($0.volume)",
@@ -175,12 +182,12 @@ struct VolumeDirectories: Sendable {
   }
 
   /// The message with which the pod is to be evicted; nil while it is within its limits.
-  func excess(over limits: StorageLimits) -> String? {
-    limits.excess { consumer in
+  func limitViolation(over limits: EphemeralStorageLimits) -> String? {
+    limits.violation { consumer in
       switch consumer {
-      case .volume(let name): DiskUse(of: ["\(path)/\(name)"]).bytes
-      case .container(let name): DiskUse(ofContainer: name, in: pod).bytes
-      case .sandbox: DiskUse(of: [PodSandbox(pod).path]).bytes
+      case .volume(let name): DiskUsage(of: ["\(path)/\(name)"]).bytes
+      case .container(let name): DiskUsage(ofContainer: name, in: pod).bytes
+      case .sandbox: DiskUsage(of: [PodSandbox(pod).path]).bytes
       }
     }
   }

@@ -13,32 +13,32 @@ extension VolumeImage {
   func reserve(bytes: Int64) throws(HostFailure) -> String? {
     try trying(to: "reserve space for \(file)") { () throws(Errno) -> String? in
       // Concurrent reservations would both count the same free space.
-      let volumesPath = Files.folder(of: Files.folder(of: file))
-      let volumes = try Files.open(volumesPath, [.read, .folder])
+      let volumesPath = Files.directory(of: Files.directory(of: file))
+      let volumes = try Files.open(volumesPath, [.read, .directory])
       try volumes.lock()
       defer { extendLifetime(volumes) }
       let image = try Files.open(file, [.write, .create])
       let before = try image.status()
       let size = max(before.size, UInt64(clamping: bytes))
       let missing = size - min(size, before.allocatedBytes)
-      let refusal = "cannot reserve \(size >> 20) MiB on the node's disk: "
+      let reason = "cannot reserve \(size >> 20) MiB on the node's disk: "
       let disk = try Files.space(file)
       if Self.copyOnWrite.contains(disk.fileSystem) {
-        return refusal + "the file system is copy-on-write"
+        return reason + "the file system is copy-on-write"
       }
       if missing == 0, size == before.size { return nil }
-      try DeletedVolumes(in: volumesPath).makeRoom {
+      try DeletedVolumes(in: volumesPath).freeSpace {
         SpaceReservation($0, freeing: $1).bytesMax >= missing
       }
       guard missing <= SpaceReservation(try Files.space(file)).bytesMax else {
-        return refusal + "the disk would be almost full"
+        return reason + "the disk would be almost full"
       }
       do throws(Errno) {
         try image.allocate(from: 0, count: size)
         try image.sync()
       } catch {
         try image.truncate(to: before.size)
-        return refusal + "\(error)"
+        return reason + "\(error)"
       }
       return nil
     }
@@ -59,15 +59,15 @@ extension VolumeImage {
     let (status, disk) = try trying(to: "inspect \(file)") { () throws(Errno) in
       (try Files.status(file), try Files.space(file))
     }
-    let refusal = try reserve(bytes: 0)
-    if refusal == nil, status.allocatedBytes >= status.size { return nil }
-    let isAtRisk = refusal != nil && SpaceReservation(disk).isLow
+    let reason = try reserve(bytes: 0)
+    if reason == nil, status.allocatedBytes >= status.size { return nil }
+    let isAtRisk = reason != nil && SpaceReservation(disk).isLow
     try trying(to: "remount \(mountPoint)") { () throws(Errno) in
       try Mounts.mount(
         "", at: mountPoint, [.remount, .noDevices, isAtRisk ? Self.synchronous : []],
-        options: (refusal == nil ? "nodiscard" : "discard") + ",errors=remount-ro")
+        options: (reason == nil ? "nodiscard" : "discard") + ",errors=remount-ro")
     }
-    return refusal
+    return reason
   }
 }
 

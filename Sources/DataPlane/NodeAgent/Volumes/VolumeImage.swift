@@ -13,7 +13,7 @@ struct VolumeImage {
   private static let checkBytesMin = 16 << 20
 
   /// Says why this host cannot make images; nil where it may be able to.
-  static var obstacle: String? {
+  static var unsupportedReason: String? {
     do throws(HostFailure) {
       _ = try (VolumeProgram("mke2fs"), VolumeProgram("mount"))
       return nil
@@ -34,18 +34,18 @@ struct VolumeImage {
     }
   }
 
-  /// Creates the file system in the reserved file, with the files of `model` in it.
-  func format(from model: String) throws(HostFailure) {
+  /// Creates the file system in the reserved file, with the files of `template` in it.
+  func format(from template: String) throws(HostFailure) {
     // `default` gives a small volume the layout of the large one that it may become. Tables and
     // journal need no zeroing, since unwritten blocks read as zeros.
     try Self.run(
-      "mke2fs", "-q", "-F", "-t", "ext4", "-T", "default", "-m", "0", "-d", model, "-E",
+      "mke2fs", "-q", "-F", "-t", "ext4", "-T", "default", "-m", "0", "-d", template, "-E",
       "nodiscard,lazy_itable_init=1,lazy_journal_init=1", file)
     try fillHoles()
   }
 
   /// Makes the file at least so long. The file system in it stays as it is.
-  private func lengthen(to bytes: Int64) throws(HostFailure) {
+  private func extend(to bytes: Int64) throws(HostFailure) {
     try trying(to: "resize \(file) to \(bytes) bytes") { () throws(Errno) in
       let image = try Files.open(file, [.write, .create])
       guard try image.status().size < bytes else { return }
@@ -58,7 +58,9 @@ struct VolumeImage {
   /// corrupt it, and has the kernel free the device with its last mount.
   func mount() throws(HostFailure) {
     if isMounted { return }
-    try trying(to: "create \(mountPoint)") { () throws(Errno) in try Files.makeFolders(mountPoint) }
+    try trying(to: "create \(mountPoint)") { () throws(Errno) in
+      try Files.makeDirectories(mountPoint)
+    }
     // A loop device means that the file system is still mounted in some namespace.
     if try loopDevice() == nil { try check() }
     // `discard` would release the reserved space.
@@ -88,7 +90,7 @@ struct VolumeImage {
     try trying(to: "unmount \(mountPoint)") { () throws(Errno) in
       try Mounts.detach(mountPoint)
       // This also ends the copies of the mount in other namespaces.
-      try Files.removeFolder(mountPoint)
+      try Files.removeDirectory(mountPoint)
     }
   }
 
@@ -107,16 +109,16 @@ struct VolumeImage {
     guard try loopDevice() == nil else { return false }
     let copy = VolumeImage(file: file + ".grown", mountPoint: mountPoint)
     try copy.remove()
-    try checkRoomForCopy(of: usedBytes)
+    try checkSpaceForCopy(of: usedBytes)
     do throws(HostFailure) {
       try Self.run("e2image", "-ra", file, copy.file)
-      try copy.lengthen(to: bytes)
+      try copy.extend(to: bytes)
       let check = try Self.attempt("e2fsck", ["-fp", copy.file])
       // With 1 it says that it has corrected something.
-      guard check.exit.shellCode <= 1 else { throw HostFailure("e2fsck: \(check.complaint)") }
+      guard check.exit.shellCode <= 1 else { throw HostFailure("e2fsck: \(check.errorSummary)") }
       try Self.run("resize2fs", copy.file)
       // resize2fs cuts off what is less than a block.
-      try copy.lengthen(to: bytes)
+      try copy.extend(to: bytes)
     } catch {
       try copy.remove()
       throw error
@@ -124,7 +126,7 @@ struct VolumeImage {
     try trying(to: "replace \(file)") { () throws(Errno) in
       try Files.open(copy.file, .write).sync()
       try Files.rename(copy.file, to: file)
-      try Files.syncFolder(Files.folder(of: file))
+      try Files.syncDirectory(Files.directory(of: file))
     }
     try fillHoles()
     return true
@@ -132,7 +134,7 @@ struct VolumeImage {
 
   /// A copy that filled the disk would have pods evicted and make the writes to other volumes fail,
   /// at every try. So a twentieth of the disk must stay free.
-  private func checkRoomForCopy(of used: UInt64) throws(HostFailure) {
+  private func checkSpaceForCopy(of used: UInt64) throws(HostFailure) {
     let disk = try trying(to: "inspect \(file)") { () throws(Errno) in
       try Files.space(file)
     }
@@ -161,7 +163,7 @@ struct VolumeImage {
 
   private static func attempt(
     _ name: String, _ arguments: [String]
-  ) throws(HostFailure) -> ProgramRun {
+  ) throws(HostFailure) -> SubprocessRun {
     try VolumeProgram(name).attempt(arguments, timeout: programTimeout)
   }
 }

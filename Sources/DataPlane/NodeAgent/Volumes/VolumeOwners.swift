@@ -10,19 +10,19 @@ struct VolumeOwners {
   var users: Sandbox.UserNamespace?
 
   /// Files that are made in a folder with this bit get the folder's group.
-  static let inheritsGroup: UInt32 = 0o2000
+  static let setGroupIDBit: UInt32 = 0o2000
 
   var group: UInt32 { sharedGroup ?? root }
 
-  func folderMode(_ mode: UInt32) -> UInt32 {
-    sharedGroup == nil ? mode : mode | Self.inheritsGroup
+  func directoryMode(_ mode: UInt32) -> UInt32 {
+    sharedGroup == nil ? mode : mode | Self.setGroupIDBit
   }
 
   /// Makes a folder of theirs, whatever the umask is. One that exists already is no error.
-  func makeFolder(_ path: String, mode: UInt32) throws(Errno) {
-    try Files.makeFolders(path)
+  func makeDirectory(_ path: String, mode: UInt32) throws(Errno) {
+    try Files.makeDirectories(path)
     try Files.setOwner(path, user: root, group: group)
-    try Files.setMode(path, folderMode(mode))
+    try Files.setMode(path, directoryMode(mode))
   }
 }
 

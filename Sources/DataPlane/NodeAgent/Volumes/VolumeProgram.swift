@@ -16,7 +16,7 @@ struct VolumeProgram {
 
   /// Throws if the program is not installed.
   init(_ name: String) throws(HostFailure) {
-    guard !name.contains(byte: "/"), let path = Process.find(name, path: ProgramRun.searchPath)
+    guard !name.contains(byte: "/"), let path = Process.find(name, path: SubprocessRun.searchPath)
     else {
       throw HostFailure(
         "\(name) is not installed on the node: install the \(Self.packages[name] ?? "e2fsprogs") "
@@ -32,16 +32,16 @@ struct VolumeProgram {
     guard run.hasSucceeded else {
       // mount.nfs prints the cause last, after the errors of the other versions that it tried.
       let lines = run.errors.text.split(byte: "\n").suffix(4).joined(separator: " ")
-      let cause = lines.isEmpty ? run.complaint : String(lines.suffix(Self.errorLengthMax))
+      let cause = lines.isEmpty ? run.errorSummary : String(lines.suffix(Self.errorLengthMax))
       throw HostFailure("\(name) failed: \(cause)")
     }
     return run.output.text
   }
 
-  func attempt(_ arguments: [String], timeout: Duration) throws(HostFailure) -> ProgramRun {
+  func attempt(_ arguments: [String], timeout: Duration) throws(HostFailure) -> SubprocessRun {
     var program = ProcessSpecification(path, arguments)
     // mount(8) and fsck(8) start helpers.
-    program.environment = ["PATH=" + ProgramRun.searchPath]
-    return try ProgramRun(program, input: Bytes(), patience: timeout)
+    program.environment = ["PATH=" + SubprocessRun.searchPath]
+    return try SubprocessRun(program, input: Bytes(), timeout: timeout)
   }
 }

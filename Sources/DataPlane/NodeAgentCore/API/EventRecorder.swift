@@ -9,23 +9,23 @@ public import Base
 public struct EventRecorder: Core {
   private let node: String
   private var state = State.idle
-  private var series: [PodNotice: EventSeries] = [:]
+  private var series: [PodEventRecord: EventSeries] = [:]
   /// The keys of `series`, oldest first.
-  private var remembered = Deque<PodNotice>()
-  private var queue = Deque<PodNotice>()
-  private var queued: Set<PodNotice> = []
+  private var seriesOrder = Deque<PodEventRecord>()
+  private var queue = Deque<PodEventRecord>()
+  private var queued: Set<PodEventRecord> = []
   /// When each topic may have a whole burst again.
-  private var recoveries: [Topic: Instant] = [:]
+  private var burstRefillTimes: [RateLimitKey: Instant] = [:]
   /// Further starts put the waiting Events off until then at most.
-  private var patienceEnd: Instant?
+  private var delayDeadline: Instant?
   private var failures = 0
   private var serial: UInt64 = 0
 
   public enum Event: CoreEvent {
     case tick
-    case noticed(PodNotice)
+    case record(PodEventRecord)
     /// The HTTP status, or nil if no server answered.
-    case answered(status: Int?)
+    case responseReceived(status: Int?)
   }
 
   public enum Effect: Hashable {
@@ -35,11 +35,11 @@ public struct EventRecorder: Core {
 
   private enum State {
     case idle
-    case resting(until: Instant)
-    case sending(PodNotice)
+    case waiting(until: Instant)
+    case sending(PodEventRecord)
   }
 
-  private struct Topic: Hashable {
+  private struct RateLimitKey: Hashable {
     let uid: String
     let reason: String
   }
@@ -55,7 +55,7 @@ public struct EventRecorder: Core {
   private static let burst = 25
   private static let refill = Duration.seconds(60)
   private static let queuedMax = 1000
-  private static let rememberedMax = 4096
+  private static let cacheEntriesMax = 4096
 
   public init(node: String) {
     self.node = node
@@ -66,78 +66,80 @@ public struct EventRecorder: Core {
     for event in events {
       switch event {
       case .tick: break
-      case .noticed(let notice):
-        take(notice, at: moment)
-        if notice.reason == "Started" { makeWay(now: now) }
-      case .answered(let status): state = .resting(until: now + settle(status))
+      case .record(let podEvent):
+        enqueue(podEvent, at: moment)
+        if podEvent.reason == "Started" { postpone(now: now) }
+      case .responseReceived(let status): state = .waiting(until: now + handleResponse(status))
       }
     }
     if case .idle = state, !queue.isEmpty {
-      state = .resting(until: now + Self.delay)
-      patienceEnd = now + Self.delayMax
+      state = .waiting(until: now + Self.delay)
+      delayDeadline = now + Self.delayMax
     }
-    guard case .resting(let due) = state else { return }
+    guard case .waiting(let due) = state else { return }
     guard due <= now else { return effects.append(.wake(due)) }
     state = .idle
-    while let notice = queue.popFirst() {
-      queued.remove(notice)
-      guard let call = series[notice]?.call(from: node) else { continue }
-      state = .sending(notice)
+    while let podEvent = queue.popFirst() {
+      queued.remove(podEvent)
+      guard let call = series[podEvent]?.call(from: node) else { continue }
+      state = .sending(podEvent)
       return effects.append(.send(call))
     }
   }
 
   /// One start is often followed by more, as in a rollout.
-  private mutating func makeWay(now: Instant) {
-    guard case .resting(let due) = state, let patienceEnd else { return }
-    state = .resting(until: max(due, min(now + Self.delay, patienceEnd)))
+  private mutating func postpone(now: Instant) {
+    guard case .waiting(let due) = state, let delayDeadline else { return }
+    state = .waiting(until: max(due, min(now + Self.delay, delayDeadline)))
   }
 
-  private mutating func take(_ whole: PodNotice, at moment: Moment) {
-    var notice = whole
-    notice.message = EventSeries.shortened(whole.message)
-    if !queued.contains(notice), queue.count < Self.queuedMax, admits(notice, at: moment.instant) {
-      if series[notice] == nil { remember(notice, at: moment.wall) }
-      queued.insert(notice)
-      queue.append(notice)
+  private mutating func enqueue(_ original: PodEventRecord, at moment: Moment) {
+    var podEvent = original
+    podEvent.message = EventSeries.truncated(original.message)
+    if !queued.contains(podEvent), queue.count < Self.queuedMax,
+      checkRateLimit(podEvent, at: moment.instant)
+    {
+      if series[podEvent] == nil { startSeries(podEvent, at: moment.wall) }
+      queued.insert(podEvent)
+      queue.append(podEvent)
     }
-    guard let count = series[notice]?.count, count < .max else { return }
-    series[notice]?.count = count + 1
-    series[notice]?.last = moment.wall
+    guard let count = series[podEvent]?.count, count < .max else { return }
+    series[podEvent]?.count = count + 1
+    series[podEvent]?.last = moment.wall
   }
 
-  private mutating func admits(_ notice: PodNotice, at now: Instant) -> Bool {
-    let topic = Topic(uid: notice.pod.uid, reason: notice.reason)
-    let recovery = max(recoveries[topic] ?? now, now) + Self.refill
-    guard recovery - now <= Self.refill * Self.burst else { return false }
+  private mutating func checkRateLimit(_ podEvent: PodEventRecord, at now: Instant) -> Bool {
+    let key = RateLimitKey(uid: podEvent.pod.uid, reason: podEvent.reason)
+    let refillTime = max(burstRefillTimes[key] ?? now, now) + Self.refill
+    guard refillTime - now <= Self.refill * Self.burst else { return false }
     // Forgetting costs no more than another burst from each pod that is still noisy.
-    if recoveries.count == Self.rememberedMax { recoveries.removeAll() }
-    recoveries[topic] = recovery
+    if burstRefillTimes.count == Self.cacheEntriesMax { burstRefillTimes.removeAll() }
+    burstRefillTimes[key] = refillTime
     return true
   }
 
-  private mutating func remember(_ notice: PodNotice, at time: WallTime) {
-    if remembered.count == Self.rememberedMax, let oldest = remembered.popFirst() {
+  private mutating func startSeries(_ podEvent: PodEventRecord, at time: WallTime) {
+    if seriesOrder.count == Self.cacheEntriesMax, let oldest = seriesOrder.popFirst() {
       series[oldest] = nil
     }
     serial = max(serial + 1, UInt64(clamping: time.milliseconds) &* 1_000_000)
-    series[notice] = EventSeries(notice, serial: serial, at: time)
-    remembered.append(notice)
+    series[podEvent] = EventSeries(podEvent, serial: serial, at: time)
+    seriesOrder.append(podEvent)
   }
 
   /// Takes in the answer to the call under way, and returns how long to rest.
-  private mutating func settle(_ status: Int?) -> Duration {
-    guard case .sending(let notice) = state else { preconditionFailure("an answer has a call") }
-    let wasStored = series[notice]?.isStored == true
+  private mutating func handleResponse(_ status: Int?) -> Duration {
+    guard case .sending(let podEvent) = state else { preconditionFailure("an answer has a call") }
+    let wasStored = series[podEvent]?.isStored == true
     switch status ?? 503 {
-    case 200..<300: series[notice]?.isStored = true
+    case 200..<300: series[podEvent]?.isStored = true
     // The Event has expired, or an earlier call whose answer was lost has made it.
     case 404 where wasStored, 409 where !wasStored:
-      series[notice]?.isStored = !wasStored
-      retry(notice)
+      series[podEvent]?.isStored = !wasStored
+      retry(podEvent)
       return Self.pause
     case 429, 500...:
-      retry(notice)
+      retry(podEvent)
       return Self.retryPause
     // A refusal, as from a namespace that is being deleted, would only be repeated.
     default: break
@@ -146,12 +148,12 @@ public struct EventRecorder: Core {
     return Self.pause
   }
 
-  private mutating func retry(_ notice: PodNotice) {
+  private mutating func retry(_ podEvent: PodEventRecord) {
     failures += 1
     if failures == Self.attemptsMax {
       failures = 0
-    } else if queued.insert(notice).inserted {
-      queue.prepend(notice)
+    } else if queued.insert(podEvent).inserted {
+      queue.prepend(podEvent)
     }
   }
 }

@@ -3,7 +3,7 @@ import JSON
 
 /// All occurrences of one notice, which are one core/v1 Event.
 struct EventSeries {
-  let notice: PodNotice
+  let podEvent: PodEventRecord
   private let name: String
   private let first: WallTime
   var last: WallTime
@@ -16,9 +16,9 @@ struct EventSeries {
   private static let messageBytesMax = 1024
 
   /// `serial` ends the name. Timestamps have whole seconds, so within one the names give the order.
-  init(_ notice: PodNotice, serial: UInt64, at time: WallTime) {
-    self.notice = notice
-    var stem = notice.pod.name.prefix(Self.stemBytesMax)
+  init(_ podEvent: PodEventRecord, serial: UInt64, at time: WallTime) {
+    self.podEvent = podEvent
+    var stem = podEvent.pod.name.prefix(Self.stemBytesMax)
     while stem.last == "." || stem.last == "-" { stem.removeLast() }
     name = "\(stem).\(Hex.digits(serial))"
     first = time
@@ -26,19 +26,19 @@ struct EventSeries {
   }
 
   /// Cuts a message, such as a probe's output, to the length of an Event's.
-  static func shortened(_ message: String) -> String {
+  static func truncated(_ message: String) -> String {
     guard message.utf8.count > messageBytesMax else { return message }
     var bytes = 0
-    let kept = message.unicodeScalars.prefix { scalar in
+    let prefix = message.unicodeScalars.prefix { scalar in
       bytes += UTF8.width(scalar)
       return bytes <= messageBytesMax - 3
     }
-    return String(kept) + "..."
+    return String(prefix) + "..."
   }
 
   /// Returns the call that brings the Event up to date.
   func call(from node: String) -> APICall {
-    let pod = notice.pod
+    let pod = podEvent.pod
     let count = JSONValue.number(JSONNumber(Int64(count)))
     if isStored {
       return .merge(
@@ -47,12 +47,12 @@ struct EventSeries {
     }
     let involved: JSONValue = [
       "apiVersion": "v1", "kind": "Pod", "namespace": .string(pod.namespace),
-      "name": .string(pod.name), "uid": .string(pod.uid), "fieldPath": .string(notice.fieldPath),
+      "name": .string(pod.name), "uid": .string(pod.uid), "fieldPath": .string(podEvent.fieldPath),
     ]
     let event: JSONValue = [
       "apiVersion": "v1", "kind": "Event", "metadata": ["name": .string(name)],
-      "involvedObject": involved, "type": .string(notice.isWarning ? "Warning" : "Normal"),
-      "reason": .string(notice.reason), "message": .string(notice.message), "count": count,
+      "involvedObject": involved, "type": .string(podEvent.isWarning ? "Warning" : "Normal"),
+      "reason": .string(podEvent.reason), "message": .string(podEvent.message), "count": count,
       "firstTimestamp": .string(first.rfc3339), "lastTimestamp": .string(last.rfc3339),
       "source": ["component": "kubelet", "host": .string(node)],
       "reportingComponent": "kubelet", "reportingInstance": .string(node),

@@ -4,28 +4,28 @@ import Objects
 
 /// Reports the node: the host tells what it is, and the agent adds how it is.
 extension AgentCore {
-  mutating func describe(_ report: NodeReport, _ turn: inout Turn) {
+  mutating func updateNodeReport(_ report: NodeReport, _ context: inout StepContext) {
     let transitions = node?.transitions ?? [:]
     if report.runtimeHandlers != node?.runtimeHandlers {
       // Some pods may be waiting for a runtime that has just been installed.
-      for uid in podUIDs { wake(uid, at: turn.now) }
+      for uid in podUIDs { requeue(uid, at: context.now) }
     }
     node = report
     node?.transitions = transitions
     // A pod waits for its devices, so that it does not fail while a device plugin restarts.
     var withoutDevices = report
     withoutDevices.devices = [:]
-    room = withoutDevices.json.object.map(NodeFacts.init)
-    reportNode(&turn)
+    nodeInfo = withoutDevices.json.object.map(NodeSummary.init)
+    reportNode(&context)
   }
 
-  mutating func reportNode(_ turn: inout Turn) {
+  mutating func reportNode(_ context: inout StepContext) {
     guard var report = node else { return }
-    report.pressures = gauge.pressures
-    report.isShuttingDown = shutdown?.announcement.drains == true
-    report.noteTransitions(at: turn.moment.wall)
+    report.pressures = pressureTracker.pressures
+    report.isShuttingDown = shutdown?.request.drains == true
+    report.recordTransitions(at: context.moment.wall)
     node = report
-    reports.want(
-      Bytes(report.json.text()), at: keys.actualNode, by: turn.now + configuration.reportDelay)
+    reports.set(
+      Bytes(report.json.text()), at: keys.actualNode, by: context.now + configuration.reportDelay)
   }
 }

@@ -10,106 +10,116 @@ extension AgentCore {
   // MARK: - Desired state
 
   /// The key of a pod was written at `revision`.
-  mutating func desire(_ uid: String, revision: Int64, value: Bytes, _ turn: inout Turn) {
-    if let known = pods[uid]?.newest, known.revision == revision, !known.isGone { return }
-    expandServiceLinks(of: uid, DesiredPodFile(revision: revision, value: value), &turn)
+  mutating func updatePod(
+    _ uid: String, revision: Int64, value: Bytes, _ context: inout StepContext
+  ) {
+    if let latest = pods[uid]?.latestSpec, latest.revision == revision, !latest.isKeyDeleted {
+      return
+    }
+    expandServiceLinks(of: uid, StoredPodSpec(revision: revision, value: value), &context)
   }
 
   /// The key of a pod is gone.
-  mutating func release(_ uid: String, _ turn: inout Turn) {
-    stopAwaitingServices(uid, &turn)
-    guard var desired = pods[uid]?.newest, !desired.isGone else { return }
-    desired.isGone = true
-    want(uid, desired, &turn)
+  mutating func deletePod(_ uid: String, _ context: inout StepContext) {
+    stopAwaitingServices(uid, &context)
+    guard var spec = pods[uid]?.latestSpec, !spec.isKeyDeleted else { return }
+    spec.isKeyDeleted = true
+    setPendingSpec(uid, spec, &context)
   }
 
-  mutating func want(_ uid: String, _ desired: DesiredPodFile, _ turn: inout Turn) {
+  mutating func setPendingSpec(_ uid: String, _ spec: StoredPodSpec, _ context: inout StepContext) {
     if pods[uid] == nil { pods[uid] = AgentPod(uid: uid) }
-    pods[uid]?.unkept = desired
-    keep(uid, &turn)
+    pods[uid]?.pendingSpec = spec
+    saveSpec(uid, &context)
   }
 
   /// Durable before anything follows from it; a full disk postpones both.
-  mutating func keep(_ uid: String, _ turn: inout Turn) {
-    guard let pod = pods[uid], let unkept = pod.unkept, !pod.isKeeping else { return }
-    pods[uid]?.isKeeping = true
-    turn.effects.append(.runtime(.keep(uid: uid, unkept)))
+  mutating func saveSpec(_ uid: String, _ context: inout StepContext) {
+    guard let pod = pods[uid], let pending = pod.pendingSpec, !pod.isSavingSpec else { return }
+    pods[uid]?.isSavingSpec = true
+    context.effects.append(.runtime(.saveSpec(uid: uid, pending)))
   }
 
   // MARK: - What the runtime tells
 
-  mutating func take(_ event: PodEvent, _ turn: inout Turn) {
+  mutating func handle(_ event: PodRuntimeEvent, _ context: inout StepContext) {
     switch event {
-    case .kept(let kept):
-      guard pods[kept.uid] != nil else { return }
-      configuration.crashContext?.set("pod", kept.uid)
+    case .specSaved(let stored):
+      guard pods[stored.uid] != nil else { return }
+      configuration.crashContext?.set("pod", stored.uid)
       defer { configuration.crashContext?.clear() }
-      pods[kept.uid]?.isKeeping = false
-      let reading = reading
-      pods[kept.uid]?.take(kept, for: reading, at: turn.moment)
-      keep(kept.uid, &turn)
-      plan(kept.uid, &turn)
-    case .notKept(let uid):
-      pods[uid]?.isKeeping = false
-      wake(uid, at: turn.now + Self.retryDelay)
-      reportUnmanaged(uid, &turn)
-    case .ordered(let uid, let orders):
-      pods[uid]?.ordered(orders)
-      plan(uid, &turn)
-    case .notOrdered(let uid):
-      pods[uid]?.ordering = nil
-      wake(uid, at: turn.now + Self.retryDelay)
-      ask(uid, &turn)
-      if pods[uid]?.canPlan == true { report(uid, &turn) }
+      pods[stored.uid]?.isSavingSpec = false
+      let decodingContext = decodingContext
+      pods[stored.uid]?.specSaved(stored, for: decodingContext, at: context.moment)
+      saveSpec(stored.uid, &context)
+      plan(stored.uid, &context)
+    case .specSaveFailed(let uid):
+      pods[uid]?.isSavingSpec = false
+      requeue(uid, at: context.now + Self.retryDelay)
+      reportUnmanaged(uid, &context)
+    case .desiredStateSaved(let uid, let desiredState):
+      pods[uid]?.desiredStateSaved(desiredState)
+      plan(uid, &context)
+    case .desiredStateSaveFailed(let uid):
+      pods[uid]?.pendingDesiredState = nil
+      requeue(uid, at: context.now + Self.retryDelay)
+      runProbes(uid, &context)
+      if pods[uid]?.canPlan == true { report(uid, &context) }
     case .exitUnrecorded(let uid, let process):
-      pods[uid]?.health.noteExit(of: process, now: turn.now)
-      plan(uid, &turn)
-    case .observed(let uid, let record, let isSupervised):
-      pods[uid]?.observe(record, isLocked: isSupervised, backoff: planner.backoff, at: turn.moment)
-      plan(uid, &turn)
-    case .called(let call, let outcome):
+      pods[uid]?.health.recordExit(of: process, now: context.now)
+      plan(uid, &context)
+    case .observed(let uid, let observedState, let isSupervised):
+      pods[uid]?.observe(
+        observedState, isSupervisorLockHeld: isSupervised, backoff: planner.backoff,
+        at: context.moment)
+      plan(uid, &context)
+    case .callCompleted(let call, let outcome):
       // Most answers say what the last one did, and planning costs more than many a probe.
-      let isNews = pods[call.uid]?.take(outcome, of: call, now: turn.now) ?? false
-      if isNews { plan(call.uid, &turn) } else { ask(call.uid, &turn) }
-    case .supervisorEnded(let uid, let end):
+      let hasChanged = pods[call.uid]?.handle(outcome, of: call, now: context.now) ?? false
+      if hasChanged { plan(call.uid, &context) } else { runProbes(call.uid, &context) }
+    case .supervisorExited(let uid, let exit):
       guard pods[uid] != nil else { return }
-      if end != .inOrder {
-        turn.note("pod supervisor exited unexpectedly", [["pod", uid], ["end", "\(end)"]])
+      if exit != .normal {
+        context.log("pod supervisor exited unexpectedly", [["pod", uid], ["end", "\(exit)"]])
       }
-      pods[uid]?.supervisorEnded(end, now: turn.now)
-      plan(uid, &turn)
+      pods[uid]?.supervisorExited(exit, now: context.now)
+      plan(uid, &context)
     }
   }
 
-  mutating func take(_ event: PrerequisiteEvent, of uid: String, _ turn: inout Turn) {
+  mutating func handle(_ event: PrerequisiteEvent, of uid: String, _ context: inout StepContext) {
     if case .host(.failed(let failure)) = event {
-      turn.note("failed to set up or clean up a pod", [["pod", uid], ["error", failure.message]])
+      context.log(
+        "failed to set up or clean up a pod", [["pod", uid], ["error", failure.message]])
     }
     switch event {
-    case .host(.done), .mounted: volumes.podsChanged(now: turn.now)
+    case .host(.done), .mounted: volumes.podsChanged(now: context.now)
     case .host, .pulling, .image, .token, .measured, .devices, .files: break
     }
-    withSupplies(of: uid, &turn) { pod, look in pod.supplies.take(event, &look) }
-    plan(uid, &turn)
+    withPrerequisites(of: uid, &context) { pod, podContext in
+      pod.prerequisites.handle(event, &podContext)
+    }
+    plan(uid, &context)
   }
 
   /// Lets a pod see to its supplies, and passes on what follows from that.
-  private mutating func withSupplies(
-    of uid: String, _ turn: inout Turn, _ body: (inout AgentPod, inout PrerequisiteStep) -> Void
+  private mutating func withPrerequisites(
+    of uid: String, _ context: inout StepContext,
+    _ body: (inout AgentPod, inout PrerequisiteContext) -> Void
   ) {
     guard let index = pods.index(forKey: uid) else { return }
-    var look = PrerequisiteStep(at: turn.moment, backoff: configuration.backoff)
-    swap(&look.remarks, &pods.values[index].remarks)
-    body(&pods.values[index], &look)
-    turn.effects += look.commands.map { .supply(uid: uid, $0) }
-    if !look.remarks.isEmpty, let pod = pods.values[index].pod {
-      turn.effects += look.remarks.map { .notice($0.notice(of: pod)) }
+    var podContext = PrerequisiteContext(at: context.moment, backoff: configuration.backoff)
+    swap(&podContext.events, &pods.values[index].pendingEvents)
+    body(&pods.values[index], &podContext)
+    context.effects += podContext.commands.map { .prerequisite(uid: uid, $0) }
+    if !podContext.events.isEmpty, let pod = pods.values[index].pod {
+      context.effects += podContext.events.map { .recordEvent($0.event(of: pod)) }
     }
-    if let due = look.wake { wake(uid, at: due) }
+    if let due = podContext.wakeTime { requeue(uid, at: due) }
   }
 
   /// The pod's containers that others wait for until they have ended; nil for what is no pod.
-  func workers(of uid: String) -> Set<String>? {
+  func runToCompletionContainers(of uid: String) -> Set<String>? {
     pods[uid]?.pod.map { pod in
       Set(pod.initContainers.map(\.name).filter { !pod.isSidecar($0) })
     }
@@ -117,110 +127,117 @@ extension AgentCore {
 
   // MARK: - Planning
 
-  mutating func plan(_ uid: String, _ turn: inout Turn) {
+  mutating func plan(_ uid: String, _ context: inout StepContext) {
     guard pods[uid]?.canPlan == true else { return }
     configuration.crashContext?.set("pod", uid)
     defer { configuration.crashContext?.clear() }
-    if let due = pods[uid]?.checkSupervisor(now: turn.now) { wake(uid, at: due) }
-    watchSources(of: uid, &turn)
+    if let due = pods[uid]?.checkSupervisor(now: context.now) { requeue(uid, at: due) }
+    watchSources(of: uid, &context)
     if pods[uid]?.awaitsSources == true { return }
-    let rejection = admit(uid, &turn)
-    if pods[uid]?.isStarting == false { starts.leave(uid) }
-    let node = AgentPod.Surroundings(
-      planner: planner, reading: reading, rejection: rejection, hasStore: session.isMarked,
-      isStranded: firstContact == .overdue, isAPIServerOptional: configuration.isAPIServerOptional,
-      holdsBack: starts.holdsBack(uid),
+    let rejection = admit(uid, &context)
+    if pods[uid]?.isStarting == false { startQueue.remove(uid) }
+    let node = AgentPod.NodeContext(
+      planner: planner, decodingContext: decodingContext, rejection: rejection,
+      hasStoreSession: session.isConnected,
+      isInitialSyncOverdue: initialSync == .overdue,
+      isAPIServerOptional: configuration.isAPIServerOptional,
+      isQueuedForStart: startQueue.isWaiting(uid),
       usableVolumes: volumes.usable)
     var effects: [PodPlanner.Effect] = []
-    withSupplies(of: uid, &turn) { pod, look in effects = pod.plan(in: node, &look) }
+    withPrerequisites(of: uid, &context) { pod, podContext in
+      effects = pod.plan(in: node, &podContext)
+    }
     for effect in effects {
       switch effect {
-      case .order(let orders):
-        pods[uid]?.ordering = orders
-        turn.effects.append(.runtime(.order(uid: uid, orders)))
+      case .saveDesiredState(let desiredState):
+        pods[uid]?.pendingDesiredState = desiredState
+        context.effects.append(.runtime(.saveDesiredState(uid: uid, desiredState)))
         // What follows relies on the orders.
         return
-      case .startSupervisor: if !node.holdsBack { startSupervisor(uid, &turn) }
+      case .startSupervisor: if !node.isQueuedForStart { startSupervisor(uid, &context) }
       case .preStop(let container):
-        guard let subject = pods[uid]?.subject(host: configuration.address),
-          let call = pods[uid]?.health.preStop(container, of: subject, now: turn.now)
+        guard let target = pods[uid]?.probeTarget(host: configuration.address),
+          let call = pods[uid]?.health.preStop(container, of: target, now: context.now)
         else { break }
-        turn.effects.append(.runtime(.call(call)))
+        context.effects.append(.runtime(.call(call)))
       // The pod's supplies are seeing to it.
       case .prepare: break
       case .tearDown:
-        withSupplies(of: uid, &turn) { pod, look in pod.supplies.remove(&look) }
-      case .wake(let due): wake(uid, at: due)
-      case .forget:
+        withPrerequisites(of: uid, &context) { pod, podContext in
+          pod.prerequisites.tearDown(&podContext)
+        }
+      case .wake(let due): requeue(uid, at: due)
+      case .removePod:
         // Wanted again meanwhile: what is being kept plans.
-        guard pods[uid]?.isKeeping == false, pods[uid]?.unkept == nil else { return }
+        guard pods[uid]?.isSavingSpec == false, pods[uid]?.pendingSpec == nil else { return }
         pods[uid] = nil
-        wakes[uid] = nil
-        questions[uid] = nil
-        reports.want(nil, at: keys.actualPod(uid), by: turn.now + configuration.reportDelay)
-        turn.effects.append(.runtime(.forget(uid: uid)))
+        requeueTimes[uid] = nil
+        nextProbeTimes[uid] = nil
+        reports.set(nil, at: keys.actualPod(uid), by: context.now + configuration.reportDelay)
+        context.effects.append(.runtime(.removePod(uid: uid)))
         return
       }
     }
-    ask(uid, &turn)
-    report(uid, &turn)
+    runProbes(uid, &context)
+    report(uid, &context)
   }
 
   /// Starts the pod's probes and hooks that are due, and schedules the next ones.
-  mutating func ask(_ uid: String, _ turn: inout Turn) {
-    questions[uid] = nil
+  mutating func runProbes(_ uid: String, _ context: inout StepContext) {
+    nextProbeTimes[uid] = nil
     // A copy of the pod that is still alive would make the mutation below copy its health.
-    let subject = pods[uid].flatMap {
-      $0.canPlan && !$0.awaitsSources ? $0.subject(host: configuration.address) : nil
+    let target = pods[uid].flatMap {
+      $0.canPlan && !$0.awaitsSources ? $0.probeTarget(host: configuration.address) : nil
     }
-    guard let subject else { return }
-    let calls = pods[uid]?.health.questions(to: subject, now: turn.now) ?? []
-    for call in calls { turn.effects.append(.runtime(.call(call))) }
-    questions[uid] = pods[uid]?.health.nextQuestion
+    guard let target else { return }
+    let calls = pods[uid]?.health.startDueCalls(of: target, now: context.now) ?? []
+    for call in calls { context.effects.append(.runtime(.call(call))) }
+    nextProbeTimes[uid] = pods[uid]?.health.nextProbeTime
   }
 
-  private mutating func startSupervisor(_ uid: String, _ turn: inout Turn) {
-    if let due = pods[uid]?.supervisorDelay.notBefore, due > turn.now {
-      return wake(uid, at: due)
+  private mutating func startSupervisor(_ uid: String, _ context: inout StepContext) {
+    if let due = pods[uid]?.supervisorBackoff.notBefore, due > context.now {
+      return requeue(uid, at: due)
     }
-    pods[uid]?.supervisorStarted(now: turn.now)
-    if let due = pods[uid]?.checkSupervisor(now: turn.now) { wake(uid, at: due) }
-    turn.effects.append(.runtime(.startSupervisor(uid: uid)))
+    pods[uid]?.supervisorStarted(now: context.now)
+    if let due = pods[uid]?.checkSupervisor(now: context.now) { requeue(uid, at: due) }
+    context.effects.append(.runtime(.startSupervisor(uid: uid)))
   }
 
-  mutating func wake(_ uid: String, at due: Instant) {
-    wakes[uid] = min(wakes[uid] ?? due, due)
+  mutating func requeue(_ uid: String, at due: Instant) {
+    requeueTimes[uid] = min(requeueTimes[uid] ?? due, due)
   }
 
   /// Reports a pod whose directory cannot be used, so that its last status does not stay Ready.
-  private mutating func reportUnmanaged(_ uid: String, _ turn: inout Turn) {
-    guard pods[uid]?.hasSpec == false, let desired = pods[uid]?.unkept else { return }
+  private mutating func reportUnmanaged(_ uid: String, _ context: inout StepContext) {
+    guard pods[uid]?.hasSpec == false, let spec = pods[uid]?.pendingSpec else { return }
     var pod = AgentPod(uid: uid)
-    pod.take(KeptPod(uid: uid, desired: desired), for: reading, at: turn.moment)
+    pod.specSaved(StoredPod(uid: uid, spec: spec), for: decodingContext, at: context.moment)
     // A deleted pod would be reported as terminated, although its containers may still run.
-    guard case .run = pod.desire else { return }
-    pod.supervisorEnded(
-      .failed("the node agent cannot use the pod's directory on disk: see its log"), now: turn.now)
+    guard case .run = pod.intent else { return }
+    pod.supervisorExited(
+      .failed("the node agent cannot use the pod's directory on disk: see its log"),
+      now: context.now)
     let report = pod.report(backoff: configuration.backoff, host: nodeAddresses)
-    reports.want(report, at: keys.actualPod(uid), by: turn.now)
+    reports.set(report, at: keys.actualPod(uid), by: context.now)
   }
 
   /// A pod that only begins is reported once, when it runs; unless that takes long. Likewise one
   /// whose containers may turn out to have ended at once, or to be ready.
   /// The end of a pod waits for its teardown, so that its successor finds its host ports free.
-  private mutating func report(_ uid: String, _ turn: inout Turn) {
+  private mutating func report(_ uid: String, _ context: inout StepContext) {
     guard let pod = pods[uid] else { return }
     let report = pod.report(backoff: configuration.backoff, host: nodeAddresses)
-    let isLeaving = pod.orders?.isReleased == true && !pod.supplies.host.isBare
-    let patience: Duration =
-      if report.status.isBeginning || pod.health.isSettling || isLeaving {
-        configuration.startPatience
+    let isTearingDown = pod.desiredState?.isReleased == true && !pod.prerequisites.host.isEmpty
+    let delay: Duration =
+      if report.status.isStarting || pod.health.isSettling || isTearingDown {
+        configuration.startReportDelay
       } else if report.status.isReady {
         // People wait for this, and nothing is about to follow it.
         .zero
       } else {
         configuration.reportDelay
       }
-    reports.want(report, at: keys.actualPod(uid), by: turn.now + patience)
+    reports.set(report, at: keys.actualPod(uid), by: context.now + delay)
   }
 }

@@ -11,300 +11,312 @@ extension AgentCore {
   /// agent whose heartbeat lapsed writes nothing more. An earlier life's lease is taken over while
   /// it lives; the heartbeat is then written anew, so that what that life sent last cannot come
   /// late.
-  mutating func openSession(_ turn: inout Turn) {
+  mutating func openSession(_ context: inout StepContext) {
     if let lease = session.lease {
-      let id = call(.leaseKeepAlive(id: lease), &turn)
-      session.heartbeat = .asking(id, lease: lease)
+      let id = call(.leaseKeepAlive(id: lease), &context)
+      session.heartbeat = .checkingLease(id, lease: lease)
     } else {
-      grant(&turn)
+      grantLease(&context)
     }
   }
 
-  private mutating func grant(_ turn: inout Turn) {
+  private mutating func grantLease(_ context: inout StepContext) {
     session.lease = nil
-    let id = call(.leaseGrant(ttlSeconds: configuration.leaseSeconds), &turn)
-    session.heartbeat = .granting(id)
+    let id = call(.leaseGrant(ttlSeconds: configuration.leaseSeconds), &context)
+    session.heartbeat = .grantingLease(id)
   }
 
-  private mutating func plant(_ lease: Int64, _ turn: inout Turn) {
+  private mutating func createHeartbeat(_ lease: Int64, _ context: inout StepContext) {
     let key = keys.heartbeat
     let request = TxnRequest(
       compare: [Compare(target: .create, key: key, targetUnion: .createRevision(0))],
       success: [RequestOp(request: .put(PutRequest(key: key, lease: lease)))],
       failure: [RequestOp(request: .range(RangeRequest(key: key)))])
-    session.heartbeat = .planting(call(.txn(request), &turn), lease: lease)
+    session.heartbeat = .creating(call(.txn(request), &context), lease: lease)
   }
 
-  private mutating func replace(_ found: KeyValue, under lease: Int64, _ turn: inout Turn) {
+  private mutating func replaceHeartbeat(
+    _ found: KeyValue, under lease: Int64, _ context: inout StepContext
+  ) {
     let request = TxnRequest(
       compare: [
         Compare(target: .mod, key: found.key, targetUnion: .modRevision(found.modRevision))
       ],
       success: [RequestOp(request: .put(PutRequest(key: found.key, lease: lease)))])
     session.heartbeat = .replacing(
-      call(.txn(request), &turn), lease: lease)
+      call(.txn(request), &context), lease: lease)
   }
 
-  mutating func answered(_ id: StoreCallID, _ answer: StoreResult, _ turn: inout Turn) {
+  mutating func handleResponse(
+    _ id: StoreCallID, _ result: StoreResult, _ context: inout StepContext
+  ) {
     switch session.heartbeat {
-    case .asking(id, let lease): asked(lease, answer, &turn)
-    case .granting(id): granted(answer, &turn)
-    case .planting(id, let lease): planted(lease, answer, &turn)
+    case .checkingLease(id, let lease): handleLeaseCheck(lease, result, &context)
+    case .grantingLease(id): handleLeaseGrant(result, &context)
+    case .creating(id, let lease): handleHeartbeatCreation(lease, result, &context)
     case .replacing(id, let lease):
-      if case .txn(let response) = answer, response.succeeded {
-        hold(lease, fence: response.header?.revision ?? 0, &turn)
+      if case .txn(let response) = result, response.succeeded {
+        establishSession(lease, fence: response.header?.revision ?? 0, &context)
       } else {
-        comeBack("failed to replace the node's heartbeat key in the store", answer, &turn)
+        retrySession("failed to replace the node's heartbeat key in the store", result, &context)
       }
-    case .held(let hold) where hold.renewal == .asked(id): renewed(hold, answer, &turn)
-    case .apart, .asking, .granting, .planting, .replacing, .held:
-      if session.listing == id {
-        goOn(session.informer?.take(answer, now: turn.now, random: &random), &turn)
+    case .established(let active) where active.renewal == .inFlight(id):
+      handleRenewal(active, result, &context)
+    case .disconnected, .checkingLease, .grantingLease, .creating, .replacing, .established:
+      if session.pendingList == id {
+        handleInformer(
+          session.informer?.handle(result, now: context.now, random: &random), &context)
       } else if let write = session.writes.removeValue(forKey: id) {
-        answered(write, answer, &turn)
+        handleWriteResponse(write, result, &context)
       } else {
-        sourceAnswered(id, answer, &turn)
-        servicesAnswered(id, answer, &turn)
+        handleSourceResponse(id, result, &context)
+        handleServicesResponse(id, result, &context)
       }
     }
   }
 
-  private mutating func asked(_ lease: Int64, _ answer: StoreResult, _ turn: inout Turn) {
-    switch answer {
-    case .leaseKeepAlive(let ttl) where ttl > 0: plant(lease, &turn)
-    case .leaseKeepAlive, .refused(.leaseNotFound): grant(&turn)
-    case .refused, .unknown, .range, .txn, .leaseGrant, .leaseRevoke:
-      comeBack("failed to establish a session with the store", answer, &turn)
+  private mutating func handleLeaseCheck(
+    _ lease: Int64, _ result: StoreResult, _ context: inout StepContext
+  ) {
+    switch result {
+    case .leaseKeepAlive(let ttl) where ttl > 0: createHeartbeat(lease, &context)
+    case .leaseKeepAlive, .rejected(.leaseNotFound): grantLease(&context)
+    case .rejected, .unknown, .range, .txn, .leaseGrant, .leaseRevoke:
+      retrySession("failed to establish a session with the store", result, &context)
     }
   }
 
-  private mutating func granted(_ answer: StoreResult, _ turn: inout Turn) {
-    guard case .leaseGrant(let response) = answer else {
-      return comeBack("failed to establish a session with the store", answer, &turn)
+  private mutating func handleLeaseGrant(_ result: StoreResult, _ context: inout StepContext) {
+    guard case .leaseGrant(let response) = result else {
+      return retrySession("failed to establish a session with the store", result, &context)
     }
     session.lease = response.id
-    turn.effects.append(.saveLease(response.id))
-    plant(response.id, &turn)
+    context.effects.append(.saveLease(response.id))
+    createHeartbeat(response.id, &context)
   }
 
-  private mutating func planted(_ lease: Int64, _ answer: StoreResult, _ turn: inout Turn) {
-    guard case .txn(let response) = answer else {
-      return comeBack("failed to establish a session with the store", answer, &turn)
+  private mutating func handleHeartbeatCreation(
+    _ lease: Int64, _ result: StoreResult, _ context: inout StepContext
+  ) {
+    guard case .txn(let response) = result else {
+      return retrySession("failed to establish a session with the store", result, &context)
     }
     if response.succeeded {
-      return hold(lease, fence: response.header?.revision ?? 0, &turn)
+      return establishSession(lease, fence: response.header?.revision ?? 0, &context)
     }
     guard case .range(let range)? = response.responses.first?.response,
       let found = range.kvs.first
-    else { return plant(lease, &turn) }
+    else { return createHeartbeat(lease, &context) }
     switch found.lease {
-    case lease, 0: replace(found, under: lease, &turn)
+    case lease, 0: replaceHeartbeat(found, under: lease, &context)
     default:
-      turn.note(
+      context.log(
         "another node agent with this node name holds the heartbeat key in the store; "
           + "waiting for its lease to expire")
       // Often enough to keep our own lease and to be there soon.
-      session.heartbeat = .apart(until: turn.now + .seconds(1))
+      session.heartbeat = .disconnected(until: context.now + .seconds(1))
     }
   }
 
-  private mutating func comeBack(
-    _ text: String, _ answer: StoreResult, _ turn: inout Turn
+  private mutating func retrySession(
+    _ message: String, _ result: StoreResult, _ context: inout StepContext
   ) {
-    let delay = session.failed(&random)
-    let fields = [["cause", Self.cause(answer)], ["again_in", "\(delay)"]]
-    turn.note(text, fields)
-    session.heartbeat = .apart(until: turn.now + delay)
+    let delay = session.nextBackoff(&random)
+    let fields = [["cause", Self.cause(result)], ["again_in", "\(delay)"]]
+    context.log(message, fields)
+    session.heartbeat = .disconnected(until: context.now + delay)
   }
 
-  static func cause(_ answer: StoreResult) -> String {
-    switch answer {
-    case .refused(let status): status.text
+  static func cause(_ result: StoreResult) -> String {
+    switch result {
+    case .rejected(let status): status.text
     case .unknown: "no response"
     case .range, .txn, .leaseGrant, .leaseKeepAlive, .leaseRevoke: "unexpected response"
     }
   }
 
-  private mutating func hold(_ lease: Int64, fence: Int64, _ turn: inout Turn) {
-    session.succeeded()
-    session.heartbeat = .held(
-      AgentSession.Hold(lease: lease, fence: fence, renewal: .due(turn.now + renewalInterval)))
+  private mutating func establishSession(_ lease: Int64, fence: Int64, _ context: inout StepContext)
+  {
+    session.resetBackoff()
+    session.heartbeat = .established(
+      AgentSession.ActiveHeartbeat(
+        lease: lease, fence: fence, renewal: .due(context.now + renewalInterval)))
     // What is desired and what is reported, both as of one revision; then only the former changes.
     session.informer = Informer(
       keys.prefix, watching: keys.desired, backoff: AgentSession.backoff)
-    goOn(session.informer?.beginListing(), &turn)
+    handleInformer(session.informer?.startListing(), &context)
   }
 
   private var renewalInterval: Duration {
     .milliseconds(configuration.leaseSeconds * 1000 / 3)
   }
 
-  private mutating func renewed(
-    _ hold: AgentSession.Hold, _ answer: StoreResult, _ turn: inout Turn
+  private mutating func handleRenewal(
+    _ active: AgentSession.ActiveHeartbeat, _ result: StoreResult, _ context: inout StepContext
   ) {
-    var hold = hold
-    switch answer {
+    var active = active
+    switch result {
     case .leaseKeepAlive(let ttl) where ttl > 0:
-      session.succeeded()
-      hold.renewal = .due(turn.now + renewalInterval)
-      session.heartbeat = .held(hold)
-      mark(hasSession: session.canWrite, &turn)
-    case .leaseKeepAlive, .refused(.leaseNotFound):
-      loseFence(&turn)
+      session.resetBackoff()
+      active.renewal = .due(context.now + renewalInterval)
+      session.heartbeat = .established(active)
+      publishSessionState(hasSession: session.canWrite, &context)
+    case .leaseKeepAlive, .rejected(.leaseNotFound):
+      handleLostHeartbeat(&context)
       // The store is responding again, so the backoff from the outage no longer applies.
-      session.succeeded()
-      grant(&turn)
-    case .refused, .unknown, .range, .txn, .leaseGrant, .leaseRevoke:
-      let delay = session.failed(&random)
-      turn.note(
+      session.resetBackoff()
+      grantLease(&context)
+    case .rejected, .unknown, .range, .txn, .leaseGrant, .leaseRevoke:
+      let delay = session.nextBackoff(&random)
+      context.log(
         "failed to renew the node's heartbeat lease",
-        [["cause", Self.cause(answer)], ["again_in", "\(delay)"]])
-      hold.renewal = .due(turn.now + delay)
-      session.heartbeat = .held(hold)
-      mark(hasSession: false, &turn)
+        [["cause", Self.cause(result)], ["again_in", "\(delay)"]])
+      active.renewal = .due(context.now + delay)
+      session.heartbeat = .established(active)
+      publishSessionState(hasSession: false, &context)
     }
   }
 
   /// The heartbeat is no longer ours: another agent, or an outage longer than the lease.
-  mutating func loseFence(_ turn: inout Turn) {
-    leaveSession("lost the node's heartbeat key in the store; starting a new session", &turn)
+  mutating func handleLostHeartbeat(_ context: inout StepContext) {
+    endSession("lost the node's heartbeat key in the store; starting a new session", &context)
   }
 
-  private mutating func leaveSession(_ text: String, _ turn: inout Turn) {
-    turn.note(text)
-    stopReading(&turn)
+  private mutating func endSession(_ message: String, _ context: inout StepContext) {
+    context.log(message)
+    stopInformer(&context)
     session.writes = [:]
-    reports.forgetWrites(now: turn.now)
-    session.heartbeat = .apart(until: turn.now + session.failed(&random))
+    reports.abandonWrites(now: context.now)
+    session.heartbeat = .disconnected(until: context.now + session.nextBackoff(&random))
   }
 
-  mutating func stopReading(_ turn: inout Turn) {
-    if let watch = session.informer?.watch { turn.effects.append(.store(.cancelWatch(watch))) }
+  mutating func stopInformer(_ context: inout StepContext) {
+    if let watch = session.informer?.watch { context.effects.append(.store(.cancelWatch(watch))) }
     session.informer = nil
-    mark(hasSession: false, &turn)
+    publishSessionState(hasSession: false, &context)
   }
 
-  mutating func mark(hasSession: Bool, _ turn: inout Turn) {
-    guard session.isMarked != hasSession else { return }
-    session.isMarked = hasSession
-    turn.effects.append(.markSession(hasSession))
+  mutating func publishSessionState(hasSession: Bool, _ context: inout StepContext) {
+    guard session.isConnected != hasSession else { return }
+    session.isConnected = hasSession
+    context.effects.append(.sessionChanged(hasSession))
   }
 
-  mutating func sessionTick(_ turn: inout Turn) {
+  mutating func sessionTick(_ context: inout StepContext) {
     switch session.heartbeat {
-    case .apart(let until):
-      if let until, until <= turn.now { openSession(&turn) }
-    case .held(var hold):
-      if case .due(let time) = hold.renewal, time <= turn.now {
-        hold.renewal = .asked(call(.leaseKeepAlive(id: hold.lease), &turn))
-        session.heartbeat = .held(hold)
+    case .disconnected(let until):
+      if let until, until <= context.now { openSession(&context) }
+    case .established(var active):
+      if case .due(let time) = active.renewal, time <= context.now {
+        active.renewal = .inFlight(call(.leaseKeepAlive(id: active.lease), &context))
+        session.heartbeat = .established(active)
       }
-    case .asking, .granting, .planting, .replacing: break
+    case .checkingLease, .grantingLease, .creating, .replacing: break
     }
-    goOn(session.informer?.due(now: turn.now), &turn)
+    handleInformer(session.informer?.dueAction(now: context.now), &context)
   }
 
-  mutating func call(_ call: StoreCall, _ turn: inout Turn) -> StoreCallID {
+  mutating func call(_ call: StoreCall, _ context: inout StepContext) -> StoreCallID {
     let id = session.nextCall()
-    turn.effects.append(.store(.call(id, call)))
+    context.effects.append(.store(.call(id, call)))
     return id
   }
 
   // MARK: - What is desired
 
-  mutating func delivered(
-    _ id: StoreWatchID, _ delivery: StoreDelivery, _ turn: inout Turn
+  mutating func handleDelivery(
+    _ id: StoreWatchID, _ delivery: StoreDelivery, _ context: inout StepContext
   ) {
     guard session.informer?.watch == id else {
-      sourceDelivered(id, delivery, &turn)
-      return servicesDelivered(id, delivery, &turn)
+      handleSourceDelivery(id, delivery, &context)
+      return handleServicesDelivery(id, delivery, &context)
     }
-    goOn(session.informer?.take(delivery, now: turn.now, random: &random), &turn)
+    handleInformer(session.informer?.handle(delivery, now: context.now, random: &random), &context)
   }
 
   /// Performs the informer's requests, and applies its results.
-  private mutating func goOn(_ next: Informer.Next?, _ turn: inout Turn) {
+  private mutating func handleInformer(_ next: Informer.Action?, _ context: inout StepContext) {
     switch next {
-    case .list(let request): session.listing = call(.range(request), &turn)
-    case .listed(let found): listed(found, &turn)
+    case .list(let request): session.pendingList = call(.range(request), &context)
+    case .listed(let found): handleList(found, &context)
     case .changed(let changes):
       for change in changes {
-        if let name = keys.volume(orderedAt: change.key) { orderVolume(name, change.value, &turn) }
+        if let name = keys.volume(forKey: change.key) { updateVolume(name, change.value, &context) }
         guard let uid = NodeKeys.uid(of: change.key, below: keys.desiredPods) else { continue }
         if let entry = change.value {
-          desire(uid, revision: entry.modRevision, value: entry.value, &turn)
+          updatePod(uid, revision: entry.modRevision, value: entry.value, &context)
         } else {
-          release(uid, &turn)
+          deletePod(uid, &context)
         }
       }
-    case .requestProgress(let watch): turn.effects.append(.store(.requestProgress(watch)))
+    case .requestProgress(let watch): context.effects.append(.store(.requestProgress(watch)))
     case .pause(let status):
-      turn.note(
+      context.log(
         "failed to read the node's desired state from the store",
         [["cause", status?.text ?? "no response"]])
     case nil: break
     }
   }
 
-  private mutating func listed(_ found: [KeyValue], _ turn: inout Turn) {
-    firstContact = .made
+  private mutating func handleList(_ found: [KeyValue], _ context: inout StepContext) {
+    initialSync = .completed
     var missing = Set(pods.keys.filter { !StaticPod.isStatic($0) } + podsAwaitingServices)
     var reported: [KeyValue] = []
     for entry in found {
       if let uid = NodeKeys.uid(of: entry.key, below: keys.desiredPods) {
         missing.remove(uid)
-        desire(uid, revision: entry.modRevision, value: entry.value, &turn)
+        updatePod(uid, revision: entry.modRevision, value: entry.value, &context)
       } else if entry.key == keys.actualNode || entry.key.hasPrefix(keys.actualPods)
         || entry.key.hasPrefix(keys.actualVolumes)
       {
         reported.append(entry)
       }
     }
-    for uid in missing.sorted() { release(uid, &turn) }
-    listedVolumes(found, &turn)
-    inherit(reported, &turn)
-    reports.found(reported, now: turn.now + configuration.reportDelay)
+    for uid in missing.sorted() { deletePod(uid, &context) }
+    handleVolumeList(found, &context)
+    restoreHealth(reported, &context)
+    reports.resync(reported, now: context.now + configuration.reportDelay)
     let watch = session.nextWatch()
-    if let request = session.informer?.follow(watch) {
-      turn.effects.append(.store(.watch(watch, request)))
+    if let request = session.informer?.startWatch(watch) {
+      context.effects.append(.store(.watch(watch, request)))
     }
-    if !session.isMarked, let hold = session.hold {
-      turn.note(
+    if !session.isConnected, let active = session.activeHeartbeat {
+      context.log(
         "established a session with the store",
         [
           ["revision", "\(session.informer?.revision ?? 0)"],
-          ["lease", Hex.digits(UInt64(bitPattern: hold.lease))],
+          ["lease", Hex.digits(UInt64(bitPattern: active.lease))],
         ], isWarning: false)
     }
-    mark(hasSession: true, &turn)
+    publishSessionState(hasSession: true, &context)
   }
 
   /// Before anything is written: what this agent has yet to find out must not replace what stands.
-  private mutating func inherit(_ reported: [KeyValue], _ turn: inout Turn) {
+  private mutating func restoreHealth(_ reported: [KeyValue], _ context: inout StepContext) {
     for entry in reported {
       guard let uid = NodeKeys.uid(of: entry.key, below: keys.actualPods),
-        pods[uid]?.health.isUnsure == true
+        pods[uid]?.health.hasUnknownProbeResult == true
       else { continue }
       do throws(JSONError) {
-        let record = pods[uid]?.record
-        try pods[uid]?.health.inherit(entry.value, record: record)
+        let record = pods[uid]?.observedState
+        try pods[uid]?.health.restore(entry.value, observedState: record)
       } catch {
-        turn.note("failed to parse a stored pod status", [["pod", uid], ["error", "\(error)"]])
+        context.log("failed to parse a stored pod status", [["pod", uid], ["error", "\(error)"]])
       }
-      plan(uid, &turn)
+      plan(uid, &context)
     }
   }
 
   // MARK: - Reports
 
-  private static let refusedDelay = Duration.seconds(5)
+  private static let rejectedWriteDelay = Duration.seconds(5)
 
-  mutating func writeReports(_ turn: inout Turn) {
-    guard session.canWrite, let hold = session.hold else { return }
-    while reports.writesUnderWay < configuration.writesMax,
-      let write = reports.next(now: turn.now)
+  mutating func writeReports(_ context: inout StepContext) {
+    guard session.canWrite, let active = session.activeHeartbeat else { return }
+    while reports.writesInFlight < configuration.writesMax,
+      let write = reports.next(now: context.now)
     {
-      let id = call(.txn(transaction(write, fence: hold.fence)), &turn)
+      let id = call(.txn(transaction(write, fence: active.fence)), &context)
       session.writes[id] = write
     }
   }
@@ -329,31 +341,32 @@ extension AgentCore {
       ])
   }
 
-  private mutating func answered(
-    _ write: ReportQueue.Write, _ answer: StoreResult, _ turn: inout Turn
+  private mutating func handleWriteResponse(
+    _ write: ReportQueue.Write, _ result: StoreResult, _ context: inout StepContext
   ) {
-    switch answer {
+    switch result {
     case .txn(let response) where response.succeeded:
-      session.succeeded()
-      reports.wrote(write, revision: response.header?.revision ?? 0, now: turn.now)
+      session.resetBackoff()
+      reports.writeSucceeded(write, revision: response.header?.revision ?? 0, now: context.now)
     case .txn(let response):
-      guard let hold = session.hold, response.responses.count == 2,
+      guard let active = session.activeHeartbeat, response.responses.count == 2,
         case .range(let heartbeat)? = response.responses[0].response,
         case .range(let found)? = response.responses[1].response,
-        heartbeat.kvs.first?.modRevision == hold.fence
+        heartbeat.kvs.first?.modRevision == active.fence
       else {
-        reports.failed(write, again: turn.now)
-        return loseFence(&turn)
+        reports.writeFailed(write, retryAt: context.now)
+        return handleLostHeartbeat(&context)
       }
-      reports.refused(write, found: found.kvs.first, now: turn.now)
+      reports.writeConflicted(write, current: found.kvs.first, now: context.now)
     case .unknown:
       // The write may still arrive after later ones; the next fence makes the store reject it.
-      reports.failed(write, again: turn.now)
-      leaveSession(
-        "the store did not confirm a status update; starting a new session with the store", &turn)
-    case .refused, .range, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
-      turn.note("the store rejected a status update", [["cause", Self.cause(answer)]])
-      reports.failed(write, again: turn.now + Self.refusedDelay)
+      reports.writeFailed(write, retryAt: context.now)
+      endSession(
+        "the store did not confirm a status update; starting a new session with the store", &context
+      )
+    case .rejected, .range, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
+      context.log("the store rejected a status update", [["cause", Self.cause(result)]])
+      reports.writeFailed(write, retryAt: context.now + Self.rejectedWriteDelay)
     }
   }
 }

@@ -13,7 +13,7 @@ public import Objects
 ///     clock --------> tick --------------/
 ///
 /// The same core runs pods as containers, as processes and in memory (`HollowNode`): whatever
-/// carries out `PodCommand` and `PrerequisiteCommand` is the runtime.
+/// carries out `PodRuntimeCommand` and `PrerequisiteCommand` is the runtime.
 public struct AgentCore: Core, Sendable {
   public struct Configuration: Sendable {
     public var node: String
@@ -25,7 +25,7 @@ public struct AgentCore: Core, Sendable {
     /// What changes within this time is written once.
     public var reportDelay = Duration.milliseconds(30)
     /// How long the report of a pod that only begins waits for its containers to run.
-    public var startPatience = Duration.seconds(1)
+    public var startReportDelay = Duration.seconds(1)
     /// The interval between health checks of a local volume; nil for none.
     public var volumeCheckInterval: Duration?
     /// Reports being written at once.
@@ -58,18 +58,19 @@ public struct AgentCore: Core, Sendable {
 
   public enum Event: CoreEvent, Sendable {
     /// Once, and before anything from the store: what an earlier life left on the node.
-    case start(Inheritance)
+    case start(RecoveredState)
     case store(StoreEvent)
-    case runtime(PodEvent)
-    case supply(uid: String, PrerequisiteEvent)
+    case runtime(PodRuntimeEvent)
+    case prerequisite(uid: String, PrerequisiteEvent)
     indirect case volume(name: String, VolumeOutcome)
     /// The host describes itself. Until it has, no pod is refused for want of room.
     indirect case nodeReport(NodeReport)
     /// The host tells regularly what it has left.
-    case measured([PressureSignal: AvailableResource])
-    /// Answers a `Survey` with the pods' uses by their uids, and the stocks after it.
-    case surveyed(
-      PressureSignal, uses: [String: PodUse], stocks: [PressureSignal: AvailableResource])
+    case resourcesMeasured([PressureSignal: AvailableResource])
+    /// Answers a `UsageScan` with the pods' uses by their uids, and the stocks after it.
+    case usageScanned(
+      PressureSignal, usage: [String: PodResourceUsage],
+      available: [PressureSignal: AvailableResource])
     /// The announcement that stands, if any. The first comes before `start`, in the same step.
     case shutdown(NodeShutdown?)
     /// All pods that the host's manifests name now; no two have one name. It comes after `start`.
@@ -81,56 +82,56 @@ public struct AgentCore: Core, Sendable {
 
   public enum Effect: Hashable, Sendable {
     case store(StoreEffect)
-    /// To be carried out in order; `PodCommand` says which event answers it.
-    case runtime(PodCommand)
-    case supply(uid: String, PrerequisiteCommand)
+    /// To be carried out in order; `PodRuntimeCommand` says which event answers it.
+    case runtime(PodRuntimeCommand)
+    case prerequisite(uid: String, PrerequisiteCommand)
     /// To be answered once, by the event `volume`.
-    indirect case volume(name: String, VolumeOrder)
+    indirect case volume(name: String, DesiredVolumeState)
     /// Record an event for people.
-    indirect case notice(PodNotice)
+    indirect case recordEvent(PodEventRecord)
     /// Keep the lease for the next life, so that it takes the heartbeat up again.
     case saveLease(Int64)
     /// For who looks at the node from outside: whether the agent has a session with the store.
-    case markSession(Bool)
+    case sessionChanged(Bool)
     /// Tell whoever announced the shutdown how far it has come.
-    case markShutdown(NodeShutdown, NodeShutdown.Progress)
-    case survey(Survey)
+    case shutdownProgress(NodeShutdown, NodeShutdown.Progress)
+    case scanUsage(UsageScan)
     /// A `tick` is wanted, at this time at the latest; each step asks anew.
     case wake(at: Instant)
-    case note(Note)
+    case log(LogMessage)
     /// After `stop`: nothing more follows.
     case stopped
   }
 
   /// What an earlier life of the agent left on the node.
-  public struct Inheritance: Hashable, Sendable {
+  public struct RecoveredState: Hashable, Sendable {
     public var lease: Int64?
-    public var pods: [KeptPod]
+    public var pods: [StoredPod]
     /// The names of the orders for which a CSI volume may be staged.
     public var stagedVolumes: Set<String> = []
 
-    public init(lease: Int64? = nil, pods: [KeptPod] = []) {
+    public init(lease: Int64? = nil, pods: [StoredPod] = []) {
       self.lease = lease
       self.pods = pods
     }
   }
 
   /// Tells whether this life of the agent has heard from the store what is desired.
-  enum FirstContact: Equatable {
-    case awaited(until: Instant)
+  enum InitialSync: Equatable {
+    case pending(until: Instant)
     /// Pods that a reboot has ended begin again with what the node has.
     case overdue
-    case made
+    case completed
   }
 
   /// One step's time and what follows from it.
-  struct Turn {
+  struct StepContext {
     let moment: Moment
     var now: Instant { moment.instant }
     var effects: [Effect] = []
 
-    mutating func note(_ text: String, _ fields: [[String]] = [], isWarning: Bool = true) {
-      effects.append(.note(Note(isWarning: isWarning, text: text, fields: fields)))
+    mutating func log(_ message: String, _ fields: [[String]] = [], isWarning: Bool = true) {
+      effects.append(.log(LogMessage(isWarning: isWarning, text: message, fields: fields)))
     }
   }
 
@@ -139,33 +140,33 @@ public struct AgentCore: Core, Sendable {
   let planner: PodPlanner
   var pods: [String: AgentPod] = [:]
   /// When to plan a pod, or to try again what failed, if nothing happens before.
-  var wakes: [String: Instant] = [:]
+  var requeueTimes: [String: Instant] = [:]
   /// When to probe or look at a pod's containers next.
-  var questions: [String: Instant] = [:]
+  var nextProbeTimes: [String: Instant] = [:]
   /// What the node has, as it last reported it; nil before that.
-  @IndirectOptional var room: NodeFacts?
+  @IndirectOptional var nodeInfo: NodeSummary?
   @IndirectOptional var node: NodeReport?
-  var gauge: PressureGauge
-  var surveys: [PressureSignal: SurveyState] = [:]
+  var pressureTracker: PressureTracker
+  var usageScans: [PressureSignal: UsageScanState] = [:]
   @IndirectOptional var shutdown: ShutdownState?
   var staticPods: [StaticPod] = []
   var sources: [ObjectKey: SourceWatch] = [:]
   var sourcesByPod: [String: Set<ObjectKey>] = [:]
   /// By namespace.
   var services: [String: ServiceWatch] = [:]
-  var starts: StartQueue
+  var startQueue: StartQueue
   var volumes = DesiredVolumes()
   var reports = ReportQueue()
   var session = AgentSession()
-  var firstContact: FirstContact?
+  var initialSync: InitialSync?
   var random: PRNG
   private var isStopped = false
 
   public init(_ configuration: Configuration) {
     self.configuration = configuration
     keys = NodeKeys(node: configuration.node)
-    starts = StartQueue(turnsMax: configuration.startsMax)
-    gauge = PressureGauge(configuration.eviction)
+    startQueue = StartQueue(slotsMax: configuration.startsMax)
+    pressureTracker = PressureTracker(configuration.eviction)
     random = PRNG(seed: configuration.entropy)
     planner = PodPlanner(backoff: configuration.backoff)
     volumes.checkInterval = configuration.volumeCheckInterval
@@ -174,94 +175,94 @@ public struct AgentCore: Core, Sendable {
   public mutating func step(
     _ events: [Event], at moment: Moment, into effects: inout [Effect]
   ) {
-    var turn = Turn(moment: moment)
-    for event in events where !isStopped { take(event, &turn) }
+    var context = StepContext(moment: moment)
+    for event in events where !isStopped { handle(event, &context) }
     if !isStopped {
-      advanceShutdown(&turn)
-      beginStaticPods(&turn)
-      while let uid = starts.advance(now: turn.now) { plan(uid, &turn) }
-      beginVolumeOrders(&turn)
-      writeReports(&turn)
-      wake(&turn)
+      advanceShutdown(&context)
+      startStaticPods(&context)
+      while let uid = startQueue.advance(now: context.now) { plan(uid, &context) }
+      startVolumeOperations(&context)
+      writeReports(&context)
+      scheduleTick(&context)
     }
-    effects += turn.effects
+    effects += context.effects
   }
 
-  private mutating func take(_ event: Event, _ turn: inout Turn) {
+  private mutating func handle(_ event: Event, _ context: inout StepContext) {
     switch event {
-    case .start(let inheritance): start(inheritance, &turn)
-    case .store(.answered(let id, let answer)): answered(id, answer, &turn)
-    case .store(.delivered(let id, let delivery)): delivered(id, delivery, &turn)
-    case .runtime(let event): take(event, &turn)
-    case .supply(let uid, let event): take(event, of: uid, &turn)
-    case .volume(let name, let outcome): take(outcome, ofVolume: name, &turn)
-    case .nodeReport(let report): describe(report, &turn)
-    case .measured(let stocks): measured(stocks, &turn)
-    case .surveyed(let signal, let uses, let stocks):
-      surveyed(signal, uses: uses, stocks: stocks, &turn)
-    case .shutdown(let announcement): announce(announcement, &turn)
-    case .staticPods(let read): take(staticPods: read, &turn)
-    case .tick: tick(&turn)
-    case .stop: stop(&turn)
+    case .start(let recovered): start(recovered, &context)
+    case .store(.completed(let id, let result)): handleResponse(id, result, &context)
+    case .store(.delivered(let id, let delivery)): handleDelivery(id, delivery, &context)
+    case .runtime(let event): handle(event, &context)
+    case .prerequisite(let uid, let event): handle(event, of: uid, &context)
+    case .volume(let name, let outcome): handle(outcome, ofVolume: name, &context)
+    case .nodeReport(let report): updateNodeReport(report, &context)
+    case .resourcesMeasured(let available): handleMeasurement(available, &context)
+    case .usageScanned(let signal, let usage, let available):
+      handleUsageScan(signal, podUsage: usage, available: available, &context)
+    case .shutdown(let request): handleShutdownRequest(request, &context)
+    case .staticPods(let manifests): handle(staticPods: manifests, &context)
+    case .tick: tick(&context)
+    case .stop: stop(&context)
     }
   }
 
   /// Uids of the pods that the agent looks after, in order.
   public var podUIDs: [String] { pods.keys.sorted() }
 
-  private mutating func start(_ inheritance: Inheritance, _ turn: inout Turn) {
-    let reading = reading
-    for kept in inheritance.pods {
-      pods[kept.uid] = AgentPod(uid: kept.uid)
-      pods[kept.uid]?.adopt(kept, for: reading, at: turn.moment)
+  private mutating func start(_ recovered: RecoveredState, _ context: inout StepContext) {
+    let decodingContext = decodingContext
+    for stored in recovered.pods {
+      pods[stored.uid] = AgentPod(uid: stored.uid)
+      pods[stored.uid]?.adopt(stored, for: decodingContext, at: context.moment)
     }
     // Only now: those that run take their room before one that waits is judged.
-    for uid in podUIDs { plan(uid, &turn) }
-    firstContact = .awaited(until: turn.now + .seconds(configuration.leaseSeconds))
-    session.lease = inheritance.lease
-    volumes.staged = inheritance.stagedVolumes
-    openSession(&turn)
+    for uid in podUIDs { plan(uid, &context) }
+    initialSync = .pending(until: context.now + .seconds(configuration.leaseSeconds))
+    session.lease = recovered.lease
+    volumes.staged = recovered.stagedVolumes
+    openSession(&context)
   }
 
-  private mutating func stop(_ turn: inout Turn) {
-    stopReading(&turn)
+  private mutating func stop(_ context: inout StepContext) {
+    stopInformer(&context)
     isStopped = true
-    turn.effects.append(.stopped)
+    context.effects.append(.stopped)
   }
 
   // MARK: - Time
 
-  private mutating func tick(_ turn: inout Turn) {
-    let now = turn.now
-    if case .awaited(let due) = firstContact, due <= now {
-      firstContact = .overdue
-      for uid in podUIDs { plan(uid, &turn) }
+  private mutating func tick(_ context: inout StepContext) {
+    let now = context.now
+    if case .pending(let due) = initialSync, due <= now {
+      initialSync = .overdue
+      for uid in podUIDs { plan(uid, &context) }
     }
-    for uid in wakes.filter({ $0.value <= now }).keys.sorted() {
-      wakes[uid] = nil
-      if pods[uid]?.unkept != nil { keep(uid, &turn) }
-      plan(uid, &turn)
+    for uid in requeueTimes.filter({ $0.value <= now }).keys.sorted() {
+      requeueTimes[uid] = nil
+      if pods[uid]?.pendingSpec != nil { saveSpec(uid, &context) }
+      plan(uid, &context)
     }
-    for uid in questions.filter({ $0.value <= now }).keys.sorted() { ask(uid, &turn) }
-    sessionTick(&turn)
-    sourcesTick(&turn)
-    servicesTick(&turn)
+    for uid in nextProbeTimes.filter({ $0.value <= now }).keys.sorted() { runProbes(uid, &context) }
+    sessionTick(&context)
+    sourcesTick(&context)
+    servicesTick(&context)
   }
 
-  private mutating func wake(_ turn: inout Turn) {
+  private mutating func scheduleTick(_ context: inout StepContext) {
     var times = session.dueTimes + sources.values.compactMap(\.informer.nextDue)
     times += services.values.compactMap(\.informer.nextDue)
-    if session.canWrite, reports.writesUnderWay < configuration.writesMax,
+    if session.canWrite, reports.writesInFlight < configuration.writesMax,
       let due = reports.nextDue
     {
       times.append(due)
     }
-    times += wakes.values
-    times += questions.values
+    times += requeueTimes.values
+    times += nextProbeTimes.values
     if let due = volumes.nextDue { times.append(due) }
-    if let due = starts.nextDue { times.append(due) }
+    if let due = startQueue.nextDue { times.append(due) }
     if let due = shutdown?.criticalDue { times.append(due) }
-    if case .awaited(let due) = firstContact { times.append(due) }
-    if let first = times.min() { turn.effects.append(.wake(at: first)) }
+    if case .pending(let due) = initialSync { times.append(due) }
+    if let first = times.min() { context.effects.append(.wake(at: first)) }
   }
 }

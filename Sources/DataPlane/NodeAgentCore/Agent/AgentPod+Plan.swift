@@ -5,78 +5,85 @@ import Objects
 /// supplies make their specs.
 extension AgentPod {
   /// The state of the node that a plan depends on.
-  struct Surroundings {
+  struct NodeContext {
     let planner: PodPlanner
-    let reading: PodReading
+    let decodingContext: PodDecodingContext
     /// Why the node has no room for the pod.
     let rejection: PodFailure?
-    let hasStore: Bool
+    let hasStoreSession: Bool
     /// The agent has waited in vain for the store since its start.
-    let isStranded: Bool
+    let isInitialSyncOverdue: Bool
     let isAPIServerOptional: Bool
     /// The pod waits in the `StartQueue`. Only its images are fetched meanwhile.
-    let holdsBack: Bool
+    let isQueuedForStart: Bool
     /// The orders for the CSI volumes that pods may mount, by name.
-    let usableVolumes: [String: VolumeOrder.Use]
+    let usableVolumes: [String: DesiredVolumeState.MountParameters]
   }
 
-  mutating func plan(in node: Surroundings, _ turn: inout PrerequisiteStep) -> [PodPlanner.Effect] {
-    supplies.isAPIServerOptional = node.isAPIServerOptional
-    supplies.defersAPIAccess =
-      node.isStranded && sources == nil && record?.firstStart != nil
+  mutating func plan(in node: NodeContext, _ context: inout PrerequisiteContext) -> [PodPlanner
+    .Effect]
+  {
+    prerequisites.isAPIServerOptional = node.isAPIServerOptional
+    prerequisites.defersAPIAccess =
+      node.isInitialSyncOverdue && sources == nil && observedState?.firstStart != nil
       && pod?.setup?.readsOnlyAPIAccess == true
-    if let setup = pod?.setup, needsGround, !node.holdsBack {
-      supplies.mount(setup.volumes.externalMounts, orders: node.usableVolumes, &turn)
-      supplies.advance(setup, sources: usableSources, orders: orders, reading: node.reading, &turn)
+    if let setup = pod?.setup, needsSandbox, !node.isQueuedForStart {
+      prerequisites.mount(setup.volumes.externalMounts, attachments: node.usableVolumes, &context)
+      prerequisites.advance(
+        setup, sources: usableSources, desiredState: desiredState,
+        decodingContext: node.decodingContext, &context)
     }
     var view = view
     view.rejection = node.rejection
-    var effects = node.planner.plan(view, now: turn.now)
+    var effects = node.planner.plan(view, now: context.now)
     if let setup = pod?.setup {
       var due: [String: Int] = [:]
       for case .prepare(let container, let attempt) in effects { due[container] = attempt }
-      if isToRun, needsGround { fetchImages(of: setup, due: due, &turn) }
-      if let ground = view.ground {
-        for recipe in setup.recipes {
-          guard let attempt = due[recipe.name] else { continue }
-          supplies.prepare(recipe, in: setup, attempt: attempt, &turn)
-          view.prepared[recipe.name] = spec(of: recipe, in: setup, on: ground, node, &turn)
+      if shouldRun, needsSandbox { fetchImages(of: setup, due: due, &context) }
+      if let readySandbox = view.readySandbox {
+        for template in setup.templates {
+          guard let attempt = due[template.name] else { continue }
+          prerequisites.prepare(template, in: setup, attempt: attempt, &context)
+          view.preparedSpecs[template.name] = spec(
+            of: template, in: setup, on: readySandbox, node, &context)
         }
       }
-      if !view.prepared.isEmpty { effects = node.planner.plan(view, now: turn.now) }
+      if !view.preparedSpecs.isEmpty { effects = node.planner.plan(view, now: context.now) }
     }
     return effects
   }
 
   private var usableSources: SourceContents? {
-    supplies.defersAPIAccess ? SourceContents() : sources
+    prerequisites.defersAPIAccess ? SourceContents() : sources
   }
 
   /// Containers that have never run fetch theirs too, so that no pull waits for an init container.
   private mutating func fetchImages(
-    of setup: PodSetup, due: [String: Int], _ turn: inout PrerequisiteStep
+    of setup: PodSetup, due: [String: Int], _ context: inout PrerequisiteContext
   ) {
     guard let secrets = setup.pullSecrets(in: sources) else { return }
-    for recipe in setup.recipes where due[recipe.name] != nil || orders?[recipe.name] == nil {
-      supplies.fetchImage(for: recipe, attempt: due[recipe.name] ?? 1, secrets: secrets, &turn)
+    for template in setup.templates
+    where due[template.name] != nil || desiredState?[template.name] == nil {
+      prerequisites.fetchImage(
+        for: template, attempt: due[template.name] ?? 1, secrets: secrets, &context)
     }
   }
 
   private mutating func spec(
-    of recipe: ContainerRecipe, in setup: PodSetup, on ground: PodPlanner.ReadySandbox,
-    _ node: Surroundings, _ turn: inout PrerequisiteStep
+    of template: ContainerTemplate, in setup: PodSetup, on readySandbox: PodPlanner.ReadySandbox,
+    _ node: NodeContext, _ context: inout PrerequisiteContext
   ) -> ContainerSpec? {
     guard let sources = usableSources else {
       // A node goes on without the store: the container is started as it was the last time.
-      guard !node.hasStore, let last = orders?[recipe.name]?.spec,
-        last.oci?.sandboxID == ground.sandbox.id, last.oci?.imageName == recipe.imageName,
-        last.oci?.resources == recipe.resources
+      guard !node.hasStoreSession, let last = desiredState?[template.name]?.spec,
+        last.oci?.sandboxID == readySandbox.sandbox.id, last.oci?.imageName == template.imageName,
+        last.oci?.resources == template.resources
       else { return nil }
       return last
     }
-    var reading = node.reading
-    reading.sources = sources.variables
-    reading.addresses.own = ground.addresses
-    return supplies.spec(of: recipe, in: setup, reading: reading, &turn)
+    var decodingContext = node.decodingContext
+    decodingContext.sources = sources.variables
+    decodingContext.addresses.assigned = readySandbox.addresses
+    return prerequisites.spec(of: template, in: setup, decodingContext: decodingContext, &context)
   }
 }

@@ -8,19 +8,19 @@ import Objects
 struct AgentPod: Sendable {
   let uid: String
   /// As it is kept on the node; nil until it was kept for the first time.
-  private(set) var desired: DesiredPodFile?
+  private(set) var storedSpec: StoredPodSpec?
   /// Newer than what is kept.
-  var unkept: DesiredPodFile?
-  var isKeeping = false
-  private(set) var desire = PodPlanner.Desire.gone(graceSeconds: Pod.graceSecondsDefault)
+  var pendingSpec: StoredPodSpec?
+  var isSavingSpec = false
+  private(set) var intent = PodPlanner.Intent.remove(graceSeconds: Pod.graceSecondsDefault)
   /// The desired pod, where it can be run at all.
   @IndirectOptional private(set) var pod: Pod?
-  @Indirect private var outline = PodOutline()
+  @Indirect private var summary = PodSpecSummary()
   /// Only a static pod has this, to report it.
   private var manifest: JSONValue?
   /// What it asks of the node.
-  private(set) var demands = PodDemands.none
-  private(set) var rank = PodRank(.empty)
+  private(set) var requirements = PodRequirements.none
+  private(set) var evictionRank = EvictionRank(.empty)
   /// The node's labels, as they were when the pod was bound; nil if nobody told them.
   private(set) var nodeLabels: [String: String]?
   private var runtime = RuntimeClass.process
@@ -30,213 +30,228 @@ struct AgentPod: Sendable {
   private(set) var sources: SourceContents? = SourceContents()
   /// When this life of the agent found room for the pod.
   var admittedAt: Moment?
-  @IndirectOptional var resizeRefusal: WaitingReason?
-  @Indirect var supplies = PodPrerequisites()
-  @IndirectOptional private(set) var orders: DesiredPodState?
+  @IndirectOptional var resizeRejection: WaitingReason?
+  @Indirect var prerequisites = PodPrerequisites()
+  @IndirectOptional private(set) var desiredState: DesiredPodState?
   /// Orders that are being written: nothing is planned until they are.
-  @IndirectOptional var ordering: DesiredPodState?
-  @IndirectOptional private(set) var record: ObservedPodState?
+  @IndirectOptional var pendingDesiredState: DesiredPodState?
+  @IndirectOptional private(set) var observedState: ObservedPodState?
   /// Somebody holds the supervisor's lock.
-  private var isLocked = false
+  private var isSupervisorLockHeld = false
   /// A supervisor that this agent started has not ended.
-  private var hasChild = false
-  private var exitsSeen: [String: Instant] = [:]
-  private var attemptsSeen: [String: Int] = [:]
-  private(set) var supervisorDelay = SupervisorDelay()
+  private var hasChildSupervisor = false
+  private var exitObservedTimes: [String: Instant] = [:]
+  private var lastExitedAttempts: [String: Int] = [:]
+  private(set) var supervisorBackoff = SupervisorBackoff()
   /// Why the last supervisor did nothing.
-  private var obstacle: String?
+  private var supervisorError: String?
   @Indirect var health = PodHealth()
-  private var deadline: Instant?
-  private(set) var endsSince: Instant?
+  private var activeDeadline: Instant?
+  private(set) var gracePeriodStart: Instant?
   /// The reason for which this life of the agent has given the pod up.
   @IndirectOptional private(set) var eviction: PodFailure?
   private(set) var evictedAt: Instant?
   /// The terms on which the containers are stopped until the node starts again.
-  private(set) var suspension: DisruptionTerms?
+  private(set) var suspension: DisruptionSettings?
   /// Gathered here until the next plan tells them.
-  var remarks: [EventMessage] = []
+  var pendingEvents: [EventMessage] = []
 
   init(uid: String) {
     self.uid = uid
   }
 
   /// Whether the node has a readable copy of the desired pod.
-  var hasSpec: Bool { desired != nil && desired != .unknown }
+  var hasSpec: Bool { storedSpec != nil && storedSpec != .unknown }
 
   /// Whether `spec.os` allows the pod to run on Linux.
-  var runsOnLinux: Bool { (outline.operatingSystem ?? "linux") == "linux" }
+  var runsOnLinux: Bool { (summary.operatingSystem ?? "linux") == "linux" }
 
   /// What was last asked for, kept or not.
-  var newest: DesiredPodFile? { unkept ?? desired }
+  var latestSpec: StoredPodSpec? { pendingSpec ?? storedSpec }
 
   /// The variables of host processes are read with the pod: nothing can be planned before.
   var awaitsSources: Bool {
-    guard case .run = desire, disruption == nil else { return false }
+    guard case .run = intent, disruption == nil else { return false }
     return sources == nil && runtime == .process
   }
 
   /// The ConfigMaps and Secrets that are to be watched for it.
   var watchedSources: Set<ObjectKey> {
-    let isOver = desired?.isGone == true || (orders?.isReleased == true && runtime == .containers)
-    return isOver && !isToRun ? [] : sourceKeys
+    let isFinished =
+      storedSpec?.isKeyDeleted == true
+      || (desiredState?.isReleased == true && runtime == .containers)
+    return isFinished && !shouldRun ? [] : sourceKeys
   }
 
   /// It is wanted, and has neither ended by itself nor been given up.
-  var isToRun: Bool {
-    guard case .run(let pod) = desire, orders?.failure == nil else { return false }
-    return !PodStanding(orders: orders, record: record).isOver(pod)
+  var shouldRun: Bool {
+    guard case .run(let pod) = intent, desiredState?.failure == nil else { return false }
+    return !PodProgress(desiredState: desiredState, observedState: observedState).isFinished(pod)
   }
 
   /// Whether the pod's spec and orders are on disk. Otherwise it is planned when the write ends.
-  var canPlan: Bool { hasSpec && ordering == nil }
+  var canPlan: Bool { hasSpec && pendingDesiredState == nil }
 
   /// Whether sandbox, network and volumes are to stand and to be kept up to date.
-  var needsGround: Bool {
-    if case .stop = desire { return orders?.sandbox != nil }
-    return isToRun && (orders != nil || admittedAt != nil)
+  var needsSandbox: Bool {
+    if case .stop = intent { return desiredState?.sandbox != nil }
+    return shouldRun && (desiredState != nil || admittedAt != nil)
   }
 
   /// It is on the way to its first container, and waits for nothing but this host.
   var isStarting: Bool {
-    record?.containers.isEmpty != false && isToRun && !supplies.isHeldUp
+    observedState?.containers.isEmpty != false && shouldRun && !prerequisites.isBlocked
   }
 
   /// A pod that runs here, or is to, counts against what others may have; not so one that was
   /// deleted by force, as for the kubelet.
-  var takesRoom: Bool {
-    guard desired?.isGone == false else { return false }
-    guard let orders = ordering ?? orders else { return admittedAt != nil && needsGround }
-    return !orders.isReleased && orders.failure == nil
+  var holdsResources: Bool {
+    guard storedSpec?.isKeyDeleted == false else { return false }
+    guard let desiredState = pendingDesiredState ?? desiredState else {
+      return admittedAt != nil && needsSandbox
+    }
+    return !desiredState.isReleased && desiredState.failure == nil
   }
 
   /// Whether it asks for other resources than it was given.
-  var wantsResize: Bool {
-    guard let setup = pod?.setup, let orders = ordering ?? orders, orders.sandbox != nil else {
+  var needsResize: Bool {
+    guard let setup = pod?.setup, let desiredState = pendingDesiredState ?? desiredState,
+      desiredState.sandbox != nil
+    else {
       return false
     }
-    return setup.resources != orders.resources
+    return setup.resources != desiredState.resources
   }
 
   /// Its requests as the node has granted them.
   var allocated: ResourceAmounts {
-    var amounts = demands.requests
-    if wantsResize, let given = orders?.resources.total.requests {
-      amounts.cpuMilli = given.cpuMillicores ?? 0
-      amounts.memoryBytes = given.memoryBytes ?? 0
+    var amounts = requirements.requests
+    if needsResize, let applied = desiredState?.resources.total.requests {
+      amounts.cpuMilli = applied.cpuMillicores ?? 0
+      amounts.memoryBytes = applied.memoryBytes ?? 0
     }
     return amounts
   }
 
   // MARK: - What is desired
 
-  mutating func take(_ kept: KeptPod, for reading: PodReading, at moment: Moment) {
-    let (isFirst, isFirstSpec) = (desired == nil, !hasSpec)
+  mutating func specSaved(
+    _ stored: StoredPod, for decodingContext: PodDecodingContext, at moment: Moment
+  ) {
+    let (isFirst, isFirstSpec) = (storedSpec == nil, !hasSpec)
     // Containers that were found without a spec have no probes yet.
     if isFirstSpec { health = PodHealth() }
     if isFirst {
-      orders = kept.orders
-      isLocked = kept.isSupervised
+      desiredState = stored.desiredState
+      isSupervisorLockHeld = stored.isSupervised
     }
-    desired = kept.desired
-    if unkept == kept.desired { unkept = nil }
-    interpret(kept.desired, for: reading)
-    startGrace(now: moment.instant)
-    take(isFirst ? kept.record : record, at: moment)
+    storedSpec = stored.spec
+    if pendingSpec == stored.spec { pendingSpec = nil }
+    applySpec(stored.spec, for: decodingContext)
+    updateGracePeriodStart(now: moment.instant)
+    setObservedState(isFirst ? stored.observedState : observedState, at: moment)
     if isFirstSpec { health.adopt(now: moment.instant) }
   }
 
   /// The drain comes before the grace period, and so takes nothing from it. It is never the longer
   /// of the two: a short grace period asks for haste.
-  private mutating func startGrace(now: Instant) {
+  private mutating func updateGracePeriodStart(now: Instant) {
     var drainSeconds = 0
-    switch desire {
+    switch intent {
     case .run where disruption == nil && suspension == nil:
-      endsSince = nil
+      gracePeriodStart = nil
       return
     // It was deleted before the node gave it up, so the control plane says how long it drains.
-    case .stop(let pod) where disruption?.drains != false && orders?.failure?.disruption == nil:
+    case .stop(let pod)
+    where disruption?.drains != false && desiredState?.failure?.disruption == nil:
       drainSeconds = min(pod.drainSeconds, pod.gracePeriodSeconds)
     case .run(let pod), .stop(let pod):
       guard (disruption ?? suspension)?.drains == true, !pod.isDrained else { break }
-      drainSeconds = min(DisruptionTerms.drainSecondsMax, pod.gracePeriodSeconds)
-    case .gone, .invalid: break
+      drainSeconds = min(DisruptionSettings.drainSecondsMax, pod.gracePeriodSeconds)
+    case .remove, .invalid: break
     }
     let start = now + .seconds(drainSeconds)
-    endsSince = min(start, endsSince ?? start)
+    gracePeriodStart = min(start, gracePeriodStart ?? start)
   }
 
   /// Gives the pod up. One that is ending already keeps its cause, and only has to hurry.
   mutating func evict(_ failure: PodFailure, now: Instant) {
     eviction = failure
     evictedAt = now
-    startGrace(now: now)
+    updateGracePeriodStart(now: now)
   }
 
   /// Stops the containers without failing the pod, or with nil lets them start again.
-  mutating func suspend(_ terms: DisruptionTerms?, now: Instant) {
-    suspension = terms
-    startGrace(now: now)
+  mutating func suspend(_ settings: DisruptionSettings?, now: Instant) {
+    suspension = settings
+    updateGracePeriodStart(now: now)
   }
 
   /// Takes a pod of which an earlier life of the agent may have left anything on the host.
-  mutating func adopt(_ kept: KeptPod, for reading: PodReading, at moment: Moment) {
-    take(kept, for: reading, at: moment)
-    supplies.host = HostPrerequisites(mayStand: startedAs != .process)
+  mutating func adopt(
+    _ stored: StoredPod, for decodingContext: PodDecodingContext, at moment: Moment
+  ) {
+    specSaved(stored, for: decodingContext, at: moment)
+    prerequisites.host = HostPrerequisites(mayExist: startedRuntime != .process)
   }
 
-  mutating func take(
-    sources: SourceContents, for reading: PodReading, at moment: Moment
+  mutating func update(
+    sources: SourceContents, for decodingContext: PodDecodingContext, at moment: Moment
   ) {
     self.sources = sources
-    supplies.invalidate()
-    guard let desired, runtime == .process else { return }
-    interpret(desired, for: reading)
-    take(record, at: moment)
+    prerequisites.invalidate()
+    guard let storedSpec, runtime == .process else { return }
+    applySpec(storedSpec, for: decodingContext)
+    setObservedState(observedState, at: moment)
   }
 
-  private mutating func interpret(_ desired: DesiredPodFile, for reading: PodReading) {
-    supplies.invalidate()
+  private mutating func applySpec(
+    _ storedSpec: StoredPodSpec, for decodingContext: PodDecodingContext
+  ) {
+    prerequisites.invalidate()
     do throws(PodError) {
-      let pod = try read(desired.value, for: reading)
+      let pod = try decode(storedSpec.value, for: decodingContext)
       self.pod = pod
-      desire =
-        desired.isGone
-        ? .gone(graceSeconds: pod.gracePeriodSeconds) : pod.isDeleted ? .stop(pod) : .run(pod)
+      intent =
+        storedSpec.isKeyDeleted
+        ? .remove(graceSeconds: pod.gracePeriodSeconds) : pod.isDeleted ? .stop(pod) : .run(pod)
     } catch {
       pod = nil
-      desire =
-        desired.isGone
-        ? .gone(graceSeconds: Pod.graceSecondsDefault)
-        : .invalid(error, isDeleted: outline.isDeleted)
+      intent =
+        storedSpec.isKeyDeleted
+        ? .remove(graceSeconds: Pod.graceSecondsDefault)
+        : .invalid(error, isDeleted: summary.isDeleted)
     }
   }
 
-  private mutating func read(_ bytes: Bytes, for reading: PodReading) throws(PodError) -> Pod {
-    outline = PodOutline()
+  private mutating func decode(_ bytes: Bytes, for decodingContext: PodDecodingContext)
+    throws(PodError) -> Pod
+  {
+    summary = PodSpecSummary()
     let value: JSONValue
     do throws(JSONError) {
       value = try JSONValue(parsing: bytes)
     } catch {
       throw .notJSON("\(error)")
     }
-    outline = PodOutline(value)
+    summary = PodSpecSummary(value)
     if StaticPod.isStatic(uid) { manifest = value }
     let object = CoreV1.Pod(value: value)
-    let asked = PodDemands(object.spec)
+    let requested = PodRequirements(object.spec)
     // A pod that is resized before it has started must be admitted again.
-    if orders == nil, asked.requests != demands.requests { admittedAt = nil }
-    demands = asked
-    rank = PodRank(object.spec)
+    if desiredState == nil, requested.requests != requirements.requests { admittedAt = nil }
+    requirements = requested
+    evictionRank = EvictionRank(object.spec)
     nodeLabels = value["node"]?["labels"]?.object.map { StringMap($0).dictionary }
-    runtime = startedAs ?? reading.runtime
-    if startedAs == nil, !reading.isHollow {
+    runtime = startedRuntime ?? decodingContext.runtime
+    if startedRuntime == nil, !decodingContext.isHollow {
       runtime = RuntimeClass.chosen(by: value) ?? runtime
-      if runtime == .process, reading.runtime == .containers {
+      if runtime == .process, decodingContext.runtime == .containers {
         try RuntimeClass.checkImages(ofHostProcess: value)
       }
     }
-    var reading = reading
-    reading.runtime = runtime
+    var decodingContext = decodingContext
+    decodingContext.runtime = runtime
     let references = PodReferences(of: object)
     guard references.configMaps.count + references.secrets.count <= PodSources.countMax else {
       throw .invalid(
@@ -244,180 +259,203 @@ struct AgentPod: Sendable {
     }
     if runtime == .process {
       // Only the host's administrator can write a static pod.
-      if !reading.isHollow, !StaticPod.isStatic(uid) {
-        try RuntimeClass.checkHostProcess(value, for: reading)
+      if !decodingContext.isHollow, !StaticPod.isStatic(uid) {
+        try RuntimeClass.checkHostProcess(value, for: decodingContext)
       }
-      for order in (ordering ?? orders)?.containers ?? [] {
-        reading.started[order.spec.name] = order.spec.environment
+      for container in (pendingDesiredState ?? desiredState)?.containers ?? [] {
+        decodingContext.startedEnvironments[container.spec.name] = container.spec.environment
       }
-      need(reading.isHollow ? [] : Self.sourceKeys(object, for: reading))
-      reading.sources = sources?.variables
+      setRequiredSources(
+        decodingContext.isHollow ? [] : Self.sourceKeys(object, for: decodingContext))
+      decodingContext.sources = sources?.variables
     }
-    let pod = try Pod(value, uid: uid, for: reading)
-    if let setup = pod.setup { need(setup.sources) }
+    let pod = try Pod(value, uid: uid, for: decodingContext)
+    if let setup = pod.setup { setRequiredSources(setup.sources) }
     return pod
   }
 
   /// A pod stays in the class that it began in, whatever becomes of the node's choice.
-  private var startedAs: RuntimeClass? {
-    guard let orders = ordering ?? orders else { return nil }
-    if orders.sandbox != nil { return .containers }
-    return orders.containers.first.map { $0.spec.oci == nil ? .process : .containers }
+  private var startedRuntime: RuntimeClass? {
+    guard let desiredState = pendingDesiredState ?? desiredState else { return nil }
+    if desiredState.sandbox != nil { return .containers }
+    return desiredState.containers.first.map { $0.spec.oci == nil ? .process : .containers }
   }
 
-  private mutating func need(_ keys: [ObjectKey]) {
+  private mutating func setRequiredSources(_ keys: [ObjectKey]) {
     if !sourceKeys.isSuperset(of: keys) { sources = nil }
     if keys.isEmpty { sources = SourceContents() }
     sourceKeys = Set(keys)
   }
 
   /// Returns the sources of the variables of host processes that have not started.
-  private static func sourceKeys(_ pod: CoreV1.Pod, for reading: PodReading) -> [ObjectKey] {
+  private static func sourceKeys(_ pod: CoreV1.Pod, for decodingContext: PodDecodingContext)
+    -> [ObjectKey]
+  {
     let spec = pod.spec
-    let initial = spec.initContainers.filter {
-      !reading.wasSkipped(initContainer: $0.name, of: spec)
+    let initContainers = spec.initContainers.filter {
+      !decodingContext.wasSkipped(initContainer: $0.name, of: spec)
     }
-    let waiting = (initial + spec.containers).filter { reading.started[$0.name] == nil }
+    let waiting = (initContainers + spec.containers).filter {
+      decodingContext.startedEnvironments[$0.name] == nil
+    }
     return PodSources.keys(
       of: .init { $0.containers = waiting }, in: pod.metadata.namespaceOrDefault)
   }
 
   // MARK: - What happens
 
-  mutating func ordered(_ orders: DesiredPodState) {
-    for order in orders.containers where order.stop != nil && runtime == .containers {
-      guard self.orders?[order.spec.name]?.stop == nil else { continue }
-      if let remark = health.remark(onStopOf: order.spec.name) { remarks.append(remark) }
+  mutating func desiredStateSaved(_ desiredState: DesiredPodState) {
+    for container in desiredState.containers where container.stop != nil && runtime == .containers {
+      guard self.desiredState?[container.spec.name]?.stop == nil else { continue }
+      if let event = health.event(onStopOf: container.spec.name) { pendingEvents.append(event) }
     }
-    if let failure = orders.failure, self.orders?.failure == nil, failure.reason == "Evicted" {
-      remarks.append(.warning(failure.reason, failure.message))
+    if let failure = desiredState.failure, self.desiredState?.failure == nil,
+      failure.reason == "Evicted"
+    {
+      pendingEvents.append(.warning(failure.reason, failure.message))
     }
-    self.orders = orders
-    ordering = nil
+    self.desiredState = desiredState
+    pendingDesiredState = nil
   }
 
   /// Takes what the supervisor wrote and remembers when each end was first seen.
   mutating func observe(
-    _ record: ObservedPodState?, isLocked: Bool, backoff: RestartBackoff, at moment: Moment
+    _ observedState: ObservedPodState?, isSupervisorLockHeld: Bool, backoff: RestartBackoff,
+    at moment: Moment
   ) {
-    self.isLocked = isLocked
-    if record != self.record { obstacle = nil }
-    let backOffs = (record?.containers ?? []).compactMap { remark(onEndOf: $0, backoff) }
-    defer { remarks += backOffs }
-    for name in take(record, at: moment) where runtime == .containers {
-      remarks.append(.normal("Created", "Created container: \(name)", container: name))
-      remarks.append(.normal("Started", "Started container \(name)", container: name))
+    self.isSupervisorLockHeld = isSupervisorLockHeld
+    if observedState != self.observedState { supervisorError = nil }
+    let backOffs = (observedState?.containers ?? []).compactMap {
+      backoffEvent(forExitOf: $0, backoff)
+    }
+    defer { pendingEvents += backOffs }
+    for name in setObservedState(observedState, at: moment) where runtime == .containers {
+      pendingEvents.append(.normal("Created", "Created container: \(name)", container: name))
+      pendingEvents.append(.normal("Started", "Started container \(name)", container: name))
       guard let error = pod?.traits[name]?.livenessError else { continue }
-      remarks.append(.warning("Unhealthy", "Liveness probe errored: \(error)", container: name))
+      pendingEvents.append(
+        .warning("Unhealthy", "Liveness probe errored: \(error)", container: name))
     }
   }
 
   /// Returns the kubelet's event for a container that has newly ended and must wait to restart.
-  private func remark(onEndOf container: ContainerRecord, _ backoff: RestartBackoff)
+  private func backoffEvent(forExitOf container: ObservedContainerState, _ backoff: RestartBackoff)
     -> EventMessage?
   {
     let name = container.name
-    guard case .exited(let exit) = container.state, attemptsSeen[name] != exit.attempt,
-      runtime == .containers, isToRun, let pod, let order = orders?[name],
-      order.isRepeated(after: exit, by: pod.restartRules(of: name)),
-      backoff.delay(streak: order.streak(before: exit, backoff)) > .zero
+    guard case .exited(let exit) = container.state, lastExitedAttempts[name] != exit.attempt,
+      runtime == .containers, shouldRun, let pod, let container = desiredState?[name],
+      container.shouldRestart(after: exit, by: pod.restartRules(of: name)),
+      backoff.delay(restarts: container.consecutiveRestarts(before: exit, backoff)) > .zero
     else { return nil }
-    let place = "\(pod.name)_\(pod.namespace)(\(uid))"
+    let podDescription = "\(pod.name)_\(pod.namespace)(\(uid))"
     return .warning(
-      "BackOff", "Back-off restarting failed container \(name) in pod \(place)", container: name)
+      "BackOff", "Back-off restarting failed container \(name) in pod \(podDescription)",
+      container: name)
   }
 
   /// Answers the names of the containers that newly run.
   @discardableResult
-  private mutating func take(_ record: ObservedPodState?, at moment: Moment) -> [String] {
-    self.record = record
+  private mutating func setObservedState(_ observedState: ObservedPodState?, at moment: Moment)
+    -> [String]
+  {
+    self.observedState = observedState
     let now = moment.instant
     // Wall time: the deadline counts on through the agent's death and the node's.
-    if let first = orders?.admittedAt ?? record?.firstStart,
+    if let first = desiredState?.admittedAt ?? observedState?.firstStart,
       let seconds = pod?.activeDeadlineSeconds
     {
-      deadline = now + (.seconds(seconds) - moment.elapsed(since: first))
+      activeDeadline = now + (.seconds(seconds) - moment.elapsed(since: first))
     } else {
-      deadline = nil
+      activeDeadline = nil
     }
-    for container in record?.containers ?? [] {
-      guard case .exited(let exit) = container.state, attemptsSeen[container.name] != exit.attempt
+    for container in observedState?.containers ?? [] {
+      guard case .exited(let exit) = container.state,
+        lastExitedAttempts[container.name] != exit.attempt
       else { continue }
-      attemptsSeen[container.name] = exit.attempt
-      exitsSeen[container.name] = now
+      lastExitedAttempts[container.name] = exit.attempt
+      exitObservedTimes[container.name] = now
       if exit.reason == .startError {
-        remarks.append(.warning("Failed", "Error: \(exit.message)", container: container.name))
+        pendingEvents.append(
+          .warning("Failed", "Error: \(exit.message)", container: container.name))
       }
     }
-    return health.take(record, of: pod, at: moment)
+    return health.update(observedState, of: pod, at: moment)
   }
 
   /// Takes the answer of a probe, a hook or a look, and tells whether anything follows from it.
-  mutating func take(_ outcome: CallOutcome, of call: ContainerCall, now: Instant) -> Bool {
-    let before = (health.verdicts(of: pod), health.isSettling)
-    if let remark = health.answered(call, outcome, now: now) { remarks.append(remark) }
-    return !remarks.isEmpty || before != (health.verdicts(of: pod), health.isSettling)
+  mutating func handle(_ outcome: ContainerCallResult, of call: ContainerCall, now: Instant) -> Bool
+  {
+    let before = (health.results(of: pod), health.isSettling)
+    if let event = health.handleResult(call, outcome, now: now) { pendingEvents.append(event) }
+    return !pendingEvents.isEmpty || before != (health.results(of: pod), health.isSettling)
   }
 
   mutating func supervisorStarted(now: Instant) {
-    hasChild = true
-    supervisorDelay.started(now: now)
+    hasChildSupervisor = true
+    supervisorBackoff.started(now: now)
   }
 
   /// Forgets a supervisor's failure once its successor is running. Returns when to check again.
   mutating func checkSupervisor(now: Instant) -> Instant? {
-    guard obstacle != nil, let due = supervisorDelay.stableAt else { return nil }
+    guard supervisorError != nil, let due = supervisorBackoff.stableAt else { return nil }
     if due > now { return due }
-    obstacle = nil
+    supervisorError = nil
     return nil
   }
 
-  mutating func supervisorEnded(_ end: SupervisorEnd, now: Instant) {
-    hasChild = false
-    supervisorDelay.ended(end, now: now)
-    if case .failed(let cause) = end { obstacle = cause } else { obstacle = nil }
+  mutating func supervisorExited(_ exit: SupervisorExit, now: Instant) {
+    hasChildSupervisor = false
+    supervisorBackoff.exited(exit, now: now)
+    if case .failed(let cause) = exit { supervisorError = cause } else { supervisorError = nil }
   }
 
   // MARK: - Planning
 
   var view: PodPlanner.View {
     var view = PodPlanner.View(
-      desire: desire, orders: orders, record: record, isSupervised: isLocked || hasChild,
-      exitsSeen: exitsSeen)
-    view.deadline = deadline
-    view.endsSince = endsSince
+      intent: intent, desiredState: desiredState, observedState: observedState,
+      isSupervised: isSupervisorLockHeld || hasChildSupervisor,
+      exitObservedTimes: exitObservedTimes)
+    view.activeDeadline = activeDeadline
+    view.gracePeriodStart = gracePeriodStart
     view.eviction =
-      eviction ?? supplies.host.excess.map { PodFailure(reason: "Evicted", message: $0) }
+      eviction
+      ?? prerequisites.host.storageViolation.map { PodFailure(reason: "Evicted", message: $0) }
     view.suspension = suspension
     view.sidecars = pod?.sidecars ?? []
-    view.health = health.verdicts(of: pod)
+    view.health = health.results(of: pod)
     // Without a supervisor, exits go unnoticed and the containers block on their output.
-    if obstacle != nil { view.health.ready = [] }
+    if supervisorError != nil { view.health.ready = [] }
     view.runtime = runtime
-    view.isBare = supplies.host.isBare
+    view.hasNoHostResources = prerequisites.host.isEmpty
     // The kubelet's word for what its runtime could not make.
-    view.obstacle = obstacle.map { WaitingReason(reason: "CreateContainerError", message: $0) }
+    view.waitingReason = supervisorError.map {
+      WaitingReason(reason: "CreateContainerError", message: $0)
+    }
     guard runtime == .containers else { return view }
-    if deadline == nil, let admittedAt, let seconds = pod?.activeDeadlineSeconds {
-      view.deadline = admittedAt.instant + .seconds(seconds)
+    if activeDeadline == nil, let admittedAt, let seconds = pod?.activeDeadlineSeconds {
+      view.activeDeadline = admittedAt.instant + .seconds(seconds)
     }
     view.admittedAt = admittedAt?.wall
-    view.ground = supplies.ground(orders: orders)
-    if view.ground == nil, let trouble = supplies.trouble {
-      view.obstacle = WaitingReason(reason: "ContainerCreating", message: trouble)
+    view.readySandbox = prerequisites.readySandbox(desiredState: desiredState)
+    if view.readySandbox == nil, let failure = prerequisites.sandboxError {
+      view.waitingReason = WaitingReason(reason: "ContainerCreating", message: failure)
     }
-    if view.ground == nil, let obstacle = supplies.volumeImageObstacle { view.obstacle = obstacle }
-    view.obstacles = supplies.obstacles
-    view.resizeRefusal = resizeRefusal
+    if view.readySandbox == nil, let reason = prerequisites.volumeImageWaitingReason {
+      view.waitingReason = reason
+    }
+    view.containerWaitingReasons = prerequisites.waitingReasons
+    view.resizeRejection = resizeRejection
     return view
   }
 
   /// Nil if nobody can say what is to be asked: the pod cannot be read.
-  func subject(host: String) -> PodHealth.Subject? {
+  func probeTarget(host: String) -> PodHealth.Target? {
     pod.map {
-      PodHealth.Subject(
-        pod: $0, orders: orders, address: orders?.addresses.first ?? host,
-        isTerminating: endsSince != nil || orders?.failure != nil)
+      PodHealth.Target(
+        pod: $0, desiredState: desiredState, address: desiredState?.addresses.first ?? host,
+        isTerminating: gracePeriodStart != nil || desiredState?.failure != nil)
     }
   }
 
@@ -427,32 +465,32 @@ struct AgentPod: Sendable {
   func report(backoff: RestartBackoff, host: [String]) -> PodReport {
     var view = view
     // Until it is forgotten, a pod whose key is gone shows as one that is being stopped.
-    if case .gone = desire, let pod { view.desire = .stop(pod) }
+    if case .remove = intent, let pod { view.intent = .stop(pod) }
     var status = PodStatus(view, backoff: backoff)
-    if let orders, status.startTime != nil || orders.sandbox != nil, !host.isEmpty {
-      status.addresses = PodAddresses(host: host, own: orders.addresses).pod
+    if let desiredState, status.startTime != nil || desiredState.sandbox != nil, !host.isEmpty {
+      status.addresses = PodAddresses(host: host, assigned: desiredState.addresses).pod
     }
-    if runtime == .containers { status.startTime = orders?.admittedAt ?? admittedAt?.wall }
+    if runtime == .containers { status.startTime = desiredState?.admittedAt ?? admittedAt?.wall }
     if status.startTime != nil || !status.addresses.isEmpty { status.hostAddresses = host }
-    let hasBegun = status.containers.contains { shown in
-      outline.containers.isEmpty || outline.containers.contains { $0.name == shown.name }
+    let hasStarted = status.containers.contains { containerStatus in
+      summary.containers.isEmpty || summary.containers.contains { $0.name == containerStatus.name }
     }
-    if case .invalid(_, let isDeleted) = desire, !hasBegun {
-      status.containers = outline.containers.map { container in
-        var shown = PodStatus.ContainerStatus(
+    if case .invalid(_, let isDeleted) = intent, !hasStarted {
+      status.containers = summary.containers.map { container in
+        var containerStatus = PodStatus.ContainerStatus(
           name: container.name,
           state: isDeleted
-            ? .neverBegan : .waiting(reason: status.reason, message: status.message),
+            ? .neverStarted : .waiting(reason: status.reason, message: status.message),
           restartCount: 0, containerID: "")
-        shown.image = container.image
-        return shown
+        containerStatus.image = container.image
+        return containerStatus
       }
     }
     var report = PodReport(
-      uid: uid, name: pod?.name ?? outline.name, namespace: pod?.namespace ?? outline.namespace,
-      desiredRevision: desired?.revision ?? 0, status: status)
-    report.hasMounts = !supplies.host.isBare && pod?.setup?.dependsOnDrivers == true
-    if desired?.isGone == false { report.staticPod = manifest }
+      uid: uid, name: pod?.name ?? summary.name, namespace: pod?.namespace ?? summary.namespace,
+      desiredRevision: storedSpec?.revision ?? 0, status: status)
+    report.hasMounts = !prerequisites.host.isEmpty && pod?.setup?.dependsOnDrivers == true
+    if storedSpec?.isKeyDeleted == false { report.staticPod = manifest }
     return report
   }
 }

@@ -11,17 +11,17 @@ import Informers
 struct AgentSession: Sendable {
   /// The lease that this node's heartbeat stands under, or is to.
   var lease: Int64?
-  var heartbeat = Heartbeat.apart(until: nil)
+  var heartbeat = Heartbeat.disconnected(until: nil)
   /// Follows what is desired; nil without a heartbeat.
   var informer: Informer?
   /// The list that it has asked for.
-  var listing: StoreCallID?
+  var pendingList: StoreCallID?
   /// Writes of reports under way, by call.
   var writes: [StoreCallID: ReportQueue.Write] = [:]
   /// What was last told to the outside.
-  var isMarked = false
+  var isConnected = false
   /// In a row.
-  private var failures = 0
+  private var consecutiveFailures = 0
   private var lastCall: UInt64 = 0
   private var lastWatch: UInt64 = 0
 
@@ -29,19 +29,19 @@ struct AgentSession: Sendable {
 
   enum Heartbeat: Equatable, Sendable {
     /// No session; the next attempt begins at the time, or with the start.
-    case apart(until: Instant?)
-    case asking(StoreCallID, lease: Int64)
-    case granting(StoreCallID)
-    case planting(StoreCallID, lease: Int64)
+    case disconnected(until: Instant?)
+    case checkingLease(StoreCallID, lease: Int64)
+    case grantingLease(StoreCallID)
+    case creating(StoreCallID, lease: Int64)
     /// A heartbeat without a lease is nobody's and would stand for ever; one under our lease is an
     /// earlier life's: it is written anew under ours.
     case replacing(StoreCallID, lease: Int64)
-    case held(Hold)
+    case established(ActiveHeartbeat)
   }
 
   /// The node's hold on its keys: while the heartbeat has the mod revision `fence`, nobody else has
   /// it, and nothing that this node sent under an earlier fence is taken.
-  struct Hold: Equatable, Sendable {
+  struct ActiveHeartbeat: Equatable, Sendable {
     let lease: Int64
     let fence: Int64
     var renewal: Renewal
@@ -49,11 +49,11 @@ struct AgentSession: Sendable {
 
   enum Renewal: Equatable, Sendable {
     case due(Instant)
-    case asked(StoreCallID)
+    case inFlight(StoreCallID)
   }
 
-  var hold: Hold? {
-    if case .held(let hold) = heartbeat { hold } else { nil }
+  var activeHeartbeat: ActiveHeartbeat? {
+    if case .established(let activeHeartbeat) = heartbeat { activeHeartbeat } else { nil }
   }
 
   /// Reports of this hold may be written: what stands was read.
@@ -63,9 +63,10 @@ struct AgentSession: Sendable {
   var dueTimes: [Instant] {
     var times: [Instant] = []
     switch heartbeat {
-    case .apart(let until): if let until { times.append(until) }
-    case .held(let hold): if case .due(let time) = hold.renewal { times.append(time) }
-    case .asking, .granting, .planting, .replacing: break
+    case .disconnected(let until): if let until { times.append(until) }
+    case .established(let activeHeartbeat):
+      if case .due(let time) = activeHeartbeat.renewal { times.append(time) }
+    case .checkingLease, .grantingLease, .creating, .replacing: break
     }
     if let due = informer?.nextDue { times.append(due) }
     return times
@@ -81,11 +82,11 @@ struct AgentSession: Sendable {
     return StoreWatchID(lastWatch)
   }
 
-  mutating func succeeded() { failures = 0 }
+  mutating func resetBackoff() { consecutiveFailures = 0 }
 
   /// How long to wait after another failure.
-  mutating func failed(_ random: inout PRNG) -> Duration {
-    failures += 1
-    return Self.backoff.delay(afterFailures: failures, random: &random)
+  mutating func nextBackoff(_ random: inout PRNG) -> Duration {
+    consecutiveFailures += 1
+    return Self.backoff.delay(afterFailures: consecutiveFailures, random: &random)
   }
 }

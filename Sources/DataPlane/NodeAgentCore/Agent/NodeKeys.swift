@@ -28,7 +28,7 @@ public struct NodeKeys: Equatable, Sendable {
   }
 
   /// The volume whose order has this key; nil for other keys, and for names unfit for a folder.
-  func volume(orderedAt key: Bytes) -> String? {
+  func volume(forKey key: Bytes) -> String? {
     guard case .desiredVolume(_, let name)? = StoreKey(key), Self.isValidName(name) else {
       return nil
     }

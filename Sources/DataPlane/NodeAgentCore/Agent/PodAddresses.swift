@@ -3,13 +3,13 @@ public struct PodAddresses: Equatable, Sendable {
   /// The node's own addresses; empty where it has none to tell.
   public var host: [String]
   /// The addresses that the network gave the pod; empty where it shares its host's.
-  public var own: [String]
+  public var assigned: [String]
 
-  public init(host: [String] = [], own: [String] = []) {
+  public init(host: [String] = [], assigned: [String] = []) {
     self.host = host
-    self.own = own
+    self.assigned = assigned
   }
 
   /// The pod's addresses, be they its own or its host's.
-  public var pod: [String] { own.isEmpty ? host : own }
+  public var pod: [String] { assigned.isEmpty ? host : assigned }
 }

@@ -9,20 +9,20 @@ import Objects
 struct PodAdmission {
   let node: String
   /// Nil: not known yet.
-  let room: NodeFacts?
+  let nodeInfo: NodeSummary?
   private var podCount: Int64 = 0
-  private var taken = ResourceAmounts()
+  private var used = ResourceAmounts()
   private var ports: [HostPort] = []
 
-  init(node: String, room: NodeFacts?) {
+  init(node: String, nodeInfo: NodeSummary?) {
     self.node = node
-    self.room = room
+    self.nodeInfo = nodeInfo
   }
 
   /// A pod that is here already. `allocated` is what it has, where that is not what it asks for.
-  mutating func add(_ pod: PodDemands, allocated: ResourceAmounts? = nil) {
+  mutating func add(_ pod: PodRequirements, allocated: ResourceAmounts? = nil) {
     podCount += 1
-    taken.add(allocated ?? pod.requests)
+    used.add(allocated ?? pod.requests)
     ports += pod.hostPorts
   }
 
@@ -32,12 +32,12 @@ struct PodAdmission {
         reason: "PodOSNotSupported",
         message: "Failed to admit pod as the OS field doesn't match node OS")
     }
-    return failure(of: pod.demands, nodeLabels: pod.nodeLabels)
+    return failure(of: pod.requirements, nodeLabels: pod.nodeLabels)
   }
 
   /// `nodeLabels`: nil if they are not known.
-  func failure(of pod: PodDemands, nodeLabels: [String: String]?) -> PodFailure? {
-    if let failure = shortage(for: pod) { return failure }
+  func failure(of pod: PodRequirements, nodeLabels: [String: String]?) -> PodFailure? {
+    if let failure = resourceFailure(for: pod) { return failure }
     if let nodeLabels {
       let object = CoreV1.Node {
         ($0.metadata.name, $0.metadata.labels) = (node, StringMap(nodeLabels))
@@ -46,42 +46,49 @@ struct PodAdmission {
         return Self.predicate("NodeAffinity", "node(s) didn't match Pod's node affinity/selector")
       }
     }
-    let isTaken = pod.hostPorts.contains { wanted in ports.contains { $0.collides(with: wanted) } }
-    guard isTaken else { return nil }
+    let hasPortConflict = pod.hostPorts.contains { port in
+      ports.contains { $0.collides(with: port) }
+    }
+    guard hasPortConflict else { return nil }
     return Self.predicate(
       "NodePorts", "node(s) didn't have free ports for the requested pod ports")
   }
 
   /// Why a pod that is here cannot have these requests: never on this node, or not beside the
   /// others.
-  func refusal(ofResizeTo pod: PodDemands) -> WaitingReason? {
-    guard let shortage = shortage(for: pod) else { return nil }
-    let fitsAlone = PodAdmission(node: node, room: room).shortage(for: pod) == nil
-    return WaitingReason(reason: fitsAlone ? "Deferred" : "Infeasible", message: shortage.message)
+  func rejection(ofResizeTo pod: PodRequirements) -> WaitingReason? {
+    guard let resourceFailure = resourceFailure(for: pod) else { return nil }
+    let fitsAlone = PodAdmission(node: node, nodeInfo: nodeInfo).resourceFailure(for: pod) == nil
+    return WaitingReason(
+      reason: fitsAlone ? "Deferred" : "Infeasible", message: resourceFailure.message)
   }
 
   private static func predicate(_ name: String, _ text: String) -> PodFailure {
     PodFailure(reason: name, message: "Predicate \(name) failed: \(text)")
   }
 
-  private func shortage(for pod: PodDemands) -> PodFailure? {
-    guard let room else { return nil }
-    let (asked, all) = (pod.requests, room.allocatable)
+  private func resourceFailure(for pod: PodRequirements) -> PodFailure? {
+    guard let nodeInfo else { return nil }
+    let (requested, allocatable) = (pod.requests, nodeInfo.allocatable)
     let standard = [
-      ("pods", 1, podCount, room.podsMax), ("cpu", asked.cpuMilli, taken.cpuMilli, all.cpuMilli),
-      ("memory", asked.memoryBytes, taken.memoryBytes, all.memoryBytes),
+      ("pods", 1, podCount, nodeInfo.podsMax),
+      ("cpu", requested.cpuMilli, used.cpuMilli, allocatable.cpuMilli),
+      ("memory", requested.memoryBytes, used.memoryBytes, allocatable.memoryBytes),
     ]
     // What the node does not speak of is not its to refuse.
-    let others = all.others.map { named in
-      (named.name, asked.amount(of: named.name), taken.amount(of: named.name), named.amount)
+    let others = allocatable.others.map { resource in
+      (
+        resource.name, requested.amount(of: resource.name), used.amount(of: resource.name),
+        resource.amount
+      )
     }
-    for (name, asked, taken, all) in standard + others where asked > 0 {
-      let (sum, overflow) = taken.addingReportingOverflow(asked)
-      guard overflow || sum > all else { continue }
+    for (name, requested, used, allocatable) in standard + others where requested > 0 {
+      let (sum, overflow) = used.addingReportingOverflow(requested)
+      guard overflow || sum > allocatable else { continue }
       return PodFailure(
         reason: "OutOf" + name,
-        message: "Node didn't have enough resource: \(name), requested: \(asked), "
-          + "used: \(taken), capacity: \(all)")
+        message: "Node didn't have enough resource: \(name), requested: \(requested), "
+          + "used: \(used), capacity: \(allocatable)")
     }
     return nil
   }
@@ -96,47 +103,52 @@ extension AgentCore {
   }
 
   /// How desired pods are to be read here.
-  var reading: PodReading {
-    var reading = PodReading()
-    reading.isHollow = configuration.isHollow
-    reading.node = configuration.node
-    reading.clusterDomain = configuration.network.clusterDomain
-    reading.runtime = configuration.runtime
-    reading.allowsHostProcesses = configuration.allowsHostProcesses
-    reading.securityModules = configuration.securityModules
-    reading.podPIDsMax = configuration.podPIDsMax
-    reading.runtimeHandlers = node?.runtimeHandlers ?? .runcOnly
-    reading.addresses = PodAddresses(host: nodeAddresses)
-    reading.allocatable = room?.allocatable ?? ResourceAmounts()
-    return reading
+  var decodingContext: PodDecodingContext {
+    var decodingContext = PodDecodingContext()
+    decodingContext.isHollow = configuration.isHollow
+    decodingContext.node = configuration.node
+    decodingContext.clusterDomain = configuration.network.clusterDomain
+    decodingContext.runtime = configuration.runtime
+    decodingContext.allowsHostProcesses = configuration.allowsHostProcesses
+    decodingContext.securityModules = configuration.securityModules
+    decodingContext.podPIDsMax = configuration.podPIDsMax
+    decodingContext.runtimeHandlers = node?.runtimeHandlers ?? .runcOnly
+    decodingContext.addresses = PodAddresses(host: nodeAddresses)
+    decodingContext.allocatable = nodeInfo?.allocatable ?? ResourceAmounts()
+    return decodingContext
   }
 
   /// Judges a pod that is new here, or that asks for other resources. Answers why a new one is not
   /// taken.
-  mutating func admit(_ uid: String, _ turn: inout Turn) -> PodFailure? {
-    guard let pod = pods[uid], case .run = pod.desire else { return nil }
-    let refusal = pod.wantsResize ? admission(besides: uid).refusal(ofResizeTo: pod.demands) : nil
-    pods[uid]?.resizeRefusal = refusal
-    if refusal != nil { wake(uid, at: turn.now + Self.retryDelay) }
+  mutating func admit(_ uid: String, _ context: inout StepContext) -> PodFailure? {
+    guard let pod = pods[uid], case .run = pod.intent else { return nil }
+    let rejection =
+      pod.needsResize ? admission(excluding: uid).rejection(ofResizeTo: pod.requirements) : nil
+    pods[uid]?.resizeRejection = rejection
+    if rejection != nil { requeue(uid, at: context.now + Self.retryDelay) }
     guard pod.admittedAt == nil else { return nil }
-    if pod.orders == nil {
-      if shutdown?.announcement.keepsPods == false { return NodeShutdown.refusal }
-      if let failure = pod.rank.refusal(under: gauge.pressures, demands: pod.demands) {
+    if pod.desiredState == nil {
+      if shutdown?.request.preservesPods == false { return NodeShutdown.rejection }
+      if let failure = pod.evictionRank.rejection(
+        under: pressureTracker.pressures, requirements: pod.requirements)
+      {
         return failure
       }
-      let forbidden = pod.pod?.setup.flatMap { configuration.network.refusal(of: $0.sandbox) }
-      if let failure = forbidden ?? admission(besides: uid).failure(of: pod) { return failure }
-      if pod.pod?.setup != nil { starts.join(uid, now: turn.now) }
+      let forbidden = pod.pod?.setup.flatMap {
+        configuration.network.admissionFailure(of: $0.sandbox)
+      }
+      if let failure = forbidden ?? admission(excluding: uid).failure(of: pod) { return failure }
+      if pod.pod?.setup != nil { startQueue.add(uid, now: context.now) }
     }
-    pods[uid]?.admittedAt = turn.moment
+    pods[uid]?.admittedAt = context.moment
     return nil
   }
 
   /// What the node has left beside one pod.
-  func admission(besides uid: String) -> PodAdmission {
-    var admission = PodAdmission(node: configuration.node, room: room)
-    for (other, pod) in pods where other != uid && pod.takesRoom {
-      admission.add(pod.demands, allocated: pod.allocated)
+  func admission(excluding uid: String) -> PodAdmission {
+    var admission = PodAdmission(node: configuration.node, nodeInfo: nodeInfo)
+    for (other, pod) in pods where other != uid && pod.holdsResources {
+      admission.add(pod.requirements, allocated: pod.allocated)
     }
     return admission
   }

@@ -3,19 +3,19 @@
 ///
 ///     keep --> kept | notKept        order --> ordered | notOrdered
 ///     startSupervisor --> (observed)* --> supervisorEnded        call --> called
-public indirect enum PodCommand: Hashable, Sendable {
-  /// Make the desired pod durable; nothing follows from it before. Answered by `kept` or `notKept`.
-  case keep(uid: String, DesiredPodFile)
+public indirect enum PodRuntimeCommand: Hashable, Sendable {
+  /// Make the desired pod durable; nothing follows from it before. Answered by `specSaved` or `specSaveFailed`.
+  case saveSpec(uid: String, StoredPodSpec)
   /// Make these orders durable and let the supervisor read them, if there is one. Answered by
-  /// `ordered` or `notOrdered`.
-  case order(uid: String, DesiredPodState)
+  /// `desiredStateSaved` or `desiredStateSaveFailed`.
+  case saveDesiredState(uid: String, DesiredPodState)
   /// Start a supervisor; it cleans up what a lost one left behind before it obeys the orders.
-  /// Answered by `supervisorEnded` once it has ended or could not be started.
+  /// Answered by `supervisorExited` once it has ended or could not be started.
   case startSupervisor(uid: String)
-  /// Do something to a container that runs. Answered by `called`, at the latest at its time-out.
+  /// Do something to a container that runs. Answered by `callCompleted`, at the latest at its time-out.
   case call(ContainerCall)
   /// Nothing of the pod runs and nobody wants it: it is no pod of this node any more.
-  case forget(uid: String)
+  case removePod(uid: String)
 }
 
 /// One question to a container, or one thing done to it.
@@ -33,7 +33,7 @@ public struct ContainerCall: Hashable, Sendable {
   public var timeout: Duration
 
   public enum Purpose: Hashable, Sendable {
-    case look
+    case inspect
     case postStart
     case startup
     case readiness
@@ -42,9 +42,9 @@ public struct ContainerCall: Hashable, Sendable {
   }
 }
 
-public enum CallOutcome: Hashable, Sendable {
-  /// What `ContainerAction.look` found.
-  case seen(ProcessSight)
+public enum ContainerCallResult: Hashable, Sendable {
+  /// What `ContainerAction.inspect` found.
+  case inspected(ProcessActivity)
   case succeeded
   /// The probe counts as successful, but did not check the container.
   case warning(String)
@@ -55,49 +55,49 @@ public enum CallOutcome: Hashable, Sendable {
 }
 
 /// What a process does at this moment.
-public enum ProcessSight: Hashable, Sendable {
+public enum ProcessActivity: Hashable, Sendable {
   /// It waits at its gate and has not begun with its program.
-  case held
+  case paused
   /// It, or another thread of its container, is runnable or waits for a disk.
   case busy
   /// It waits for something: time, a peer, a child.
   case waiting
   /// Every thread of every process in its container waits: it has done what it does at its start.
-  case resting
-  case gone
+  case idle
+  case exited
 }
 
-public indirect enum PodEvent: Hashable, Sendable {
-  case kept(KeptPod)
-  case notKept(uid: String)
-  case ordered(uid: String, DesiredPodState)
-  case notOrdered(uid: String)
+public indirect enum PodRuntimeEvent: Hashable, Sendable {
+  case specSaved(StoredPod)
+  case specSaveFailed(uid: String)
+  case desiredStateSaved(uid: String, DesiredPodState)
+  case desiredStateSaveFailed(uid: String)
   /// What the supervisor wrote and whether one holds the pod, after either may have changed.
   case observed(uid: String, ObservedPodState?, isSupervised: Bool)
   /// A process that the record lists as running has exited.
   case exitUnrecorded(uid: String, ProcessIdentity)
-  case called(ContainerCall, CallOutcome)
+  case callCompleted(ContainerCall, ContainerCallResult)
   /// Sent after an `observed` that was read after the end.
-  case supervisorEnded(uid: String, SupervisorEnd)
+  case supervisorExited(uid: String, SupervisorExit)
 }
 
 /// A pod as it is kept on its node.
-public struct KeptPod: Hashable, Sendable {
+public struct StoredPod: Hashable, Sendable {
   public var uid: String
-  public var desired: DesiredPodFile
-  public var orders: DesiredPodState?
-  public var record: ObservedPodState?
+  public var spec: StoredPodSpec
+  public var desiredState: DesiredPodState?
+  public var observedState: ObservedPodState?
   public var isSupervised: Bool
 
   public init(
-    uid: String, desired: DesiredPodFile, orders: DesiredPodState? = nil,
-    record: ObservedPodState? = nil,
+    uid: String, spec: StoredPodSpec, desiredState: DesiredPodState? = nil,
+    observedState: ObservedPodState? = nil,
     isSupervised: Bool = false
   ) {
     self.uid = uid
-    self.desired = desired
-    self.orders = orders
-    self.record = record
+    self.spec = spec
+    self.desiredState = desiredState
+    self.observedState = observedState
     self.isSupervised = isSupervised
   }
 }

@@ -49,7 +49,7 @@ public struct RegistrationTracker: Core, Sendable {
   }
 
   private mutating func handle(_ event: StoreEvent?, now: Instant, _ effects: inout [Effect]) {
-    switch feed.take(event, now: now, asking: { effects.append(.store($0)) }) {
+    switch feed.handle(event, now: now, sending: { effects.append(.store($0)) }) {
     case .listed(let found):
       if found.contains(where: { $0.key == key }) {
         state = .registered

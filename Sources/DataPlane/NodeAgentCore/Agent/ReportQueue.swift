@@ -9,18 +9,18 @@ import JSON
 /// Each write compares the key's mod revision: one whose outcome was unknown and that arrives late
 /// can never replace a newer one.
 struct ReportQueue: Sendable {
-  private var wanted: [Bytes: Wanted] = [:]
-  private var standing: [Bytes: Standing] = [:]
+  private var desired: [Bytes: DesiredValue] = [:]
+  private var stored: [Bytes: StoredValue] = [:]
   /// When each key may be written whose value in the store is not known to be the wanted one.
   private var due: [Bytes: Instant] = [:]
-  private var underWay: Set<Bytes> = []
+  private var inFlight: Set<Bytes> = []
   /// Keys whose last write may have been done or not: what stands there must be found out, though
   /// it seems to be what is wanted.
-  private var unsure: Set<Bytes> = []
+  private var uncertain: Set<Bytes> = []
 
   /// The value that a key should get. A pod's report becomes text only when it is compared or sent,
   /// because most reports of a pod that begins are replaced before that.
-  private enum Wanted: Sendable {
+  private enum DesiredValue: Sendable {
     case text(Bytes)
     case pod(PodReport)
 
@@ -32,7 +32,7 @@ struct ReportQueue: Sendable {
     }
   }
 
-  private struct Standing: Sendable {
+  private struct StoredValue: Sendable {
     let value: Bytes
     let modRevision: Int64
   }
@@ -45,33 +45,33 @@ struct ReportQueue: Sendable {
     let modRevision: Int64
   }
 
-  var writesUnderWay: Int { underWay.count }
+  var writesInFlight: Int { inFlight.count }
 
   /// The store holds all that is wanted.
-  var isSettled: Bool { due.isEmpty && underWay.isEmpty }
+  var isSynced: Bool { due.isEmpty && inFlight.isEmpty }
 
   /// The key is to hold `value`, or not to exist; to be written at `time` or sooner.
-  mutating func want(_ value: Bytes?, at key: Bytes, by time: Instant) {
-    wanted[key] = value.map(Wanted.text)
-    settle(key, by: time)
+  mutating func set(_ value: Bytes?, at key: Bytes, by time: Instant) {
+    desired[key] = value.map(DesiredValue.text)
+    schedule(key, by: time)
   }
 
   /// The key is to hold this report as JSON; to be written at `time` or sooner.
-  mutating func want(_ report: PodReport, at key: Bytes, by time: Instant) {
-    wanted[key] = .pod(report)
-    settle(key, by: time)
+  mutating func set(_ report: PodReport, at key: Bytes, by time: Instant) {
+    desired[key] = .pod(report)
+    schedule(key, by: time)
   }
 
   /// What the store was seen to hold; keys that nobody wants are to go.
-  mutating func found(_ values: [KeyValue], now: Instant) {
-    var seen: [Bytes: Standing] = [:]
+  mutating func resync(_ values: [KeyValue], now: Instant) {
+    var seen: [Bytes: StoredValue] = [:]
     for entry in values {
-      seen[entry.key] = Standing(value: entry.value, modRevision: entry.modRevision)
+      seen[entry.key] = StoredValue(value: entry.value, modRevision: entry.modRevision)
     }
     // What is being written may be older in the list than it will be in the answer.
-    for key in underWay { seen[key] = standing[key] }
-    standing = seen
-    for key in Set(seen.keys).union(wanted.keys).union(due.keys) { settle(key, by: now) }
+    for key in inFlight { seen[key] = stored[key] }
+    stored = seen
+    for key in Set(seen.keys).union(desired.keys).union(due.keys) { schedule(key, by: now) }
   }
 
   /// When the next write is due; nil where nothing is left to write.
@@ -83,42 +83,42 @@ struct ReportQueue: Sendable {
   mutating func next(now: Instant) -> Write? {
     guard let key = due.filter({ $0.value <= now }).keys.min() else { return nil }
     due[key] = nil
-    underWay.insert(key)
-    return Write(key: key, value: text(key), modRevision: standing[key]?.modRevision ?? 0)
+    inFlight.insert(key)
+    return Write(key: key, value: text(key), modRevision: stored[key]?.modRevision ?? 0)
   }
 
-  mutating func wrote(_ write: Write, revision: Int64, now: Instant) {
-    underWay.remove(write.key)
-    unsure.remove(write.key)
-    standing[write.key] = write.value.map { Standing(value: $0, modRevision: revision) }
-    settle(write.key, by: now)
+  mutating func writeSucceeded(_ write: Write, revision: Int64, now: Instant) {
+    inFlight.remove(write.key)
+    uncertain.remove(write.key)
+    stored[write.key] = write.value.map { StoredValue(value: $0, modRevision: revision) }
+    schedule(write.key, by: now)
   }
 
   /// The key was not as the write took it to be.
-  mutating func refused(_ write: Write, found: KeyValue?, now: Instant) {
-    underWay.remove(write.key)
-    unsure.remove(write.key)
-    standing[write.key] = found.map { Standing(value: $0.value, modRevision: $0.modRevision) }
-    settle(write.key, by: now)
+  mutating func writeConflicted(_ write: Write, current: KeyValue?, now: Instant) {
+    inFlight.remove(write.key)
+    uncertain.remove(write.key)
+    stored[write.key] = current.map { StoredValue(value: $0.value, modRevision: $0.modRevision) }
+    schedule(write.key, by: now)
   }
 
   /// The write is not known to have been done; to be tried again at `time`.
-  mutating func failed(_ write: Write, again time: Instant) {
-    underWay.remove(write.key)
-    unsure.insert(write.key)
+  mutating func writeFailed(_ write: Write, retryAt time: Instant) {
+    inFlight.remove(write.key)
+    uncertain.insert(write.key)
     due[write.key] = time
   }
 
   /// The answers to what is under way will not come; `found` tells what stands.
-  mutating func forgetWrites(now: Instant) {
-    for key in underWay { due[key] = now }
-    unsure.formUnion(underWay)
-    underWay = []
+  mutating func abandonWrites(now: Instant) {
+    for key in inFlight { due[key] = now }
+    uncertain.formUnion(inFlight)
+    inFlight = []
   }
 
-  private mutating func settle(_ key: Bytes, by time: Instant) {
-    if underWay.contains(key) { return }
-    if !unsure.contains(key), stands(key) {
+  private mutating func schedule(_ key: Bytes, by time: Instant) {
+    if inFlight.contains(key) { return }
+    if !uncertain.contains(key), isUpToDate(key) {
       due[key] = nil
     } else {
       due[key] = min(due[key] ?? time, time)
@@ -126,15 +126,15 @@ struct ReportQueue: Sendable {
   }
 
   /// The key holds what is wanted. Only where it holds anything is a report written out for that.
-  private mutating func stands(_ key: Bytes) -> Bool {
-    guard let value = standing[key]?.value else { return wanted[key] == nil }
+  private mutating func isUpToDate(_ key: Bytes) -> Bool {
+    guard let value = stored[key]?.value else { return desired[key] == nil }
     return text(key) == value
   }
 
   /// The text that the key is to hold. A report is written out once, and kept as its text.
   private mutating func text(_ key: Bytes) -> Bytes? {
-    let text = wanted[key]?.text
-    wanted[key] = text.map(Wanted.text)
+    let text = desired[key]?.text
+    desired[key] = text.map(DesiredValue.text)
     return text
   }
 }

@@ -13,12 +13,12 @@ struct ServiceWatch: Sendable {
     let revision: Int64
     let json: JSONObject
     /// The revision that the copy must have reached for this pod.
-    let needs: Int64
+    let requiredRevision: Int64
   }
 
   var informer: Informer
   /// The read that the informer has requested.
-  var listing: StoreCallID?
+  var pendingList: StoreCallID?
   /// By uid.
   var waiting: [String: WaitingPod] = [:]
   /// The uids of the pods that keep the watch open for their successors.
@@ -45,9 +45,11 @@ struct ServiceWatch: Sendable {
   }
 
   /// Removes the pods for which the copy is current, and returns them with their Services listed.
-  mutating func takeExpanded() -> [(uid: String, file: DesiredPodFile)] {
+  mutating func removeExpanded() -> [(uid: String, file: StoredPodSpec)] {
     guard informer.isListed else { return [] }
-    let ready = waiting.filter { $0.value.needs <= informer.revision }.sorted { $0.key < $1.key }
+    let ready = waiting.filter { $0.value.requiredRevision <= informer.revision }.sorted {
+      $0.key < $1.key
+    }
     return ready.map { uid, pod in
       waiting[uid] = nil
       var json = pod.json
@@ -56,7 +58,7 @@ struct ServiceWatch: Sendable {
         for name in entries.keys.sorted() { links[name] = entries[name] }
       }
       return (
-        uid, DesiredPodFile(revision: pod.revision, value: Bytes(JSONValue.object(json).text()))
+        uid, StoredPodSpec(revision: pod.revision, value: Bytes(JSONValue.object(json).text()))
       )
     }
   }

@@ -16,7 +16,7 @@ struct SourceContents: Equatable, Sendable {
 struct SourceWatch: Sendable {
   var informer: Informer
   /// The read that the informer has asked for.
-  var listing: StoreCallID?
+  var pendingList: StoreCallID?
   /// The pods that read it, each with the revision that the copy must have reached for that pod: a
   /// pod never begins with contents that are older than itself.
   var readers: [String: Int64] = [:]
@@ -34,7 +34,7 @@ struct SourceWatch: Sendable {
   }
 
   /// Takes the object's text, or nil if it is gone.
-  mutating func take(_ text: Bytes?) {
+  mutating func update(_ text: Bytes?) {
     guard let text else { return (files, variables) = (nil, nil) }
     do throws(JSONError) {
       // A Secret has the same fields.

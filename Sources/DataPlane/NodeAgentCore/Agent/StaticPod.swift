@@ -10,7 +10,7 @@ public struct StaticPod: Hashable, Sendable {
   let value: Bytes
 
   /// Says why a file is no static pod.
-  public struct Refusal: Error, Hashable, Sendable {
+  public struct ManifestError: Error, Hashable, Sendable {
     public let message: String
   }
 
@@ -18,16 +18,18 @@ public struct StaticPod: Hashable, Sendable {
   private static let volumeKinds: Set = ["name", "hostPath", "emptyDir", "downwardAPI", "image"]
 
   /// Reads a manifest in YAML or JSON. `digest` gives 16 hexadecimal digits of a hash.
-  public init(manifest: Bytes, node: String, digest: (Bytes) -> String) throws(Refusal) {
+  public init(manifest: Bytes, node: String, digest: (Bytes) -> String) throws(ManifestError) {
     let document = try Self.pod(in: manifest)
     let pod = CoreV1.Pod(value: document)
     let (name, namespace) = ("\(pod.metadata.name)-\(node)", pod.metadata.namespaceOrDefault)
     guard !pod.metadata.name.isEmpty, NodeKeys.isValidName(name)
-    else { throw Refusal(message: "metadata.name: expected lowercase letters, digits and '-'") }
-    guard !pod.spec.containers.isEmpty else {
-      throw Refusal(message: "spec.containers: expected at least one container")
+    else {
+      throw ManifestError(message: "metadata.name: expected lowercase letters, digits and '-'")
     }
-    try Self.checkIndependence(of: pod.spec, in: namespace)
+    guard !pod.spec.containers.isEmpty else {
+      throw ManifestError(message: "spec.containers: expected at least one container")
+    }
+    try Self.checkNoAPIReferences(of: pod.spec, in: namespace)
     let uid =
       Self.prefix + digest(Bytes("\(namespace)/\(name)")) + "-" + digest(Bytes(document.text()))
     var desired = CoreV1.Pod { ($0.apiVersion, $0.kind) = ("v1", "Pod") }
@@ -44,31 +46,31 @@ public struct StaticPod: Hashable, Sendable {
   static func isStatic(_ uid: String) -> Bool { uid.hasPrefix(prefix) }
 
   /// Returns whether two uids are versions of one pod.
-  public static func haveOneName(_ first: String, _ second: String) -> Bool {
+  public static func haveSameName(_ first: String, _ second: String) -> Bool {
     first.split(byte: "-").prefix(2) == second.split(byte: "-").prefix(2)
   }
 
-  private static func pod(in manifest: Bytes) throws(Refusal) -> JSONValue {
+  private static func pod(in manifest: Bytes) throws(ManifestError) -> JSONValue {
     let values: [JSONValue]
     do throws(YAMLError) {
       values = try YAMLDocument.documents(in: manifest).map(\.value).filter { !$0.isNull }
     } catch {
-      throw Refusal(message: "\(error)")
+      throw ManifestError(message: "\(error)")
     }
     guard values.count == 1, values[0]["kind"] == "Pod" else {
-      throw Refusal(message: "expected exactly one document of kind Pod")
+      throw ManifestError(message: "expected exactly one document of kind Pod")
     }
     return values[0]
   }
 
-  private static func checkIndependence(of spec: CoreV1.PodSpec, in namespace: String)
-    throws(Refusal)
+  private static func checkNoAPIReferences(of spec: CoreV1.PodSpec, in namespace: String)
+    throws(ManifestError)
   {
     guard spec.volumes.flatMap(\.json.members).allSatisfy({ volumeKinds.contains($0.name) }),
       spec.serviceAccountName.isEmpty, spec.serviceAccount.isEmpty,
       PodSources.allKeys(of: spec, in: namespace).isEmpty
     else {
-      throw Refusal(
+      throw ManifestError(
         message: "a static pod cannot use ConfigMaps, Secrets, PVCs or service accounts: provide "
           + "files with a hostPath volume")
     }

@@ -14,8 +14,8 @@ public struct CDISpecs: Sendable {
     let directory: String
     let file: String
     /// The edits that apply to all devices of the file.
-    let shared: JSONValue?
-    let own: JSONValue?
+    let sharedEdits: JSONValue?
+    let deviceEdits: JSONValue?
   }
 
   public init() {}
@@ -30,10 +30,10 @@ public struct CDISpecs: Sendable {
       // In YAML, a name such as 0 is a number unless it is quoted.
       guard let name = device["name"].map({ $0.string ?? $0.text() }) else { continue }
       let definition = Definition(
-        directory: directory, file: file, shared: spec["containerEdits"],
-        own: device["containerEdits"])
-      let rivals = devices["\(kind)=\(name)"]?.filter { $0.directory == directory } ?? []
-      devices["\(kind)=\(name)"] = rivals + [definition]
+        directory: directory, file: file, sharedEdits: spec["containerEdits"],
+        deviceEdits: device["containerEdits"])
+      let conflicts = devices["\(kind)=\(name)"]?.filter { $0.directory == directory } ?? []
+      devices["\(kind)=\(name)"] = conflicts + [definition]
     }
   }
 
@@ -52,7 +52,7 @@ public struct CDISpecs: Sendable {
           "the CDI device \(name) is defined in both \(definition.file) and \(definitions[1].file)")
       }
       let isFirstOfFile = files.insert(definition.file).inserted
-      for value in (isFirstOfFile ? [definition.shared] : []) + [definition.own] {
+      for value in (isFirstOfFile ? [definition.sharedEdits] : []) + [definition.deviceEdits] {
         edits.append(
           try ContainerEdits(
             JSONReader<HostFailure>(value, path: "\(definition.file): containerEdits")))

@@ -75,7 +75,7 @@ public struct ContainerEdits: Hashable, Sendable {
       let name = try entry["hookName"].read("one of " + Self.hookNames.joined(separator: ", ")) {
         $0.string.flatMap { Self.hookNames.contains($0) ? $0 : nil }
       }
-      let command = JSONValue.present([
+      let command = JSONValue.compactObject([
         "path": .string(try entry["path"].string()), "args": .strings(try entry["args"].strings()),
         "env": .strings(try entry["env"].strings()), "timeout": entry.value["timeout"],
       ])
@@ -116,10 +116,10 @@ public struct ContainerEdits: Hashable, Sendable {
 
   var json: JSONValue {
     let nodes = deviceNodes.map { node in
-      JSONValue.present([
+      JSONValue.compactObject([
         "path": .string(node.path), "hostPath": .string(node.hostPath),
-        "permissions": .string(node.permissions), "fileMode": node.mode.map { .whole($0) },
-        "uid": node.user.map { .whole($0) }, "gid": node.group.map { .whole($0) },
+        "permissions": .string(node.permissions), "fileMode": node.mode.map { .integer($0) },
+        "uid": node.user.map { .integer($0) }, "gid": node.group.map { .integer($0) },
       ])
     }
     let mounts = mounts.map { mount -> JSONValue in
@@ -135,7 +135,7 @@ public struct ContainerEdits: Hashable, Sendable {
     }
     return [
       "env": .strings(environment), "deviceNodes": .array(nodes), "mounts": .array(mounts),
-      "hooks": .array(hooks), "additionalGids": .array(groups.map { .whole($0) }),
+      "hooks": .array(hooks), "additionalGids": .array(groups.map { .integer($0) }),
     ]
   }
 

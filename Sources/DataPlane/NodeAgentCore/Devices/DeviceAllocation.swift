@@ -29,25 +29,27 @@ public struct DeviceAllocation: Hashable, Sendable {
   public func edits(
     onHost: (String) -> String, specs: () throws(HostFailure) -> CDISpecs
   ) throws(HostFailure) -> ContainerEdits {
-    guard let own = try PluginMessage(decoding: response).messages(1).first else {
+    guard let containerResponse = try PluginMessage(decoding: response).messages(1).first else {
       throw HostFailure("the device plugin for \(resource) returned no allocation")
     }
-    var edits = try ContainerEdits(own, onHost: onHost)
-    let annotated = try own.map(4).sorted(by: <).filter { $0.key.hasPrefix(bytes: "cdi.k8s.io/") }
+    var edits = try ContainerEdits(containerResponse, onHost: onHost)
+    let annotated = try containerResponse.map(4).sorted(by: <).filter {
+      $0.key.hasPrefix(bytes: "cdi.k8s.io/")
+    }
     let names =
-      try own.messages(5).map { $0.string(1) }
+      try containerResponse.messages(5).map { $0.string(1) }
       + annotated.flatMap { $0.value.split(byte: ",").map(String.init) }
     if !names.isEmpty { edits.append(try specs().edits(for: names)) }
     return edits
   }
 
   public static func encode(_ allocations: [DeviceAllocation]) -> Bytes {
-    let entries = allocations.map { one -> JSONValue in
+    let entries = allocations.map { allocation -> JSONValue in
       [
-        "container": .string(one.container), "resource": .string(one.resource),
-        "ids": .strings(one.ids), "boot": .string(one.boot),
-        "preStart": .bool(one.requiresPreStart),
-        "response": .string(Base64.encode(one.response)),
+        "container": .string(allocation.container), "resource": .string(allocation.resource),
+        "ids": .strings(allocation.ids), "boot": .string(allocation.boot),
+        "preStart": .bool(allocation.requiresPreStart),
+        "response": .string(Base64.encode(allocation.response)),
       ]
     }
     let file: JSONValue = ["format": .string(format), "allocations": .array(entries)]
@@ -55,7 +57,7 @@ public struct DeviceAllocation: Hashable, Sendable {
   }
 
   public static func decode(_ bytes: Bytes) throws(PodFileError) -> [DeviceAllocation] {
-    try FileReader(bytes, format: format)["allocations"].required().list().map {
+    try StateFileReader(bytes, format: format)["allocations"].required().list().map {
       entry throws(PodFileError) in
       DeviceAllocation(
         container: try entry["container"].string(), resource: try entry["resource"].string(),

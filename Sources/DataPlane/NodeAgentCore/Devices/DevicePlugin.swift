@@ -21,7 +21,7 @@ public struct DevicePlugin: Sendable {
     guard request.string(1) == version else {
       throw HostFailure("the API version \"\(request.string(1))\" is not supported; use \(version)")
     }
-    guard let endpoint = VolumePath.inner(request.string(2)), !endpoint.isEmpty else {
+    guard let endpoint = VolumePath.relative(request.string(2)), !endpoint.isEmpty else {
       throw HostFailure("the endpoint \"\(request.string(2))\" is not a relative path")
     }
     return (request.string(3), endpoint)

@@ -58,7 +58,7 @@ public struct PodClaim: Hashable, Sendable {
   }
 
   public static func decode(_ bytes: Bytes) throws(PodFileError) -> [PodClaim] {
-    try FileReader(bytes, format: format)["claims"].required().list().map {
+    try StateFileReader(bytes, format: format)["claims"].required().list().map {
       entry throws(PodFileError) in
       PodClaim(entry.value, in: try entry["namespace"].string())
     }

@@ -15,7 +15,7 @@ public struct HollowHost: Sendable {
   }
 
   /// The parts of one pod that stand.
-  public struct Parts: Equatable, Sendable {
+  public struct PodHostResources: Equatable, Sendable {
     public var sandbox: Sandbox?
     public var address: String?
     public var volumes: VolumeContents?
@@ -23,11 +23,11 @@ public struct HollowHost: Sendable {
 
   public var settings: Settings
   /// By the pods' uids; a pod of which nothing stands is left out.
-  public private(set) var parts: [String: Parts] = [:]
+  public private(set) var podResources: [String: PodHostResources] = [:]
   /// The sizes of the local volumes in bytes, by their names. They outlast a reboot.
   public private(set) var volumes: [String: Int64] = [:]
   private var random: PRNG
-  private var answers: [(due: Instant, event: AgentCore.Event)] = []
+  private var responses: [(due: Instant, event: AgentCore.Event)] = []
 
   init(settings: Settings, seed: UInt64) {
     self.settings = settings
@@ -35,24 +35,25 @@ public struct HollowHost: Sendable {
   }
 
   /// When the next answer comes; nil where none is awaited.
-  var nextDue: Instant? { answers.lazy.map(\.due).min() }
+  var nextDue: Instant? { responses.lazy.map(\.due).min() }
 
   mutating func perform(_ command: PrerequisiteCommand, for uid: String, at moment: Moment) {
     let failure = random.chance(settings.failures) ? HostFailure("simulated failure") : nil
     let event: PrerequisiteEvent
     switch command {
     case .host(let step):
-      let isTaken = failure == nil || random.chance(Ratio(1, in: 2))
-      let answer = isTaken ? take(step, for: uid) : .done
-      event = .host(failure.map(HostStep.Answer.failed) ?? answer)
+      let takesEffect = failure == nil || random.chance(Ratio(1, in: 2))
+      let result = takesEffect ? apply(step, for: uid) : .done
+      event = .host(failure.map(HostStep.Outcome.failed) ?? result)
     case .image(let container, let request):
       var image = LocalImage(id: "")
       image.command = [container]
       let outcome = failure.map { ImageOutcome.failed($0.message) } ?? .present(image)
       event = .image(container: container, request, outcome)
     case .token(let request):
-      let expiry = WallTime(milliseconds: moment.wall.milliseconds + request.lifeSeconds * 1000)
-      let token = AccountToken(text: Hex.digits(random.next()), expiry: expiry)
+      let expiry = WallTime(
+        milliseconds: moment.wall.milliseconds + request.expirationSeconds * 1000)
+      let token = IssuedToken(text: Hex.digits(random.next()), expiry: expiry)
       event = .token(request, failure.map(Result.failure) ?? .success(token))
     case .mount(let request): event = .mounted(request, failure: failure)
     case .measure(let request): event = .measured(request, nil)
@@ -61,18 +62,19 @@ public struct HollowHost: Sendable {
       event = .devices(
         container: request.container, failure.map(Result.failure) ?? .success(ContainerEdits()))
     }
-    answer(.supply(uid: uid, event), after: moment)
+    respond(.prerequisite(uid: uid, event), after: moment)
   }
 
-  mutating func perform(_ order: VolumeOrder, forVolume name: String, at moment: Moment) {
+  mutating func perform(_ operation: DesiredVolumeState, forVolume name: String, at moment: Moment)
+  {
     let outcome =
-      random.chance(settings.failures) ? .failed("simulated failure") : take(order, name)
-    answer(.volume(name: name, outcome), after: moment)
+      random.chance(settings.failures) ? .failed("simulated failure") : apply(operation, name)
+    respond(.volume(name: name, outcome), after: moment)
   }
 
-  private mutating func take(_ order: VolumeOrder, _ name: String) -> VolumeOutcome {
-    switch order {
-    case .make(let bytes), .keep(let bytes), .recover(let bytes, _, _):
+  private mutating func apply(_ operation: DesiredVolumeState, _ name: String) -> VolumeOutcome {
+    switch operation {
+    case .create(let bytes), .retain(let bytes), .recover(let bytes, _, _):
       volumes[name] = max(bytes, volumes[name] ?? 0)
       return .ready(path: "/hollow/volumes/\(name)")
     case .use: return .ready(path: "/hollow/volumes/\(name)")
@@ -82,42 +84,42 @@ public struct HollowHost: Sendable {
     }
   }
 
-  private mutating func answer(_ event: AgentCore.Event, after moment: Moment) {
+  private mutating func respond(_ event: AgentCore.Event, after moment: Moment) {
     let delay = Duration.milliseconds(random.below(settings.delayMillisecondsMax + 1))
-    answers.append((moment.instant + delay, event))
+    responses.append((moment.instant + delay, event))
   }
 
-  private mutating func take(_ step: HostStep, for uid: String) -> HostStep.Answer {
-    var own = parts[uid] ?? Parts()
-    defer { parts[uid] = own == Parts() ? nil : own }
+  private mutating func apply(_ step: HostStep, for uid: String) -> HostStep.Outcome {
+    var resources = podResources[uid] ?? PodHostResources()
+    defer { podResources[uid] = resources == PodHostResources() ? nil : resources }
     switch step {
-    case .makeSandbox:
-      let sandbox = own.sandbox ?? Sandbox(id: Hex.digits(random.next()))
-      own.sandbox = sandbox
+    case .createSandbox:
+      let sandbox = resources.sandbox ?? Sandbox(id: Hex.digits(random.next()))
+      resources.sandbox = sandbox
       return .sandbox(sandbox)
     case .attachNetwork:
       // Nobody reaches these pods, so two may draw the same address.
-      let address = own.address ?? "10.244.\(random.below(256)).\(1 + random.below(254))"
-      own.address = address
+      let address = resources.address ?? "10.244.\(random.below(256)).\(1 + random.below(254))"
+      resources.address = address
       return .addresses([address])
-    case .writeVolumes(let contents, _): own.volumes = contents
+    case .writeVolumes(let contents, _): resources.volumes = contents
     case .measureStorage, .remove(.containers): break
-    case .remove(.network): own.address = nil
-    case .remove(.volumes): own.volumes = nil
-    case .remove(.sandbox): own.sandbox = nil
+    case .remove(.network): resources.address = nil
+    case .remove(.volumes): resources.volumes = nil
+    case .remove(.sandbox): resources.sandbox = nil
     }
     return .done
   }
 
   /// The answers that are due by now.
-  mutating func answers(by now: Instant) -> [AgentCore.Event] {
-    defer { answers.removeAll { $0.due <= now } }
-    return answers.filter { $0.due <= now }.map(\.event)
+  mutating func responses(by now: Instant) -> [AgentCore.Event] {
+    defer { responses.removeAll { $0.due <= now } }
+    return responses.filter { $0.due <= now }.map(\.event)
   }
 
   /// The agent is gone, and hears none of the answers under way.
-  mutating func dropAnswers() { answers = [] }
+  mutating func dropResponses() { responses = [] }
 
   /// Namespaces, links and mounts do not outlive their kernel.
-  mutating func reboot() { parts = [:] }
+  mutating func reboot() { podResources = [:] }
 }

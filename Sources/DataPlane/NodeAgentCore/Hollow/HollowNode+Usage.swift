@@ -10,8 +10,8 @@ extension HollowNode {
   public func usage(at now: WallTime) -> NodeUsage {
     let window = UsageWindow(end: now, length: .zero)
     let pods = podUIDs.compactMap { uid -> PodUsage? in
-      let running = (runtime.record(of: uid)?.containers ?? []).filter { $0.running != nil }
-      guard !running.isEmpty, let pod = desired(uid) else { return nil }
+      let running = (runtime.observedState(of: uid)?.containers ?? []).filter { $0.running != nil }
+      guard !running.isEmpty, let pod = spec(uid) else { return nil }
       let usage = Self.usage(of: pod)
       return PodUsage(
         uid: uid, window: window, containers: running.reduce(into: [:]) { $0[$1.name] = usage })
@@ -19,7 +19,7 @@ extension HollowNode {
     return NodeUsage(window: window, total: pods.map(\.total).reduce(.zero, +), pods: pods)
   }
 
-  private static func usage(of pod: DesiredPodFile) -> Usage {
+  private static func usage(of pod: StoredPodSpec) -> Usage {
     guard let json = try? JSONValue(parsing: pod.value) else { return .zero }
     return Usage(annotation: CoreV1.Pod(value: json).metadata.annotations[usageAnnotation] ?? "")
   }

@@ -32,7 +32,8 @@ public struct HollowNode: Core, Sendable {
     case start
     case store(StoreEvent)
     /// The host has these stocks left, and its pods, by uid, use so much of whatever is short.
-    case measured([PressureSignal: AvailableResource], uses: [String: PodUse])
+    case resourcesMeasured(
+      [PressureSignal: AvailableResource], podUsage: [String: PodResourceUsage])
     /// A shutdown is announced, or with nil called off.
     case shutdown(NodeShutdown?)
     /// The host's manifests name these pods now.
@@ -46,8 +47,8 @@ public struct HollowNode: Core, Sendable {
     case store(StoreEffect)
     /// A `tick` is wanted, at this time at the latest.
     case wake(at: Instant)
-    case note(Note)
-    case notice(PodNotice)
+    case log(LogMessage)
+    case recordEvent(PodEventRecord)
     case stopped
   }
 
@@ -58,18 +59,18 @@ public struct HollowNode: Core, Sendable {
   /// Counts the agent's effects on the store, the disk and the host, through all its lives.
   public private(set) var effectCount = 0
   /// The agent is killed right behind the effect of this number.
-  public var fatalEffect: Int?
+  public var crashAfterEffect: Int?
   /// What survives the agent and the node's power: as files would.
-  private var disk: [String: KeptPod] = [:]
+  private var disk: [String: StoredPod] = [:]
   private var lease: Int64?
   public private(set) var hasSession = false
   private var shutdown: NodeShutdown?
   /// The progress of the shutdown that stands, as the agent last told it.
   public private(set) var shutdownProgress: NodeShutdown.Progress?
-  private var stocks: [PressureSignal: AvailableResource] = [:]
-  private var uses: [String: PodUse] = [:]
+  private var available: [PressureSignal: AvailableResource] = [:]
+  private var podUsage: [String: PodResourceUsage] = [:]
   private var agentWake: Instant?
-  private var askedFor: Instant?
+  private var requestedWake: Instant?
 
   public init(_ configuration: Configuration) {
     self.configuration = configuration
@@ -81,21 +82,21 @@ public struct HollowNode: Core, Sendable {
   public var podUIDs: [String] { disk.keys.sorted() }
 
   /// What was last ordered for a pod; nil where nothing was.
-  public func orders(_ uid: String) -> DesiredPodState? { disk[uid]?.orders }
+  public func desiredState(_ uid: String) -> DesiredPodState? { disk[uid]?.desiredState }
 
   public var isAgentRunning: Bool { agent != nil }
 
   /// The desired pod as the node keeps it; nil where it keeps none.
-  public func desired(_ uid: String) -> DesiredPodFile? { disk[uid]?.desired }
+  public func spec(_ uid: String) -> StoredPodSpec? { disk[uid]?.spec }
 
   public mutating func step(
     _ events: [Event], at moment: Moment, into effects: inout [Effect]
   ) {
-    for event in events { take(event, moment, &effects) }
+    for event in events { handle(event, moment, &effects) }
     wake(moment, into: &effects)
   }
 
-  private mutating func take(_ event: Event, _ moment: Moment, _ effects: inout [Effect]) {
+  private mutating func handle(_ event: Event, _ moment: Moment, _ effects: inout [Effect]) {
     switch event {
     case .start:
       precondition(agent == nil, "one agent per node")
@@ -103,27 +104,28 @@ public struct HollowNode: Core, Sendable {
       core.address = configuration.address
       core.entropy = configuration.seed
       agent = AgentCore(core)
-      feed([.nodeReport(report), .shutdown(shutdown), .start(inheritance())], moment, &effects)
+      deliver(
+        [.nodeReport(report), .shutdown(shutdown), .start(recoveredState())], moment, &effects)
     case .store(let event):
-      feed([.store(event)], moment, &effects)
-    case .measured(let stocks, let uses):
-      (self.stocks, self.uses) = (stocks, uses)
-      feed([.measured(stocks)], moment, &effects)
-    case .shutdown(let announcement):
-      if announcement != shutdown { (shutdown, shutdownProgress) = (announcement, nil) }
-      feed([.shutdown(announcement)], moment, &effects)
-    case .staticPods(let pods): feed([.staticPods(pods)], moment, &effects)
+      deliver([.store(event)], moment, &effects)
+    case .resourcesMeasured(let available, let podUsage):
+      (self.available, self.podUsage) = (available, podUsage)
+      deliver([.resourcesMeasured(available)], moment, &effects)
+    case .shutdown(let request):
+      if request != shutdown { (shutdown, shutdownProgress) = (request, nil) }
+      deliver([.shutdown(request)], moment, &effects)
+    case .staticPods(let pods): deliver([.staticPods(pods)], moment, &effects)
     case .tick:
-      askedFor = nil
+      requestedWake = nil
       var changes: [HollowRuntime.Change] = []
       runtime.advance(to: moment, into: &changes)
-      feed(changes.map(event(of:)) + host.answers(by: moment.instant), moment, &effects)
+      deliver(changes.map(event(of:)) + host.responses(by: moment.instant), moment, &effects)
       if let due = agentWake, due <= moment.instant {
         agentWake = nil
-        feed([.tick], moment, &effects)
+        deliver([.tick], moment, &effects)
       }
     case .stop:
-      feed([.stop], moment, &effects)
+      deliver([.stop], moment, &effects)
       killAgent()
     }
   }
@@ -136,7 +138,7 @@ public struct HollowNode: Core, Sendable {
     agent = nil
     agentWake = nil
     hasSession = false
-    host.dropAnswers()
+    host.dropResponses()
   }
 
   /// The node loses its power: the agent and everything that ran are gone.
@@ -153,85 +155,87 @@ public struct HollowNode: Core, Sendable {
   ) {
     var changes: [HollowRuntime.Change] = []
     runtime.killSupervisor(uid, into: &changes)
-    feed(changes.map(event(of:)), moment, &effects)
+    deliver(changes.map(event(of:)), moment, &effects)
     wake(moment, into: &effects)
   }
 
   // MARK: - Disk and runtime
 
-  private func inheritance() -> AgentCore.Inheritance {
-    AgentCore.Inheritance(lease: lease, pods: disk.keys.sorted().compactMap(kept))
+  private func recoveredState() -> AgentCore.RecoveredState {
+    AgentCore.RecoveredState(lease: lease, pods: disk.keys.sorted().compactMap(storedPod))
   }
 
-  private func kept(_ uid: String) -> KeptPod? {
+  private func storedPod(_ uid: String) -> StoredPod? {
     guard var pod = disk[uid] else { return nil }
-    pod.record = runtime.record(of: uid)
+    pod.observedState = runtime.observedState(of: uid)
     pod.isSupervised = runtime.isSupervised(uid)
     return pod
   }
 
   /// Hands events to the agent and carries out what follows, until nothing does.
-  private mutating func feed(
+  private mutating func deliver(
     _ events: [AgentCore.Event], _ moment: Moment, _ effects: inout [Effect]
   ) {
     var events = events
     while !events.isEmpty {
-      var following: [AgentCore.Effect] = []
-      agent?.step(events, at: moment, into: &following)
+      var agentEffects: [AgentCore.Effect] = []
+      agent?.step(events, at: moment, into: &agentEffects)
       events = []
-      for effect in following {
+      for effect in agentEffects {
         switch effect {
         case .store(let effect): effects.append(.store(effect))
-        case .runtime(let command): events += carryOut(command, moment)
-        case .supply(let uid, let command):
+        case .runtime(let command): events += execute(command, moment)
+        case .prerequisite(let uid, let command):
           host.perform(command, for: uid, at: moment)
-          events += host.answers(by: moment.instant)
-        case .volume(let name, let order):
-          host.perform(order, forVolume: name, at: moment)
-          events += host.answers(by: moment.instant)
-        case .notice(let notice): effects.append(.notice(notice))
+          events += host.responses(by: moment.instant)
+        case .volume(let name, let operation):
+          host.perform(operation, forVolume: name, at: moment)
+          events += host.responses(by: moment.instant)
+        case .recordEvent(let podEvent): effects.append(.recordEvent(podEvent))
         case .saveLease(let lease): self.lease = lease
-        case .markSession(let hasSession): self.hasSession = hasSession
-        case .markShutdown(_, let progress): shutdownProgress = progress
-        case .survey(let survey):
-          let asked = uses.filter { survey.pods[$0.key] != nil }
-          events.append(.surveyed(survey.signal, uses: asked, stocks: stocks))
+        case .sessionChanged(let hasSession): self.hasSession = hasSession
+        case .shutdownProgress(_, let progress): shutdownProgress = progress
+        case .scanUsage(let scan):
+          let scanned = podUsage.filter { scan.pods[$0.key] != nil }
+          events.append(.usageScanned(scan.signal, usage: scanned, available: available))
         case .wake(let due): agentWake = min(agentWake ?? due, due)
-        case .note(let note): effects.append(.note(note))
+        case .log(let entry): effects.append(.log(entry))
         case .stopped: effects.append(.stopped)
         }
-        guard effect.leavesTraces else { continue }
+        guard effect.isExternallyVisible else { continue }
         effectCount += 1
-        if effectCount == fatalEffect { return killAgent() }
+        if effectCount == crashAfterEffect { return killAgent() }
       }
     }
   }
 
-  private mutating func carryOut(
-    _ command: PodCommand, _ moment: Moment
+  private mutating func execute(
+    _ command: PodRuntimeCommand, _ moment: Moment
   ) -> [AgentCore.Event] {
     var changes: [HollowRuntime.Change] = []
-    var answer: PodEvent?
+    var response: PodRuntimeEvent?
     switch command {
-    case .keep(let uid, let desired):
-      disk[uid, default: KeptPod(uid: uid, desired: desired)].desired = desired
-      runtime.expect(HollowEnding(pod: desired.value), in: uid)
-      answer = kept(uid).map(PodEvent.kept)
-    case .order(let uid, let orders):
-      disk[uid]?.orders = orders
-      answer = .ordered(uid: uid, orders)
-      if let workers = agent?.workers(of: uid) { runtime.expectEnds(of: workers, in: uid) }
-      runtime.order(uid, orders, at: moment, into: &changes)
+    case .saveSpec(let uid, let spec):
+      disk[uid, default: StoredPod(uid: uid, spec: spec)].spec = spec
+      runtime.setExitPlan(HollowExitPlan(pod: spec.value), in: uid)
+      response = storedPod(uid).map(PodRuntimeEvent.specSaved)
+    case .saveDesiredState(let uid, let desiredState):
+      disk[uid]?.desiredState = desiredState
+      response = .desiredStateSaved(uid: uid, desiredState)
+      if let initContainers = agent?.runToCompletionContainers(of: uid) {
+        runtime.setRunToCompletion(of: initContainers, in: uid)
+      }
+      runtime.update(uid, desiredState, at: moment, into: &changes)
     case .startSupervisor(let uid):
-      runtime.start(uid, orders: disk[uid]?.orders, at: moment, into: &changes)
-    case .call(let call): answer = .called(call, runtime.answer(call))
-    case .forget(let uid):
+      runtime.start(uid, desiredState: disk[uid]?.desiredState, at: moment, into: &changes)
+    case .call(let call): response = .callCompleted(call, runtime.result(call))
+    case .removePod(let uid):
       disk[uid] = nil
-      runtime.forget(uid)
+      runtime.removePod(uid)
     }
     // What starts or ends at once does so now.
     runtime.advance(to: moment, into: &changes)
-    return (answer.map { [.runtime($0)] } ?? []) + changes.map(event(of:))
+    return (response.map { [.runtime($0)] } ?? []) + changes.map(event(of:))
   }
 
   private func event(of change: HollowRuntime.Change) -> AgentCore.Event {
@@ -239,29 +243,29 @@ public struct HollowNode: Core, Sendable {
     case .observed(let uid):
       .runtime(
         .observed(
-          uid: uid, runtime.record(of: uid), isSupervised: runtime.isSupervised(uid)))
-    case .supervisorEnded(let uid, let end):
-      .runtime(.supervisorEnded(uid: uid, end))
+          uid: uid, runtime.observedState(of: uid), isSupervised: runtime.isSupervised(uid)))
+    case .supervisorExited(let uid, let exit):
+      .runtime(.supervisorExited(uid: uid, exit))
     }
   }
 
   private mutating func wake(_ moment: Moment, into effects: inout [Effect]) {
     let times = [agent == nil ? nil : agentWake, runtime.nextDue, host.nextDue].compactMap { $0 }
-    guard let first = times.min(), first != askedFor else { return }
-    askedFor = first
+    guard let first = times.min(), first != requestedWake else { return }
+    requestedWake = first
     effects.append(.wake(at: first))
   }
 
   private var report: NodeReport {
-    var facts = HostFacts(
+    var info = HostInfo(
       hostName: configuration.agent.node, processors: configuration.processors,
       memoryKibibytes: configuration.memoryKibibytes)
-    facts.storageKibibytes = 100 << 20
-    facts.runtimeVersion = "hollow://1"
+    info.storageKibibytes = 100 << 20
+    info.runtimeVersion = "hollow://1"
     var report = NodeReport(
-      node: configuration.agent.node, address: configuration.address, facts: facts,
+      node: configuration.agent.node, address: configuration.address, hostInfo: info,
       isolation: NodeReport.Isolation(
-        runtime: "hollow", cgroupMode: "none", keptLimits: ["cpu", "memory"]))
+        runtime: "hollow", cgroupMode: "none", enforcedLimits: ["cpu", "memory"]))
     report.port = configuration.port
     return report
   }
@@ -269,11 +273,13 @@ public struct HollowNode: Core, Sendable {
 
 extension AgentCore.Effect {
   /// Whether a kill behind it leaves another world than a kill before it.
-  fileprivate var leavesTraces: Bool {
+  fileprivate var isExternallyVisible: Bool {
     switch self {
     case .runtime(.call(let call)): call.purpose == .postStart || call.purpose == .preStop
-    case .runtime, .supply, .volume, .saveLease, .store(.call(_, .txn)): true
-    case .store, .notice, .markSession, .markShutdown, .survey, .wake, .note, .stopped: false
+    case .runtime, .prerequisite, .volume, .saveLease, .store(.call(_, .txn)): true
+    case .store, .recordEvent, .sessionChanged, .shutdownProgress, .scanUsage, .wake, .log,
+      .stopped:
+      false
     }
   }
 }

@@ -4,16 +4,16 @@ import Base
 struct HollowPod: Sendable {
   var supervision: PodSupervision?
   /// The record as it was saved last.
-  var record: ObservedPodState?
+  var observedState: ObservedPodState?
   /// The containers that the others wait for.
-  var workers: Set<String> = []
-  var ending: HollowEnding?
+  var runToCompletionContainers: Set<String> = []
+  var exitPlan: HollowExitPlan?
   /// Each container's process, from its spawn to its sweep.
   var processes: [String: Process] = [:]
   /// Each container's last end that somebody saw.
-  var notes: [String: ExitNote] = [:]
+  var exitRecords: [String: ExitRecord] = [:]
   /// Each container's attempts in the order in which their programs began.
-  var begun: [String: [Int]] = [:]
+  var startedAttempts: [String: [Int]] = [:]
 
   struct Process: Sendable {
     let identity: ProcessIdentity
@@ -21,20 +21,20 @@ struct HollowPod: Sendable {
     let isContainer: Bool
     var stage = Stage.spawning
     /// The time at which its program began; nil until then.
-    var began: Instant?
+    var startedAt: Instant?
     /// The supervisor that made it was lost.
     var isOrphan = false
   }
 
   enum Stage: Sendable {
-    case spawning, held, running, dead
+    case spawning, paused, running, dead
   }
 
   /// A spawn ends with its supervisor, and so does a held process of the host.
   mutating func loseSupervisor() {
     supervision = nil
     for (name, process) in processes {
-      let survives = process.stage == .running || process.stage == .held && process.isContainer
+      let survives = process.stage == .running || process.stage == .paused && process.isContainer
       processes[name]?.isOrphan = true
       if !survives { processes[name]?.stage = .dead }
     }
@@ -46,14 +46,14 @@ struct HollowPod: Sendable {
   }
 
   /// The containers as a new supervisor finds them.
-  var findings: [String: PodSupervision.Finding] {
-    var found = processes.mapValues { _ in PodSupervision.Finding.remains }
-    for container in record?.containers ?? [] {
+  var recoveredContainers: [String: PodSupervision.RecoveredContainer] {
+    var found = processes.mapValues { _ in PodSupervision.RecoveredContainer.needsCleanup }
+    for container in observedState?.containers ?? [] {
       let (name, recorded) = (container.name, container.running?.process)
       if let process = processes[name], process.identity == recorded, process.stage != .dead {
         found[name] = .alive
-      } else if let note = notes[name], note.process == recorded {
-        found[name] = .ended(note.end)
+      } else if let exitRecord = exitRecords[name], exitRecord.process == recorded {
+        found[name] = .exited(exitRecord.status)
       }
     }
     return found

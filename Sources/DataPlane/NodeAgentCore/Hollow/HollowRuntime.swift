@@ -19,9 +19,9 @@ public struct HollowRuntime: Sendable {
     /// After how many of its effects a supervisor is killed.
     public var supervisorLosses = Ratio.never
     /// The supervisor that takes the effect of this number is killed right behind it.
-    public var fatalEffect: Int?
+    public var crashAfterEffect: Int?
     /// How many ends nobody sees, of the containers whose supervisor was killed.
-    public var unseenExits = Ratio.never
+    public var unobservedExits = Ratio.never
 
     public init() {}
   }
@@ -39,38 +39,40 @@ public struct HollowRuntime: Sendable {
   private var boot: String
   private var pods: [String: HollowPod] = [:]
   private var lastPID: Int32 = 1
-  private var schedule = Heap<Timed>()
+  private var schedule = Heap<ScheduledEvent>()
   private var lastNumber: UInt64 = 0
   /// Counts the effects of all supervisors.
   public private(set) var effectCount = 0
   /// Every start of an attempt that had begun before. It stays empty unless we made a mistake.
-  public private(set) var begunTwice: [RunningContainer] = []
+  public private(set) var duplicateStarts: [RunningContainer] = []
 
   /// What has changed for the agent to see.
   public enum Change: Hashable, Sendable {
     /// The record was written, or the supervisor came or went.
     case observed(uid: String)
-    case supervisorEnded(uid: String, SupervisorEnd)
+    case supervisorExited(uid: String, SupervisorExit)
   }
 
-  private struct Timed: Comparable, Sendable {
+  private struct ScheduledEvent: Comparable, Sendable {
     let due: Instant
     /// Among equals the first that was asked for.
     let number: UInt64
     let uid: String
-    let happening: Happening
+    let kind: SimulatedEvent
 
-    static func < (left: Timed, right: Timed) -> Bool {
+    static func < (left: ScheduledEvent, right: ScheduledEvent) -> Bool {
       (left.due, left.number) < (right.due, right.number)
     }
 
-    static func == (left: Timed, right: Timed) -> Bool { left.number == right.number }
+    static func == (left: ScheduledEvent, right: ScheduledEvent) -> Bool {
+      left.number == right.number
+    }
   }
 
-  private enum Happening: Equatable, Sendable {
+  private enum SimulatedEvent: Equatable, Sendable {
     case spawned(container: String, ProcessIdentity)
-    case exited(container: String, ProcessIdentity, ProcessEnd)
-    case ranOut(container: String, ProcessIdentity, HollowEnding)
+    case exited(container: String, ProcessIdentity, ProcessExitStatus)
+    case runTimeElapsed(container: String, ProcessIdentity, HollowExitPlan)
     case tick
   }
 
@@ -90,16 +92,18 @@ public struct HollowRuntime: Sendable {
     }.sorted { $0.pid < $1.pid }
   }
 
-  public func record(of uid: String) -> ObservedPodState? { pods[uid]?.record }
+  public func observedState(of uid: String) -> ObservedPodState? { pods[uid]?.observedState }
   public func isSupervised(_ uid: String) -> Bool { pods[uid]?.supervision != nil }
 
   /// The attempts of a container whose programs began, in order, since its pod was last forgotten.
-  public func begunAttempts(of container: String, in uid: String) -> [Int] {
-    pods[uid]?.begun[container] ?? []
+  public func startedAttempts(of container: String, in uid: String) -> [Int] {
+    pods[uid]?.startedAttempts[container] ?? []
   }
 
   /// The containers of a pod that were spawned and have not been swept, whether or not they run.
-  public func unswept(in uid: String) -> [String] { pods[uid]?.processes.keys.sorted() ?? [] }
+  public func containersNeedingCleanup(in uid: String) -> [String] {
+    pods[uid]?.processes.keys.sorted() ?? []
+  }
 
   /// When something happens here by itself; nil for never.
   public var nextDue: Instant? { schedule.first?.due }
@@ -107,63 +111,63 @@ public struct HollowRuntime: Sendable {
   // MARK: - Commands
 
   /// These containers of a pod do their work and end; it takes them as long as a start.
-  public mutating func expectEnds(of containers: Set<String>, in uid: String) {
-    pods[uid, default: HollowPod()].workers = containers
+  public mutating func setRunToCompletion(of containers: Set<String>, in uid: String) {
+    pods[uid, default: HollowPod()].runToCompletionContainers = containers
   }
 
   /// Replaces the pod's ending, also for the containers that run already.
-  mutating func expect(_ ending: HollowEnding?, in uid: String) {
-    guard ending != pods[uid]?.ending else { return }
-    pods[uid, default: HollowPod()].ending = ending
-    for name in ending?.containers ?? [] { planEnding(of: name, in: uid) }
+  mutating func setExitPlan(_ exitPlan: HollowExitPlan?, in uid: String) {
+    guard exitPlan != pods[uid]?.exitPlan else { return }
+    pods[uid, default: HollowPod()].exitPlan = exitPlan
+    for name in exitPlan?.containers ?? [] { schedulePlannedExit(of: name, in: uid) }
   }
 
   /// A supervisor begins and reads the orders that are kept.
   public mutating func start(
-    _ uid: String, orders: DesiredPodState?, at moment: Moment, into changes: inout [Change]
+    _ uid: String, desiredState: DesiredPodState?, at moment: Moment, into changes: inout [Change]
   ) {
     // The lock is held: the second one ends at once.
     guard !isSupervised(uid) else {
-      changes.append(.supervisorEnded(uid: uid, .inOrder))
+      changes.append(.supervisorExited(uid: uid, .normal))
       return
     }
     var pod = pods[uid] ?? HollowPod()
-    pod.supervision = PodSupervision(record: pod.record ?? ObservedPodState())
+    pod.supervision = PodSupervision(observedState: pod.observedState ?? ObservedPodState())
     pods[uid] = pod
     changes.append(.observed(uid: uid))
-    step(uid, .start(boot: boot, found: pod.findings), at: moment, into: &changes)
-    if let orders { order(uid, orders, at: moment, into: &changes) }
+    step(uid, .start(boot: boot, found: pod.recoveredContainers), at: moment, into: &changes)
+    if let desiredState { update(uid, desiredState, at: moment, into: &changes) }
   }
 
   /// The orders were written: a supervisor that runs sees them.
-  public mutating func order(
-    _ uid: String, _ orders: DesiredPodState, at moment: Moment, into changes: inout [Change]
+  public mutating func update(
+    _ uid: String, _ desiredState: DesiredPodState, at moment: Moment, into changes: inout [Change]
   ) {
-    step(uid, .ordered(orders), at: moment, into: &changes)
+    step(uid, .desiredStateChanged(desiredState), at: moment, into: &changes)
   }
 
   /// Everything that is due by now happens, in order.
   public mutating func advance(to moment: Moment, into changes: inout [Change]) {
     while let first = schedule.first, first.due <= moment.instant {
       _ = schedule.popFirst()
-      happen(first, at: moment, into: &changes)
+      fire(first, at: moment, into: &changes)
     }
   }
 
   /// Removes the pod's files. Its processes stay, so that a simulation sees those that leak.
-  public mutating func forget(_ uid: String) {
+  public mutating func removePod(_ uid: String) {
     guard let pod = pods.removeValue(forKey: uid), !pod.processes.isEmpty || pod.supervision != nil
     else { return }
     pods[uid] = HollowPod(supervision: pod.supervision, processes: pod.processes)
   }
 
   /// Whatever is asked of a container that runs is well.
-  public func answer(_ call: ContainerCall) -> CallOutcome {
-    guard case .look = call.action else { return .succeeded }
+  public func result(_ call: ContainerCall) -> ContainerCallResult {
+    guard case .inspect = call.action else { return .succeeded }
     switch process(call.process, of: call.spec.name, in: call.uid)?.stage {
-    case .spawning, .held: return .seen(.held)
-    case .running: return .seen(call.spec.oci == nil ? .waiting : .resting)
-    case .dead, nil: return .seen(.gone)
+    case .spawning, .paused: return .inspected(.paused)
+    case .running: return .inspected(call.spec.oci == nil ? .waiting : .idle)
+    case .dead, nil: return .inspected(.exited)
     }
   }
 
@@ -179,7 +183,7 @@ public struct HollowRuntime: Sendable {
   public mutating func killSupervisor(_ uid: String, into changes: inout [Change]) {
     guard isSupervised(uid) else { return }
     pods[uid]?.loseSupervisor()
-    changes += [.observed(uid: uid), .supervisorEnded(uid: uid, .killed)]
+    changes += [.observed(uid: uid), .supervisorExited(uid: uid, .killed)]
   }
 
   /// The node loses its power: nothing runs any more; what was recorded stays.
@@ -195,8 +199,8 @@ public struct HollowRuntime: Sendable {
   }
 
   /// A misfortune that is switched off draws no number, and so changes no other run.
-  private mutating func strikes(_ misfortune: Ratio) -> Bool {
-    misfortune != .never && random.chance(misfortune)
+  private mutating func shouldInject(_ probability: Ratio) -> Bool {
+    probability != .never && random.chance(probability)
   }
 
   // MARK: - One supervisor
@@ -206,60 +210,63 @@ public struct HollowRuntime: Sendable {
   ) {
     var effects: [PodSupervision.Effect] = []
     pods[uid]?.supervision?.step([event], at: moment, into: &effects)
-    var answers: [PodSupervision.Event] = []
+    var responses: [PodSupervision.Event] = []
     for effect in effects where isSupervised(uid) {
       switch effect {
       case .spawn(let spec, let attempt): spawn(spec, attempt: attempt, of: uid, at: moment)
       case .save:
-        let record = pods[uid]?.supervision?.record
-        pods[uid]?.record = record
+        let observedState = pods[uid]?.supervision?.observedState
+        pods[uid]?.observedState = observedState
         changes.append(.observed(uid: uid))
-      case .open(let name): open(name, of: uid, at: moment)
+      case .unpause(let name): unpause(name, of: uid, at: moment)
       case .signal(let name, .terminate):
-        let end = ProcessEnd(code: 0, signal: 15)
-        expect(end, of: name, in: uid, within: settings.stopMillisecondsMax, at: moment)
+        let exit = ProcessExitStatus(code: 0, signal: 15)
+        scheduleExit(exit, of: name, in: uid, within: settings.stopMillisecondsMax, at: moment)
       case .signal(let name, .kill):
-        expect(ProcessEnd(code: 0, signal: 9), of: name, in: uid, within: 0, at: moment)
-      case .sweep(let name, _): pods[uid]?.processes[name] = nil
-      case .resize: answers.append(.resized(failure: nil))
+        scheduleExit(
+          ProcessExitStatus(code: 0, signal: 9), of: name, in: uid, within: 0, at: moment)
+      case .cleanUp(let name, _): pods[uid]?.processes[name] = nil
+      case .resize: responses.append(.resized(failure: nil))
       case .wake(let due): add(.tick, of: uid, due: due)
-      case .end:
+      case .exit:
         pods[uid]?.supervision = nil
-        changes += [.observed(uid: uid), .supervisorEnded(uid: uid, .inOrder)]
+        changes += [.observed(uid: uid), .supervisorExited(uid: uid, .normal)]
       }
       countEffect(of: uid, into: &changes)
     }
-    for answer in answers { step(uid, answer, at: moment, into: &changes) }
+    for result in responses { step(uid, result, at: moment, into: &changes) }
   }
 
   private mutating func countEffect(of uid: String, into changes: inout [Change]) {
     effectCount += 1
-    if effectCount == settings.fatalEffect || strikes(settings.supervisorLosses) {
+    if effectCount == settings.crashAfterEffect || shouldInject(settings.supervisorLosses) {
       killSupervisor(uid, into: &changes)
     }
   }
 
-  private mutating func happen(_ timed: Timed, at moment: Moment, into changes: inout [Change]) {
-    let uid = timed.uid
+  private mutating func fire(
+    _ scheduled: ScheduledEvent, at moment: Moment, into changes: inout [Change]
+  ) {
+    let uid = scheduled.uid
     let event: PodSupervision.Event
-    switch timed.happening {
+    switch scheduled.kind {
     case .spawned(let name, let identity):
       guard let process = process(identity, of: name, in: uid), process.stage == .spawning
       else { return }
-      pods[uid]?.processes[name]?.stage = .held
+      pods[uid]?.processes[name]?.stage = .paused
       countEffect(of: uid, into: &changes)
       let id = process.isContainer ? boot + Hex.digits(UInt64(identity.pid)) : ""
       event = .spawned(name: name, attempt: process.attempt, identity, runtimeID: id)
-    case .exited(let name, let identity, let end):
+    case .exited(let name, let identity, let exit):
       guard let process = process(identity, of: name, in: uid), process.stage != .dead
       else { return }
       pods[uid]?.processes[name]?.stage = .dead
-      let isSeen = !(process.isOrphan && strikes(settings.unseenExits))
-      if isSeen { pods[uid]?.notes[name] = ExitNote(process: identity, end: end) }
-      event = .exited(name: name, isSeen ? end : nil)
-    case .ranOut(let name, let identity, let ending):
-      guard ending == pods[uid]?.ending else { return }
-      return add(.exited(container: name, identity, ending.end), of: uid, due: timed.due)
+      let isObserved = !(process.isOrphan && shouldInject(settings.unobservedExits))
+      if isObserved { pods[uid]?.exitRecords[name] = ExitRecord(process: identity, status: exit) }
+      event = .exited(name: name, isObserved ? exit : nil)
+    case .runTimeElapsed(let name, let identity, let exitPlan):
+      guard exitPlan == pods[uid]?.exitPlan else { return }
+      return add(.exited(container: name, identity, exitPlan.exit), of: uid, due: scheduled.due)
     case .tick: event = .tick
     }
     step(uid, event, at: moment, into: &changes)
@@ -274,50 +281,54 @@ public struct HollowRuntime: Sendable {
       pid: lastPID, startTicks: UInt64(moment.instant.nanoseconds.magnitude), boot: boot)
     pods[uid]?.processes[spec.name] = HollowPod.Process(
       identity: identity, attempt: attempt, isContainer: spec.oci != nil)
-    after(settings.startMillisecondsMax, at: moment, uid, .spawned(container: spec.name, identity))
+    scheduleWithin(
+      settings.startMillisecondsMax, at: moment, uid, .spawned(container: spec.name, identity))
   }
 
   /// The container begins; some are made to end by themselves.
-  private mutating func open(_ name: String, of uid: String, at moment: Moment) {
-    guard let process = pods[uid]?.processes[name], process.stage == .held else { return }
+  private mutating func unpause(_ name: String, of uid: String, at moment: Moment) {
+    guard let process = pods[uid]?.processes[name], process.stage == .paused else { return }
     pods[uid]?.processes[name]?.stage = .running
-    pods[uid]?.processes[name]?.began = moment.instant
-    planEnding(of: name, in: uid)
-    if begunAttempts(of: name, in: uid).contains(process.attempt) {
-      begunTwice += running.filter { $0.pid == process.identity.pid }
+    pods[uid]?.processes[name]?.startedAt = moment.instant
+    schedulePlannedExit(of: name, in: uid)
+    if startedAttempts(of: name, in: uid).contains(process.attempt) {
+      duplicateStarts += running.filter { $0.pid == process.identity.pid }
     }
-    pods[uid]?.begun[name, default: []].append(process.attempt)
-    let isWorker = pods[uid]?.workers.contains(name) == true
+    pods[uid]?.startedAttempts[name, default: []].append(process.attempt)
+    let runsToCompletion = pods[uid]?.runToCompletionContainers.contains(name) == true
     let isChosen = random.chance(settings.exits)
-    guard isWorker || isChosen else { return }
-    let end = ProcessEnd(code: isChosen && random.chance(settings.failures) ? 1 : 0)
-    let longest = isWorker ? settings.startMillisecondsMax : settings.runMillisecondsMax
-    expect(end, of: name, in: uid, within: longest, at: moment)
+    guard runsToCompletion || isChosen else { return }
+    let exit = ProcessExitStatus(code: isChosen && random.chance(settings.failures) ? 1 : 0)
+    let longest = runsToCompletion ? settings.startMillisecondsMax : settings.runMillisecondsMax
+    scheduleExit(exit, of: name, in: uid, within: longest, at: moment)
   }
 
-  private mutating func planEnding(of name: String, in uid: String) {
-    guard let ending = pods[uid]?.ending, ending.containers.contains(name),
-      let process = pods[uid]?.processes[name], let began = process.began
+  private mutating func schedulePlannedExit(of name: String, in uid: String) {
+    guard let exitPlan = pods[uid]?.exitPlan, exitPlan.containers.contains(name),
+      let process = pods[uid]?.processes[name], let startedAt = process.startedAt
     else { return }
-    add(.ranOut(container: name, process.identity, ending), of: uid, due: began + ending.runTime)
+    add(
+      .runTimeElapsed(container: name, process.identity, exitPlan), of: uid,
+      due: startedAt + exitPlan.runTime)
   }
 
-  private mutating func expect(
-    _ end: ProcessEnd, of name: String, in uid: String, within milliseconds: Int, at moment: Moment
+  private mutating func scheduleExit(
+    _ exit: ProcessExitStatus, of name: String, in uid: String, within milliseconds: Int,
+    at moment: Moment
   ) {
     guard let process = pods[uid]?.processes[name] else { return }
-    after(milliseconds, at: moment, uid, .exited(container: name, process.identity, end))
+    scheduleWithin(milliseconds, at: moment, uid, .exited(container: name, process.identity, exit))
   }
 
-  private mutating func after(
-    _ millisecondsMax: Int, at moment: Moment, _ uid: String, _ happening: Happening
+  private mutating func scheduleWithin(
+    _ millisecondsMax: Int, at moment: Moment, _ uid: String, _ kind: SimulatedEvent
   ) {
     let microseconds = millisecondsMax == 0 ? 0 : random.below(millisecondsMax * 1000)
-    add(happening, of: uid, due: moment.instant + .microseconds(microseconds))
+    add(kind, of: uid, due: moment.instant + .microseconds(microseconds))
   }
 
-  private mutating func add(_ happening: Happening, of uid: String, due: Instant) {
+  private mutating func add(_ kind: SimulatedEvent, of uid: String, due: Instant) {
     lastNumber += 1
-    schedule.insert(Timed(due: due, number: lastNumber, uid: uid, happening: happening))
+    schedule.insert(ScheduledEvent(due: due, number: lastNumber, uid: uid, kind: kind))
   }
 }

@@ -15,12 +15,12 @@ public struct RestartBackoff: Equatable, Sendable {
     self.resetAfter = resetAfter
   }
 
-  /// The wait before the restart that follows `streak` restarts in a row; `streak` >= 0.
-  public func delay(streak: Int) -> Duration {
-    precondition(streak >= 0, "restarts are counted upward")
-    guard streak > 0 else { return .zero }
+  /// The wait before the restart that follows `restarts` restarts in a row; `restarts` >= 0.
+  public func delay(restarts: Int) -> Duration {
+    precondition(restarts >= 0, "restarts are counted upward")
+    guard restarts > 0 else { return .zero }
     var delay = base
-    for _ in 1..<streak {
+    for _ in 1..<restarts {
       guard delay < longest else { break }
       delay = delay * 2
     }

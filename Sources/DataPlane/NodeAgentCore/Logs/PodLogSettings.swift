@@ -38,7 +38,7 @@ public struct PodLogSettings: Hashable, Sendable {
   }
 
   public init(decoding bytes: Bytes) throws(PodFileError) {
-    let file = try FileReader(bytes, format: Self.format)
+    let file = try StateFileReader(bytes, format: Self.format)
     rotation.fileBytesMax = try file["maxSize"].integer(in: 1...Int64.max)
     rotation.filesMax = Int(try file["maxFiles"].counter(from: 2))
     guard let reader = file.optional("location") else { return }

@@ -12,11 +12,11 @@ public struct DiskCounters: Equatable, Sendable {
   /// Parses `io.stat` of cgroup v2, with lines such as `8:0 rbytes=1 wbytes=2 rios=3 wios=4`.
   public static func all(inIOStat text: String) -> [DiskCounters] {
     text.split(byte: "\n").compactMap { line in
-      let words = line.split(byte: " ")
+      let columns = line.split(byte: " ")
       func number(_ key: String) -> Int64? {
-        words.first { $0.hasPrefix(key + "=") }.flatMap { Int64($0.dropFirst(key.count + 1)) }
+        columns.first { $0.hasPrefix(key + "=") }.flatMap { Int64($0.dropFirst(key.count + 1)) }
       }
-      guard let device = words.first, let reads = number("rios") else { return nil }
+      guard let device = columns.first, let reads = number("rios") else { return nil }
       return DiskCounters(
         device: String(device), reads: reads, writes: number("wios") ?? 0,
         readBytes: number("rbytes") ?? 0, writtenBytes: number("wbytes") ?? 0)
@@ -28,9 +28,9 @@ public struct DiskCounters: Equatable, Sendable {
   public static func all(operations: String, bytes: String) -> [DiskCounters] {
     var devices: [String: DiskCounters] = [:]
     func read(_ text: String, _ fields: [Substring: WritableKeyPath<DiskCounters, Int64>]) {
-      for words in text.split(byte: "\n").map({ $0.split(byte: " ") }) where words.count == 3 {
-        guard let field = fields[words[1]], let number = Int64(words[2]) else { continue }
-        let device = String(words[0])
+      for columns in text.split(byte: "\n").map({ $0.split(byte: " ") }) where columns.count == 3 {
+        guard let field = fields[columns[1]], let number = Int64(columns[2]) else { continue }
+        let device = String(columns[0])
         devices[device, default: DiskCounters(device: device)][keyPath: field] = number
       }
     }

@@ -16,16 +16,16 @@ public struct InterfaceCounters: Equatable, Sendable {
   /// Reads the text of /proc/PID/net/dev (proc_net(5)), and leaves out the loopback interface.
   public static func all(in table: String) -> [InterfaceCounters] {
     table.split(byte: "\n").compactMap { line in
-      let words = line.split { $0 == " " || $0 == ":" }
-      let numbers = words.dropFirst().compactMap { Int64($0) }
-      guard numbers.count == 16, words[0] != "lo" else { return nil }
+      let fields = line.split { $0 == " " || $0 == ":" }
+      let numbers = fields.dropFirst().compactMap { Int64($0) }
+      guard numbers.count == 16, fields[0] != "lo" else { return nil }
       func direction(at column: Int) -> Direction {
         Direction(
           bytes: numbers[column], packets: numbers[column + 1], errors: numbers[column + 2],
           drops: numbers[column + 3])
       }
       return InterfaceCounters(
-        name: String(words[0]), received: direction(at: 0), transmitted: direction(at: 8))
+        name: String(fields[0]), received: direction(at: 0), transmitted: direction(at: 8))
     }
   }
 }

@@ -13,19 +13,21 @@ public struct ProbeCounts: Sendable {
   public init() {}
 
   /// Counts the outcome if the call was a probe of a pod that `core` still has.
-  public mutating func add(_ outcome: CallOutcome, of call: ContainerCall, in core: AgentCore) {
+  public mutating func add(
+    _ outcome: ContainerCallResult, of call: ContainerCall, in core: AgentCore
+  ) {
     let type: String
     switch call.purpose {
     case .startup: type = "Startup"
     case .readiness: type = "Readiness"
     case .liveness: type = "Liveness"
-    case .look, .postStart, .preStop: return
+    case .inspect, .postStart, .preStop: return
     }
     let result =
       switch outcome {
       case .succeeded, .warning: "successful"
       case .failed: "failed"
-      case .errored, .seen: "unknown"
+      case .errored, .inspected: "unknown"
       }
     if pods[call.uid] == nil {
       guard let name = core.pods[call.uid]?.pod?.apiName else { return }
@@ -38,7 +40,7 @@ public struct ProbeCounts: Sendable {
   public mutating func remove(pod uid: String) { pods[uid] = nil }
 
   /// The text of `/metrics/probes`.
-  public var page: String {
+  public var metricsText: String {
     var rows: [MetricsWriter.Row<Int>] = []
     for (uid, pod) in pods.sorted(by: { $0.key < $1.key }) {
       let counts = pod.counts.sorted {
@@ -53,8 +55,8 @@ public struct ProbeCounts: Sendable {
         rows.append(MetricsWriter.Row(count, labels))
       }
     }
-    var page = MetricsWriter()
-    page.add("prober_probe_total", "Number of probes of a container, by result.", of: rows) { $0 }
-    return page.text
+    var writer = MetricsWriter()
+    writer.add("prober_probe_total", "Number of probes of a container, by result.", of: rows) { $0 }
+    return writer.text
   }
 }

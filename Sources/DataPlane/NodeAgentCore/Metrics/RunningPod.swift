@@ -39,21 +39,23 @@ extension AgentCore {
       guard let containers = running[uid], let pod = pods[uid]?.pod else { return nil }
       return RunningPod(
         name: pod.apiName, containers: containers, images: pod.traits.mapValues(\.image),
-        hasOwnNetwork: pods[uid]?.orders?.sandbox?.network != nil,
+        hasOwnNetwork: pods[uid]?.desiredState?.sandbox?.network != nil,
         claimPaths: pod.setup?.volumes.claimPaths ?? [:],
         claimStats: (pod.setup?.volumes.claimTargets ?? [:]).compactMapValues {
-          pods[uid]?.supplies.mounts[$0]?.state.stats
+          pods[uid]?.prerequisites.mounts[$0]?.state.stats
         },
-        claimVolumes: pod.setup?.volumes.claimNames ?? [:], startTime: pods[uid]?.orders?.admittedAt
+        claimVolumes: pod.setup?.volumes.claimNames ?? [:],
+        startTime: pods[uid]?.desiredState?.admittedAt
       )
     }
   }
 
   /// Tells whether each of the pod's main containers has been started at least once.
   public func hasStarted(_ uid: String) -> Bool {
-    guard let record = pods[uid]?.record, let wanted = pods[uid]?.pod?.containers else {
+    guard let observedState = pods[uid]?.observedState, let containers = pods[uid]?.pod?.containers
+    else {
       return false
     }
-    return wanted.allSatisfy { record[$0.name] != nil }
+    return containers.allSatisfy { observedState[$0.name] != nil }
   }
 }

@@ -46,21 +46,22 @@ public struct VolumeStats: Hashable, Sendable {
 
   /// Writes the series `kubelet_volume_stats_*`, once for each claim that the pods use. `measure`
   /// takes a path of the host, and returns nil if it cannot be read.
-  public static func page(of pods: [RunningPod], measure: (String) -> VolumeStats?) -> String {
+  public static func metricsText(of pods: [RunningPod], measure: (String) -> VolumeStats?) -> String
+  {
     var rows: [MetricsWriter.Row<VolumeStats>] = []
     var seen: Set<[String: String]> = []
     for pod in pods {
       for claim in Set(pod.claimVolumes.values).sorted() {
         let labels = ["namespace": pod.name.namespace, "persistentvolumeclaim": claim]
         guard seen.insert(labels).inserted,
-          let figures = pod.claimStats[claim] ?? pod.claimPaths[claim].flatMap(measure)
+          let stats = pod.claimStats[claim] ?? pod.claimPaths[claim].flatMap(measure)
         else { continue }
-        rows.append(MetricsWriter.Row(figures, labels))
+        rows.append(MetricsWriter.Row(stats, labels))
       }
     }
-    var page = MetricsWriter()
+    var writer = MetricsWriter()
     func add(_ name: String, _ help: String, _ value: (VolumeStats) -> Int64?) {
-      page.add("kubelet_volume_stats_" + name, help, of: rows, value)
+      writer.add("kubelet_volume_stats_" + name, help, of: rows, value)
     }
     add("capacity_bytes", "Capacity of the volume, in bytes.") { $0.bytes.total }
     add("available_bytes", "Available bytes in the volume.") { $0.bytes.free }
@@ -68,6 +69,6 @@ public struct VolumeStats: Hashable, Sendable {
     add("inodes", "Total inodes in the volume.") { $0.inodes?.total }
     add("inodes_free", "Free inodes in the volume.") { $0.inodes?.free }
     add("inodes_used", "Used inodes in the volume.") { $0.inodes?.used }
-    return page.text
+    return writer.text
   }
 }

@@ -13,7 +13,7 @@ public struct BridgeLayout: Equatable, Sendable {
   /// All clusters use one name, since a host can route the addresses of Services for one only.
   public static let name = "keelson0"
   public static let table = "keelson-bridge"
-  public static let nodeEnd = "eth0"
+  public static let nodeInterface = "eth0"
 
   /// `owner` is any text that no other cluster of the host has.
   public init(ranges: [IPRange], owner: String) {
@@ -37,17 +37,18 @@ public struct BridgeLayout: Equatable, Sendable {
   ///
   /// The cluster's own ranges are spared by address and not by link, because on many hosts even
   /// the packets that only cross the bridge come by here.
-  public func rules(for range: IPRange, sparing inner: [IPRange]) -> String {
+  public func rules(for range: IPRange, excluding internalRanges: [IPRange]) -> String {
     let (family, ip) = (range.family, range.family.nftName)
-    let spared = ([range] + inner).filter { $0.family == family }.map(\.description).joined(
-      separator: ", ")
+    let excluded = ([range] + internalRanges).filter { $0.family == family }.map(\.description)
+      .joined(
+        separator: ", ")
     return NFTScript.replacing(
       Self.table, family,
       with: """
         chain leaving {
           type nat hook postrouting priority srcnat
           oif lo accept
-          \(ip) saddr \(range) \(ip) daddr != { \(spared) } masquerade fully-random
+          \(ip) saddr \(range) \(ip) daddr != { \(excluded) } masquerade fully-random
         }
         """)
   }

@@ -48,7 +48,7 @@ public struct CNIChain: Equatable, Sendable {
       input["runtimeConfig"] = nil
       input[CNIChain.validAttachmentsKey] = validSandboxIDs.map { ids in
         JSONValue.array(
-          ids.map { ["containerID": .string($0), "ifname": .string(PodLink.podEnd)] })
+          ids.map { ["containerID": .string($0), "ifname": .string(PodLink.defaultPodInterface)] })
       }
       return Bytes(JSONValue.object(input).text())
     }
@@ -62,10 +62,12 @@ public struct CNIChain: Equatable, Sendable {
     }
 
     /// Hands the plugin those of the runtime's offers that it names as its capabilities.
-    fileprivate mutating func accept(_ offers: JSONObject) {
-      let taken = offers.members.filter { configuration["capabilities"]?[$0.name] == true }
+    fileprivate mutating func applyCapabilities(_ capabilityArguments: JSONObject) {
+      let supported = capabilityArguments.members.filter {
+        configuration["capabilities"]?[$0.name] == true
+      }
       configuration["capabilities"] = nil
-      if !taken.isEmpty { configuration["runtimeConfig"] = .object(JSONObject(taken)) }
+      if !supported.isEmpty { configuration["runtimeConfig"] = .object(JSONObject(supported)) }
     }
   }
 
@@ -89,9 +91,10 @@ public struct CNIChain: Equatable, Sendable {
       throw HostFailure(
         "the CNI configuration \(path) does not specify a network name: set \"name\"")
     }
-    var offers = JSONObject()
-    offers["ipRanges"] = .array(settings.families.map { [["subnet": .string("\($0.podRange)")]] })
-    if !ports.isEmpty { offers["portMappings"] = .array(ports.map(\.json)) }
+    var capabilityArguments = JSONObject()
+    capabilityArguments["ipRanges"] = .array(
+      settings.families.map { [["subnet": .string("\($0.podRange)")]] })
+    if !ports.isEmpty { capabilityArguments["portMappings"] = .array(ports.map(\.json)) }
     let entries = list["plugins"]?.array ?? [list]
     guard !entries.isEmpty else { throw HostFailure("\(path) does not list any plugins") }
     guard ports.isEmpty || entries.contains(where: { $0["capabilities"]?["portMappings"] == true })
@@ -101,7 +104,7 @@ public struct CNIChain: Equatable, Sendable {
           + "the portmap plugin")
     }
     if entries.contains(where: { $0["capabilities"]?["bandwidth"] == true }) {
-      offers["bandwidth"] = try bandwidth.capabilityArgument()
+      capabilityArguments["bandwidth"] = try bandwidth.capabilityArgument()
     }
     disablesCheck = list["disableCheck"] == true || list["disableCheck"] == "true"
     disablesGC = list["disableGC"] == true || list["disableGC"] == "true"
@@ -113,10 +116,10 @@ public struct CNIChain: Equatable, Sendable {
       }
       plugin.configuration["name"] = list["name"]
       plugin.configuration["cniVersion"] = Self.version(of: list)
-      plugin.accept(offers)
+      plugin.applyCapabilities(capabilityArguments)
       return plugin
     }
-    searchPath = settings.cniProgramFolders.joined(separator: ":")
+    searchPath = settings.cniProgramDirectories.joined(separator: ":")
   }
 
   /// Whether a plugin receives the pod's bandwidth limits.
@@ -151,13 +154,14 @@ public struct CNIChain: Equatable, Sendable {
       "K8S_POD_INFRA_CONTAINER_ID=\(id)", "K8S_POD_UID=\(pod.uid)",
     ]
     return common + [
-      "CNI_CONTAINERID=\(id)", "CNI_NETNS=\(namespace ?? "")", "CNI_IFNAME=\(PodLink.podEnd)",
+      "CNI_CONTAINERID=\(id)", "CNI_NETNS=\(namespace ?? "")",
+      "CNI_IFNAME=\(PodLink.defaultPodInterface)",
       "CNI_ARGS=" + arguments.joined(separator: ";"),
     ]
   }
 
   /// Reads the error that a failed plugin printed; nil where it printed something else.
-  public static func complaint(in output: Bytes) -> String? {
+  public static func errorMessage(in output: Bytes) -> String? {
     guard let error = try? JSONValue(parsing: output) else { return nil }
     let parts = ["msg", "details"].compactMap { error[$0]?.string }.filter { !$0.isEmpty }
     return parts.isEmpty ? nil : parts.joined(separator: "; ")
@@ -170,7 +174,7 @@ public struct CNIChain: Equatable, Sendable {
     ]
   }
 
-  init(file: FileReader) throws(PodFileError) {
+  init(file: StateFileReader) throws(PodFileError) {
     searchPath = try file["path"].string()
     // Earlier releases did not record whether the configuration allows CHECK.
     disablesCheck = file.value["disableCheck"] != false

@@ -28,7 +28,7 @@ public struct CNIRecord: Equatable, Sendable {
   }
 
   public init(decoding bytes: Bytes) throws(PodFileError) {
-    let file = try FileReader(bytes, format: Self.format)
+    let file = try StateFileReader(bytes, format: Self.format)
     let attachment = CNIRequest.Attachment(
       containerID: try file["containerID"].string(), interfaceName: try file["ifname"].string())
     let name = try file["link"].string()

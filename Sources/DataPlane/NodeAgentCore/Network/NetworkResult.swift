@@ -35,7 +35,7 @@ public struct NetworkResult: Equatable, Sendable {
     guard let index = entry["interface"]?.int64, let interfaces = json["interfaces"]?.array,
       interfaces.indices.contains(Int(index))
     else { return true }
-    return interfaces[Int(index)]["name"]?.string == PodLink.podEnd
+    return interfaces[Int(index)]["name"]?.string == PodLink.defaultPodInterface
   }
 
   private static func looksLikeIPv6(_ text: String) -> Bool {

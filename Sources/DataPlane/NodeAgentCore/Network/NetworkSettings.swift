@@ -21,9 +21,9 @@ public struct NetworkSettings: Hashable, Sendable {
   /// It is false where nobody wants network policies, or a CNI plugin enforces them.
   public var enforcesPolicies = true
   /// The folder whose first CNI configuration connects the pods; nil for Keelson's own routes.
-  public var cniConfigurationFolder: String?
+  public var cniConfigurationDirectory: String?
   /// The folders in which CNI plugins are looked for, in this order.
-  public var cniProgramFolders = ["/opt/cni/bin", "/usr/lib/cni"]
+  public var cniProgramDirectories = ["/opt/cni/bin", "/usr/lib/cni"]
   /// The addresses of the cluster's name servers. Without any, pods ask those of the host.
   public var clusterDNS: [String] = []
   public var clusterDomain = "cluster.local"
@@ -47,13 +47,13 @@ public struct NetworkSettings: Hashable, Sendable {
   }
 
   /// Says why this node does not admit a pod, in the kubelet's words; nil if it does.
-  public func refusal(of spec: SandboxSpec) -> PodFailure? {
+  public func admissionFailure(of spec: SandboxSpec) -> PodFailure? {
     for sysctl in spec.sysctls {
-      guard let objection = sysctl.objection(in: spec, allowing: allowedUnsafeSysctls) else {
+      guard let violation = sysctl.violation(in: spec, allowing: allowedUnsafeSysctls) else {
         continue
       }
       return PodFailure(
-        reason: "SysctlForbidden", message: "forbidden sysctl: \"\(sysctl.name)\" \(objection)")
+        reason: "SysctlForbidden", message: "forbidden sysctl: \"\(sysctl.name)\" \(violation)")
     }
     return nil
   }

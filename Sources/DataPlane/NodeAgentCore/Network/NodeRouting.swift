@@ -16,9 +16,9 @@ public struct NodeRouting: Hashable, Sendable {
       ip6 saddr fe80::/10 drop
     """
 
-  public init(range: IPRange, nodeFolder: String) {
+  public init(range: IPRange, nodeDirectory: String) {
     self.range = range
-    tag = CRC32C.checksum(Bytes("\(range) \(nodeFolder)"))
+    tag = CRC32C.checksum(Bytes("\(range) \(nodeDirectory)"))
   }
 
   public var table: String { "keelson-node-" + String(tag, radix: 16) }
@@ -119,7 +119,7 @@ public struct NodeRouting: Hashable, Sendable {
   }
 
   public init(decoding bytes: Bytes) throws(PodFileError) {
-    let file = try FileReader(bytes, format: Self.format)
+    let file = try StateFileReader(bytes, format: Self.format)
     guard let range = IPRange(try file["range"].string()) else { throw .invalid(field: "range") }
     let tag: UInt32 = try file["tag"].integer()
     (self.range, self.tag) = (range, tag)

@@ -32,7 +32,7 @@ public struct PodAttachment: Equatable, Sendable {
   }
 
   public init(decoding bytes: Bytes) throws(PodFileError) {
-    let file = try FileReader(bytes, format: Self.format)
+    let file = try StateFileReader(bytes, format: Self.format)
     pod = PodName(
       namespace: try file["namespace"].string(), name: try file["name"].string(),
       uid: try file["uid"].string())

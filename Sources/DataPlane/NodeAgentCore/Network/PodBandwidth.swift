@@ -48,14 +48,14 @@ public struct PodBandwidth: Hashable, Sendable {
 
 extension SandboxSpec {
   /// Returns a warning if the pod has bandwidth annotations that `chain` does not enforce.
-  public func bandwidthWarning(chain: CNIChain?) -> PodNotice? {
+  public func bandwidthWarning(chain: CNIChain?) -> PodEventRecord? {
     guard !bandwidth.isEmpty, chain?.limitsBandwidth != true else { return nil }
     let cause =
       usesHostNetwork
       ? "the pod uses the host network"
       : "the pod's network was set up without the CNI bandwidth plugin; add the plugin as "
         + "described in 'keelson help cni', then recreate the pod"
-    return PodNotice(
+    return PodEventRecord(
       pod: pod, fieldPath: "", isWarning: true, reason: "BandwidthNotEnforced",
       message: "The bandwidth annotations are not enforced, because \(cause)")
   }

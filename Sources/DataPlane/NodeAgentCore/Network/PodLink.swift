@@ -13,7 +13,7 @@ public struct PodLink: Equatable, Sendable {
   public let podInterface: String
   public let ports: [PortMapping]
 
-  public static let podEnd = "eth0"
+  public static let defaultPodInterface = "eth0"
   /// The host's end has a stated address, because udev would replace a random one a moment later,
   /// when the pod may have learnt it already.
   public static let gatewayHardwareAddress: [UInt8] = [0x02, 0x00, 0xA9, 0xFE, 0x01, 0x01]
@@ -26,7 +26,9 @@ public struct PodLink: Equatable, Sendable {
   }
 
   public init(sandboxID: String, ports: [PortMapping]) {
-    self.init(name: Self.hostName(for: sandboxID), podInterface: Self.podEnd, ports: ports)
+    self.init(
+      name: Self.hostInterfaceName(for: sandboxID), podInterface: Self.defaultPodInterface,
+      ports: ports)
   }
 
   public init(name: String, podInterface: String, ports: [PortMapping]) {
@@ -36,7 +38,7 @@ public struct PodLink: Equatable, Sendable {
   }
 
   /// Returns the name of the host's end for an ID that starts with random characters.
-  public static func hostName(for id: String) -> String {
+  public static func hostInterfaceName(for id: String) -> String {
     String((namePrefix + id).prefix(nameLengthMax))
   }
 
@@ -65,7 +67,7 @@ public struct PodLink: Equatable, Sendable {
     }
     // IPv6 cannot route its loopback address to a pod.
     let (loopback, routable) = family == .v4 ? ("127.0.0.0/8", "") : ("::1", "ip6 daddr != ::1 ")
-    let hide = family == .v4 ? "snat to \(Self.gateway(.v4))" : "masquerade"
+    let sourceNAT = family == .v4 ? "snat to \(Self.gateway(.v4))" : "masquerade"
     return NFTScript.replacing(
       table, family,
       with: """
@@ -83,7 +85,7 @@ public struct PodLink: Equatable, Sendable {
         }
         chain delivered {
           type nat hook postrouting priority srcnat
-          oifname "\(name)" \(ip) saddr { \(loopback), \(podAddress) } \(hide)
+          oifname "\(name)" \(ip) saddr { \(loopback), \(podAddress) } \(sourceNAT)
         }
         """)
   }
@@ -91,10 +93,10 @@ public struct PodLink: Equatable, Sendable {
   /// Throws if a port's `hostIP` is not an address in one of the pod's IP families.
   public func checkPorts(for families: [IPFamily]) throws(HostFailure) {
     for port in ports where families.allSatisfy({ Self.match(port, $0) == nil }) {
-      let wanted = families.map(\.description).joined(separator: " or ")
+      let familyNames = families.map(\.description).joined(separator: " or ")
       throw HostFailure(
         "cannot open host port \(port.hostPort): its hostIP \(port.hostAddress) is not a "
-          + "valid \(wanted) address")
+          + "valid \(familyNames) address")
     }
   }
 

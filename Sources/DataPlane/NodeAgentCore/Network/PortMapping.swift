@@ -67,9 +67,9 @@ extension PortMapping {
     ]
   }
 
-  init(file: FileReader) throws(PodFileError) {
+  init(file: StateFileReader) throws(PodFileError) {
     self.init(
-      transport: try file["protocol"].word(), hostAddress: try file["hostIP"].string(),
+      transport: try file["protocol"].enumCase(), hostAddress: try file["hostIP"].string(),
       hostPort: try file["hostPort"].integer(), podPort: try file["containerPort"].integer())
   }
 }

@@ -20,12 +20,12 @@ public struct PrivateAddress: Hashable, Sendable {
   }
 
   static func all(in annotations: JSONValue?) throws(PodError) -> [PrivateAddress] {
-    func words(_ key: String) -> [Substring] { annotations?[key]?.string?.split(byte: " ") ?? [] }
+    func entries(_ key: String) -> [Substring] { annotations?[key]?.string?.split(byte: " ") ?? [] }
     let reserved = Set(
-      words(ContainerControl.reservedAddressesAnnotation).compactMap { IPAddress(String($0)) })
+      entries(ContainerControl.reservedAddressesAnnotation).compactMap { IPAddress(String($0)) })
     var all: [PrivateAddress] = []
-    for word in words(ContainerControl.privateAddressesAnnotation) {
-      guard all.count < countMax, let (text, suffix) = word.split(atFirst: "/"),
+    for entry in entries(ContainerControl.privateAddressesAnnotation) {
+      guard all.count < countMax, let (text, suffix) = entry.split(atFirst: "/"),
         let address = IPAddress(String(text)), let length = UInt8(suffix),
         (1..<address.family.addressBits).contains(length),
         case let subnet = IPRange(address, prefixLength: length),

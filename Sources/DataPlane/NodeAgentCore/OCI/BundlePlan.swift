@@ -9,7 +9,7 @@ public struct BundlePlan: Sendable {
   private let container: OCIContainer
   private let sandbox: Sandbox
   private let host: ContainerHost
-  public var quality = PodResources.Quality.bestEffort
+  public var qosClass = PodResources.QoSClass.bestEffort
   public var accounts = ImageAccounts()
   public var seccomp: SeccompProfile?
   public var volumes: [BindMount] = []
@@ -20,7 +20,7 @@ public struct BundlePlan: Sendable {
   /// The file of a process namespace to join; nil for a new one, or for the host's.
   public var processNamespace: String?
 
-  private static let usualPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+  private static let defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
   public init(_ spec: ContainerSpec, in sandbox: Sandbox, on host: ContainerHost) {
     guard let container = spec.oci else { preconditionFailure("a host's process has no bundle") }
@@ -60,30 +60,32 @@ public struct BundlePlan: Sendable {
     }
     // The Pod Security level `restricted` allows any Localhost profile, but not this capability.
     if security.seccomp == .localhost(SeccompProfile.buildsName),
-      sandbox.users == nil || !security.capabilities.holds("SETUID")
+      sandbox.users == nil || !security.capabilities.has("SETUID")
     {
       let missing =
         sandbox.users == nil
         ? "hostUsers: false in the pod spec" : "SETUID in securityContext.capabilities.add"
       throw HostFailure("the seccomp profile \(SeccompProfile.buildsName) requires \(missing)")
     }
-    let usual = [
-      EnvironmentVariable("PATH", Self.usualPath),
+    let defaults = [
+      EnvironmentVariable("PATH", Self.defaultPath),
       EnvironmentVariable("HOME", accounts.home(of: user)),
     ]
-    let missing = usual.filter { usual in !spec.environment.contains { $0.name == usual.name } }
-    let folder = spec.workingFolder ?? "/"
+    let missing = defaults.filter { variable in
+      !spec.environment.contains { $0.name == variable.name }
+    }
+    let directory = spec.workingDirectory ?? "/"
     return ContainerProcess(
       user: user, environment: (spec.environment + missing).map { "\($0.name)=\($0.value)" },
-      folder: folder.hasPrefix(bytes: "/") ? folder : "/" + folder,
+      directory: directory.hasPrefix(bytes: "/") ? directory : "/" + directory,
       capabilities: security.capabilities.intersection(host.capabilities),
       forbidsNewPrivileges: security.forbidsNewPrivileges,
       oomScore: host.oomScore(
-        quality,
+        qosClass,
         requestedBytes: (container.resources.requests.memoryBytes ?? 0)
           &+ container.sharedMemoryBytes),
       appArmorProfile: try host.modules.label(for: security), hasSeccompFilter: seccomp != nil,
-      hasOwnUsers: sandbox.users != nil, addedGroups: added)
+      hasUserNamespace: sandbox.users != nil, addedGroups: added)
   }
 
   /// The whole document. It names no host name, which would rename the pod's shared one.
@@ -93,17 +95,17 @@ public struct BundlePlan: Sendable {
     let mounts = ContainerMounts(
       volumes: volumes, ofImage: imageMounts, sandbox: sandbox, security: security)
     let mapping = sandbox.users.map { users -> JSONValue in
-      [["containerID": 0, "hostID": .whole(users.firstHostID), "size": .whole(users.count)]]
+      [["containerID": 0, "hostID": .integer(users.firstHostID), "size": .integer(users.count)]]
     }
     var resources = CgroupValues(container.resources)
-      .members(host.cgroups, countsSwap: host.countsSwap)
+      .members(host.cgroups, hasSwapAccounting: host.hasSwapAccounting)
     // The runtime itself allows /dev/null and the few others that every program expects.
     resources["devices"] = .array(
       [["allow": .bool(security.isPrivileged), "access": "rwm"]]
         + (security.isPrivileged ? [] : devices.map(\.rule)))
     let paths = Set(devices.map(\.path))
     let hostDevices = security.isPrivileged ? host.devices.filter { !paths.contains($0.path) } : []
-    let linux = JSONValue.present([
+    let linux = JSONValue.compactObject([
       "namespaces": namespaces, "uidMappings": mapping, "gidMappings": mapping,
       "cgroupsPath": .string(cgroup), "resources": .object(resources),
       "devices": .array((hostDevices + devices).map(\.json)),
@@ -112,7 +114,7 @@ public struct BundlePlan: Sendable {
       "rootfsPropagation": mounts.rootPropagation.map { .string($0) },
       "seccomp": seccomp?.json(architecture: host.architecture, capabilities: process.capabilities),
     ])
-    return .present([
+    return .compactObject([
       "ociVersion": "1.0.2",
       "process": process.json(spec.arguments, isTerminal: container.console.isTerminal),
       "root": ["path": .string(root), "readonly": .bool(security.isRootReadOnly)],
@@ -124,14 +126,16 @@ public struct BundlePlan: Sendable {
   /// A namespace with a path is joined, one without is made, and one that is left out is the
   /// host's.
   private var namespaces: JSONValue {
-    let pinned = [
+    let shared = [
       ("user", sandbox.users?.path), ("network", sandbox.network), ("ipc", sandbox.ipc),
       ("uts", sandbox.uts),
     ]
-    var all = pinned.filter { $0.1 != nil } + [("mount", nil)]
+    var all = shared.filter { $0.1 != nil } + [("mount", nil)]
     if sandbox.processes != .host { all.append(("pid", processNamespace)) }
     if host.cgroups == .v2, !container.security.isPrivileged { all.append(("cgroup", nil)) }
     return .array(
-      all.map { type, path in .present(["type": .string(type), "path": path.map { .string($0) }]) })
+      all.map { type, path in
+        .compactObject(["type": .string(type), "path": path.map { .string($0) }])
+      })
   }
 }

@@ -79,16 +79,16 @@ public struct CgroupValues: Equatable, Sendable {
   /// All settings, in an order that the kernel accepts for a group whose memory limit is now
   /// `oldMemoryBytes`. Memory comes first: it alone can be refused, and then nothing has changed.
   public func settings(
-    _ version: CgroupVersion, countsSwap: Bool, oldMemoryBytes: Int64? = nil
+    _ version: CgroupVersion, hasSwapAccounting: Bool, oldMemoryBytes: Int64? = nil
   ) -> [Setting] {
     var settings = [memory(version)]
     switch version {
     case .v1:
-      if countsSwap { settings.append(Setting(version.swapFile, "\(memoryBytes ?? -1)")) }
+      if hasSwapAccounting { settings.append(Setting(version.swapFile, "\(memoryBytes ?? -1)")) }
       // The limit of memory and swap together may never be below that of memory alone.
       if memoryBytes ?? .max > oldMemoryBytes ?? .max { settings.reverse() }
     case .v2:
-      if countsSwap { settings.append(Setting(version.swapFile, "0")) }
+      if hasSwapAccounting { settings.append(Setting(version.swapFile, "0")) }
     }
     return settings + [weight(version), quota(version)]
   }
@@ -103,18 +103,22 @@ public struct CgroupValues: Equatable, Sendable {
   }
 
   /// The members of `linux.resources` in a container's config.json.
-  func members(_ version: CgroupVersion, countsSwap: Bool) -> JSONObject {
+  func members(_ version: CgroupVersion, hasSwapAccounting: Bool) -> JSONObject {
     var members = JSONObject()
     switch version {
     case .v1:
-      let limit = memoryBytes.map { JSONValue.whole($0) }
-      members["memory"] = .present(["limit": limit, "swap": countsSwap ? limit : .none])
-      members["cpu"] = .present([
-        "shares": .whole(shares), "quota": quotaMicroseconds.map { .whole($0) },
+      let limit = memoryBytes.map { JSONValue.integer($0) }
+      members["memory"] = .compactObject([
+        "limit": limit, "swap": hasSwapAccounting ? limit : .none,
+      ])
+      members["cpu"] = .compactObject([
+        "shares": .integer(shares), "quota": quotaMicroseconds.map { .integer($0) },
       ])
     case .v2:
       var files = JSONObject()
-      for one in settings(.v2, countsSwap: countsSwap) { files[one.file] = .string(one.text) }
+      for setting in settings(.v2, hasSwapAccounting: hasSwapAccounting) {
+        files[setting.file] = .string(setting.text)
+      }
       // All processes of a container are killed together, as under the kubelet.
       files["memory.oom.group"] = "1"
       members["unified"] = .object(files)
@@ -138,7 +142,7 @@ extension CgroupVersion {
   public var swapFile: String { self == .v1 ? "memory.memsw.limit_in_bytes" : "memory.swap.max" }
   public var quotaFile: String { self == .v1 ? "cpu.cfs_quota_us" : "cpu.max" }
   /// Has a line `oom_kill N`.
-  public var killsFile: String { self == .v1 ? "memory.oom_control" : "memory.events" }
+  public var oomKillsFile: String { self == .v1 ? "memory.oom_control" : "memory.events" }
   public var threadsFile: String { self == .v1 ? "tasks" : "cgroup.threads" }
 
   fileprivate func text(ofLimit limit: Int64?) -> String {

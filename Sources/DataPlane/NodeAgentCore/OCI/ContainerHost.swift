@@ -10,7 +10,7 @@ public struct ContainerHost: Sendable {
   /// The starting process's `oom_score_adj`. Going below it takes CAP_SYS_RESOURCE.
   public var ownOOMScore = 0
   public var cgroups = CgroupVersion.v2
-  public var countsSwap = true
+  public var hasSwapAccounting = true
   public var modules = SecurityModules()
   /// The devices under /dev, which a privileged container gets.
   public var devices: [Device] = []
@@ -28,13 +28,13 @@ public struct ContainerHost: Sendable {
     ) {
       self.path = path
       rule = [
-        "allow": true, "type": isBlock ? "b" : "c", "major": .whole(number.major),
-        "minor": .whole(number.minor), "access": .string(permissions),
+        "allow": true, "type": isBlock ? "b" : "c", "major": .integer(number.major),
+        "minor": .integer(number.minor), "access": .string(permissions),
       ]
       json = [
-        "path": .string(path), "type": isBlock ? "b" : "c", "major": .whole(number.major),
-        "minor": .whole(number.minor), "fileMode": .whole(mode), "uid": .whole(owner.user),
-        "gid": .whole(owner.group),
+        "path": .string(path), "type": isBlock ? "b" : "c", "major": .integer(number.major),
+        "minor": .integer(number.minor), "fileMode": .integer(mode), "uid": .integer(owner.user),
+        "gid": .integer(owner.group),
       ]
     }
   }
@@ -45,13 +45,13 @@ public struct ContainerHost: Sendable {
   }
 
   /// The `oom_score_adj` of a container, as far as this host can set it.
-  func oomScore(_ quality: PodResources.Quality, requestedBytes: Int64) -> Int {
-    let wanted = quality.oomScore(thousandths: Int(requestedBytes / max(1, memoryBytes / 1000)))
-    return capabilities.holds("SYS_RESOURCE") ? wanted : max(wanted, ownOOMScore)
+  func oomScore(_ qosClass: PodResources.QoSClass, requestedBytes: Int64) -> Int {
+    let score = qosClass.oomScore(thousandths: Int(requestedBytes / max(1, memoryBytes / 1000)))
+    return capabilities.has("SYS_RESOURCE") ? score : max(score, ownOOMScore)
   }
 }
 
-extension PodResources.Quality {
+extension PodResources.QoSClass {
   /// The `oom_score_adj` for a request of this share of the host's memory, by the table in
   /// Kubernetes' "Node-pressure Eviction".
   public func oomScore(thousandths: Int = 0) -> Int {

@@ -29,7 +29,8 @@ struct ContainerMounts {
     }
     // A mount that came after one below it would hide that one. The image's come first, so that
     // they cannot hide a volume of the pod through a symbolic link.
-    binds = ofImage + all.sorted { steps($0.target).count < steps($1.target).count }
+    binds =
+      ofImage + all.sorted { pathComponents($0.target).count < pathComponents($1.target).count }
     isPrivileged = security.isPrivileged
   }
 
@@ -47,23 +48,23 @@ struct ContainerMounts {
       ("/sys", "sysfs", plain + [access]),
       ("/sys/fs/cgroup", "cgroup", plain + ["relatime", access]),
     ]
-    let seen = kernel.filter { mount in !binds.contains { $0.covers(mount.target) } }
+    let visible = kernel.filter { mount in !binds.contains { $0.covers(mount.target) } }
     return .array(
-      seen.map { Self.entry($0.type, at: $0.target, type: $0.type, $0.options) }
+      visible.map { Self.entry($0.type, at: $0.target, type: $0.type, $0.options) }
         + binds.map { Self.entry($0.source, at: $0.target, type: "bind", $0.options) })
   }
 
   /// The value of `linux.rootfsPropagation`, without which no mount below the root propagates.
   var rootPropagation: String? {
     [BindMount.Propagation.bidirectional, .hostToContainer]
-      .first { wanted in binds.contains { $0.propagation == wanted } }?.option
+      .first { propagation in binds.contains { $0.propagation == propagation } }?.option
   }
 
   private static func entry(
     _ source: String, at target: String, type: String, _ options: [String]
   ) -> JSONValue {
     [
-      "destination": .string("/" + steps(target).map(\.string).joined(separator: "/")),
+      "destination": .string("/" + pathComponents(target).map(\.string).joined(separator: "/")),
       "type": .string(type),
       "source": .string(source), "options": .strings(options),
     ]
@@ -72,9 +73,9 @@ struct ContainerMounts {
 
 extension BindMount {
   /// Whether a path of the container is this mount's own or lies below it.
-  func covers(_ path: String) -> Bool { steps(path).starts(with: steps(target)) }
+  func covers(_ path: String) -> Bool { pathComponents(path).starts(with: pathComponents(target)) }
 
-  fileprivate func isAt(_ path: String) -> Bool { steps(path) == steps(target) }
+  fileprivate func isAt(_ path: String) -> Bool { pathComponents(path) == pathComponents(target) }
 
   fileprivate var options: [String] {
     switch access {
@@ -95,7 +96,7 @@ extension BindMount.Propagation {
   }
 }
 
-private func steps(_ path: String) -> [ExactString] {
+private func pathComponents(_ path: String) -> [ExactString] {
   // Each mount is compared with each other one, and splitting by characters is slow.
   path.utf8.split(separator: UInt8(ascii: "/")).map { ExactString(String(Substring($0))) }.filter {
     $0 != "."

@@ -60,7 +60,7 @@ extension ContainerOptions {
   var json: JSONValue {
     var object = JSONObject()
     object["layer"] = layerName.map(JSONValue.string)
-    object["replica"] = .whole(replica)
+    object["replica"] = .integer(replica)
     object["shared"] = sharedName.map(JSONValue.string)
     object["groups"] = .strings(groupNames)
     for kind in ContainerControl.Namespace.allCases {
@@ -69,7 +69,7 @@ extension ContainerOptions {
     return .object(object)
   }
 
-  init(_ file: FileReader) throws(PodFileError) {
+  init(_ file: StateFileReader) throws(PodFileError) {
     layerName = try file.optional("layer")?.string()
     replica = try file["replica"].integer()
     sharedName = try file.optional("shared")?.string()

@@ -9,7 +9,7 @@ extension ContainerSpec {
   /// Throws if a client would gain privileges that the pod's author has not granted.
   public func authorize(_ exec: ContainerControl.Exec) throws(HostFailure) {
     guard exec.user != nil || exec.signal != nil else { return }
-    guard oci?.security.refusesRoot == false,
+    guard oci?.security.runsAsNonRoot == false,
       environment.contains(where: { $0.name == ContainerControl.anyUserVariable })
     else {
       throw HostFailure(
@@ -36,6 +36,6 @@ extension ContainerProcess {
     environment = (environment + variables).reversed().filter {
       names.insert($0.split(atFirst: "=")?.before).inserted
     }.reversed()
-    folder = exec.directory ?? folder
+    directory = exec.directory ?? directory
   }
 }

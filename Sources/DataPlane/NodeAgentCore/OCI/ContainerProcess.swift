@@ -7,24 +7,24 @@ public struct ContainerProcess: Equatable, Sendable {
   public var user: ContainerUser
   /// Each variable is written `NAME=value`.
   public var environment: [String]
-  public var folder: String
+  public var directory: String
   public var capabilities: Capabilities
   public var forbidsNewPrivileges: Bool
   public var oomScore: Int
   public var appArmorProfile: String?
   public var hasSeccompFilter: Bool
-  public var hasOwnUsers: Bool
+  public var hasUserNamespace: Bool
   /// The groups that the pod adds to those of any user.
   var addedGroups: [UInt32] = []
 
   /// With one of these a container could look into a process that is on its way in.
-  private static let prying = Capabilities(names: [
+  private static let introspectionCapabilities = Capabilities(names: [
     "SYS_ADMIN", "SYS_PTRACE", "PERFMON", "CHECKPOINT_RESTORE",
   ])
 
   /// Whether a command may join the container without the runtime, and be confined no less.
   public var allowsDirectEntry: Bool {
-    capabilities.isDisjoint(with: Self.prying)
+    capabilities.isDisjoint(with: Self.introspectionCapabilities)
   }
 
   /// The paths in the container that a command's name may stand for, in order.
@@ -37,19 +37,21 @@ public struct ContainerProcess: Equatable, Sendable {
 
   /// The `process` of the OCI runtime specification (config.md) for a command.
   public func json(_ arguments: [String], isTerminal: Bool) -> JSONValue {
-    let held = JSONValue.strings(capabilities.names)
+    let capabilityNames = JSONValue.strings(capabilities.names)
     let needsTerm = isTerminal && !environment.contains { $0.hasPrefix("TERM=") }
-    return .present([
+    return .compactObject([
       "terminal": .bool(isTerminal), "args": .strings(arguments),
-      "env": .strings(environment + (needsTerm ? ["TERM=xterm"] : [])), "cwd": .string(folder),
-      "user": ["uid": .whole(user.id), "gid": .whole(user.group), "additionalGids": groups],
-      "capabilities": ["bounding": held, "effective": held, "permitted": held],
-      "noNewPrivileges": .bool(forbidsNewPrivileges), "oomScoreAdj": .whole(oomScore),
+      "env": .strings(environment + (needsTerm ? ["TERM=xterm"] : [])), "cwd": .string(directory),
+      "user": ["uid": .integer(user.id), "gid": .integer(user.group), "additionalGids": groups],
+      "capabilities": [
+        "bounding": capabilityNames, "effective": capabilityNames, "permitted": capabilityNames,
+      ],
+      "noNewPrivileges": .bool(forbidsNewPrivileges), "oomScoreAdj": .integer(oomScore),
       "apparmorProfile": appArmorProfile.map { .string($0) },
     ])
   }
 
-  private var groups: JSONValue { .array(user.groups.map { .whole($0) }) }
+  private var groups: JSONValue { .array(user.groups.map { .integer($0) }) }
 }
 
 // MARK: - As a file
@@ -58,30 +60,31 @@ extension ContainerProcess {
   private static let format = "keelson.container-process/1"
 
   public var encoded: Bytes {
-    let value = JSONValue.present([
-      "format": .string(Self.format), "user": .whole(user.id), "group": .whole(user.group),
-      "groups": groups, "environment": .strings(environment), "folder": .string(folder),
-      "capabilities": .whole(capabilities.rawValue), "noNewPrivileges": .bool(forbidsNewPrivileges),
-      "oomScore": .whole(oomScore), "appArmor": appArmorProfile.map { .string($0) },
-      "seccomp": .bool(hasSeccompFilter), "ownUsers": .bool(hasOwnUsers),
-      "addedGroups": addedGroups.isEmpty ? .none : .some(.array(addedGroups.map { .whole($0) })),
+    let value = JSONValue.compactObject([
+      "format": .string(Self.format), "user": .integer(user.id), "group": .integer(user.group),
+      "groups": groups, "environment": .strings(environment), "folder": .string(directory),
+      "capabilities": .integer(capabilities.rawValue),
+      "noNewPrivileges": .bool(forbidsNewPrivileges),
+      "oomScore": .integer(oomScore), "appArmor": appArmorProfile.map { .string($0) },
+      "seccomp": .bool(hasSeccompFilter), "ownUsers": .bool(hasUserNamespace),
+      "addedGroups": addedGroups.isEmpty ? .none : .some(.array(addedGroups.map { .integer($0) })),
     ])
     return Bytes(value.text() + "\n")
   }
 
   public init(decoding bytes: Bytes) throws(PodFileError) {
-    let file = try FileReader(bytes, format: Self.format)
+    let file = try StateFileReader(bytes, format: Self.format)
     user = ContainerUser(
       id: try file["user"].integer(), group: try file["group"].integer(),
       groups: try file["groups"].accountIDs())
     environment = try file["environment"].required().strings()
-    folder = try file["folder"].string()
+    directory = try file["folder"].string()
     capabilities = Capabilities(rawValue: try file["capabilities"].integer())
     forbidsNewPrivileges = try file["noNewPrivileges"].bool()
     oomScore = try file["oomScore"].integer()
     appArmorProfile = try file.optional("appArmor")?.string()
     hasSeccompFilter = try file["seccomp"].bool()
-    hasOwnUsers = try file["ownUsers"].bool()
+    hasUserNamespace = try file["ownUsers"].bool()
     addedGroups = try file.optional("addedGroups")?.accountIDs() ?? []
   }
 }

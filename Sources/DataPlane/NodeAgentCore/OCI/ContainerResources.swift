@@ -10,11 +10,11 @@ public struct ContainerResources: Hashable, Sendable {
 
 /// The resources of the control group that holds all containers of a pod.
 public struct PodResources: Hashable, Sendable {
-  public var quality = Quality.bestEffort
+  public var qosClass = QoSClass.bestEffort
   public var total = ContainerResources()
 
   /// The pod's quality of service (core/v1 PodQOSClass).
-  public enum Quality: String, Sendable {
+  public enum QoSClass: String, Sendable {
     case guaranteed = "Guaranteed"
     case burstable = "Burstable"
     case bestEffort = "BestEffort"
@@ -27,15 +27,15 @@ public struct PodResources: Hashable, Sendable {
 
 extension ContainerResources {
   var json: JSONValue {
-    .present([
-      "cpuRequest": requests.cpuMillicores.map { .whole($0) },
-      "memoryRequest": requests.memoryBytes.map { .whole($0) },
-      "cpuLimit": limits.cpuMillicores.map { .whole($0) },
-      "memoryLimit": limits.memoryBytes.map { .whole($0) },
+    .compactObject([
+      "cpuRequest": requests.cpuMillicores.map { .integer($0) },
+      "memoryRequest": requests.memoryBytes.map { .integer($0) },
+      "cpuLimit": limits.cpuMillicores.map { .integer($0) },
+      "memoryLimit": limits.memoryBytes.map { .integer($0) },
     ])
   }
 
-  init(_ file: FileReader) throws(PodFileError) {
+  init(_ file: StateFileReader) throws(PodFileError) {
     func amount(_ name: String) throws(PodFileError) -> Int64? {
       try file.optional(name)?.integer(in: 0...Int64.max)
     }
@@ -47,11 +47,11 @@ extension ContainerResources {
 }
 
 extension PodResources {
-  var json: JSONValue { ["quality": .string(quality.rawValue), "total": total.json] }
+  var json: JSONValue { ["quality": .string(qosClass.rawValue), "total": total.json] }
 
-  init(_ file: FileReader) throws(PodFileError) {
+  init(_ file: StateFileReader) throws(PodFileError) {
     guard let sums = file.optional("total") else { throw .invalid(field: "total") }
-    quality = try file["quality"].word()
+    qosClass = try file["quality"].enumCase()
     total = try ContainerResources(sums)
   }
 }

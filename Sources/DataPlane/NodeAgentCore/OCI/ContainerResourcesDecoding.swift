@@ -6,13 +6,13 @@ extension ContainerResources {
   /// memory are read here, because only they can be resized.
   init(_ container: PodReader) throws(PodError) {
     let resources = container["resources"]
-    let (asked, most) = (resources["requests"], resources["limits"])
-    let refused = resources.fields(besides: ["requests", "limits", "claims"])
-    guard refused.isEmpty else { throw .notHonoured(fields: refused) }
-    limits = try most.amounts()
-    requests = try asked.amounts()
-    if !asked["cpu"].isPresent { requests.cpuMillicores = limits.cpuMillicores }
-    if !asked["memory"].isPresent { requests.memoryBytes = limits.memoryBytes }
+    let (requested, limitFields) = (resources["requests"], resources["limits"])
+    let unsupported = resources.fields(excluding: ["requests", "limits", "claims"])
+    guard unsupported.isEmpty else { throw .unsupported(fields: unsupported) }
+    limits = try limitFields.amounts()
+    requests = try requested.amounts()
+    if !requested["cpu"].isPresent { requests.cpuMillicores = limits.cpuMillicores }
+    if !requested["memory"].isPresent { requests.memoryBytes = limits.memoryBytes }
   }
 
   fileprivate var isEmpty: Bool { self == ContainerResources() }
@@ -26,23 +26,23 @@ extension PodResources {
   /// Sums a pod's containers up as the kubelet does. `spec.resources` takes the place of the sum,
   /// and `spec.overhead` is added to either.
   init(_ spec: PodReader) throws(PodError) {
-    let containers = try StartingOrder(spec)
-    let own = try ContainerResources(spec)
+    let containers = try ContainersInStartOrder(spec)
+    let podLevel = try ContainerResources(spec)
     if !HugePages.limits(of: spec).isEmpty {
-      throw .notHonoured(fields: ["huge pages in spec.resources; set them in the containers"])
+      throw .unsupported(fields: ["huge pages in spec.resources; set them in the containers"])
     }
     let overhead = try spec["overhead"].amounts()
-    let deciding = own.isEmpty ? containers.all.map(\.resources) : [own]
-    if !deciding.allSatisfy(\.isEmpty) {
-      quality = deciding.allSatisfy(\.isGuaranteed) ? .guaranteed : .burstable
+    let effective = podLevel.isEmpty ? containers.all.map(\.resources) : [podLevel]
+    if !effective.allSatisfy(\.isEmpty) {
+      qosClass = effective.allSatisfy(\.isGuaranteed) ? .guaranteed : .burstable
     }
     for kind in [\ResourceLimits.cpuMillicores, \.memoryBytes] {
       let extra = overhead[keyPath: kind] ?? 0
       let request =
-        own.requests[keyPath: kind] ?? containers.peak { $0.requests[keyPath: kind] ?? 0 }
-      let limit = own.limits[keyPath: kind] ?? containers.peak { $0.limits[keyPath: kind] }
-      let asked = sum(request ?? 0, extra)
-      total.requests[keyPath: kind] = quality == .bestEffort || asked == 0 ? nil : asked
+        podLevel.requests[keyPath: kind] ?? containers.peak { $0.requests[keyPath: kind] ?? 0 }
+      let limit = podLevel.limits[keyPath: kind] ?? containers.peak { $0.limits[keyPath: kind] }
+      let requested = sum(request ?? 0, extra)
+      total.requests[keyPath: kind] = qosClass == .bestEffort || requested == 0 ? nil : requested
       total.limits[keyPath: kind] = limit.map { sum($0, extra) }
     }
   }
@@ -55,18 +55,18 @@ struct PodResourceShare {
   let memoryBytes: Int64
 
   init(_ spec: PodReader) throws(PodError) {
-    let (own, containers) = (try ContainerResources(spec), try StartingOrder(spec))
-    let taken = containers.peak { $0.requests.memoryBytes ?? 0 } ?? 0
-    let requested = own.requests.memoryBytes ?? 0
-    limits = own.limits
+    let (podLevel, containers) = (try ContainerResources(spec), try ContainersInStartOrder(spec))
+    let containerRequests = containers.peak { $0.requests.memoryBytes ?? 0 } ?? 0
+    let requested = podLevel.requests.memoryBytes ?? 0
+    limits = podLevel.limits
     memoryBytes =
-      requested > taken && taken >= 0
-      ? (requested - taken) / Int64(max(1, containers.all.count)) : 0
+      requested > containerRequests && containerRequests >= 0
+      ? (requested - containerRequests) / Int64(max(1, containers.all.count)) : 0
   }
 }
 
 /// A pod's containers in the order of their starts.
-private struct StartingOrder {
+private struct ContainersInStartOrder {
   /// `stays`: it goes on while later ones start.
   private(set) var all: [(resources: ContainerResources, stays: Bool)] = []
 
@@ -81,12 +81,12 @@ private struct StartingOrder {
 
   /// The most that they take at one time; nil where one of them has no such amount.
   func peak(of amount: (ContainerResources) -> Int64?) -> Int64? {
-    var staying: Int64 = 0
+    var runningTotal: Int64 = 0
     var peak: Int64?
     for (resources, stays) in all {
-      guard let own = amount(resources) else { return nil }
-      peak = max(peak ?? 0, sum(staying, own))
-      if stays { staying = sum(staying, own) }
+      guard let value = amount(resources) else { return nil }
+      peak = max(peak ?? 0, sum(runningTotal, value))
+      if stays { runningTotal = sum(runningTotal, value) }
     }
     return peak
   }

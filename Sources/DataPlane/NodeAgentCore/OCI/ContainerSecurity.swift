@@ -10,9 +10,9 @@ public struct ContainerSecurity: Hashable, Sendable {
   var otherGroups: [UInt32] = []
   /// The user also joins the groups in which the image's /etc/group lists it.
   var mergesImageGroups = true
-  var refusesRoot = false
+  var runsAsNonRoot = false
   /// The capabilities that it asks for; it gets those that the host has too.
-  var capabilities = Capabilities.usual
+  var capabilities = Capabilities.containerDefault
   var forbidsNewPrivileges = false
   public var isRootReadOnly = false
   /// The files of /proc and /sys that tell of the host, or change it, are hidden or read-only.
@@ -33,8 +33,8 @@ public struct ContainerSecurity: Hashable, Sendable {
 
   /// The reason why `runAsNonRoot` forbids a start with an image of this user, as the kubelet words
   /// it; nil where it does not.
-  func refusal(imageUser: String) -> String? {
-    guard refusesRoot else { return nil }
+  func nonRootViolation(imageUser: String) -> String? {
+    guard runsAsNonRoot else { return nil }
     if let user { return user == 0 ? "container's runAsUser breaks non-root policy" : nil }
     let name = imageUser.prefix { $0 != ":" }
     guard let number = name.isEmpty ? 0 : ImageAccounts.number(name) else {
@@ -49,24 +49,25 @@ public struct ContainerSecurity: Hashable, Sendable {
 
 extension ContainerSecurity {
   var json: JSONValue {
-    .present([
-      "privileged": .bool(isPrivileged), "user": user.map { .whole($0) },
-      "group": group.map { .whole($0) }, "otherGroups": .array(otherGroups.map { .whole($0) }),
-      "mergesImageGroups": .bool(mergesImageGroups), "refusesRoot": .bool(refusesRoot),
-      "capabilities": .whole(capabilities.rawValue), "noNewPrivileges": .bool(forbidsNewPrivileges),
+    .compactObject([
+      "privileged": .bool(isPrivileged), "user": user.map { .integer($0) },
+      "group": group.map { .integer($0) }, "otherGroups": .array(otherGroups.map { .integer($0) }),
+      "mergesImageGroups": .bool(mergesImageGroups), "refusesRoot": .bool(runsAsNonRoot),
+      "capabilities": .integer(capabilities.rawValue),
+      "noNewPrivileges": .bool(forbidsNewPrivileges),
       "readOnlyRoot": .bool(isRootReadOnly), "masked": .bool(masksKernelFiles),
       "seccomp": .string(seccomp.text), "appArmor": .string(appArmor.text),
       "seLinux": .bool(hasSELinuxOptions),
     ])
   }
 
-  init(_ file: FileReader) throws(PodFileError) {
+  init(_ file: StateFileReader) throws(PodFileError) {
     isPrivileged = try file["privileged"].bool()
     user = try file.optional("user")?.integer()
     group = try file.optional("group")?.integer()
     otherGroups = try file["otherGroups"].accountIDs()
     mergesImageGroups = try file["mergesImageGroups"].bool()
-    refusesRoot = try file["refusesRoot"].bool()
+    runsAsNonRoot = try file["refusesRoot"].bool()
     capabilities = Capabilities(rawValue: try file["capabilities"].integer())
     forbidsNewPrivileges = try file["noNewPrivileges"].bool()
     isRootReadOnly = try file["readOnlyRoot"].bool()
@@ -88,7 +89,7 @@ extension ContainerSecurity.Profile {
     }
   }
 
-  fileprivate init(_ name: String, in file: FileReader) throws(PodFileError) {
+  fileprivate init(_ name: String, in file: StateFileReader) throws(PodFileError) {
     let text = try file[name].string()
     let local = String(decoding: text.utf8.dropFirst(Self.localPrefix.count), as: UTF8.self)
     let forms: [Self] = [.unconfined, .runtimeDefault, .localhost(local)]

@@ -22,24 +22,25 @@ extension ContainerSecurity {
   /// know.
   init(_ container: PodReader, pod spec: PodReader) throws(PodError) {
     let (own, pod) = (container["securityContext"], spec["securityContext"])
-    let unknown = pod.fields(besides: Self.podFields) + own.fields(besides: Self.containerFields)
-    guard unknown.isEmpty else { throw .notHonoured(fields: unknown) }
+    let unknown =
+      pod.fields(excluding: Self.podFields) + own.fields(excluding: Self.containerFields)
+    guard unknown.isEmpty else { throw .unsupported(fields: unknown) }
     func context(of name: String) -> PodReader { own[name].isPresent ? own : pod }
-    func nearest(_ name: String) -> PodReader { context(of: name)[name] }
+    func effectiveField(_ name: String) -> PodReader { context(of: name)[name] }
 
-    user = try nearest("runAsUser").accountID()
-    group = try nearest("runAsGroup").accountID()
+    user = try effectiveField("runAsUser").accountID()
+    group = try effectiveField("runAsGroup").accountID()
     for reader in try [pod["fsGroup"]] + pod["supplementalGroups"].list() {
       if let id = try reader.accountID() { otherGroups.append(id) }
     }
-    mergesImageGroups = try pod.chooses("supplementalGroupsPolicy", "Merge", over: "Strict")
-    refusesRoot = try context(of: "runAsNonRoot")["runAsNonRoot"].ifPresent?.bool() ?? false
+    mergesImageGroups = try pod.isDefault("supplementalGroupsPolicy", "Merge", over: "Strict")
+    runsAsNonRoot = try context(of: "runAsNonRoot")["runAsNonRoot"].ifPresent?.bool() ?? false
     forbidsNewPrivileges = try own["allowPrivilegeEscalation"].ifPresent?.bool() == false
     isRootReadOnly = try own["readOnlyRootFilesystem"].ifPresent?.bool() ?? false
     isPrivileged = try own["privileged"].ifPresent?.bool() ?? false
     if isPrivileged {
       // It overrides all that follows, except for an AppArmor profile that is given by name.
-      if case .localhost(let name) = try nearest("appArmorProfile").profile() {
+      if case .localhost(let name) = try effectiveField("appArmorProfile").profile() {
         appArmor = .localhost(name)
       }
       capabilities = .all
@@ -47,11 +48,11 @@ extension ContainerSecurity {
       return
     }
     capabilities = try own["capabilities"].capabilities()
-    masksKernelFiles = try own.chooses("procMount", "Default", over: "Unmasked")
-    seccomp = try nearest("seccompProfile").profile()
-    appArmor = try nearest("appArmorProfile").profile()
+    masksKernelFiles = try own.isDefault("procMount", "Default", over: "Unmasked")
+    seccomp = try effectiveField("seccompProfile").profile()
+    appArmor = try effectiveField("appArmorProfile").profile()
     // These types request an unconfined container, which needs no label.
-    let seLinux = nearest("seLinuxOptions").value
+    let seLinux = effectiveField("seLinuxOptions").value
     hasSELinuxOptions =
       seLinux.object?.isEmpty == false
       && !["spc_t", "unconfined_t"].contains(seLinux["type"]?.string ?? "")
@@ -79,7 +80,7 @@ extension ContainerSecurity {
     do throws(HostFailure) {
       if let name = try modules.label(for: self) { appArmor = .localhost(name) }
     } catch {
-      throw .absent(error.message)
+      throw .unavailable(error.message)
     }
   }
 }
@@ -94,20 +95,20 @@ extension PodReader {
   }
 
   /// Whether a field with two choices has the usual one, as it has when it is absent.
-  fileprivate func chooses(
-    _ name: String, _ usual: String, over other: String
+  fileprivate func isDefault(
+    _ name: String, _ defaultValue: String, over other: String
   ) throws(PodError) -> Bool {
-    let word = try self[name].text() ?? usual
-    guard word == usual || word == other else {
-      throw self[name].expected("\(usual) or \(other)")
+    let choice = try self[name].text() ?? defaultValue
+    guard choice == defaultValue || choice == other else {
+      throw self[name].expected("\(defaultValue) or \(other)")
     }
-    return word == usual
+    return choice == defaultValue
   }
 
   /// `ALL` comes before single names, and dropping after adding, as under containerd.
   fileprivate func capabilities() throws(PodError) -> Capabilities {
     let (added, dropped) = (try capabilityList("add"), try capabilityList("drop"))
-    let start: Capabilities = dropped.hasAll ? [] : added.hasAll ? .all : .usual
+    let start: Capabilities = dropped.hasAll ? [] : added.hasAll ? .all : .containerDefault
     return start.union(added.named).subtracting(dropped.named)
   }
 

@@ -28,8 +28,8 @@ public struct ImageAccounts: Sendable {
   /// Finds the user that the security context names, or else the image does as `user[:group]`.
   func user(for security: ContainerSecurity, imageUser: String) throws(HostFailure) -> ContainerUser
   {
-    let wanted = security.user.map { "\($0)" } ?? imageUser
-    let parts = wanted.split(byte: ":", maxSplits: 1, omittingEmptySubsequences: false)
+    let requested = security.user.map { "\($0)" } ?? imageUser
+    let parts = requested.split(byte: ":", maxSplits: 1, omittingEmptySubsequences: false)
     let number = parts[0].isEmpty ? 0 : Self.number(parts[0])
     // A name is never looked for where it is a number: an image could else make "1000" root.
     let entry = users.first { number == nil ? $0.name == parts[0] : $0.id == number }

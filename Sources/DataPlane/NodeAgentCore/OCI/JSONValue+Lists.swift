@@ -2,14 +2,14 @@ import JSON
 
 /// Short ways to write the documents that an OCI runtime reads.
 extension JSONValue {
-  static func whole(_ value: some BinaryInteger) -> JSONValue {
+  static func integer(_ value: some BinaryInteger) -> JSONValue {
     .number(JSONNumber(Int64(clamping: value)))
   }
 
   static func strings(_ texts: [String]) -> JSONValue { .array(texts.map { .string($0) }) }
 
   /// An object of those members that have a value, in their order.
-  static func present(_ members: KeyValuePairs<String, JSONValue?>) -> JSONValue {
+  static func compactObject(_ members: KeyValuePairs<String, JSONValue?>) -> JSONValue {
     var object = JSONObject()
     for (name, value) in members { object[name] = value }
     return .object(object)

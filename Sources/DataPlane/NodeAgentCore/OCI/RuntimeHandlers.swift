@@ -33,7 +33,7 @@ public struct RuntimeHandlers: Hashable, Sendable {
   func program(of handler: String) throws(PodError) -> String {
     if handler.isEmpty { return defaultProgram }
     guard let program = programs[handler] else {
-      throw .absent(
+      throw .unavailable(
         "no runtime for \"\(handler)\" is configured on this node (available handlers: "
           + "\(programs.keys.sorted().joined(separator: ", "))); install the runtime, and if "
           + "it is still not listed, set the node agent's --runtime-handler flag")

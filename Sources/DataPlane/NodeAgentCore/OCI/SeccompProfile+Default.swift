@@ -31,7 +31,7 @@ extension SeccompProfile {
       restrictions += [(Self.namespaceCalls, ["SYS_ADMIN"]), ("pivot_root", [])]
     }
     let denied = restrictions.filter {
-      !$0.capabilities.contains(where: security.capabilities.holds)
+      !$0.capabilities.contains(where: security.capabilities.has)
     }
     .flatMap { $0.calls.split(byte: " ").map(String.init) }
     let replaced = Set(denied + ["socket"])
@@ -73,15 +73,15 @@ extension SeccompProfile {
     let arguments = test.map { test -> JSONValue in
       [
         [
-          "index": 0, "op": .string("SCMP_CMP_" + test.op), "value": .whole(test.value),
-          "valueTwo": .whole(test.masked),
+          "index": 0, "op": .string("SCMP_CMP_" + test.op), "value": .integer(test.value),
+          "valueTwo": .integer(test.masked),
         ]
       ]
     }
-    return .present([
+    return .compactObject([
       "names": .strings(names),
       "action": .string(errno == nil ? "SCMP_ACT_ALLOW" : "SCMP_ACT_ERRNO"),
-      "errnoRet": errno.map { .whole($0) }, "args": arguments,
+      "errnoRet": errno.map { .integer($0) }, "args": arguments,
     ])
   }
 }

@@ -29,7 +29,7 @@ public struct SeccompProfile: Sendable {
     guard let rules = members["syscalls"]?.array else { return .object(profile) }
     profile["syscalls"] = .array(
       rules.filter { Self.applies($0, architecture, capabilities) }.map { rule in
-        .present([
+        .compactObject([
           "names": rule["names"] ?? rule["name"].map { .array([$0]) }, "action": rule["action"],
           "errnoRet": rule["errnoRet"], "args": rule["args"],
         ])
@@ -46,7 +46,7 @@ public struct SeccompProfile: Sendable {
     let architectures = list("includes", "arches")
     return (architectures.isEmpty || architectures.contains(architecture))
       && !list("excludes", "arches").contains(architecture)
-      && list("includes", "caps").allSatisfy(capabilities.holds)
-      && !list("excludes", "caps").contains(where: capabilities.holds)
+      && list("includes", "caps").allSatisfy(capabilities.has)
+      && !list("excludes", "caps").contains(where: capabilities.has)
   }
 }

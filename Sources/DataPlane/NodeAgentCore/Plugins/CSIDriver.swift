@@ -30,7 +30,9 @@ public struct CSIDriver: Hashable, Sendable {
     topology = try info.message(3).map(1)
     var known: Set<Capability> = []
     for entry in try capabilities.messages(1) {
-      if let one = Capability(rawValue: try entry.message(1).number(1)) { known.insert(one) }
+      if let capability = Capability(rawValue: try entry.message(1).number(1)) {
+        known.insert(capability)
+      }
     }
     self.capabilities = known
     guard NodeKeys.isValidName(name.lowercased()), name.utf8.count <= 63 else {
@@ -44,7 +46,7 @@ public struct CSIDriver: Hashable, Sendable {
   /// The driver's entry in the node's report.
   var json: JSONValue {
     [
-      "name": .string(name), "nodeID": .string(nodeID), "volumesMax": .whole(volumesMax),
+      "name": .string(name), "nodeID": .string(nodeID), "volumesMax": .integer(volumesMax),
       "topology": StringMap(topology).value,
     ]
   }
@@ -73,7 +75,7 @@ public struct CSIDriver: Hashable, Sendable {
 
   public func publish(
     _ volume: CSIVolume, _ mount: MountRequest, secrets: [String: String],
-    tokens: [TokenRequest: AccountToken]
+    tokens: [PodTokenRequest: IssuedToken]
   ) -> PluginCall {
     var (context, secrets) = (volume.context, secrets)
     for (key, value) in volume.entry(for: tokens) {

@@ -36,7 +36,7 @@ public struct DRADriver: Sendable {
   }
 
   /// The request that deletes the driver's ResourceSlices for a node.
-  public static func withdrawal(of driver: String, from node: String) -> APICall {
+  public static func deleteSlicesCall(of driver: String, from node: String) -> APICall {
     let selector = PercentEncoding.encoded("spec.nodeName=\(node),spec.driver=\(driver)")
     return APICall(
       method: "DELETE", path: "/apis/resource.k8s.io/v1/resourceslices?fieldSelector=\(selector)",

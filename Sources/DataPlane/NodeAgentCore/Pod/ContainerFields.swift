@@ -3,24 +3,24 @@ import JSON
 /// The fields of a pod that containers honour. Any other is refused by its name, also those that
 /// later versions of Kubernetes add. Each reader does the same for the fields below its own.
 enum ContainerFields {
-  private static let ofPod = ProcessFields.ofPod.union([
+  private static let podFields = ProcessFields.podFields.union([
     "dnsConfig", "dnsPolicy", "hostAliases", "hostUsers", "hostnameOverride", "resourceClaims",
     "resources", "securityContext",
     "setHostnameAsFQDN", "volumes",
   ])
 
-  private static let ofContainer = ProcessFields.ofContainer.union([
+  private static let containerFields = ProcessFields.containerFields.union([
     "lifecycle", "restartPolicyRules", "securityContext", "stdin", "stdinOnce",
     "targetContainerName", "tty",
     "volumeDevices", "volumeMounts",
   ])
 
   static func check(pod spec: PodReader) throws(PodError) {
-    try check(spec, known: ofPod)
+    try check(spec, known: podFields)
   }
 
   static func check(container: PodReader) throws(PodError) {
-    try check(container, known: ofContainer)
+    try check(container, known: containerFields)
     try check(
       container["lifecycle"],
       known: ["postStart", "preStop", "stopSignal"])
@@ -28,8 +28,8 @@ enum ContainerFields {
 
   private static func check(_ reader: PodReader, known: Set<String>) throws(PodError) {
     let others = (reader.value.object?.members ?? []).filter {
-      !known.contains($0.name) && !ProcessFields.isUsual($0)
+      !known.contains($0.name) && !ProcessFields.isDefault($0)
     }
-    if !others.isEmpty { throw .notHonoured(fields: others.map { "\(reader.path).\($0.name)" }) }
+    if !others.isEmpty { throw .unsupported(fields: others.map { "\(reader.path).\($0.name)" }) }
   }
 }

@@ -6,10 +6,10 @@ public struct ContainerTraits: Equatable, Sendable {
   /// The image as the pod names it.
   public var image = ""
   /// It is an OCI container, not a process of the host.
-  public var isContained = false
+  public var isOCIContainer = false
   /// A client waits for the pod to be ready in order to attach, and no end of the pod would relieve
   /// it: that is `kubectl run -i` without `--restart`.
-  public var isAwaited = false
+  public var isAwaitedByClient = false
   /// An init container with `restartPolicy: Always`: it goes on beside the others.
   public var isSidecar = false
   /// Overrides the pod's policy.
@@ -49,7 +49,7 @@ public struct Probe: Equatable, Sendable {
 /// What can be done to a container from outside (core/v1 ProbeHandler, LifecycleHandler).
 public enum ContainerAction: Hashable, Sendable {
   /// Look whether the process runs, and what it does.
-  case look(ProcessIdentity)
+  case inspect(ProcessIdentity)
   /// Run a command as the container's own process is run; it succeeds with code 0.
   case exec([String])
   /// Succeeds with a status from 200 to 399.

@@ -4,21 +4,23 @@ import Objects
 
 extension ContainerTraits {
   /// Reads what a core/v1 Container says beside its command. Nobody asks hollow containers.
-  init(_ reader: PodReader, for reading: PodReading, containerCount: Int = 1) throws(PodError) {
+  init(_ reader: PodReader, for decodingContext: PodDecodingContext, containerCount: Int = 1)
+    throws(PodError)
+  {
     image = try reader["image"].text() ?? ""
-    if reading.isHollow { return }
+    if decodingContext.isHollow { return }
     var commands: [String: [String]] = [:]
     do throws(PodError) {
       commands = try reader.probeCommands(containerCount: containerCount)
     } catch {
-      // `ContainerRecipe` reports the error for this container alone.
-      guard reading.runtime == .containers else { throw error }
+      // `ContainerTemplate` reports the error for this container alone.
+      guard decodingContext.runtime == .containers else { throw error }
     }
     startup = try reader.probe("startupProbe", commands)
     readiness = try reader.probe("readinessProbe", commands)
     do throws(PodError) {
       liveness = try reader.probe("livenessProbe", commands)
-    } catch  where reading.runtime == .containers {
+    } catch  where decodingContext.runtime == .containers {
       livenessError = error.message(of: .containers)
     }
     let lifecycle = reader["lifecycle"]
@@ -33,7 +35,7 @@ extension PodReader {
   {
     guard let reader = self[name].ifPresent else { return nil }
     guard let action = try action(name, of: self) else {
-      throw .notHonoured(fields: [reader.path])
+      throw .unsupported(fields: [reader.path])
     }
     var probe = Probe(commands[name].map(ContainerAction.exec) ?? action)
     func set(_ field: WritableKeyPath<Probe, Int>, _ name: String) throws(PodError) {
@@ -91,7 +93,7 @@ extension PodReader {
     if let sleep = reader["sleep"].ifPresent {
       return .sleep(seconds: try sleep["seconds"].seconds() ?? 0)
     }
-    throw .notHonoured(fields: [reader.path])
+    throw .unsupported(fields: [reader.path])
   }
 
   private func httpGet(of container: PodReader) throws(PodError) -> ContainerAction.HTTPGet {
@@ -117,9 +119,9 @@ extension PodReader {
 
   /// A number, or the name of one of the container's ports.
   private func port(of container: PodReader) throws(PodError) -> Int {
-    let wanted = self["port"].ifPresent?.value
-    var number = wanted?.int64 ?? wanted?.string.flatMap { Int64($0) }
-    if number == nil, let name = wanted?.string {
+    let portValue = self["port"].ifPresent?.value
+    var number = portValue?.int64 ?? portValue?.string.flatMap { Int64($0) }
+    if number == nil, let name = portValue?.string {
       number =
         CoreV1.Container(value: container.value).ports.first { $0.name == name && !name.isEmpty }?
         .containerPort

@@ -19,7 +19,7 @@ public struct EnvironmentVariable: Hashable, Sendable {
 
 extension [EnvironmentVariable] {
   /// Each name once, at its first place and with its last value.
-  public var withoutRepeats: [EnvironmentVariable] {
+  public var deduplicated: [EnvironmentVariable] {
     var last = Dictionary(map { (ExactString($0.name), $0) }) { _, later in later }
     return compactMap { last.removeValue(forKey: ExactString($0.name)) }
   }

@@ -17,7 +17,7 @@ public struct Pod: Equatable, Sendable {
   var setup: PodSetup?
   /// The class for OOM scores where `setup` does not decide it: a node-critical pod counts as
   /// Guaranteed, and host processes have no `setup`.
-  var oomOverride: PodResources.Quality?
+  var oomOverride: PodResources.QoSClass?
   /// The node's limit on the pod's processes and threads; nil for no limit.
   var pidsMax: Int64?
   /// By container, initial ones included.
@@ -100,7 +100,7 @@ public struct ContainerSpec: Hashable, Sendable {
   /// `command` followed by `args`; at least one element.
   public var arguments: [String]
   public var environment: [EnvironmentVariable]
-  public var workingFolder: String?
+  public var workingDirectory: String?
   /// The limits of a process of the host; a container has its own in `oci`.
   public var limits: ResourceLimits
   /// Nil for a process of the host.
@@ -108,12 +108,12 @@ public struct ContainerSpec: Hashable, Sendable {
 
   public init(
     name: String, arguments: [String], environment: [EnvironmentVariable] = [],
-    workingFolder: String? = nil, limits: ResourceLimits = ResourceLimits()
+    workingDirectory: String? = nil, limits: ResourceLimits = ResourceLimits()
   ) {
     self.name = name
     self.arguments = arguments
     self.environment = environment
-    self.workingFolder = workingFolder
+    self.workingDirectory = workingDirectory
     self.limits = limits
   }
 }

@@ -3,18 +3,18 @@ public import JSON
 public import Objects
 
 /// What a desired pod is read for.
-public struct PodReading: Equatable, Sendable {
+public struct PodDecodingContext: Equatable, Sendable {
   /// Nothing is executed: a container may leave its command to its image, and nobody probes it.
   public var isHollow = false
   public var runtime = RuntimeClass.process
   /// Whether pods other than static ones may run as host processes.
   public var allowsHostProcesses = true
   /// The variables of the host processes that were started already, by their names.
-  public var started: [String: [EnvironmentVariable]] = [:]
+  public var startedEnvironments: [String: [EnvironmentVariable]] = [:]
   /// What the ConfigMaps and Secrets hold that were found; nil before they were read.
   public var sources: [ObjectKey: [String: Bytes]]?
   /// The files that the container's variables are read from; nil for a process of the host.
-  var files: EnvironmentFile.Contents?
+  var files: VolumeEnvironmentFile.Contents?
   public var node = ""
   public var clusterDomain = "cluster.local"
   public var securityModules = SecurityModules()
@@ -28,22 +28,23 @@ public struct PodReading: Equatable, Sendable {
 
   /// The pod may have been started by an agent that skipped what it did not know: what is not
   /// honoured now must not end it.
-  var isAdopted: Bool { !started.isEmpty }
+  var isAdopted: Bool { !startedEnvironments.isEmpty }
 
   /// Returns whether the agent that started the pod skipped an init container. It is not run later.
   func wasSkipped(initContainer name: String, of spec: CoreV1.PodSpec) -> Bool {
-    started[name] == nil && spec.containers.contains { started[$0.name] != nil }
+    startedEnvironments[name] == nil
+      && spec.containers.contains { startedEnvironments[$0.name] != nil }
   }
 
   /// What `read` makes of a field that earlier versions skipped. Where it can make nothing of it,
   /// what was started without it goes on without it.
-  fileprivate func skippable<Value>(
-    isStarted: Bool, otherwise plain: Value, _ read: () throws(PodError) -> Value
+  fileprivate func decodeOrSkip<Value>(
+    isStarted: Bool, otherwise fallback: Value, _ read: () throws(PodError) -> Value
   ) throws(PodError) -> Value {
     do throws(PodError) {
       return try read()
     } catch {
-      if isStarted { return plain }
+      if isStarted { return fallback }
       throw error
     }
   }
@@ -55,7 +56,8 @@ extension Pod {
 
   /// Reads a desired pod: core/v1 Pod as JSON. `uid` is the last part of its key.
   public init(
-    decoding bytes: Bytes, uid: String, for reading: PodReading = PodReading()
+    decoding bytes: Bytes, uid: String,
+    for decodingContext: PodDecodingContext = PodDecodingContext()
   ) throws(PodError) {
     let value: JSONValue
     do {
@@ -63,25 +65,27 @@ extension Pod {
     } catch {
       throw .notJSON("\(error)")
     }
-    try self.init(value, uid: uid, for: reading)
+    try self.init(value, uid: uid, for: decodingContext)
   }
 
   public init(
-    _ value: JSONValue, uid key: String, for reading: PodReading = PodReading()
+    _ value: JSONValue, uid key: String,
+    for decodingContext: PodDecodingContext = PodDecodingContext()
   ) throws(PodError) {
     let metadata = PodReader(value["metadata"], path: "metadata")
     let spec = PodReader(value["spec"], path: "spec")
     let uid = try metadata["uid"].text() ?? key
     guard uid == key else { throw .uidMismatch(key: key, object: uid) }
-    var containers = ContainerList(source: FieldSource(pod: value, uid: uid, reading: reading))
-    let initial = try containers.take(
+    var containers = ContainerListDecoder(
+      resolver: PodFieldResolver(pod: value, uid: uid, decodingContext: decodingContext))
+    let initSpecs = try containers.decode(
       try spec["initContainers"].list(atMost: Self.containersMax).filter { reader in
-        !reading.wasSkipped(
+        !decodingContext.wasSkipped(
           initContainer: CoreV1.Container(value: reader.value).name,
           of: CoreV1.Pod(value: value).spec)
-      }, areInitial: true)
-    let main = try containers.take(
-      try spec["containers"].list(atMost: Self.containersMax), areInitial: false)
+      }, areInitContainers: true)
+    let main = try containers.decode(
+      try spec["containers"].list(atMost: Self.containersMax), areInitContainers: false)
     guard !main.isEmpty else { throw .missing(field: "spec.containers") }
     guard let policy = RestartPolicy(rawValue: try spec["restartPolicy"].text() ?? "Always") else {
       throw .invalid(field: "spec.restartPolicy", expected: "Always, OnFailure or Never")
@@ -95,30 +99,33 @@ extension Pod {
       isDeleted: try metadata["deletionTimestamp"].text() != nil)
     drainSeconds = try PodReader(value)["drainSeconds"].seconds() ?? 0
     isDrained = value["drained"] == true
-    initContainers = initial
-    ephemeralContainers = try containers.takeEphemeral(try spec["ephemeralContainers"].list())
+    initContainers = initSpecs
+    ephemeralContainers = try containers.decodeEphemeral(try spec["ephemeralContainers"].list())
     traits = containers.traits
-    oomOverride = Self.oomOverride(spec, runtime: reading.runtime)
-    pidsMax = reading.podPIDsMax
+    oomOverride = Self.oomOverride(spec, runtime: decodingContext.runtime)
+    pidsMax = decodingContext.podPIDsMax
     let stop = value["metadata"]?["annotations"]?[ContainerControl.stopAnnotation]?.string
     stopGraceSeconds = stop.flatMap { UInt32($0) }.map { Int($0) }
-    activeDeadlineSeconds = try reading.skippable(isStarted: reading.isAdopted, otherwise: nil) {
+    activeDeadlineSeconds = try decodingContext.decodeOrSkip(
+      isStarted: decodingContext.isAdopted, otherwise: nil
+    ) {
       () throws(PodError) in try spec["activeDeadlineSeconds"].seconds()
     }
-    if reading.runtime == .containers {
+    if decodingContext.runtime == .containers {
       setup = try PodSetup(
-        reading.isHollow ? PodSetup.hollowed(value) : value, name: apiName,
-        clusterDomain: reading.clusterDomain)
+        decodingContext.isHollow ? PodSetup.strippedForHollowNode(value) : value, name: apiName,
+        clusterDomain: decodingContext.clusterDomain)
     }
-    guard setup == nil, !reading.isHollow, !reading.isAdopted else { return }
+    guard setup == nil, !decodingContext.isHollow, !decodingContext.isAdopted else { return }
     if RuntimeClass.chosen(by: value) == .containers {
-      throw .notHonoured(fields: ["spec.runtimeClassName"])
+      throw .unsupported(fields: ["spec.runtimeClassName"])
     }
-    let unhonoured = ProcessFields.unhonoured(in: value["spec"])
-    if !unhonoured.isEmpty { throw .notHonoured(fields: unhonoured) }
+    let unsupported = ProcessFields.unsupported(in: value["spec"])
+    if !unsupported.isEmpty { throw .unsupported(fields: unsupported) }
   }
 
-  private static func oomOverride(_ spec: PodReader, runtime: RuntimeClass) -> PodResources.Quality?
+  private static func oomOverride(_ spec: PodReader, runtime: RuntimeClass) -> PodResources
+    .QoSClass?
   {
     if CoreV1.PodSpec(value: spec.value).priorityClassName == "system-node-critical" {
       return .guaranteed
@@ -126,7 +133,7 @@ extension Pod {
     guard runtime == .process,
       case .success(let resources) = Result(catching: { try PodResources(spec) })
     else { return nil }
-    return resources.quality == .bestEffort ? nil : resources.quality
+    return resources.qosClass == .bestEffort ? nil : resources.qosClass
   }
 
   /// Whether a text may name a pod here: it becomes a directory's name.
@@ -145,7 +152,7 @@ extension Pod {
 }
 
 /// What can be told of a desired value that may be no pod that can run.
-struct PodOutline: Equatable, Sendable {
+struct PodSpecSummary: Equatable, Sendable {
   var name = ""
   var namespace = ""
   var isDeleted = false
@@ -173,38 +180,41 @@ struct PodOutline: Equatable, Sendable {
 }
 
 /// Reads a pod's containers; the names of all differ.
-private struct ContainerList {
-  let source: FieldSource
+private struct ContainerListDecoder {
+  let resolver: PodFieldResolver
   private(set) var traits: [String: ContainerTraits] = [:]
 
-  init(source: FieldSource) {
-    self.source = source
+  init(resolver: PodFieldResolver) {
+    self.resolver = resolver
   }
 
-  mutating func take(
-    _ readers: [PodReader], areInitial: Bool
+  mutating func decode(
+    _ readers: [PodReader], areInitContainers: Bool
   ) throws(PodError) -> [ContainerSpec] {
     var specs: [ContainerSpec] = []
     for reader in readers {
-      let isProcess = source.reading.runtime == .process
+      let isProcess = resolver.decodingContext.runtime == .process
       let spec =
-        try isProcess ? ContainerSpec(reader, source: source) : ContainerSpec(namedBy: reader)
+        try isProcess ? ContainerSpec(reader, resolver: resolver) : ContainerSpec(namedBy: reader)
       let container = CoreV1.Container(value: reader.value)
-      var plain = ContainerTraits()
-      plain.image = container.image
-      let isStarted = source.reading.started[spec.name] != nil
-      var own = try source.reading.skippable(isStarted: isStarted, otherwise: plain) {
+      var fallback = ContainerTraits()
+      fallback.image = container.image
+      let isStarted = resolver.decodingContext.startedEnvironments[spec.name] != nil
+      var containerTraits = try resolver.decodingContext.decodeOrSkip(
+        isStarted: isStarted, otherwise: fallback
+      ) {
         () throws(PodError) in
-        try ContainerTraits(reader, for: source.reading, containerCount: source.containerCount)
+        try ContainerTraits(
+          reader, for: resolver.decodingContext, containerCount: resolver.containerCount)
       }
       let policy = try reader["restartPolicy"].text()
-      own.isSidecar = areInitial && policy == "Always"
-      own.isContained = !isProcess
-      own.restartPolicy = policy.flatMap(Pod.RestartPolicy.init)
-      own.restartRules = container.restartPolicyRules
-      own.isAwaited =
-        container.stdinOnce && ["", "Always"].contains(source.object.spec.restartPolicy)
-      try add(own, named: spec.name, by: reader)
+      containerTraits.isSidecar = areInitContainers && policy == "Always"
+      containerTraits.isOCIContainer = !isProcess
+      containerTraits.restartPolicy = policy.flatMap(Pod.RestartPolicy.init)
+      containerTraits.restartRules = container.restartPolicyRules
+      containerTraits.isAwaitedByClient =
+        container.stdinOnce && ["", "Always"].contains(resolver.object.spec.restartPolicy)
+      try add(containerTraits, named: spec.name, by: reader)
       specs.append(spec)
     }
     return specs
@@ -212,21 +222,21 @@ private struct ContainerList {
 
   /// These come when the pod runs already, so a fault in one must not end it: all but the name is
   /// read at its start.
-  mutating func takeEphemeral(_ readers: [PodReader]) throws(PodError) -> [ContainerSpec] {
+  mutating func decodeEphemeral(_ readers: [PodReader]) throws(PodError) -> [ContainerSpec] {
     try readers.map { reader throws(PodError) in
       let spec = try ContainerSpec(namedBy: reader)
-      var own = ContainerTraits()
-      own.image = CoreV1.Container(value: reader.value).image
-      own.isContained = true
-      try add(own, named: spec.name, by: reader)
+      var containerTraits = ContainerTraits()
+      containerTraits.image = CoreV1.Container(value: reader.value).image
+      containerTraits.isOCIContainer = true
+      try add(containerTraits, named: spec.name, by: reader)
       return spec
     }
   }
 
   private mutating func add(
-    _ own: ContainerTraits, named name: String, by reader: PodReader
+    _ containerTraits: ContainerTraits, named name: String, by reader: PodReader
   ) throws(PodError) {
-    guard traits.updateValue(own, forKey: name) == nil else {
+    guard traits.updateValue(containerTraits, forKey: name) == nil else {
       throw reader["name"].expected("a unique container name")
     }
   }
@@ -242,24 +252,24 @@ extension ContainerSpec {
   }
 
   /// Reads a process of the host.
-  fileprivate init(_ reader: PodReader, source: FieldSource) throws(PodError) {
+  fileprivate init(_ reader: PodReader, resolver: PodFieldResolver) throws(PodError) {
     let name = try Self(namedBy: reader).name
-    let isHollow = source.reading.isHollow
-    var environment = try source.environment(of: reader)
+    let isHollow = resolver.decodingContext.isHollow
+    var environment = try resolver.environment(of: reader)
     var arguments = try reader["command"].texts() + reader["args"].texts()
     if isHollow, arguments.first?.isEmpty ?? true { arguments = [name] }
     guard let first = arguments.first, !first.isEmpty else {
       throw .missing(field: reader.path + ".command")
     }
-    let workingFolder = try reader["workingDir"].text()
-    if let workingFolder, !workingFolder.hasPrefix(bytes: "/") {
+    let workingDirectory = try reader["workingDir"].text()
+    if let workingDirectory, !workingDirectory.hasPrefix(bytes: "/") {
       throw reader["workingDir"].expected("an absolute path")
     }
     let limits = reader["resources"]["limits"]
     arguments = try environment.expand(all: arguments, field: reader.path + ".command")
     self.init(
       name: name, arguments: arguments, environment: environment.variables,
-      workingFolder: workingFolder,
+      workingDirectory: workingDirectory,
       limits: ResourceLimits(
         cpuMillicores: try limits["cpu"].quantity()?.milliValue,
         memoryBytes: try limits["memory"].quantity()?.value))

@@ -6,9 +6,9 @@ public indirect enum PodError: Error, Equatable, Sendable {
   /// The uid in the object is not the one in its key.
   case uidMismatch(key: String, object: String)
   /// The pod asks for what its runtime cannot give it.
-  case notHonoured(fields: [String])
+  case unsupported(fields: [String])
   /// Something that the pod needs is not there; it may still come.
-  case absent(String)
+  case unavailable(String)
   /// The pod would run as a host process, which is not allowed for this reason.
   case hostProcessForbidden(reason: String)
 
@@ -25,13 +25,13 @@ public indirect enum PodError: Error, Equatable, Sendable {
     case .invalid(let field, let expected): "\(field): expected \(expected)"
     case .uidMismatch(let key, let object):
       "metadata.uid is \(object), but the UID in the store key is \(key)"
-    case .absent(let text): text
+    case .unavailable(let text): text
     case .hostProcessForbidden(let reason):
       "the pod cannot run directly on the host, without a container, because \(reason); "
         + "use a container image and a node that runs containers"
-    case .notHonoured(let fields) where runtime == .containers:
+    case .unsupported(let fields) where runtime == .containers:
       "this node does not support \(fields.joined(separator: ", "))"
-    case .notHonoured(let fields):
+    case .unsupported(let fields):
       "this node runs pods directly on the host, without a container, and does not support "
         + "\(fields.joined(separator: ", "))"
     }

@@ -50,9 +50,9 @@ extension PodReader {
   }
 
   /// Reads a case of an enumeration.
-  func word<Word: RawRepresentable<String>>() throws(PodError) -> Word? {
+  func enumCase<Case: RawRepresentable<String>>() throws(PodError) -> Case? {
     guard let text = try text() else { return nil }
-    if let word = Word(rawValue: text) { return word }
+    if let enumCase = Case(rawValue: text) { return enumCase }
     throw expected(
       "a supported value, not \"\(text)\"; "
         + "run `kubectl explain` on this field to list the values")
@@ -64,7 +64,7 @@ extension PodReader {
   }
 
   /// Returns the paths of the unknown members that are neither null nor an empty list.
-  func fields(besides known: Set<String>) -> [String] {
+  func fields(excluding known: Set<String>) -> [String] {
     memberNames.filter { !known.contains($0) && value[$0] != [] }.map { self[$0].path }
   }
 }

@@ -5,37 +5,37 @@ import Objects
 /// The parts of a pod that only containers have. A class, because pods are copied for each plan.
 final class PodSetup: Sendable {
   let sandbox: SandboxSpec
-  let volumes: PodVolumes
-  let storage: StorageLimits
+  let volumes: PodVolumeSet
+  let storage: EphemeralStorageLimits
   let resources: PodResources
   /// Init containers, the main ones and ephemeral ones, in this order.
-  let recipes: [ContainerRecipe]
+  let templates: [ContainerTemplate]
   let pullSecrets: [ObjectKey]
   /// Every ConfigMap and Secret that the pod reads.
   let sources: [ObjectKey]
-  private let desired: JSONValue
+  private let podObject: JSONValue
 
   static let containerLists = ["initContainers", "containers", "ephemeralContainers"]
 
-  init(_ desired: JSONValue, name: PodName, clusterDomain: String) throws(PodError) {
-    let spec = PodReader(desired["spec"], path: "spec")
+  init(_ podObject: JSONValue, name: PodName, clusterDomain: String) throws(PodError) {
+    let spec = PodReader(podObject["spec"], path: "spec")
     try ContainerFields.check(pod: spec)
-    self.desired = desired
+    self.podObject = podObject
     var sandbox = try SandboxSpec(spec, pod: name, clusterDomain: clusterDomain)
-    sandbox.bandwidth = PodBandwidth(annotations: desired["metadata"]?["annotations"])
-    sandbox.privateAddresses = try PrivateAddress.all(in: desired["metadata"]?["annotations"])
+    sandbox.bandwidth = PodBandwidth(annotations: podObject["metadata"]?["annotations"])
+    sandbox.privateAddresses = try PrivateAddress.all(in: podObject["metadata"]?["annotations"])
     self.sandbox = sandbox
-    volumes = try PodVolumes(desired, name: name)
-    storage = try StorageLimits(spec)
+    volumes = try PodVolumeSet(podObject, name: name)
+    storage = try EphemeralStorageLimits(spec)
     resources = try PodResources(spec)
     let share = try PodResourceShare(spec)
-    var recipes: [ContainerRecipe] = []
+    var templates: [ContainerTemplate] = []
     for list in Self.containerLists {
       for container in try spec[list].list() {
-        recipes.append(try ContainerRecipe(container, share: share))
+        templates.append(try ContainerTemplate(container, share: share))
       }
     }
-    self.recipes = recipes
+    self.templates = templates
     var seen: Set<ObjectKey> = []
     pullSecrets = try spec["imagePullSecrets"].list().compactMap {
       PodSources.key(.secret, $0.value["name"]?.string ?? "", in: name.namespace)
@@ -50,7 +50,7 @@ final class PodSetup: Sendable {
     sources.map(\.name) == [PodSources.rootCertificates] && volumes.tokens.count == 1
   }
 
-  subscript(container: String) -> ContainerRecipe? { recipes.first { $0.name == container } }
+  subscript(container: String) -> ContainerTemplate? { templates.first { $0.name == container } }
 
   /// Returns the contents of the image pull Secrets; nil until they have been read.
   func pullSecrets(in sources: SourceContents?) -> [Bytes]? {
@@ -63,32 +63,35 @@ final class PodSetup: Sendable {
   /// Whether a driver or an NFS server has to release something when the pod ends.
   var dependsOnDrivers: Bool { !volumes.externalMounts.isEmpty || hasResourceClaims }
 
-  private var hasResourceClaims: Bool { !CoreV1.Pod(value: desired).spec.resourceClaims.isEmpty }
+  private var hasResourceClaims: Bool { !CoreV1.Pod(value: podObject).spec.resourceClaims.isEmpty }
 
-  func needsDevices(_ recipe: ContainerRecipe) -> Bool {
-    !recipe.deviceCounts.isEmpty || hasResourceClaims
+  func needsDevices(_ template: ContainerTemplate) -> Bool {
+    !template.deviceCounts.isEmpty || hasResourceClaims
   }
 
   /// Returns nil for a container that needs no devices.
-  func deviceRequest(of recipe: ContainerRecipe) -> DeviceRequest? {
-    guard needsDevices(recipe) else { return nil }
-    let earlier = CoreV1.Pod(value: desired).spec.initContainers.prefix { $0.name != recipe.name }
+  func deviceRequest(of template: ContainerTemplate) -> DeviceRequest? {
+    guard needsDevices(template) else { return nil }
+    let precedingContainers = CoreV1.Pod(value: podObject).spec.initContainers.prefix {
+      $0.name != template.name
+    }
     return DeviceRequest(
-      container: recipe.name, counts: recipe.deviceCounts,
-      predecessors: Set(earlier.filter { $0.restartPolicy != "Always" }.map(\.name)),
-      claims: Result { () throws(HostFailure) in try ClaimUse.all(of: recipe.container, in: desired)
+      container: template.name, counts: template.deviceCounts,
+      predecessors: Set(precedingContainers.filter { $0.restartPolicy != "Always" }.map(\.name)),
+      claims: Result { () throws(HostFailure) in
+        try ClaimUse.all(of: template.container, in: podObject)
       })
   }
 
-  func fields(for reading: PodReading) -> FieldSource {
-    FieldSource(pod: desired, uid: sandbox.pod.uid, reading: reading)
+  func fieldResolver(for decodingContext: PodDecodingContext) -> PodFieldResolver {
+    PodFieldResolver(pod: podObject, uid: sandbox.pod.uid, decodingContext: decodingContext)
   }
 
   /// The pod without all that a hollow node could neither read nor honour.
-  static func hollowed(_ desired: JSONValue) -> JSONValue {
+  static func strippedForHollowNode(_ podObject: JSONValue) -> JSONValue {
     var spec = JSONObject()
     for list in containerLists {
-      let containers = desired["spec"]?[list]?.array?.map { container -> JSONValue in
+      let containers = podObject["spec"]?[list]?.array?.map { container -> JSONValue in
         ["name": container["name"] ?? .null, "image": container["image"] ?? .null]
       }
       spec[list] = containers.map(JSONValue.array)
@@ -98,7 +101,7 @@ final class PodSetup: Sendable {
 }
 
 extension PodSetup: Hashable {
-  static func == (left: PodSetup, right: PodSetup) -> Bool { left.desired == right.desired }
+  static func == (left: PodSetup, right: PodSetup) -> Bool { left.podObject == right.podObject }
 
-  func hash(into hasher: inout Hasher) { hasher.combine(desired) }
+  func hash(into hasher: inout Hasher) { hasher.combine(podObject) }
 }

@@ -6,7 +6,7 @@ import Objects
 /// later versions of Kubernetes add.
 enum ProcessFields {
   /// Honoured, or of no concern to what runs: who may run where, and what reconcilers read.
-  static let ofPod: Set<String> = [
+  static let podFields: Set<String> = [
     "activeDeadlineSeconds", "affinity", "automountServiceAccountToken", "containers",
     "enableServiceLinks", "ephemeralContainers", "imagePullSecrets", "initContainers", "nodeName",
     "nodeSelector", "os", "overhead", "preemptionPolicy", "priority", "priorityClassName",
@@ -20,28 +20,28 @@ enum ProcessFields {
     "hostname", "subdomain",
   ]
 
-  static let ofContainer: Set<String> = [
+  static let containerFields: Set<String> = [
     "args", "command", "env", "envFrom", "image", "imagePullPolicy", "livenessProbe", "name",
     "ports", "readinessProbe", "resizePolicy", "resources", "restartPolicy", "startupProbe",
     "terminationMessagePath", "terminationMessagePolicy", "workingDir",
   ]
 
   /// Values that ask for what every process on the host has, by field.
-  private static let usual: [String: Set<String>] = [
+  private static let defaultValues: [String: Set<String>] = [
     "dnsPolicy": ["ClusterFirst", "ClusterFirstWithHostNet", "Default"], "procMount": ["Default"],
   ]
 
   /// Asked for by default, or what a process has without being given it.
-  private static let usualFlags: [String: Bool] = [
+  private static let defaultFlags: [String: Bool] = [
     "hostUsers": true, "allowPrivilegeEscalation": true,
   ]
 
   /// The paths of the fields that a process does not get, in their order.
-  static func unhonoured(in spec: JSONValue?) -> [String] {
+  static func unsupported(in spec: JSONValue?) -> [String] {
     guard let spec else { return [] }
     let tokens = tokenVolumes(spec)
     var fields: [String] = []
-    for member in spec.object?.members ?? [] where !ofPod.contains(member.name) {
+    for member in spec.object?.members ?? [] where !podFields.contains(member.name) {
       let path = "spec.\(member.name)"
       switch member.name {
       case "volumes":
@@ -50,23 +50,23 @@ enum ProcessFields {
           fields.append("\(path)[\(index)]")
         }
       case "securityContext": fields += security(member.value, path)
-      default: if !isUsual(member) { fields.append(path) }
+      default: if !isDefault(member) { fields.append(path) }
       }
     }
     for list in ["initContainers", "containers"] {
       for (index, container) in (spec[list]?.array ?? []).enumerated() {
-        fields += unhonoured(inContainer: container, "spec.\(list)[\(index)]", tokens: tokens)
+        fields += unsupported(inContainer: container, "spec.\(list)[\(index)]", tokens: tokens)
       }
     }
     return fields
   }
 
-  private static func unhonoured(
-    inContainer container: JSONValue, _ place: String, tokens: Set<String>
+  private static func unsupported(
+    inContainer container: JSONValue, _ containerPath: String, tokens: Set<String>
   ) -> [String] {
     var fields: [String] = []
-    for member in container.object?.members ?? [] where !ofContainer.contains(member.name) {
-      let path = "\(place).\(member.name)"
+    for member in container.object?.members ?? [] where !containerFields.contains(member.name) {
+      let path = "\(containerPath).\(member.name)"
       switch member.name {
       case "volumeMounts":
         for (index, mount) in (member.value.array ?? []).enumerated()
@@ -76,10 +76,10 @@ enum ProcessFields {
       case "securityContext": fields += security(member.value, path)
       case "lifecycle":
         for hook in member.value.object?.members ?? []
-        where !["postStart", "preStop"].contains(hook.name) && !isUsual(hook) {
+        where !["postStart", "preStop"].contains(hook.name) && !isDefault(hook) {
           fields.append("\(path).\(hook.name)")
         }
-      default: if !isUsual(member) { fields.append(path) }
+      default: if !isDefault(member) { fields.append(path) }
       }
     }
     return fields
@@ -94,15 +94,15 @@ enum ProcessFields {
 
   private static func security(_ context: JSONValue, _ path: String) -> [String] {
     (context.object?.members ?? []).filter { member in
-      !isUsual(member) && member.value["type"]?.string != "Unconfined"
+      !isDefault(member) && member.value["type"]?.string != "Unconfined"
     }.map { "\(path).\($0.name)" }
   }
 
   /// Whether the field asks for nothing, or for what a process has anyway.
-  static func isUsual(_ member: JSONObject.Member) -> Bool {
-    if let flag = member.value.bool { return flag == usualFlags[member.name] ?? false }
+  static func isDefault(_ member: JSONObject.Member) -> Bool {
+    if let flag = member.value.bool { return flag == defaultFlags[member.name] ?? false }
     if let text = member.value.string {
-      return text.isEmpty || usual[member.name]?.contains(text) == true
+      return text.isEmpty || defaultValues[member.name]?.contains(text) == true
     }
     if let list = member.value.array { return list.isEmpty }
     if let object = member.value.object { return object.members.isEmpty }

@@ -42,8 +42,10 @@ public enum RuntimeClass: String, Sendable {
   }
 
   /// Throws if the node or the pod's namespace does not allow it to run as a host process.
-  static func checkHostProcess(_ pod: JSONValue, for reading: PodReading) throws(PodError) {
-    guard reading.allowsHostProcesses else {
+  static func checkHostProcess(_ pod: JSONValue, for decodingContext: PodDecodingContext)
+    throws(PodError)
+  {
+    guard decodingContext.allowsHostProcesses else {
       throw .hostProcessForbidden(reason: "this node has --host-processes=off")
     }
     if let level = pod["podSecurity"]?.string {

@@ -10,8 +10,8 @@ enum ServiceVariables {
     let name: String
   }
 
-  static func of(_ desired: JSONValue) -> [EnvironmentVariable] {
-    (desired[ServiceLinks.member]?.object?.members ?? []).flatMap {
+  static func of(_ pod: JSONValue) -> [EnvironmentVariable] {
+    (pod[ServiceLinks.member]?.object?.members ?? []).flatMap {
       service -> [EnvironmentVariable] in
       guard let address = service.value[0]?.string else { return [] }
       let ports = (service.value.array ?? []).compactMap { port -> Port? in

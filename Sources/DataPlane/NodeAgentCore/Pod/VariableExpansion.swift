@@ -36,7 +36,7 @@ struct VariableExpansion {
   }
 
   /// Keeps only the last definition of each name.
-  mutating func removeRepeats() {
+  mutating func removeDuplicates() {
     var seen: Set<String> = []
     variables = variables.reversed().filter { seen.insert($0.name).inserted }.reversed()
   }
@@ -52,10 +52,10 @@ struct VariableExpansion {
   }
 
   /// Expands and counts the words of a command.
-  mutating func expand(all words: [String], field: String) throws(PodError) -> [String] {
+  mutating func expand(all arguments: [String], field: String) throws(PodError) -> [String] {
     var expanded: [String] = []
-    for word in words {
-      let text = try expand(word, field: field)
+    for argument in arguments {
+      let text = try expand(argument, field: field)
       try count(bytes: text.utf8.count, field: field)
       expanded.append(text)
     }

@@ -24,9 +24,9 @@ public struct AccessCheck: Sendable {
 
   public enum Step: Equatable, Sendable {
     case allow
-    case refuse(StreamRefusal)
-    /// Send the review, and pass its result to `take`.
-    case review(AccessReview)
+    case reject(AgentPortError)
+    /// Send the review, and pass its result to `handle`.
+    case review(NodeAccessReview)
   }
 
   static let tokenBytesMax = 16 << 10
@@ -34,13 +34,13 @@ public struct AccessCheck: Sendable {
   /// Starts the check of a client without a certificate, from its `Authorization` header.
   public init(authorization: Bytes?, node: String, permissions: [NodePermission]) {
     (self.node, self.permissions) = (node, permissions)
-    let words = (authorization?.utf8 ?? "").split(byte: " ")
-    if words.count != 2 || words[0].lowercased() != "bearer" {
+    let parts = (authorization?.utf8 ?? "").split(byte: " ")
+    if parts.count != 2 || parts[0].lowercased() != "bearer" {
       state = .unauthenticated("send a bearer token or a client certificate")
-    } else if words[1].utf8.count > Self.tokenBytesMax {
+    } else if parts[1].utf8.count > Self.tokenBytesMax {
       state = .unauthenticated("the bearer token is longer than \(Self.tokenBytesMax) bytes")
     } else {
-      state = .authenticating(token: String(words[1]))
+      state = .authenticating(token: String(parts[1]))
     }
   }
 
@@ -55,16 +55,16 @@ public struct AccessCheck: Sendable {
     switch state {
     case .allowed: return .allow
     case .unauthenticated(let reason):
-      return .refuse(StreamRefusal(.unauthorized, "Unauthorized: \(reason)\n"))
-    case .authenticating(let token): return .review(AccessReview(token: token))
+      return .reject(AgentPortError(.unauthorized, "Unauthorized: \(reason)\n"))
+    case .authenticating(let token): return .review(NodeAccessReview(token: token))
     case .authorizing(let user, let index):
       guard index == permissions.count else {
-        return .review(AccessReview(permissions[index], of: user, on: node))
+        return .review(NodeAccessReview(permissions[index], of: user, on: node))
       }
       // The kubelet's message.
       let subresources = permissions.map(\.subresource).joined(separator: " ")
-      return .refuse(
-        StreamRefusal(
+      return .reject(
+        AgentPortError(
           .forbidden,
           "Forbidden (user=\(user["username"]?.string ?? ""), "
             + "verb=\(permissions.first?.verb ?? ""), resource=nodes, "
@@ -73,7 +73,7 @@ public struct AccessCheck: Sendable {
   }
 
   /// Takes the result of the review that `next` returned.
-  public mutating func take(_ result: AccessReview.Result) {
+  public mutating func handle(_ result: NodeAccessReview.Result) {
     switch state {
     case .authenticating:
       state =

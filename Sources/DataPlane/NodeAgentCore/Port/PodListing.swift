@@ -23,10 +23,10 @@ public struct PodListing: Sendable {
     ["kind": "PodList", "apiVersion": "v1", "metadata": [:], "items": .array(items)]
   }
 
-  private static func pod(desired: Bytes, report: PodReport) -> JSONValue {
+  private static func pod(spec: Bytes, report: PodReport) -> JSONValue {
     let value: JSONValue
     do {
-      value = try JSONValue(parsing: desired)
+      value = try JSONValue(parsing: spec)
     } catch {
       // The status reports the problem.
       value = [:]
@@ -36,8 +36,8 @@ public struct PodListing: Sendable {
     metadata["namespace"] = .string(report.namespace)
     metadata["uid"] = .string(report.uid)
     var status = report.status.json.object ?? JSONObject()
-    for (one, list) in [("hostIP", "hostIPs"), ("podIP", "podIPs")] {
-      if status[list] == nil, let address = status[one] { status[list] = [["ip": address]] }
+    for (field, list) in [("hostIP", "hostIPs"), ("podIP", "podIPs")] {
+      if status[list] == nil, let address = status[field] { status[list] = [["ip": address]] }
     }
     return ["metadata": .object(metadata), "spec": value["spec"] ?? [:], "status": .object(status)]
   }
@@ -55,10 +55,10 @@ extension AgentCore {
   public var podListing: PodListing {
     PodListing(
       pods: podUIDs.compactMap { uid in
-        guard let pod = pods[uid], pod.hasSpec, let desired = pod.desired, !desired.isGone else {
+        guard let pod = pods[uid], pod.hasSpec, let spec = pod.storedSpec, !spec.isKeyDeleted else {
           return nil
         }
-        return (desired.value, pod.report(backoff: configuration.backoff, host: nodeAddresses))
+        return (spec.value, pod.report(backoff: configuration.backoff, host: nodeAddresses))
       })
   }
 }

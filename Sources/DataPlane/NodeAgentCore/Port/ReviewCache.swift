@@ -16,7 +16,7 @@ public struct ReviewCache: Sendable {
   }
 
   private struct Entry {
-    let result: AccessReview.Result
+    let result: NodeAccessReview.Result
     let expiry: Instant
   }
 
@@ -28,11 +28,11 @@ public struct ReviewCache: Sendable {
 
   var count: Int { entries.count }
 
-  public func result(for key: Bytes, at now: Instant) -> AccessReview.Result? {
+  public func result(for key: Bytes, at now: Instant) -> NodeAccessReview.Result? {
     entries[key].flatMap { $0.expiry > now ? $0.result : nil }
   }
 
-  public mutating func add(_ result: AccessReview.Result, for key: Bytes, at now: Instant) {
+  public mutating func add(_ result: NodeAccessReview.Result, for key: Bytes, at now: Instant) {
     let lifetime =
       switch result.kind {
       case .authenticated: lifetimes.authenticated

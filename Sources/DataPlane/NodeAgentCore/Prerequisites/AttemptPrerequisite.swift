@@ -5,47 +5,47 @@ struct AttemptPrerequisite<Value: Sendable>: Sendable {
   private var attempt: Int
   /// Nil until the host has provided it.
   private(set) var value: Value?
-  private(set) var isUnderWay = false
-  private var retries = Retries()
+  private(set) var isInProgress = false
+  private var retries = RetryState()
 
-  /// Continues `known` if that is for the same attempt, or has a command in progress.
-  init(attempt: Int, continuing known: Self?) {
-    if let known, known.attempt == attempt || known.isUnderWay {
-      self = known
+  /// Continues `previous` if that is for the same attempt, or has a command in progress.
+  init(attempt: Int, continuing previous: Self?) {
+    if let previous, previous.attempt == attempt || previous.isInProgress {
+      self = previous
     } else {
       self.attempt = attempt
     }
   }
 
-  var obstacle: WaitingReason? {
+  var waitingReason: WaitingReason? {
     (value == nil ? retries.cause : nil).map {
       WaitingReason(reason: "ContainerCreating", message: $0)
     }
   }
 
-  mutating func advance(_ command: PrerequisiteCommand, _ turn: inout PrerequisiteStep) {
-    guard value == nil, !isUnderWay, turn.hasReached(retries.due) else { return }
-    isUnderWay = true
-    turn.commands.append(command)
+  mutating func advance(_ command: PrerequisiteCommand, _ context: inout PrerequisiteContext) {
+    guard value == nil, !isInProgress, context.hasReached(retries.due) else { return }
+    isInProgress = true
+    context.commands.append(command)
   }
 
   /// Discards a value that was not usable, so that it is requested again after a delay.
-  mutating func reject(because reason: String, _ turn: inout PrerequisiteStep) {
+  mutating func reject(because reason: String, _ context: inout PrerequisiteContext) {
     value = nil
-    retries.failed(reason, now: turn.now)
-    _ = turn.hasReached(retries.due)
+    retries.recordFailure(reason, now: context.now)
+    _ = context.hasReached(retries.due)
   }
 
-  mutating func take(
+  mutating func handle(
     _ result: Result<Value, HostFailure>, for container: String, reason: String,
-    _ turn: inout PrerequisiteStep
+    _ context: inout PrerequisiteContext
   ) {
-    isUnderWay = false
+    isInProgress = false
     switch result {
     case .success(let value): self.value = value
     case .failure(let failure):
-      retries.failed(failure.message, now: turn.now)
-      turn.remarks.append(.warning(reason, failure.message, container: container))
+      retries.recordFailure(failure.message, now: context.now)
+      context.events.append(.warning(reason, failure.message, container: container))
     }
   }
 }

@@ -13,15 +13,15 @@ struct HostPrerequisites: Sendable {
   private(set) var addresses: [String]?
   private(set) var volumes: VolumeContents?
   /// Says where the pod has used more storage than it may.
-  private(set) var excess: String?
-  private(set) var retries = Retries()
-  @IndirectOptional private var underWay: HostStep?
+  private(set) var storageViolation: String?
+  private(set) var retries = RetryState()
+  @IndirectOptional private var currentStep: HostStep?
   private var measureAt: Instant?
   private var phase: Phase
 
   private enum Phase: Equatable {
-    case bare
-    case standing
+    case empty
+    case provisioned
     /// The parts that are left.
     case removing([HostStep.Part])
   }
@@ -29,78 +29,81 @@ struct HostPrerequisites: Sendable {
   /// The kubelet looks as often.
   private static let measureInterval = Duration.seconds(10)
 
-  /// `mayStand` says that an earlier life of the agent may have made something.
-  init(mayStand: Bool = false) {
-    phase = mayStand ? .standing : .bare
+  /// `mayExist` says that an earlier life of the agent may have made something.
+  init(mayExist: Bool = false) {
+    phase = mayExist ? .provisioned : .empty
   }
 
-  var isBare: Bool { phase == .bare }
+  var isEmpty: Bool { phase == .empty }
 
   var isRemoving: Bool {
     if case .removing = phase { true } else { false }
   }
 
   /// Takes the next step towards a pod that stands. `contents` is nil while they are not known.
-  mutating func build(_ setup: PodSetup, contents: VolumeContents?, _ turn: inout PrerequisiteStep)
-  {
+  mutating func advance(
+    _ setup: PodSetup, contents: VolumeContents?, _ context: inout PrerequisiteContext
+  ) {
     // A pod that is wanted again begins on bare ground.
-    if isRemoving { return remove(&turn) }
-    phase = .standing
-    guard underWay == nil, turn.hasReached(retries.due) else { return }
-    guard let sandbox else { return begin(.makeSandbox(setup.sandbox), &turn) }
-    guard addresses != nil else { return begin(.attachNetwork(setup.sandbox, sandbox), &turn) }
-    if let contents, contents != volumes { return begin(.writeVolumes(contents, sandbox), &turn) }
+    if isRemoving { return remove(&context) }
+    phase = .provisioned
+    guard currentStep == nil, context.hasReached(retries.due) else { return }
+    guard let sandbox else { return start(.createSandbox(setup.sandbox), &context) }
+    guard addresses != nil else { return start(.attachNetwork(setup.sandbox, sandbox), &context) }
+    if let contents, contents != volumes {
+      return start(.writeVolumes(contents, sandbox), &context)
+    }
     guard !setup.storage.isEmpty else { return }
-    measureAt = measureAt ?? turn.now + Self.measureInterval
-    if turn.hasReached(measureAt) {
+    measureAt = measureAt ?? context.now + Self.measureInterval
+    if context.hasReached(measureAt) {
       measureAt = nil
-      begin(.measureStorage(setup.storage), &turn)
+      start(.measureStorage(setup.storage), &context)
     }
   }
 
   /// Takes the next step towards bare ground.
-  mutating func remove(_ turn: inout PrerequisiteStep) {
-    guard underWay == nil else { return }
-    if phase == .standing {
+  mutating func remove(_ context: inout PrerequisiteContext) {
+    guard currentStep == nil else { return }
+    if phase == .provisioned {
       self = HostPrerequisites()
       phase = .removing(HostStep.Part.allCases)
     }
-    guard case .removing(let parts) = phase, let part = parts.first, turn.hasReached(retries.due)
+    guard case .removing(let parts) = phase, let part = parts.first, context.hasReached(retries.due)
     else { return }
-    begin(.remove(part), &turn)
+    start(.remove(part), &context)
   }
 
-  private mutating func begin(_ step: HostStep, _ turn: inout PrerequisiteStep) {
-    underWay = step
-    turn.commands.append(.host(step))
+  private mutating func start(_ step: HostStep, _ context: inout PrerequisiteContext) {
+    currentStep = step
+    context.commands.append(.host(step))
   }
 
-  mutating func take(_ answer: HostStep.Answer, _ turn: inout PrerequisiteStep) {
-    guard let step = underWay.take() else { return }
-    switch answer {
+  mutating func handle(_ result: HostStep.Outcome, _ context: inout PrerequisiteContext) {
+    guard let step = currentStep.take() else { return }
+    switch result {
     case .failed(let failure):
-      let remark = Self.remark(on: step, failure.message)
-      turn.remarks.append(remark)
-      return retries.failed(remark.message, now: turn.now)
-    case .sandbox(let made): sandbox = made
-    case .addresses(let told): addresses = told
-    case .excess(let text): excess = text
+      let event = Self.failureEvent(on: step, failure.message)
+      context.events.append(event)
+      return retries.recordFailure(event.message, now: context.now)
+    case .sandbox(let created): sandbox = created
+    case .addresses(let assigned): addresses = assigned
+    case .storageLimitExceeded(let text): storageViolation = text
     case .signalled(let outcomes):
-      turn.remarks += outcomes.map(\.remark)
+      context.events += outcomes.map(\.event)
       fallthrough
     case .done:
       if case .writeVolumes(let contents, _) = step { volumes = contents }
       if case .removing(let parts) = phase {
-        phase = parts.count > 1 ? .removing(Array(parts.dropFirst())) : .bare
+        phase = parts.count > 1 ? .removing(Array(parts.dropFirst())) : .empty
       }
     }
-    retries = Retries()
+    retries = RetryState()
   }
 
   /// The reasons are the kubelet's (events/event.go).
-  private static func remark(on step: HostStep, _ cause: String) -> EventMessage {
+  private static func failureEvent(on step: HostStep, _ cause: String) -> EventMessage {
     switch step {
-    case .makeSandbox, .attachNetwork:
+    case .createSandbox, .attachNetwork:
       .warning("FailedCreatePodSandBox", "Failed to create pod sandbox: \(cause)")
     case .writeVolumes, .measureStorage: .warning("FailedMount", cause)
     case .remove: .warning("FailedKillPod", "error killing pod: \(cause)")

@@ -12,16 +12,16 @@ struct ImagePrerequisite: Sendable {
   let attempt: Int
   let name: String
   private(set) var image: LocalImage?
-  private(set) var obstacle: WaitingReason?
-  private var asked: (request: ImageRequest, since: Instant)?
-  private var retries = Retries()
+  private(set) var waitingReason: WaitingReason?
+  private var pending: (request: ImageRequest, since: Instant)?
+  private var retries = RetryState()
   /// When `ErrImagePull` becomes `ImagePullBackOff`.
-  private var backsOffAt: Instant?
-  private var progressToldAt: Instant?
+  private var backoffStartsAt: Instant?
+  private var progressReportedAt: Instant?
 
   private static let progressInterval = Duration.seconds(5)
   /// Long enough for the status to be reported in between.
-  private static let errorShown = Duration.seconds(2)
+  private static let errorDisplayTime = Duration.seconds(2)
 
   init(container: String, attempt: Int, name: String) {
     self.container = container
@@ -29,76 +29,79 @@ struct ImagePrerequisite: Sendable {
     self.name = name
   }
 
-  var isBeingPulled: Bool { asked != nil && progressToldAt != nil }
+  var isBeingPulled: Bool { pending != nil && progressReportedAt != nil }
 
   private var isVolume: Bool { container.hasPrefix(bytes: PodPrerequisites.volumePrefix) }
 
-  mutating func advance(_ request: ImageRequest, _ turn: inout PrerequisiteStep) {
-    guard image == nil, asked == nil else { return }
-    if backsOffAt != nil, turn.hasReached(backsOffAt) {
-      backsOffAt = nil
+  mutating func advance(_ request: ImageRequest, _ context: inout PrerequisiteContext) {
+    guard image == nil, pending == nil else { return }
+    if backoffStartsAt != nil, context.hasReached(backoffStartsAt) {
+      backoffStartsAt = nil
       let text = "Back-off pulling image \"\(name)\""
-      turn.remarks.append(.normal("BackOff", text, container: container))
-      obstacle = WaitingReason(
+      context.events.append(.normal("BackOff", text, container: container))
+      waitingReason = WaitingReason(
         reason: "ImagePullBackOff", message: "\(text): ErrImagePull: \(retries.cause ?? "")")
     }
-    guard turn.hasReached(retries.due) else { return }
-    asked = (request, turn.now)
-    progressToldAt = nil
-    turn.commands.append(.image(container: container, request))
+    guard context.hasReached(retries.due) else { return }
+    pending = (request, context.now)
+    progressReportedAt = nil
+    context.commands.append(.image(container: container, request))
   }
 
-  mutating func take(
-    _ progress: PullProgress, of request: ImageRequest, _ turn: inout PrerequisiteStep
+  mutating func handle(
+    _ progress: PullProgress, of request: ImageRequest, _ context: inout PrerequisiteContext
   ) {
-    guard asked?.request == request else { return }
+    guard pending?.request == request else { return }
     var text = "Pulling image \"\(name)\""
-    if let told = progressToldAt {
-      guard turn.now - told >= Self.progressInterval, progress.totalBytes > 0 else { return }
+    if let lastReport = progressReportedAt {
+      guard context.now - lastReport >= Self.progressInterval, progress.totalBytes > 0 else {
+        return
+      }
       text += ": \(progress.receivedBytes >> 20) of \(progress.totalBytes >> 20) MiB"
     }
-    progressToldAt = turn.now
-    turn.remarks.append(.normal("Pulling", text, container: container))
+    progressReportedAt = context.now
+    context.events.append(.normal("Pulling", text, container: container))
   }
 
-  mutating func take(
-    _ outcome: ImageOutcome, of request: ImageRequest, _ turn: inout PrerequisiteStep
+  mutating func handle(
+    _ outcome: ImageOutcome, of request: ImageRequest, _ context: inout PrerequisiteContext
   ) {
-    guard let asked, asked.request == request else { return }
-    self.asked = nil
+    guard let pending, pending.request == request else { return }
+    self.pending = nil
     switch outcome {
     case .present(let image):
-      arrive(image, "Container image \"\(name)\" already present on machine", &turn)
+      setImage(image, "Container image \"\(name)\" already present on machine", &context)
     case .pulled(let image):
-      let took = Duration.milliseconds((turn.now - asked.since).milliseconds).goText
+      let elapsed = Duration.milliseconds((context.now - pending.since).milliseconds).goText
       let size = "Image size: \(image.sizeBytes) bytes."
-      arrive(image, "Successfully pulled image \"\(name)\" in \(took). \(size)", &turn)
+      setImage(image, "Successfully pulled image \"\(name)\" in \(elapsed). \(size)", &context)
     case .absent:
       // Somebody may load it at any time, and looking costs next to nothing.
       let text = "Container image \"\(name)\" is not present with pull policy of Never"
-      obstacle = WaitingReason(reason: "ErrImageNeverPull", message: text)
-      retries.failed(text, now: turn.now)
+      waitingReason = WaitingReason(reason: "ErrImageNeverPull", message: text)
+      retries.recordFailure(text, now: context.now)
     case .invalidName(let cause):
-      obstacle = WaitingReason(reason: "InvalidImageName", message: cause)
-      retries.failed(cause, now: turn.now, backoff: turn.backoff)
+      waitingReason = WaitingReason(reason: "InvalidImageName", message: cause)
+      retries.recordFailure(cause, now: context.now, backoff: context.backoff)
     case .failed(let cause):
-      let named = isVolume ? "volume image \"\(name)\": \(cause)" : cause
-      obstacle = WaitingReason(reason: "ErrImagePull", message: named)
-      retries.failed(cause, now: turn.now, backoff: turn.backoff)
-      backsOffAt = turn.now + Self.errorShown
-      turn.remarks.append(
+      let message = isVolume ? "volume image \"\(name)\": \(cause)" : cause
+      waitingReason = WaitingReason(reason: "ErrImagePull", message: message)
+      retries.recordFailure(cause, now: context.now, backoff: context.backoff)
+      backoffStartsAt = context.now + Self.errorDisplayTime
+      context.events.append(
         .warning("Failed", "Failed to pull image \"\(name)\": \(cause)", container: container))
     }
   }
 
-  private mutating func arrive(_ image: LocalImage, _ text: String, _ turn: inout PrerequisiteStep)
-  {
+  private mutating func setImage(
+    _ image: LocalImage, _ text: String, _ context: inout PrerequisiteContext
+  ) {
     self.image = image
     self.image?.labels = ""
-    obstacle = nil
-    turn.remarks.append(.normal("Pulled", text, container: container))
+    waitingReason = nil
+    context.events.append(.normal("Pulled", text, container: container))
     if attempt == 1, !image.labels.isEmpty {
-      turn.remarks.append(.normal("ImageLabels", image.labels, container: container))
+      context.events.append(.normal("ImageLabels", image.labels, container: container))
     }
   }
 }

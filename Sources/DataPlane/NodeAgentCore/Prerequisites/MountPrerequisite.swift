@@ -7,7 +7,7 @@ struct MountPrerequisite: Sendable {
   private(set) var isMounted = false
   private(set) var isMounting = false
   private(set) var stats: VolumeStats?
-  private var retries = Retries()
+  private var retries = RetryState()
   /// The time of the next warning that the volume is not attached; nil while it is attached.
   private var attachmentWarningAt: Instant?
   private var mountedVolumes: [String] = []
@@ -28,50 +28,50 @@ struct MountPrerequisite: Sendable {
   }
 
   /// Waits for the volume to be attached, and warns at intervals.
-  mutating func awaitAttachment(of request: MountRequest, _ turn: inout PrerequisiteStep) {
-    if turn.hasReached(attachmentWarningAt) {
+  mutating func awaitAttachment(of request: MountRequest, _ context: inout PrerequisiteContext) {
+    if context.hasReached(attachmentWarningAt) {
       if attachmentWarningAt != nil, let problem = problem(of: request) {
-        turn.remarks.append(.warning("FailedMount", problem))
+        context.events.append(.warning("FailedMount", problem))
       }
-      attachmentWarningAt = turn.now + Self.interval
-      _ = turn.hasReached(attachmentWarningAt)
+      attachmentWarningAt = context.now + Self.interval
+      _ = context.hasReached(attachmentWarningAt)
     }
   }
 
   /// Mounts and measures a volume that is attached, or needs no attachment.
-  mutating func advance(_ request: MountRequest, _ turn: inout PrerequisiteStep) {
+  mutating func advance(_ request: MountRequest, _ context: inout PrerequisiteContext) {
     attachmentWarningAt = nil
     let isDue =
       !isMounted || mountedVolumes != request.volumes
-      || request.csi?.republishes == true && turn.hasReached(republishAt)
-    if isDue, !isMounting, turn.hasReached(retries.due) {
+      || request.csi?.republishes == true && context.hasReached(republishAt)
+    if isDue, !isMounting, context.hasReached(retries.due) {
       isMounting = true
-      turn.commands.append(.mount(request))
+      context.commands.append(.mount(request))
     }
-    if isMounted, !isMeasuring, turn.hasReached(measureAt) {
+    if isMounted, !isMeasuring, context.hasReached(measureAt) {
       isMeasuring = true
-      turn.commands.append(.measure(request))
+      context.commands.append(.measure(request))
     }
   }
 
   /// The volume's size has changed.
   mutating func measureAgain() { measureAt = nil }
 
-  mutating func mounted(
-    _ request: MountRequest, _ failure: HostFailure?, _ turn: inout PrerequisiteStep
+  mutating func mountFinished(
+    _ request: MountRequest, _ failure: HostFailure?, _ context: inout PrerequisiteContext
   ) {
     isMounting = false
     guard let failure else {
-      (isMounted, mountedVolumes, retries) = (true, request.volumes, Retries())
-      republishAt = turn.now + Self.interval
+      (isMounted, mountedVolumes, retries) = (true, request.volumes, RetryState())
+      republishAt = context.now + Self.interval
       return
     }
     let message = VolumeContents.failure(of: request.directoryName, failure.message)
-    retries.failed(message, now: turn.now)
-    turn.remarks.append(.warning("FailedMount", message))
+    retries.recordFailure(message, now: context.now)
+    context.events.append(.warning("FailedMount", message))
   }
 
-  mutating func measured(_ stats: VolumeStats?, now: Instant) {
+  mutating func measurementFinished(_ stats: VolumeStats?, now: Instant) {
     (self.stats, isMeasuring, measureAt) = (stats, false, now + Self.interval)
   }
 }

@@ -15,15 +15,15 @@ struct PodPrerequisites: Sendable {
   /// Whether the pod starts with an empty token for the API server if none can be requested.
   var isAPIServerOptional = false
   private var images: [String: ImagePrerequisite] = [:]
-  private var tokens: [TokenRequest: TokenPrerequisite] = [:]
+  private var tokens: [PodTokenRequest: TokenPrerequisite] = [:]
   /// The NFS and CSI volumes by their mount points.
   private(set) var mounts: [String: (request: MountRequest, state: MountPrerequisite)] = [:]
   private var devices: [String: AttemptPrerequisite<ContainerEdits>] = [:]
-  private var files: [String: AttemptPrerequisite<EnvironmentFile.Contents>] = [:]
+  private var files: [String: AttemptPrerequisite<VolumeEnvironmentFile.Contents>] = [:]
   /// The volumes' files, or why there are none; nil where they have to be worked out.
   private var contents: Result<VolumeContents, PodError>?
   /// Why a container's spec could not be made at the last try.
-  private var refusals: [String: WaitingReason] = [:]
+  private var specErrors: [String: WaitingReason] = [:]
 
   /// Must be called when the pod, or one of its ConfigMaps and Secrets, has changed.
   mutating func invalidate() { contents = nil }
@@ -32,14 +32,15 @@ struct PodPrerequisites: Sendable {
 
   /// Mounts the NFS and CSI volumes. `orders` has those CSI volumes that the node may use.
   mutating func mount(
-    _ requests: [MountRequest], orders: [String: VolumeOrder.Use], _ turn: inout PrerequisiteStep
+    _ requests: [MountRequest], attachments: [String: DesiredVolumeState.MountParameters],
+    _ context: inout PrerequisiteContext
   ) {
     for request in requests where !host.isRemoving {
       var state = mounts[request.target]?.state ?? MountPrerequisite()
-      if let attached = request.completed(by: orders) {
-        state.advance(attached, &turn)
+      if let attached = request.resolved(by: attachments) {
+        state.advance(attached, &context)
       } else {
-        state.awaitAttachment(of: request, &turn)
+        state.awaitAttachment(of: request, &context)
       }
       mounts[request.target] = (request, state)
     }
@@ -58,25 +59,26 @@ struct PodPrerequisites: Sendable {
 
   /// Takes the next step of the teardown. A mount or an allocation that ended after the teardown
   /// would never be undone, so those are awaited first.
-  mutating func remove(_ turn: inout PrerequisiteStep) {
+  mutating func tearDown(_ context: inout PrerequisiteContext) {
     guard !mounts.values.contains(where: \.state.isMounting),
-      !devices.values.contains(where: \.isUnderWay)
+      !devices.values.contains(where: \.isInProgress)
     else { return }
     (mounts, devices, files) = ([:], [:], [:])
-    host.remove(&turn)
+    host.remove(&context)
   }
 
   /// Goes on with sandbox, network, tokens and volumes. `sources` is nil until they were read.
   mutating func advance(
-    _ setup: PodSetup, sources: SourceContents?, orders: DesiredPodState?, reading: PodReading,
-    _ turn: inout PrerequisiteStep
+    _ setup: PodSetup, sources: SourceContents?, desiredState: DesiredPodState?,
+    decodingContext: PodDecodingContext,
+    _ context: inout PrerequisiteContext
   ) {
     for request in setup.volumes.tokens {
-      tokens[request, default: TokenPrerequisite()].advance(request, &turn)
+      tokens[request, default: TokenPrerequisite()].advance(request, &context)
     }
     // Volumes that stand follow their sources one by one, also while a token cannot be had.
-    let isRefresh = ground(orders: orders) != nil
-    let layers = isRefresh ? [:] : fetchVolumeImages(of: setup, sources: sources, &turn)
+    let isRefresh = readySandbox(desiredState: desiredState) != nil
+    let layers = isRefresh ? [:] : fetchVolumeImages(of: setup, sources: sources, &context)
     if contents == nil, let sources, let layers, host.addresses != nil, isRefresh || !awaitsMounts,
       case let texts = tokenTexts(isRefresh: isRefresh),
       isRefresh || defersAPIAccess || texts.count == tokens.count
@@ -85,19 +87,19 @@ struct PodPrerequisites: Sendable {
         contents = .success(
           try setup.volumes.contents(
             sources: sources.files, tokens: texts,
-            fields: setup.fields(for: reading), layers: layers, isRefresh: isRefresh,
+            fields: setup.fieldResolver(for: decodingContext), layers: layers, isRefresh: isRefresh,
             mayBeEmpty: defersAPIAccess))
       } catch {
         contents = .failure(error)
-        turn.remarks.append(.warning("FailedMount", error.message))
+        context.events.append(.warning("FailedMount", error.message))
       }
     }
     let files: VolumeContents? = if case .success(let files)? = contents { files } else { nil }
-    host.build(setup, contents: files, &turn)
+    host.advance(setup, contents: files, &context)
   }
 
   /// Returns the tokens that can be written. A refresh never replaces a token with an empty one.
-  private func tokenTexts(isRefresh: Bool) -> [TokenRequest: String] {
+  private func tokenTexts(isRefresh: Bool) -> [PodTokenRequest: String] {
     var texts = tokens.compactMapValues(\.text)
     guard isAPIServerOptional, !isRefresh else { return texts }
     for (request, token) in tokens where request.audience.isEmpty && token.retries.cause != nil {
@@ -111,37 +113,37 @@ struct PodPrerequisites: Sendable {
 
   /// Pulls the images that are volumes. Returns their layers by volume once all are present.
   private mutating func fetchVolumeImages(
-    of setup: PodSetup, sources: SourceContents?, _ turn: inout PrerequisiteStep
+    of setup: PodSetup, sources: SourceContents?, _ context: inout PrerequisiteContext
   ) -> [String: [String]]? {
-    let wanted = setup.volumes.images
-    guard let secrets = wanted.isEmpty ? [] : setup.pullSecrets(in: sources) else { return nil }
+    let required = setup.volumes.images
+    guard let secrets = required.isEmpty ? [] : setup.pullSecrets(in: sources) else { return nil }
     var layers: [String: [String]] = [:]
-    for (volume, name, policy) in wanted {
+    for (volume, name, policy) in required {
       let key = Self.volumePrefix + volume
       images[key, default: ImagePrerequisite(container: key, attempt: 1, name: name)]
-        .advance(ImageRequest(name: name, policy: policy, secrets: secrets), &turn)
+        .advance(ImageRequest(name: name, policy: policy, secrets: secrets), &context)
       layers[volume] = images[key]?.image?.layers
     }
-    return layers.count == wanted.count ? layers : nil
+    return layers.count == required.count ? layers : nil
   }
 
   /// The reason why the image of a volume is not present.
-  var volumeImageObstacle: WaitingReason? {
+  var volumeImageWaitingReason: WaitingReason? {
     images.filter { $0.key.hasPrefix(bytes: Self.volumePrefix) }.sorted { $0.key < $1.key }
-      .compactMap(\.value.obstacle).first
+      .compactMap(\.value.waitingReason).first
   }
 
   /// The place where containers may begin; nil while a part of it is missing. Orders name a sandbox
   /// only once its volumes were whole, so an agent that starts again needs no store to go on in it.
-  func ground(orders: DesiredPodState?) -> PodPlanner.ReadySandbox? {
+  func readySandbox(desiredState: DesiredPodState?) -> PodPlanner.ReadySandbox? {
     guard let sandbox = host.sandbox, let addresses = host.addresses,
-      host.volumes != nil || orders?.sandbox?.id == sandbox.id
+      host.volumes != nil || desiredState?.sandbox?.id == sandbox.id
     else { return nil }
     return PodPlanner.ReadySandbox(sandbox: sandbox, addresses: addresses)
   }
 
   /// Why the ground is not whole; nil where it only takes its time.
-  var trouble: String? {
+  var sandboxError: String? {
     if let cause = host.retries.cause { return cause }
     if case .failure(let error)? = contents { return error.message }
     let causes = tokens.values.filter { $0.text == nil }.compactMap(\.retries.cause)
@@ -149,95 +151,99 @@ struct PodPrerequisites: Sendable {
   }
 
   /// Whether something has failed, is missing, or has to come from a registry.
-  var isHeldUp: Bool {
-    trouble != nil || !obstacles.isEmpty || images.values.contains(where: \.isBeingPulled)
-      || awaitsMounts || devices.values.contains(where: \.isUnderWay)
+  var isBlocked: Bool {
+    sandboxError != nil || !waitingReasons.isEmpty || images.values.contains(where: \.isBeingPulled)
+      || awaitsMounts || devices.values.contains(where: \.isInProgress)
   }
 
   // MARK: - Containers
 
   /// Goes on with the image for an attempt. Each attempt asks anew, as its pull policy says.
   mutating func fetchImage(
-    for recipe: ContainerRecipe, attempt: Int, secrets: [Bytes], _ turn: inout PrerequisiteStep
+    for template: ContainerTemplate, attempt: Int, secrets: [Bytes],
+    _ context: inout PrerequisiteContext
   ) {
-    let known = images[recipe.name]
-    if known?.attempt != attempt || known?.name != recipe.imageName {
-      images[recipe.name] = ImagePrerequisite(
-        container: recipe.name, attempt: attempt, name: recipe.imageName)
-      refusals[recipe.name] = nil
+    let existing = images[template.name]
+    if existing?.attempt != attempt || existing?.name != template.imageName {
+      images[template.name] = ImagePrerequisite(
+        container: template.name, attempt: attempt, name: template.imageName)
+      specErrors[template.name] = nil
     }
-    let request = ImageRequest(name: recipe.imageName, policy: recipe.pullPolicy, secrets: secrets)
-    images[recipe.name]?.advance(request, &turn)
+    let request = ImageRequest(
+      name: template.imageName, policy: template.pullPolicy, secrets: secrets)
+    images[template.name]?.advance(request, &context)
   }
 
   /// Allocates the devices for an attempt, and reads the files that have its variables.
   mutating func prepare(
-    _ recipe: ContainerRecipe, in setup: PodSetup, attempt: Int, _ turn: inout PrerequisiteStep
+    _ template: ContainerTemplate, in setup: PodSetup, attempt: Int,
+    _ context: inout PrerequisiteContext
   ) {
-    let name = recipe.name
-    if let request = setup.deviceRequest(of: recipe) {
+    let name = template.name
+    if let request = setup.deviceRequest(of: template) {
       devices[name] = AttemptPrerequisite(attempt: attempt, continuing: devices[name])
-      devices[name]?.advance(.devices(request), &turn)
+      devices[name]?.advance(.devices(request), &context)
     }
-    guard case let wanted = recipe.environmentFiles, !wanted.isEmpty else { return }
+    guard case let required = template.environmentFiles, !required.isEmpty else { return }
     files[name] = AttemptPrerequisite(attempt: attempt, continuing: files[name])
-    files[name]?.advance(.files(container: name, wanted), &turn)
+    files[name]?.advance(.files(container: name, required), &context)
   }
 
   /// The spec of the attempt whose image was fetched last; nil while that is not here, or where
-  /// `obstacles` says why there is none.
+  /// `waitingReasons` says why there is none.
   mutating func spec(
-    of recipe: ContainerRecipe, in setup: PodSetup, reading: PodReading,
-    _ turn: inout PrerequisiteStep
+    of template: ContainerTemplate, in setup: PodSetup, decodingContext: PodDecodingContext,
+    _ context: inout PrerequisiteContext
   ) -> ContainerSpec? {
-    var reading = reading
-    reading.files = files[recipe.name].map(\.value) ?? [:]
-    guard let image = images[recipe.name]?.image, reading.files != nil,
-      let edits = setup.needsDevices(recipe) ? devices[recipe.name]?.value : ContainerEdits()
+    var decodingContext = decodingContext
+    decodingContext.files = files[template.name].map(\.value) ?? [:]
+    guard let image = images[template.name]?.image, decodingContext.files != nil,
+      let edits = setup.needsDevices(template) ? devices[template.name]?.value : ContainerEdits()
     else { return nil }
     do throws(PodError) {
-      refusals[recipe.name] = nil
-      return try recipe.spec(image: image, edits: edits, in: setup, reading: reading)
+      specErrors[template.name] = nil
+      return try template.spec(
+        image: image, edits: edits, in: setup, decodingContext: decodingContext)
     } catch {
-      refusals[recipe.name] = WaitingReason(error, of: .containers)
+      specErrors[template.name] = WaitingReason(error, of: .containers)
       // A sidecar may still write the file.
-      files[recipe.name]?.reject(because: error.message, &turn)
+      files[template.name]?.reject(because: error.message, &context)
       return nil
     }
   }
 
   /// Why containers cannot begin, by their names.
-  var obstacles: [String: WaitingReason] {
-    images.compactMapValues(\.obstacle).merging(refusals) { image, _ in image }
-      .merging(devices.compactMapValues(\.obstacle)) { other, _ in other }
-      .merging(files.compactMapValues(\.obstacle)) { other, _ in other }
+  var waitingReasons: [String: WaitingReason] {
+    images.compactMapValues(\.waitingReason).merging(specErrors) { image, _ in image }
+      .merging(devices.compactMapValues(\.waitingReason)) { other, _ in other }
+      .merging(files.compactMapValues(\.waitingReason)) { other, _ in other }
   }
 
   // MARK: - Answers
 
-  mutating func take(_ event: PrerequisiteEvent, _ turn: inout PrerequisiteStep) {
+  mutating func handle(_ event: PrerequisiteEvent, _ context: inout PrerequisiteContext) {
     switch event {
-    case .host(let answer):
-      if case .sandbox = answer { invalidate() }
-      host.take(answer, &turn)
+    case .host(let result):
+      if case .sandbox = result { invalidate() }
+      host.handle(result, &context)
     case .pulling(let container, let request, let progress):
-      images[container]?.take(progress, of: request, &turn)
+      images[container]?.handle(progress, of: request, &context)
     case .image(let container, let request, let outcome):
-      images[container]?.take(outcome, of: request, &turn)
+      images[container]?.handle(outcome, of: request, &context)
     case .mounted(let request, let failure):
-      mounts[request.target]?.state.mounted(request, failure, &turn)
+      mounts[request.target]?.state.mountFinished(request, failure, &context)
     case .measured(let request, let stats):
-      mounts[request.target]?.state.measured(stats, now: turn.now)
+      mounts[request.target]?.state.measurementFinished(stats, now: context.now)
     case .devices(let container, let result):
-      devices[container]?.take(result, for: container, reason: "FailedAllocateDevices", &turn)
+      devices[container]?.handle(result, for: container, reason: "FailedAllocateDevices", &context)
     case .files(let container, let result):
-      files[container]?.take(result, for: container, reason: "Failed", &turn)
-    case .token(let request, let answer):
-      tokens[request]?.take(answer, to: request, at: turn.moment)
-      switch answer {
+      files[container]?.handle(result, for: container, reason: "Failed", &context)
+    case .token(let request, let result):
+      tokens[request]?.handle(result, to: request, at: context.moment)
+      switch result {
       case .success: invalidate()
       case .failure(let failure):
-        turn.remarks.append(.warning("FailedMount", failure.message))
+        context.events.append(.warning("FailedMount", failure.message))
       }
     }
   }

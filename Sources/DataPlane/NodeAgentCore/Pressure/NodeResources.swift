@@ -46,7 +46,7 @@ public struct NodeResources: Equatable, Sendable {
   /// The amounts that pods can request. As with the kubelet, the memory is lower than the limit by
   /// the hard eviction threshold and by the huge pages.
   public func allocatable(
-    on host: HostFacts, eviction: EvictionSettings
+    on host: HostInfo, eviction: EvictionSettings
   ) -> NodeReport.Allocatable {
     let memory = host.memoryKibibytes << 10
     let threshold = eviction.hard[.memory]?.amount(of: memory) ?? 0
@@ -59,7 +59,7 @@ public struct NodeResources: Equatable, Sendable {
 
   /// The settings of the parent cgroup of all pods.
   public func parentCgroupSettings(
-    _ version: CgroupVersion, on host: HostFacts, pidCapacity: Int64?
+    _ version: CgroupVersion, on host: HostInfo, pidCapacity: Int64?
   ) -> [CgroupValues.Setting] {
     var requests = ContainerResources()
     requests.requests.cpuMillicores = limit(of: .cpu, capacity: Int64(host.processors) * 1000)

@@ -16,12 +16,12 @@ public struct CommandResult: Sendable {
     output += bytes.array.prefix(Self.outputBytesMax - output.count)
   }
 
-  public func exited(code: Int32) -> CallOutcome {
+  public func exited(code: Int32) -> ContainerCallResult {
     if code == 0 { return .succeeded }
     return .failed(output.isEmpty ? "command '\(command)' exited with \(code)" : Bytes(output).text)
   }
 
-  public func timedOut(after timeout: Duration) -> CallOutcome {
+  public func timedOut(after timeout: Duration) -> ContainerCallResult {
     .failed("command timed out: \"\(command)\" timed out after \(timeout.components.seconds)s")
   }
 }

@@ -15,57 +15,59 @@ struct PodHealth: Sendable {
   }
 
   /// The pod that calls are made for.
-  struct Subject {
+  struct Target {
     let pod: Pod
-    let orders: DesiredPodState?
+    let desiredState: DesiredPodState?
     let address: String
     var isTerminating = false
   }
 
   /// Follows the record. Answers the names of the containers that newly run.
-  mutating func take(_ record: ObservedPodState?, of pod: Pod?, at moment: Moment) -> [String] {
-    var (running, begun) = (Set<String>(), [String]())
-    for container in record?.containers ?? [] {
+  mutating func update(_ observedState: ObservedPodState?, of pod: Pod?, at moment: Moment)
+    -> [String]
+  {
+    var (running, started) = (Set<String>(), [String]())
+    for container in observedState?.containers ?? [] {
       guard case .running(let process) = container.state else { continue }
       running.insert(container.name)
       if containers[container.name]?.process == process.process { continue }
-      begun.append(container.name)
+      started.append(container.name)
       containers[container.name] = ContainerHealth(
         process, traits: pod?.traits[container.name] ?? ContainerTraits(),
-        previous: container.previous, ran: moment.elapsed(since: process.startedAt),
+        previous: container.previous, runTime: moment.elapsed(since: process.startedAt),
         now: moment.instant)
     }
     containers = containers.filter { running.contains($0.key) }
     preStops = preStops.filter { containers[$0.key]?.attempt == $0.value.attempt }
-    return begun
+    return started
   }
 
-  mutating func noteExit(of process: ProcessIdentity, now: Instant) {
+  mutating func recordExit(of process: ProcessIdentity, now: Instant) {
     for (name, health) in containers where health.process == process {
-      containers[name]?.answered(.look, .seen(.gone), now: now)
+      containers[name]?.handleResult(.inspect, .inspected(.exited), now: now)
     }
   }
 
   /// The verdicts, as the planner needs them.
-  func verdicts(of pod: Pod?) -> PodPlanner.Health {
+  func results(of pod: Pod?) -> PodPlanner.Health {
     var health = PodPlanner.Health()
     for (name, state) in containers {
       if state.isStarted { health.started.insert(name) }
       if state.isReady { health.ready.insert(name) }
       if state.isFailing {
         health.failing.insert(name)
-        health.failingGraces[name] = state.failedProbe?.probe.graceSeconds
+        health.probeGracePeriods[name] = state.failedProbe?.probe.graceSeconds
       }
       guard pod?.traits[name]?.preStop != nil else { continue }
       health.preStops[name] =
-        preStops[name].map { $0.isDone ? .done(since: $0.since) : .asked(since: $0.since) }
-        ?? .wanted
+        preStops[name].map { $0.isDone ? .done(since: $0.since) : .running(since: $0.since) }
+        ?? .pending
     }
     return health
   }
 
   /// The kubelet's event for a container that is told to end; nil if it does not run.
-  func remark(onStopOf name: String) -> EventMessage? {
+  func event(onStopOf name: String) -> EventMessage? {
     guard let health = containers[name] else { return nil }
     let text = health.failedProbe.map {
       "Container \(name) failed \($0.name) probe, will be restarted"
@@ -78,81 +80,84 @@ struct PodHealth: Sendable {
   /// Whether more will soon be known of containers that run.
   var isSettling: Bool { containers.values.contains(where: \.isSettling) }
 
-  var nextQuestion: Instant? { containers.values.compactMap(\.nextDue).min() }
+  var nextProbeTime: Instant? { containers.values.compactMap(\.nextDue).min() }
 
   /// The calls that are due by now.
-  mutating func questions(to subject: Subject, now: Instant) -> [ContainerCall] {
+  mutating func startDueCalls(of target: Target, now: Instant) -> [ContainerCall] {
     containers.keys.sorted().flatMap { name in
-      containers[name]?.isTerminating = subject.isTerminating || subject.orders?[name]?.stop != nil
-      return (containers[name]?.ask(now: now) ?? []).compactMap { call(name, $0, subject) }
+      containers[name]?.isTerminating =
+        target.isTerminating || target.desiredState?[name]?.stop != nil
+      return (containers[name]?.startDueChecks(now: now) ?? []).compactMap {
+        call(name, $0, target)
+      }
     }
   }
 
   /// Nil if it is being done already.
-  mutating func preStop(_ name: String, of subject: Subject, now: Instant) -> ContainerCall? {
+  mutating func preStop(_ name: String, of target: Target, now: Instant) -> ContainerCall? {
     guard preStops[name] == nil, let attempt = containers[name]?.attempt else { return nil }
     preStops[name] = PreStop(attempt: attempt, since: now)
-    return call(name, .preStop, subject)
+    return call(name, .preStop, target)
   }
 
   private func call(
-    _ name: String, _ purpose: ContainerCall.Purpose, _ subject: Subject
+    _ name: String, _ purpose: ContainerCall.Purpose, _ target: Target
   ) -> ContainerCall? {
-    let traits = subject.pod.traits[name] ?? ContainerTraits()
-    guard let health = containers[name], let spec = subject.orders?[name]?.spec,
+    let traits = target.pod.traits[name] ?? ContainerTraits()
+    guard let health = containers[name], let spec = target.desiredState?[name]?.spec,
       let action = health.action(for: purpose, traits)
     else { return nil }
     let seconds =
       switch purpose {
-      case .look: 5
+      case .inspect: 5
       // Kubernetes sets no limit: the container waits for it.
       case .postStart: 3600
       case .startup: traits.startup?.timeoutSeconds ?? 1
       case .readiness: traits.readiness?.timeoutSeconds ?? 1
       case .liveness: traits.liveness?.timeoutSeconds ?? 1
-      case .preStop: max(1, subject.pod.gracePeriodSeconds)
+      case .preStop: max(1, target.pod.gracePeriodSeconds)
       }
     return ContainerCall(
-      uid: subject.pod.uid, spec: spec, attempt: health.attempt, process: health.process,
-      purpose: purpose, action: action, address: subject.address, timeout: .seconds(seconds))
+      uid: target.pod.uid, spec: spec, attempt: health.attempt, process: health.process,
+      purpose: purpose, action: action, address: target.address, timeout: .seconds(seconds))
   }
 
   /// Takes an answer. A failure that people should hear of gives a remark.
-  mutating func answered(_ call: ContainerCall, _ outcome: CallOutcome, now: Instant)
+  mutating func handleResult(_ call: ContainerCall, _ outcome: ContainerCallResult, now: Instant)
     -> EventMessage?
   {
     let name = call.spec.name
     guard containers[name]?.process == call.process else { return nil }
     if containers[name]?.isTerminating == true, [.liveness, .startup].contains(call.purpose) {
       // An error has no effect on the probe's result.
-      containers[name]?.answered(call.purpose, .errored("terminating"), now: now)
+      containers[name]?.handleResult(call.purpose, .errored("terminating"), now: now)
       return nil
     }
     if call.purpose == .preStop {
       preStops[name]?.isDone = true
     } else {
-      containers[name]?.answered(call.purpose, outcome, now: now)
+      containers[name]?.handleResult(call.purpose, outcome, now: now)
     }
-    let isStarting = call.purpose == .readiness && containers[name]?.hasReadinessVerdict == false
+    let isStarting = call.purpose == .readiness && containers[name]?.hasReadinessResult == false
     let result: String
     var probeReason = "Unhealthy"
     switch outcome {
-    case .seen, .succeeded: return nil
+    case .inspected, .succeeded: return nil
     case .warning(let cause): (result, probeReason) = ("warning: \(cause)", "ProbeWarning")
     case .failed where isStarting: return nil
     case .failed(let cause): result = "failed: \(cause)"
     case .errored(let cause): result = "errored: \(cause)"
     }
-    let words: (reason: String, subject: String)
+    let labels: (reason: String, subject: String)
     switch call.purpose {
-    case .look: return nil
-    case .readiness: words = (probeReason, "Readiness probe")
-    case .startup: words = (probeReason, "Startup probe")
-    case .liveness: words = (probeReason, "Liveness probe")
-    case .postStart: words = ("FailedPostStartHook", "PostStartHook")
-    case .preStop: words = ("FailedPreStopHook", "PreStopHook")
+    case .inspect: return nil
+    case .readiness: labels = (probeReason, "Readiness probe")
+    case .startup: labels = (probeReason, "Startup probe")
+    case .liveness: labels = (probeReason, "Liveness probe")
+    case .postStart: labels = ("FailedPostStartHook", "PostStartHook")
+    case .preStop: labels = ("FailedPreStopHook", "PreStopHook")
     }
-    return .warning(words.reason, "\(words.subject) \(result)", container: name)
+    return .warning(labels.reason, "\(labels.subject) \(result)", container: name)
   }
 
   // MARK: - After the agent's restart
@@ -163,14 +168,14 @@ struct PodHealth: Sendable {
   }
 
   /// An earlier life of the agent knew more of containers that still run.
-  var isUnsure: Bool { containers.values.contains(where: \.isUnsure) }
+  var hasUnknownProbeResult: Bool { containers.values.contains(where: \.hasUnknownProbeResult) }
 
   /// Restores the probe results of an earlier agent process from its report.
-  mutating func inherit(_ report: Bytes, record: ObservedPodState?) throws(JSONError) {
+  mutating func restore(_ report: Bytes, observedState: ObservedPodState?) throws(JSONError) {
     let status = CoreV1.Pod(value: try JSONValue(parsing: report)).status
     for container in status.initContainerStatuses + status.containerStatuses
-    where container.containerID == record?[container.name]?.containerID ?? "" {
-      containers[container.name]?.inherit(
+    where container.containerID == observedState?[container.name]?.containerID ?? "" {
+      containers[container.name]?.restore(
         isStarted: container.started == true, isReady: container.ready)
     }
   }

@@ -5,28 +5,28 @@ import Base
 struct ProbeState: Equatable, Sendable {
   let probe: Probe
   /// Nil until either threshold was reached for the first time.
-  private(set) var verdict: Bool?
+  private(set) var result: Bool?
   /// When to ask next; nil while an answer is waited for.
   private(set) var due: Instant?
   /// Answers of one kind in a row, and which.
-  private var run = 0
-  private var last = false
+  private var consecutiveCount = 0
+  private var lastSucceeded = false
   /// Successes that were counted before the agent's restart are forgotten: one more is enough.
   private var isAdopted = false
 
   /// A probe that has not succeeded yet is asked this often, so that a quick start is seen soon.
-  private static let eagerPeriod = Duration.seconds(1)
+  private static let initialRetryPeriod = Duration.seconds(1)
 
-  /// `begun`: when the container began. `isPatient`: the first failure might end the container, so
+  /// `startedAt`: when the container began. `waitsOnePeriod`: the first failure might end the container, so
   /// that it gets a whole period before it is asked.
-  init(_ probe: Probe, begun: Instant, isPatient: Bool = false) {
+  init(_ probe: Probe, startedAt: Instant, waitsOnePeriod: Bool = false) {
     self.probe = probe
-    let least = isPatient ? probe.periodSeconds : 0
-    due = begun + .seconds(max(probe.initialDelaySeconds, least))
+    let minimumDelay = waitsOnePeriod ? probe.periodSeconds : 0
+    due = startedAt + .seconds(max(probe.initialDelaySeconds, minimumDelay))
   }
 
   /// How long it takes until the verdict is a failure, if nothing else is answered.
-  var longestWait: Duration {
+  var failureTimeMax: Duration {
     .seconds(probe.initialDelaySeconds)
       + .seconds(probe.periodSeconds + probe.timeoutSeconds) * probe.failureThreshold
   }
@@ -34,12 +34,12 @@ struct ProbeState: Equatable, Sendable {
   mutating func adopt() { isAdopted = true }
 
   /// It is known to have succeeded, unless an answer has come since.
-  mutating func assumeSuccess() { verdict = verdict ?? true }
+  mutating func assumeSuccess() { result = result ?? true }
 
-  mutating func asked() { due = nil }
+  mutating func markStarted() { due = nil }
 
-  /// `isEager`: failures before the first success say nothing, and the next try comes soon.
-  mutating func answered(_ outcome: CallOutcome, isEager: Bool, now: Instant) {
+  /// `retriesQuickly`: failures before the first success say nothing, and the next try comes soon.
+  mutating func handleResult(_ outcome: ContainerCallResult, retriesQuickly: Bool, now: Instant) {
     let period = Duration.seconds(probe.periodSeconds)
     if case .errored = outcome {
       // It counts neither way: manifests that probe with a program that their image lacks run
@@ -49,10 +49,13 @@ struct ProbeState: Equatable, Sendable {
     }
     var isSuccess = outcome == .succeeded
     if case .warning = outcome { isSuccess = true }
-    due = now + (isEager && !isSuccess && verdict != true ? min(period, Self.eagerPeriod) : period)
-    run = isSuccess == last ? run + 1 : 1
-    last = isSuccess
-    let successes = isAdopted && verdict == nil ? 1 : probe.successThreshold
-    if run >= (isSuccess ? successes : probe.failureThreshold) { verdict = isSuccess }
+    due =
+      now
+      + (retriesQuickly && !isSuccess && result != true
+        ? min(period, Self.initialRetryPeriod) : period)
+    consecutiveCount = isSuccess == lastSucceeded ? consecutiveCount + 1 : 1
+    lastSucceeded = isSuccess
+    let successes = isAdopted && result == nil ? 1 : probe.successThreshold
+    if consecutiveCount >= (isSuccess ? successes : probe.failureThreshold) { result = isSuccess }
   }
 }

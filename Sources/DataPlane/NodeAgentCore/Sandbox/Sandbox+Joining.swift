@@ -6,14 +6,14 @@ extension Sandbox {
   public mutating func join(_ kind: ContainerControl.Namespace, of owner: Sandbox)
     throws(HostFailure)
   {
-    let isHosts =
+    let belongsToHost =
       switch kind {
       case .network: owner.network == nil
       case .ipc: owner.ipc == nil
       case .pid: owner.processes == .host
       }
     // Pod Security admission must see every use of the host's namespaces in the pod's spec.
-    guard !isHosts, users == nil, owner.users == nil else {
+    guard !belongsToHost, users == nil, owner.users == nil else {
       throw HostFailure(
         "cannot join the \(kind.rawValue) namespace: it belongs to the host, "
           + "or one of the pods has hostUsers: false")

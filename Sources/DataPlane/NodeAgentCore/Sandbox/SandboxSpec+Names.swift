@@ -15,7 +15,7 @@ extension SandboxSpec {
       fe00::2\tip6-allrouters
 
       """
-    return fixed + addresses.map { Self.line($0, ownNames) }.joined() + aliasLines
+    return fixed + addresses.map { Self.line($0, hostNames) }.joined() + aliasLines
   }
 
   /// Writes /etc/hosts for a pod on the host's network.
@@ -27,21 +27,23 @@ extension SandboxSpec {
   public func resolver(
     host: ResolverConfiguration, settings: NetworkSettings
   ) -> ResolverConfiguration {
-    var base = dnsPolicy == .ownOnly ? ResolverConfiguration() : host
-    if asksClusterFirst, !settings.clusterDNS.isEmpty {
+    var base = dnsPolicy == .configOnly ? ResolverConfiguration() : host
+    if usesClusterDNS, !settings.clusterDNS.isEmpty {
       let domain = settings.clusterDomain
-      let own = domain.isEmpty ? [] : ["\(pod.namespace).svc.\(domain)", "svc.\(domain)", domain]
+      let clusterSearches =
+        domain.isEmpty ? [] : ["\(pod.namespace).svc.\(domain)", "svc.\(domain)", domain]
       base = ResolverConfiguration(
-        servers: settings.clusterDNS, searches: own + host.searches, options: ["ndots:5"])
+        servers: settings.clusterDNS, searches: clusterSearches + host.searches,
+        options: ["ndots:5"])
     }
     return base.merging(dns)
   }
 
-  private var asksClusterFirst: Bool {
+  private var usesClusterDNS: Bool {
     switch dnsPolicy {
     case .clusterFirst: !usesHostNetwork
     case .clusterFirstWithHostNetwork: true
-    case .host, .ownOnly: false
+    case .host, .configOnly: false
     }
   }
 

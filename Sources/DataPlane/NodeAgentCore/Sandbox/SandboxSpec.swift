@@ -15,7 +15,7 @@ public struct SandboxSpec: Hashable, Sendable {
   public var bandwidth = PodBandwidth()
   public var privateAddresses: [PrivateAddress] = []
   /// The pod's own names in /etc/hosts, the fully qualified one first.
-  var ownNames: [String] = []
+  var hostNames: [String] = []
   var aliases: [HostAlias]
   var dnsPolicy: DNSPolicy
   var dns: ResolverConfiguration
@@ -30,7 +30,7 @@ public struct SandboxSpec: Hashable, Sendable {
     case clusterFirst = "ClusterFirst"
     case clusterFirstWithHostNetwork = "ClusterFirstWithHostNet"
     case host = "Default"
-    case ownOnly = "None"
+    case configOnly = "None"
   }
 
   private static let labelLengthMax = 63
@@ -47,13 +47,13 @@ public struct SandboxSpec: Hashable, Sendable {
       spec["hostPID"].value == true
       ? .host : spec["shareProcessNamespace"].value == true ? .shared : .separate
     guard usesHostUsers || !(usesHostNetwork || usesHostIPC || processes == .host) else {
-      throw .notHonoured(fields: [spec.path + ".hostUsers"])
+      throw .unsupported(fields: [spec.path + ".hostUsers"])
     }
     aliases = try spec["hostAliases"].list().map { alias throws(PodError) in
       HostAlias(address: try alias["ip"].requiredText(), names: try alias["hostnames"].texts())
     }
     guard let policy = DNSPolicy(rawValue: try spec["dnsPolicy"].text() ?? "ClusterFirst") else {
-      throw .notHonoured(fields: [spec.path + ".dnsPolicy"])
+      throw .unsupported(fields: [spec.path + ".dnsPolicy"])
     }
     dnsPolicy = policy
     dns = try ResolverConfiguration(
@@ -66,20 +66,20 @@ public struct SandboxSpec: Hashable, Sendable {
   }
 
   /// The sysctls to write, in order: the pod's own come last and so override the defaults.
-  public var sysctlsInForce: [Sysctl] { (usesHostNetwork ? [] : Sysctl.defaults) + sysctls }
+  public var effectiveSysctls: [Sysctl] { (usesHostNetwork ? [] : Sysctl.defaults) + sysctls }
 
   private mutating func readNames(_ spec: PodReader, clusterDomain: String) throws(PodError) {
     if let override = try spec["hostnameOverride"].text(), !override.isEmpty {
-      (hostname, ownNames) = (override, [override])
+      (hostname, hostNames) = (override, [override])
       return
     }
-    let stated = try spec["hostname"].text() ?? ""
-    hostname = String((stated.isEmpty ? pod.name : stated).prefix(Self.labelLengthMax))
+    let specified = try spec["hostname"].text() ?? ""
+    hostname = String((specified.isEmpty ? pod.name : specified).prefix(Self.labelLengthMax))
     while hostname.last == "-" || hostname.last == "." { hostname.removeLast() }
-    ownNames = [hostname]
+    hostNames = [hostname]
     guard let subdomain = try spec["subdomain"].text(), !subdomain.isEmpty else { return }
     let qualified = "\(hostname).\(subdomain).\(pod.namespace).svc.\(clusterDomain)"
-    ownNames = [qualified, hostname]
+    hostNames = [qualified, hostname]
     guard spec["setHostnameAsFQDN"].value == true else { return }
     guard qualified.utf8.count <= Self.hostnameBytesMax else {
       throw spec["setHostnameAsFQDN"].expected(

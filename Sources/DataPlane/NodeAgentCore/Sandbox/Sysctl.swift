@@ -40,13 +40,13 @@ public struct Sysctl: Hashable, Sendable {
   /// writer sees them, and a pod with a user namespace sees others.
   public func hostValue(users: Sandbox.UserNamespace?) -> String {
     guard name == Self.pingGroups, let users else { return value }
-    return value.split(whereSeparator: \.isWhitespace).map { word in
-      UInt32(word).map { String(users.firstHostID + min($0, users.count - 1)) } ?? String(word)
+    return value.split(whereSeparator: \.isWhitespace).map { field in
+      UInt32(field).map { String(users.firstHostID + min($0, users.count - 1)) } ?? String(field)
     }.joined(separator: " ")
   }
 
   /// Says why the pod may not have the setting; nil if it may.
-  func objection(in spec: SandboxSpec, allowing patterns: [String]) -> String? {
+  func violation(in spec: SandboxSpec, allowing patterns: [String]) -> String? {
     let isAllowed = patterns.map(Self.dotted).contains { pattern in
       pattern.hasSuffix("*") ? name.hasPrefix(pattern.dropLast()) : name == pattern
     }

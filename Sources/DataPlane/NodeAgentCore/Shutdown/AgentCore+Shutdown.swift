@@ -9,50 +9,50 @@ import Base
 /// is suspended only in memory, so its containers start again when the request is gone.
 extension AgentCore {
   struct ShutdownState {
-    let announcement: NodeShutdown
+    let request: NodeShutdown
     /// Critical pods wait for the others until this time; nil once they wait no more.
     var criticalDue: Instant?
     var progress: NodeShutdown.Progress?
   }
 
   /// Applies the active shutdown request. Terminating pods still stop if it is canceled.
-  mutating func announce(_ announcement: NodeShutdown?, _ turn: inout Turn) {
-    guard announcement != shutdown?.announcement else { return }
-    shutdown = announcement.map {
-      ShutdownState(announcement: $0, criticalDue: turn.now + $0.ordinaryTimeMax)
+  mutating func handleShutdownRequest(_ request: NodeShutdown?, _ context: inout StepContext) {
+    guard request != shutdown?.request else { return }
+    shutdown = request.map {
+      ShutdownState(request: $0, criticalDue: context.now + $0.regularPodsTimeMax)
     }
-    turn.note(shutdown == nil ? "node shutdown canceled" : "shutting down", isWarning: false)
-    reportNode(&turn)
+    context.log(shutdown == nil ? "node shutdown canceled" : "shutting down", isWarning: false)
+    reportNode(&context)
     for uid in podUIDs where pods[uid]?.suspension != nil {
-      pods[uid]?.suspend(nil, now: turn.now)
-      plan(uid, &turn)
+      pods[uid]?.suspend(nil, now: context.now)
+      plan(uid, &context)
     }
   }
 
-  mutating func advanceShutdown(_ turn: inout Turn) {
+  mutating func advanceShutdown(_ context: inout StepContext) {
     guard var state = shutdown else { return }
     if let due = state.criticalDue,
-      due <= turn.now || pods.values.allSatisfy({ $0.rank.isCritical || hasStopped($0) })
+      due <= context.now || pods.values.allSatisfy({ $0.evictionRank.isCritical || hasStopped($0) })
     {
       state.criticalDue = nil
     }
     for uid in podUIDs {
-      guard let pod = pods[uid], pod.desired != nil, !pod.hasLeft, !isExempt(pod),
-        !pod.rank.isCritical || state.criticalDue == nil
+      guard let pod = pods[uid], pod.storedSpec != nil, !pod.isTerminated, !isExempt(pod),
+        !pod.evictionRank.isCritical || state.criticalDue == nil
       else { continue }
-      let failure = state.announcement.failure(isCritical: pod.rank.isCritical)
-      if state.announcement.keepsPods, pod.canRestart {
+      let failure = state.request.failure(isCritical: pod.evictionRank.isCritical)
+      if state.request.preservesPods, pod.canRestart {
         guard pod.suspension == nil else { continue }
-        pods[uid]?.suspend(failure.disruption, now: turn.now)
+        pods[uid]?.suspend(failure.disruption, now: context.now)
       } else {
         guard failure.disruption?.isStricter(than: pod.disruption) == true else { continue }
-        pods[uid]?.evict(failure, now: turn.now)
+        pods[uid]?.evict(failure, now: context.now)
       }
-      plan(uid, &turn)
+      plan(uid, &context)
     }
     let progress = shutdownProgress
     if progress != state.progress {
-      turn.effects.append(.markShutdown(state.announcement, progress))
+      context.effects.append(.shutdownProgress(state.request, progress))
     }
     state.progress = progress
     shutdown = state
@@ -60,16 +60,16 @@ extension AgentCore {
 
   private var shutdownProgress: NodeShutdown.Progress {
     guard pods.values.allSatisfy(hasStopped) else { return .stopping }
-    return session.canWrite && reports.isSettled ? .reported : .stopped
+    return session.canWrite && reports.isSynced ? .reported : .stopped
   }
 
   /// Static pods may be the control plane, which `keelson down` stops last.
   private func isExempt(_ pod: AgentPod) -> Bool {
-    shutdown?.announcement.keepsPods == true && StaticPod.isStatic(pod.uid)
+    shutdown?.request.preservesPods == true && StaticPod.isStatic(pod.uid)
   }
 
   private func hasStopped(_ pod: AgentPod) -> Bool {
-    guard shutdown?.announcement.keepsPods == true else { return pod.hasLeft }
-    return isExempt(pod) || pod.runsNothing && (pod.suspension != nil || !pod.isToRun)
+    guard shutdown?.request.preservesPods == true else { return pod.isTerminated }
+    return isExempt(pod) || pod.hasNoRunningContainers && (pod.suspension != nil || !pod.shouldRun)
   }
 }

@@ -12,7 +12,7 @@ public struct NodeShutdown: Hashable, Sendable {
   public let criticalGraceSeconds: Int
   /// Whether the pods' containers start again after the shutdown, as for `keelson down`. Otherwise
   /// the pods fail, as with the kubelet.
-  public var keepsPods = false
+  public var preservesPods = false
   /// Whether the pods first leave their Services. That is useless if no other node keeps running.
   public var drains = true
 
@@ -24,7 +24,7 @@ public struct NodeShutdown: Hashable, Sendable {
   }
 
   /// The time for SIGKILL to work and for a pod to be torn down.
-  private static let clearingSeconds = 10
+  private static let teardownSeconds = 10
 
   public init(id: String, boot: String, graceSeconds: Int, criticalGraceSeconds: Int) {
     self.id = id
@@ -34,38 +34,38 @@ public struct NodeShutdown: Hashable, Sendable {
   }
 
   /// After this time critical pods wait no longer for the ordinary ones.
-  var ordinaryTimeMax: Duration { Self.timeMax(graceSeconds: graceSeconds) }
+  var regularPodsTimeMax: Duration { Self.timeMax(graceSeconds: graceSeconds) }
 
   /// All pods should have ended within this time.
   public var timeMax: Duration {
-    ordinaryTimeMax + Self.timeMax(graceSeconds: criticalGraceSeconds)
+    regularPodsTimeMax + Self.timeMax(graceSeconds: criticalGraceSeconds)
   }
 
   private static func timeMax(graceSeconds: Int) -> Duration {
-    .seconds(DisruptionTerms.drainSecondsMax + graceSeconds + clearingSeconds)
+    .seconds(DisruptionSettings.drainSecondsMax + graceSeconds + teardownSeconds)
   }
 
   // MARK: - The kubelet's words
 
-  static let refusal = PodFailure(
+  static let rejection = PodFailure(
     reason: "NodeShutdown", message: "Pod was rejected as the node is shutting down.")
 
   func failure(isCritical: Bool) -> PodFailure {
     let grace = isCritical ? criticalGraceSeconds : graceSeconds
     return PodFailure(
       reason: "Terminated", message: "Pod was terminated in response to imminent node shutdown.",
-      disruption: DisruptionTerms(graceSecondsMax: grace, drains: drains))
+      disruption: DisruptionSettings(graceSecondsMax: grace, drains: drains))
   }
 
   // MARK: - In the node's folder
 
   private static let format = "keelson.node-shutdown/1"
   /// An agent that cannot keep the pods must ignore the request instead of failing them.
-  private static let keepingFormat = "keelson.node-stop/1"
+  private static let preservingFormat = "keelson.node-stop/1"
 
   public var encoded: Bytes {
     let value: JSONValue = [
-      "format": .string(keepsPods ? Self.keepingFormat : Self.format), "id": .string(id),
+      "format": .string(preservesPods ? Self.preservingFormat : Self.format), "id": .string(id),
       "boot": .string(boot), "drains": .bool(drains),
       "graceSeconds": .number(JSONNumber(Int64(graceSeconds))),
       "criticalGraceSeconds": .number(JSONNumber(Int64(criticalGraceSeconds))),
@@ -75,12 +75,13 @@ public struct NodeShutdown: Hashable, Sendable {
 
   public init(decoding bytes: Bytes) throws(PodFileError) {
     let json = try? JSONValue(parsing: bytes)
-    let keepsPods = json?["format"]?.string == Self.keepingFormat
-    let file = try FileReader(bytes, format: keepsPods ? Self.keepingFormat : Self.format)
+    let preservesPods = json?["format"]?.string == Self.preservingFormat
+    let file = try StateFileReader(
+      bytes, format: preservesPods ? Self.preservingFormat : Self.format)
     self.init(
       id: try file["id"].string(), boot: try file["boot"].string(),
       graceSeconds: try file["graceSeconds"].graceSeconds(),
       criticalGraceSeconds: try file["criticalGraceSeconds"].graceSeconds())
-    (self.keepsPods, drains) = (keepsPods, json?["drains"] != false)
+    (self.preservesPods, drains) = (preservesPods, json?["drains"] != false)
   }
 }

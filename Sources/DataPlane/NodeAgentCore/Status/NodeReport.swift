@@ -10,7 +10,7 @@ public struct NodeReport: Hashable, Sendable {
   public var address: String
   /// The second address of a node of a dual-stack cluster.
   public var ipv6Address: IPAddress?
-  public var facts: HostFacts
+  public var hostInfo: HostInfo
   /// The amounts that pods can request; nil for the whole capacity.
   public var allocatable: Allocatable?
   public var podsMax = NodeReport.podsMaxDefault
@@ -78,25 +78,25 @@ public struct NodeReport: Hashable, Sendable {
     /// The runtime of pods that choose none: `containers`, `process` or `hollow`.
     public var runtime: String
     public var cgroupMode: String
-    public var keptLimits: [String]
+    public var enforcedLimits: [String]
     /// Why not all are kept, for people.
-    public var shortcoming = ""
+    public var enforcementError = ""
     /// Why the node cannot run containers; nil where it can.
-    public var containersLack: String?
+    public var containerSupportError: String?
 
-    var unkeptLimits: [String] { ["cpu", "memory"].filter { !keptLimits.contains($0) } }
+    var unenforcedLimits: [String] { ["cpu", "memory"].filter { !enforcedLimits.contains($0) } }
 
-    public init(runtime: String, cgroupMode: String, keptLimits: [String]) {
+    public init(runtime: String, cgroupMode: String, enforcedLimits: [String]) {
       self.runtime = runtime
       self.cgroupMode = cgroupMode
-      self.keptLimits = keptLimits
+      self.enforcedLimits = enforcedLimits
     }
   }
 
-  public init(node: String, address: String, facts: HostFacts, isolation: Isolation) {
+  public init(node: String, address: String, hostInfo: HostInfo, isolation: Isolation) {
     self.node = node
     self.address = address
-    self.facts = facts
+    self.hostInfo = hostInfo
     self.isolation = isolation
   }
 
@@ -111,14 +111,14 @@ public struct NodeReport: Hashable, Sendable {
   /// The members `capacity` and `allocatable` of the status.
   private var resources: [JSONObject.Member] {
     var amounts = JSONObject([
-      .init(name: "cpu", value: .string("\(facts.processors)")),
-      .init(name: "memory", value: .string("\(facts.memoryKibibytes)Ki")),
+      .init(name: "cpu", value: .string("\(hostInfo.processors)")),
+      .init(name: "memory", value: .string("\(hostInfo.memoryKibibytes)Ki")),
       .init(name: "pods", value: .string("\(podsMax)")),
     ])
-    if facts.storageKibibytes > 0 {
-      amounts["ephemeral-storage"] = .string("\(facts.storageKibibytes)Ki")
+    if hostInfo.storageKibibytes > 0 {
+      amounts["ephemeral-storage"] = .string("\(hostInfo.storageKibibytes)Ki")
     }
-    for (size, count) in facts.hugePages.sorted(by: <) {
+    for (size, count) in hostInfo.hugePages.sorted(by: <) {
       let total = Quantity(size * count, format: .binarySI)
       amounts[HugePages.resource(pageBytes: size)] = .string(total.description)
     }
@@ -132,7 +132,7 @@ public struct NodeReport: Hashable, Sendable {
       let cpu = allocatable.cpuMillicores
       amounts["cpu"] = .string(cpu.isMultiple(of: 1000) ? "\(cpu / 1000)" : "\(cpu)m")
       amounts["memory"] = .string("\(allocatable.memoryKibibytes)Ki")
-      if facts.storageKibibytes > 0 {
+      if hostInfo.storageKibibytes > 0 {
         amounts["ephemeral-storage"] = .string("\(allocatable.storageKibibytes)Ki")
       }
     }
@@ -147,7 +147,7 @@ public struct NodeReport: Hashable, Sendable {
     guard let bytes = reservableBytes else { return nil }
     // Only four binary digits are kept, so that the report rarely changes.
     let shift = max(0, 60 - bytes.leadingZeroBitCount)
-    return .present([
+    return .compactObject([
       "reservable": .string(Quantity((bytes >> shift) << shift, format: .binarySI).description),
       "csiDrivers": csiDrivers.map { .array($0.map(\.json)) },
     ])
@@ -160,9 +160,10 @@ public struct NodeReport: Hashable, Sendable {
     if let port {
       status["daemonEndpoints"] = ["kubeletEndpoint": ["Port": .number(JSONNumber(Int64(port)))]]
     }
-    status["nodeInfo"] = facts.json
+    status["nodeInfo"] = hostInfo.json
     if let runtimeHandlers {
-      let names = isolation.containersLack == nil ? runtimeHandlers.programs.keys.sorted() : []
+      let names =
+        isolation.containerSupportError == nil ? runtimeHandlers.programs.keys.sorted() : []
       status["runtimeHandlers"] = .array(names.map { ["name": .string($0)] })
     }
     let hasContainers = isolation.runtime == RuntimeClass.containers.rawValue
@@ -176,16 +177,16 @@ public struct NodeReport: Hashable, Sendable {
           ]
         })
     }
-    return .present([
+    return .compactObject([
       "apiVersion": "v1", "kind": "Node",
       "hasNoExternalIP": registration.externalAddresses == [] ? true : nil,
-      "metadata": .present(["name": .string(node), "labels": registration.labelsJSON]),
+      "metadata": .compactObject(["name": .string(node), "labels": registration.labelsJSON]),
       "spec": spec, "status": .object(status), "registered": .bool(isRegistered),
       ServiceLinks.capability: true, "storage": storage,
       "isolation": [
         "runtime": .string(isolation.runtime), "cgroups": .string(isolation.cgroupMode),
-        "keptLimits": .array(isolation.keptLimits.map { .string($0) }),
-        "notKeptLimits": .array(isolation.unkeptLimits.map { .string($0) }),
+        "keptLimits": .array(isolation.enforcedLimits.map { .string($0) }),
+        "notKeptLimits": .array(isolation.unenforcedLimits.map { .string($0) }),
         "networkPolicies": .bool(enforcesPolicies),
         "shared": .array(hasContainers ? [] : Self.sharedByProcesses.map { .string($0) }),
       ],
@@ -194,16 +195,16 @@ public struct NodeReport: Hashable, Sendable {
 
   private var spec: JSONValue {
     let ranges = podRanges.map { JSONValue.string($0.description) }
-    return .present([
+    return .compactObject([
       "podCIDR": ranges.first, "podCIDRs": ranges.first.map { _ in .array(ranges) },
       "taints": registration.taintsJSON,
     ])
   }
 
   private var addresses: [JSONValue] {
-    let name: JSONValue = ["type": "Hostname", "address": .string(facts.hostName)]
-    let own = [address, ipv6Address?.description].compactMap(\.self)
-    return [name] + own.map { ["type": "InternalIP", "address": .string($0)] }
+    let name: JSONValue = ["type": "Hostname", "address": .string(hostInfo.hostName)]
+    let internalAddresses = [address, ipv6Address?.description].compactMap(\.self)
+    return [name] + internalAddresses.map { ["type": "InternalIP", "address": .string($0)] }
       + (registration.externalAddresses ?? []).map {
         ["type": "ExternalIP", "address": .string("\($0)")]
       }
@@ -211,16 +212,16 @@ public struct NodeReport: Hashable, Sendable {
 
   /// The conditions' states, by type.
   private var states: [(type: String, isTrue: Bool)] {
-    let own = [
-      (Self.limitsUnkept, !isolation.unkeptLimits.isEmpty),
-      (Self.containersUnavailable, isolation.containersLack != nil),
+    let customConditions = [
+      (Self.limitsUnenforcedCondition, !isolation.unenforcedLimits.isEmpty),
+      (Self.containersUnavailableCondition, isolation.containerSupportError != nil),
     ]
-    let shortages = Pressure.allCases.map { ($0.rawValue, pressures.contains($0)) }
+    let pressureConditions = Pressure.allCases.map { ($0.rawValue, pressures.contains($0)) }
     let isReady = !isShuttingDown && networkProblem == nil && diskProblem == nil
-    return [("Ready", isReady)] + shortages + own
+    return [("Ready", isReady)] + pressureConditions + customConditions
   }
 
-  mutating func noteTransitions(at time: WallTime) {
+  mutating func recordTransitions(at time: WallTime) {
     for (type, isTrue) in states where transitions[type]?.isTrue != isTrue {
       transitions[type] = Transition(isTrue: isTrue, time: time)
     }
@@ -228,18 +229,18 @@ public struct NodeReport: Hashable, Sendable {
 
   /// A condition of our own, so that `kubectl describe node` tells of limits that containers have
   /// in name only.
-  public static let limitsUnkept = "LimitsUnkept"
+  public static let limitsUnenforcedCondition = "LimitsUnkept"
 
   /// Another one of our own, which says why the node cannot run containers.
-  public static let containersUnavailable = "ContainersUnavailable"
+  public static let containersUnavailableCondition = "ContainersUnavailable"
   /// The message of the `Ready` condition during a shutdown, as in the kubelet.
   public static let shutdownMessage = "node is shutting down"
 
-  private var limitsWords: (reason: String, message: String) {
-    let unkept = isolation.unkeptLimits.joined(separator: " and ")
-    if unkept.isEmpty { return ("LimitsKept", "cpu and memory limits are enforced") }
-    let cause = isolation.shortcoming.isEmpty ? "" : ": " + isolation.shortcoming
-    return ("ControllersMissing", "\(unkept) limits are not enforced" + cause)
+  private var limitsCondition: (reason: String, message: String) {
+    let unenforced = isolation.unenforcedLimits.joined(separator: " and ")
+    if unenforced.isEmpty { return ("LimitsKept", "cpu and memory limits are enforced") }
+    let cause = isolation.enforcementError.isEmpty ? "" : ": " + isolation.enforcementError
+    return ("ControllersMissing", "\(unenforced) limits are not enforced" + cause)
   }
 
   private var conditions: [JSONValue] {
@@ -259,12 +260,13 @@ public struct NodeReport: Hashable, Sendable {
         object["message"] = .string(
           "container runtime network not ready: NetworkReady=false reason:NetworkPluginNotReady "
             + "message:\(networkProblem)")
-      } else if type == Self.limitsUnkept {
-        object["reason"] = .string(limitsWords.reason)
-        object["message"] = .string(limitsWords.message)
-      } else if type == Self.containersUnavailable {
+      } else if type == Self.limitsUnenforcedCondition {
+        object["reason"] = .string(limitsCondition.reason)
+        object["message"] = .string(limitsCondition.message)
+      } else if type == Self.containersUnavailableCondition {
         object["reason"] = isTrue ? "RuntimeUnusable" : "RuntimeReady"
-        object["message"] = .string(isolation.containersLack ?? "the node can run containers")
+        object["message"] = .string(
+          isolation.containerSupportError ?? "the node can run containers")
       }
       return .object(object)
     }
@@ -272,7 +274,7 @@ public struct NodeReport: Hashable, Sendable {
 }
 
 /// What a host is.
-public struct HostFacts: Hashable, Sendable {
+public struct HostInfo: Hashable, Sendable {
   public var hostName: String
   public var processors: Int
   public var memoryKibibytes: Int64

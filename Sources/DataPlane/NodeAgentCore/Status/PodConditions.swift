@@ -9,7 +9,7 @@ struct PodConditions {
   let containers: [PodStatus.ContainerStatus]
   let view: PodPlanner.View
 
-  private var startTime: WallTime? { view.record?.firstStart }
+  private var startTime: WallTime? { view.observedState?.firstStart }
 
   var all: [PodStatus.Condition] {
     // A pod that its node is about to end leaves its Services by not being ready.
@@ -34,34 +34,34 @@ struct PodConditions {
         "containers with incomplete status: [\(uninitialized.joined(separator: " "))]"
     }
     // Processes of the host have no sandbox: for them it lasts from the first one to the last.
-    let hasSandbox = startTime != nil || view.orders?.sandbox != nil
-    let hasEnded = phase == .succeeded || phase == .failed
-    let open = PodStatus.Condition(
-      type: "PodReadyToStartContainers", isTrue: hasSandbox && !hasEnded, reason: "",
-      since: hasEnded ? since : startTime)
-    return [open, initialized]
+    let hasSandbox = startTime != nil || view.desiredState?.sandbox != nil
+    let isTerminal = phase == .succeeded || phase == .failed
+    let readyToStart = PodStatus.Condition(
+      type: "PodReadyToStartContainers", isTrue: hasSandbox && !isTerminal, reason: "",
+      since: isTerminal ? since : startTime)
+    return [readyToStart, initialized]
       + ["Ready", "ContainersReady"].map {
         PodStatus.Condition(
           type: $0, isTrue: isReady, reason: reason, message: message, since: since)
-      } + resizing + (disruption.map { [$0] } ?? [])
+      } + resizeConditions + (disruption.map { [$0] } ?? [])
   }
 
   private var disruption: PodStatus.Condition? {
-    guard let failure = view.orders?.failure, failure.disruption != nil else { return nil }
+    guard let failure = view.desiredState?.failure, failure.disruption != nil else { return nil }
     return PodStatus.Condition(
       type: "DisruptionTarget", isTrue: true, reason: "TerminationByKubelet",
       message: failure.message)
   }
 
   /// These stand only while a resize waits or fails.
-  private var resizing: [PodStatus.Condition] {
-    let failure = view.record?.containers.lazy.compactMap(\.resizeFailure).first
-    let obstacles = [
-      ("PodResizePending", view.resizeRefusal),
+  private var resizeConditions: [PodStatus.Condition] {
+    let failure = view.observedState?.containers.lazy.compactMap(\.resizeFailure).first
+    let reasons = [
+      ("PodResizePending", view.resizeRejection),
       ("PodResizeInProgress", failure.map { WaitingReason(reason: "Error", message: $0) }),
     ]
-    return obstacles.compactMap { type, obstacle in
-      obstacle.map {
+    return reasons.compactMap { type, reason in
+      reason.map {
         PodStatus.Condition(type: type, isTrue: true, reason: $0.reason, message: $0.message)
       }
     }
@@ -73,7 +73,7 @@ struct PodConditions {
       case .running(let since): since
       case .waiting: container.lastExit?.finishedAt
       case .terminated(let exit): exit.finishedAt
-      case .neverBegan: nil
+      case .neverStarted: nil
       }
     }.max()
   }

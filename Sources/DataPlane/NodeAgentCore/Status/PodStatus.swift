@@ -54,7 +54,7 @@ public struct PodStatus: Equatable, Sendable {
     public var isRunning: Bool {
       switch state {
       case .running: true
-      case .waiting, .terminated, .neverBegan: false
+      case .waiting, .terminated, .neverStarted: false
       }
     }
   }
@@ -64,18 +64,18 @@ public struct PodStatus: Equatable, Sendable {
     case running(since: WallTime)
     case terminated(ContainerExit)
     /// The pod ended before the container had begun.
-    case neverBegan
+    case neverStarted
   }
 
   public var isReady: Bool { conditions.contains { $0.type == "Ready" && $0.isTrue } }
 
   /// Containers are on their way up and none has ended yet.
-  public var isBeginning: Bool {
+  public var isStarting: Bool {
     guard phase == .pending else { return false }
     return (initContainers + containers).allSatisfy { container in
       switch container.state {
       case .waiting, .running: container.lastExit == nil
-      case .terminated, .neverBegan: false
+      case .terminated, .neverStarted: false
       }
     }
   }
@@ -83,23 +83,24 @@ public struct PodStatus: Equatable, Sendable {
   /// The status that follows from what is wanted and what was recorded. Times come from the record,
   /// so that the same view always reads the same.
   public init(_ view: PodPlanner.View, backoff: RestartBackoff) {
-    switch view.desire {
+    switch view.intent {
     case .run(let pod), .stop(let pod):
-      if let failure = view.orders?.failure, view.orders?.containers.isEmpty == true,
+      if let failure = view.desiredState?.failure, view.desiredState?.containers.isEmpty == true,
         failure != .deadlineExceeded, failure.disruption == nil
       {
-        self.init(refusedBy: failure)
+        self.init(rejectedWith: failure)
       } else {
         self.init(pod, view: view, backoff: backoff)
       }
-    case .gone:
+    case .remove:
       self.init(phase: .pending, reason: "", message: "", view: view)
     case .invalid(let error, let isDeleted):
       // It waits, as under the kubelet: one that failed would be replaced by its controller at
       // once, by another that fails, without end.
-      let obstacle = WaitingReason(error, of: view.runtime)
+      let waitingReason = WaitingReason(error, of: view.runtime)
       self.init(
-        phase: isDeleted ? .failed : .pending, reason: obstacle.reason, message: obstacle.message,
+        phase: isDeleted ? .failed : .pending, reason: waitingReason.reason,
+        message: waitingReason.message,
         view: view)
     }
   }
@@ -110,13 +111,13 @@ public struct PodStatus: Equatable, Sendable {
     self.reason = reason
     self.message = message
     conditions = []
-    let reading = ContainerReading(view: view, waiting: .waiting(reason: "", message: ""))
-    containers = (view.orders?.containers ?? []).map { reading.status(of: $0.spec.name) }
-    startTime = view.record?.firstStart
+    let builder = ContainerStatusBuilder(view: view, waiting: .waiting(reason: "", message: ""))
+    containers = (view.desiredState?.containers ?? []).map { builder.status(of: $0.spec.name) }
+    startTime = view.observedState?.firstStart
   }
 
   /// A pod that the node did not take, in the kubelet's words (rejectPod).
-  private init(refusedBy failure: PodFailure) {
+  private init(rejectedWith failure: PodFailure) {
     phase = .failed
     reason = failure.reason
     message = "Pod was rejected: " + failure.message
@@ -125,55 +126,58 @@ public struct PodStatus: Equatable, Sendable {
   }
 
   private init(_ pod: Pod, view: PodPlanner.View, backoff: RestartBackoff) {
-    let failure = view.orders?.failure
+    let failure = view.desiredState?.failure
     let reason =
-      view.obstacle?.reason
+      view.waitingReason?.reason
       ?? (pod.initContainers.isEmpty ? "ContainerCreating" : "PodInitializing")
-    var reading = ContainerReading(
-      view: view, waiting: .waiting(reason: reason, message: view.obstacle?.message ?? ""))
-    reading.backoff = backoff
-    reading.isEnding = failure != nil
-    if case .stop = view.desire { reading.isEnding = true }
-    let standing = PodStanding(orders: view.orders, record: view.record)
-    reading.isPodOver = standing.isOver(pod)
-    let initial = pod.initContainers.map { reading.status(of: $0.name, in: pod, isInitial: true) }
-    let cannotBegin = standing.cannotBegin(pod)
-    let hasBegun = standing.hasBegun(pod) && !cannotBegin
-    let missing =
-      hasBegun ? [] : initial.filter { !Self.isDone($0, isSidecar: pod.isSidecar($0.name)) }
-    let main = pod.containers.map {
-      reading.status(of: $0.name, in: pod, isInitial: false)
+    var builder = ContainerStatusBuilder(
+      view: view, waiting: .waiting(reason: reason, message: view.waitingReason?.message ?? ""))
+    builder.backoff = backoff
+    builder.isTerminating = failure != nil
+    if case .stop = view.intent { builder.isTerminating = true }
+    let progress = PodProgress(desiredState: view.desiredState, observedState: view.observedState)
+    builder.isPodFinished = progress.isFinished(pod)
+    let initStatuses = pod.initContainers.map {
+      builder.status(of: $0.name, in: pod, isInitContainer: true)
     }
-    let all = initial + main
-    let areOver = all.allSatisfy(\.hasEnded)
+    let cannotStart = progress.hasInitFailed(pod)
+    let hasStarted = progress.isInitialized(pod) && !cannotStart
+    let incomplete =
+      hasStarted
+      ? [] : initStatuses.filter { !Self.isInitialized($0, isSidecar: pod.isSidecar($0.name)) }
+    let main = pod.containers.map {
+      builder.status(of: $0.name, in: pod, isInitContainer: false)
+    }
+    let all = initStatuses + main
+    let allTerminated = all.allSatisfy(\.isTerminated)
     var phase = Self.phase(main)
-    if !missing.isEmpty {
+    if !incomplete.isEmpty {
       // A pod that ran before its node's reboot stays Running while it is initialized again.
-      phase = cannotBegin || areOver ? .failed : phase == .running ? .running : .pending
+      phase = cannotStart || allTerminated ? .failed : phase == .running ? .running : .pending
     }
     // A sidecar that has yet to end keeps the pod.
     if phase == .succeeded || phase == .failed, all.contains(where: \.isRunning) {
       phase = .running
     }
-    if failure != nil, areOver { phase = .failed }
+    if failure != nil, allTerminated { phase = .failed }
     self.phase = phase
-    self.reason = areOver ? failure?.reason ?? "" : ""
-    message = areOver ? failure?.message ?? "" : ""
-    startTime = view.record?.firstStart
-    initContainers = initial
+    self.reason = allTerminated ? failure?.reason ?? "" : ""
+    message = allTerminated ? failure?.message ?? "" : ""
+    startTime = view.observedState?.firstStart
+    initContainers = initStatuses
     containers = main
     ephemeralContainers = pod.ephemeralContainers.map {
-      reading.status(ofEphemeral: $0.name, in: pod)
+      builder.status(ofEphemeral: $0.name, in: pod)
     }
     conditions =
       PodConditions(
-        phase: phase, uninitialized: missing.map(\.name),
-        containers: initial.filter { pod.isSidecar($0.name) } + main, view: view
+        phase: phase, uninitialized: incomplete.map(\.name),
+        containers: initStatuses.filter { pod.isSidecar($0.name) } + main, view: view
       ).all
   }
 
   /// Whether what stands behind an init container may begin.
-  private static func isDone(_ container: ContainerStatus, isSidecar: Bool) -> Bool {
+  private static func isInitialized(_ container: ContainerStatus, isSidecar: Bool) -> Bool {
     if isSidecar { return container.isStarted }
     if case .terminated(let exit) = container.state { return !exit.isFailure }
     return false
@@ -182,7 +186,7 @@ public struct PodStatus: Equatable, Sendable {
   /// core/v1 pod lifecycle, as the kubelet's getPhase decides it: Pending until every container has
   /// begun, Succeeded or Failed once everything has ended for good, Running between.
   private static func phase(_ containers: [ContainerStatus]) -> Phase {
-    var ended = 0
+    var terminated = 0
     var failed = 0
     for container in containers {
       switch container.state {
@@ -191,22 +195,22 @@ public struct PodStatus: Equatable, Sendable {
       case .waiting:
         if container.lastExit == nil { return .pending }
       case .terminated(let exit):
-        ended += 1
+        terminated += 1
         if exit.isFailure { failed += 1 }
-      case .neverBegan:
-        ended += 1
+      case .neverStarted:
+        terminated += 1
         failed += 1
       }
     }
-    guard ended == containers.count else { return .running }
+    guard terminated == containers.count else { return .running }
     return failed == 0 ? .succeeded : .failed
   }
 }
 
 extension PodStatus.ContainerStatus {
-  fileprivate var hasEnded: Bool {
+  fileprivate var isTerminated: Bool {
     switch state {
-    case .terminated, .neverBegan: true
+    case .terminated, .neverStarted: true
     case .running, .waiting: false
     }
   }

@@ -49,8 +49,10 @@ extension PodStatus {
     if !reason.isEmpty { object["reason"] = .string(reason) }
     if !message.isEmpty { object["message"] = .string(message) }
     // The lists that hold the same are the status reconciler's to add.
-    for (one, list, all) in [("hostIP", "hostIPs", hostAddresses), ("podIP", "podIPs", addresses)] {
-      object[one] = all.first.map(JSONValue.string)
+    for (field, list, all) in [
+      ("hostIP", "hostIPs", hostAddresses), ("podIP", "podIPs", addresses),
+    ] {
+      object[field] = all.first.map(JSONValue.string)
       if all.count > 1 { object[list] = .array(all.map { ["ip": .string($0)] }) }
     }
     if let startTime { object["startTime"] = .string(startTime.rfc3339) }
@@ -112,7 +114,7 @@ extension PodStatus.ContainerStatus {
       object["state"] = ["running": ["startedAt": .string(since.rfc3339)]]
     case .terminated(let exit):
       object["state"] = ["terminated": exit.json]
-    case .neverBegan:
+    case .neverStarted:
       // As the kubelet tells of a pod that is deleted before its containers begin.
       object["state"] = [
         "terminated": [

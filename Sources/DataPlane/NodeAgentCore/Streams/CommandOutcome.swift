@@ -7,7 +7,7 @@ enum CommandOutcome {
   case failed(String)
 
   /// Returns a Status from version 4 on. Older clients get a message, or for success nothing.
-  func words(version: Int) -> Bytes? {
+  func encoded(version: Int) -> Bytes? {
     version >= 4 ? Bytes(status.text()) : status["message"]?.string.map { Bytes($0) }
   }
 

@@ -2,7 +2,7 @@ import Base
 public import HTTP
 
 /// An answer in plain words to a request that begins no session.
-public struct StreamRefusal: Error, Equatable, Sendable {
+public struct AgentPortError: Error, Equatable, Sendable {
   public let status: StatusCode
   public let text: String
 
@@ -22,43 +22,44 @@ public enum StreamPurpose: Equatable, Sendable {
   /// A port takes two channels, and the digits of a base64 message's channel are ASCII.
   private static let portsMax = 40
 
-  public static func exec(in container: String, _ query: URLQuery) throws(StreamRefusal) -> Self {
+  public static func exec(in container: String, _ query: URLQuery) throws(AgentPortError) -> Self {
     var request = try request(container, query)
     request.command = query.values(of: "command")
     guard !request.command.isEmpty else {
-      throw StreamRefusal(.badRequest, "you must specify a command")
+      throw AgentPortError(.badRequest, "you must specify a command")
     }
     return .command(request)
   }
 
-  public static func attach(to container: String, _ query: URLQuery) throws(StreamRefusal) -> Self {
+  public static func attach(to container: String, _ query: URLQuery) throws(AgentPortError) -> Self
+  {
     .command(try request(container, query))
   }
 
-  public static func forward(_ query: URLQuery) throws(StreamRefusal) -> Self {
+  public static func forward(_ query: URLQuery) throws(AgentPortError) -> Self {
     var ports: [UInt16] = []
     for text in query.values(of: "port").flatMap({ $0.split(byte: ",") }) {
       guard let port = UInt16(text), port > 0 else {
-        throw StreamRefusal(.badRequest, "unable to parse \"\(text)\" as a port")
+        throw AgentPortError(.badRequest, "unable to parse \"\(text)\" as a port")
       }
       ports.append(port)
     }
     guard ports.count <= portsMax else {
-      throw StreamRefusal(.badRequest, "a request can specify at most \(portsMax) ports")
+      throw AgentPortError(.badRequest, "a request can specify at most \(portsMax) ports")
     }
     return .portForward(ports: ports)
   }
 
   private static func request(
     _ container: String, _ query: URLQuery
-  ) throws(StreamRefusal) -> StreamRequest {
+  ) throws(AgentPortError) -> StreamRequest {
     // A terminal has only one output.
     let isTerminal = query["tty"] == "1"
     let request = StreamRequest(
       container: container, hasInput: query["input"] == "1", hasOutput: query["output"] == "1",
       hasErrors: query["error"] == "1" && !isTerminal, isTerminal: isTerminal)
     guard request.hasInput || request.hasOutput || request.hasErrors else {
-      throw StreamRefusal(.badRequest, "you must specify at least 1 of stdin, stdout, stderr")
+      throw AgentPortError(.badRequest, "you must specify at least 1 of stdin, stdout, stderr")
     }
     return request
   }

@@ -10,12 +10,12 @@ public import HTTP
 /// It queues nothing: the shell slows one side down by not reading from it.
 public struct StreamSession: Sendable {
   /// The fields of the answer with status 101.
-  public let answer: HeaderFields
+  public let responseHeaders: HeaderFields
   /// Whether all has been said. The client then hangs up first: if this side did, a ping of a slow
   /// reader would draw a TCP reset, which destroys the output that is still on its way.
   public private(set) var isFinished = false
-  private var wire: ClientWire
-  private var conversation: any Conversation
+  private var codec: ClientStreamCodec
+  private var handler: any SessionStreamHandler
   private var isClosed = false
 
   public enum Event: Hashable, Sendable {
@@ -32,11 +32,11 @@ public struct StreamSession: Sendable {
     case send(Bytes)
     case link(LinkID, LinkCommand)
     /// Ends the client's connection and all links. It is the last effect.
-    case close(Ending)
+    case close(CloseReason)
   }
 
-  public enum Ending: Hashable, Sendable, CustomStringConvertible {
-    case clientLeft
+  public enum CloseReason: Hashable, Sendable, CustomStringConvertible {
+    case clientDisconnected
     case interrupted
     case badWebSocket(WebSocketError)
     case badSPDY(SPDYError)
@@ -45,7 +45,7 @@ public struct StreamSession: Sendable {
 
     public var description: String {
       switch self {
-      case .clientLeft: "the client disconnected"
+      case .clientDisconnected: "the client disconnected"
       case .interrupted: "the session was interrupted"
       case .badWebSocket(let error): "WebSocket error: \(error)"
       case .badSPDY(let error): "SPDY error: \(error)"
@@ -58,49 +58,50 @@ public struct StreamSession: Sendable {
   /// Agrees on a dialect by the request's fields. WebSocket's handshake needs `sha1`.
   public init(
     _ purpose: StreamPurpose, fields: HeaderFields, sha1: (Bytes) -> Bytes
-  ) throws(StreamRefusal) {
-    let (dialect, answer) = try Dialect.negotiate(fields, for: purpose, sha1: sha1)
-    self.answer = answer
-    wire = ClientWire(dialect)
+  ) throws(AgentPortError) {
+    let (streamProtocol, responseHeaders) = try ChannelProtocol.negotiate(
+      fields, for: purpose, sha1: sha1)
+    self.responseHeaders = responseHeaders
+    codec = ClientStreamCodec(streamProtocol)
     switch purpose {
-    case .command(let request): conversation = CommandConversation(request, dialect)
-    case .portForward where dialect.carrier.opensStreams:
-      conversation = ForwardConversation(fixedPorts: [])
+    case .command(let request): handler = CommandStreamHandler(request, streamProtocol)
+    case .portForward where streamProtocol.transport.opensStreams:
+      handler = PortForwardStreamHandler(fixedPorts: [])
     case .portForward(let ports):
       guard !ports.isEmpty else {
-        throw StreamRefusal(.badRequest, "query parameter \"ports\" is required")
+        throw AgentPortError(.badRequest, "query parameter \"ports\" is required")
       }
-      conversation = ForwardConversation(fixedPorts: ports)
+      handler = PortForwardStreamHandler(fixedPorts: ports)
     }
   }
 
   public mutating func step(_ event: Event, into effects: inout [Effect]) {
     guard !isClosed else { return }
-    var moves: [Move] = []
-    var ending: Ending?
+    var actions: [StreamAction] = []
+    var closeReason: CloseReason?
     switch event {
-    case .switched: conversation.begin(into: &moves)
+    case .switched: handler.start(into: &actions)
     case .received(let bytes):
-      let reading = wire.read(bytes)
-      ending = reading.ending
-      effects += reading.replies.map(Effect.send)
-      for heard in reading.events { conversation.hear(heard, into: &moves) }
-    case .link(let link, let heard): conversation.hear(heard, on: link, into: &moves)
+      let result = codec.read(bytes)
+      closeReason = result.closeReason
+      effects += result.replies.map(Effect.send)
+      for streamEvent in result.events { handler.handle(streamEvent, into: &actions) }
+    case .link(let link, let streamEvent): handler.handle(streamEvent, on: link, into: &actions)
     case .interrupted(let reason):
-      conversation.interrupt(because: reason, into: &moves)
-      ending = .interrupted
+      handler.interrupt(because: reason, into: &actions)
+      closeReason = .interrupted
     }
-    for move in moves {
-      switch move {
+    for action in actions {
+      switch action {
       case .client(let command):
         if case .finish = command { isFinished = true }
-        effects += wire.write(command).map(Effect.send)
+        effects += codec.write(command).map(Effect.send)
       case .link(let link, let command): effects.append(.link(link, command))
       }
     }
-    if let ending {
+    if let closeReason {
       isClosed = true
-      effects.append(.close(ending))
+      effects.append(.close(closeReason))
     }
   }
 }

@@ -55,7 +55,7 @@ public enum SupervisorFrame: Equatable, Sendable {
 
   public var encoded: Bytes {
     let (kind, payload) = parts
-    var frame = ByteBuffer(capacity: SupervisorFrameReader.headBytes + payload.count)
+    var frame = ByteBuffer(capacity: SupervisorFrameReader.headerBytes + payload.count)
     frame.write(kind.rawValue)
     frame.write(bigEndian: UInt32(clamping: payload.count))
     frame.write(payload)
@@ -69,7 +69,9 @@ public enum SupervisorFrame: Equatable, Sendable {
       for flag in [request.hasInput, request.hasOutput, request.hasErrors, request.isTerminal] {
         payload.write(UInt8(flag ? 1 : 0))
       }
-      for word in [request.container] + request.command { payload.write(prefixed: Bytes(word)) }
+      for argument in [request.container] + request.command {
+        payload.write(prefixed: Bytes(argument))
+      }
       return (.open, payload.take())
     case .input(let bytes): return (.input, bytes)
     case .inputEnd: return (.inputEnd, Bytes())
@@ -116,7 +118,7 @@ public enum SupervisorFrame: Equatable, Sendable {
 public struct SupervisorFrameReader: Sendable {
   private var pending = ByteBuffer()
 
-  fileprivate static let headBytes = 5
+  fileprivate static let headerBytes = 5
 
   /// After a failure the stream cannot be read further.
   public enum Failure: Error, Equatable, Sendable, CustomStringConvertible {
@@ -140,14 +142,14 @@ public struct SupervisorFrameReader: Sendable {
     pending.write(bytes)
     var rest = pending.bytes
     var frames: [SupervisorFrame] = []
-    while rest.count >= Self.headBytes {
+    while rest.count >= Self.headerBytes {
       guard let kind = SupervisorFrame.Kind(rawValue: rest[0]) else { throw .unknownKind(rest[0]) }
-      let length = (1..<Self.headBytes).reduce(0) { $0 << 8 | Int(rest[$1]) }
+      let length = (1..<Self.headerBytes).reduce(0) { $0 << 8 | Int(rest[$1]) }
       guard length <= SupervisorFrame.payloadBytesMax else { throw .tooLong(bytes: length) }
-      let end = Self.headBytes + length
+      let end = Self.headerBytes + length
       guard end <= rest.count else { break }
       do {
-        frames.append(try SupervisorFrame(kind, payload: rest[Self.headBytes..<end]))
+        frames.append(try SupervisorFrame(kind, payload: rest[Self.headerBytes..<end]))
       } catch {
         throw .tooShort(kind: kind.rawValue)
       }

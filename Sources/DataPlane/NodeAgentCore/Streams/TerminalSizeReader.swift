@@ -5,12 +5,12 @@ import JSON
 struct TerminalSizeReader: Sendable {
   private var unfinished: [UInt8] = []
 
-  private static let keptBytesMax = 256
+  private static let bufferBytesMax = 256
   private static let objectEnd = UInt8(ascii: "}")
 
   /// Returns the last size that these bytes complete, unless it cannot be read.
   mutating func latest(with bytes: Bytes) -> (columns: UInt16, rows: UInt16)? {
-    var objects = (unfinished + bytes.array).suffix(Self.keptBytesMax)
+    var objects = (unfinished + bytes.array).suffix(Self.bufferBytesMax)
       .split(separator: Self.objectEnd, omittingEmptySubsequences: false)
     unfinished = Array(objects.removeLast())
     guard let text = objects.last else { return nil }

@@ -6,7 +6,7 @@ public import Base
 public struct DesiredPodState: Hashable, Sendable {
   /// Counts the orders of this pod upward; the supervisor echoes it in its record.
   public var generation: Int64
-  public var containers: [ContainerOrder]
+  public var containers: [DesiredContainerState]
   /// Nothing more will be ordered soon: the supervisor ends when none of its processes runs.
   public var isReleased: Bool
   /// The node has given the pod up, for ever; of no concern to the supervisor.
@@ -20,20 +20,20 @@ public struct DesiredPodState: Hashable, Sendable {
   /// The resources of all containers together; they may change while these run.
   public var resources = PodResources()
   /// See `Pod.oomOverride`.
-  var oomOverride: PodResources.Quality?
+  var oomOverride: PodResources.QoSClass?
   /// The limit on the pod's processes and threads, applied when a container starts.
   public var pidsMax: Int64?
 
   /// The class that decides the containers' OOM scores.
-  public var oomQuality: PodResources.Quality { oomOverride ?? resources.quality }
+  public var oomQoSClass: PodResources.QoSClass { oomOverride ?? resources.qosClass }
 
-  public init(generation: Int64, containers: [ContainerOrder], isReleased: Bool = false) {
+  public init(generation: Int64, containers: [DesiredContainerState], isReleased: Bool = false) {
     self.generation = generation
     self.containers = containers
     self.isReleased = isReleased
   }
 
-  public subscript(name: String) -> ContainerOrder? {
+  public subscript(name: String) -> DesiredContainerState? {
     containers.first { $0.spec.name == name }
   }
 }
@@ -43,9 +43,9 @@ public struct PodFailure: Hashable, Sendable {
   public var reason: String
   public var message: String
   /// Set where the cause lies with the node, and not with the pod.
-  public var disruption: DisruptionTerms?
+  public var disruption: DisruptionSettings?
 
-  public init(reason: String, message: String, disruption: DisruptionTerms? = nil) {
+  public init(reason: String, message: String, disruption: DisruptionSettings? = nil) {
     self.reason = reason
     self.message = message
     self.disruption = disruption
@@ -58,12 +58,12 @@ public struct PodFailure: Hashable, Sendable {
 }
 
 /// The order for one container.
-public struct ContainerOrder: Hashable, Sendable {
+public struct DesiredContainerState: Hashable, Sendable {
   public var spec: ContainerSpec
   /// 1 for the first start, one more for each later one.
   public var attempt: Int
   /// Restarts in a row without a long enough run between them: the back-off's exponent.
-  public var streak: Int
+  public var consecutiveRestarts: Int
   /// The attempt is to end (or, not yet begun, is not to begin).
   public var stop: Stop?
 
@@ -73,23 +73,23 @@ public struct ContainerOrder: Hashable, Sendable {
     /// The orders that first said so: a record of this generation or later has taken it up.
     public var generation: Int64
     /// A probe failed: the pod's policy says whether it is started again, as after any end.
-    public var isOfFailure: Bool
+    public var isProbeFailure: Bool
 
-    public init(graceMilliseconds: Int64, generation: Int64, isOfFailure: Bool = false) {
+    public init(graceMilliseconds: Int64, generation: Int64, isProbeFailure: Bool = false) {
       self.graceMilliseconds = graceMilliseconds
       self.generation = generation
-      self.isOfFailure = isOfFailure
+      self.isProbeFailure = isProbeFailure
     }
   }
 
   /// It was told to end for no fault of its own: where it is wanted again, it is started again,
   /// whatever the pod's policy.
-  var isCalledOff: Bool { stop.map { !$0.isOfFailure } ?? false }
+  var isStoppedWithoutFailure: Bool { stop.map { !$0.isProbeFailure } ?? false }
 
-  public init(spec: ContainerSpec, attempt: Int, streak: Int = 0, stop: Stop? = nil) {
+  public init(spec: ContainerSpec, attempt: Int, consecutiveRestarts: Int = 0, stop: Stop? = nil) {
     self.spec = spec
     self.attempt = attempt
-    self.streak = streak
+    self.consecutiveRestarts = consecutiveRestarts
     self.stop = stop
   }
 }
@@ -101,23 +101,23 @@ public struct ObservedPodState: Hashable, Sendable {
   public var generation: Int64
   /// When the pod's first process began; it never changes afterwards.
   public var firstStart: WallTime?
-  public var containers: [ContainerRecord]
+  public var containers: [ObservedContainerState]
 
   public init(
-    generation: Int64 = 0, firstStart: WallTime? = nil, containers: [ContainerRecord] = []
+    generation: Int64 = 0, firstStart: WallTime? = nil, containers: [ObservedContainerState] = []
   ) {
     self.generation = generation
     self.firstStart = firstStart
     self.containers = containers
   }
 
-  public subscript(name: String) -> ContainerRecord? {
+  public subscript(name: String) -> ObservedContainerState? {
     containers.first { $0.name == name }
   }
 }
 
 /// What is known of one container.
-public struct ContainerRecord: Hashable, Sendable {
+public struct ObservedContainerState: Hashable, Sendable {
   public var name: String
   public var state: State
   /// How the attempt before this one ended.
@@ -194,7 +194,7 @@ public struct ContainerExit: Hashable, Sendable {
   /// By the monotonic clock; 0 where it is not known.
   public var ranMilliseconds: Int64
   /// It is nil where nobody has measured it.
-  public var consumption: Consumption?
+  public var resourceUsage: AttemptUsage?
 
   /// Spelled as Kubernetes spells `terminated.reason`.
   public enum Reason: String, Sendable {

@@ -4,20 +4,22 @@ extension ObservedPodState {
   /// Replaces a lost record. Every ordered attempt may have started, so each counts as exited with
   /// an unknown status, and the restart policy decides what follows.
   ///
-  /// `lastEnd` returns a container's last noted exit. It is known to be that of the ordered attempt
+  /// `lastExit` returns a container's last noted exit. It is known to be that of the ordered attempt
   /// only if the pod has finished.
   public init(
-    rebuiltFrom orders: DesiredPodState?, at now: WallTime, lastEnd: (String) -> ProcessEnd?
+    rebuiltFrom desiredState: DesiredPodState?, at now: WallTime,
+    lastExit: (String) -> ProcessExitStatus?
   ) {
-    let containers = (orders?.containers ?? []).map { order in
-      let end = orders?.isReleased == true ? lastEnd(order.spec.name) : nil
+    let containers = (desiredState?.containers ?? []).map { container in
+      let end = desiredState?.isReleased == true ? lastExit(container.spec.name) : nil
       let exit = ContainerExit(
-        attempt: order.attempt, code: end?.shellCode ?? 137, reason: end?.reason ?? .unknown,
+        attempt: container.attempt, code: end?.shellCode ?? 137, reason: end?.reason ?? .unknown,
         message: end?.message ?? "the container's state file on the node was damaged",
         startedAt: now, finishedAt: now, ranMilliseconds: 0)
-      return ContainerRecord(name: order.spec.name, state: .exited(exit))
+      return ObservedContainerState(name: container.spec.name, state: .exited(exit))
     }
     self.init(
-      generation: orders?.generation ?? 0, firstStart: orders?.admittedAt, containers: containers)
+      generation: desiredState?.generation ?? 0, firstStart: desiredState?.admittedAt,
+      containers: containers)
   }
 }

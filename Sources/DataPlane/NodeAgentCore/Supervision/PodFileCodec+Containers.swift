@@ -6,9 +6,9 @@ import JSON
 extension OCIContainer {
   var json: JSONValue {
     let pages = hugePages.sorted(by: <).map { size, limit -> JSONValue in
-      ["pageBytes": .whole(size), "limitBytes": .whole(limit)]
+      ["pageBytes": .integer(size), "limitBytes": .integer(limit)]
     }
-    return .present([
+    return .compactObject([
       "imageName": .string(imageName), "image": image.json, "sandbox": .string(sandboxID),
       "security": security.json, "mounts": .array(mounts.map(\.json)), "resources": resources.json,
       "input": .bool(console.hasInput), "inputOnce": .bool(console.closesInputOnce),
@@ -19,12 +19,12 @@ extension OCIContainer {
       "blockDevices": blockDevices.isEmpty ? .none : .array(blockDevices.map(\.json)),
       "edits": edits == ContainerEdits() ? .none : edits.json,
       "options": options == ContainerOptions() ? .none : options.json,
-      "sharedMemoryBytes": sharedMemoryBytes == 0 ? .none : .whole(sharedMemoryBytes),
+      "sharedMemoryBytes": sharedMemoryBytes == 0 ? .none : .integer(sharedMemoryBytes),
       "hugePages": pages.isEmpty ? .none : .array(pages),
     ])
   }
 
-  init(_ reader: FileReader) throws(PodFileError) {
+  init(_ reader: StateFileReader) throws(PodFileError) {
     self.init(
       imageName: try reader["imageName"].string(), image: try LocalImage(reader["image"].required())
     )
@@ -53,17 +53,17 @@ extension OCIContainer {
 extension LocalImage {
   fileprivate var json: JSONValue {
     func list(_ texts: [String]) -> JSONValue { .array(texts.map { .string($0) }) }
-    return .present([
+    return .compactObject([
       "id": .string(id), "digestName": .string(digestName), "layers": list(layers),
       "sizeBytes": .number(JSONNumber(sizeBytes)), "entrypoint": list(entrypoint),
       "command": list(command), "environment": list(environment),
-      "workingFolder": .string(workingFolder), "user": .string(user),
+      "workingFolder": .string(workingDirectory), "user": .string(user),
       "stopSignal": .string(stopSignal), "volumes": list(volumes),
       "healthCheck": healthCheck.isEmpty ? .none : .string(healthCheck),
     ])
   }
 
-  fileprivate init(_ reader: FileReader) throws(PodFileError) {
+  fileprivate init(_ reader: StateFileReader) throws(PodFileError) {
     self.init(id: try reader["id"].string())
     digestName = try reader["digestName"].string()
     layers = try reader["layers"].required().strings()
@@ -71,7 +71,7 @@ extension LocalImage {
     entrypoint = try reader["entrypoint"].required().strings()
     command = try reader["command"].required().strings()
     environment = try reader["environment"].required().strings()
-    workingFolder = try reader["workingFolder"].string()
+    workingDirectory = try reader["workingFolder"].string()
     user = try reader["user"].string()
     stopSignal = try reader["stopSignal"].string()
     volumes = try reader["volumes"].required().strings()
@@ -81,19 +81,19 @@ extension LocalImage {
 
 extension VolumeMount {
   fileprivate var json: JSONValue {
-    .present([
+    .compactObject([
       "volume": .string(volume), "subPath": .string(subPath), "target": .string(target),
       "access": .string(access.rawValue), "propagation": .string(propagation.rawValue),
       "createsSubPath": createsSubPath ? .none : .bool(false),
     ])
   }
 
-  fileprivate init(_ reader: FileReader) throws(PodFileError) {
+  fileprivate init(_ reader: StateFileReader) throws(PodFileError) {
     self.init(volume: try reader["volume"].string(), target: try reader["target"].string())
     subPath = try reader["subPath"].string()
     createsSubPath = try reader.optional("createsSubPath")?.bool() ?? true
-    access = try reader["access"].word()
-    propagation = try reader["propagation"].word()
+    access = try reader["access"].enumCase()
+    propagation = try reader["propagation"].enumCase()
   }
 }
 
@@ -115,7 +115,7 @@ extension Sandbox {
     return .object(object)
   }
 
-  init(_ reader: FileReader) throws(PodFileError) {
+  init(_ reader: StateFileReader) throws(PodFileError) {
     self.init(id: try reader["id"].string())
     if let field = reader.optional("network") { network = try field.string() }
     if let field = reader.optional("ipc") { ipc = try field.string() }
@@ -125,7 +125,7 @@ extension Sandbox {
         path: try part["path"].string(), firstHostID: try part["firstHostID"].integer(),
         count: try part["count"].integer())
     }
-    processes = try reader["processes"].word()
+    processes = try reader["processes"].enumCase()
     for mount in try reader["mounts"].required().list() { mounts.append(try BindMount(mount)) }
   }
 }
@@ -138,10 +138,10 @@ extension BindMount {
     ]
   }
 
-  fileprivate init(_ reader: FileReader) throws(PodFileError) {
+  fileprivate init(_ reader: StateFileReader) throws(PodFileError) {
     self.init(
       source: try reader["source"].string(), target: try reader["target"].string(),
-      access: try reader["access"].word())
-    propagation = try reader["propagation"].word()
+      access: try reader["access"].enumCase())
+    propagation = try reader["propagation"].enumCase()
   }
 }

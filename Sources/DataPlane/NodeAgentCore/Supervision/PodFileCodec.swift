@@ -10,40 +10,40 @@ public enum PodFileError: Error, Equatable, Sendable {
 }
 
 /// A desired pod as the agent keeps it, so that it goes on without the store.
-public struct DesiredPodFile: Hashable, Sendable {
+public struct StoredPodSpec: Hashable, Sendable {
   /// The mod revision of the key.
   public var revision: Int64
   /// The key was deleted: the pod is only here to be stopped.
-  public var isGone: Bool
+  public var isKeyDeleted: Bool
   /// The value as it was stored, whether or not it can be run.
   public var value: Bytes
 
-  public init(revision: Int64, isGone: Bool = false, value: Bytes) {
+  public init(revision: Int64, isKeyDeleted: Bool = false, value: Bytes) {
     self.revision = revision
-    self.isGone = isGone
+    self.isKeyDeleted = isKeyDeleted
     self.value = value
   }
 
   /// A placeholder for a damaged file, until the store or a manifest provides the pod again.
-  public static let unknown = DesiredPodFile(revision: -1, value: Bytes())
+  public static let unknown = StoredPodSpec(revision: -1, value: Bytes())
 
   private static let format = "keelson.desired-pod/1"
 
   public var encoded: Bytes {
     let value: JSONValue = [
       "format": .string(Self.format), "revision": .number(JSONNumber(revision)),
-      "gone": .bool(isGone), "value": .string(Base64.encode(value)),
+      "gone": .bool(isKeyDeleted), "value": .string(Base64.encode(value)),
     ]
     return Bytes(value.text() + "\n")
   }
 
   public init(decoding bytes: Bytes) throws(PodFileError) {
-    let file = try FileReader(bytes, format: Self.format)
+    let file = try StateFileReader(bytes, format: Self.format)
     guard let value = Base64.decode(try file["value"].string()) else {
       throw .invalid(field: "value")
     }
     self.init(
-      revision: try file["revision"].integer(), isGone: try file["gone"].bool(), value: value)
+      revision: try file["revision"].integer(), isKeyDeleted: try file["gone"].bool(), value: value)
   }
 }
 
@@ -61,7 +61,7 @@ extension DesiredPodState {
     if !addresses.isEmpty { object["addresses"] = .array(addresses.map { .string($0) }) }
     if resources != PodResources() { object["resources"] = resources.json }
     object["oomOverride"] = oomOverride.map { .string($0.rawValue) }
-    object["pidsMax"] = pidsMax.map { .whole($0) }
+    object["pidsMax"] = pidsMax.map { .integer($0) }
     if let failure {
       object["failure"] = [
         "reason": .string(failure.reason), "message": .string(failure.message),
@@ -74,10 +74,10 @@ extension DesiredPodState {
   }
 
   public init(decoding bytes: Bytes) throws(PodFileError) {
-    let file = try FileReader(bytes, format: Self.format)
-    var containers: [ContainerOrder] = []
+    let file = try StateFileReader(bytes, format: Self.format)
+    var containers: [DesiredContainerState] = []
     for element in try file["containers"].required().list() {
-      containers.append(try ContainerOrder(element))
+      containers.append(try DesiredContainerState(element))
     }
     self.init(
       generation: try file["generation"].counter(), containers: containers,
@@ -87,7 +87,7 @@ extension DesiredPodState {
     if let field = file.optional("addresses") { addresses = try field.required().strings() }
     if let reader = file.optional("resources") { resources = try PodResources(reader) }
     if let field = file.optional("oomOverride") {
-      oomOverride = try field.word() as PodResources.Quality
+      oomOverride = try field.enumCase() as PodResources.QoSClass
     }
     pidsMax = try file.optional("pidsMax")?.counter(from: 1)
     if let reader = file.optional("failure") {
@@ -95,24 +95,24 @@ extension DesiredPodState {
         reason: try reader["reason"].string(), message: try reader["message"].string())
     }
     if let reader = file.optional("disruption") {
-      failure?.disruption = DisruptionTerms(
+      failure?.disruption = DisruptionSettings(
         graceSecondsMax: try reader["graceSeconds"].graceSeconds(),
         drains: try reader["drains"].bool())
     }
   }
 }
 
-extension ContainerOrder {
+extension DesiredContainerState {
   fileprivate var json: JSONValue {
     var object = JSONObject()
     object["name"] = .string(spec.name)
     object["attempt"] = .number(JSONNumber(Int64(attempt)))
-    object["streak"] = .number(JSONNumber(Int64(streak)))
+    object["streak"] = .number(JSONNumber(Int64(consecutiveRestarts)))
     if let stop {
       var members = JSONObject()
       members["graceMilliseconds"] = .number(JSONNumber(stop.graceMilliseconds))
       members["generation"] = .number(JSONNumber(stop.generation))
-      if stop.isOfFailure { members["failure"] = true }
+      if stop.isProbeFailure { members["failure"] = true }
       object["stop"] = .object(members)
     }
     // A release that knows no containers misses `arguments`, and so runs nothing on the host.
@@ -120,7 +120,7 @@ extension ContainerOrder {
     if let oci = spec.oci { object["oci"] = oci.json }
     object["environment"] = .array(
       spec.environment.map { ["name": .string($0.name), "value": .string($0.value)] })
-    if let folder = spec.workingFolder { object["workingFolder"] = .string(folder) }
+    if let directory = spec.workingDirectory { object["workingFolder"] = .string(directory) }
     if let limit = spec.limits.cpuMillicores {
       object["cpuMillicores"] = .number(JSONNumber(limit))
     }
@@ -128,7 +128,7 @@ extension ContainerOrder {
     return .object(object)
   }
 
-  fileprivate init(_ reader: FileReader) throws(PodFileError) {
+  fileprivate init(_ reader: StateFileReader) throws(PodFileError) {
     let arguments = try reader[reader["oci"].isPresent ? "command" : "arguments"].required()
       .strings()
     guard !arguments.isEmpty else { throw .invalid(field: "arguments") }
@@ -142,18 +142,18 @@ extension ContainerOrder {
       stop = Stop(
         graceMilliseconds: try element["graceMilliseconds"].counter(),
         generation: try element["generation"].counter(),
-        isOfFailure: try element.optional("failure")?.bool() ?? false)
+        isProbeFailure: try element.optional("failure")?.bool() ?? false)
     }
     var spec = ContainerSpec(
       name: try reader["name"].string(), arguments: arguments, environment: environment,
-      workingFolder: try reader.optional("workingFolder")?.string(),
+      workingDirectory: try reader.optional("workingFolder")?.string(),
       limits: ResourceLimits(
         cpuMillicores: try reader.optional("cpuMillicores")?.integer(),
         memoryBytes: try reader.optional("memoryBytes")?.integer()))
     if let oci = reader.optional("oci") { spec.oci = try OCIContainer(oci) }
     self.init(
       spec: spec, attempt: Int(try reader["attempt"].counter(from: 1)),
-      streak: Int(try reader["streak"].counter()), stop: stop)
+      consecutiveRestarts: Int(try reader["streak"].counter()), stop: stop)
   }
 }
 
@@ -170,10 +170,10 @@ extension ObservedPodState {
   }
 
   public init(decoding bytes: Bytes) throws(PodFileError) {
-    let file = try FileReader(bytes, format: Self.format)
-    var containers: [ContainerRecord] = []
+    let file = try StateFileReader(bytes, format: Self.format)
+    var containers: [ObservedContainerState] = []
     for element in try file["containers"].required().list() {
-      containers.append(try ContainerRecord(element))
+      containers.append(try ObservedContainerState(element))
     }
     let firstStart = try file.optional("firstStart")?.time()
     self.init(
@@ -181,7 +181,7 @@ extension ObservedPodState {
   }
 }
 
-extension ContainerRecord {
+extension ObservedContainerState {
   fileprivate var json: JSONValue {
     var object = JSONObject()
     object["name"] = .string(name)
@@ -202,7 +202,7 @@ extension ContainerRecord {
     return .object(object)
   }
 
-  fileprivate init(_ reader: FileReader) throws(PodFileError) {
+  fileprivate init(_ reader: StateFileReader) throws(PodFileError) {
     let state: State
     if let running = reader.optional("running") {
       state = .running(
@@ -231,7 +231,7 @@ extension ProcessIdentity {
     object["boot"] = .string(boot)
   }
 
-  init(_ reader: FileReader) throws(PodFileError) {
+  init(_ reader: StateFileReader) throws(PodFileError) {
     self.init(
       pid: try reader["pid"].integer(),
       startTicks: try reader["startTicks"].integer(), boot: try reader["boot"].string())
@@ -250,17 +250,17 @@ extension ContainerExit {
     object["startedAt"] = .number(JSONNumber(startedAt.milliseconds))
     object["finishedAt"] = .number(JSONNumber(finishedAt.milliseconds))
     object["ranMilliseconds"] = .number(JSONNumber(ranMilliseconds))
-    object["consumption"] = consumption?.json
+    object["consumption"] = resourceUsage?.json
     return .object(object)
   }
 
-  fileprivate init(_ reader: FileReader) throws(PodFileError) {
+  fileprivate init(_ reader: StateFileReader) throws(PodFileError) {
     self.init(
       attempt: Int(try reader["attempt"].counter(from: 1)), code: try reader["code"].integer(),
-      signal: try reader["signal"].integer(), reason: try reader["reason"].word(),
+      signal: try reader["signal"].integer(), reason: try reader["reason"].enumCase(),
       message: try reader["message"].string(), startedAt: try reader["startedAt"].time(),
       finishedAt: try reader["finishedAt"].time(),
       ranMilliseconds: try reader["ranMilliseconds"].integer(in: 0...Int64.max))
-    if let part = reader.optional("consumption") { consumption = try Consumption(part) }
+    if let part = reader.optional("consumption") { resourceUsage = try AttemptUsage(part) }
   }
 }

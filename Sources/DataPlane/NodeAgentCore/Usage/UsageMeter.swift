@@ -13,13 +13,13 @@ public struct UsageMeter: Sendable {
 
   public init() {}
 
-  public func wantsSample(at now: Instant) -> Bool {
+  public func needsSample(at now: Instant) -> Bool {
     samples.last.map { now - $0.moment.instant >= Self.resolution } ?? true
   }
 
   public mutating func add(_ sample: UsageSample) {
     let now = sample.moment.instant
-    guard wantsSample(at: now) else { return }
+    guard needsSample(at: now) else { return }
     samples.removeFirst(samples.lastIndex { now - $0.moment.instant >= Self.windowMin } ?? 0)
     samples.append(sample)
   }

@@ -50,7 +50,7 @@ extension AgentCore {
   /// The containers that run on the node, in the order of their pods' uids.
   public var runningContainers: [RunningContainer] {
     podUIDs.flatMap { uid in
-      (pods[uid]?.record?.containers ?? []).compactMap { container in
+      (pods[uid]?.observedState?.containers ?? []).compactMap { container in
         container.running.map {
           RunningContainer(
             pod: uid, name: container.name, run: $0,

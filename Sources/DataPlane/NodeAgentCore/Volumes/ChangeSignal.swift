@@ -19,17 +19,19 @@ public struct ChangeSignal: Hashable, Sendable {
     case failed(ChangeSignal, cause: String)
   }
 
-  /// Reads a pod's annotation. `followed` names the volumes that hold configuration.
+  /// Reads a pod's annotation. `configurationVolumes` names the volumes that hold configuration.
   ///
   /// Nothing is refused here: a slip in an annotation must not stop a pod that runs.
-  static func all(of pod: JSONValue, followed: Set<String>) -> [ChangeSignal] {
+  static func all(of pod: JSONValue, configurationVolumes: Set<String>) -> [ChangeSignal] {
     let pod = CoreV1.Pod(value: pod)
     guard let text = pod.metadata.annotations[annotation] else { return [] }
     var mounted: [String: [String]] = [:]
     for container in pod.spec.initContainers + pod.spec.containers {
       // A subPath keeps the file of the container's start.
-      let whole = container.volumeMounts.filter { $0.subPath.isEmpty && $0.subPathExpr.isEmpty }
-      let volumes = whole.map(\.name).filter(followed.contains)
+      let fullMounts = container.volumeMounts.filter {
+        $0.subPath.isEmpty && $0.subPathExpr.isEmpty
+      }
+      let volumes = fullMounts.map(\.name).filter(configurationVolumes.contains)
       if !volumes.isEmpty { mounted[container.name] = volumes }
     }
     var signals: [String: String] = [:]
@@ -42,7 +44,7 @@ public struct ChangeSignal: Hashable, Sendable {
         common = String(entry)
       }
     }
-    if let common { signals.merge(mounted.mapValues { _ in common }) { own, _ in own } }
+    if let common { signals.merge(mounted.mapValues { _ in common }) { specific, _ in specific } }
     return signals.sorted { $0.key < $1.key }.map {
       ChangeSignal(container: $0.key, signal: $0.value, volumes: mounted[$0.key] ?? [])
     }
@@ -50,17 +52,17 @@ public struct ChangeSignal: Hashable, Sendable {
 }
 
 extension ChangeSignal.Outcome {
-  var remark: EventMessage {
+  var event: EventMessage {
     switch self {
-    case .sent(let wish):
+    case .sent(let request):
       .normal(
         "Signalled",
-        "Sent \(wish.signal) to container \(wish.container) because its mounted files changed",
-        container: wish.container)
-    case .failed(let wish, let cause):
+        "Sent \(request.signal) to container \(request.container) because its mounted files changed",
+        container: request.container)
+    case .failed(let request, let cause):
       .warning(
-        "FailedSignal", "Cannot send \(wish.signal) to container \(wish.container): \(cause)",
-        container: wish.container)
+        "FailedSignal", "Cannot send \(request.signal) to container \(request.container): \(cause)",
+        container: request.container)
     }
   }
 }

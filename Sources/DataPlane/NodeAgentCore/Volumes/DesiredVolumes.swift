@@ -12,41 +12,43 @@ struct DesiredVolumes: Sendable {
   /// The interval at which the order of a ready volume is repeated, which checks its health.
   var checkInterval: Duration?
   /// The CSI volumes that pods may mount.
-  private(set) var usable: [String: VolumeOrder.Use] = [:]
+  private(set) var usable: [String: DesiredVolumeState.MountParameters] = [:]
   /// The CSI volumes that may be staged. One that has no order is released.
   var staged: Set<String> = []
   private var entries: [String: Entry] = [:]
   private var due: [String: Instant] = [:]
   /// The revisions of the orders that the host is working on.
-  private var underWay: [String: Int64] = [:]
+  private var inProgress: [String: Int64] = [:]
   /// The volumes whose orders wait for a pod to mount or unmount them.
   private var awaitingRestart: Set<String> = []
 
   private struct Entry {
-    let order: VolumeOrder
+    let operation: DesiredVolumeState
     /// 0 for the release of a volume that has no order.
     let revision: Int64
-    var retries = Retries()
+    var retries = RetryState()
   }
 
   var names: Set<String> { staged.union(entries.keys) }
 
-  var nextDue: Instant? { due.lazy.filter { underWay[$0.key] == nil }.map(\.value).min() }
+  var nextDue: Instant? { due.lazy.filter { inProgress[$0.key] == nil }.map(\.value).min() }
 
-  mutating func take(_ order: VolumeOrder, for name: String, revision: Int64, now: Instant) {
+  mutating func set(
+    _ operation: DesiredVolumeState, for name: String, revision: Int64, now: Instant
+  ) {
     guard entries[name]?.revision != revision else { return }
-    entries[name] = Entry(order: order, revision: revision)
+    entries[name] = Entry(operation: operation, revision: revision)
     due[name] = now
     usable[name] = nil
-    if case .use(let use) = order {
+    if case .use(let use) = operation {
       usable[name] = use
       staged.insert(name)
     }
   }
 
   /// Forgets the order. A local volume stays as it is.
-  mutating func withdraw(_ name: String, now: Instant) {
-    if staged.contains(name) { return take(.release, for: name, revision: 0, now: now) }
+  mutating func remove(_ name: String, now: Instant) {
+    if staged.contains(name) { return set(.release, for: name, revision: 0, now: now) }
     entries[name] = nil
     due[name] = nil
     awaitingRestart.remove(name)
@@ -58,17 +60,17 @@ struct DesiredVolumes: Sendable {
   }
 
   /// Returns the orders that the host is to carry out now.
-  mutating func begin(now: Instant) -> [(name: String, order: VolumeOrder)] {
-    due.filter { $0.value <= now && underWay[$0.key] == nil }.keys.sorted().compactMap { name in
+  mutating func startDue(now: Instant) -> [(name: String, order: DesiredVolumeState)] {
+    due.filter { $0.value <= now && inProgress[$0.key] == nil }.keys.sorted().compactMap { name in
       due[name] = nil
-      underWay[name] = entries[name]?.revision
-      return entries[name].map { (name, $0.order) }
+      inProgress[name] = entries[name]?.revision
+      return entries[name].map { (name, $0.operation) }
     }
   }
 
   /// Returns the revision that the outcome answers, or nil where that order no longer stands.
   mutating func finish(_ name: String, with outcome: VolumeOutcome, now: Instant) -> Int64? {
-    guard let revision = underWay.removeValue(forKey: name), entries[name]?.revision == revision
+    guard let revision = inProgress.removeValue(forKey: name), entries[name]?.revision == revision
     else { return nil }
     awaitingRestart.remove(name)
     switch outcome {
@@ -76,7 +78,7 @@ struct DesiredVolumes: Sendable {
       staged.remove(name)
       if revision == 0 { entries[name] = nil }
     case .ready:
-      entries[name]?.retries = Retries()
+      entries[name]?.retries = RetryState()
       if usable[name] == nil { due[name] = due[name] ?? checkInterval.map { now + $0 } }
     case .failed(let cause): retry(name, cause, now: now)
     case .awaitsRestart:
@@ -89,8 +91,8 @@ struct DesiredVolumes: Sendable {
 
   private mutating func retry(_ name: String, _ cause: String, now: Instant) {
     // A new failure, such as of the file system, must not inherit the back-off of an old one.
-    if entries[name]?.retries.cause != cause { entries[name]?.retries = Retries() }
-    entries[name]?.retries.failed(cause, now: now)
+    if entries[name]?.retries.cause != cause { entries[name]?.retries = RetryState() }
+    entries[name]?.retries.recordFailure(cause, now: now)
     due[name] = due[name] ?? entries[name]?.retries.due
   }
 }

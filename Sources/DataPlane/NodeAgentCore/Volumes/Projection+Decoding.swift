@@ -34,9 +34,9 @@ private struct ProjectionDecoder {
     case "serviceAccountToken": [try token(source)]
     case "downwardAPI":
       try source["items"].list().map { item throws(PodError) in
-        .downward(try place(item), item: item.value, field: item.path)
+        .downward(try fileInfo(item), item: item.value, field: item.path)
       }
-    default: throw .notHonoured(fields: [source.path])
+    default: throw .unsupported(fields: [source.path])
     }
   }
 
@@ -47,45 +47,45 @@ private struct ProjectionDecoder {
       throw source[member].expected("the name of a \(kind.name)")
     }
     let items = try source["items"].list().map { item throws(PodError) in
-      Projection.Item(key: try item["key"].requiredText(), place: try place(item))
+      Projection.Item(key: try item["key"].requiredText(), fileInfo: try fileInfo(item))
     }
     let isOptional = source.value["optional"]?.bool == true
     return .entries(.init(source: key, isOptional: isOptional, items: items, mode: mode))
   }
 
   private func token(_ source: PodReader) throws(PodError) -> Projection {
-    let life = source["expirationSeconds"].ifPresent?.value ?? 3600
-    guard let seconds = life.int64, Self.tokenSeconds.contains(seconds) else {
+    let lifetime = source["expirationSeconds"].ifPresent?.value ?? 3600
+    guard let seconds = lifetime.int64, Self.tokenSeconds.contains(seconds) else {
       throw source["expirationSeconds"].expected("a number of seconds from 600 to 2^32")
     }
-    let request = TokenRequest(
+    let request = PodTokenRequest(
       pod: pod, account: try spec["serviceAccountName"].text() ?? "default",
-      audience: try source["audience"].text() ?? "", lifeSeconds: seconds)
-    var place = try place(source)
+      audience: try source["audience"].text() ?? "", expirationSeconds: seconds)
+    var fileInfo = try fileInfo(source)
     // Where it is known who will read the token, nobody else may (KEP-2451).
-    let user = try onlyUser()
+    let user = try commonUser()
     if user != nil || spec["securityContext"]["fsGroup"].isPresent {
-      place.mode = 0o600
-      place.owner = UInt32(user ?? 0)
+      fileInfo.mode = 0o600
+      fileInfo.owner = UInt32(user ?? 0)
     }
-    return .token(place, request)
+    return .token(fileInfo, request)
   }
 
   /// The `runAsUser` that all containers have in common, if there is one.
-  private func onlyUser() throws(PodError) -> Int? {
-    let ofPod = try spec["securityContext"]["runAsUser"].count()
+  private func commonUser() throws(PodError) -> Int? {
+    let podUser = try spec["securityContext"]["runAsUser"].count()
     let containers = try spec["initContainers"].list() + spec["containers"].list()
     let users = try containers.map { container throws(PodError) in
-      try container["securityContext"]["runAsUser"].count() ?? ofPod
+      try container["securityContext"]["runAsUser"].count() ?? podUser
     }
     return Set(users).count == 1 ? users[0] : nil
   }
 
-  private func place(_ item: PodReader) throws(PodError) -> Projection.Place {
+  private func fileInfo(_ item: PodReader) throws(PodError) -> Projection.FileInfo {
     guard let path = VolumePath.projected(try item["path"].requiredText()) else {
       throw item["path"].expected("a relative path without '..'")
     }
-    return Projection.Place(path: path, mode: try item.mode("mode") ?? mode)
+    return Projection.FileInfo(path: path, mode: try item.mode("mode") ?? mode)
   }
 }
 

@@ -7,11 +7,11 @@ import Objects
 enum Projection: Hashable, Sendable {
   case entries(Entries)
   /// A field or resource of the pod. `item` is the DownwardAPIVolumeFile that stands at `field`.
-  case downward(Place, item: JSONValue, field: String)
-  case token(Place, TokenRequest)
+  case downward(FileInfo, item: JSONValue, field: String)
+  case token(FileInfo, PodTokenRequest)
 
   /// The path, mode and owner of one file.
-  struct Place: Hashable, Sendable {
+  struct FileInfo: Hashable, Sendable {
     var path: String
     var mode: UInt32
     var owner: UInt32 = 0
@@ -28,27 +28,29 @@ enum Projection: Hashable, Sendable {
 
   struct Item: Hashable, Sendable {
     let key: String
-    let place: Place
+    let fileInfo: FileInfo
   }
 
-  /// Throws `.absent` for what may still come. `cache` holds rendered files by field path.
+  /// Throws `.unavailable` for what may still come. `cache` holds rendered files by field path.
   func files(
-    sources: [ObjectKey: [String: Bytes]], tokens: [TokenRequest: String], fields: FieldSource,
+    sources: [ObjectKey: [String: Bytes]], tokens: [PodTokenRequest: String],
+    fields: PodFieldResolver,
     cache: inout [String: Bytes]
-  ) throws(PodError) -> [(Place, Bytes)] {
+  ) throws(PodError) -> [(FileInfo, Bytes)] {
     switch self {
     case .entries(let entries): return try entries.files(sources[entries.source])
-    case .downward(let place, let item, let field):
+    case .downward(let fileInfo, let item, let field):
       let path = item["fieldRef"]?["fieldPath"]?.string
-      if let path, let bytes = cache[path] { return [(place, bytes)] }
+      if let path, let bytes = cache[path] { return [(fileInfo, bytes)] }
       let bytes = Bytes(try fields.text(ofFile: PodReader(item, path: field)))
       if let path { cache[path] = bytes }
-      return [(place, bytes)]
-    case .token(let place, let request):
+      return [(fileInfo, bytes)]
+    case .token(let fileInfo, let request):
       guard let token = tokens[request] else {
-        throw .absent("no token has been issued yet for service account \"\(request.account)\"")
+        throw .unavailable(
+          "no token has been issued yet for service account \"\(request.account)\"")
       }
-      return [(place, Bytes(token))]
+      return [(fileInfo, Bytes(token))]
     }
   }
 }
@@ -57,23 +59,23 @@ extension Projection.Entries {
   /// `values` is nil where the object does not exist.
   fileprivate func files(
     _ values: [String: Bytes]?
-  ) throws(PodError) -> [(Projection.Place, Bytes)] {
+  ) throws(PodError) -> [(Projection.FileInfo, Bytes)] {
     let isSecret = source.kind == .secret
     guard let values else {
       if isOptional { return [] }
-      throw .absent("\(isSecret ? "secret" : "configmap") \"\(source.name)\" not found")
+      throw .unavailable("\(isSecret ? "secret" : "configmap") \"\(source.name)\" not found")
     }
     guard !items.isEmpty else {
       return values.sorted { $0.key < $1.key }.compactMap { key, bytes in
-        VolumePath.projected(key).map { (Projection.Place(path: $0, mode: mode), bytes) }
+        VolumePath.projected(key).map { (Projection.FileInfo(path: $0, mode: mode), bytes) }
       }
     }
     if !isOptional, let missing = items.first(where: { values[$0.key] == nil }) {
-      throw .absent(
+      throw .unavailable(
         isSecret
           ? "references non-existent secret key: \(missing.key)"
           : "configmap references non-existent config key: \(missing.key)")
     }
-    return items.compactMap { item in values[item.key].map { (item.place, $0) } }
+    return items.compactMap { item in values[item.key].map { (item.fileInfo, $0) } }
   }
 }

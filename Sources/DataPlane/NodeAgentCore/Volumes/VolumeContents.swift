@@ -80,9 +80,9 @@ public struct HostPath: Hashable, Sendable {
   /// The kind of file that must be there (core/v1 HostPathType).
   public enum Kind: String, Sendable {
     case unchecked = ""
-    case folderOrNew = "DirectoryOrCreate"
-    case folder = "Directory"
-    case fileOrNew = "FileOrCreate"
+    case directoryOrCreate = "DirectoryOrCreate"
+    case directory = "Directory"
+    case fileOrCreate = "FileOrCreate"
     case file = "File"
     case socket = "Socket"
     case characterDevice = "CharDevice"

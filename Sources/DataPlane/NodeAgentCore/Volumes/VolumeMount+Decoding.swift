@@ -14,8 +14,8 @@ extension VolumeMount {
       "/" + VolumePath.parts(try reader["mountPath"].requiredText()).joined(separator: "/")
     self.init(volume: try reader["name"].requiredText(), target: target)
     subPath = try Self.subPath(of: reader, environment: environment)
-    propagation = try reader["mountPropagation"].word() ?? .isolated
-    let recursion: Recursion = try reader["recursiveReadOnly"].word() ?? .disabled
+    propagation = try reader["mountPropagation"].enumCase() ?? .isolated
+    let recursion: Recursion = try reader["recursiveReadOnly"].enumCase() ?? .disabled
     if reader.value["readOnly"]?.bool == true {
       access = recursion == .disabled ? .readOnly : .recursivelyReadOnly
     }
@@ -33,13 +33,13 @@ extension VolumeMount {
         missing.insert($0)
       }
       guard missing.isEmpty else {
-        throw .absent("missing value for " + missing.sorted().joined(separator: ", "))
+        throw .unavailable("missing value for " + missing.sorted().joined(separator: ", "))
       }
     }
     guard path.utf8.count <= VolumePath.bytesMax else {
       throw reader[field].expected("at most \(VolumePath.bytesMax) bytes")
     }
-    guard let inner = VolumePath.inner(path) else {
+    guard let inner = VolumePath.relative(path) else {
       throw reader[field].expected("a relative path without '..'")
     }
     return inner

@@ -13,14 +13,14 @@ public enum VolumePath {
   static func isAbsolute(_ path: String) -> Bool { path.utf8.first == UInt8(ascii: "/") }
 
   /// The path in its shortest form; nil where it would not stay within its volume.
-  static func inner(_ path: String) -> String? {
+  static func relative(_ path: String) -> String? {
     let parts = parts(path)
-    let leaves = isAbsolute(path) || parts.contains("..") || path.utf8.contains(0)
-    return leaves ? nil : parts.joined(separator: "/")
+    let escapes = isAbsolute(path) || parts.contains("..") || path.utf8.contains(0)
+    return escapes ? nil : parts.joined(separator: "/")
   }
 
-  /// Like `inner`, but for a file that the node writes: names that begin with `..` are its own.
+  /// Like `relative`, but for a file that the node writes: names that begin with `..` are its own.
   static func projected(_ path: String) -> String? {
-    inner(path).flatMap { $0.isEmpty || $0.utf8.starts(with: "..".utf8) ? nil : $0 }
+    relative(path).flatMap { $0.isEmpty || $0.utf8.starts(with: "..".utf8) ? nil : $0 }
   }
 }

@@ -16,7 +16,7 @@ public final class BGPSpeaker {
   private var bird: BIRD
   private var routes: AdvertisedRoutes
   /// Nil until the kernel has the first Service rules.
-  private var wanted: BIRDConfiguration?
+  private var desired: BIRDConfiguration?
   private var isBusy = false
   private var isClosed = false
 
@@ -39,14 +39,14 @@ public final class BGPSpeaker {
   /// Stops the BIRD process of this thread's network namespace, and removes its files.
   public static func remove() throws { try BIRD().remove() }
 
-  func take(_ batch: NetworkBatch) { routes.apply(batch) }
+  func apply(_ batch: NetworkBatch) { routes.apply(batch) }
 
   /// Advertises the current routes. Call this after the kernel has the rules for them.
   func advertise() {
     let next = BIRDConfiguration(settings, nodeAddresses: nodeAddresses, routes: routes.ranges)
-    guard next != wanted else { return }
-    if wanted == nil { scheduleCheck() }
-    wanted = next
+    guard next != desired else { return }
+    if desired == nil { scheduleCheck() }
+    desired = next
     synchronize()
   }
 
@@ -61,7 +61,7 @@ public final class BGPSpeaker {
   }
 
   private func synchronize() {
-    guard !isBusy, !isClosed, let configuration = wanted else { return }
+    guard !isBusy, !isClosed, let configuration = desired else { return }
     isBusy = true
     loop.offload(to: worker) { [bird] in
       var next = bird
@@ -72,7 +72,7 @@ public final class BGPSpeaker {
       let hasChanged = sessions.establishedFamilies != self.sessions.establishedFamilies
       (self.bird, self.sessions, self.isBusy) = (next, sessions, false)
       if hasChanged { self.onFamiliesChange(sessions.establishedFamilies) }
-      if self.wanted != configuration { self.synchronize() }
+      if self.desired != configuration { self.synchronize() }
     }
   }
 }

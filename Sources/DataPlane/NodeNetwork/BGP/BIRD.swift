@@ -54,7 +54,7 @@ struct BIRD: Sendable {
   }
 
   private func write(_ configuration: BIRDConfiguration) throws(Errno) {
-    try Files.makeFolders(directory)
+    try Files.makeDirectories(directory)
     try Files.replace(configurationFile, with: Bytes(configuration.text))
     try Files.setMode(configurationFile, 0o644)
     try Files.setMode(directory, 0o711)

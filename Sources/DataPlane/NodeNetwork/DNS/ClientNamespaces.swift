@@ -4,7 +4,7 @@ import NodeNetworkCore
 /// A short-lived cache of the namespace of each client, because addresses pass from pod to pod.
 final class ClientNamespaces {
   private let read: (IPAddress) -> String?
-  private var known: [IPAddress: String?] = [:]
+  private var cache: [IPAddress: String?] = [:]
   private var expiry = Instant(nanoseconds: 0)
 
   private static let lifetime = Duration.seconds(1)
@@ -14,9 +14,9 @@ final class ClientNamespaces {
   }
 
   func client(_ endpoint: IPEndpoint, connection: UInt64? = nil, at now: Instant) -> NameClient {
-    if now >= expiry { (known, expiry) = ([:], now + Self.lifetime) }
-    if known[endpoint.address] == nil { known[endpoint.address] = .some(read(endpoint.address)) }
+    if now >= expiry { (cache, expiry) = ([:], now + Self.lifetime) }
+    if cache[endpoint.address] == nil { cache[endpoint.address] = .some(read(endpoint.address)) }
     return NameClient(
-      endpoint, connection: connection, namespace: known[endpoint.address] ?? nil, askedAt: now)
+      endpoint, connection: connection, namespace: cache[endpoint.address] ?? nil, receivedAt: now)
   }
 }

@@ -11,12 +11,12 @@ final class ClientStream: TCPConnectionDelegate {
   private let onClose: () -> Void
   private var connection: TCPConnection?
   private var frames = DNSFrames()
-  private var unansweredCount = 0
+  private var pendingCount = 0
   private var hasPeerClosed = false
   private var idleTimer: LoopTimer?
 
-  private static let unansweredMax = 32
-  private static let idleMax = Duration.seconds(10)
+  private static let pendingMax = 32
+  private static let idleTimeout = Duration.seconds(10)
 
   init(
     _ socket: consuming Socket, peer: SocketAddress, loop: EventLoop,
@@ -25,8 +25,9 @@ final class ClientStream: TCPConnectionDelegate {
     self.loop = loop
     self.receive = receive
     self.onClose = onClose
-    let marks = TCPConnection.Marks(low: 0, high: DNSMessage.streamBytesMax)
-    connection = try TCPConnection(socket, peer: peer, loop: loop, delegate: self, marks: marks)
+    let watermarks = TCPConnection.Watermarks(low: 0, high: DNSMessage.streamBytesMax)
+    connection = try TCPConnection(
+      socket, peer: peer, loop: loop, delegate: self, watermarks: watermarks)
     restartIdleTimer()
   }
 
@@ -35,21 +36,21 @@ final class ClientStream: TCPConnectionDelegate {
     restartIdleTimer()
     // In the next turn, so that a long row of queries lets other clients in between.
     loop.submitLocally { [self] in
-      unansweredCount -= 1
-      takeQueries()
+      pendingCount -= 1
+      processQueries()
     }
   }
 
   func abort() { connection?.abort() }
 
-  private func takeQueries() {
+  private func processQueries() {
     guard let connection, connection.isOpen else { return }
-    while unansweredCount < Self.unansweredMax, !connection.isCongested {
+    while pendingCount < Self.pendingMax, !connection.isCongested {
       guard let query = frames.next() else {
-        let isDone = hasPeerClosed && unansweredCount == 0
+        let isDone = hasPeerClosed && pendingCount == 0
         return isDone ? connection.close() : connection.resumeReading()
       }
-      unansweredCount += 1
+      pendingCount += 1
       receive(query)
     }
     connection.pauseReading()
@@ -57,23 +58,23 @@ final class ClientStream: TCPConnectionDelegate {
 
   private func restartIdleTimer() {
     if let idleTimer { loop.cancel(idleTimer) }
-    idleTimer = loop.schedule(after: Self.idleMax) { [self] in abort() }
+    idleTimer = loop.schedule(after: Self.idleTimeout) { [self] in abort() }
   }
 
   func connected(_ connection: TCPConnection) {}
 
   func received(_ bytes: Bytes, on connection: TCPConnection) {
     frames.append(bytes)
-    takeQueries()
+    processQueries()
   }
 
   func peerClosed(_ connection: TCPConnection) {
     hasPeerClosed = true
-    takeQueries()
+    processQueries()
   }
 
   func congestionChanged(_ connection: TCPConnection) {
-    loop.submitLocally { [self] in takeQueries() }
+    loop.submitLocally { [self] in processQueries() }
   }
 
   func closed(_ connection: TCPConnection, because reason: TCPCloseReason) {

@@ -14,8 +14,8 @@ final class DNSMetrics {
     case request(type: String, isTCP: Bool)
     case response(ResponseCode)
     case forwarded(upstream: String)
-    case unanswered(upstream: String)
-    case occurrence(NameServer.Occurrence)
+    case forwardFailed(upstream: String)
+    case event(NameServer.CounterEvent)
   }
 
   /// All other types share a label: a client must not be able to make series at will.
@@ -64,19 +64,19 @@ final class DNSMetrics {
       registry.counter(
         "coredns_forward_requests_total", help: "Queries forwarded to upstream servers.",
         labels: ["to": upstream])
-    case .unanswered(let upstream):
+    case .forwardFailed(let upstream):
       registry.counter(
         "keelson_dns_forward_failures_total", help: "Forwarded queries that received no response.",
         labels: ["to": upstream])
-    case .occurrence(.cacheHit):
+    case .event(.cacheHit):
       registry.counter("coredns_cache_hits_total", help: "Lookups served from the cache.")
-    case .occurrence(.cacheMiss):
+    case .event(.cacheMiss):
       registry.counter("coredns_cache_misses_total", help: "Lookups not found in the cache.")
-    case .occurrence(.droppedQuery):
+    case .event(.droppedQuery):
       registry.counter(
         "keelson_dns_dropped_queries_total",
         help: "Queries dropped because their namespace exceeded its rate limit.")
-    case .occurrence(.overload):
+    case .event(.overload):
       registry.counter(
         "coredns_forward_max_concurrent_rejects_total",
         help: "Lookups rejected because too many queries were pending.")

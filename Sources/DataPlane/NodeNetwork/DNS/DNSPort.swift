@@ -15,7 +15,7 @@ final class DNSPort {
   private var acceptedCount: UInt64 = 0
 
   private static let streamsMax = 1000
-  private static let streamsOfOneClientMax = 200
+  private static let streamsPerClientMax = 200
   /// A namespace can have this many even if others have reached the limit, up to twice that.
   private static let reservedStreams = 100
 
@@ -36,7 +36,7 @@ final class DNSPort {
     do throws(Errno) {
       // The proxy makes the address local, and may start later.
       let stream =
-        if let own = inherited.take() { own } else {
+        if let existing = inherited.take() { existing } else {
           try Socket.listen(on: address, bindsFreely: true)
         }
       listener = try TCPListener(stream, at: address.host, loop: loop) { [weak self] in
@@ -45,8 +45,8 @@ final class DNSPort {
     } catch .addressInUse {
       // dnsmasq listens on all addresses, and Linux lets only UDP share a port with that.
     }
-    datagrams = try UDPPort(socket, loop: loop) { arrival in
-      guard case .success(let (bytes, peer)) = arrival else { return }
+    datagrams = try UDPPort(socket, loop: loop) { result in
+      guard case .success(let (bytes, peer)) = result else { return }
       receive(bytes, namespaces.client(peer.endpoint, at: loop.now))
     }
   }
@@ -71,11 +71,11 @@ final class DNSPort {
     for (_, stream) in streams.values { stream.abort() }
   }
 
-  private func hasRoom(for client: NameClient) -> Bool {
+  private func hasCapacity(for client: NameClient) -> Bool {
     let others = streams.values.lazy.map(\.client)
     guard
       others.count(where: { $0.endpoint.address == client.endpoint.address })
-        < Self.streamsOfOneClientMax
+        < Self.streamsPerClientMax
     else { return false }
     return streams.count < Self.streamsMax
       || streams.count < 2 * Self.streamsMax
@@ -85,7 +85,7 @@ final class DNSPort {
   private func accept(_ socket: consuming Socket, from peer: SocketAddress) {
     let sender = peer.endpoint
     let client = namespaces.client(sender, at: loop.now)
-    guard serves(sender.address), hasRoom(for: client) else { return }
+    guard serves(sender.address), hasCapacity(for: client) else { return }
     acceptedCount += 1
     let number = acceptedCount
     do {

@@ -14,7 +14,7 @@ public final class DNSServer {
   private let metrics = DNSMetrics()
   private var core: NameServer
   private var port: DNSPort?
-  private var copy: IndexCopy?
+  private var diskCache: DNSRecordCache?
   private var upstreams: [SocketAddress]?
   private var upstreamTimer: RepeatingTimer?
   /// Whether the records come from the store, and not only from the copy on disk.
@@ -39,15 +39,15 @@ public final class DNSServer {
       domain: settings.domain, serverAddress: settings.address.address,
       ranges: settings.clusterRanges)
     core = NameServer(zone: zone, clientRanges: settings.clientRanges, seed: Machine.randomWord())
-    copy = settings.folder.map {
-      IndexCopy(in: $0, loop: loop, worker: worker, logger: logger) { self.core.zone.index }
+    diskCache = settings.directory.map {
+      DNSRecordCache(in: $0, loop: loop, worker: worker, logger: logger) { self.core.zone.index }
     }
-    if let index = copy?.read() {
+    if let index = diskCache?.read() {
       core.zone.index = index
       logger.info("loaded DNS records from the disk cache", ["services": index.serviceCount])
     }
     for (domain, servers) in settings.stubDomains {
-      take(.stubDomainAdded(domain, servers: servers.map(\.description)))
+      handle(.stubDomainAdded(domain, servers: servers.map(\.description)))
     }
     refreshUpstreams()
     upstreamTimer = loop.scheduleRepeating(every: Self.upstreamInterval, refreshUpstreams)
@@ -59,7 +59,7 @@ public final class DNSServer {
       port = try DNSPort(
         on: settings.address, inheriting: inherited, loop: loop,
         namespaces: ClientNamespaces(read: settings.namespace), serves: { self.core.serves($0) },
-        receive: { self.take(.received($0, from: $1)) })
+        receive: { self.handle(.received($0, from: $1)) })
     } catch {
       throw .listening(settings.address, error)
     }
@@ -72,7 +72,7 @@ public final class DNSServer {
   }
 
   /// Whether the server can resolve cluster names.
-  public var isReady: Bool { core.zone.index.isInformed }
+  public var isReady: Bool { core.zone.index.hasSynced }
 
   public func renderMetrics() -> String { metrics.render(core) }
 
@@ -86,7 +86,7 @@ public final class DNSServer {
       core.zone.index = NetworkIndex(changes)
       logger.info("synced DNS records", ["services": core.zone.index.serviceCount])
     }
-    copy?.noteChange()
+    diskCache?.markOutdated()
   }
 
   /// Completes the queries in progress, updates the copy on disk and stops. It runs the loop, so
@@ -95,16 +95,16 @@ public final class DNSServer {
     port?.stopAccepting()
     _ = loop.run(atMost: Self.drainTimeout) { !core.isForwarding && port?.hasConnections != true }
     upstreamTimer.take()?.cancel()
-    copy.take()?.close()
+    diskCache.take()?.close()
     port.take()?.close()
   }
 
   private func refreshUpstreams() {
-    let found = settings.readUpstreams()
-    guard found != upstreams else { return }
-    upstreams = found
-    let names = found.map(\.description)
-    take(.upstreamsChanged(names))
+    let current = settings.readUpstreams()
+    guard current != upstreams else { return }
+    upstreams = current
+    let names = current.map(\.description)
+    handle(.upstreamsChanged(names))
     if names.isEmpty {
       return logger.warn(
         "cannot resolve external names because no upstream DNS server is configured; "
@@ -114,21 +114,21 @@ public final class DNSServer {
       "forwarding queries for external names", ["upstreams": names.joined(separator: ",")])
   }
 
-  private func take(_ event: NameServer.Event) {
+  private func handle(_ event: NameServer.Event) {
     var effects: [NameServer.Effect] = []
     core.step(event, at: loop.now, into: &effects)
     for effect in effects {
       switch effect {
       case .respond(let response, let bytesMax, let client):
         send(response.encoded(bytesMax: bytesMax), to: client)
-        report(response, to: client)
+        recordResponse(response, to: client)
       case .readResolver(let request):
         let resolver = settings.readResolver(ofPodAt: request.client.endpoint.address)
-        take(.resolverRead(request, resolver ?? ResolverConfiguration()))
-      case .ask(let attempt): ask(attempt)
+        handle(.resolverRead(request, resolver ?? ResolverConfiguration()))
+      case .forward(let attempt): forward(attempt)
       case .reportExcess(let address): reportExcess(of: address)
-      case .count(let occurrence): metrics.count(.occurrence(occurrence))
-      case .note(let note):
+      case .count(let occurrence): metrics.count(.event(occurrence))
+      case .log(let note):
         logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
       }
     }
@@ -149,24 +149,24 @@ public final class DNSServer {
     }
   }
 
-  private func report(_ response: DNSMessage, to client: NameClient) {
-    metrics.count(response, to: client, after: Machine.now() - client.askedAt)
+  private func recordResponse(_ response: DNSMessage, to client: NameClient) {
+    metrics.count(response, to: client, after: Machine.now() - client.receivedAt)
     guard let question = response.question else { return }
     logger.debug(
       "\(response.answer.code)",
       ["client": client.endpoint, "name": question.name, "type": question.type.number])
   }
 
-  private func ask(_ attempt: UpstreamAttempt) {
+  private func forward(_ attempt: UpstreamAttempt) {
     let servers = (upstreams ?? []) + settings.stubDomains.values.joined()
     guard let server = servers.first(where: { $0.description == attempt.upstream }) else {
-      return take(
+      return handle(
         .attemptEnded(attempt, .failed(reason: "the server was removed from the upstream list")))
     }
     metrics.count(.forwarded(upstream: attempt.upstream))
     UpstreamExchange(attempt, with: server, from: network, loop: loop).start { [self] outcome in
-      if case .failed = outcome { metrics.count(.unanswered(upstream: attempt.upstream)) }
-      take(.attemptEnded(attempt, outcome))
+      if case .failed = outcome { metrics.count(.forwardFailed(upstream: attempt.upstream)) }
+      handle(.attemptEnded(attempt, outcome))
     }
   }
 }

@@ -12,7 +12,7 @@ extension DNSSettings {
     let all =
       switch upstreams {
       case .fixed(let addresses): addresses
-      case .listed(let path):
+      case .resolvConf(let path):
         (Self.resolver(at: path)?.servers ?? []).compactMap { SocketHost($0) }
           .map { SocketAddress($0, port: 53) }
       }
@@ -21,7 +21,7 @@ extension DNSSettings {
 
   /// Reads the file anew each time, since addresses pass from pod to pod.
   func readResolver(ofPodAt address: IPAddress) -> ResolverConfiguration? {
-    resolverFolders.compactMap { Self.resolver(at: "\($0)/\(address)") }.first
+    resolverDirectories.compactMap { Self.resolver(at: "\($0)/\(address)") }.first
   }
 
   /// A file that cannot be read counts as none, as it does for the C library.

@@ -9,16 +9,16 @@ public struct DNSSettings: Sendable {
   /// The ranges of pods and of Services.
   public var clusterRanges: [IPRange] = []
   /// The clients that are served beside the cluster's pods and nodes, and the host itself.
-  public var furtherClients: [IPRange] = []
+  public var additionalClients: [IPRange] = []
   public var upstreams = Upstreams.fixed([])
   /// The domains whose names are resolved by their own servers instead of the upstreams.
   public var stubDomains: [DomainName: [SocketAddress]] = [:]
   /// The file of the network namespace from which upstreams are asked; nil for the process' own.
   public var upstreamNetwork: String?
   /// The folder for the copy of the records; nil for no copy.
-  public var folder: String?
+  public var directory: String?
   /// Folders that hold each pod's resolv.conf under the pod's address.
-  public var resolverFolders: [String] = []
+  public var resolverDirectories: [String] = []
   /// Returns the namespace of the pod that has an address.
   public var namespace: @Sendable (IPAddress) -> String? = { _ in nil }
   /// Reports a pod whose namespace has exceeded its budget.
@@ -27,7 +27,7 @@ public struct DNSSettings: Sendable {
   public enum Upstreams: Sendable {
     case fixed([SocketAddress])
     /// The servers that a resolv.conf names, now and after it has changed.
-    case listed(path: String)
+    case resolvConf(path: String)
   }
 
   public init(address: IPEndpoint, domain: DomainName) {
@@ -37,7 +37,7 @@ public struct DNSSettings: Sendable {
 
   var clientRanges: [IPRange] {
     let loopback = IPRange(IPAddress(.v4, bits: 127 << 24), prefixLength: 8)
-    return clusterRanges + furtherClients + [
+    return clusterRanges + additionalClients + [
       loopback, IPRange(address.address, prefixLength: 32),
     ]
   }

@@ -10,7 +10,7 @@ final class UpstreamExchange: TCPConnectionDelegate {
   private let loop: EventLoop
   private let network: UpstreamNetwork
   private let server: SocketAddress
-  private let patience: Duration
+  private let timeout: Duration
   private var query: UpstreamQuery
   private var completion: ((UpstreamAttempt.Outcome) -> Void)?
   private var timers: [LoopTimer] = []
@@ -25,7 +25,7 @@ final class UpstreamExchange: TCPConnectionDelegate {
     self.loop = loop
     self.network = network
     self.server = server
-    patience = attempt.patience
+    timeout = attempt.timeout
     query = UpstreamQuery(attempt.lookup, id: UInt16(truncatingIfNeeded: Machine.randomWord()))
   }
 
@@ -34,8 +34,8 @@ final class UpstreamExchange: TCPConnectionDelegate {
     self.completion = completion
     timers = [
       // A lost datagram gets a second chance.
-      loop.schedule(after: patience / 2) { [self] in if !query.usesTCP { send() } },
-      loop.schedule(after: patience) { [self] in fail(.timedOut) },
+      loop.schedule(after: timeout / 2) { [self] in if !query.usesTCP { send() } },
+      loop.schedule(after: timeout) { [self] in fail(.timedOut) },
     ]
     send()
   }
@@ -50,7 +50,7 @@ final class UpstreamExchange: TCPConnectionDelegate {
 
   private func sendByUDP() throws(Errno) {
     if port == nil {
-      port = try UDPPort(network.datagramSocket(to: server), loop: loop, receive: arrived)
+      port = try UDPPort(network.datagramSocket(to: server), loop: loop, receive: handleDatagram)
     }
     try port?.send(query.bytes, to: server)
   }
@@ -59,30 +59,30 @@ final class UpstreamExchange: TCPConnectionDelegate {
     port?.close()
     if stream == nil {
       stream = try TCPConnection(
-        connecting: network.streamSocket(to: server), to: server, timeout: patience, loop: loop,
+        connecting: network.streamSocket(to: server), to: server, timeout: timeout, loop: loop,
         delegate: self)
     }
     stream?.write(DNSFrames.frame(query.bytes))
   }
 
-  private func arrived(_ arrival: UDPPort.Arrival) {
+  private func handleDatagram(_ arrival: UDPPort.ReceiveResult) {
     switch arrival {
-    case .success(let datagram): take(datagram.bytes)
+    case .success(let datagram): handleResponse(datagram.bytes)
     case .failure(let error): fail(error)
     }
   }
 
-  private func take(_ response: Bytes) {
-    switch query.judge(response) {
-    case .answered(let answer): end(.answered(answer))
-    case .askAgain: send()
+  private func handleResponse(_ response: Bytes) {
+    switch query.handleResponse(response) {
+    case .answered(let answer): finish(.answered(answer))
+    case .resend: send()
     case .ignored: break
     }
   }
 
-  private func fail(_ error: Errno) { end(.failed(reason: "\(error)")) }
+  private func fail(_ error: Errno) { finish(.failed(reason: "\(error)")) }
 
-  private func end(_ outcome: UpstreamAttempt.Outcome) {
+  private func finish(_ outcome: UpstreamAttempt.Outcome) {
     guard let completion = completion.take() else { return }
     for timer in timers { loop.cancel(timer) }
     port?.close()
@@ -96,7 +96,7 @@ final class UpstreamExchange: TCPConnectionDelegate {
 
   func received(_ bytes: Bytes, on connection: TCPConnection) {
     frames.append(bytes)
-    while let response = frames.next() { take(response) }
+    while let response = frames.next() { handleResponse(response) }
   }
 
   func closed(_ connection: TCPConnection, because reason: TCPCloseReason) {

@@ -40,7 +40,7 @@ struct ExternalDaemon: Sendable {
     let logFile = directory + "/start.log"
     let log = try Files.open(logFile, [.write, .create, .truncate], mode: 0o600)
     var specification = ProcessSpecification(executable, arguments)
-    specification.folder = directory
+    specification.directory = directory
     specification.environment = environment
     specification.descriptors = [nil, log.rawValue, log.rawValue] + (output.map { [$0] } ?? [])
     // A start that outlived its proxy would race with the next proxy's, or with `keelson down`.
@@ -54,14 +54,14 @@ struct ExternalDaemon: Sendable {
 
   /// Returns the IDs of the program's processes whose arguments begin with `prefix`, oldest first.
   func processes(startedWith prefix: [String]) throws(Errno) -> [Int32] {
-    let own = try ProcessStatus.all().filter { process in
+    let matching = try ProcessStatus.all().filter { process in
       guard process.command == name else { return false }
       // The process may have exited in the meantime.
-      guard let words = try? Files.read("/proc/\(process.pid)/cmdline").text.split(byte: "\0")
+      guard let arguments = try? Files.read("/proc/\(process.pid)/cmdline").text.split(byte: "\0")
       else { return false }
-      return words.dropFirst().map(String.init).starts(with: prefix)
+      return arguments.dropFirst().map(String.init).starts(with: prefix)
     }
-    return own.sorted { $0.startTicks < $1.startTicks }.map(\.pid)
+    return matching.sorted { $0.startTicks < $1.startTicks }.map(\.pid)
   }
 
   /// Sends a signal to each process. After SIGKILL, waits for the process to exit.

@@ -8,17 +8,17 @@ import NodeNetworkCore
 struct HAProxyDriver: Sendable {
   let haproxy: HAProxy
   private let clusterRanges: [IPRange]
-  private var certificates: CertificateShelf
-  private var merged: Merged?
-  private var running: Running?
+  private var certificates: CertificateDirectory
+  private var merged: MergedRoutes?
+  private var running: RunningProcess?
 
-  private struct Merged {
+  private struct MergedRoutes {
     let records: [String: IngressRecord]
     let table: RouteTable
     let faults: [String: [IngressFault]]
   }
 
-  private struct Running {
+  private struct RunningProcess {
     let pid: Int32
     let table: RouteTable
     var endpoints: BackendEndpoints
@@ -28,35 +28,36 @@ struct HAProxyDriver: Sendable {
 
   init(_ haproxy: HAProxy, clusterRanges: [IPRange]) {
     (self.haproxy, self.clusterRanges) = (haproxy, clusterRanges)
-    certificates = CertificateShelf(haproxy)
+    certificates = CertificateDirectory(haproxy)
   }
 
   var pid: Int32? { running?.pid }
   var endpoints: BackendEndpoints { running?.endpoints ?? [:] }
 
   /// An earlier proxy may have left a haproxy too.
-  var mayRun: Bool { running != nil || Files.exists(haproxy.folder) }
+  var mayBeRunning: Bool { running != nil || Files.exists(haproxy.directory) }
 
   mutating func forgetProcess() { running = nil }
 
-  mutating func carryOut(_ order: IngressCore.Order) -> IngressCore.Event {
+  mutating func apply(_ desiredState: IngressCore.DesiredState) -> IngressCore.Event {
     do {
-      guard !order.records.isEmpty else {
+      guard !desiredState.records.isEmpty else {
         self = HAProxyDriver(haproxy, clusterRanges: clusterRanges)
         try haproxy.remove()
         return .served(faults: [:])
       }
       // Endpoints go first, so that they stay fresh even while a reload keeps failing.
-      do { try update(to: order.endpoints) } catch { running = nil }
-      return .served(faults: try serve(merge(order.records), order.endpoints))
+      do { try update(to: desiredState.endpoints) } catch { running = nil }
+      return .served(faults: try serve(merge(desiredState.records), desiredState.endpoints))
     } catch {
       merged = nil
-      return .failed(reason: error is Errno ? "\(haproxy.folder): \(error)" : "\(error)")
+      return .failed(reason: error is Errno ? "\(haproxy.directory): \(error)" : "\(error)")
     }
   }
 
   /// Reloads if necessary. A Gateway's port that is in use must not block the other routes.
-  private mutating func serve(_ merged: Merged, _ endpoints: BackendEndpoints) throws -> [String:
+  private mutating func serve(_ merged: MergedRoutes, _ endpoints: BackendEndpoints) throws
+    -> [String:
     [IngressFault]]
   {
     var (table, faults) = (merged.table, merged.faults)
@@ -77,7 +78,7 @@ struct HAProxyDriver: Sendable {
   /// haproxy validates the patterns, because it is the one that matches them.
   private func patternFaults() throws -> [String: [IngressFault]] {
     var faults: [String: [IngressFault]] = [:]
-    for line in try haproxy.ask(HAProxyFiles.patternsCommand).split(byte: "\n") {
+    for line in try haproxy.execute(HAProxyFiles.patternsCommand).split(byte: "\n") {
       guard let (record, message) = line.split(atFirst: " ") else { continue }
       faults[String(record), default: []].append(
         IngressFault(.badPath, "\(message); the requests that it might match return 503"))
@@ -85,31 +86,32 @@ struct HAProxyDriver: Sendable {
     return faults
   }
 
-  private mutating func update(to wanted: BackendEndpoints) throws {
+  private mutating func update(to desired: BackendEndpoints) throws {
     for (backend, present) in running?.endpoints ?? [:] {
-      guard let endpoints = wanted[backend], endpoints != present,
+      guard let endpoints = desired[backend], endpoints != present,
         let servers = running?.table.servers(of: backend)
       else { continue }
-      for command in servers.commands(from: try haproxy.ask(servers.question), to: endpoints) {
-        _ = try haproxy.ask(command)
+      for command in servers.commands(from: try haproxy.execute(servers.listCommand), to: endpoints)
+      {
+        _ = try haproxy.execute(command)
       }
       // Answers are prose that differs between versions, so the outcome is read back instead.
-      guard servers.shows(endpoints, in: try haproxy.ask(servers.question)) else {
+      guard servers.matches(endpoints, in: try haproxy.execute(servers.listCommand)) else {
         throw HAProxy.Failure("haproxy did not apply the endpoint update")
       }
       running?.endpoints[backend] = endpoints
     }
   }
 
-  private mutating func merge(_ records: [String: IngressRecord]) throws -> Merged {
+  private mutating func merge(_ records: [String: IngressRecord]) throws -> MergedRoutes {
     if let merged, merged.records == records { return merged }
-    try haproxy.makeFolder()
-    let verdicts = try certificates.stock(Set(records.values.flatMap(\.allCertificates)))
+    try haproxy.makeDirectory()
+    let certificateResults = try certificates.sync(Set(records.values.flatMap(\.allCertificates)))
     var faults: [String: [IngressFault]] = [:]
-    let table = RouteTable(records, verdicts: verdicts, faults: &faults)
-    let fresh = Merged(records: records, table: table, faults: faults)
-    merged = fresh
-    return fresh
+    let table = RouteTable(records, certificateStatuses: certificateResults, faults: &faults)
+    let result = MergedRoutes(records: records, table: table, faults: faults)
+    merged = result
+    return result
   }
 
   private mutating func reload(_ table: RouteTable, _ endpoints: BackendEndpoints) throws {
@@ -118,7 +120,7 @@ struct HAProxyDriver: Sendable {
       table, endpoints: endpoints, hasIPv6: hasIPv6, clusterRanges: clusterRanges)
     for (name, text) in files.all { try Files.replace(haproxy.path(name), with: Bytes(text)) }
     let used = table.backends
-    running = Running(
+    running = RunningProcess(
       pid: try haproxy.start(logsAccess: table.logsAccess), table: table,
       endpoints: endpoints.filter { used.contains($0.key) })
     let ports = table.listeningPorts.map(String.init).joined(separator: " ")

@@ -15,18 +15,18 @@ public final class IngressServer {
   private let caller: StoreCaller
   /// haproxy's start takes long enough to hold up Services, so another thread waits for it.
   private let worker: WorkerPool
-  private let followed: (Int64) -> Void
+  private let onRevisionApplied: (Int64) -> Void
   private let passwords: PasswordServer
   private var driver: HAProxyDriver
   private var watcher: ProcessWatcher?
   private var certificates = ServedCertificates()
   private var backends = BackendChecks()
-  private var backendTest: LoopTimer?
+  private var backendCheckTimer: LoopTimer?
   /// The records of the last order, and the faults of the last order that succeeded.
   private var records: [String: IngressRecord] = [:]
   private var faults: [String: [IngressFault]] = [:]
   /// It runs only while the node has Ingresses.
-  private var checks: RepeatingTimer?
+  private var checkTimer: RepeatingTimer?
   private var isProbing = false
 
   private static let checkInterval = Duration.seconds(10)
@@ -34,21 +34,23 @@ public final class IngressServer {
   /// `followed` hears up to which revision haproxy has dropped the endpoints that have left.
   public init(
     node: String, clusterRanges: [IPRange], client: StoreClient, loop: EventLoop, logger: Logger,
-    followed: @escaping (Int64) -> Void
+    onRevisionApplied: @escaping (Int64) -> Void
   ) throws(Errno) {
     let host = CoreHost(IngressCore(node: node, entropy: Machine.randomWord()), on: loop)
-    (self.loop, self.logger, self.host, self.followed) = (loop, logger, host, followed)
-    caller = StoreCaller(client: client, logger: logger) { host.take(.store($0)) }
+    (self.loop, self.logger, self.host, self.onRevisionApplied) = (
+      loop, logger, host, onRevisionApplied
+    )
+    caller = StoreCaller(client: client, logger: logger) { host.enqueue(.store($0)) }
     worker = try WorkerPool(threads: 1)
     let haproxy = try HAProxy()
     driver = HAProxyDriver(haproxy, clusterRanges: clusterRanges)
     passwords = PasswordServer(at: haproxy.path(HAProxyFiles.proxySocket), loop: loop) {
-      host.take(.overloaded(record: $0, $1))
+      host.enqueue(.overloaded(record: $0, $1))
     }
     // The haproxy of an earlier proxy needs the server even while the store is unavailable.
     servePasswords()
-    host.carryOut { [weak self] in self?.perform($0) }
-    host.take(.start)
+    host.setEffectHandler { [weak self] in self?.perform($0) }
+    host.enqueue(.start)
   }
 
   /// Ends the haproxy of this thread's network namespace, and removes its files.
@@ -60,7 +62,7 @@ public final class IngressServer {
     return text.split(byte: " ").compactMap { UInt16($0) }
   }
 
-  public func take(_ batch: NetworkBatch) { host.take(.batch(batch)) }
+  public func apply(_ batch: NetworkBatch) { host.enqueue(.batch(batch)) }
 
   /// haproxy goes on serving, and the next proxy takes it over.
   public func close() {
@@ -68,8 +70,8 @@ public final class IngressServer {
     caller.close()
     passwords.close()
     watcher?.cancel()
-    checks?.cancel()
-    if let backendTest { loop.cancel(backendTest) }
+    checkTimer?.cancel()
+    if let backendCheckTimer { loop.cancel(backendCheckTimer) }
   }
 
   /// Checks the certificates and the backends, and replaces a haproxy that no longer responds.
@@ -77,7 +79,7 @@ public final class IngressServer {
     checkCertificates()
     guard watcher != nil, let pid = driver.pid, !exchange(&isProbing, with: true) else { return }
     loop.offload(to: worker) { [haproxy = driver.haproxy] in
-      try? haproxy.ask(BackendChecks.command)
+      try? haproxy.execute(BackendChecks.command)
     } completion: { [weak self] (statistics: String?) in
       guard let self else { return }
       isProbing = false
@@ -93,8 +95,8 @@ public final class IngressServer {
     let targets = backends.targets(
       statistics: statistics, endpoints: records.isEmpty ? [:] : driver.endpoints)
     let attempts = targets.mapValues { $0.map(ConnectionAttempt.init) }
-    if let backendTest { loop.cancel(backendTest) }
-    backendTest = loop.schedule(after: .seconds(targets.isEmpty ? 0 : 2)) { [weak self] in
+    if let backendCheckTimer { loop.cancel(backendCheckTimer) }
+    backendCheckTimer = loop.schedule(after: .seconds(targets.isEmpty ? 0 : 2)) { [weak self] in
       guard let self else { return }
       backends.record(attempts.mapValues { $0.map { ($0.endpoint, $0.failure) } })
       ProcessProblems.set(backends.problems { self.host.core.node(of: $1, in: $0) }, of: "backends")
@@ -118,7 +120,7 @@ public final class IngressServer {
   private func finish(_ outcome: IngressCore.Event) {
     if case .failed(let reason) = outcome { report(failure: reason) } else { report(failure: nil) }
     if case .served(let new) = outcome, exchange(&faults, with: new) != new { checkCertificates() }
-    host.take(outcome)
+    host.enqueue(outcome)
   }
 
   private func servePasswords() {
@@ -129,40 +131,45 @@ public final class IngressServer {
 
   private func perform(_ effect: IngressCore.Effect) {
     switch effect {
-    case .serve(let order): serve(order)
-    case .followed(let revision): followed(revision)
+    case .serve(let desiredState): serve(desiredState)
+    case .revisionApplied(let revision): onRevisionApplied(revision)
     case .store(let effect): caller.perform(effect)
     case .wake(let due): host.wake(at: due)
-    case .note(let note): logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
+    case .log(let note): logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
     }
   }
 
-  private func serve(_ order: IngressCore.Order) {
-    if exchange(&records, with: order.records) != order.records { checkCertificates() }
-    if records.isEmpty {
-      checks.take()?.cancel()
-      checkBackends(statistics: "")
-    } else if checks == nil {
-      checks = loop.scheduleRepeating(every: Self.checkInterval) { [weak self] in self?.check() }
+  private func serve(_ desiredState: IngressCore.DesiredState) {
+    if exchange(&records, with: desiredState.records) != desiredState.records {
+      checkCertificates()
     }
-    guard !order.records.isEmpty || driver.mayRun else { return finish(.served(faults: [:])) }
+    if records.isEmpty {
+      checkTimer.take()?.cancel()
+      checkBackends(statistics: "")
+    } else if checkTimer == nil {
+      checkTimer = loop.scheduleRepeating(every: Self.checkInterval) { [weak self] in self?.check()
+      }
+    }
+    guard !desiredState.records.isEmpty || driver.mayBeRunning else {
+      return finish(.served(faults: [:]))
+    }
     watcher.take()?.cancel()
     loop.offload(to: worker) { [driver] in
       var next = driver
-      let outcome = next.carryOut(order)
+      let outcome = next.apply(desiredState)
       return (next, outcome)
     } completion: { [weak self] (next: HAProxyDriver, outcome: IngressCore.Event) in
       self?.finish(outcome)
-      self?.goOn(with: next)
+      self?.updateDriver(with: next)
     }
   }
 
-  private func goOn(with next: HAProxyDriver) {
-    let former = exchange(&driver, with: next).pid
+  private func updateDriver(with next: HAProxyDriver) {
+    let previousPID = exchange(&driver, with: next).pid
     servePasswords()
     guard let pid = driver.pid else { return }
-    if pid != former {
-      logger.info("haproxy is running", ["pid": pid, "folder": driver.haproxy.folder])
+    if pid != previousPID {
+      logger.info("haproxy is running", ["pid": pid, "folder": driver.haproxy.directory])
     }
     do {
       watcher = try ProcessWatcher(pid: pid, loop: loop) { [weak self] in self?.restart() }
@@ -174,6 +181,6 @@ public final class IngressServer {
   private func restart(because reason: String = "it exited") {
     logger.warn("restarting the Ingress proxy (haproxy) because \(reason)")
     driver.forgetProcess()
-    host.take(.ended)
+    host.enqueue(.exited)
   }
 }

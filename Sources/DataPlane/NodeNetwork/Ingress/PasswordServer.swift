@@ -26,7 +26,7 @@ final class PasswordServer {
   func listen() throws(Errno) {
     if listener != nil, Files.exists(path) { return }
     close()
-    guard Files.exists(Files.folder(of: path)) else { return }
+    guard Files.exists(Files.directory(of: path)) else { return }
     if worker == nil { worker = try WorkerPool(threads: 1) }
     listener = try TCPListener(Socket.listen(atPath: path), at: .anyV4, loop: loop) {
       [weak self, loop] socket, peer in
@@ -41,17 +41,18 @@ final class PasswordServer {
   func close() { listener.take()?.close() }
 
   private func handle(_ line: String, from connection: TCPConnection) {
-    let words = line.split(byte: " ", omittingEmptySubsequences: false).map(String.init)
-    if words.count == 1 {
-      onOverload(words[0], .patternOverload)
+    let fields = line.split(byte: " ", omittingEmptySubsequences: false).map(String.init)
+    if fields.count == 1 {
+      onOverload(fields[0], .patternOverload)
       return respond("ok", to: connection)
     }
-    guard words.count == 3, let hash = PasswordHash(words[1]), let password = Hex.decode(words[2])
+    guard fields.count == 3, let hash = PasswordHash(fields[1]),
+      let password = Hex.decode(fields[2])
     else { return respond("invalid", to: connection) }
-    let namespace = IngressRecord.namespace(ofName: words[0])
+    let namespace = IngressRecord.namespace(ofName: fields[0])
     guard queue.add(.init(namespace: namespace, hash: hash, password: password), for: connection)
     else {
-      onOverload(words[0], .passwordOverload)
+      onOverload(fields[0], .passwordOverload)
       return respond("busy", to: connection)
     }
     startNext()

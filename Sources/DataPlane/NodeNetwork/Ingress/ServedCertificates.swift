@@ -6,7 +6,7 @@ import NetworkModel
 struct ServedCertificates {
   private var validities: [IngressRecord.Certificate: ClosedRange<WallTime>?] = [:]
 
-  private static let noticeMillisecondsMax: Int64 = 14 * 86_400_000
+  private static let warningMillisecondsMax: Int64 = 14 * 86_400_000
 
   /// A certificate is expiring in the last sixth of its lifetime, but for at most two weeks. ACME
   /// renews it earlier. `faults` are the reasons for the certificates that were not loaded.
@@ -31,12 +31,13 @@ struct ServedCertificates {
         let validity = known[certificate] ?? Self.validity(of: certificate)
         validities[certificate] = validity
         guard let (start, end) = validity.map({ ($0.lowerBound, $0.upperBound) }) else { continue }
-        let notice = min((end.milliseconds - start.milliseconds) / 6, Self.noticeMillisecondsMax)
+        let warningPeriod = min(
+          (end.milliseconds - start.milliseconds) / 6, Self.warningMillisecondsMax)
         if end <= now {
           add(.servedCertificateInvalid, at: end, "expired at \(end.rfc3339)")
         } else if start.milliseconds - now.milliseconds > 60_000 {
           add(.servedCertificateInvalid, at: now, "is not valid until \(start.rfc3339)")
-        } else if end.milliseconds - now.milliseconds < notice {
+        } else if end.milliseconds - now.milliseconds < warningPeriod {
           add(.servedCertificateExpiring, at: end, "expires at \(end.rfc3339)")
         }
       }

@@ -13,7 +13,7 @@ public final class BalancerProcess {
   private let logger: Logger
   private let healthPorts: HealthCheckPorts
   private var records: [IPAddress: BalancerRecord] = [:]
-  private var announcer: AnnouncerShell?
+  private var announcer: AnnouncerRunner?
   private var mayAnnounce = false
   private var bgpFamilies: Set<IPFamily> = []
 
@@ -27,32 +27,32 @@ public final class BalancerProcess {
       node: node, loop: loop, logger: logger, isProxyReady: isProxyReady)
   }
 
-  public func take(_ batch: NetworkBatch) {
+  public func apply(_ batch: NetworkBatch) {
     healthPorts.apply(batch.changes)
     guard let balancers = batch.balancers else { return }
     records = balancers
-    handOver()
+    updateAnnouncer()
   }
 
   /// Says that the kernel has the proxy's rules. Traffic that came sooner would be lost.
-  public func beginAnnouncing() {
+  public func startAnnouncing() {
     guard !mayAnnounce else { return }
     mayAnnounce = true
-    handOver()
+    updateAnnouncer()
   }
 
   /// Sets the IP families for which the node reports an established BGP session.
   func setBGPFamilies(_ families: Set<IPFamily>) {
     bgpFamilies = families
-    handOver()
+    updateAnnouncer()
   }
 
-  private func handOver() {
+  private func updateAnnouncer() {
     guard mayAnnounce, let client, !records.isEmpty else {
       announcer.take()?.close()
       return
     }
-    announcer = announcer ?? AnnouncerShell(node: node, client: client, loop: loop, logger: logger)
-    announcer?.take(records, bgpFamilies: bgpFamilies)
+    announcer = announcer ?? AnnouncerRunner(node: node, client: client, loop: loop, logger: logger)
+    announcer?.update(records, bgpFamilies: bgpFamilies)
   }
 }

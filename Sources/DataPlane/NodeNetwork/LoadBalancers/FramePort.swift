@@ -6,24 +6,24 @@ import NodeNetworkCore
 final class FramePort: EventSource {
   private let loop: EventLoop
   private let socket: FrameSocket
-  private let receive: (Frame) -> Void
+  private let receive: (EthernetFrame) -> Void
 
-  struct Place: Hashable {
+  struct Key: Hashable {
     let link: UInt32
-    let kind: Frame.Kind
+    let kind: EthernetFrame.Kind
   }
 
   /// A flood leaves the loop's other sources their share.
-  private static let framesPerTurn = 64
+  private static let framesPerIteration = 64
 
-  init(_ place: Place, loop: EventLoop, receive: @escaping (Frame) -> Void) throws(Errno) {
+  init(_ key: Key, loop: EventLoop, receive: @escaping (EthernetFrame) -> Void) throws(Errno) {
     (self.loop, self.receive) = (loop, receive)
-    socket = try FrameSocket(link: place.link, type: place.kind.rawValue)
-    if place.kind == .beat { try socket.join(Beat.group) }
+    socket = try FrameSocket(link: key.link, type: key.kind.rawValue)
+    if key.kind == .heartbeat { try socket.join(LoadBalancerHeartbeat.group) }
     try loop.register(socket.rawValue, .readable, self)
   }
 
-  func send(_ frame: Frame) {
+  func send(_ frame: EthernetFrame) {
     // Any frame may be lost. If the link stays down, the other nodes notice the silence.
     try? socket.send(frame.bytes)
   }
@@ -32,8 +32,8 @@ final class FramePort: EventSource {
 
   func ready(_ readiness: Epoll.Readiness) {
     do {
-      for _ in 0..<Self.framesPerTurn {
-        if let frame = Frame(try socket.receive()) { receive(frame) }
+      for _ in 0..<Self.framesPerIteration {
+        if let frame = EthernetFrame(try socket.receive()) { receive(frame) }
       }
     } catch {
       // Either no frame waits, or the link went down. The socket works again once it is up.

@@ -15,9 +15,9 @@ final class HealthCheckPorts {
   private let isProxyReady: () -> Bool
   private var checks: HealthChecks
   private var ports: [ServiceName: PlainHTTPPort] = [:]
-  private var isRetryPlanned = false
+  private var isRetryScheduled = false
 
-  private static let retryPause = Duration.seconds(5)
+  private static let retryDelay = Duration.seconds(5)
   /// Low limits, because unauthenticated clients must not use up descriptors or memory.
   static var limits: HTTPServerLimits {
     var limits = HTTPServerLimits()
@@ -55,10 +55,10 @@ final class HealthCheckPorts {
   }
 
   private func listenLater() {
-    guard !isRetryPlanned else { return }
-    isRetryPlanned = true
-    _ = loop.schedule(after: Self.retryPause) { [self] in
-      isRetryPlanned = false
+    guard !isRetryScheduled else { return }
+    isRetryScheduled = true
+    _ = loop.schedule(after: Self.retryDelay) { [self] in
+      isRetryScheduled = false
       listen()
     }
   }

@@ -25,11 +25,13 @@ final class HostLinks: EventSource {
   static func read() throws(Errno) -> [Announcer.Link] {
     var kernel = try NetlinkSocket(.route)
     var links: [Announcer.Link] = []
-    for own in try kernel.addresses(.v4) + kernel.addresses(.v6) where own.hasNeighbours {
-      let device = try kernel.answer(to: NetworkLink.find(index: own.linkIndex), NetworkLink.init)
+    for hostAddress in try kernel.addresses(.v4) + kernel.addresses(.v6)
+    where hostAddress.hasNeighbours {
+      let device = try kernel.reply(
+        to: NetworkLink.find(index: hostAddress.linkIndex), NetworkLink.init)
       let link = Announcer.Link(
-        index: device.index, station: device.hardwareAddress,
-        network: IPRange(own.address, prefixLength: own.prefixLength))
+        index: device.index, macAddress: device.hardwareAddress,
+        network: IPRange(hostAddress.address, prefixLength: hostAddress.prefixLength))
       if device.isUp, device.hardwareAddress.count == 6, !links.contains(link) {
         links.append(link)
       }
@@ -41,7 +43,7 @@ final class HostLinks: EventSource {
 
   func ready(_ readiness: Epoll.Readiness) {
     // Everything is read anew, whatever the notifications said.
-    _ = try? notifications.takePending()
+    _ = try? notifications.receivePending()
     onChange()
   }
 }

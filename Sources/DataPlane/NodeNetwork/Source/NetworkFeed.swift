@@ -8,7 +8,7 @@ public import StoreClient
 ///
 /// Every verb is for the loop's thread.
 public final class NetworkFeed {
-  private let end: () -> Void
+  private let stop: () -> Void
 
   public enum Origin {
     case store(StoreClient)
@@ -27,28 +27,28 @@ public final class NetworkFeed {
   ) throws(Failure) {
     switch origin {
     case .file(let path):
-      end = try FollowedFile(path, loop: loop, logger: logger, deliver: deliver).close
+      stop = try TableFileWatcher(path, loop: loop, logger: logger, deliver: deliver).close
     case .store(let client):
       let host = CoreHost(NetworkFollower(entropy: Machine.randomWord()), on: loop)
       let caller = StoreCaller(client: client, logger: logger) { [weak host] in
-        host?.take(.store($0))
+        host?.enqueue(.store($0))
       }
-      host.carryOut { [weak host] effect in
+      host.setEffectHandler { [weak host] effect in
         switch effect {
         case .store(let effect): caller.perform(effect)
         case .deliver(let batch): deliver(batch)
         case .wake(let due): host?.wake(at: due)
-        case .note(let note):
+        case .log(let note):
           logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
         }
       }
-      host.take(.start)
-      end = {
+      host.enqueue(.start)
+      stop = {
         host.close()
         caller.close()
       }
     }
   }
 
-  public func close() { end() }
+  public func close() { stop() }
 }

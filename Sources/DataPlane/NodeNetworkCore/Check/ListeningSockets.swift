@@ -5,11 +5,11 @@ public enum ListeningSockets {
   /// Returns the addresses and ports at which processes wait for new clients.
   public static func endpoints(in text: String, of transport: IPProtocol) -> [IPEndpoint] {
     // The kernel calls a UDP socket without a peer "closed".
-    let waiting = transport == .tcp ? "0A" : "07"
+    let listeningState = transport == .tcp ? "0A" : "07"
     return text.split(byte: "\n").dropFirst().compactMap { line in
-      let words = line.split(byte: " ")
-      guard words.count > 3, words[3] == waiting else { return nil }
-      let parts = words[1].split(byte: ":")
+      let fields = line.split(byte: " ")
+      guard fields.count > 3, fields[3] == listeningState else { return nil }
+      let parts = fields[1].split(byte: ":")
       guard parts.count == 2, let address = address(parts[0]),
         let port = UInt16(parts[1], radix: 16)
       else { return nil }

@@ -7,15 +7,15 @@ public struct NetworkProbe: Hashable, Sendable {
   public let node: String
   /// The question is asked in the network of this pod, or with nil in the node's.
   public let pod: NamespacedName?
-  public let question: Question
+  public let kind: Kind
 
-  public init(node: String, pod: NamespacedName?, question: Question) {
+  public init(node: String, pod: NamespacedName?, kind: Kind) {
     self.node = node
     self.pod = pod
-    self.question = question
+    self.kind = kind
   }
 
-  public enum Question: Hashable, Sendable {
+  public enum Kind: Hashable, Sendable {
     /// The values are the name's addresses, and are none for an unknown name. It fails if no name
     /// server answers.
     case resolve(String, IPFamily)
@@ -33,7 +33,7 @@ public struct NetworkProbe: Hashable, Sendable {
     case connect(IPEndpoint)
   }
 
-  public struct Answer: Hashable, Sendable {
+  public struct Response: Hashable, Sendable {
     public var values: [String]
     public var failure: String?
 
@@ -59,8 +59,8 @@ public struct NetworkProbe: Hashable, Sendable {
 extension NetworkProbe {
   /// This is the request's target at the agent's port.
   public var target: String {
-    let words: [String] =
-      switch question {
+    let arguments: [String] =
+      switch kind {
       case .resolve(let name, let family): ["resolve", "\(family)", name]
       case .enforcement: ["enforcement"]
       case .rule(let frontend, let endpoints):
@@ -75,30 +75,30 @@ extension NetworkProbe {
       query.append("namespace", pod.namespace)
       query.append("pod", pod.name)
     }
-    for word in words { query.append("ask", word) }
+    for argument in arguments { query.append("ask", argument) }
     return "/network/\(node)\(query.encoded)"
   }
 
   /// Reads the query of a `target`. Returns nil for one that asks nothing known.
   public init?(node: String, query: URLQuery) {
-    let words = query.values(of: "ask")
-    let second = words.dropFirst().first ?? ""
-    let endpoints = words.dropFirst(2).compactMap(IPEndpoint.init(text:))
-    let question: Question? =
-      switch words.first {
-      case "resolve" where words.count == 3:
-        IPFamily(rawValue: second).map { .resolve(words[2], $0) }
+    let arguments = query.values(of: "ask")
+    let second = arguments.dropFirst().first ?? ""
+    let endpoints = arguments.dropFirst(2).compactMap(IPEndpoint.init(text:))
+    let kind: Kind? =
+      switch arguments.first {
+      case "resolve" where arguments.count == 3:
+        IPFamily(rawValue: second).map { .resolve(arguments[2], $0) }
       case "enforcement": .enforcement
       case "rule" where !endpoints.isEmpty:
         IPProtocol(second).map { .rule(Frontend(endpoints[0], $0), Array(endpoints.dropFirst())) }
-      case "route": IPAddress(second).map(Question.route)
-      case "forwarding": IPFamily(rawValue: second).map(Question.forwarding)
-      case "listeners": IPProtocol(second).map(Question.listeners)
-      case "connect": IPEndpoint(text: second).map(Question.connect)
+      case "route": IPAddress(second).map(Kind.route)
+      case "forwarding": IPFamily(rawValue: second).map(Kind.forwarding)
+      case "listeners": IPProtocol(second).map(Kind.listeners)
+      case "connect": IPEndpoint(text: second).map(Kind.connect)
       default: nil
       }
-    guard let question else { return nil }
+    guard let kind else { return nil }
     let pod = query["pod"].map { NamespacedName(namespace: query["namespace"] ?? "", name: $0) }
-    self.init(node: node, pod: pod, question: question)
+    self.init(node: node, pod: pod, kind: kind)
   }
 }

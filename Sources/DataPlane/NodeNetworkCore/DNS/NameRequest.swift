@@ -8,13 +8,13 @@ public struct NameClient: Hashable, Sendable {
   public let connection: UInt64?
   /// Nil for a client that is not a known pod of this node.
   public let namespace: String?
-  public let askedAt: Instant
+  public let receivedAt: Instant
 
   public init(
-    _ endpoint: IPEndpoint, connection: UInt64? = nil, namespace: String? = nil, askedAt: Instant
+    _ endpoint: IPEndpoint, connection: UInt64? = nil, namespace: String? = nil, receivedAt: Instant
   ) {
     (self.endpoint, self.connection) = (endpoint, connection)
-    (self.namespace, self.askedAt) = (namespace, askedAt)
+    (self.namespace, self.receivedAt) = (namespace, receivedAt)
   }
 
   /// The name under which the client's waiting queries and connections count.
@@ -34,9 +34,9 @@ public struct NameRequest: Hashable, Sendable {
   private(set) var lookup: Lookup
   /// The aliases that lead from the question to the lookup.
   private var aliases: [ResourceRecord] = []
-  private var steps: ArraySlice<DomainName> = []
+  private var searchNames: ArraySlice<DomainName> = []
   /// The answer to the question itself, once a search has begun.
-  private var plainAnswer: Answer?
+  private var originalAnswer: Answer?
   private var isAuthoritative = false
 
   private static let aliasesMax = 8
@@ -52,12 +52,12 @@ public struct NameRequest: Hashable, Sendable {
       disablesChecking: query.flags.contains(.checkingDisabled))
   }
 
-  mutating func search(_ steps: [DomainName]) {
-    self.steps = steps[...]
+  mutating func search(_ searchNames: [DomainName]) {
+    self.searchNames = searchNames[...]
   }
 
   /// Takes the zone's answer to `lookup`. Returns the final answer, or nil for a further lookup.
-  mutating func take(fromZone answer: Answer) -> Answer? {
+  mutating func resolve(fromZone answer: Answer) -> Answer? {
     isAuthoritative = true
     guard question.type != .cname, question.type != .any, let alias = answer.records.first,
       alias.type == .cname, let target = alias.data.names.first
@@ -65,28 +65,32 @@ public struct NameRequest: Hashable, Sendable {
       // Most clients take the first address. Their random ids spread them over all.
       // An address's first name, though, must stay the same.
       var answer = answer
-      let cut = question.type == .ptr ? 0 : Int(query.id) % max(answer.records.count, 1)
-      if cut > 0 { answer.records = Array(answer.records[cut...] + answer.records[..<cut]) }
-      return take(answer)
+      let rotation = question.type == .ptr ? 0 : Int(query.id) % max(answer.records.count, 1)
+      if rotation > 0 {
+        answer.records = Array(answer.records[rotation...] + answer.records[..<rotation])
+      }
+      return resolve(answer)
     }
-    guard aliases.count < Self.aliasesMax else { return plainAnswer ?? Answer(.serverFailure) }
+    guard aliases.count < Self.aliasesMax else { return originalAnswer ?? Answer(.serverFailure) }
     aliases.append(alias)
     lookup.question.name = target
     return nil
   }
 
   /// Does the same for an answer whose aliases have been followed, such as an upstream's.
-  mutating func take(_ answer: Answer) -> Answer? {
-    if answer.code == .noSuchName, let step = steps.popFirst() {
-      plainAnswer = plainAnswer ?? answer
-      aliases = [ResourceRecord(question.name, ttlSeconds: ClusterZone.ttlSeconds, .cname(step))]
-      lookup.question.name = step
+  mutating func resolve(_ answer: Answer) -> Answer? {
+    if answer.code == .noSuchName, let searchName = searchNames.popFirst() {
+      originalAnswer = originalAnswer ?? answer
+      aliases = [
+        ResourceRecord(question.name, ttlSeconds: ClusterZone.ttlSeconds, .cname(searchName))
+      ]
+      lookup.question.name = searchName
       return nil
     }
-    if let plainAnswer, !endsSearch(answer) { return plainAnswer }
-    var whole = answer
-    if !aliases.isEmpty { whole.records = aliases + answer.records }
-    return whole
+    if let originalAnswer, !endsSearch(answer) { return originalAnswer }
+    var complete = answer
+    if !aliases.isEmpty { complete.records = aliases + answer.records }
+    return complete
   }
 
   func response(_ answer: Answer) -> NameServer.Effect {
@@ -100,6 +104,6 @@ public struct NameRequest: Hashable, Sendable {
   /// then gets the plain answer, and searches by itself.
   private func endsSearch(_ answer: Answer) -> Bool {
     answer.code == .noError
-      && (steps.isEmpty || answer.records.contains { $0.type == question.type })
+      && (searchNames.isEmpty || answer.records.contains { $0.type == question.type })
   }
 }

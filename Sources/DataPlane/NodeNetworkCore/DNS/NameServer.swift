@@ -22,7 +22,7 @@ public struct NameServer {
     case received(Bytes, from: NameClient)
     /// Answers `readResolver`; with an empty configuration if the client is no known pod.
     case resolverRead(NameRequest, ResolverConfiguration)
-    /// Answers `ask`.
+    /// Answers `forward`.
     case attemptEnded(UpstreamAttempt, UpstreamAttempt.Outcome)
     case upstreamsChanged([String])
     case stubDomainAdded(DomainName, servers: [String])
@@ -32,15 +32,15 @@ public struct NameServer {
     case respond(DNSMessage, bytesMax: Int, to: NameClient)
     /// Read the resolv.conf of the pod that has sent the request.
     case readResolver(NameRequest)
-    case ask(UpstreamAttempt)
+    case forward(UpstreamAttempt)
     /// Tell the pod with this address that its namespace has exceeded a budget.
     case reportExcess(IPAddress)
-    case count(Occurrence)
-    case note(Note)
+    case count(CounterEvent)
+    case log(LogMessage)
   }
 
   /// The things that metrics count, and that no other effect shows.
-  public enum Occurrence: Hashable {
+  public enum CounterEvent: Hashable {
     case cacheHit, cacheMiss, overload, droppedQuery
   }
 
@@ -64,7 +64,7 @@ public struct NameServer {
   public mutating func step(_ event: Event, at now: Instant, into effects: inout [Effect]) {
     switch event {
     case .received(let bytes, let client):
-      if let namespace = client.namespace, !queries.take(for: namespace, at: now) {
+      if let namespace = client.namespace, !queries.tryAcquire(for: namespace, at: now) {
         effects.append(.count(.droppedQuery))
         return reportExcess(of: client, at: now, into: &effects)
       }
@@ -76,13 +76,15 @@ public struct NameServer {
       request.search(expansion.steps(after: name, of: client, resolver: resolver, at: now))
       advance(request, at: now, into: &effects)
     case .attemptEnded(let attempt, let outcome):
-      guard let ended = forwarder.finish(attempt, outcome, at: now, into: &effects) else { return }
-      cache.insert(ended.answer, for: attempt.lookup, at: now)
-      let answer = cache.answer(to: attempt.lookup, at: now) ?? ended.answer.lasting(seconds: 0)
-      for request in ended.requests { advance(request, with: answer, at: now, into: &effects) }
-    case .stubDomainAdded(let domain, let servers): forwarder.use(servers, for: domain)
+      guard let completed = forwarder.finish(attempt, outcome, at: now, into: &effects) else {
+        return
+      }
+      cache.insert(completed.answer, for: attempt.lookup, at: now)
+      let answer = cache.answer(to: attempt.lookup, at: now) ?? completed.answer.withTTL(seconds: 0)
+      for request in completed.requests { advance(request, with: answer, at: now, into: &effects) }
+    case .stubDomainAdded(let domain, let servers): forwarder.setUpstreams(servers, for: domain)
     case .upstreamsChanged(let addresses):
-      forwarder.use(addresses)
+      forwarder.setUpstreams(addresses)
       cache = ResponseCache()
     }
   }
@@ -90,7 +92,9 @@ public struct NameServer {
   private mutating func reportExcess(
     of client: NameClient, at now: Instant, into effects: inout [Effect]
   ) {
-    guard let namespace = client.namespace, reports.take(for: namespace, at: now) else { return }
+    guard let namespace = client.namespace, reports.tryAcquire(for: namespace, at: now) else {
+      return
+    }
     effects.append(.reportExcess(client.endpoint.address))
   }
 
@@ -114,7 +118,7 @@ public struct NameServer {
     }
     guard query.opcode == 0 else { return reject(.notImplemented) }
     guard let question = query.question else { return reject(.formatError) }
-    if forwarder.noticeLoop(question, into: &effects) { return reject(.noSuchName) }
+    if forwarder.detectLoop(question, into: &effects) { return reject(.noSuchName) }
     guard serves(client.endpoint.address), question.recordClass == Question.internetClass,
       question.type != .axfr, question.type != .ixfr
     else { return reject(.refused) }
@@ -128,23 +132,23 @@ public struct NameServer {
     into effects: inout [Effect]
   ) {
     var request = request
-    var final = forwarded.flatMap { request.take($0) }
+    var final = forwarded.flatMap { request.resolve($0) }
     while true {
       if let final { return effects.append(request.response(final)) }
-      if let own = zone.answer(request.lookup.question) {
-        final = request.take(fromZone: own)
+      if let zoneAnswer = zone.answer(request.lookup.question) {
+        final = request.resolve(fromZone: zoneAnswer)
       } else if let cached = cache.answer(to: request.lookup, at: now) {
         effects.append(.count(.cacheHit))
-        final = request.take(cached)
+        final = request.resolve(cached)
       } else {
         effects.append(.count(.cacheMiss))
-        if !forwarder.hasRoom(for: request) {
+        if !forwarder.hasCapacity(for: request) {
           effects.append(.count(.overload))
           reportExcess(of: request.client, at: now, into: &effects)
         } else if forwarder.forward(request, at: now, into: &effects) {
           return
         }
-        final = request.take(Answer(.serverFailure))
+        final = request.resolve(Answer(.serverFailure))
       }
     }
   }

@@ -31,7 +31,7 @@ struct SearchExpansion {
   /// Tells whether a question is worth a look at the client's resolv.conf.
   func mayApply(to question: Question) -> Bool {
     guard question.type == .a || question.type == .aaaa,
-      let labels = question.name.stem(in: domain)?.labels
+      let labels = question.name.relativeName(in: domain)?.labels
     else { return false }
     // The longest name with an address is <host>.<service>.<namespace>.svc.
     return labels.count > 4 && labels.last == "svc" && !labels[0].hasPrefix("_")
@@ -42,13 +42,13 @@ struct SearchExpansion {
     after name: DomainName, of client: IPAddress, resolver: ResolverConfiguration, at now: Instant
   ) -> [DomainName] {
     guard let first = resolver.searches.first.flatMap({ DomainName($0) }),
-      first.stem(in: domain)?.labels.count == 2, let stem = name.stem(in: first)
+      first.relativeName(in: domain)?.labels.count == 2, let stem = name.relativeName(in: first)
     else { return [] }
     let steps =
       resolver.searches.dropFirst().compactMap { DomainName($0).flatMap(stem.appending) } + [stem]
     // In the namespace `br`, the second step for `www.shop.com.br` looks like the first one for
     // `www.shop.com`.
-    for step in steps where step.stem(in: first) != nil {
+    for step in steps where step.relativeName(in: first) != nil {
       laterSteps.insert((), for: Step(client: client, name: step), until: now + Self.searchTimeMax)
     }
     // C libraries differ about steps that are no valid names.

@@ -7,32 +7,33 @@ public typealias BackendEndpoints = [IngressRoute.Backend: [IPEndpoint: Int]]
 
 /// Keeps the endpoints of the backends that a node's Ingresses name.
 struct EndpointIndex: Sendable {
-  private(set) var chosen: BackendEndpoints = [:]
+  private(set) var selected: BackendEndpoints = [:]
   private var slices: [ServiceName: [String: EndpointsRecord]] = [:]
   private var weights: [ServiceName: TrafficWeights] = [:]
   private var backends: [ServiceName: [IngressRoute.Backend]] = [:]
 
-  mutating func follow(_ wanted: Set<IngressRoute.Backend>) {
-    backends = Dictionary(grouping: wanted, by: \.service)
-    chosen = Dictionary(uniqueKeysWithValues: wanted.map { ($0, chosen[$0] ?? choose(for: $0)) })
+  mutating func setBackends(_ desired: Set<IngressRoute.Backend>) {
+    backends = Dictionary(grouping: desired, by: \.service)
+    selected = Dictionary(
+      uniqueKeysWithValues: desired.map { ($0, selected[$0] ?? selectEndpoints(for: $0)) })
   }
 
   /// Returns whether a backend has other endpoints or weights now.
-  mutating func take(_ changes: [NetworkChange]) -> Bool {
-    var concerned: Set<IngressRoute.Backend> = []
+  mutating func apply(_ changes: [NetworkChange]) -> Bool {
+    var affected: Set<IngressRoute.Backend> = []
     for case .endpoints(let service, let slice, let record) in changes {
       slices[service, default: [:]][slice] = record
       if slices[service]?.isEmpty == true { slices[service] = nil }
-      concerned.formUnion(backends[service] ?? [])
+      affected.formUnion(backends[service] ?? [])
     }
     for case .service(let service, let record) in changes {
       weights[service] = record?.weights
-      concerned.formUnion(backends[service] ?? [])
+      affected.formUnion(backends[service] ?? [])
     }
     var hasChanged = false
-    for backend in concerned {
-      let endpoints = choose(for: backend)
-      if chosen.updateValue(endpoints, forKey: backend) != endpoints { hasChanged = true }
+    for backend in affected {
+      let endpoints = selectEndpoints(for: backend)
+      if selected.updateValue(endpoints, forKey: backend) != endpoints { hasChanged = true }
     }
     return hasChanged
   }
@@ -42,7 +43,7 @@ struct EndpointIndex: Sendable {
   }
 
   /// As at a cluster IP, terminating endpoints serve only where no other is ready.
-  private func choose(for backend: IngressRoute.Backend) -> [IPEndpoint: Int] {
+  private func selectEndpoints(for backend: IngressRoute.Backend) -> [IPEndpoint: Int] {
     var found: [EndpointsRecord.State: [(group: String?, server: IPEndpoint)]] = [:]
     for (_, slice) in slices[backend.service] ?? [:] {
       let port = slice.ports.first { $0.name == backend.port && $0.transport == .tcp }

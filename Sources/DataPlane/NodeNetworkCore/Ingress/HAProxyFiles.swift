@@ -34,7 +34,7 @@ public struct HAProxyFiles {
 
   public var all: [(name: String, text: String)] {
     var sections = [
-      Self.settings, "defaults\n" + Self.defaults, listeners, Self.routing, Self.ownBackends,
+      Self.settings, "defaults\n" + Self.defaults, listeners, Self.routing, Self.builtInBackends,
     ]
     if table.usesExternalAuth { sections.append(Self.authentication) }
     let internalRanges: String = clusterRanges.map { "\($0)\n" }.joined()
@@ -51,7 +51,7 @@ public struct HAProxyFiles {
   }
 
   /// Returns a configuration that is valid exactly if haproxy can load this certificate.
-  public static func trial(of file: String, isAuthority: Bool) -> String {
+  public static func validationConfiguration(of file: String, isAuthority: Bool) -> String {
     let options = isAuthority ? "crt \(fallbackCertificate) verify required ca-file" : "crt"
     return "frontend trial\n  timeout client 1s\n  bind unix@trial.sock ssl \(options) \(file)\n"
   }
@@ -146,7 +146,7 @@ public struct HAProxyFiles {
       default_backend failed
     """#
 
-  private static let ownBackends = #"""
+  private static let builtInBackends = #"""
     backend successor
       option http-server-close
       server newest unix@/relay.sock
@@ -213,8 +213,8 @@ public struct HAProxyFiles {
   /// hosts that its Ingress names, whichever names it has itself.
   private var certificates: String {
     let named = table.certificates.filter { !$0.key.isEmpty }.sorted { $0.key < $1.key }
-    let precise = named.map(\.key).filter { !$0.hasPrefix("*") }
-    let byWildcard = Dictionary(grouping: precise) { "*" + String($0.drop { $0 != "." }) }
+    let exactHosts = named.map(\.key).filter { !$0.hasPrefix("*") }
+    let byWildcard = Dictionary(grouping: exactHosts) { "*" + String($0.drop { $0 != "." }) }
     let lines = named.map { host, file in
       // haproxy would prefer a wildcard's elliptic key to a precise host's RSA key.
       let exceptions = (byWildcard[host] ?? []).filter { table.certificates[$0] != file }

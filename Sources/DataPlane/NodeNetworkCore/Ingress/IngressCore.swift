@@ -13,21 +13,21 @@ public import NetworkModel
 /// both lists are there: until then the haproxy of an earlier proxy goes on serving. Reloads take
 /// CPU time and eventually end all namespaces' old connections, so each has a budget for them.
 public struct IngressCore: Core, Sendable {
-  private var store: IngressExchange
+  private var store: IngressStoreSync
   /// The records to serve. They are older than the store's while a namespace waits for its budget.
   private var accepted: (records: [String: IngressRecord], revision: Int64) = ([:], 0)
   private var reloads = RateBudget(interval: .seconds(5), burst: 32)
   private var endpoints = EndpointIndex()
   /// The revision of the last batch; nil before the first.
   private var networkRevision: Int64?
-  private var announced: Int64 = 0
+  private var reportedRevision: Int64 = 0
   private var due: Instant?
-  private var underWay: (recordsRevision: Int64, networkRevision: Int64)?
+  private var inFlight: (recordsRevision: Int64, networkRevision: Int64)?
   private var failures = 0
   private var random: PRNG
 
   /// Everything that haproxy is to serve. Without records it is to end.
-  public struct Order: Hashable, Sendable {
+  public struct DesiredState: Hashable, Sendable {
     public let records: [String: IngressRecord]
     public let endpoints: BackendEndpoints
   }
@@ -40,29 +40,29 @@ public struct IngressCore: Core, Sendable {
     case served(faults: [String: [IngressFault]])
     case failed(reason: String)
     /// The newest process of haproxy has ended.
-    case ended
+    case exited
     /// Requests for a record were refused, because its namespace has exceeded a budget.
     case overloaded(record: String, IngressFault)
   }
 
   public enum Effect: Hashable, Sendable {
     /// The shell answers with `served` or `failed`.
-    case serve(Order)
+    case serve(DesiredState)
     /// Pods that left their Services up to this revision need not wait for haproxy any longer.
-    case followed(revision: Int64)
+    case revisionApplied(revision: Int64)
     case store(StoreEffect)
     case wake(Instant)
-    case note(Note)
+    case log(LogMessage)
   }
 
   /// This keeps a haproxy that ends right after each start from taking a whole processor.
-  private static let restartPause = Duration.milliseconds(100)
+  private static let restartDelay = Duration.milliseconds(100)
   private static let portRetryInterval = Duration.seconds(5)
   private static let overloadReportDuration = Duration.seconds(60)
 
   public init(node: String, entropy: UInt64) {
     random = PRNG(seed: entropy)
-    store = IngressExchange(node: node, entropy: random.next())
+    store = IngressStoreSync(node: node, entropy: random.next())
   }
 
   /// Returns the node that an endpoint of the Service is on.
@@ -72,24 +72,25 @@ public struct IngressCore: Core, Sendable {
 
   public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
     let now = moment.instant
-    for event in events { take(event, now: now, &effects) }
-    if store.revision != accepted.revision, underWay == nil { acceptChanges(now: now, &effects) }
+    for event in events { handle(event, now: now, &effects) }
+    if store.revision != accepted.revision, inFlight == nil { acceptChanges(now: now, &effects) }
     if store.records.isEmpty { store.report = nil }
-    store.proceed(now: now, &effects)
+    store.sendDueCalls(now: now, &effects)
     if let time = store.nextDue { effects.append(.wake(time)) }
-    guard underWay == nil, let networkRevision else { return }
+    guard inFlight == nil, let networkRevision else { return }
     if let time = due, time <= now {
-      (due, underWay) = (nil, (accepted.revision, networkRevision))
-      return effects.append(.serve(Order(records: accepted.records, endpoints: endpoints.chosen)))
+      (due, inFlight) = (nil, (accepted.revision, networkRevision))
+      return effects.append(
+        .serve(DesiredState(records: accepted.records, endpoints: endpoints.selected)))
     }
-    announce(networkRevision, &effects)
+    reportApplied(networkRevision, &effects)
     if let due { effects.append(.wake(due)) }
   }
 
   /// Accepts all changes if one of their namespaces has a reload left, or if no other is served.
   private mutating func acceptChanges(now: Instant, _ effects: inout [Effect]) {
     let namespaces = Set(store.changedNames.map(IngressRecord.namespace))
-    if namespaces.count(where: { reloads.take(for: $0, at: now) }) == 0,
+    if namespaces.count(where: { reloads.tryAcquire(for: $0, at: now) }) == 0,
       accepted.records.keys.map(IngressRecord.namespace).contains(where: {
         !namespaces.contains($0)
       }),
@@ -99,20 +100,20 @@ public struct IngressCore: Core, Sendable {
       return effects.append(.wake(now + delay))
     }
     (accepted, store.changedNames, due) = ((store.records, store.revision), [], now)
-    endpoints.follow(Set(store.records.values.flatMap(\.backends)))
+    endpoints.setBackends(Set(store.records.values.flatMap(\.backends)))
   }
 
-  private mutating func take(_ event: Event, now: Instant, _ effects: inout [Effect]) {
+  private mutating func handle(_ event: Event, now: Instant, _ effects: inout [Effect]) {
     switch event {
     case .start: store.start(&effects)
     case .tick: break
-    case .store(let event): store.take(event, now: now, &effects)
+    case .store(let event): store.handle(event, now: now, &effects)
     case .batch(let batch):
       networkRevision = batch.revision
-      if endpoints.take(batch.changes) { due = now }
+      if endpoints.apply(batch.changes) { due = now }
     case .served(let faults):
       failures = 0
-      finishOrder(&effects)
+      finishUpdate(&effects)
       store.report?.faults = faults
       if faults.values.joined().contains(where: { $0.reason == .portUnavailable }) {
         setDue(by: now + Self.portRetryInterval)
@@ -120,14 +121,15 @@ public struct IngressCore: Core, Sendable {
     case .failed(let reason):
       if reason != store.report?.failure {
         let fields = [["reason", reason]]
-        effects.append(.note(Note(isWarning: true, text: "cannot serve Ingresses", fields: fields)))
+        effects.append(
+          .log(LogMessage(isWarning: true, text: "cannot serve Ingresses", fields: fields)))
       }
       failures += 1
       let delay = Backoff.ofCalls.delay(afterFailures: failures, random: &random)
       setDue(by: now + delay)
-      finishOrder(&effects)
+      finishUpdate(&effects)
       store.report?.failure = reason
-    case .ended: setDue(by: now + Self.restartPause)
+    case .exited: setDue(by: now + Self.restartDelay)
     case .overloaded(let record, let fault): report(fault, for: record, now: now)
     }
   }
@@ -142,16 +144,16 @@ public struct IngressCore: Core, Sendable {
 
   private mutating func setDue(by time: Instant) { due = min(due ?? time, time) }
 
-  private mutating func finishOrder(_ effects: inout [Effect]) {
-    guard let order = underWay.take() else { preconditionFailure("no order") }
-    store.report = IngressReport(revision: order.recordsRevision)
-    announce(order.networkRevision, &effects)
+  private mutating func finishUpdate(_ effects: inout [Effect]) {
+    guard let update = inFlight.take() else { preconditionFailure("no order") }
+    store.report = IngressReport(revision: update.recordsRevision)
+    reportApplied(update.networkRevision, &effects)
   }
 
-  private mutating func announce(_ revision: Int64, _ effects: inout [Effect]) {
-    guard revision > announced else { return }
-    announced = revision
-    effects.append(.followed(revision: revision))
+  private mutating func reportApplied(_ revision: Int64, _ effects: inout [Effect]) {
+    guard revision > reportedRevision else { return }
+    reportedRevision = revision
+    effects.append(.revisionApplied(revision: revision))
   }
 }
 

@@ -45,24 +45,27 @@ public struct RouteTable: Equatable, Sendable {
   }
 
   /// The result of checking a certificate and its key.
-  public enum Verdict: Equatable, Sendable {
+  public enum CertificateStatus: Equatable, Sendable {
     case usable(file: String)
-    case refused(reason: String)
+    case rejected(reason: String)
   }
 
   /// Merges the records, and adds to `faults` whatever it has to leave out.
   public init(
-    _ records: [String: IngressRecord], verdicts: [IngressRecord.Certificate: Verdict],
+    _ records: [String: IngressRecord],
+    certificateStatuses: [IngressRecord.Certificate: CertificateStatus],
     faults: inout [String: [IngressFault]]
   ) {
-    let ranked = records.sorted { ($0.value.seniority, $0.key) < ($1.value.seniority, $1.key) }
+    let ranked = records.sorted {
+      ($0.value.createRevision, $0.key) < ($1.value.createRevision, $1.key)
+    }
     ports = ranked.first?.value.ports ?? IngressRecord.Ports()
     var claims: [Claim: Entry] = [:]
     var ingressRules: [String: [Entry]] = [:]
     var certificateScopes: [String: HostScope] = [:]
     for (name, record) in ranked {
       owners[name] = Owner(policy: record.policy, redirectsToHTTPS: record.redirectsToHTTPS)
-      var found = record.policy.upstream.certificates.flatMap { add($0, verdicts[$0]) }
+      var found = record.policy.upstream.certificates.flatMap { add($0, certificateStatuses[$0]) }
       let canConnect = found.isEmpty
       for listener in record.listeners { found += add(listener, of: name) }
       for var route in record.routes {
@@ -73,9 +76,9 @@ public struct RouteTable: Equatable, Sendable {
         }
         found += add(entry, claims: &claims)
       }
-      for each in record.certificates {
-        let unclaimed = each.hosts.filter { certificates[$0] == nil }
-        found += add(each, verdicts[each])
+      for certificate in record.certificates {
+        let unclaimed = certificate.hosts.filter { certificates[$0] == nil }
+        found += add(certificate, certificateStatuses[certificate])
         for host in unclaimed { certificateScopes[host] = record.policy.scope }
       }
       if !found.isEmpty { faults[name] = found }
@@ -85,7 +88,7 @@ public struct RouteTable: Equatable, Sendable {
     ) {
       locations += NginxLocation.all(of: rules)
     }
-    keepCertificates(within: certificateScopes)
+    restrictCertificates(within: certificateScopes)
     // The oldest default backend also serves other hosts, after any that is meant for every host.
     if var oldest = entries.first(where: { $0.route.match == .rest }) {
       oldest.route.host = ""
@@ -110,7 +113,7 @@ public struct RouteTable: Equatable, Sendable {
     let isSame =
       first.route.targets == route.targets && first.route.filters == route.filters
       && owners[first.owner] == owners[entry.owner]
-    guard route.listener != nil else { return isSame ? [] : [.lost(route.title)] }
+    guard route.listener != nil else { return isSame ? [] : [.alreadySet(route.title)] }
     // Gateway API allows overlapping routes within a Gateway, and defines their precedence.
     entries.append(entry)
     guard !isSame, first.route.gateway != route.gateway else { return [] }
@@ -122,7 +125,7 @@ public struct RouteTable: Equatable, Sendable {
 
   /// Gives another certificate to each reserved host that would get the wildcard or default
   /// certificate of another namespace.
-  private mutating func keepCertificates(within scopes: [String: HostScope]) {
+  private mutating func restrictCertificates(within scopes: [String: HostScope]) {
     let reserved = Set(scopes.values).flatMap(\.entries.keys)
     guard !reserved.isEmpty else { return }
     let claimed = certificates
@@ -134,12 +137,12 @@ public struct RouteTable: Equatable, Sendable {
     }
   }
 
-  private mutating func add(_ certificate: IngressRecord.Certificate, _ verdict: Verdict?)
+  private mutating func add(_ certificate: IngressRecord.Certificate, _ status: CertificateStatus?)
     -> [IngressFault]
   {
-    switch verdict {
+    switch status {
     case nil: preconditionFailure("every certificate has a verdict")
-    case .refused(let reason):
+    case .rejected(let reason):
       return [IngressFault(.badCertificate, "secret/\(certificate.secret) is unusable: \(reason)")]
     case .usable(let file):
       if certificate.hosts.isEmpty { backendFiles[certificate] = file }
@@ -147,13 +150,13 @@ public struct RouteTable: Equatable, Sendable {
         certificates[host] = file
       }
       return certificate.hosts.filter { certificates[$0] != file }
-        .map { .lost("the certificate for \($0.isEmpty ? "*" : $0)") }
+        .map { .alreadySet("the certificate for \($0.isEmpty ? "*" : $0)") }
     }
   }
 
   // MARK: - Listeners
 
-  private var ownListeners: [IngressListener] {
+  private var defaultListeners: [IngressListener] {
     [
       IngressListener(port: ports.http, usesTLS: false),
       IngressListener(port: ports.https, usesTLS: true),
@@ -163,18 +166,18 @@ public struct RouteTable: Equatable, Sendable {
   public var listeningPorts: [UInt16] { listeners.map(\.port) }
 
   var listeners: [IngressListener] {
-    ownListeners + additionalListeners.keys.sorted { $0.port < $1.port }
+    defaultListeners + additionalListeners.keys.sorted { $0.port < $1.port }
   }
 
   /// Returns a listener's name in haproxy. Ports 80 and 443 stand for the node's own ports.
   func name(of listener: IngressListener) -> String {
-    listener.isStandard || ownListeners.contains(listener) ? listener.scheme : "\(listener)"
+    listener.isStandard || defaultListeners.contains(listener) ? listener.scheme : "\(listener)"
   }
 
   private mutating func add(_ listener: IngressListener, of record: String) -> [IngressFault] {
     guard name(of: listener) != listener.scheme else { return [] }
     let other = IngressListener(port: listener.port, usesTLS: !listener.usesTLS)
-    guard additionalListeners[other] == nil, !ownListeners.contains(other) else {
+    guard additionalListeners[other] == nil, !defaultListeners.contains(other) else {
       return [
         IngressFault(.portUnavailable, "port \(listener.port) already serves \(other.scheme)")
       ]
@@ -224,7 +227,7 @@ public struct RouteTable: Equatable, Sendable {
 }
 
 extension IngressFault {
-  fileprivate static func lost(_ claim: String) -> IngressFault {
+  fileprivate static func alreadySet(_ claim: String) -> IngressFault {
     IngressFault(
       .conflict, "an older Ingress or Gateway, or an earlier entry, already sets \(claim)")
   }

@@ -13,7 +13,7 @@ public struct ServerList {
   var name: String { backend.name }
 
   /// haproxy answers this command with the `listing` that the functions below take.
-  public var question: String { "show servers state \(name)" }
+  public var listCommand: String { "show servers state \(name)" }
 
   func section(with endpoints: [IPEndpoint: Int]) -> String {
     var lines = ["backend \(name) from services"]
@@ -29,11 +29,11 @@ public struct ServerList {
   /// New servers come first, so that the backend is never empty in between. haproxy refuses to
   /// delete a server that has connections; that one stays disabled until a later change.
   public func commands(from listing: String, to endpoints: [IPEndpoint: Int]) -> [String] {
-    var present = Self.servers(in: listing)
+    var existing = Self.servers(in: listing)
     var commands: [String] = []
     for (endpoint, weight) in distinct(endpoints) {
       let server = name(of: endpoint)
-      let state = present.removeValue(forKey: server)
+      let state = existing.removeValue(forKey: server)
       if state == nil {
         commands.append("add server \(name)/\(definition(of: endpoint, weight: weight))")
       } else if state?.weight != weight {
@@ -41,14 +41,14 @@ public struct ServerList {
       }
       if state?.isEnabled != true { commands.append("enable server \(name)/\(server)") }
     }
-    for server in present.keys.sorted() {
+    for server in existing.keys.sorted() {
       commands += ["disable server \(name)/\(server)", "del server \(name)/\(server)"]
     }
     return commands
   }
 
   /// Tells whether exactly these endpoints get requests, by these weights.
-  public func shows(_ endpoints: [IPEndpoint: Int], in listing: String) -> Bool {
+  public func matches(_ endpoints: [IPEndpoint: Int], in listing: String) -> Bool {
     let enabled = Self.servers(in: listing).filter(\.value.isEnabled)
     let endpoints = distinct(endpoints)
     return enabled.count == endpoints.count

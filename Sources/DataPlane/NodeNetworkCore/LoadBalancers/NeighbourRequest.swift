@@ -4,26 +4,26 @@ public import Base
 /// (RFC 4861 section 4.3).
 public struct NeighbourRequest: Equatable, Sendable {
   let address: IPAddress
-  private let asker: IPAddress
-  private let askerStation: [UInt8]
+  private let sender: IPAddress
+  private let senderMAC: [UInt8]
 
   /// Returns nil for a frame that is no valid question.
-  init?(_ frame: Frame) {
+  init?(_ frame: EthernetFrame) {
     let packet = frame.payload
     switch frame.kind {
     case .arp:
       guard packet.count >= 28, packet.starts(with: ARP.request),
-        let asker = IPAddress(octets: packet[14..<18]),
+        let sender = IPAddress(octets: packet[14..<18]),
         // Another station's announcement has the form of a question.
-        let address = IPAddress(octets: packet[24..<28]), asker != address
+        let address = IPAddress(octets: packet[24..<28]), sender != address
       else { return nil }
-      (self.address, self.asker, askerStation) = (address, asker, Array(packet[8..<14]))
+      (self.address, self.sender, senderMAC) = (address, sender, Array(packet[8..<14]))
     case .ipv6:
-      guard Discovery.isSolicitation(packet), let asker = IPAddress(octets: packet[8..<24]),
+      guard NDP.isSolicitation(packet), let sender = IPAddress(octets: packet[8..<24]),
         let address = IPAddress(octets: packet[48..<64])
       else { return nil }
-      (self.address, self.asker, askerStation) = (address, asker, frame.source)
-    case .beat: return nil
+      (self.address, self.sender, senderMAC) = (address, sender, frame.source)
+    case .heartbeat: return nil
     }
   }
 
@@ -32,34 +32,36 @@ public struct NeighbourRequest: Equatable, Sendable {
     IPv6Address(high: 0xFF02 << 48, low: 0x1_FF00_0000 | address.low & 0xFF_FFFF)
   }
 
-  /// Makes the answer that the address is at `station`.
-  func answer(from station: [UInt8]) -> Frame {
+  /// Makes the answer that the address is at `macAddress`.
+  func response(from macAddress: [UInt8]) -> EthernetFrame {
     switch address.family {
     case .v4:
-      let parts = [ARP.reply, station, address.octets, askerStation, asker.octets]
-      return Frame(
-        kind: .arp, target: askerStation, source: station, payload: Array(parts.joined()))
+      let parts = [ARP.reply, macAddress, address.octets, senderMAC, sender.octets]
+      return EthernetFrame(
+        kind: .arp, destination: senderMAC, source: macAddress, payload: Array(parts.joined()))
     // A host that checks whether the address is free has none at which it could be answered.
-    case .v6 where asker.bits == 0: return .announcing(address, at: station)
+    case .v6 where sender.bits == 0: return .announcement(address, at: macAddress)
     case .v6:
-      let packet = Discovery.advertisement(of: address, at: station, to: asker)
-      return Frame(kind: .ipv6, target: askerStation, source: station, payload: packet)
+      let packet = NDP.advertisement(of: address, at: macAddress, to: sender)
+      return EthernetFrame(kind: .ipv6, destination: senderMAC, source: macAddress, payload: packet)
     }
   }
 }
 
-extension Frame {
-  /// Tells all neighbours, unasked, that an address is at `station` now (RFC 5227 section 2.3,
+extension EthernetFrame {
+  /// Tells all neighbours, unasked, that an address is at `macAddress` now (RFC 5227 section 2.3,
   /// RFC 4861 section 7.2.6).
-  static func announcing(_ address: IPAddress, at station: [UInt8]) -> Frame {
+  static func announcement(_ address: IPAddress, at macAddress: [UInt8]) -> EthernetFrame {
     switch address.family {
     case .v4:
-      let parts = [ARP.request, station, address.octets, ARP.nobody, address.octets]
-      return Frame(
-        kind: .arp, target: ARP.everybody, source: station, payload: Array(parts.joined()))
+      let parts = [ARP.request, macAddress, address.octets, ARP.zeroMAC, address.octets]
+      return EthernetFrame(
+        kind: .arp, destination: ARP.broadcastMAC, source: macAddress,
+        payload: Array(parts.joined()))
     case .v6:
-      let packet = Discovery.advertisement(of: address, at: station, to: Discovery.allNodes)
-      return Frame(kind: .ipv6, target: Discovery.allStations, source: station, payload: packet)
+      let packet = NDP.advertisement(of: address, at: macAddress, to: NDP.allNodes)
+      return EthernetFrame(
+        kind: .ipv6, destination: NDP.allNodesMAC, source: macAddress, payload: packet)
     }
   }
 }
@@ -68,13 +70,13 @@ private enum ARP {
   /// A packet begins with "Ethernet, IPv4", the lengths of their addresses, and the operation.
   static let request: [UInt8] = [0, 1, 8, 0, 6, 4, 0, 1]
   static let reply: [UInt8] = [0, 1, 8, 0, 6, 4, 0, 2]
-  static let nobody = [UInt8](repeating: 0, count: 6)
-  static let everybody = [UInt8](repeating: 255, count: 6)
+  static let zeroMAC = [UInt8](repeating: 0, count: 6)
+  static let broadcastMAC = [UInt8](repeating: 255, count: 6)
 }
 
-private enum Discovery {
+private enum NDP {
   static let allNodes = IPAddress.v6(IPv6Address(high: 0xFF02 << 48, low: 1))
-  static let allStations: [UInt8] = [0x33, 0x33, 0, 0, 0, 1]
+  static let allNodesMAC: [UInt8] = [0x33, 0x33, 0, 0, 0, 1]
   private static let icmp: UInt8 = 58
   /// A packet that still has this hop limit has crossed no router.
   private static let hopLimit: UInt8 = 255
@@ -82,7 +84,7 @@ private enum Discovery {
   private static let advertisementType: UInt8 = 136
   private static let solicitedFlag: UInt8 = 0x40
   private static let overrideFlag: UInt8 = 0x20
-  private static let stationOption: [UInt8] = [2, 1]
+  private static let linkLayerAddressOption: [UInt8] = [2, 1]
 
   /// Makes the checks of RFC 4861 section 7.1.1 on the parts that an answer is made of.
   static func isSolicitation(_ packet: [UInt8]) -> Bool {
@@ -94,13 +96,14 @@ private enum Discovery {
       && checksum(packet[..<end]) == 0
   }
 
-  static func advertisement(of address: IPAddress, at station: [UInt8], to target: IPAddress)
+  static func advertisement(of address: IPAddress, at macAddress: [UInt8], to target: IPAddress)
     -> [UInt8]
   {
     let flags = target == allNodes ? overrideFlag : overrideFlag | solicitedFlag
     let parts: [[UInt8]] = [
       [0x60, 0, 0, 0, 0, 32, icmp, hopLimit], address.octets, target.octets,
-      [advertisementType, 0, 0, 0, flags, 0, 0, 0], address.octets, stationOption, station,
+      [advertisementType, 0, 0, 0, flags, 0, 0, 0], address.octets, linkLayerAddressOption,
+      macAddress,
     ]
     var packet = Array(parts.joined())
     packet.replaceSubrange(42...43, with: checksum(packet[...]).octets)

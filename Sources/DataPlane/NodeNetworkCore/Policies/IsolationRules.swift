@@ -9,7 +9,7 @@ import NetworkModel
 enum IsolationRules {
   /// A rule cannot compare two fields, so this holds each isolated pod's address twice. A pod that
   /// a Service leads to itself is found here.
-  static let selves = NFTSet("selves", key: [.sourceAddress, .destinationAddress])
+  static let hairpin = NFTSet("selves", key: [.sourceAddress, .destinationAddress])
 
   /// Sources are translated at 90 and later. Two chains are needed, since `accept` ends a chain.
   private static let egressPriority: Int32 = 49
@@ -27,7 +27,7 @@ enum IsolationRules {
 
   static func layout(_ policies: [PolicyRules], family: IPFamily) -> NFTLayout {
     var layout = NFTLayout(
-      sets: [selves, isolated(.ingress), isolated(.egress)],
+      sets: [hairpin, isolated(.ingress), isolated(.egress)],
       chains: [
         hook("leaving", .egress, .filter(.postrouting, priority: egressPriority)),
         hook("to-node", .egress, .filter(.input, priority: inputAfterServices)),
@@ -37,7 +37,7 @@ enum IsolationRules {
       // A pod's own node must always get through, for probes.
       var rules: [NFTRule] = direction == .ingress ? [[.sourceIsLocal, .accept]] : []
       if family == .v6 { rules += neighbourDiscovery }
-      rules.append([.found(selves.key, in: selves), .accept])
+      rules.append([.isMember(hairpin.key, in: hairpin), .accept])
       rules += policies.compactMap { $0.entry(direction) }
       layout.chains.append(NFTChain(direction.rawValue, rules: rules + [[.drop]]))
     }
@@ -57,7 +57,8 @@ enum IsolationRules {
     return NFTChain(
       name, entry,
       rules: [
-        [.connection(.known), .accept], [.found(set.key, in: set), .goto(direction.rawValue)],
+        [.connection(.establishedOrRelated), .accept],
+        [.isMember(set.key, in: set), .goto(direction.rawValue)],
       ])
   }
 }

@@ -16,12 +16,12 @@ import NetworkModel
 public struct PolicyCore: Core, Sendable {
   private var follower: PolicyFollower
   private var writers = IPFamily.allCases.map(TableWriter.init)
-  private var pods: [String: OwnPod] = [:]
+  private var pods: [String: LocalPodState] = [:]
   /// These pods wait for their `admit`, in the order of their arrival.
   private var waiting: [String] = []
   /// These pods wait for the write that is under way. It is nil while there is none.
-  private var underWay: [String]?
-  private var listDue: Instant?
+  private var inFlight: [String]?
+  private var listDeadline: Instant?
   private var hadTable = false
   /// The disk cache, until it is used or the store responds.
   private var cache: Bytes?
@@ -36,9 +36,9 @@ public struct PolicyCore: Core, Sendable {
     case tick
     case store(StoreEvent)
     /// The agent has a pod's text, with its metadata and its spec; nil once it forgets the pod.
-    case described(uid: String, Bytes?)
+    case podUpdated(uid: String, Bytes?)
     /// A pod has these addresses from an earlier life of the agent, or with none gives its own up.
-    case addressed(uid: String, [IPAddress])
+    case addressesChanged(uid: String, [IPAddress])
     /// A pod has got these addresses, and waits for its `admit`.
     case attached(uid: String, [IPAddress])
     case done([IPFamily: Outcome])
@@ -50,14 +50,14 @@ public struct PolicyCore: Core, Sendable {
     /// cache never allows what the kernel has already denied.
     case save(Bytes?)
     /// The shell answers with `done`.
-    case write([IPFamily: Order])
+    case write([IPFamily: Command])
     /// The pod may start, unless there is a reason why its policies would not hold.
-    case admit(uid: String, refusal: String?)
+    case admit(uid: String, rejection: String?)
     case wake(Instant)
-    case note(Note)
+    case log(LogMessage)
   }
 
-  public enum Order: Sendable {
+  public enum Command: Sendable {
     case apply([NFTChange])
     /// Read the kernel's table, and write what differs from this.
     case synchronize(NFTLayout, elements: [String: [NFTElement]])
@@ -72,17 +72,17 @@ public struct PolicyCore: Core, Sendable {
     case failed(String)
   }
 
-  private struct OwnPod: Sendable {
+  private struct LocalPodState: Sendable {
     var text: Bytes?
     var addresses: [IPAddress] = []
     /// An earlier life of the agent has given the pod these addresses.
     var inherited: [IPAddress] = []
     /// It stays nil in a cluster without policies, where nobody needs the text read.
-    var counted: PolicyPod?
+    var parsed: PolicyPod?
   }
 
   /// Pods wait this long for the first list. It is longer than an election of the store.
-  private static let listPatience = Duration.seconds(3)
+  private static let listTimeout = Duration.seconds(3)
 
   /// `nameServers` are the addresses at which this node's name server answers.
   public init(nameServers: [IPAddress], entropy: UInt64) {
@@ -93,26 +93,26 @@ public struct PolicyCore: Core, Sendable {
 
   public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
     let now = moment.instant
-    for event in events { take(event, now: now, &effects) }
+    for event in events { handle(event, now: now, &effects) }
     if follower.isListed { cache = nil }
-    if let listDue, listDue <= now, let bytes = cache.take() { restore(bytes, &effects) }
+    if let listDeadline, listDeadline <= now, let bytes = cache.take() { restore(bytes, &effects) }
     if let entries = follower.takeCacheUpdate() {
       effects.append(.save(hasPolicies ? CacheFile.encode(entries) : nil))
     }
     if !isLoaded {
-      if let listDue, listDue <= now {
+      if let listDeadline, listDeadline <= now {
         let reason =
           "cannot load network policies from the store; this node has enforced policies before, "
           + "so it does not start pods without them"
         for uid in exchange(&waiting, with: []) {
-          effects.append(.admit(uid: uid, refusal: hadTable ? reason : nil))
+          effects.append(.admit(uid: uid, rejection: hadTable ? reason : nil))
         }
       }
-    } else if underWay == nil {
+    } else if inFlight == nil {
       advance(now: now, &effects)
     }
-    let timeout = isLoaded || waiting.isEmpty && cache == nil ? nil : listDue
-    if let due = [follower.nextDue, timeout, orderDue].compactMap(\.self).min() {
+    let timeout = isLoaded || waiting.isEmpty && cache == nil ? nil : listDeadline
+    if let due = [follower.nextDue, timeout, commandDue].compactMap(\.self).min() {
       effects.append(.wake(due))
     }
   }
@@ -122,33 +122,33 @@ public struct PolicyCore: Core, Sendable {
   private mutating func restore(_ bytes: Bytes, _ effects: inout [Effect]) {
     var text = "ignoring the corrupt disk cache of network policies"
     if let file = CacheFile(decoding: bytes), file.isIntact {
-      take(follower.restore(from: file))
+      apply(follower.restore(from: file))
       usesCache = true
       text = "the store is not responding; using the disk cache of network policies"
     }
-    effects.append(.note(Note(isWarning: true, text: text, fields: [])))
+    effects.append(.log(LogMessage(isWarning: true, text: text, fields: [])))
   }
 
   // MARK: - Events
 
-  private mutating func take(_ event: Event, now: Instant, _ effects: inout [Effect]) {
+  private mutating func handle(_ event: Event, now: Instant, _ effects: inout [Effect]) {
     switch event {
     case .start(let families):
-      (hadTable, listDue) = (!families.isEmpty, now + Self.listPatience)
+      (hadTable, listDeadline) = (!families.isEmpty, now + Self.listTimeout)
       for index in writers.indices where families.contains(writers[index].table.family) {
-        writers[index].distrustKernel()
+        writers[index].invalidateKernelState()
       }
       follower.start(&effects)
     case .cached(let bytes): (cache, hadTable) = (bytes, true)
-    case .tick: take(follower.take(nil, now: now, &effects))
-    case .store(let event): take(follower.take(event, now: now, &effects))
-    case .described(let uid, let text): change(uid) { $0.text = text }
-    case .addressed(let uid, let addresses):
+    case .tick: apply(follower.handle(nil, now: now, &effects))
+    case .store(let event): apply(follower.handle(event, now: now, &effects))
+    case .podUpdated(let uid, let text): change(uid) { $0.text = text }
+    case .addressesChanged(let uid, let addresses):
       change(uid) { ($0.addresses, $0.inherited) = (addresses, addresses) }
     case .attached(let uid, let addresses):
       // An earlier life's table holds for such a pod, which is only taken up again.
       if !isLoaded, pods[uid]?.inherited == addresses {
-        return effects.append(.admit(uid: uid, refusal: nil))
+        return effects.append(.admit(uid: uid, rejection: nil))
       }
       change(uid) { $0.addresses = addresses }
       waiting.append(uid)
@@ -156,23 +156,23 @@ public struct PolicyCore: Core, Sendable {
     }
   }
 
-  private mutating func take(_ records: [PolicyRecord]) {
+  private mutating func apply(_ records: [PolicyRecord]) {
     let hadPolicies = hasPolicies
-    for record in records { changeTables { $0.take(record) } }
+    for record in records { changeTables { $0.apply(record) } }
     if hasPolicies != hadPolicies { for uid in pods.keys.sorted() { change(uid) { _ in } } }
   }
 
-  private mutating func change(_ uid: String, _ body: (inout OwnPod) -> Void) {
-    var pod = pods[uid] ?? OwnPod()
+  private mutating func change(_ uid: String, _ body: (inout LocalPodState) -> Void) {
+    var pod = pods[uid] ?? LocalPodState()
     body(&pod)
-    let old = exchange(&pod.counted, with: hasPolicies ? Self.read(pod) : nil)
-    if let namespace = (old ?? pod.counted)?.namespace {
-      changeTables { $0.put(pod.counted, in: namespace, from: .agent(uid: uid)) }
+    let old = exchange(&pod.parsed, with: hasPolicies ? Self.read(pod) : nil)
+    if let namespace = (old ?? pod.parsed)?.namespace {
+      changeTables { $0.put(pod.parsed, in: namespace, from: .agent(uid: uid)) }
     }
     pods[uid] = pod.text == nil && pod.addresses.isEmpty ? nil : pod
   }
 
-  private static func read(_ pod: OwnPod) -> PolicyPod? {
+  private static func read(_ pod: LocalPodState) -> PolicyPod? {
     guard let text = pod.text, !pod.addresses.isEmpty else { return nil }
     // The agent runs nothing of a text that is no JSON.
     return try? PolicyPod(JSONValue(parsing: text), at: pod.addresses)
@@ -186,41 +186,41 @@ public struct PolicyCore: Core, Sendable {
 
   // MARK: - Orders
 
-  private var orderDue: Instant? {
-    isLoaded && underWay == nil ? writers.compactMap(\.nextDue).min() : nil
+  private var commandDue: Instant? {
+    isLoaded && inFlight == nil ? writers.compactMap(\.nextDue).min() : nil
   }
 
   private mutating func advance(now: Instant, _ effects: inout [Effect]) {
     let uids = exchange(&waiting, with: [])
-    var orders: [IPFamily: Order] = [:]
+    var commands: [IPFamily: Command] = [:]
     for index in writers.indices {
-      let order = writers[index].nextOrder(now: now)
-      orders[writers[index].table.family] = order
+      let command = writers[index].nextCommand(now: now)
+      commands[writers[index].table.family] = command
     }
-    guard !orders.isEmpty else { return admit(uids, &effects) }
-    underWay = uids
-    effects.append(.write(orders))
+    guard !commands.isEmpty else { return admit(uids, &effects) }
+    inFlight = uids
+    effects.append(.write(commands))
   }
 
   private mutating func finish(
     _ outcomes: [IPFamily: Outcome], now: Instant, _ effects: inout [Effect]
   ) {
-    guard let uids = underWay.take() else { preconditionFailure("no write is under way") }
+    guard let uids = inFlight.take() else { preconditionFailure("no write is under way") }
     for index in writers.indices {
       guard let outcome = outcomes[writers[index].table.family] else { continue }
-      writers[index].take(outcome, now: now, &effects)
+      writers[index].handle(outcome, now: now, &effects)
     }
-    guard writers.contains(where: \.isUndecided) else { return admit(uids, &effects) }
+    guard writers.contains(where: \.isRetryPending) else { return admit(uids, &effects) }
     waiting = uids + waiting
   }
 
   /// While the kernel refuses a table, only pods that it would not isolate may start.
   private func admit(_ uids: [String], _ effects: inout [Effect]) {
     for uid in uids {
-      let needed = writers.filter { pods[uid]?.counted.map($0.table.isolates) ?? false }
-      let failure = needed.compactMap(\.failure).first
-      let refusal = failure.map { "cannot enforce the pod's network policies: \($0)" }
-      effects.append(.admit(uid: uid, refusal: refusal))
+      let isolating = writers.filter { pods[uid]?.parsed.map($0.table.isolates) ?? false }
+      let failure = isolating.compactMap(\.failure).first
+      let rejection = failure.map { "cannot enforce the pod's network policies: \($0)" }
+      effects.append(.admit(uid: uid, rejection: rejection))
     }
   }
 }

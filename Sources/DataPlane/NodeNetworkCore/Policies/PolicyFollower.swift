@@ -26,16 +26,16 @@ struct PolicyFollower: Sendable {
   }
 
   /// Takes an event of the store, or with nil the time alone. Returns the records that changed.
-  mutating func take(
+  mutating func handle(
     _ event: StoreEvent?, now: Instant, _ effects: inout [PolicyCore.Effect]
   ) -> [PolicyRecord] {
-    switch feed.take(event, now: now, asking: { effects.append(.store($0)) }) {
+    switch feed.handle(event, now: now, sending: { effects.append(.store($0)) }) {
     case .listed(let values):
-      let former = exchange(&known, with: [])
+      let previous = exchange(&known, with: [])
       let records = values.compactMap { record(at: $0.key, $0.value?.value) }
       if !isListed { isCacheOutdated = true }
       isListed = true
-      return records + former.subtracting(known).compactMap { record(at: $0.bytes, nil) }
+      return records + previous.subtracting(known).compactMap { record(at: $0.bytes, nil) }
     case .changed(let changes): return changes.compactMap { record(at: $0.key, $0.value?.value) }
     // The agent's own session tells that the store is away.
     case .paused: return []
@@ -48,8 +48,8 @@ struct PolicyFollower: Sendable {
     let json = value.flatMap { try? JSONValue(parsing: $0).object }
     if json == nil { known.remove(key) } else { known.insert(key) }
     if case .pod = key { return PolicyRecord(key, value: json) }
-    let kept = json == nil ? nil : value
-    if exchange(&cached[bytes], with: kept) != kept { isCacheOutdated = true }
+    let cachedValue = json == nil ? nil : value
+    if exchange(&cached[bytes], with: cachedValue) != cachedValue { isCacheOutdated = true }
     return PolicyRecord(key, value: json)
   }
 

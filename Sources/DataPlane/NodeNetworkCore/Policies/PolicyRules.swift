@@ -11,7 +11,7 @@ struct PolicyRules: Sendable {
   let policy: NetworkPolicy
   /// This set holds the node's own pods for which the policy holds.
   let subjects: NFTSet
-  private(set) var peers: [(set: NFTSet, group: PodGroup)] = []
+  private(set) var peers: [(set: NFTSet, group: PolicyPodSelector)] = []
   private(set) var namedPorts: [NFTSet] = []
   private(set) var chains: [NFTChain] = []
   /// Distinguishes the policies of a namespace that have the same `shortName`.
@@ -44,7 +44,7 @@ struct PolicyRules: Sendable {
   /// Returns the rule that leads a subject's packets here; nil if the policy allows them nothing.
   func entry(_ direction: NetworkPolicy.Direction) -> NFTRule? {
     guard policy.rules(direction)?.isEmpty == false else { return nil }
-    return [.found([direction.subject], in: subjects), .jump("\(stem)/\(direction.rawValue)")]
+    return [.isMember([direction.subject], in: subjects), .jump("\(stem)/\(direction.rawValue)")]
   }
 
   /// This set holds the address and the number of every pod's port of that name. Policies share it.
@@ -69,7 +69,7 @@ struct PolicyRules: Sendable {
       case .pods(let group):
         let set = NFTSet(name, key: [.sourceAddress])
         self.peers.append((set, group))
-        return [.found([field], in: set), action]
+        return [.isMember([field], in: set), action]
       case .block(let range, _) where range.family != family: return nil
       case .block(let range, []): return [.within(field, range), action]
       case .block(let range, let except):
@@ -91,7 +91,7 @@ struct PolicyRules: Sendable {
     case .named(let transport, let name):
       let set = Self.namedPort(transport, name)
       namedPorts.append(set)
-      return [.transport(transport), .found(set.key, in: set)]
+      return [.transport(transport), .isMember(set.key, in: set)]
     }
   }
 }

@@ -14,9 +14,9 @@ struct PolicyTable: Sendable {
   /// They are keyed by namespace. The node's own pods are here twice once the store knows them.
   private var pods: [String: [Source: PolicyPod]] = [:]
   /// These are in the order of their names. Their peers and named ports are counted in `contents`.
-  private var inForce: [PolicyRules] = []
+  private var activePolicies: [PolicyRules] = []
   private var namedPorts: Set<NFTSet> = []
-  private var mayChangeForce = false
+  private var activePoliciesMayChange = false
   private var contents = SetContents()
   /// This is as of the last `takeChanges`.
   private(set) var layout: NFTLayout
@@ -38,26 +38,26 @@ struct PolicyTable: Sendable {
   var hasPolicies: Bool { !policies.isEmpty }
 
   /// No policy selects a pod of this node, as of the last `takeChanges`: the kernel needs no table.
-  var isEmpty: Bool { inForce.isEmpty }
+  var isEmpty: Bool { activePolicies.isEmpty }
 
   /// Returns the elements of the layout's sets by their names, as of the last `takeChanges`.
   var elements: [String: [NFTElement]] { contents.all }
 
   func isolates(_ pod: PolicyPod) -> Bool {
-    pod.addresses.contains { contents.contains($0.twice, in: IsolationRules.selves) }
+    pod.addresses.contains { contents.contains($0.hairpinElement, in: IsolationRules.hairpin) }
   }
 
   // MARK: - Changes
 
-  mutating func take(_ record: PolicyRecord) {
+  mutating func apply(_ record: PolicyRecord) {
     switch record {
     case .pod(let namespace, let name, let pod): put(pod, in: namespace, from: .store(name: name))
     case .namespace(let name, let labels):
       guard namespaces[name] != labels else { return }
-      let own = (pods[name] ?? [:]).values
-      for pod in own { countAsPeer(-1, pod) }
+      let namespacePods = (pods[name] ?? [:]).values
+      for pod in namespacePods { countAsPeer(-1, pod) }
       namespaces[name] = labels
-      for pod in own { countAsPeer(1, pod) }
+      for pod in namespacePods { countAsPeer(1, pod) }
     case .policy(let namespace, let name, let policy):
       let old = policies[namespace]?[name]
       guard old?.policy != policy else { return }
@@ -68,7 +68,7 @@ struct PolicyTable: Sendable {
         if let old { countAsSubject(-1, pod, of: old) }
         if let new { countAsSubject(1, pod, of: new) }
       }
-      mayChangeForce = true
+      activePoliciesMayChange = true
       policies[namespace, default: [:]][name] = new
       if policies[namespace]?.isEmpty == true { policies[namespace] = nil }
     }
@@ -77,8 +77,10 @@ struct PolicyTable: Sendable {
   private func unusedVariant(for policy: NetworkPolicy) -> Int {
     let name = PolicyRules.shortName(policy.name)
     guard name != policy.name else { return 0 }
-    let alike = (policies[policy.namespace] ?? [:]).filter { PolicyRules.shortName($0.key) == name }
-    return alike.values.map { $0.variant + 1 }.max() ?? 0
+    let colliding = (policies[policy.namespace] ?? [:]).filter {
+      PolicyRules.shortName($0.key) == name
+    }
+    return colliding.values.map { $0.variant + 1 }.max() ?? 0
   }
 
   /// Takes a pod that came or changed or, where `pod` is nil, went.
@@ -86,10 +88,10 @@ struct PolicyTable: Sendable {
     let (old, pod) = (pods[namespace]?[source], pod?.narrowed(to: family))
     guard old != pod else { return }
     // In before out, so that a set that keeps the pod never seems to be empty.
-    for case (let sign, let pod?) in [(1, pod), (-1, old)] {
-      countAsPeer(sign, pod)
+    for case (let delta, let pod?) in [(1, pod), (-1, old)] {
+      countAsPeer(delta, pod)
       guard case .agent = source else { continue }
-      for rules in (policies[namespace] ?? [:]).values { countAsSubject(sign, pod, of: rules) }
+      for rules in (policies[namespace] ?? [:]).values { countAsSubject(delta, pod, of: rules) }
     }
     pods[namespace, default: [:]][source] = pod
     if pods[namespace]?.isEmpty == true { pods[namespace] = nil }
@@ -97,76 +99,82 @@ struct PolicyTable: Sendable {
 
   /// Returns the transaction that leads from the table of the last call to that of now.
   mutating func takeChanges() -> [NFTChange] {
-    guard mayChangeForce else { return contents.takeChanges(without: []) }
-    mayChangeForce = false
+    guard activePoliciesMayChange else { return contents.takeChanges(without: []) }
+    activePoliciesMayChange = false
     let before = layout
-    updateForce()
-    layout = IsolationRules.layout(inForce, family: family)
-    let gone = Set(before.sets.map(\.name)).subtracting(layout.sets.map(\.name))
-    return layout.changes(from: before) + contents.takeChanges(without: gone)
+    updateActivePolicies()
+    layout = IsolationRules.layout(activePolicies, family: family)
+    let removedSets = Set(before.sets.map(\.name)).subtracting(layout.sets.map(\.name))
+    return layout.changes(from: before) + contents.takeChanges(without: removedSets)
   }
 
   // MARK: - Counting
 
-  private mutating func updateForce() {
-    let wanted = policies.values.flatMap(\.values).filter { !contents.isEmpty($0.subjects) }
+  private mutating func updateActivePolicies() {
+    let desired = policies.values.flatMap(\.values).filter { !contents.isEmpty($0.subjects) }
       .sorted { $0.subjects.name < $1.subjects.name }
-    let old = Dictionary(inForce.map { ($0.subjects.name, $0.policy) }) { first, _ in first }
-    let kept = Set(wanted.filter { old[$0.subjects.name] == $0.policy }.map(\.subjects.name))
-    let ports = Set(wanted.flatMap(\.namedPorts))
+    let old = Dictionary(activePolicies.map { ($0.subjects.name, $0.policy) }) { first, _ in first }
+    let unchanged = Set(desired.filter { old[$0.subjects.name] == $0.policy }.map(\.subjects.name))
+    let ports = Set(desired.flatMap(\.namedPorts))
     let changes = [
-      (-1, inForce.filter { !kept.contains($0.subjects.name) }, namedPorts.subtracting(ports)),
-      (1, wanted.filter { !kept.contains($0.subjects.name) }, ports.subtracting(namedPorts)),
+      (
+        -1, activePolicies.filter { !unchanged.contains($0.subjects.name) },
+        namedPorts.subtracting(ports)
+      ),
+      (1, desired.filter { !unchanged.contains($0.subjects.name) }, ports.subtracting(namedPorts)),
     ]
-    for (sign, policies, ports) in changes where !policies.isEmpty {
-      for pod in pods.values.flatMap(\.values) { countAsPeer(sign, pod, of: policies, ports) }
+    for (delta, policies, ports) in changes where !policies.isEmpty {
+      for pod in pods.values.flatMap(\.values) { countAsPeer(delta, pod, of: policies, ports) }
     }
-    (inForce, namedPorts) = (wanted, ports)
+    (activePolicies, namedPorts) = (desired, ports)
   }
 
-  private mutating func countAsSubject(_ sign: Int, _ pod: PolicyPod, of rules: PolicyRules) {
+  private mutating func countAsSubject(_ delta: Int, _ pod: PolicyPod, of rules: PolicyRules) {
     guard rules.policy.selects(pod) else { return }
     let wasEmpty = contents.isEmpty(rules.subjects)
-    contents.count(sign, pod.elements, in: rules.subjects)
-    if wasEmpty || contents.isEmpty(rules.subjects) { mayChangeForce = true }
-    contents.count(sign, pod.addresses.map(\.twice), in: IsolationRules.selves)
+    contents.count(delta, pod.elements, in: rules.subjects)
+    if wasEmpty || contents.isEmpty(rules.subjects) { activePoliciesMayChange = true }
+    contents.count(delta, pod.addresses.map(\.hairpinElement), in: IsolationRules.hairpin)
     for direction in NetworkPolicy.Direction.allCases where rules.policy.rules(direction) != nil {
-      contents.count(sign, pod.elements, in: IsolationRules.isolated(direction))
+      contents.count(delta, pod.elements, in: IsolationRules.isolated(direction))
     }
   }
 
-  private mutating func countAsPeer(_ sign: Int, _ pod: PolicyPod) {
-    countAsPeer(sign, pod, of: inForce, namedPorts)
+  private mutating func countAsPeer(_ delta: Int, _ pod: PolicyPod) {
+    countAsPeer(delta, pod, of: activePolicies, namedPorts)
   }
 
   private mutating func countAsPeer(
-    _ sign: Int, _ pod: PolicyPod, of policies: [PolicyRules], _ ports: Set<NFTSet>
+    _ delta: Int, _ pod: PolicyPod, of policies: [PolicyRules], _ ports: Set<NFTSet>
   ) {
     let labels = namespaces[pod.namespace]
     for rules in policies {
       for (set, group) in rules.peers where group.contains(pod, namespaceLabels: labels) {
-        contents.count(sign, pod.elements, in: set)
+        contents.count(delta, pod.elements, in: set)
       }
     }
     for port in pod.ports where !ports.isEmpty {
       let set = PolicyRules.namedPort(port.transport, port.name)
       guard ports.contains(set) else { continue }
-      contents.count(sign, pod.elements.map { NFTElement($0.key.and(port: port.number)) }, in: set)
+      contents.count(
+        delta, pod.elements.map { NFTElement($0.key.appending(port: port.number)) }, in: set)
     }
   }
 }
 
 extension PolicyPod {
-  fileprivate var elements: [NFTElement] { addresses.map { NFTElement(NFTTuple().and($0)) } }
+  fileprivate var elements: [NFTElement] { addresses.map { NFTElement(NFTTuple().appending($0)) } }
 
   /// Returns the pod with its addresses of one family, or nil if it has none of these.
   fileprivate func narrowed(to family: IPFamily) -> PolicyPod? {
-    let own = addresses.filter { $0.family == family }
-    guard !own.isEmpty else { return nil }
-    return PolicyPod(namespace: namespace, addresses: own, labels: labels, ports: ports)
+    let matching = addresses.filter { $0.family == family }
+    guard !matching.isEmpty else { return nil }
+    return PolicyPod(namespace: namespace, addresses: matching, labels: labels, ports: ports)
   }
 }
 
 extension IPAddress {
-  fileprivate var twice: NFTElement { NFTElement(NFTTuple().and(self).and(self)) }
+  fileprivate var hairpinElement: NFTElement {
+    NFTElement(NFTTuple().appending(self).appending(self))
+  }
 }

@@ -14,13 +14,13 @@ struct SetContents: Sendable {
   func contains(_ element: NFTElement, in set: NFTSet) -> Bool { counts[set.name]?[element] != nil }
 
   /// Counts elements in (1) or out (-1).
-  mutating func count(_ sign: Int, _ elements: [NFTElement], in set: NFTSet) {
-    for element in elements { count(sign, element, in: set) }
+  mutating func count(_ delta: Int, _ elements: [NFTElement], in set: NFTSet) {
+    for element in elements { count(delta, element, in: set) }
   }
 
-  private mutating func count(_ sign: Int, _ element: NFTElement, in set: NFTSet) {
+  private mutating func count(_ delta: Int, _ element: NFTElement, in set: NFTSet) {
     let old = counts[set.name]?[element] ?? 0
-    let new = old + sign
+    let new = old + delta
     precondition(new >= 0, "only what was counted in is counted out")
     counts[set.name, default: [:]][element] = new == 0 ? nil : new
     if counts[set.name]?.isEmpty == true { counts[set.name] = nil }
@@ -30,15 +30,15 @@ struct SetContents: Sendable {
   /// Returns the elements by the names of their sets, in no particular order.
   var all: [String: [NFTElement]] { counts.mapValues { Array($0.keys) } }
 
-  /// Returns the changes of elements since the last call, but for the sets that are `gone`.
-  mutating func takeChanges(without gone: Set<String>) -> [NFTChange] {
+  /// Returns the changes of elements since the last call, but for the sets that are `removedSets`.
+  mutating func takeChanges(without removedSets: Set<String>) -> [NFTChange] {
     defer { touched = [:] }
-    return touched.keys.sorted().filter { !gone.contains($0) }.flatMap { set in
+    return touched.keys.sorted().filter { !removedSets.contains($0) }.flatMap { set in
       var seen: Set<NFTElement> = []
       let firsts = (touched[set] ?? []).filter { seen.insert($0.element).inserted }
       let elements = firsts.map(\.element)
-      return NFTChange.turning(
-        firsts.filter(\.wasThere).map(\.element), into: elements.filter { counts[set]?[$0] != nil },
+      return NFTChange.diff(
+        firsts.filter(\.wasThere).map(\.element), to: elements.filter { counts[set]?[$0] != nil },
         in: set)
     }
   }

@@ -9,11 +9,11 @@ struct TableWriter: Sendable {
   var table: PolicyTable
   /// The kernel has refused the whole table for this reason.
   private(set) var failure: String?
-  private var kernel = Kernel.withoutTable
+  private var kernel = KernelState.withoutTable
   /// The last order has failed or found drift, so the next one writes the whole table.
   private var isRetrying = false
 
-  private enum Kernel {
+  private enum KernelState {
     /// The next order is due at `retry`, or with nil at once.
     case unknown(retry: Instant?)
     case withoutTable
@@ -37,12 +37,12 @@ struct TableWriter: Sendable {
   }
 
   /// The last order has neither succeeded nor failed for good, and another follows at once.
-  var isUndecided: Bool { if case .unknown(retry: nil) = kernel { true } else { false } }
+  var isRetryPending: Bool { if case .unknown(retry: nil) = kernel { true } else { false } }
 
   /// Makes the next order one that assumes nothing about the kernel.
-  mutating func distrustKernel() { kernel = .unknown(retry: nil) }
+  mutating func invalidateKernelState() { kernel = .unknown(retry: nil) }
 
-  mutating func nextOrder(now: Instant) -> PolicyCore.Order? {
+  mutating func nextCommand(now: Instant) -> PolicyCore.Command? {
     let changes = table.takeChanges()
     switch kernel {
     case .unknown(let retry?) where retry > now: return nil
@@ -58,7 +58,7 @@ struct TableWriter: Sendable {
     }
   }
 
-  mutating func take(
+  mutating func handle(
     _ outcome: PolicyCore.Outcome, now: Instant, _ effects: inout [PolicyCore.Effect]
   ) {
     switch outcome {
@@ -66,13 +66,13 @@ struct TableWriter: Sendable {
     case .failed(let reason) where isRetrying:
       if reason != failure {
         let text = "failed to apply network policies; retrying"
-        effects.append(.note(Note(isWarning: true, text: text, fields: [["reason", reason]])))
+        effects.append(.log(LogMessage(isWarning: true, text: text, fields: [["reason", reason]])))
       }
       (failure, kernel) = (reason, .unknown(retry: now + Self.retryDelay))
     // Most likely somebody has removed what a change builds on, which needs no pause.
     case .failed, .mayHaveDrifted:
       isRetrying = true
-      distrustKernel()
+      invalidateKernelState()
     }
   }
 }

@@ -1,37 +1,40 @@
 extension Checker {
   mutating func call(_ name: String, on target: Syntax?, _ arguments: [Syntax], at offset: Int)
-    -> Term
+    -> TypedNode
   {
     if let target, let loop = macro(name, over: target, arguments) { return loop }
     if let term = expansion(of: name, on: target, arguments, at: offset) { return term }
     // `sets.contains` is one name, unless a loop's variable hides its first part.
-    if let space = target?.dottedName, !isLocal(space), library["\(space).\(name)"] != nil {
-      return call("\(space).\(name)", on: nil, arguments, at: offset)
+    if let namespace = target?.dottedName, !isLocal(namespace),
+      library["\(namespace).\(name)"] != nil
+    {
+      return call("\(namespace).\(name)", on: nil, arguments, at: offset)
     }
     switch (name, target, arguments.count) {
     case ("has", nil, 1):
       guard case .field(let operand, let field, isOptional: false) = arguments[0].form else {
-        return fault("invalid argument to has() macro", at: arguments[0].offset)
+        return reportError("invalid argument to has() macro", at: arguments[0].offset)
       }
       return self.field(field, of: check(operand), .presence, at: offset)
     case ("_||_", nil, _), ("_&&_", nil, _):
-      return Term(.logic(decidedBy: name == "_||_", arguments.map { check($0, is: .bool) }), .bool)
+      return TypedNode(
+        .logic(shortCircuit: name == "_||_", arguments.map { check($0, is: .bool) }), .bool)
     default: break
     }
     let outer = allowsMixedElements
     allowsMixedElements = outer || name == "format"
-    let written = [target].compactMap(\.self) + arguments
-    let operands = written.map { check($0) }
+    let syntaxNodes = [target].compactMap(\.self) + arguments
+    let operands = syntaxNodes.map { check($0) }
     allowsMixedElements = outer
     let term = resolve(name, isMember: target != nil, operands, at: offset)
-    if name == "format", case .call = term.form { checkFormat(operands, written, at: offset) }
-    return specialize(term, written)
+    if name == "format", case .call = term.form { checkFormat(operands, syntaxNodes, at: offset) }
+    return specialize(term, syntaxNodes)
   }
 
   /// Checks a macro that is defined by other calls. Returns nil for any other call.
   private mutating func expansion(
     of name: String, on target: Syntax?, _ arguments: [Syntax], at offset: Int
-  ) -> Term? {
+  ) -> TypedNode? {
     guard let target else { return nil }
     func mapping(_ list: Syntax, _ variable: Syntax, to body: Syntax) -> Syntax {
       Syntax(.call("map", target: list, [variable, body]), at: offset)
@@ -58,61 +61,65 @@ extension Checker {
     "orValue": .signature([.optional(.first), .first], .first, isMember: true),
   ]
 
-  private mutating func resolve(_ name: String, isMember: Bool, _ operands: [Term], at offset: Int)
-    -> Term
+  private mutating func resolve(
+    _ name: String, isMember: Bool, _ operands: [TypedNode], at offset: Int
+  )
+    -> TypedNode
   {
     guard let declared = Self.lazyOverloads[name].map({ [$0] }) ?? library[name] else {
       return undeclared(name, at: offset)
     }
     let types = operands.map(\.type)
-    let fitting = declared.filter { $0.isMember == isMember }.compactMap { overload in
+    let matching = declared.filter { $0.isMember == isMember }.compactMap { overload in
       overload.result(for: types).map { (overload: overload, result: $0) }
     }
-    guard let first = fitting.first else {
+    guard let first = matching.first else {
       let list =
         "(" + types.dropFirst(isMember ? 1 : 0).map(\.description).joined(separator: ", ") + ")"
-      return fault(
+      return reportError(
         "found no matching overload for '\(name)' applied to '\(isMember ? "\(types[0])." : "")\(list)'",
         at: offset)
     }
-    let result = fitting.allSatisfy { $0.result == first.result } ? first.result : .dyn
+    let result = matching.allSatisfy { $0.result == first.result } ? first.result : .dyn
     return switch name {
-    case "_?_:_": Term(.condition(operands[0], operands[1], operands[2]), result)
+    case "_?_:_": TypedNode(.condition(operands[0], operands[1], operands[2]), result)
     case "or", "orValue":
-      Term(.fallback(operands[0], operands[1], unwraps: name == "orValue"), result)
-    default: Term(.call(fitting.map(\.overload), operands), result)
+      TypedNode(.fallback(operands[0], operands[1], unwraps: name == "orValue"), result)
+    default: TypedNode(.call(matching.map(\.overload), operands), result)
     }
   }
 
   /// Has a function see to a constant argument now, so that a wrong one is a fault of the
   /// expression.
-  private mutating func specialize(_ term: Term, _ written: [Syntax]) -> Term {
+  private mutating func specialize(_ term: TypedNode, _ syntaxNodes: [Syntax]) -> TypedNode {
     guard case .call(let overloads, let operands) = term.form, overloads.count == 1,
-      let preparation = overloads[0].preparation,
+      let preparation = overloads[0].specializer,
       let constant = operands[preparation.argument].constant
     else { return term }
     do {
       var prepared = overloads[0]
       prepared.body = try preparation.make(constant)
-      return Term(.call([prepared], operands), term.type)
+      return TypedNode(.call([prepared], operands), term.type)
     } catch {
-      return fault(
-        preparation.refusal ?? error.description, at: written[preparation.argument].offset)
+      return reportError(
+        preparation.errorMessage ?? error.description, at: syntaxNodes[preparation.argument].offset)
     }
   }
 
   /// Holds a constant format against a list that is written out.
-  private mutating func checkFormat(_ operands: [Term], _ written: [Syntax], at offset: Int) {
+  private mutating func checkFormat(
+    _ operands: [TypedNode], _ syntaxNodes: [Syntax], at offset: Int
+  ) {
     guard case .string(let text)? = operands[0].constant, case .list(let items) = operands[1].form,
-      case .list(let places) = written[1].form, !items.contains(where: \.isOptional)
+      case .list(let itemSyntax) = syntaxNodes[1].form, !items.contains(where: \.isOptional)
     else { return }
     do {
       for (index, clause) in try TextFormat(text, argumentCount: items.count).clauses.enumerated() {
-        guard let objection = clause.objection(to: items[index].value.type) else { continue }
-        _ = fault(objection, at: places[index].value.offset)
+        guard let message = clause.typeError(to: items[index].value.type) else { continue }
+        _ = reportError(message, at: itemSyntax[index].value.offset)
       }
     } catch {
-      _ = fault(error.description, at: offset)
+      _ = reportError(error.description, at: offset)
     }
   }
 }

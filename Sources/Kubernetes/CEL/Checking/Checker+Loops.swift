@@ -1,7 +1,7 @@
 extension Checker {
   /// A macro's name and its number of arguments say what it does, and how many of them are
   /// variables.
-  private static let macros: [String: [Int: (kind: Term.Loop.Kind, variableCount: Int)]] = [
+  private static let macros: [String: [Int: (kind: TypedNode.Loop.Kind, variableCount: Int)]] = [
     "all": [2: (.all, 1), 3: (.all, 2)], "exists": [2: (.exists, 1), 3: (.exists, 2)],
     "exists_one": [2: (.existsOne, 1), 3: (.existsOne, 2)], "existsOne": [3: (.existsOne, 2)],
     "filter": [2: (.filter, 1)], "map": [2: (.toList, 1), 3: (.toList, 1)],
@@ -12,13 +12,13 @@ extension Checker {
   ]
 
   /// Returns nil where the call is no macro.
-  mutating func macro(_ name: String, over target: Syntax, _ arguments: [Syntax]) -> Term? {
+  mutating func macro(_ name: String, over target: Syntax, _ arguments: [Syntax]) -> TypedNode? {
     guard let (kind, count) = Self.macros[name]?[arguments.count] else { return nil }
     let range = check(target)
     guard let types = Self.variableTypes(over: range.type, kind, count: count) else {
       let expected =
         [.mapOptional, .flatMapOptional].contains(kind) ? "optional" : "list, map, or dynamic"
-      return fault(
+      return reportError(
         "expression of type '\(range.type)' cannot be range of a comprehension (must be \(expected))",
         at: target.offset)
     }
@@ -26,16 +26,16 @@ extension Checker {
     defer { locals = outer }
     for (argument, type) in zip(arguments, types) {
       guard case .name(let variable) = argument.form else {
-        return fault("argument must be a simple name", at: argument.offset)
+        return reportError("argument must be a simple name", at: argument.offset)
       }
       guard !locals.dropFirst(outer.count).contains(where: { $0.name == variable }) else {
-        return fault("duplicate variable name: \(variable)", at: argument.offset)
+        return reportError("duplicate variable name: \(variable)", at: argument.offset)
       }
       locals.append((variable, type))
     }
     let filter = arguments.count > count + 1 ? check(arguments[count], is: .bool) : nil
     let body = check(arguments[arguments.count - 1], is: Self.bodyType(of: kind))
-    let type: ValueType =
+    let type: CELType =
       switch kind {
       case .all, .exists, .existsOne: .bool
       case .filter: .list(types[0])
@@ -44,12 +44,12 @@ extension Checker {
       case .mapOptional: .optional(body.type)
       case .toEntries, .flatMapOptional: body.type
       }
-    return Term(
+    return TypedNode(
       .loop(.init(kind: kind, range: range, variableCount: count, filter: filter, body: body)), type
     )
   }
 
-  private static func bodyType(of kind: Term.Loop.Kind) -> ValueType {
+  private static func bodyType(of kind: TypedNode.Loop.Kind) -> CELType {
     switch kind {
     case .all, .exists, .existsOne, .filter: .bool
     case .toList, .toMap, .mapOptional: .dyn
@@ -58,8 +58,8 @@ extension Checker {
     }
   }
 
-  private static func variableTypes(over range: ValueType, _ kind: Term.Loop.Kind, count: Int)
-    -> [ValueType]?
+  private static func variableTypes(over range: CELType, _ kind: TypedNode.Loop.Kind, count: Int)
+    -> [CELType]?
   {
     let isOptional = kind == .mapOptional || kind == .flatMapOptional
     return switch range {

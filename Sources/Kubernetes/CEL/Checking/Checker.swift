@@ -1,14 +1,14 @@
 /// Resolves an expression's names, and finds its types. The words of faults are those of
 /// Kubernetes.
 struct Checker {
-  private(set) var faults: [CompileError.Fault] = []
+  private(set) var issues: [CompileError.Issue] = []
   private(set) var usedVariables: Set<String> = []
   /// The variables of the loops around the present part, the outermost first.
-  var locals: [(name: String, type: ValueType)] = []
+  var locals: [(name: String, type: CELType)] = []
   /// Lists and maps may hold different types only within the arguments of `format`.
   var allowsMixedElements = false
   let library: Library
-  private let variables: [String: ValueType]
+  private let variables: [String: CELType]
 
   /// A chain of loops can double a type at each step.
   private static let typeSizeMax = 200
@@ -18,15 +18,15 @@ struct Checker {
     "google.protobuf.Duration", "google.protobuf.Timestamp",
   ]
 
-  init(variables: [String: ValueType], library: Library) {
+  init(variables: [String: CELType], library: Library) {
     self.variables = variables
     self.library = library
   }
 
-  mutating func check(_ syntax: Syntax) -> Term {
-    let term: Term =
+  mutating func check(_ syntax: Syntax) -> TypedNode {
+    let term: TypedNode =
       switch syntax.form {
-      case .literal(let value): Term(.constant(value), value.plainType)
+      case .literal(let value): TypedNode(.constant(value), value.shallowType)
       case .name(let name): resolve(name) ?? undeclared(name, at: syntax.offset)
       case .field(let operand, let name, let isOptional):
         resolve(syntax)
@@ -38,33 +38,35 @@ struct Checker {
       case .structure(let name, let fields): structure(name, fields, at: syntax.offset)
       }
     let isTooLarge = term.type.size(upTo: Self.typeSizeMax) == Self.typeSizeMax
-    return isTooLarge ? fault("the type of this expression is too large", at: syntax.offset) : term
+    return isTooLarge
+      ? reportError("the type of this expression is too large", at: syntax.offset) : term
   }
 
-  mutating func fault(_ message: String, at offset: Int) -> Term {
-    faults.append(.init(message, at: offset))
-    return .faulty
+  mutating func reportError(_ message: String, at offset: Int) -> TypedNode {
+    issues.append(.init(message, at: offset))
+    return .invalid
   }
 
-  mutating func undeclared(_ name: String, at offset: Int) -> Term {
-    fault("undeclared reference to '\(name)' (in container '')", at: offset)
+  mutating func undeclared(_ name: String, at offset: Int) -> TypedNode {
+    reportError("undeclared reference to '\(name)' (in container '')", at: offset)
   }
 
   /// Checks a part that has to have one type.
-  mutating func check(_ syntax: Syntax, is wanted: ValueType) -> Term {
+  mutating func check(_ syntax: Syntax, is expected: CELType) -> TypedNode {
     let term = check(syntax)
-    return wanted.joined(with: term.type) == nil
-      ? mismatch(wanted, term.type, at: syntax.offset) : term
+    return expected.joined(with: term.type) == nil
+      ? mismatch(expected, term.type, at: syntax.offset) : term
   }
 
-  private mutating func mismatch(_ wanted: ValueType, _ found: ValueType, at offset: Int) -> Term {
-    fault("expected type '\(wanted)' but found '\(found)'", at: offset)
+  private mutating func mismatch(_ expected: CELType, _ found: CELType, at offset: Int) -> TypedNode
+  {
+    reportError("expected type '\(expected)' but found '\(found)'", at: offset)
   }
 
   // MARK: - Names and fields
 
   /// Finds a variable or a type whose name has dots.
-  private mutating func resolve(_ syntax: Syntax) -> Term? {
+  private mutating func resolve(_ syntax: Syntax) -> TypedNode? {
     guard let name = syntax.dottedName, !isLocal(name) else { return nil }
     return resolve(name)
   }
@@ -73,74 +75,79 @@ struct Checker {
     locals.contains { $0.name == dottedName.prefix { $0 != "." } }
   }
 
-  private mutating func resolve(_ name: String) -> Term? {
+  private mutating func resolve(_ name: String) -> TypedNode? {
     if let index = locals.lastIndex(where: { $0.name == name }) {
-      return Term(.local(index), locals[index].type)
+      return TypedNode(.local(index), locals[index].type)
     }
     if let type = variables[name] {
       usedVariables.insert(name)
-      return Term(.variable(name), type)
+      return TypedNode(.variable(name), type)
     }
     return Self.typeNames.contains(name) || library.opaqueTypes.contains(name)
-      ? Term(.constant(.type(name)), .type) : nil
+      ? TypedNode(.constant(.type(name)), .type) : nil
   }
 
   /// A field of an optional value is optional too.
-  mutating func field(_ name: String, of operand: Term, _ use: Term.FieldUse, at offset: Int)
-    -> Term
+  mutating func field(
+    _ name: String, of operand: TypedNode, _ use: TypedNode.FieldUse, at offset: Int
+  )
+    -> TypedNode
   {
-    var (holder, isOptional) = (operand.type, use == .optional)
-    if case .optional(let wrapped) = holder { (holder, isOptional) = (wrapped, true) }
-    let type: ValueType
-    switch holder {
+    var (containerType, isOptional) = (operand.type, use == .optional)
+    if case .optional(let wrapped) = containerType { (containerType, isOptional) = (wrapped, true) }
+    let type: CELType
+    switch containerType {
     case .dyn: type = .dyn
     case .map(_, let value): type = value
     case .object(_, let fields):
-      guard let known = fields[name] else { return fault("undefined field '\(name)'", at: offset) }
+      guard let known = fields[name] else {
+        return reportError("undefined field '\(name)'", at: offset)
+      }
       type = known
-    default: return fault("type '\(holder)' does not support field selection", at: offset)
+    default:
+      return reportError("type '\(containerType)' does not support field selection", at: offset)
     }
-    return Term(
+    return TypedNode(
       .field(operand, Value(name), use),
       use == .presence ? .bool : isOptional ? .optional(type) : type)
   }
 
   // MARK: - Lists and maps
 
-  private mutating func list(_ items: [Syntax.Element]) -> Term {
-    var type: ValueType?
+  private mutating func list(_ items: [Syntax.Element]) -> TypedNode {
+    var type: CELType?
     let elements = items.map { element($0, joining: &type) }
-    return Term(.list(elements), .list(type ?? .dyn))
+    return TypedNode(.list(elements), .list(type ?? .dyn))
   }
 
-  private mutating func map(_ entries: [(key: Syntax, Syntax.Element)]) -> Term {
-    var (keyType, valueType): (ValueType?, ValueType?) = (nil, nil)
+  private mutating func map(_ entries: [(key: Syntax, Syntax.Element)]) -> TypedNode {
+    var (keyType, valueType): (CELType?, CELType?) = (nil, nil)
     let checked = entries.map { key, value in
       (
         key: element(.init(value: key, isOptional: false), joining: &keyType).value,
         element(value, joining: &valueType)
       )
     }
-    return Term(.map(checked), .map(keyType ?? .dyn, valueType ?? .dyn))
+    return TypedNode(.map(checked), .map(keyType ?? .dyn, valueType ?? .dyn))
   }
 
   /// A structure is a map at run time. Its fields are checked when the result is used.
   private mutating func structure(
     _ name: String, _ fields: [(key: Syntax, Syntax.Element)], at offset: Int
-  ) -> Term {
+  ) -> TypedNode {
     guard library.structures.contains(String(name.prefix { $0 != "." })) else {
       return undeclared(name, at: offset)
     }
     let checked = fields.map { key, value in
-      var type: ValueType?
+      var type: CELType?
       return (key: check(key), element(value, joining: &type))
     }
-    return Term(.map(checked), .object(name: name, fields: [:]))
+    return TypedNode(.map(checked), .object(name: name, fields: [:]))
   }
 
   /// `common` is the type of the elements so far.
-  private mutating func element(_ element: Syntax.Element, joining common: inout ValueType?)
-    -> Term.Element
+  private mutating func element(_ element: Syntax.Element, joining common: inout CELType?)
+    -> TypedNode.Element
   {
     let term = element.isOptional ? check(element.value, is: .optional(.dyn)) : check(element.value)
     var type = term.type
@@ -149,6 +156,6 @@ struct Checker {
       _ = mismatch(known, type, at: element.value.offset)
     }
     common = (common ?? type).joined(with: type) ?? .dyn
-    return Term.Element(value: term, isOptional: element.isOptional)
+    return TypedNode.Element(value: term, isOptional: element.isOptional)
   }
 }

@@ -27,7 +27,7 @@ public final class SizeBound: Sendable {
     self.fields = fields
   }
 
-  fileprivate static let none = SizeBound(count: .max)
+  fileprivate static let unbounded = SizeBound(count: .max)
 
   /// Returns a bound that holds for the values of both.
   fileprivate static func widest(_ left: SizeBound?, _ right: SizeBound?) -> SizeBound? {
@@ -47,28 +47,28 @@ struct CostEstimate {
   private let variables: [String: SizeBound]
   private var locals: [SizeBound?] = []
 
-  typealias Finding = (cost: Double, bound: SizeBound?)
+  typealias Estimate = (cost: Double, bound: SizeBound?)
 
   init(variables: [String: SizeBound]) {
     self.variables = variables
   }
 
-  mutating func of(_ term: Term) -> Finding {
-    let (cost, bound) = find(term)
-    let hasOneSize = [.null, .bool, .int, .uint, .double, .duration, .timestamp, .type].contains(
+  mutating func of(_ term: TypedNode) -> Estimate {
+    let (cost, bound) = compute(term)
+    let hasFixedSize = [.null, .bool, .int, .uint, .double, .duration, .timestamp, .type].contains(
       term.type)
-    return (min(cost, Double(UInt64.max)), hasOneSize ? SizeBound() : bound)
+    return (min(cost, Double(UInt64.max)), hasFixedSize ? SizeBound() : bound)
   }
 
-  private mutating func find(_ term: Term) -> Finding {
+  private mutating func compute(_ term: TypedNode) -> Estimate {
     switch term.form {
-    case .constant(let value): return (0, SizeBound(value.extent))
-    case .variable(let name): return (Cost.reading, variables[name])
-    case .local(let index): return (Cost.reading, locals[index])
+    case .constant(let value): return (0, SizeBound(value.size))
+    case .variable(let name): return (Cost.lookup, variables[name])
+    case .local(let index): return (Cost.lookup, locals[index])
     case .field(let operand, let key, let use):
       let (cost, bound) = of(operand)
-      let own = use == .presence || operand.type == .dyn ? 0 : Cost.reading
-      return (cost + own, bound?.fields[key.plainText] ?? bound?.item)
+      let ownCost = use == .presence || operand.type == .dyn ? 0 : Cost.lookup
+      return (cost + ownCost, bound?.fields[key.plainText] ?? bound?.item)
     case .call(let overloads, let operands): return call(overloads, operands)
     case .logic(_, let operands): return (operands.reduce(0) { $0 + of($1).cost }, nil)
     case .condition(let test, let first, let second):
@@ -88,44 +88,45 @@ struct CostEstimate {
       let count = Double(entries.count)
       let cost = Cost.newMap + keys.cost + values.cost
       return (cost, SizeBound(count, item: values.bound, key: keys.bound))
-    case .loop(let loop): return find(loop)
+    case .loop(let loop): return compute(loop)
     }
   }
 
-  private mutating func all(_ terms: [Term]) -> Finding {
+  private mutating func all(_ terms: [TypedNode]) -> Estimate {
     terms.map { of($0) }.reduce((0, SizeBound(0))) {
       ($0.cost + $1.cost, .widest($0.bound, $1.bound))
     }
   }
 
-  private mutating func call(_ overloads: [Overload], _ terms: [Term]) -> Finding {
+  private mutating func call(_ overloads: [Overload], _ terms: [TypedNode]) -> Estimate {
     let operands = terms.map { of($0) }
-    let bounds = operands.map { $0.bound ?? .none }
+    let bounds = operands.map { $0.bound ?? .unbounded }
     let counts = bounds.map(\.count)
-    let own = overloads.map { $0.cost(counts).rounded(.up) }.max() ?? 1
+    let ownCost = overloads.map { $0.cost(counts).rounded(.up) }.max() ?? 1
     let results = overloads.map { overload -> SizeBound? in
-      switch overload.growth {
+      switch overload.resultSize {
       case .unknown: nil
       case .atMost(let count): SizeBound(count(counts), item: bounds.first)
       case .likeFirst: bounds[0]
       case .itemOfFirst: bounds[0].item
       case .split: SizeBound(min(counts[0], Self.limit(terms.last) ?? .infinity), item: bounds[0])
       case .joined:
-        SizeBound(counts[0] * ((bounds[0].item ?? .none).count + (counts.dropFirst().first ?? 0)))
+        SizeBound(
+          counts[0] * ((bounds[0].item ?? .unbounded).count + (counts.dropFirst().first ?? 0)))
       case .sum: SizeBound(counts[0] + counts[1], item: .widest(bounds[0].item, bounds[1].item))
       }
     }
     return (
-      operands.reduce(own) { $0 + $1.cost },
+      operands.reduce(ownCost) { $0 + $1.cost },
       results.dropFirst().reduce(results[0], SizeBound.widest)
     )
   }
 
-  private static func limit(_ term: Term?) -> Double? {
+  private static func limit(_ term: TypedNode?) -> Double? {
     if case .int(let limit)? = term?.constant, limit >= 0 { Double(limit) } else { nil }
   }
 
-  private mutating func find(_ loop: Term.Loop) -> Finding {
+  private mutating func compute(_ loop: TypedNode.Loop) -> Estimate {
     let (cost, range) = of(loop.range)
     let isOptional = loop.kind == .mapOptional || loop.kind == .flatMapOptional
     let first: SizeBound? =
@@ -139,11 +140,13 @@ struct CostEstimate {
     defer { locals.removeLast(loop.variableCount) }
     let (body, filter) = (of(loop.body), loop.filter.map { of($0).cost } ?? 0)
     guard !isOptional else { return (cost + body.cost, body.bound) }
-    let rounds = (range ?? .none).count
-    let entries = loop.kind == .toEntries ? (body.bound ?? .none).count : 0
+    let iterations = (range ?? .unbounded).count
+    let entries = loop.kind == .toEntries ? (body.bound ?? .unbounded).count : 0
     let result = SizeBound(
-      rounds * max(1, entries), item: loop.kind == .filter ? first : entries > 0 ? nil : body.bound)
-    let round = loop.kind == .existsOne || loop.kind == .toEntries ? Cost.round - 1 : Cost.round
-    return (cost + rounds * (round + filter + body.cost), result)
+      iterations * max(1, entries),
+      item: loop.kind == .filter ? first : entries > 0 ? nil : body.bound)
+    let iterationCost =
+      loop.kind == .existsOne || loop.kind == .toEntries ? Cost.iteration - 1 : Cost.iteration
+    return (cost + iterations * (iterationCost + filter + body.cost), result)
   }
 }

@@ -11,18 +11,18 @@ struct Evaluation {
     self.budget = budget
   }
 
-  mutating func pay(_ cost: Double) throws(EvaluationError) {
-    guard let whole = UInt64(exactly: cost.rounded(.up)), whole <= budget else {
+  mutating func charge(_ cost: Double) throws(CELRuntimeError) {
+    guard let rounded = UInt64(exactly: cost.rounded(.up)), rounded <= budget else {
       budget = 0
       throw .overBudget
     }
-    budget -= whole
+    budget -= rounded
   }
 
   /// Comparing, printing and releasing a value are recursive. `dyn` hides depth from the checker.
   private static let depthMax = 300
 
-  mutating func value(of term: Term) throws(EvaluationError) -> Value {
+  mutating func value(of term: TypedNode) throws(CELRuntimeError) -> Value {
     let value = try uncheckedValue(of: term)
     guard value.depth <= Self.depthMax else {
       throw .failed("value is nested deeper than \(Self.depthMax) levels")
@@ -30,62 +30,63 @@ struct Evaluation {
     return value
   }
 
-  private mutating func uncheckedValue(of term: Term) throws(EvaluationError) -> Value {
+  private mutating func uncheckedValue(of term: TypedNode) throws(CELRuntimeError) -> Value {
     switch term.form {
     case .constant(let value): return value
     case .variable(let name):
-      try pay(Cost.reading)
+      try charge(Cost.lookup)
       guard let value = variables[name] else { throw .failed("no such attribute(s): \(name)") }
       return value
     case .local(let index):
-      try pay(Cost.reading)
+      try charge(Cost.lookup)
       return locals[index]
     case .field(let operand, let key, let use):
       return try field(key, of: try value(of: operand), use)
     case .call(let overloads, let operands): return try call(overloads, operands)
-    case .logic(let decider, let operands):
-      var verdict = Verdict(decidedBy: decider)
-      for operand in operands where try verdict.isDecided(by: outcome(of: operand)) { break }
-      return try verdict.value()
+    case .logic(let shortCircuit, let operands):
+      var logicalResult = LogicalResult(shortCircuit: shortCircuit)
+      for operand in operands where try logicalResult.isDecided(by: outcome(of: operand)) { break }
+      return try logicalResult.value()
     case .condition(let test, let first, let second):
-      return try value(of: try truth(of: test) ? first : second)
+      return try value(of: try boolValue(of: test) ? first : second)
     case .fallback(let first, let second, let unwraps):
-      guard case .optional(let held) = try value(of: first) else { throw .noOverload }
-      guard let held else { return try value(of: second) }
-      return unwraps ? held : .optional(held)
+      guard case .optional(let wrapped) = try value(of: first) else { throw .noOverload }
+      guard let wrapped else { return try value(of: second) }
+      return unwraps ? wrapped : .optional(wrapped)
     case .list(let elements): return try list(elements)
     case .map(let entries): return try map(entries)
     case .loop(let loop): return try run(loop)
     }
   }
 
-  mutating func truth(of term: Term) throws(EvaluationError) -> Bool {
-    guard case .bool(let truth) = try value(of: term) else { throw .noOverload }
-    return truth
+  mutating func boolValue(of term: TypedNode) throws(CELRuntimeError) -> Bool {
+    guard case .bool(let boolValue) = try value(of: term) else { throw .noOverload }
+    return boolValue
   }
 
-  mutating func outcome(of term: Term) -> Result<Bool, EvaluationError> {
+  mutating func outcome(of term: TypedNode) -> Result<Bool, CELRuntimeError> {
     do {
-      return .success(try truth(of: term))
+      return .success(try boolValue(of: term))
     } catch {
       return .failure(error)
     }
   }
 
-  private mutating func field(_ key: Value, of holder: Value, _ use: Term.FieldUse)
-    throws(EvaluationError) -> Value
+  private mutating func field(_ key: Value, of container: Value, _ use: TypedNode.FieldUse)
+    throws(CELRuntimeError) -> Value
   {
     guard use == .presence else {
-      try pay(Cost.reading)
-      return try holder.element(at: key, isOptional: use == .optional)
+      try charge(Cost.lookup)
+      return try container.element(at: key, isOptional: use == .optional)
     }
-    guard case .optional(.some) = try holder.element(at: key, isOptional: true) else {
+    guard case .optional(.some) = try container.element(at: key, isOptional: true) else {
       return .bool(false)
     }
     return .bool(true)
   }
 
-  private mutating func call(_ overloads: [Overload], _ operands: [Term]) throws(EvaluationError)
+  private mutating func call(_ overloads: [Overload], _ operands: [TypedNode])
+    throws(CELRuntimeError)
     -> Value
   {
     var arguments: [Value] = []
@@ -97,13 +98,13 @@ struct Evaluation {
     else {
       throw .noOverload
     }
-    let extents = arguments.map(\.extent)
-    try pay(max(1, overload.cost(extents) + (overload.furtherCost?(arguments) ?? 0)))
+    let sizes = arguments.map(\.size)
+    try charge(max(1, overload.cost(sizes) + (overload.runtimeCost?(arguments) ?? 0)))
     return try overload.body(Arguments(values: arguments))
   }
 
-  private mutating func list(_ elements: [Term.Element]) throws(EvaluationError) -> Value {
-    try pay(Cost.newList + Cost.ofPass(over: Double(elements.count)))
+  private mutating func list(_ elements: [TypedNode.Element]) throws(CELRuntimeError) -> Value {
+    try charge(Cost.newList + Cost.ofTraversal(over: Double(elements.count)))
     var items: [Value] = []
     for element in elements {
       if let item = try value(of: element) { items.append(item) }
@@ -111,9 +112,10 @@ struct Evaluation {
     return Value(items)
   }
 
-  private mutating func map(_ entries: [(key: Term, Term.Element)]) throws(EvaluationError) -> Value
+  private mutating func map(_ entries: [(key: TypedNode, TypedNode.Element)])
+    throws(CELRuntimeError) -> Value
   {
-    try pay(Cost.newMap + Cost.ofPass(over: Double(entries.count)))
+    try charge(Cost.newMap + Cost.ofTraversal(over: Double(entries.count)))
     var map = ValueMap()
     for (key, element) in entries {
       let key = try value(of: key)
@@ -123,38 +125,38 @@ struct Evaluation {
   }
 
   mutating func insert(_ item: Value, at key: Value, into map: inout ValueMap)
-    throws(EvaluationError)
+    throws(CELRuntimeError)
   {
     // A long key has to be hashed.
-    try pay(key.extentAsPart - 1)
+    try charge(key.sizeAsElement - 1)
     try map.insert(item, at: key)
   }
 
-  private mutating func value(of element: Term.Element) throws(EvaluationError) -> Value? {
+  private mutating func value(of element: TypedNode.Element) throws(CELRuntimeError) -> Value? {
     let value = try value(of: element.value)
     guard element.isOptional else { return value }
-    guard case .optional(let held) = value else { throw .noOverload }
-    return held
+    guard case .optional(let wrapped) = value else { throw .noOverload }
+    return wrapped
   }
 }
 
 /// The outcome of `&&`, `||`, `all` or `exists`. An operand that decides counts before any error.
-struct Verdict {
-  private let decider: Bool
-  private var outcome: Result<Bool, EvaluationError>
+struct LogicalResult {
+  private let shortCircuit: Bool
+  private var outcome: Result<Bool, CELRuntimeError>
 
-  init(decidedBy decider: Bool) {
-    self.decider = decider
-    outcome = .success(!decider)
+  init(shortCircuit: Bool) {
+    self.shortCircuit = shortCircuit
+    outcome = .success(!shortCircuit)
   }
 
   /// Throws only where the budget is spent.
-  mutating func isDecided(by operand: Result<Bool, EvaluationError>) throws(EvaluationError) -> Bool
+  mutating func isDecided(by operand: Result<Bool, CELRuntimeError>) throws(CELRuntimeError) -> Bool
   {
     if operand == .failure(.overBudget) { throw .overBudget }
-    if operand == .success(decider) || outcome == .success(!decider) { outcome = operand }
-    return outcome == .success(decider)
+    if operand == .success(shortCircuit) || outcome == .success(!shortCircuit) { outcome = operand }
+    return outcome == .success(shortCircuit)
   }
 
-  func value() throws(EvaluationError) -> Value { .bool(try outcome.get()) }
+  func value() throws(CELRuntimeError) -> Value { .bool(try outcome.get()) }
 }

@@ -10,7 +10,7 @@ private struct AddressValue: OpaqueValue, CustomStringConvertible {
 
   /// Reads an address without a zone, leading zeros, or IPv4 within IPv6, since programs disagree
   /// on those.
-  init(_ text: String) throws(EvaluationError) {
+  init(_ text: String) throws(CELRuntimeError) {
     if let address = IPv4Address(canonical: text) {
       (bits, isV6) = (UInt128(address.bits) << 96, false)
     } else if let address = IPv6Address(text) {
@@ -34,22 +34,22 @@ private struct AddressValue: OpaqueValue, CustomStringConvertible {
   }
 
   /// Tells whether its first 32 bits are `v4` or `v6`, as far as that one's mask goes.
-  func begins(v4: (UInt32, mask: UInt32), v6: (UInt32, mask: UInt32)) -> Bool {
+  func hasPrefix(v4: (UInt32, mask: UInt32), v6: (UInt32, mask: UInt32)) -> Bool {
     UInt32(bits >> 96) & (isV6 ? v6 : v4).mask == (isV6 ? v6 : v4).0
   }
 
   var isLoopback: Bool { isV6 ? bits == 1 : bits >> 120 == 127 }
   var isLinkLocalUnicast: Bool {
-    begins(v4: (0xA9FE_0000, 0xFFFF_0000), v6: (0xFE80_0000, 0xFFC0_0000))
+    hasPrefix(v4: (0xA9FE_0000, 0xFFFF_0000), v6: (0xFE80_0000, 0xFFC0_0000))
   }
   var isLinkLocalMulticast: Bool {
-    begins(v4: (0xE000_0000, 0xFFFF_FF00), v6: (0xFF02_0000, 0xFF0F_0000))
+    hasPrefix(v4: (0xE000_0000, 0xFFFF_FF00), v6: (0xFF02_0000, 0xFF0F_0000))
   }
 
   /// Private addresses such as 10.0.0.1 count as global too, as in Go's `netip`, which Kubernetes
   /// uses.
   var isGlobalUnicast: Bool {
-    let isMulticast = begins(v4: (0xE000_0000, 0xF000_0000), v6: (0xFF00_0000, 0xFF00_0000))
+    let isMulticast = hasPrefix(v4: (0xE000_0000, 0xF000_0000), v6: (0xFF00_0000, 0xFF00_0000))
     return bits != 0 && !isLoopback && !isLinkLocalUnicast && !isMulticast
       && (isV6 || bits >> 96 != 0xFFFF_FFFF)
   }
@@ -67,10 +67,10 @@ private struct RangeValue: OpaqueValue, CustomStringConvertible {
     length = address.isV6 ? 128 : 32
   }
 
-  init(_ text: String) throws(EvaluationError) {
-    func failure(_ reason: String) -> EvaluationError {
-      let lead = "network address parse error during conversion from string: "
-      return .failed(lead + lead + "netip.ParsePrefix(\"\(text)\"): " + reason)
+  init(_ text: String) throws(CELRuntimeError) {
+    func failure(_ reason: String) -> CELRuntimeError {
+      let messagePrefix = "network address parse error during conversion from string: "
+      return .failed(messagePrefix + messagePrefix + "netip.ParsePrefix(\"\(text)\"): " + reason)
     }
     let parts = text.split(byte: "/", omittingEmptySubsequences: false)
     guard parts.count == 2 else { throw failure("no '/'") }
@@ -103,14 +103,14 @@ extension Library {
     @Sendable func range(_ arguments: Arguments, _ index: Int = 0) -> RangeValue {
       arguments.opaque(index, RangeValue.self)
     }
-    addReading("ip", test: "isIP", AddressValue.init)
-    addReading("cidr", test: "isCIDR", RangeValue.init)
-    addUnestimatedPass("ip.isCanonical", [.string], .bool) {
-      arguments throws(EvaluationError) in
+    addParser("ip", test: "isIP", AddressValue.init)
+    addParser("cidr", test: "isCIDR", RangeValue.init)
+    addWithRuntimeCost("ip.isCanonical", [.string], .bool) {
+      arguments throws(CELRuntimeError) in
       .bool(try AddressValue(arguments.text(0)).description == arguments.text(0))
     }
     for type in [ip, cidr] {
-      add("string", [type], .string, growth: .atMost { _ in 43 }) { Value($0[0].plainText) }
+      add("string", [type], .string, resultSize: .atMost { _ in 43 }) { Value($0[0].plainText) }
     }
     add(".family", [ip], .int) { .int(address($0).isV6 ? 6 : 4) }
     add(".isUnspecified", [ip], .bool) { .bool(address($0).bits == 0) }
@@ -118,21 +118,22 @@ extension Library {
     add(".isLinkLocalUnicast", [ip], .bool) { .bool(address($0).isLinkLocalUnicast) }
     add(".isLinkLocalMulticast", [ip], .bool) { .bool(address($0).isLinkLocalMulticast) }
     add(".isGlobalUnicast", [ip], .bool) { .bool(address($0).isGlobalUnicast) }
-    add(".ip", [cidr], ip, growth: .likeFirst) { .opaque(range($0).address) }
+    add(".ip", [cidr], ip, resultSize: .likeFirst) { .opaque(range($0).address) }
     add(".prefixLength", [cidr], .int) { .int(Int64(range($0).length)) }
-    add(".masked", [cidr], cidr, growth: .likeFirst) {
+    add(".masked", [cidr], cidr, resultSize: .likeFirst) {
       var masked = range($0)
       masked.address.bits &= masked.mask
       return .opaque(masked)
     }
-    let ofText: Overload.Measure = { 1 + Cost.ofPass(over: $0[1]) }
+    let stringCost: Overload.SizeFunction = { 1 + Cost.ofTraversal(over: $0[1]) }
     add(".containsIP", [cidr, ip], .bool) { .bool(range($0).contains(RangeValue(address($0, 1)))) }
     add(".containsCIDR", [cidr, cidr], .bool) { .bool(range($0).contains(range($0, 1))) }
-    add(".containsIP", [cidr, .string], .bool, cost: ofText) { arguments throws(EvaluationError) in
+    add(".containsIP", [cidr, .string], .bool, cost: stringCost) {
+      arguments throws(CELRuntimeError) in
       .bool(range(arguments).contains(RangeValue(try AddressValue(arguments.text(1)))))
     }
-    add(".containsCIDR", [cidr, .string], .bool, cost: ofText) {
-      arguments throws(EvaluationError) in
+    add(".containsCIDR", [cidr, .string], .bool, cost: stringCost) {
+      arguments throws(CELRuntimeError) in
       .bool(range(arguments).contains(try RangeValue(arguments.text(1))))
     }
   }

@@ -3,25 +3,25 @@ import Base
 extension Library {
   /// Adds `+`, `-`, `*`, `/` and `%`. What does not fit its type is an error, but for doubles.
   mutating func addArithmetic() {
-    for type in [ValueType.int, .uint] {
-      addWhole("_+_", [type, type], type) { $0 + $1 }
-      addWhole("_-_", [type, type], type) { $0 - $1 }
-      addWhole("_*_", [type, type], type) {
+    for type in [CELType.int, .uint] {
+      addInteger("_+_", [type, type], type) { $0 + $1 }
+      addInteger("_-_", [type, type], type) { $0 - $1 }
+      addInteger("_*_", [type, type], type) {
         let (product, overflows) = $0.multipliedReportingOverflow(by: $1)
         return overflows ? .max : product
       }
-      addWhole("_/_", [type, type], type) { left, right throws(EvaluationError) in
+      addInteger("_/_", [type, type], type) { left, right throws(CELRuntimeError) in
         guard right != 0 else { throw .failed("division by zero") }
         return left / right
       }
-      addWhole("_%_", [type, type], type) { left, right throws(EvaluationError) in
+      addInteger("_%_", [type, type], type) { left, right throws(CELRuntimeError) in
         guard right != 0 else { throw .failed("modulus by zero") }
         // It overflows where the quotient does.
         return left == Int64.min && right == -1 ? .max : left % right
       }
     }
-    add("-_", [.int], .int) { arguments throws(EvaluationError) in
-      try Value(-arguments.wide(0), as: .int)
+    add("-_", [.int], .int) { arguments throws(CELRuntimeError) in
+      try Value(-arguments.int128(0), as: .int)
     }
     add("-_", [.double], .double) { .double(-$0.double(0)) }
     add("_+_", [.double, .double], .double) { .double($0.double(0) + $0.double(1)) }
@@ -29,43 +29,43 @@ extension Library {
     add("_*_", [.double, .double], .double) { .double($0.double(0) * $0.double(1)) }
     add("_/_", [.double, .double], .double) { .double($0.double(0) / $0.double(1)) }
 
-    addWhole("_+_", [.duration, .duration], .duration) { $0 + $1 }
-    addWhole("_-_", [.duration, .duration], .duration) { $0 - $1 }
-    addWhole("_+_", [.timestamp, .duration], .timestamp) { $0 + $1 }
-    addWhole("_+_", [.duration, .timestamp], .timestamp) { $0 + $1 }
-    addWhole("_-_", [.timestamp, .duration], .timestamp) { $0 - $1 }
-    addWhole("_-_", [.timestamp, .timestamp], .duration) { $0 - $1 }
+    addInteger("_+_", [.duration, .duration], .duration) { $0 + $1 }
+    addInteger("_-_", [.duration, .duration], .duration) { $0 - $1 }
+    addInteger("_+_", [.timestamp, .duration], .timestamp) { $0 + $1 }
+    addInteger("_+_", [.duration, .timestamp], .timestamp) { $0 + $1 }
+    addInteger("_-_", [.timestamp, .duration], .timestamp) { $0 - $1 }
+    addInteger("_-_", [.timestamp, .timestamp], .duration) { $0 - $1 }
 
-    let both: Overload.Measure = { Cost.ofPass(over: $0[0] + $0[1]) }
-    add("_+_", [.string, .string], .string, cost: both, growth: .sum) {
+    let concatenationCost: Overload.SizeFunction = { Cost.ofTraversal(over: $0[0] + $0[1]) }
+    add("_+_", [.string, .string], .string, cost: concatenationCost, resultSize: .sum) {
       .string(Bytes(joining: [$0.bytes(0), $0.bytes(1)]))
     }
-    add("_+_", [.bytes, .bytes], .bytes, cost: both, growth: .sum) {
+    add("_+_", [.bytes, .bytes], .bytes, cost: concatenationCost, resultSize: .sum) {
       .bytes(Bytes(joining: [$0.bytes(0), $0.bytes(1)]))
     }
     var lists = Overload(
-      parameters: [.list(.first), .list(.first)], result: .list(.first), growth: .sum
+      parameters: [.list(.first), .list(.first)], result: .list(.first), resultSize: .sum
     ) {
       .list($0.list(0).joined(with: $0.items(1)))
     }
     // Kubernetes' estimate is 1, since it joins lists without a copy.
-    lists.furtherCost = { (($0[0].extent + $0[1].extent) / 10).rounded(.down) }
+    lists.runtimeCost = { (($0[0].size + $0[1].size) / 10).rounded(.down) }
     add("_+_", lists)
   }
 
-  private mutating func addWhole(
-    _ name: String, _ parameters: [ValueType], _ result: ValueType,
-    _ calculate: @escaping @Sendable (Int128, Int128) throws(EvaluationError) -> Int128
+  private mutating func addInteger(
+    _ name: String, _ parameters: [CELType], _ result: CELType,
+    _ calculate: @escaping @Sendable (Int128, Int128) throws(CELRuntimeError) -> Int128
   ) {
-    add(name, parameters, result) { arguments throws(EvaluationError) in
-      try Value(try calculate(arguments.wide(0), arguments.wide(1)), as: result)
+    add(name, parameters, result) { arguments throws(CELRuntimeError) in
+      try Value(try calculate(arguments.int128(0), arguments.int128(1)), as: result)
     }
   }
 }
 
 extension Value {
   /// Makes an `int`, a `uint` or a time of a number that has to fit it.
-  init(_ number: Int128, as type: ValueType) throws(EvaluationError) {
+  init(_ number: Int128, as type: CELType) throws(CELRuntimeError) {
     let (value, kind): (Value?, String) =
       switch type {
       case .uint: (UInt64(exactly: number).map(Value.uint), "unsigned integer")

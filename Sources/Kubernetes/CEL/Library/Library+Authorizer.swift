@@ -30,45 +30,47 @@ private protocol QueryStage: Sendable {
   static var typeName: String { get }
 }
 
-private enum Start: QueryStage { static let typeName = "kubernetes.authorization.Authorizer" }
-private enum OfPath: QueryStage { static let typeName = "kubernetes.authorization.PathCheck" }
-private enum OfGroup: QueryStage { static let typeName = "kubernetes.authorization.GroupCheck" }
-private enum OfResource: QueryStage {
+private enum InitialStage: QueryStage {
+  static let typeName = "kubernetes.authorization.Authorizer"
+}
+private enum PathStage: QueryStage { static let typeName = "kubernetes.authorization.PathCheck" }
+private enum GroupStage: QueryStage { static let typeName = "kubernetes.authorization.GroupCheck" }
+private enum ResourceStage: QueryStage {
   static let typeName = "kubernetes.authorization.ResourceCheck"
 }
 
-private struct Draft<Stage: QueryStage>: OpaqueValue {
+private struct QueryBuilder<Stage: QueryStage>: OpaqueValue {
   static var typeName: String { Stage.typeName }
 
-  let question: AuthorizerQuery
+  let query: AuthorizerQuery
   let authorizer: AuthorizerQuery.Authorizer
 
-  static func == (left: Draft, right: Draft) -> Bool { left.question == right.question }
+  static func == (left: QueryBuilder, right: QueryBuilder) -> Bool { left.query == right.query }
 }
 
 private struct Decision: OpaqueValue {
   static let typeName = "kubernetes.authorization.Decision"
 
-  let grant: String?
+  let allowReason: String?
 }
 
-extension ValueType {
+extension CELType {
   /// The variable `authorizer` has this type.
-  public static let authorizer = Draft<Start>.type
+  public static let authorizer = QueryBuilder<InitialStage>.type
   /// The variable `authorizer.requestResource` has this type.
-  public static let resourceCheck = Draft<OfResource>.type
+  public static let resourceCheck = QueryBuilder<ResourceStage>.type
 }
 
 extension Value {
   public static func authorizer(_ authorizer: @escaping AuthorizerQuery.Authorizer) -> Value {
-    .opaque(Draft<Start>(question: AuthorizerQuery(), authorizer: authorizer))
+    .opaque(QueryBuilder<InitialStage>(query: AuthorizerQuery(), authorizer: authorizer))
   }
 
   /// Makes a question about a resource that only lacks its verb.
   public static func resourceCheck(
-    _ question: AuthorizerQuery, _ authorizer: @escaping AuthorizerQuery.Authorizer
+    _ query: AuthorizerQuery, _ authorizer: @escaping AuthorizerQuery.Authorizer
   ) -> Value {
-    .opaque(Draft<OfResource>(question: question, authorizer: authorizer))
+    .opaque(QueryBuilder<ResourceStage>(query: query, authorizer: authorizer))
   }
 }
 
@@ -84,26 +86,32 @@ extension Library {
   private static let checkCost = 350_000.0
 
   private mutating func addAuthorizer() {
-    addStep(".path", from: Start.self, to: OfPath.self) { $0.path = $1 }
-    addStep(".group", from: Start.self, to: OfGroup.self) { $0.group = $1 }
-    addStep(".resource", from: OfGroup.self, to: OfResource.self) { $0.resource = $1 }
-    addStep(".subresource", from: OfResource.self, to: OfResource.self) { $0.subresource = $1 }
-    addStep(".namespace", from: OfResource.self, to: OfResource.self) { $0.namespace = $1 }
-    addStep(".name", from: OfResource.self, to: OfResource.self) { $0.name = $1 }
+    addStep(".path", from: InitialStage.self, to: PathStage.self) { $0.path = $1 }
+    addStep(".group", from: InitialStage.self, to: GroupStage.self) { $0.group = $1 }
+    addStep(".resource", from: GroupStage.self, to: ResourceStage.self) { $0.resource = $1 }
+    addStep(".subresource", from: ResourceStage.self, to: ResourceStage.self) {
+      $0.subresource = $1
+    }
+    addStep(".namespace", from: ResourceStage.self, to: ResourceStage.self) { $0.namespace = $1 }
+    addStep(".name", from: ResourceStage.self, to: ResourceStage.self) { $0.name = $1 }
     // RBAC grants nothing by a selector, so these two cannot change a decision.
     for name in [".fieldSelector", ".labelSelector"] {
-      addStep(name, from: OfResource.self, to: OfResource.self) { _, _ in }
+      addStep(name, from: ResourceStage.self, to: ResourceStage.self) { _, _ in }
     }
     add(".serviceAccount", [.authorizer, .string, .string], .authorizer) { arguments in
-      var question = AuthorizerQuery()
-      question.account = .init(namespace: arguments.text(1), name: arguments.text(2))
-      let authorizer = arguments.opaque(0, Draft<Start>.self).authorizer
-      return .opaque(Draft<Start>(question: question, authorizer: authorizer))
+      var query = AuthorizerQuery()
+      query.account = .init(namespace: arguments.text(1), name: arguments.text(2))
+      let authorizer = arguments.opaque(0, QueryBuilder<InitialStage>.self).authorizer
+      return .opaque(QueryBuilder<InitialStage>(query: query, authorizer: authorizer))
     }
-    addCheck(of: OfPath.self)
-    addCheck(of: OfResource.self)
-    add(".allowed", [Decision.type], .bool) { .bool($0.opaque(0, Decision.self).grant != nil) }
-    add(".reason", [Decision.type], .string) { Value($0.opaque(0, Decision.self).grant ?? "") }
+    addCheck(of: PathStage.self)
+    addCheck(of: ResourceStage.self)
+    add(".allowed", [Decision.type], .bool) {
+      .bool($0.opaque(0, Decision.self).allowReason != nil)
+    }
+    add(".reason", [Decision.type], .string) {
+      Value($0.opaque(0, Decision.self).allowReason ?? "")
+    }
     // Decisions are made from a view in memory, which cannot fail.
     add(".errored", [Decision.type], .bool) { _ in .bool(false) }
     add(".error", [Decision.type], .string) { _ in Value("") }
@@ -113,20 +121,22 @@ extension Library {
     _ name: String, from: From.Type, to: To.Type,
     _ change: @escaping @Sendable (inout AuthorizerQuery, String) -> Void
   ) {
-    add(name, [Draft<From>.type, .string], Draft<To>.type) { arguments in
-      let draft = arguments.opaque(0, Draft<From>.self)
-      var question = draft.question
-      change(&question, arguments.text(1))
-      return .opaque(Draft<To>(question: question, authorizer: draft.authorizer))
+    add(name, [QueryBuilder<From>.type, .string], QueryBuilder<To>.type) { arguments in
+      let builder = arguments.opaque(0, QueryBuilder<From>.self)
+      var query = builder.query
+      change(&query, arguments.text(1))
+      return .opaque(QueryBuilder<To>(query: query, authorizer: builder.authorizer))
     }
   }
 
   private mutating func addCheck<Stage: QueryStage>(of stage: Stage.Type) {
-    add(".check", [Draft<Stage>.type, .string], Decision.type, cost: { _ in Self.checkCost }) {
-      let draft = $0.opaque(0, Draft<Stage>.self)
-      var question = draft.question
-      question.verb = $0.text(1)
-      return .opaque(Decision(grant: draft.authorizer(question)))
+    add(
+      ".check", [QueryBuilder<Stage>.type, .string], Decision.type, cost: { _ in Self.checkCost }
+    ) {
+      let builder = $0.opaque(0, QueryBuilder<Stage>.self)
+      var query = builder.query
+      query.verb = $0.text(1)
+      return .opaque(Decision(allowReason: builder.authorizer(query)))
     }
   }
 }

@@ -5,40 +5,40 @@ private struct FormatValue: OpaqueValue {
   static let typeName = "kubernetes.NamedFormat"
 
   let name: String
-  let complaints: @Sendable (String) -> [String]
+  let violations: @Sendable (String) -> [String]
 
   static func == (left: FormatValue, right: FormatValue) -> Bool { left.name == right.name }
 
-  init(_ name: String, _ complaints: @escaping @Sendable (String) -> [String]) {
+  init(_ name: String, _ violations: @escaping @Sendable (String) -> [String]) {
     self.name = name
-    self.complaints = complaints
+    self.violations = violations
   }
 
-  init(_ format: StringFormat, complaint: String) {
-    self.init(format.rawValue) { format.accepts($0) ? [] : [complaint] }
+  init(_ format: StringFormat, message: String) {
+    self.init(format.rawValue) { format.accepts($0) ? [] : [message] }
   }
 
   /// A prefix gets a suffix before it is used as a name, so it may end in a dash.
   var prefix: FormatValue {
     FormatValue(name + "Prefix") {
-      complaints($0.utf8.count > 1 && $0.hasSuffix("-") ? $0.dropLast(2) + "a" : $0)
+      violations($0.utf8.count > 1 && $0.hasSuffix("-") ? $0.dropLast(2) + "a" : $0)
     }
   }
 
   static let all: [FormatValue] = {
     let names = [
-      FormatValue("dns1123Label") { NameSyntax.labelComplaints($0) },
-      FormatValue("dns1123Subdomain") { NameSyntax.subdomainComplaints($0) },
-      FormatValue("dns1035Label") { NameSyntax.serviceNameComplaints($0) },
+      FormatValue("dns1123Label") { NameSyntax.validateLabel($0) },
+      FormatValue("dns1123Subdomain") { NameSyntax.validateSubdomain($0) },
+      FormatValue("dns1035Label") { NameSyntax.validateServiceName($0) },
     ]
     return names + names.map(\.prefix) + [
-      FormatValue("qualifiedName") { NameSyntax.qualifiedNameComplaints($0) },
-      FormatValue("labelValue") { NameSyntax.labelValueComplaints($0) },
-      FormatValue("uri") { Library.objection(toURL: $0).map { [$0] } ?? [] },
-      FormatValue(.uuid, complaint: "does not match the UUID format"),
-      FormatValue(.byte, complaint: "invalid base64"),
-      FormatValue(.date, complaint: "invalid date"),
-      FormatValue(.datetime, complaint: "invalid datetime"),
+      FormatValue("qualifiedName") { NameSyntax.validateQualifiedName($0) },
+      FormatValue("labelValue") { NameSyntax.validateLabelValue($0) },
+      FormatValue("uri") { Library.validationError(forURL: $0).map { [$0] } ?? [] },
+      FormatValue(.uuid, message: "does not match the UUID format"),
+      FormatValue(.byte, message: "invalid base64"),
+      FormatValue(.date, message: "invalid date"),
+      FormatValue(.datetime, message: "invalid datetime"),
     ]
   }()
 }
@@ -54,10 +54,10 @@ extension Library {
     }
     add(
       ".validate", [FormatValue.type, .string], .optional(.list(.string)),
-      cost: { Cost.ofPass(over: $0[1]) }
+      cost: { Cost.ofTraversal(over: $0[1]) }
     ) { arguments in
-      let complaints = arguments.opaque(0, FormatValue.self).complaints(arguments.text(1))
-      return .optional(complaints.isEmpty ? nil : Value(complaints.map { Value($0) }))
+      let violations = arguments.opaque(0, FormatValue.self).violations(arguments.text(1))
+      return .optional(violations.isEmpty ? nil : Value(violations.map { Value($0) }))
     }
   }
 }

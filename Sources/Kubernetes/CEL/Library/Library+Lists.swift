@@ -1,15 +1,15 @@
 extension Library {
   /// Adds Kubernetes' functions of lists, and those that take lists for sets.
   mutating func addLists() {
-    let eachItem: Overload.Measure = { $0[0] }
+    let linearCost: Overload.SizeFunction = { $0[0] }
     for (type, zero) in [
-      (ValueType.int, Value.int(0)), (.uint, .uint(0)), (.double, .double(0)),
+      (CELType.int, Value.int(0)), (.uint, .uint(0)), (.double, .double(0)),
       (.duration, .duration(nanoseconds: 0)),
     ] {
       guard let plus = self["_+_"]?.first(where: { $0.parameters == [type, type] })?.body else {
         preconditionFailure("arithmetic is added before lists")
       }
-      add(".sum", [.list(type)], type, cost: eachItem) { arguments throws(EvaluationError) in
+      add(".sum", [.list(type)], type, cost: linearCost) { arguments throws(CELRuntimeError) in
         var sum = zero
         for item in arguments.items(0) {
           guard type.admits(item) else { throw .noOverload }
@@ -19,85 +19,87 @@ extension Library {
       }
     }
     for type in Self.orderedTypes {
-      for (name, better) in [("min", -1), ("max", 1)] {
-        add("." + name, [.list(type)], type, cost: eachItem, growth: .itemOfFirst) {
-          arguments throws(EvaluationError) in
+      for (name, preferredOrder) in [("min", -1), ("max", 1)] {
+        add("." + name, [.list(type)], type, cost: linearCost, resultSize: .itemOfFirst) {
+          arguments throws(CELRuntimeError) in
           guard var best = arguments.items(0).first else {
             throw .failed("\(name) called on empty list")
           }
-          for item in arguments.items(0).dropFirst() where try Self.order(item, best) == better {
+          for item in arguments.items(0).dropFirst()
+          where try Self.order(item, best) == preferredOrder {
             best = item
           }
           return best
         }
       }
-      add(".isSorted", [.list(type)], .bool, cost: eachItem) { arguments throws(EvaluationError) in
+      add(".isSorted", [.list(type)], .bool, cost: linearCost) {
+        arguments throws(CELRuntimeError) in
         let items = arguments.items(0)
         for (earlier, later) in zip(items, items.dropFirst())
         where try Self.order(earlier, later) > 0 { return .bool(false) }
         return .bool(true)
       }
     }
-    add(".indexOf", [.list(.first), .first], .int, cost: eachItem) {
+    add(".indexOf", [.list(.first), .first], .int, cost: linearCost) {
       .int(Int64($0.items(0).firstIndex(where: $0[1].equals) ?? -1))
     }
-    add(".lastIndexOf", [.list(.first), .first], .int, cost: eachItem) {
+    add(".lastIndexOf", [.list(.first), .first], .int, cost: linearCost) {
       .int(Int64($0.items(0).lastIndex(where: $0[1].equals) ?? -1))
     }
 
-    let two: [ValueType] = [.list(.first), .list(.first)]
+    let twoLists: [CELType] = [.list(.first), .list(.first)]
     @Sendable func contains(_ list: [Value], _ items: [Value]) -> Bool {
       items.allSatisfy { list.contains(where: $0.equals) }
     }
-    add("sets.contains", two, .bool, cost: { 1 + $0[0] * $0[1] }) {
+    add("sets.contains", twoLists, .bool, cost: { 1 + $0[0] * $0[1] }) {
       .bool(contains($0.items(0), $0.items(1)))
     }
-    add("sets.equivalent", two, .bool, cost: { 1 + 2 * $0[0] * $0[1] }) {
+    add("sets.equivalent", twoLists, .bool, cost: { 1 + 2 * $0[0] * $0[1] }) {
       .bool(contains($0.items(0), $0.items(1)) && contains($0.items(1), $0.items(0)))
     }
-    add("sets.intersects", two, .bool, cost: { 1 + $0[0] * $0[1] }) { arguments in
+    add("sets.intersects", twoLists, .bool, cost: { 1 + $0[0] * $0[1] }) { arguments in
       .bool(arguments.items(0).contains { contains(arguments.items(1), [$0]) })
     }
   }
 
   /// Adds the functions of CEL's list extension.
   mutating func addListTransforms() {
-    let (list, eachItem): (ValueType, Overload.Measure) = (.list(.first), { 11 + $0[0] })
-    let eachPair: Overload.Measure = { 11 + 2 * $0[0] * $0[0] }
-    add(".reverse", [list], list, cost: eachItem, growth: .likeFirst) {
+    let (list, linearCost): (CELType, Overload.SizeFunction) = (.list(.first), { 11 + $0[0] })
+    let quadraticCost: Overload.SizeFunction = { 11 + 2 * $0[0] * $0[0] }
+    add(".reverse", [list], list, cost: linearCost, resultSize: .likeFirst) {
       Value($0.items(0).reversed())
     }
-    add(".slice", [list, .int, .int], list, cost: eachItem, growth: .likeFirst) {
-      arguments throws(EvaluationError) in
+    add(".slice", [list, .int, .int], list, cost: linearCost, resultSize: .likeFirst) {
+      arguments throws(CELRuntimeError) in
       let (items, start, end) = (arguments.items(0), arguments.int(1), arguments.int(2))
       guard 0 <= start, start <= end, end <= items.count else {
         throw .failed("cannot slice(\(start), \(end)) a list of length \(items.count)")
       }
       return Value(Array(items[Int(start)..<Int(end)]))
     }
-    add(".distinct", [list], list, cost: eachPair, growth: .likeFirst) { arguments in
+    add(".distinct", [list], list, cost: quadraticCost, resultSize: .likeFirst) { arguments in
       Value(
         arguments.items(0).reduce(into: []) { if !$0.contains(where: $1.equals) { $0.append($1) } })
     }
-    add(".flatten", [.list(list)], list, cost: eachItem) { Value(Self.flattened($0.items(0), 1)) }
-    add(".flatten", [.list(.dyn), .int], .list(.dyn), cost: eachItem) {
-      arguments throws(EvaluationError) in
+    add(".flatten", [.list(list)], list, cost: linearCost) { Value(Self.flattened($0.items(0), 1)) }
+    add(".flatten", [.list(.dyn), .int], .list(.dyn), cost: linearCost) {
+      arguments throws(CELRuntimeError) in
       guard arguments.int(1) >= 0 else { throw .failed("level must be non-negative") }
       return Value(Self.flattened(arguments.items(0), arguments.int(1)))
     }
-    add(".sort", [list], list, cost: eachPair, growth: .likeFirst) {
-      arguments throws(EvaluationError) in
+    add(".sort", [list], list, cost: quadraticCost, resultSize: .likeFirst) {
+      arguments throws(CELRuntimeError) in
       try Self.sorted(arguments.items(0).map { ($0, $0) })
     }
-    add("@sortPairs", [.list(.list(.dyn))], .list(.dyn), cost: eachPair) {
-      arguments throws(EvaluationError) in
+    add("@sortPairs", [.list(.list(.dyn))], .list(.dyn), cost: quadraticCost) {
+      arguments throws(CELRuntimeError) in
       try Self.sorted(
         arguments.items(0).map { Arguments(values: [$0]).items(0) }.map { ($0[0], $0[1]) })
     }
     var range = Overload(parameters: [.int], result: .list(.int)) {
       Value((0..<max(0, $0.int(0))).map(Value.int))
     }
-    range.furtherCost = { max(0, Double(Arguments(values: $0).int(0))) }
+    range.runtimeCost = { max(0, Double(Arguments(values: $0).int(0))) }
     add("lists.range", range)
   }
 
@@ -108,14 +110,14 @@ extension Library {
     }
   }
 
-  private static func sorted(_ pairs: [(item: Value, key: Value)]) throws(EvaluationError) -> Value
+  private static func sorted(_ pairs: [(item: Value, key: Value)]) throws(CELRuntimeError) -> Value
   {
     for pair in pairs { _ = try order(pair.key, pairs[0].key) }
-    return Value(pairs.sorted { $0.key.order(beside: $1.key) == -1 }.map(\.item))
+    return Value(pairs.sorted { $0.key.order(relativeTo: $1.key) == -1 }.map(\.item))
   }
 
-  private static func order(_ left: Value, _ right: Value) throws(EvaluationError) -> Int {
-    guard let order = left.order(beside: right) else { throw .noOverload }
+  private static func order(_ left: Value, _ right: Value) throws(CELRuntimeError) -> Int {
+    guard let order = left.order(relativeTo: right) else { throw .noOverload }
     return order
   }
 }

@@ -1,41 +1,41 @@
 import Base
 
 extension Library {
-  static let orderedTypes: [ValueType] = [
+  static let orderedTypes: [CELType] = [
     .int, .uint, .double, .bool, .string, .bytes, .duration, .timestamp,
   ]
 
   /// Adds comparisons, indexes, `in` and `size`.
   mutating func addOperators() {
-    let shorter: Overload.Measure = { Cost.ofPass(over: min($0[0], $0[1])) }
+    let comparisonCost: Overload.SizeFunction = { Cost.ofTraversal(over: min($0[0], $0[1])) }
     add("!_", [.bool], .bool) { .bool($0[0].equals(.bool(false))) }
-    add("_==_", [.first, .first], .bool, cost: shorter) { .bool($0[0].equals($0[1])) }
-    add("_!=_", [.first, .first], .bool, cost: shorter) { .bool(!$0[0].equals($0[1])) }
+    add("_==_", [.first, .first], .bool, cost: comparisonCost) { .bool($0[0].equals($0[1])) }
+    add("_!=_", [.first, .first], .bool, cost: comparisonCost) { .bool(!$0[0].equals($0[1])) }
     let numbers = Self.orderedTypes.prefix(3)
     let pairs =
       numbers.flatMap { left in numbers.map { [left, $0] } }
       + Self.orderedTypes.dropFirst(3).map { [$0, $0] }
     for (name, orders) in [("_<_", [-1]), ("_<=_", [-1, 0]), ("_>_", [1]), ("_>=_", [0, 1])] {
       for pair in pairs {
-        add(name, pair, .bool, cost: shorter) {
-          .bool($0[0].order(beside: $0[1]).map(orders.contains) ?? false)
+        add(name, pair, .bool, cost: comparisonCost) {
+          .bool($0[0].order(relativeTo: $0[1]).map(orders.contains) ?? false)
         }
       }
     }
-    for (holder, key) in [
-      (ValueType.list(.first), ValueType.int), (.map(.second, .first), .second),
+    for (container, key) in [
+      (CELType.list(.first), CELType.int), (.map(.second, .first), .second),
     ] {
-      let forms: [(String, ValueType, ValueType)] = [
-        ("_[_]", holder, .first), ("_[_]", .optional(holder), .optional(.first)),
-        ("_[?_]", holder, .optional(.first)), ("_[?_]", .optional(holder), .optional(.first)),
+      let forms: [(String, CELType, CELType)] = [
+        ("_[_]", container, .first), ("_[_]", .optional(container), .optional(.first)),
+        ("_[?_]", container, .optional(.first)), ("_[?_]", .optional(container), .optional(.first)),
       ]
       for (name, operand, result) in forms {
-        var index = Overload(parameters: [operand, key], result: result, growth: .itemOfFirst) {
-          arguments throws(EvaluationError) in
+        var index = Overload(parameters: [operand, key], result: result, resultSize: .itemOfFirst) {
+          arguments throws(CELRuntimeError) in
           try arguments[0].element(at: arguments[1], isOptional: name == "_[?_]")
         }
         // A long key has to be hashed, which Kubernetes' estimate leaves out.
-        index.furtherCost = { ($0[1].extent / 100).rounded(.down) }
+        index.runtimeCost = { ($0[1].size / 100).rounded(.down) }
         add(name, index)
       }
     }
@@ -45,15 +45,15 @@ extension Library {
     var hasKey = Overload(parameters: [.first, .map(.first, .second)], result: .bool) {
       .bool($0.map(1)[$0[0]] != nil)
     }
-    hasKey.furtherCost = { ($0[0].extent / 100).rounded(.down) }
+    hasKey.runtimeCost = { ($0[0].size / 100).rounded(.down) }
     add("@in", hasKey)
     for name in ["size", ".size"] {
-      var ofText = Overload(parameters: [.string], result: .int) {
+      var stringSize = Overload(parameters: [.string], result: .int) {
         .int(Int64($0.bytes(0).scalarCount))
       }
       // Kubernetes' estimate is 1, however long the text is.
-      ofText.furtherCost = { ($0[0].extent / 1000).rounded(.down) }
-      add(name, ofText)
+      stringSize.runtimeCost = { ($0[0].size / 1000).rounded(.down) }
+      add(name, stringSize)
       add(name, [.bytes], .int) { .int(Int64($0.bytes(0).count)) }
       add(name, [.list(.first)], .int) { .int(Int64($0.items(0).count)) }
       add(name, [.map(.first, .second)], .int) { .int(Int64($0.map(0).entries.count)) }
@@ -64,13 +64,13 @@ extension Library {
 extension Value {
   /// Returns an item of a list, or a value of a map. Within an optional value, or with
   /// `isOptional`, the result is optional, and a missing one is no error.
-  func element(at key: Value, isOptional: Bool) throws(EvaluationError) -> Value {
+  func element(at key: Value, isOptional: Bool) throws(CELRuntimeError) -> Value {
     let found: Value?
     switch self {
-    case .optional(let held): return try held?.element(at: key, isOptional: true) ?? self
+    case .optional(let wrapped): return try wrapped?.element(at: key, isOptional: true) ?? self
     case .map(let map): found = map[key]
     case .list(let list):
-      guard let index = key.wholeNumber else {
+      guard let index = key.integerValue else {
         throw .failed("unsupported index type '\(key.typeName)' in list")
       }
       found = (0..<Int128(list.items.count)).contains(index) ? list.items[Int(index)] : nil

@@ -1,15 +1,18 @@
 extension Library {
   /// Adds the functions of optional values. `or` and `orValue` are the checker's own.
   mutating func addOptionals() {
-    add("optional.of", [.first], .optional(.first), growth: .likeFirst) { .optional($0[0]) }
-    add("optional.ofNonZeroValue", [.first], .optional(.first), growth: .likeFirst) {
+    add("optional.of", [.first], .optional(.first), resultSize: .likeFirst) { .optional($0[0]) }
+    add("optional.ofNonZeroValue", [.first], .optional(.first), resultSize: .likeFirst) {
       .optional($0[0].isZero ? nil : $0[0])
     }
-    add("optional.none", [], .optional(.dyn), growth: .atMost { _ in 0 }) { _ in .optional(nil) }
-    add(".hasValue", [.optional(.first)], .bool) { .bool($0.held(0) != nil) }
-    add(".value", [.optional(.first)], .first, growth: .likeFirst) {
-      arguments throws(EvaluationError) in
-      guard let value = arguments.held(0) else { throw .failed("optional.none() dereference") }
+    add("optional.none", [], .optional(.dyn), resultSize: .atMost { _ in 0 }) { _ in .optional(nil)
+    }
+    add(".hasValue", [.optional(.first)], .bool) { .bool($0.optionalValue(0) != nil) }
+    add(".value", [.optional(.first)], .first, resultSize: .likeFirst) {
+      arguments throws(CELRuntimeError) in
+      guard let value = arguments.optionalValue(0) else {
+        throw .failed("optional.none() dereference")
+      }
       return value
     }
   }
@@ -20,7 +23,7 @@ extension Value {
   fileprivate var isZero: Bool {
     switch self {
     case .null, .bool(false), .int(0), .uint(0), .double(0), .duration(0): true
-    case .string, .bytes, .list, .map: extent == 0
+    case .string, .bytes, .list, .map: size == 0
     case .timestamp(let time): Timestamp(nanoseconds: time.nanoseconds - 1) == nil
     default: false
     }

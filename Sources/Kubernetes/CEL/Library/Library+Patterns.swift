@@ -2,7 +2,7 @@ import Base
 import Regex
 
 extension Library {
-  /// Adds `matches`, `find` and `findAll`.
+  /// Adds `matches`, `compute` and `findAll`.
   mutating func addPatterns() {
     for name in ["matches", ".matches"] {
       addSearch(name, .bool) { .bool($0.matches(in: $1.bytes(0))) }
@@ -10,9 +10,10 @@ extension Library {
     addSearch(".find", .string) { pattern, arguments in
       .string(arguments.bytes(0)[pattern.ranges(in: arguments.bytes(0), limit: 1).first ?? 0..<0])
     }
-    for more in [[], [ValueType.int]] {
-      addSearch(".findAll", more: more, .list(.string)) { pattern, arguments in
-        let limit = more.isEmpty || arguments.int(2) < 0 ? .max : Int(arguments.int(2))
+    for extraParameters in [[], [CELType.int]] {
+      addSearch(".findAll", extraParameters: extraParameters, .list(.string)) {
+        pattern, arguments in
+        let limit = extraParameters.isEmpty || arguments.int(2) < 0 ? .max : Int(arguments.int(2))
         return Value(
           pattern.ranges(in: arguments.bytes(0), limit: limit).map {
             .string(arguments.bytes(0)[$0])
@@ -23,11 +24,11 @@ extension Library {
 
   /// A constant pattern is compiled once.
   private mutating func addSearch(
-    _ name: String, more: [ValueType] = [], _ result: ValueType,
+    _ name: String, extraParameters: [CELType] = [], _ result: CELType,
     _ search: @escaping @Sendable (Pattern, Arguments) -> Value
   ) {
-    let compile: @Sendable (Value) throws(EvaluationError) -> Pattern = {
-      text throws(EvaluationError) in
+    let compile: @Sendable (Value) throws(CELRuntimeError) -> Pattern = {
+      text throws(CELRuntimeError) in
       do throws(PatternError) {
         return try Pattern(text.plainText)
       } catch {
@@ -35,14 +36,14 @@ extension Library {
       }
     }
     var overload = Overload(
-      parameters: [.string, .string] + more, result: result,
-      cost: { Cost.ofPass(over: $0[0] + 1) * ($0[1] / 4).rounded(.up) },
-      growth: .atMost { $0[0] }
-    ) { arguments throws(EvaluationError) in search(try compile(arguments[1]), arguments) }
-    overload.preparation = .init(
-      argument: 1, refusal: "invalid \(name.drop { $0 == "." }) argument"
+      parameters: [.string, .string] + extraParameters, result: result,
+      cost: { Cost.ofTraversal(over: $0[0] + 1) * ($0[1] / 4).rounded(.up) },
+      resultSize: .atMost { $0[0] }
+    ) { arguments throws(CELRuntimeError) in search(try compile(arguments[1]), arguments) }
+    overload.specializer = .init(
+      argument: 1, errorMessage: "invalid \(name.drop { $0 == "." }) argument"
     ) {
-      constant throws(EvaluationError) in
+      constant throws(CELRuntimeError) in
       let pattern = try compile(constant)
       return { search(pattern, $0) }
     }

@@ -13,7 +13,7 @@ private struct QuantityValue: OpaqueValue, CustomStringConvertible {
   var description: String { "\(amount)" }
 
   var integer: Int64? {
-    !hasFraction && amount.isWhole && Quantity(amount.value) == amount ? amount.value : nil
+    !hasFraction && amount.isInteger && Quantity(amount.value) == amount ? amount.value : nil
   }
 }
 
@@ -21,19 +21,21 @@ extension Value {
   public init(quantity: Quantity) { self = .opaque(QuantityValue(amount: quantity)) }
 }
 
-extension ValueType {
+extension CELType {
   public static let quantity = QuantityValue.type
 }
 
 extension Library {
   mutating func addQuantities() {
     let type = QuantityValue.type
-    @Sendable func own(_ arguments: Arguments, _ index: Int = 0) -> QuantityValue {
+    @Sendable func quantityArgument(_ arguments: Arguments, _ index: Int = 0) -> QuantityValue {
       arguments.opaque(index, QuantityValue.self)
     }
-    add("isQuantity", [.string], .bool, cost: Self.onePass) { .bool(Quantity($0.text(0)) != nil) }
-    add("quantity", [.string], type, cost: Self.onePass, growth: .likeFirst) {
-      arguments throws(EvaluationError) in
+    add("isQuantity", [.string], .bool, cost: Self.traversalCost) {
+      .bool(Quantity($0.text(0)) != nil)
+    }
+    add("quantity", [.string], type, cost: Self.traversalCost, resultSize: .likeFirst) {
+      arguments throws(CELRuntimeError) in
       let text = arguments.text(0)
       guard let amount = Quantity(text) else {
         throw .failed(
@@ -44,27 +46,37 @@ extension Library {
         QuantityValue(amount: amount, hasFraction: text.contains(".") && text.hasSuffix("i")))
     }
     add("sign", [type], .int) {
-      .int(own($0).amount.isZero ? 0 : own($0).amount.isNegative ? -1 : 1)
+      .int(quantityArgument($0).amount.isZero ? 0 : quantityArgument($0).amount.isNegative ? -1 : 1)
     }
-    add(".isInteger", [type], .bool) { .bool(own($0).integer != nil) }
-    add(".asInteger", [type], .int) { arguments throws(EvaluationError) in
-      guard let number = own(arguments).integer else {
+    add(".isInteger", [type], .bool) { .bool(quantityArgument($0).integer != nil) }
+    add(".asInteger", [type], .int) { arguments throws(CELRuntimeError) in
+      guard let number = quantityArgument(arguments).integer else {
         throw .failed("cannot convert value to integer")
       }
       return .int(number)
     }
-    add(".asApproximateFloat", [type], .double) { .double(own($0).amount.approximation) }
-    add(".isLessThan", [type, type], .bool) { .bool(own($0).amount < own($0, 1).amount) }
-    add(".isGreaterThan", [type, type], .bool) { .bool(own($0).amount > own($0, 1).amount) }
+    add(".asApproximateFloat", [type], .double) {
+      .double(quantityArgument($0).amount.approximation)
+    }
+    add(".isLessThan", [type, type], .bool) {
+      .bool(quantityArgument($0).amount < quantityArgument($0, 1).amount)
+    }
+    add(".isGreaterThan", [type, type], .bool) {
+      .bool(quantityArgument($0).amount > quantityArgument($0, 1).amount)
+    }
     add(".compareTo", [type, type], .int) {
-      .int(own($0) == own($0, 1) ? 0 : own($0).amount < own($0, 1).amount ? -1 : 1)
+      .int(
+        quantityArgument($0) == quantityArgument($0, 1)
+          ? 0 : quantityArgument($0).amount < quantityArgument($0, 1).amount ? -1 : 1)
     }
     for other in [type, .int] {
       for name in [".add", ".sub"] {
-        add(name, [type, other], type, growth: .likeFirst) { arguments throws(EvaluationError) in
+        add(name, [type, other], type, resultSize: .likeFirst) {
+          arguments throws(CELRuntimeError) in
           let (left, right) = (
-            own(arguments),
-            other == .int ? QuantityValue(amount: Quantity(arguments.int(1))) : own(arguments, 1)
+            quantityArgument(arguments),
+            other == .int
+              ? QuantityValue(amount: Quantity(arguments.int(1))) : quantityArgument(arguments, 1)
           )
           guard
             let amount = name == ".add"

@@ -20,15 +20,16 @@ extension Library {
       ("getMilliseconds", { time, _ in Int64(time.millisecond) }),
     ]
     for (name, part) in parts {
-      for parameters in [[ValueType.timestamp], [.timestamp, .string]] {
-        add("." + name, parameters, .int) { arguments throws(EvaluationError) in
+      for parameters in [[CELType.timestamp], [.timestamp, .string]] {
+        add("." + name, parameters, .int) { arguments throws(CELRuntimeError) in
           let zone = parameters.count == 2 ? arguments.text(1) : "UTC"
           guard let offset = zone == "UTC" ? 0 : Timestamp.offset(of: zone) else {
             throw .failed("unknown time zone \(zone)")
           }
           let time = arguments.timestamp(0)
           let local = WallTime(
-            milliseconds: (time.seconds + offset) * 1000 + Int64(time.partOfSecond / 1_000_000))
+            milliseconds: (time.seconds + offset) * 1000
+              + Int64(time.subsecondNanoseconds / 1_000_000))
           return .int(part(CivilTime(local), time.seconds + offset))
         }
       }

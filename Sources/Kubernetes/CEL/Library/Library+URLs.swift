@@ -3,7 +3,7 @@ import Base
 /// An absolute URL or an absolute path, as Go's `url.ParseRequestURI` takes them.
 private struct URLValue: OpaqueValue, CustomStringConvertible {
   static let typeName = "kubernetes.URL"
-  static let errorLead = "URL parse error during conversion from string: "
+  static let errorPrefix = "URL parse error during conversion from string: "
 
   let description: String
   private(set) var scheme = ""
@@ -12,17 +12,17 @@ private struct URLValue: OpaqueValue, CustomStringConvertible {
   private(set) var path: Substring
   private let query: Substring
 
-  init(_ text: String) throws(EvaluationError) {
-    func failure(_ reason: String) -> EvaluationError {
-      .failed(Self.errorLead + "parse \(Value.quoted(Bytes(text))): \(reason)")
+  init(_ text: String) throws(CELRuntimeError) {
+    func failure(_ reason: String) -> CELRuntimeError {
+      .failed(Self.errorPrefix + "parse \(Value.quoted(Bytes(text))): \(reason)")
     }
     guard !text.utf8.contains(where: { $0 < 0x20 || $0 == 0x7F }) else {
       throw failure("net/url: invalid control character in URL")
     }
     description = text
-    let located = text.prefix { $0 != "#" }
-    path = located.prefix { $0 != "?" }
-    query = located[path.endIndex...].dropFirst()
+    let withoutFragment = text.prefix { $0 != "#" }
+    path = withoutFragment.prefix { $0 != "?" }
+    query = withoutFragment[path.endIndex...].dropFirst()
     let word = path.prefix { $0.isASCII && ($0.isLetter || $0.isNumber || "+-.".contains($0)) }
     if word.first?.isLetter == true, path[word.endIndex...].first == ":" {
       (scheme, path) = (word.lowercased(), path[word.endIndex...].dropFirst())
@@ -42,8 +42,8 @@ private struct URLValue: OpaqueValue, CustomStringConvertible {
         path[authority.endIndex...]
       )
     }
-    if let wrong = host.first(where: " \"<>\\^`{|}".contains) {
-      throw failure("invalid character \"\(wrong)\" in host name")
+    if let invalid = host.first(where: " \"<>\\^`{|}".contains) {
+      throw failure("invalid character \"\(invalid)\" in host name")
     }
     guard host.first != "[" || host.contains("]") else { throw failure("missing ']' in host") }
     guard port.allSatisfy({ $0.isASCII && $0.isNumber }) else {
@@ -93,18 +93,18 @@ private struct URLValue: OpaqueValue, CustomStringConvertible {
 
 extension Library {
   /// Returns why a text is no URL, or nil where it is one.
-  static func objection(toURL text: String) -> String? {
+  static func validationError(forURL text: String) -> String? {
     do {
       _ = try URLValue(text)
       return nil
     } catch {
-      return String(error.description.dropFirst(URLValue.errorLead.count))
+      return String(error.description.dropFirst(URLValue.errorPrefix.count))
     }
   }
 
   mutating func addURLs() {
-    addReading("url", test: "isURL", growth: .likeFirst, URLValue.init)
-    let parts: [(String, ValueType, @Sendable (URLValue) -> Value)] = [
+    addParser("url", test: "isURL", resultSize: .likeFirst, URLValue.init)
+    let parts: [(String, CELType, @Sendable (URLValue) -> Value)] = [
       (".getScheme", .string, { Value($0.scheme) }), (".getHost", .string, { Value($0.host) }),
       (".getHostname", .string, { Value($0.hostName) }), (".getPort", .string, { Value($0.port) }),
       (".getEscapedPath", .string, { Value($0.escapedPath) }),
@@ -112,11 +112,11 @@ extension Library {
     ]
     for (name, result, part) in parts {
       var overload = Overload(
-        parameters: [URLValue.type], result: result, growth: .atMost { 3 * $0[0] }
+        parameters: [URLValue.type], result: result, resultSize: .atMost { 3 * $0[0] }
       ) {
         part($0.opaque(0, URLValue.self))
       }
-      overload.furtherCost = { Double($0[0].plainText.utf8.count / 100) }
+      overload.runtimeCost = { Double($0[0].plainText.utf8.count / 100) }
       add(name, overload)
     }
   }

@@ -12,7 +12,7 @@ extension Library {
   public static let mutation: Library = {
     var library = Library.admission
     library.structures = ["Object", "JSONPatch"]
-    library.add("jsonpatch.escapeKey", [.string], .string, cost: onePass) { arguments in
+    library.add("jsonpatch.escapeKey", [.string], .string, cost: traversalCost) { arguments in
       let parts = arguments.bytes(0).array.flatMap { byte -> [UInt8] in
         byte == UInt8(ascii: "~")
           ? Array("~0".utf8) : byte == UInt8(ascii: "/") ? Array("~1".utf8) : [byte]

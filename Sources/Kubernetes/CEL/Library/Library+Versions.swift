@@ -13,10 +13,10 @@ extension Library {
       let versions = (0...1).map { arguments.opaque($0, SemanticVersion.self) }
       return versions[0] == versions[1] ? 0 : versions[0] < versions[1] ? -1 : 1
     }
-    for parameters: [ValueType] in [[.string], [.string, .bool]] {
-      add("isSemver", parameters, .bool, cost: Self.onePass) { .bool(parse($0) != nil) }
-      add("semver", parameters, type, cost: Self.onePass, growth: .likeFirst) {
-        arguments throws(EvaluationError) in
+    for parameters: [CELType] in [[.string], [.string, .bool]] {
+      add("isSemver", parameters, .bool, cost: Self.traversalCost) { .bool(parse($0) != nil) }
+      add("semver", parameters, type, cost: Self.traversalCost, resultSize: .likeFirst) {
+        arguments throws(CELRuntimeError) in
         guard let version = parse(arguments) else {
           throw .failed("\(GoText.quoted(arguments.text(0).truncated())) is not a semantic version")
         }

@@ -18,7 +18,7 @@ public struct Library: Sendable {
     library.addArithmetic()
     library.addConversions()
     library.addTimes()
-    library.addTexts()
+    library.addStrings()
     library.addPatterns()
     library.addLists()
     library.addListTransforms()
@@ -36,12 +36,14 @@ public struct Library: Sendable {
   /// Adds a function. One whose name begins with a dot is called on its first parameter:
   /// `a.size()`.
   mutating func add(
-    _ name: String, _ parameters: [ValueType], _ result: ValueType,
-    cost: @escaping Overload.Measure = { _ in 1 },
-    growth: Overload.Growth = .unknown, _ body: @escaping Overload.Body
+    _ name: String, _ parameters: [CELType], _ result: CELType,
+    cost: @escaping Overload.SizeFunction = { _ in 1 },
+    resultSize: Overload.ResultSize = .unknown, _ body: @escaping Overload.Body
   ) {
     add(
-      name, Overload(parameters: parameters, result: result, cost: cost, growth: growth, body: body)
+      name,
+      Overload(
+        parameters: parameters, result: result, cost: cost, resultSize: resultSize, body: body)
     )
   }
 
@@ -53,79 +55,80 @@ public struct Library: Sendable {
   }
 
   /// Adds a function that makes an opaque value of a string, and one that tells whether it can.
-  mutating func addReading<Kind: OpaqueValue>(
-    _ name: String, test: String, growth: Overload.Growth = .atMost { _ in 1 },
-    _ read: @escaping @Sendable (String) throws(EvaluationError) -> Kind
+  mutating func addParser<Kind: OpaqueValue>(
+    _ name: String, test: String, resultSize: Overload.ResultSize = .atMost { _ in 1 },
+    _ parse: @escaping @Sendable (String) throws(CELRuntimeError) -> Kind
   ) {
-    addUnestimatedPass(name, [.string], Kind.type, growth: growth) {
-      arguments throws(EvaluationError) in
-      .opaque(try read(arguments.text(0)))
+    addWithRuntimeCost(name, [.string], Kind.type, resultSize: resultSize) {
+      arguments throws(CELRuntimeError) in
+      .opaque(try parse(arguments.text(0)))
     }
-    addUnestimatedPass(test, [.string], .bool) { arguments in
-      .bool((try? read(arguments.text(0))) != nil)
+    addWithRuntimeCost(test, [.string], .bool) { arguments in
+      .bool((try? parse(arguments.text(0))) != nil)
     }
   }
 
   /// Adds a function that goes once through its first argument, but which Kubernetes estimates at
   /// 1. Definitions rely on that estimate, so the pass is paid for only when the function runs.
-  mutating func addUnestimatedPass(
-    _ name: String, _ parameters: [ValueType], _ result: ValueType,
-    growth: Overload.Growth = .unknown, _ body: @escaping Overload.Body
+  mutating func addWithRuntimeCost(
+    _ name: String, _ parameters: [CELType], _ result: CELType,
+    resultSize: Overload.ResultSize = .unknown, _ body: @escaping Overload.Body
   ) {
-    var overload = Overload(parameters: parameters, result: result, growth: growth, body: body)
-    overload.furtherCost = { max(0, Cost.ofPass(over: $0[0].extent) - 1) }
+    var overload = Overload(
+      parameters: parameters, result: result, resultSize: resultSize, body: body)
+    overload.runtimeCost = { max(0, Cost.ofTraversal(over: $0[0].size) - 1) }
     add(name, overload)
   }
 
   /// This is the cost of a function that goes once through its first argument.
-  static let onePass: Overload.Measure = { Cost.ofPass(over: $0[0]) }
+  static let traversalCost: Overload.SizeFunction = { Cost.ofTraversal(over: $0[0]) }
 }
 
 /// One signature of a function, with what it does and what that costs.
 struct Overload: Sendable {
-  typealias Body = @Sendable (Arguments) throws(EvaluationError) -> Value
+  typealias Body = @Sendable (Arguments) throws(CELRuntimeError) -> Value
   /// It takes the extents of the arguments, or their bounds.
-  typealias Measure = @Sendable ([Double]) -> Double
+  typealias SizeFunction = @Sendable ([Double]) -> Double
 
-  let parameters: [ValueType]
-  let result: ValueType
+  let parameters: [CELType]
+  let result: CELType
   var isMember = false
-  var cost: Measure = { _ in 1 }
+  var cost: SizeFunction = { _ in 1 }
   /// A part of the cost that only the values tell, and so no estimate has.
-  var furtherCost: (@Sendable ([Value]) -> Double)?
-  var growth = Growth.unknown
-  var preparation: Preparation?
+  var runtimeCost: (@Sendable ([Value]) -> Double)?
+  var resultSize = ResultSize.unknown
+  var specializer: Specializer?
   var body: Body
 
   /// Says how large the result is at most.
-  enum Growth: Sendable {
+  enum ResultSize: Sendable {
     case unknown, likeFirst, itemOfFirst, sum
     /// The result is the pieces of a text, or the text that is made of a list of pieces.
     case split, joined
     /// The items of such a list are no larger than the first argument.
-    case atMost(Measure)
+    case atMost(SizeFunction)
   }
 
   /// Makes a body for calls in which one argument is a constant.
-  struct Preparation: Sendable {
+  struct Specializer: Sendable {
     let argument: Int
     /// The fault says this where `make` throws; nil takes the error's own words.
-    var refusal: String?
-    let make: @Sendable (Value) throws(EvaluationError) -> Body
+    var errorMessage: String?
+    let make: @Sendable (Value) throws(CELRuntimeError) -> Body
   }
 
   /// Makes one that only the checker uses.
-  static func signature(_ parameters: [ValueType], _ result: ValueType, isMember: Bool = false)
+  static func signature(_ parameters: [CELType], _ result: CELType, isMember: Bool = false)
     -> Overload
   {
     Overload(parameters: parameters, result: result, isMember: isMember) {
-      _ throws(EvaluationError) in throw .noOverload
+      _ throws(CELRuntimeError) in throw .noOverload
     }
   }
 
   /// Returns nil where arguments of these types do not fit.
-  func result(for arguments: [ValueType]) -> ValueType? {
-    var bindings: [String: ValueType] = [:]
+  func result(for arguments: [CELType]) -> CELType? {
+    var bindings: [String: CELType] = [:]
     guard arguments.count == parameters.count,
       zip(parameters, arguments).allSatisfy({ $0.accepts($1, &bindings) })
     else { return nil }
@@ -133,7 +136,7 @@ struct Overload: Sendable {
   }
 }
 
-extension ValueType {
+extension CELType {
   static let first = parameter("A")
   static let second = parameter("B")
 }
@@ -156,7 +159,7 @@ struct Arguments {
   }
 
   /// Returns an `int`, a `uint`, or the nanoseconds of a time, with room to calculate.
-  func wide(_ index: Int) -> Int128 {
+  func int128(_ index: Int) -> Int128 {
     switch values[index] {
     case .int(let number), .duration(let number): Int128(number)
     case .uint(let number): Int128(number)
@@ -184,7 +187,7 @@ struct Arguments {
     if case .map(let map) = values[index] { map } else { mismatch(index) }
   }
 
-  func held(_ index: Int) -> Value? {
+  func optionalValue(_ index: Int) -> Value? {
     if case .optional(let value) = values[index] { value } else { mismatch(index) }
   }
 

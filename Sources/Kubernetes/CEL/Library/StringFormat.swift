@@ -12,13 +12,13 @@ public enum StringFormat: String, Sendable {
 
   public func accepts(_ text: String) -> Bool {
     switch self {
-    case .uri: Library.objection(toURL: text) == nil
+    case .uri: Library.validationError(forURL: text) == nil
     case .hostname: Self.isHostName(text)
     case .ipv4: text.contains(".") && Self.addressBits(text) != nil
     case .ipv6: IPv6Address(text) != nil
-    case .cidr: Self.isRange(text)
+    case .cidr: Self.isCIDR(text)
     case .isbn: Self.isbn10.accepts(text) || Self.isbn13.accepts(text)
-    case .isbn10, .isbn13: Self.isBookNumber(text, length: self == .isbn10 ? 10 : 13)
+    case .isbn10, .isbn13: Self.isISBN(text, length: self == .isbn10 ? 10 : 13)
     case .creditcard: Self.isCardNumber(text)
     case .byte, .date, .duration, .datetime: value(of: text) != nil
     case .bsonobjectid, .email, .mac, .uuid, .uuid3, .uuid4, .uuid5, .ssn, .hexcolor, .rgbcolor:
@@ -32,7 +32,7 @@ public enum StringFormat: String, Sendable {
     if self == .byte { return Base64.decode(text).map(Value.bytes) }
     if self == .date { return Timestamp(text + "T00:00:00Z").map(Value.timestamp) }
     if self == .datetime { return Timestamp(text.uppercased()).map(Value.timestamp) }
-    return self == .duration ? Value(goDuration: text) ?? Self.spelledDuration(text) : nil
+    return self == .duration ? Value(goDuration: text) ?? Self.parseVerboseDuration(text) : nil
   }
 
   private func matches(_ text: String) -> Bool {
@@ -82,7 +82,7 @@ public enum StringFormat: String, Sendable {
     IPv4Address(text) != nil ? 32 : IPv6Address(text) != nil ? 128 : nil
   }
 
-  private static func isRange(_ text: String) -> Bool {
+  private static func isCIDR(_ text: String) -> Bool {
     let parts = text.split(byte: "/", omittingEmptySubsequences: false)
     guard parts.count == 2, let bits = addressBits(String(parts[0])),
       parts[1].allSatisfy(\.isNumber), let length = Int(parts[1])
@@ -91,14 +91,15 @@ public enum StringFormat: String, Sendable {
   }
 
   /// The check digits are those of ISO 2108.
-  private static func isBookNumber(_ text: String, length: Int) -> Bool {
-    let signs = text.utf8.filter { $0 != UInt8(ascii: "-") && $0 > 0x20 }
-    guard signs.count == length else { return false }
+  private static func isISBN(_ text: String, length: Int) -> Bool {
+    let characters = text.utf8.filter { $0 != UInt8(ascii: "-") && $0 > 0x20 }
+    guard characters.count == length else { return false }
     var sum = 0
-    for (place, sign) in signs.enumerated() {
-      let isTen = length == 10 && place == 9 && sign == UInt8(ascii: "X")
-      guard isTen || (0x30...0x39).contains(sign) else { return false }
-      sum += (isTen ? 10 : Int(sign) - 0x30) * (length == 10 ? place + 1 : 1 + place % 2 * 2)
+    for (position, character) in characters.enumerated() {
+      let isTen = length == 10 && position == 9 && character == UInt8(ascii: "X")
+      guard isTen || (0x30...0x39).contains(character) else { return false }
+      sum +=
+        (isTen ? 10 : Int(character) - 0x30) * (length == 10 ? position + 1 : 1 + position % 2 * 2)
     }
     return sum % (length == 10 ? 11 : 10) == 0
   }
@@ -123,7 +124,7 @@ public enum StringFormat: String, Sendable {
   ]
 
   /// Reads durations such as `1d` and `3 weeks 2 days`. Anything between the amounts is skipped.
-  private static func spelledDuration(_ text: String) -> Value? {
+  private static func parseVerboseDuration(_ text: String) -> Value? {
     var rest = text.drop { !$0.isNumber }
     var total: Int64?
     while !rest.isEmpty {

@@ -4,16 +4,16 @@ import Base
 struct TextFormat {
   private(set) var clauses: [Clause] = []
   /// One stands before each clause, and one behind the last.
-  private var pieces = [""]
+  private var literals = [""]
 
   /// A clause such as `%d` or `%.2f`.
   struct Clause {
     let verb: Unicode.Scalar
-    let places: Int
+    let precision: Int
 
     /// Each verb but `%s` accepts only some types. `name` and `words` describe the verb and these
     /// types in the error for any other argument.
-    private static let rules: [Unicode.Scalar: (name: String, types: [ValueType], words: String)] =
+    private static let rules: [Unicode.Scalar: (name: String, types: [CELType], words: String)] =
       [
         "d": ("decimal", [.int, .uint], "integers"), "o": ("octal", [.int, .uint], "integers"),
         "b": ("binary", [.int, .uint, .bool], "integers and bools"),
@@ -23,7 +23,7 @@ struct TextFormat {
       ]
 
     /// Says why an argument of that type does not fit; nil if it may.
-    func objection(to type: ValueType) -> String? {
+    func typeError(to type: CELType) -> String? {
       guard let rule = Self.rules[verb], type != .dyn, !rule.types.contains(type) else {
         return nil
       }
@@ -31,8 +31,8 @@ struct TextFormat {
         "error during formatting: \(rule.name) clause can only be used on \(rule.words), was given \(type)"
     }
 
-    fileprivate func text(of value: Value) throws(EvaluationError) -> String {
-      if let objection = objection(to: value.plainType) { throw .failed(objection) }
+    fileprivate func text(of value: Value) throws(CELRuntimeError) -> String {
+      if let message = typeError(to: value.shallowType) { throw .failed(message) }
       switch (verb, value) {
       case ("s", _), ("d", _): return value.plainText
       case (_, .double(let number)): return text(of: number)
@@ -41,62 +41,62 @@ struct TextFormat {
         return verb == "X" ? Hex.encode(bytes).uppercased() : Hex.encode(bytes)
       default:
         return String(
-          value.wholeNumber ?? 0, radix: verb == "b" ? 2 : verb == "o" ? 8 : 16,
+          value.integerValue ?? 0, radix: verb == "b" ? 2 : verb == "o" ? 8 : 16,
           uppercase: verb == "X")
       }
     }
 
     /// Kubernetes writes an exponent as a printer would: 1.5×10⁰³.
     private func text(of number: Double) -> String {
-      if let word = DecimalDigits.word(for: number) { return word }
+      if let word = DecimalDigits.nonFiniteText(for: number) { return word }
       let (sign, digits) = (number.sign == .minus ? "-" : "", DecimalDigits(exactly: number))
-      guard verb == "e" else { return sign + digits.text(places: places) }
-      let (mantissa, exponent) = digits.scientific(places: places)
-      let raised = ((abs(exponent) < 10 ? "0" : "") + "\(abs(exponent))").compactMap(
+      guard verb == "e" else { return sign + digits.text(precision: precision) }
+      let (mantissa, exponent) = digits.scientific(precision: precision)
+      let superscript = ((abs(exponent) < 10 ? "0" : "") + "\(abs(exponent))").compactMap(
         \.wholeNumberValue
       ).map { Array("⁰¹²³⁴⁵⁶⁷⁸⁹")[$0] }
-      return sign + mantissa + "×10" + (exponent < 0 ? "⁻" : "") + String(raised)
+      return sign + mantissa + "×10" + (exponent < 0 ? "⁻" : "") + String(superscript)
     }
   }
 
-  private static let placesMax = 100
+  private static let precisionMax = 100
 
   /// Throws for a wrong clause, and for more clauses than arguments.
-  init(_ text: Bytes, argumentCount: Int) throws(EvaluationError) {
-    func unreadable(_ reason: String) -> EvaluationError {
+  init(_ text: Bytes, argumentCount: Int) throws(CELRuntimeError) {
+    func parseError(_ reason: String) -> CELRuntimeError {
       .failed("could not parse formatting clause: " + reason)
     }
     var rest = text.text.unicodeScalars[...]
     while let scalar = rest.popFirst() {
       guard scalar == "%", rest.first != "%" else {
-        pieces[pieces.count - 1].unicodeScalars.append(scalar)
+        literals[literals.count - 1].unicodeScalars.append(scalar)
         if scalar == "%" { rest = rest.dropFirst() }
         continue
       }
-      var places = 6
+      var precision = 6
       if rest.first == "." {
         let digits = rest.dropFirst().prefix { ("0"..."9").contains($0) }
-        guard let count = Int(String(digits)), count <= Self.placesMax else {
-          throw unreadable("expected a precision of 0 to \(Self.placesMax)")
+        guard let count = Int(String(digits)), count <= Self.precisionMax else {
+          throw parseError("expected a precision of 0 to \(Self.precisionMax)")
         }
-        (places, rest) = (count, rest[digits.endIndex...])
+        (precision, rest) = (count, rest[digits.endIndex...])
       }
       guard let verb = rest.popFirst() else { throw .failed("unexpected end of string") }
       guard "sdobxXfe".unicodeScalars.contains(verb) else {
-        throw unreadable("unrecognized formatting clause \"\(verb)\"")
+        throw parseError("unrecognized formatting clause \"\(verb)\"")
       }
       guard clauses.count < argumentCount else {
         throw .failed("index \(clauses.count) out of range")
       }
-      clauses.append(Clause(verb: verb, places: places))
-      pieces.append("")
+      clauses.append(Clause(verb: verb, precision: precision))
+      literals.append("")
     }
   }
 
-  func text(of arguments: [Value]) throws(EvaluationError) -> String {
-    var text = pieces[0]
+  func text(of arguments: [Value]) throws(CELRuntimeError) -> String {
+    var text = literals[0]
     for (index, clause) in clauses.enumerated() {
-      text += try clause.text(of: arguments[index]) + pieces[index + 1]
+      text += try clause.text(of: arguments[index]) + literals[index + 1]
     }
     return text
   }

@@ -8,19 +8,19 @@ struct DecimalDigits {
 
   /// Returns the shortest text that reads back as the number, laid out as by Go's `%g`.
   static func shortestText(of number: Double) -> String {
-    if let word = word(for: number) { return word }
+    if let text = nonFiniteText(for: number) { return text }
     let decimal = DecimalDigits(shortest: number.magnitude)
     let sign = number.sign == .minus ? "-" : ""
     guard !(-4..<6).contains(decimal.point - 1) else {
-      return sign + decimal.text(places: max(0, decimal.digits.count - decimal.point))
+      return sign + decimal.text(precision: max(0, decimal.digits.count - decimal.point))
     }
-    let (mantissa, exponent) = decimal.scientific(places: decimal.digits.count - 1)
+    let (mantissa, exponent) = decimal.scientific(precision: decimal.digits.count - 1)
     return sign + mantissa + (exponent < 0 ? "e-" : "e+") + (abs(exponent) < 10 ? "0" : "")
       + "\(abs(exponent))"
   }
 
   /// Returns nil for a finite number.
-  static func word(for number: Double) -> String? {
+  static func nonFiniteText(for number: Double) -> String? {
     number.isFinite ? nil : number.isNaN ? "NaN" : number < 0 ? "-Inf" : "+Inf"
   }
 
@@ -36,9 +36,9 @@ struct DecimalDigits {
 
   /// Takes all digits, of which a double has up to 767.
   init(exactly number: Double) {
-    let whole = number.significandBitPattern | (number.isNormal ? 1 << 52 : 0)
+    let significand = number.significandBitPattern | (number.isNormal ? 1 << 52 : 0)
     let exponent = max(1, Int(number.exponentBitPattern)) - 1075
-    digits = "\(whole)".utf8.map { $0 - UInt8(ascii: "0") }
+    digits = "\(significand)".utf8.map { $0 - UInt8(ascii: "0") }
     // To halve is to take five times, and move the point.
     for _ in 0..<abs(exponent) {
       var carry: UInt8 = 0
@@ -53,21 +53,22 @@ struct DecimalDigits {
   }
 
   /// Returns the number with so many digits behind the point.
-  func text(places: Int) -> String {
-    let rounded = rounded(to: point + places)
+  func text(precision: Int) -> String {
+    let rounded = rounded(to: point + precision)
     func digit(_ index: Int) -> String {
       rounded.digits.indices.contains(index) ? "\(rounded.digits[index])" : "0"
     }
-    let whole = rounded.point > 0 ? (0..<rounded.point).map(digit).joined() : "0"
-    return whole + (places > 0 ? "." : "") + (0..<places).map { digit(rounded.point + $0) }.joined()
+    let integerPart = rounded.point > 0 ? (0..<rounded.point).map(digit).joined() : "0"
+    return integerPart + (precision > 0 ? "." : "")
+      + (0..<precision).map { digit(rounded.point + $0) }.joined()
   }
 
   /// Returns a number with one digit before the point, and the power of ten that belongs to it.
-  func scientific(places: Int) -> (mantissa: String, exponent: Int) {
-    var mantissa = rounded(to: places + 1)
+  func scientific(precision: Int) -> (mantissa: String, exponent: Int) {
+    var mantissa = rounded(to: precision + 1)
     let exponent = mantissa.point - 1
     mantissa.point = 1
-    return (mantissa.text(places: places), exponent)
+    return (mantissa.text(precision: precision), exponent)
   }
 
   /// Keeps so many digits. A half goes to the even one.

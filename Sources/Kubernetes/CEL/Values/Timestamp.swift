@@ -46,15 +46,19 @@ public struct Timestamp: Sendable {
   }
 
   /// The whole seconds since 1970, rounded down.
-  var seconds: Int64 { Int64((nanoseconds - Int128(partOfSecond)) / Self.second) }
+  var seconds: Int64 { Int64((nanoseconds - Int128(subsecondNanoseconds)) / Self.second) }
 
-  var partOfSecond: UInt64 { UInt64((nanoseconds % Self.second + Self.second) % Self.second) }
+  var subsecondNanoseconds: UInt64 {
+    UInt64((nanoseconds % Self.second + Self.second) % Self.second)
+  }
 
   var text: String {
-    func two(_ number: Int64) -> String { (number < 10 ? "0" : "") + "\(number)" }
-    let zone = (offset < 0 ? "-" : "+") + two(abs(offset) / 3600) + ":" + two(abs(offset) / 60 % 60)
+    func twoDigits(_ number: Int64) -> String { (number < 10 ? "0" : "") + "\(number)" }
+    let zone =
+      (offset < 0 ? "-" : "+") + twoDigits(abs(offset) / 3600) + ":"
+      + twoDigits(abs(offset) / 60 % 60)
     let local = WallTime(milliseconds: (seconds + offset) * 1000).rfc3339.dropLast()
-    return local + Self.fraction(partOfSecond) + (offset == 0 ? "Z" : zone)
+    return local + Self.fraction(subsecondNanoseconds) + (offset == 0 ? "Z" : zone)
   }
 
   /// Returns a point and the digits behind it, or nothing for 0.

@@ -12,12 +12,12 @@ extension Value {
     case (.map(let left), .map(let right)):
       left.entries.count == right.entries.count
         && left.entries.allSatisfy { right[$0.key]?.equals($0.value) == true }
-    default: order(beside: other) == 0
+    default: order(relativeTo: other) == 0
     }
   }
 
   /// Returns -1, 0 or 1; nil for values that have no order, as NaN has none.
-  func order(beside other: Value) -> Int? {
+  func order(relativeTo other: Value) -> Int? {
     func order<Side: Comparable>(_ left: Side, _ right: Side) -> Int? {
       left < right ? -1 : left > right ? 1 : left == right ? 0 : nil
     }
@@ -32,13 +32,13 @@ extension Value {
     case (.double(let left), _): return other.approximation.flatMap { order(left, $0) }
     case (_, .double(let right)): return approximation.flatMap { order($0, right) }
     default:
-      guard let left = wholeNumber, let right = other.wholeNumber else { return nil }
+      guard let left = integerValue, let right = other.integerValue else { return nil }
       return order(left, right)
     }
   }
 
   /// Nil for what is no number, or has a fraction.
-  var wholeNumber: Int128? {
+  var integerValue: Int128? {
     switch self {
     case .int(let number): Int128(number)
     case .uint(let number): Int128(number)

@@ -4,7 +4,7 @@ public import JSON
 
 extension Value {
   /// Converts the value to JSON. Throws for a value that JSON cannot represent.
-  public func json() throws(EvaluationError) -> JSONValue {
+  public func json() throws(CELRuntimeError) -> JSONValue {
     switch self {
     case .null, .optional(nil): return .null
     case .optional(let value?): return try value.json()
@@ -14,9 +14,9 @@ extension Value {
     case .bytes(let bytes): return .string(Base64.encode(bytes))
     case .duration, .timestamp: return .string(plainText)
     case .list(let list):
-      return .array(try list.items.map { item throws(EvaluationError) in try item.json() })
+      return .array(try list.items.map { item throws(CELRuntimeError) in try item.json() })
     case .map(let map):
-      let members = try map.entries.map { key, value throws(EvaluationError) in
+      let members = try map.entries.map { key, value throws(CELRuntimeError) in
         guard case .string(let name) = key else { throw .failed("a map key must be a string") }
         return JSONObject.Member(name: name.text, value: try value.json())
       }

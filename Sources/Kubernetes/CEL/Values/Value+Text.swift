@@ -15,17 +15,18 @@ extension Value {
         + Timestamp.fraction(time.magnitude % 1_000_000_000) + "s"
     case .timestamp(let time): time.text
     case .type(let name): name
-    case .list(let list): "[" + list.items.map(\.textAsPart).joined(separator: ", ") + "]"
+    case .list(let list): "[" + list.items.map(\.elementText).joined(separator: ", ") + "]"
     case .map(let map):
-      "{" + map.entries.map { "\($0.textAsPart):\($1.textAsPart)" }.sorted().joined(separator: ", ")
+      "{"
+        + map.entries.map { "\($0.elementText):\($1.elementText)" }.sorted().joined(separator: ", ")
         + "}"
-    case .optional(let value): value.map { "optional.of(\($0.textAsPart))" } ?? "optional.none()"
+    case .optional(let value): value.map { "optional.of(\($0.elementText))" } ?? "optional.none()"
     case .opaque(let value): "\(value)"
     }
   }
 
   /// Within a list or a map, texts and times are written as an expression would have them.
-  private var textAsPart: String {
+  private var elementText: String {
     switch self {
     case .string(let text): Self.quoted(text)
     case .bytes(let bytes): "b" + Self.quoted(bytes)

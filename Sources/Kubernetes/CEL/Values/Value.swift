@@ -39,7 +39,7 @@ public indirect enum Value: Sendable {
   }
 
   /// Its type, without those of its parts.
-  var plainType: ValueType {
+  var shallowType: CELType {
     switch self {
     case .null: .null
     case .bool: .bool
@@ -67,17 +67,17 @@ public indirect enum Value: Sendable {
     case .list: "list"
     case .map: "map"
     case .optional: "optional_type"
-    default: plainType.description
+    default: shallowType.description
     }
   }
 
   /// Costs go by this: the bytes of a text, and the values within a list or a map at any depth.
-  var extent: Double {
+  var size: Double {
     switch self {
     case .string(let bytes), .bytes(let bytes): Double(bytes.count)
-    case .list(let list): list.extent
-    case .map(let map): map.extent
-    case .optional(let value): value?.extent ?? 1
+    case .list(let list): list.size
+    case .map(let map): map.size
+    case .optional(let value): value?.size ?? 1
     default: 1
     }
   }
@@ -93,10 +93,10 @@ public indirect enum Value: Sendable {
   }
 
   /// What it adds to the extent of a list or a map that holds it.
-  var extentAsPart: Double {
+  var sizeAsElement: Double {
     switch self {
     case .string(let bytes), .bytes(let bytes): Double(1 + bytes.count / 100)
-    case .list, .map, .optional: 1 + extent
+    case .list, .map, .optional: 1 + size
     default: 1
     }
   }
@@ -108,7 +108,7 @@ public protocol OpaqueValue: Sendable, Equatable {
 }
 
 extension OpaqueValue {
-  public static var type: ValueType { .opaque(typeName) }
+  public static var type: CELType { .opaque(typeName) }
 
   func equals(_ other: any OpaqueValue) -> Bool { self == other as? Self }
 }
@@ -116,7 +116,7 @@ extension OpaqueValue {
 /// A list's items.
 public struct ValueList: Sendable {
   public let items: [Value]
-  let extent: Double
+  let size: Double
   let depth: Int
   let kind: Kind
 
@@ -131,16 +131,16 @@ public struct ValueList: Sendable {
     self.items = items
     self.kind = kind
     depth = 1 + items.reduce(0) { max($0, $1.depth) }
-    extent = items.reduce(0) { $0 + $1.extentAsPart }
+    size = items.reduce(0) { $0 + $1.sizeAsElement }
   }
 }
 
 /// A map's entries, in the order in which they were added.
 public struct ValueMap: Sendable {
   public private(set) var entries: [(key: Value, value: Value)] = []
-  private(set) var extent = 0.0
+  private(set) var size = 0.0
   private(set) var depth = 1
-  private var places: [Key: Int] = [:]
+  private var indices: [Key: Int] = [:]
   /// The value of every key that has no entry.
   public var fallback: Value?
 
@@ -155,7 +155,7 @@ public struct ValueMap: Sendable {
       case .bool(let flag): self = .bool(flag)
       case .string(let text): self = .string(text)
       default:
-        guard let number = value.wholeNumber else { return nil }
+        guard let number = value.integerValue else { return nil }
         self = .number(number)
       }
     }
@@ -163,29 +163,29 @@ public struct ValueMap: Sendable {
 
   /// Of two fields with one name the first counts.
   public init(fields: [(name: String, value: Value)] = []) {
-    for (name, value) in fields where places[.string(Bytes(name))] == nil {
+    for (name, value) in fields where indices[.string(Bytes(name))] == nil {
       append(.string(Bytes(name)), Value(name), value)
     }
   }
 
   public subscript(key: Value) -> Value? {
-    Key(key).flatMap { places[$0] }.map { entries[$0].value } ?? fallback
+    Key(key).flatMap { indices[$0] }.map { entries[$0].value } ?? fallback
   }
 
-  mutating func insert(_ value: Value, at key: Value) throws(EvaluationError) {
-    guard let known = Key(key), key.plainType != .double else {
+  mutating func insert(_ value: Value, at key: Value) throws(CELRuntimeError) {
+    guard let hashKey = Key(key), key.shallowType != .double else {
       throw .failed("unsupported key type: \(key.typeName)")
     }
-    guard places[known] == nil else {
+    guard indices[hashKey] == nil else {
       throw .failed("insert failed: key \(key.plainText) already exists")
     }
-    append(known, key, value)
+    append(hashKey, key, value)
   }
 
-  private mutating func append(_ known: Key, _ key: Value, _ value: Value) {
-    places[known] = entries.count
+  private mutating func append(_ hashKey: Key, _ key: Value, _ value: Value) {
+    indices[hashKey] = entries.count
     entries.append((key, value))
     depth = max(depth, 1 + value.depth)
-    extent += key.extentAsPart + value.extentAsPart - 1
+    size += key.sizeAsElement + value.sizeAsElement - 1
   }
 }

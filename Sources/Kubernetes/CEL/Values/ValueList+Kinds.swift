@@ -13,11 +13,11 @@ extension ValueList {
   func joined(with other: [Value]) -> ValueList {
     guard kind != .atomic else { return ValueList(items + other) }
     var all = items
-    var places = Dictionary(zip(items.map(identity), items.indices)) { first, _ in first }
+    var positions = Dictionary(zip(items.map(identity), items.indices)) { first, _ in first }
     for item in other {
-      let place = places[identity(of: item), default: all.count]
-      places[identity(of: item)] = place
-      if place < all.count { all[place] = item } else { all.append(item) }
+      let position = positions[identity(of: item), default: all.count]
+      positions[identity(of: item)] = position
+      if position < all.count { all[position] = item } else { all.append(item) }
     }
     return ValueList(all, kind: kind)
   }
@@ -31,20 +31,20 @@ extension ValueList {
 /// Values that CEL finds equal have the same identity, so sets are compared in linear time. No
 /// schema puts an optional or an opaque value into a list; their texts stand for them.
 private indirect enum Identity: Hashable {
-  case whole(Int128, type: String)
+  case integer(Int128, type: String)
   case text(Bytes, type: String)
   case list([Identity])
   case set(Set<Identity>)
   case map([Identity: Identity])
 
   init(_ value: Value) {
-    if let number = value.wholeNumber {
-      self = .whole(number, type: "number")
+    if let number = value.integerValue {
+      self = .integer(number, type: "number")
       return
     }
     switch value {
     case .string(let bytes), .bytes(let bytes): self = .text(bytes, type: value.typeName)
-    case .timestamp(let time): self = .whole(time.nanoseconds, type: value.typeName)
+    case .timestamp(let time): self = .integer(time.nanoseconds, type: value.typeName)
     case .list(let list):
       let items = list.items.map(Identity.init)
       self = list.kind == .atomic ? .list(items) : .set(Set(items))

@@ -8,21 +8,21 @@ public import Linux
 public import Transport
 
 /// The API that an add-on serves behind a `AddOnServer`. It is called on the loop's thread.
-public protocol FrontService: AnyObject {
+public protocol AddOnService: AnyObject {
   /// Returns the rights that the request needs. A request that needs none needs no token either.
-  func rights(for request: HTTPRequest) -> [AccessRight]
+  func permissions(for request: HTTPRequest) -> [AccessPermission]
 
   /// Answers a call whose user has these rights, at once or later.
-  func serve(_ call: FrontCall)
+  func serve(_ call: AddOnCall)
 }
 
 /// The HTTPS port of an add-on that serves another system's API to holders of the cluster's tokens.
 public final class AddOnServer: HTTPServerDelegate {
   private(set) var server: HTTPServer?
-  private let service: any FrontService
-  private let tokens: TokenCheck
+  private let service: any AddOnService
+  private let tokens: TokenReviewer
   private let loop: EventLoop
-  private var calls: [HTTPStreamID: FrontCall] = [:]
+  private var calls: [HTTPStreamID: AddOnCall] = [:]
 
   /// An address cannot be listened at.
   struct ListenFailure: Error, CustomStringConvertible {
@@ -34,14 +34,15 @@ public final class AddOnServer: HTTPServerDelegate {
 
   /// Listens at once. `serving.crt` and `serving.key` in the folder are read again when renewed.
   public init(
-    to service: any FrontService, at addresses: [SocketAddress], certificateFolder folder: String,
+    to service: any AddOnService, at addresses: [SocketAddress],
+    certificateDirectory directory: String,
     client: APIClient, loop: EventLoop, logger: Logger
   ) throws {
     self.service = service
     self.loop = loop
-    tokens = TokenCheck(client: client, loop: loop)
+    tokens = TokenReviewer(client: client, loop: loop)
     let credentials = TLSCredentials(
-      certificateFile: folder + "/serving.crt", privateKeyFile: folder + "/serving.key")
+      certificateFile: directory + "/serving.crt", privateKeyFile: directory + "/serving.key")
     let settings = ChannelSettings(tls: try TLSContext(.server(credentials)))
     var limits = HTTPServerLimits()
     limits.connectionsMax = 1000
@@ -56,10 +57,10 @@ public final class AddOnServer: HTTPServerDelegate {
   }
 
   public func received(_ request: HTTPRequest, on stream: HTTPStreamID) {
-    let call = FrontCall(request, on: stream, door: self)
+    let call = AddOnCall(request, on: stream, owner: self)
     calls[stream] = call
-    check(call) { [service] verdict in
-      switch verdict {
+    check(call) { [service] result in
+      switch result {
       case .success(let user):
         call.user = user
         service.serve(call)
@@ -78,30 +79,32 @@ public final class AddOnServer: HTTPServerDelegate {
     loop.schedule(after: .zero, onClose)
   }
 
-  func forget(_ stream: HTTPStreamID) { calls.removeValue(forKey: stream)?.onClose = nil }
+  func removeCall(_ stream: HTTPStreamID) { calls.removeValue(forKey: stream)?.onClose = nil }
 
-  func cutOff(_ stream: HTTPStreamID) {
+  func abort(_ stream: HTTPStreamID) {
     requestClosed(on: stream)
     server?.reset(stream, .cancel)
   }
 
   /// Cuts a stream off once its token is refused. It outlasts an API server that does not answer.
-  func keepChecking(_ stream: HTTPStreamID) {
-    loop.schedule(after: TokenCheck.lifetime) { [self] in
+  func scheduleReauthorization(_ stream: HTTPStreamID) {
+    loop.schedule(after: TokenReviewer.cacheTTL) { [self] in
       guard let call = calls[stream] else { return }
-      check(call) { [self] verdict in
-        if case .failure(let failure) = verdict, failure.status != nil { return cutOff(stream) }
-        keepChecking(stream)
+      check(call) { [self] result in
+        if case .failure(let failure) = result, failure.status != nil { return abort(stream) }
+        scheduleReauthorization(stream)
       }
     }
   }
 
   /// The verdict is dropped if the client leaves before it is known.
-  private func check(_ call: FrontCall, then act: @escaping (TokenCheck.Verdict) -> Void) {
-    let rights = service.rights(for: call.request)
-    guard !rights.isEmpty else { return act(.success("")) }
-    tokens.check(call.request.fields, for: rights) { [self, stream = call.stream] verdict in
-      if calls[stream] != nil { act(verdict) }
+  private func check(
+    _ call: AddOnCall, then completion: @escaping (TokenReviewer.ReviewResult) -> Void
+  ) {
+    let permissions = service.permissions(for: call.request)
+    guard !permissions.isEmpty else { return completion(.success("")) }
+    tokens.check(call.request.fields, for: permissions) { [self, stream = call.stream] result in
+      if calls[stream] != nil { completion(result) }
     }
   }
 
@@ -110,7 +113,7 @@ public final class AddOnServer: HTTPServerDelegate {
   public func callOpened(_ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer)
     -> CallAdmission
   {
-    .refuse(GRPCStatus(.unimplemented, "this port does not serve gRPC"))
+    .reject(GRPCStatus(.unimplemented, "this port does not serve gRPC"))
   }
 
   public func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {}

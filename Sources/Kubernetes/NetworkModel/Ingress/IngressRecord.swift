@@ -5,7 +5,7 @@ public import JSON
 /// one value, so that a node never has a new rule without its certificate.
 public struct IngressRecord: Hashable, Sendable {
   /// The revision at which the Ingress was created. The older one keeps what two of them claim.
-  public var seniority: Int64
+  public var createRevision: Int64
   public var routes: [IngressRoute]
   public var certificates: [Certificate] = []
   public var redirectsToHTTPS = false
@@ -59,8 +59,8 @@ public struct IngressRecord: Hashable, Sendable {
     public var description: String { "\(http),\(https)" }
   }
 
-  public init(seniority: Int64, routes: [IngressRoute]) {
-    (self.seniority, self.routes) = (seniority, routes)
+  public init(createRevision: Int64, routes: [IngressRoute]) {
+    (self.createRevision, self.routes) = (createRevision, routes)
   }
 
   /// Returns the namespace in a record's name, which is `[<plural>_]<namespace>.<name>`.
@@ -78,7 +78,7 @@ public struct IngressRecord: Hashable, Sendable {
 
   /// Reads a stored record, and leaves out its invalid parts.
   public init(_ json: JSONValue) {
-    seniority = json["seniority"]?.int64 ?? .max
+    createRevision = json["seniority"]?.int64 ?? .max
     routes = (json.list("routes") + json.list("filteredRoutes")).compactMap(IngressRoute.init)
     certificates = json.list("certificates").map(Certificate.init)
     redirectsToHTTPS = json["redirect"] == true
@@ -91,7 +91,7 @@ public struct IngressRecord: Hashable, Sendable {
   /// backend of a restricted route, or any route of a Gateway.
   public var json: JSONObject {
     var json = JSONObject()
-    json["seniority"] = .number(JSONNumber(seniority))
+    json["seniority"] = .number(JSONNumber(createRevision))
     let groups = Dictionary(grouping: routes) { $0.listener != nil || $0.isChallenge }
       .mapValues { JSONValue.array($0.map { $0.json(isRestricted: policy.restrictsAccess) }) }
     json["routes"] = groups[false] ?? []

@@ -5,28 +5,28 @@ public struct AddressPool: Equatable, Sendable {
   private var spans: [ClosedRange<IPAddress>] = []
 
   /// The reason why a text names no pool.
-  public struct Mistake: Error, Equatable, CustomStringConvertible {
+  public struct ParseError: Error, Equatable, CustomStringConvertible {
     public let description: String
   }
 
   public init() {}
 
   /// Reads prefixes, spans and single addresses of both families, with commas between them.
-  public init(parsing text: String) throws(Mistake) {
+  public init(parsing text: String) throws(ParseError) {
     for part in text.split(whereSeparator: { $0 == "," || $0 == " " }) {
       guard let span = Self.span(String(part)) else {
-        throw Mistake(
+        throw ParseError(
           description: "\"\(part)\" is not an IP address, a CIDR such as 192.0.2.16/28, or a range "
             + "such as 192.0.2.40-192.0.2.49")
       }
       guard span.lowerBound.isUnicast, span.upperBound.isUnicast else {
-        throw Mistake(description: "\(part) includes addresses that are not unicast addresses")
+        throw ParseError(description: "\(part) includes addresses that are not unicast addresses")
       }
       // Whoever writes 192.0.2.200/24 hardly means the whole network with its router.
       if let range = IPRange(String(part)),
         IPAddress(String(part.prefix { $0 != "/" })) != range.first
       {
-        throw Mistake(
+        throw ParseError(
           description:
             "\(part) has host bits set; use \(range) for the whole network, or a range FIRST-LAST")
       }

@@ -30,18 +30,20 @@ public struct BalancerRecord: Hashable, Sendable {
   ///
   /// A move breaks open connections, so the first node changes only if it is no longer among them,
   /// or if another has stepped in for it. An address never goes back by itself.
-  public mutating func settle(_ address: IPAddress, among able: [String: BalancerReport]) {
+  public mutating func selectNodes(_ address: IPAddress, among candidates: [String: BalancerReport])
+  {
     // Each address ranks the nodes in its own way, which spreads the addresses over them.
-    let fresh = able.keys.filter { !nodes.contains($0) }.map { node in
+    let unlisted = candidates.keys.filter { !nodes.contains($0) }.map { node in
       var random = PRNG(seed: UInt64(CRC32C.checksum(Bytes("\(address) \(node)"))))
       return (rank: random.next(), node: node)
     }
-    let line = nodes.filter { able[$0] != nil } + fresh.sorted(by: <).map(\.node)
+    let ordered = nodes.filter { candidates[$0] != nil } + unlisted.sorted(by: <).map(\.node)
     let first =
-      line.first { $0 != nodes.first && able[$0]?.held[address] == term }
-      ?? line.first { $0 == nodes.first || able[$0]?.held[address] != nil } ?? line.first
+      ordered.first { $0 != nodes.first && candidates[$0]?.held[address] == term }
+      ?? ordered.first { $0 == nodes.first || candidates[$0]?.held[address] != nil }
+      ?? ordered.first
     if first != nodes.first { term += 1 }
-    nodes = first.map { [$0] + line.filter { $0 != first }.prefix(Self.nodesMax - 1) } ?? []
+    nodes = first.map { [$0] + ordered.filter { $0 != first }.prefix(Self.nodesMax - 1) } ?? []
   }
 }
 

@@ -28,7 +28,7 @@ public struct NetworkPolicy: Equatable, Sendable {
   }
 
   public enum Peer: Equatable, Sendable {
-    case pods(PodGroup)
+    case pods(PolicyPodSelector)
     case block(IPRange, except: [IPRange])
   }
 
@@ -43,9 +43,10 @@ public struct NetworkPolicy: Equatable, Sendable {
     self.name = name
     subjects = LabelSelector(lenient: spec["podSelector"]) ?? .everything
     // These are the API's defaults for `policyTypes`.
-    let given = spec["policyTypes"].list
+    let declared = spec["policyTypes"].list
     let types =
-      !given.isEmpty ? given : spec["egress"].list.isEmpty ? ["Ingress"] : ["Ingress", "Egress"]
+      !declared.isEmpty
+      ? declared : spec["egress"].list.isEmpty ? ["Ingress"] : ["Ingress", "Egress"]
     func rules(_ list: String, peers: String) -> [Rule] {
       spec[list].list.map { Rule(peers: $0[peers].list, ports: $0["ports"].list, in: namespace) }
     }
@@ -67,7 +68,7 @@ public struct NetworkPolicy: Equatable, Sendable {
 }
 
 /// The pods that one entry of a rule's `from` or `to` selects.
-public struct PodGroup: Hashable, Sendable {
+public struct PolicyPodSelector: Hashable, Sendable {
   private let namespaces: Namespaces
   private let pods: LabelSelector
 
@@ -107,7 +108,7 @@ extension NetworkPolicy.Rule {
 
 extension NetworkPolicy.Peer {
   fileprivate init?(_ json: JSONValue, in namespace: String) {
-    if let group = PodGroup(json, in: namespace) {
+    if let group = PolicyPodSelector(json, in: namespace) {
       self = .pods(group)
       return
     }

@@ -8,7 +8,7 @@ public struct NetworkPolicyEvaluator: Sendable {
   private let namespaces: [String: [String: String]]
 
   /// One end of a connection.
-  public struct End: Sendable {
+  public struct ConnectionEnd: Sendable {
     let address: IPAddress
     let pod: PolicyPod?
 
@@ -19,7 +19,7 @@ public struct NetworkPolicyEvaluator: Sendable {
     }
   }
 
-  public enum Verdict: Equatable, Sendable {
+  public enum Decision: Equatable, Sendable {
     /// No policy isolates the pod in this direction, or it connects to itself.
     case open
     case allowed(by: String)
@@ -34,12 +34,12 @@ public struct NetworkPolicyEvaluator: Sendable {
   }
 
   /// Judges a connection as it leaves its client, or as it enters its server.
-  public func verdict(
-    _ direction: NetworkPolicy.Direction, from client: End, to server: End,
+  public func evaluate(
+    _ direction: NetworkPolicy.Direction, from client: ConnectionEnd, to server: ConnectionEnd,
     _ transport: IPProtocol, port: UInt16
-  ) -> Verdict {
-    let (own, other) = direction == .egress ? (client, server) : (server, client)
-    guard let pod = own.pod, client.address != server.address else { return .open }
+  ) -> Decision {
+    let (subject, other) = direction == .egress ? (client, server) : (server, client)
+    guard let pod = subject.pod, client.address != server.address else { return .open }
     let isolating = policies.filter { $0.selects(pod) && $0.rules(direction) != nil }
     func allows(_ rule: NetworkPolicy.Rule) -> Bool {
       rule.peers?.contains { matches($0, other) } != false
@@ -52,7 +52,7 @@ public struct NetworkPolicyEvaluator: Sendable {
     return isolating.isEmpty ? .open : .denied(by: isolating.map(\.name))
   }
 
-  private func matches(_ peer: NetworkPolicy.Peer, _ end: End) -> Bool {
+  private func matches(_ peer: NetworkPolicy.Peer, _ end: ConnectionEnd) -> Bool {
     switch peer {
     case .pods(let group):
       end.pod.map { group.contains($0, namespaceLabels: namespaces[$0.namespace]) } ?? false
@@ -62,14 +62,15 @@ public struct NetworkPolicyEvaluator: Sendable {
   }
 
   private static func matches(
-    _ port: NetworkPolicy.Port, _ server: End, _ transport: IPProtocol, _ number: UInt16
+    _ port: NetworkPolicy.Port, _ server: ConnectionEnd, _ transport: IPProtocol, _ number: UInt16
   ) -> Bool {
     switch port {
-    case .numbered(let own, let numbers): own == transport && numbers.contains(number)
-    case .named(let own, let name):
-      own == transport
+    case .numbered(let ruleTransport, let numbers):
+      ruleTransport == transport && numbers.contains(number)
+    case .named(let ruleTransport, let name):
+      ruleTransport == transport
         && server.pod?.ports.contains {
-          $0.name == name && $0.transport == own && $0.number == number
+          $0.name == name && $0.transport == ruleTransport && $0.number == number
         } == true
     }
   }

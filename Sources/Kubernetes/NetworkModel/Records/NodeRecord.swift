@@ -29,10 +29,12 @@ public struct NodeRecord: Hashable, Sendable {
       listed.filter { $0["type"] == type }.compactMap { $0["address"]?.address }
     }
     let spec = node["spec"] ?? .null
-    let moved = node["metadata"]?["annotations"]?[Self.podRangeAnnotation]?.ranges ?? []
-    let given = ([spec["podCIDR"] ?? .null] + spec.list("podCIDRs")).flatMap(\.ranges)
+    let annotated = node["metadata"]?["annotations"]?[Self.podRangeAnnotation]?.ranges ?? []
+    let specified = ([spec["podCIDR"] ?? .null] + spec.list("podCIDRs")).flatMap(\.ranges)
     addresses = IPFamily.allCases.compactMap { ranked.first(of: $0) }
-    podRanges = IPFamily.allCases.compactMap { (moved.isEmpty ? given : moved).first(of: $0) }
+    podRanges = IPFamily.allCases.compactMap {
+      (annotated.isEmpty ? specified : annotated).first(of: $0)
+    }
     zone = node["metadata"]?["labels"]?[Self.zoneLabel]?.nonEmptyString
   }
 }

@@ -32,7 +32,7 @@ public struct ProxyReport: Equatable, Sendable {
     acknowledged = max(acknowledged, revision)
   }
 
-  public mutating func repaired(differences: Int, at time: WallTime) {
+  public mutating func recordRepair(differences: Int, at time: WallTime) {
     repairs += 1
     lastDrift = Drift(differences: Int64(differences), time: time)
   }

@@ -65,11 +65,11 @@ extension ServiceRecord {
       externalName = spec["externalName"]?.string
       return
     }
-    let given = ([spec["clusterIP"] ?? .null] + spec.list("clusterIPs")).compactMap(\.address)
-    clusterIPs = IPFamily.allCases.compactMap { given.first(of: $0) }
-    prefersIPv6 = clusterIPs.count == 2 && given.first?.family == .v6
+    let specified = ([spec["clusterIP"] ?? .null] + spec.list("clusterIPs")).compactMap(\.address)
+    clusterIPs = IPFamily.allCases.compactMap { specified.first(of: $0) }
+    prefersIPv6 = clusterIPs.count == 2 && specified.first?.family == .v6
     externalAddresses = spec.list("externalIPs").compactMap(\.address)
-    if spec["type"] == "LoadBalancer" { takeBalancer(of: service) }
+    if spec["type"] == "LoadBalancer" { readLoadBalancer(of: service) }
     externalAddresses.sort { $0.family < $1.family }
     if spec["sessionAffinity"] == "ClientIP" {
       let seconds = spec["sessionAffinityConfig"]?["clientIP"]?["timeoutSeconds"]?.int64
@@ -92,7 +92,7 @@ extension ServiceRecord {
     }
   }
 
-  private mutating func takeBalancer(of service: JSONObject) {
+  private mutating func readLoadBalancer(of service: JSONObject) {
     let spec = service["spec"] ?? .null
     healthCheckPort = spec["healthCheckNodePort"]?.portNumber
     var sources = spec.list("loadBalancerSourceRanges")

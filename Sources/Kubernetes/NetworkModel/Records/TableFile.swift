@@ -6,7 +6,7 @@ import Objects
 /// or JSON, as separate documents or as a List. The output of `kubectl get -o yaml` is such a file.
 public enum TableFile {
   /// The reason why a text is no table.
-  public struct Mistake: Error, Equatable, Sendable, CustomStringConvertible {
+  public struct ParseError: Error, Equatable, Sendable, CustomStringConvertible {
     public let description: String
   }
 
@@ -14,37 +14,37 @@ public enum TableFile {
   private static let valuesMax = 1 << 23
 
   /// Returns the records in the file's order. No two have the same key, and none is a removal.
-  public static func records(in text: Bytes) throws(Mistake) -> [NetworkChange] {
+  public static func records(in text: Bytes) throws(ParseError) -> [NetworkChange] {
     var records: [NetworkChange] = []
     var keys: Set<NetworkKey> = []
     for json in try objects(in: text) {
       let kind = json["kind"]?.string ?? ""
-      func mistake(_ problem: String) -> Mistake {
+      func parseError(_ problem: String) -> ParseError {
         let name = json["metadata"]?["name"]?.string ?? ""
-        return Mistake(description: "object \(records.count + 1) (\(kind)/\(name)): \(problem)")
+        return ParseError(description: "object \(records.count + 1) (\(kind)/\(name)): \(problem)")
       }
       guard let object = json.object, let record = NetworkChange(kind: kind, object: object) else {
         guard ["Service", "Node", "EndpointSlice"].contains(kind) else {
-          throw mistake("the kind must be Service, Node or EndpointSlice")
+          throw parseError("the kind must be Service, Node or EndpointSlice")
         }
         guard json["metadata"]?["name"]?.nonEmptyString != nil else {
-          throw mistake("metadata.name is required")
+          throw parseError("metadata.name is required")
         }
-        throw mistake("an EndpointSlice must have the label \(EndpointsRecord.serviceLabel)")
+        throw parseError("an EndpointSlice must have the label \(EndpointsRecord.serviceLabel)")
       }
-      if let problem = problem(of: json, readAs: record) { throw mistake(problem) }
-      guard keys.insert(record.key).inserted else { throw mistake("duplicate object") }
+      if let problem = problem(of: json, readAs: record) { throw parseError(problem) }
+      guard keys.insert(record.key).inserted else { throw parseError("duplicate object") }
       records.append(record)
     }
     return records
   }
 
-  private static func objects(in text: Bytes) throws(Mistake) -> [JSONValue] {
+  private static func objects(in text: Bytes) throws(ParseError) -> [JSONValue] {
     do {
       return try YAMLDocument.documents(in: text, options: YAMLOptions(valuesMax: valuesMax))
         .map(\.value).filter { !$0.isNull }.flatMap { ($0["items"] ?? $0).array ?? [$0] }
     } catch {
-      throw Mistake(description: error.description)
+      throw ParseError(description: error.description)
     }
   }
 

@@ -10,12 +10,12 @@ extension LabelSelector {
 private struct SelectorParser {
   private enum Token: Equatable {
     case word(String)
-    case sign(String)
+    case symbol(String)
     case end
 
     var text: String {
       switch self {
-      case .word(let text), .sign(let text): text
+      case .word(let text), .symbol(let text): text
       case .end: ""
       }
     }
@@ -24,19 +24,19 @@ private struct SelectorParser {
   private var tokens: ArraySlice<Token>
 
   init(_ text: String) {
-    let signs = Set("=!()<>,".utf8)
+    let symbols = Set("=!()<>,".utf8)
     var tokens: [Token] = []
     var rest = Array(text.utf8)[...]
     while let byte = rest.first {
       if [0x20, 0x09, 0x0A, 0x0D].contains(byte) {
         rest = rest.dropFirst()
-      } else if signs.contains(byte) {
+      } else if symbols.contains(byte) {
         let pair = String(decoding: rest.prefix(2), as: UTF8.self)
-        let sign = pair == "==" || pair == "!=" ? pair : String(Unicode.Scalar(byte))
-        tokens.append(.sign(sign))
-        rest = rest.dropFirst(sign.utf8.count)
+        let symbol = pair == "==" || pair == "!=" ? pair : String(Unicode.Scalar(byte))
+        tokens.append(.symbol(symbol))
+        rest = rest.dropFirst(symbol.utf8.count)
       } else {
-        let word = rest.prefix { !signs.contains($0) && ![0x20, 0x09, 0x0A, 0x0D].contains($0) }
+        let word = rest.prefix { !symbols.contains($0) && ![0x20, 0x09, 0x0A, 0x0D].contains($0) }
         tokens.append(.word(String(decoding: word, as: UTF8.self)))
         rest = rest.dropFirst(word.count)
       }
@@ -46,12 +46,12 @@ private struct SelectorParser {
 
   private var next: Token { tokens.first ?? .end }
 
-  private mutating func take() -> Token {
+  private mutating func consume() -> Token {
     tokens.popFirst() ?? .end
   }
 
-  private mutating func take(_ sign: String) -> Bool {
-    guard next == .sign(sign) else { return false }
+  private mutating func consume(_ symbol: String) -> Bool {
+    guard next == .symbol(symbol) else { return false }
     tokens = tokens.dropFirst()
     return true
   }
@@ -62,13 +62,13 @@ private struct SelectorParser {
     while true {
       requirements.append(try requirement())
       if next == .end { return requirements }
-      guard take(",") else { throw found(next, expected: "',' or 'end of string'") }
-      guard next != .end else { throw found(next, expected: "identifier after ','") }
+      guard consume(",") else { throw unexpected(next, expected: "',' or 'end of string'") }
+      guard next != .end else { throw unexpected(next, expected: "identifier after ','") }
     }
   }
 
   private mutating func requirement() throws(LabelSelectorError) -> LabelSelector.Requirement {
-    let isNegated = take("!")
+    let isNegated = consume("!")
     guard case .word(let key) = next else {
       throw .text(
         "unable to parse requirement: found '\(next.text)', expected: identifier")
@@ -76,14 +76,14 @@ private struct SelectorParser {
     guard LabelSyntax.isQualifiedName(key) else {
       throw .text("unable to parse requirement: invalid label key \"\(key)\"")
     }
-    _ = take()
+    _ = consume()
     if isNegated { return LabelSelector.Requirement(key, .doesNotExist) }
-    if next == .end || next == .sign(",") { return LabelSelector.Requirement(key, .exists) }
-    switch take() {
-    case .sign("="), .sign("=="): return LabelSelector.Requirement(key, .equals(try value()))
-    case .sign("!="): return LabelSelector.Requirement(key, .notEquals(try value()))
-    case .sign(">"): return LabelSelector.Requirement(key, .greaterThan(try number()))
-    case .sign("<"): return LabelSelector.Requirement(key, .lessThan(try number()))
+    if next == .end || next == .symbol(",") { return LabelSelector.Requirement(key, .exists) }
+    switch consume() {
+    case .symbol("="), .symbol("=="): return LabelSelector.Requirement(key, .equals(try value()))
+    case .symbol("!="): return LabelSelector.Requirement(key, .notEquals(try value()))
+    case .symbol(">"): return LabelSelector.Requirement(key, .greaterThan(try number()))
+    case .symbol("<"): return LabelSelector.Requirement(key, .lessThan(try number()))
     case .word("in"): return LabelSelector.Requirement(key, .anyOf(try values()))
     case .word("notin"): return LabelSelector.Requirement(key, .noneOf(try values()))
     case let token:
@@ -96,11 +96,13 @@ private struct SelectorParser {
   /// An absent value is the empty one.
   private mutating func value() throws(LabelSelectorError) -> String {
     guard case .word(let text) = next else {
-      guard next == .end || next == .sign(",") else { throw found(next, expected: "identifier") }
+      guard next == .end || next == .symbol(",") else {
+        throw unexpected(next, expected: "identifier")
+      }
       return ""
     }
-    _ = take()
-    return try checked(text)
+    _ = consume()
+    return try validated(text)
   }
 
   private mutating func number() throws(LabelSelectorError) -> Int64 {
@@ -112,27 +114,27 @@ private struct SelectorParser {
   }
 
   private mutating func values() throws(LabelSelectorError) -> [String] {
-    guard take("(") else { throw found(next, expected: "'('") }
-    if take(")") { throw .text("for 'in', 'notin' operators, values set can't be empty") }
+    guard consume("(") else { throw unexpected(next, expected: "'('") }
+    if consume(")") { throw .text("for 'in', 'notin' operators, values set can't be empty") }
     var values: [String] = []
     while true {
       if case .word(let text) = next {
-        _ = take()
-        values.append(try checked(text))
+        _ = consume()
+        values.append(try validated(text))
       } else {
         values.append("")
       }
-      if take(")") { return values }
-      guard take(",") else { throw found(next, expected: "',' or ')'") }
+      if consume(")") { return values }
+      guard consume(",") else { throw unexpected(next, expected: "',' or ')'") }
     }
   }
 
-  private func checked(_ value: String) throws(LabelSelectorError) -> String {
+  private func validated(_ value: String) throws(LabelSelectorError) -> String {
     guard LabelSyntax.isValue(value) else { throw .text("invalid label value \"\(value)\"") }
     return value
   }
 
-  private func found(_ token: Token, expected: String) -> LabelSelectorError {
+  private func unexpected(_ token: Token, expected: String) -> LabelSelectorError {
     .text("found '\(token.text)', expected: \(expected)")
   }
 }

@@ -15,60 +15,60 @@ extension NameSyntax {
     """
 
   /// The name of a Service, which is a label of host names (IsDNS1035Label).
-  public static func serviceNameComplaints(_ text: String) -> [String] {
-    var complaints: [String] = []
-    if text.utf8.count > 63 { complaints.append(tooLong(63)) }
-    let startsWell = text.utf8.first.map { (0x61...0x7A).contains($0) } ?? false
-    if !startsWell || !isDNSLabel(text.utf8[...]) { complaints.append(label1035) }
-    return complaints
+  public static func validateServiceName(_ text: String) -> [String] {
+    var errors: [String] = []
+    if text.utf8.count > 63 { errors.append(tooLong(63)) }
+    let startsWithLetter = text.utf8.first.map { (0x61...0x7A).contains($0) } ?? false
+    if !startsWithLetter || !isDNSLabel(text.utf8[...]) { errors.append(label1035) }
+    return errors
   }
 
   /// IsDNS1123Label: a name that may have dots nowhere, told without asking why.
-  public static func plainLabelComplaints(_ text: String) -> [String] {
-    var complaints: [String] = []
-    if text.utf8.count > 63 { complaints.append(tooLong(63)) }
-    if !isDNSLabel(text.utf8[...]) { complaints.append(label) }
-    return complaints
+  public static func validatePlainLabel(_ text: String) -> [String] {
+    var errors: [String] = []
+    if text.utf8.count > 63 { errors.append(tooLong(63)) }
+    if !isDNSLabel(text.utf8[...]) { errors.append(label) }
+    return errors
   }
 
   /// What may be one part of a path (IsValidPathSegmentName): names of RBAC's objects.
-  public static func pathSegmentComplaints(_ text: String) -> [String] {
+  public static func validatePathSegment(_ text: String) -> [String] {
     if text == "." || text == ".." { return ["may not be '\(text)'"] }
-    var complaints: [String] = []
+    var errors: [String] = []
     for character in ["/", "%"] where text.contains(bytes: character) {
-      complaints.append("may not contain '\(character)'")
+      errors.append("may not contain '\(character)'")
     }
-    return complaints
+    return errors
   }
 
   /// `*.example.com` (IsWildcardDNS1123Subdomain)
-  public static func wildcardComplaints(_ text: String) -> [String] {
-    var complaints: [String] = []
-    if text.utf8.count > 253 { complaints.append(tooLong(253)) }
+  public static func validateWildcard(_ text: String) -> [String] {
+    var errors: [String] = []
+    if text.utf8.count > 253 { errors.append(tooLong(253)) }
     if !text.hasPrefix("*.") || !isSubdomain(String(text.dropFirst(2))) {
-      complaints.append(wildcard)
+      errors.append(wildcard)
     }
-    return complaints
+    return errors
   }
 
   /// A domain of at least three parts (IsFullyQualifiedName).
-  public static func qualifiedDomainComplaints(_ text: String) -> [String] {
-    let complaints = subdomainComplaints(text)
-    guard complaints.isEmpty else { return complaints }
+  public static func validateQualifiedDomain(_ text: String) -> [String] {
+    let errors = validateSubdomain(text)
+    guard errors.isEmpty else { return errors }
     let parts = text.utf8.count { $0 == UInt8(ascii: ".") } + 1
     return parts < 3 ? ["should be a domain with at least three segments separated by dots"] : []
   }
 
   /// `acme.io/foo` (IsDomainPrefixedPath)
-  public static func domainPathComplaints(_ text: String) -> [String] {
+  public static func validateDomainPath(_ text: String) -> [String] {
     let parts = text.split(byte: "/", maxSplits: 1, omittingEmptySubsequences: false)
     guard parts.count == 2, !parts[0].isEmpty, !parts[1].isEmpty else {
       return ["must be a domain-prefixed path (such as \"acme.io/foo\")"]
     }
-    var complaints = subdomainComplaints(String(parts[0])).map { "prefix part \($0)" }
+    var errors = validateSubdomain(String(parts[0])).map { "prefix part \($0)" }
     let isPath = parts[1].utf8.allSatisfy { (0x21...0x7E).contains($0) && $0 != 0x25 }
-    if !isPath { complaints.append("Invalid path (regex used for validation is '\(pathPattern)')") }
-    return complaints
+    if !isPath { errors.append("Invalid path (regex used for validation is '\(pathPattern)')") }
+    return errors
   }
 
   private static let pathPattern = "[A-Za-z0-9/\\-._~%!$&'()*+,;=:]+"

@@ -36,24 +36,24 @@ public enum NameSyntax {
 
   // MARK: - Names
 
-  public static func subdomainComplaints(_ text: String) -> [String] {
-    var complaints: [String] = []
-    if text.utf8.count > 253 { complaints.append(tooLong(253)) }
-    if !isSubdomain(text) { complaints.append(subdomain) }
-    return complaints
+  public static func validateSubdomain(_ text: String) -> [String] {
+    var errors: [String] = []
+    if text.utf8.count > 253 { errors.append(tooLong(253)) }
+    if !isSubdomain(text) { errors.append(subdomain) }
+    return errors
   }
 
-  public static func labelComplaints(_ text: String) -> [String] {
-    var complaints: [String] = []
-    if text.utf8.count > 63 { complaints.append(tooLong(63)) }
+  public static func validateLabel(_ text: String) -> [String] {
+    var errors: [String] = []
+    if text.utf8.count > 63 { errors.append(tooLong(63)) }
     if !isDNSLabel(text.utf8[...]) {
-      complaints.append(isSubdomain(text) ? "must not contain dots" : label)
+      errors.append(isSubdomain(text) ? "must not contain dots" : label)
     }
-    return complaints
+    return errors
   }
 
   /// The key of a label, an annotation or a resource.
-  public static func qualifiedNameComplaints(_ text: String) -> [String] {
+  public static func validateQualifiedName(_ text: String) -> [String] {
     let parts = text.utf8.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
     guard parts.count <= 2, let name = parts.last else {
       return [
@@ -61,54 +61,54 @@ public enum NameSyntax {
           + "(e.g. 'example.com/MyName')"
       ]
     }
-    var complaints: [String] = []
+    var errors: [String] = []
     if parts.count == 2 {
-      if parts[0].isEmpty { complaints.append("prefix part must be non-empty") }
+      if parts[0].isEmpty { errors.append("prefix part must be non-empty") }
       let prefix = String(parts[0]) ?? ""
-      if !parts[0].isEmpty { complaints += subdomainComplaints(prefix).map { "prefix part \($0)" } }
+      if !parts[0].isEmpty { errors += validateSubdomain(prefix).map { "prefix part \($0)" } }
     }
-    if name.isEmpty { complaints.append("name part must be non-empty") }
-    if name.count > 63 { complaints.append("name part \(tooLong(63))") }
-    if !isName(name) { complaints.append("name part \(qualified)") }
-    return complaints
+    if name.isEmpty { errors.append("name part must be non-empty") }
+    if name.count > 63 { errors.append("name part \(tooLong(63))") }
+    if !isName(name) { errors.append("name part \(qualified)") }
+    return errors
   }
 
-  public static func labelValueComplaints(_ text: String) -> [String] {
-    var complaints: [String] = []
-    if text.utf8.count > 63 { complaints.append(tooLong(63)) }
-    if !text.isEmpty, !isName(text.utf8[...]) { complaints.append(labelValue) }
-    return complaints
+  public static func validateLabelValue(_ text: String) -> [String] {
+    var errors: [String] = []
+    if text.utf8.count > 63 { errors.append(tooLong(63)) }
+    if !text.isEmpty, !isName(text.utf8[...]) { errors.append(labelValue) }
+    return errors
   }
 
   /// A port's name (RFC 6335 section 5.1).
-  public static func portNameComplaints(_ text: String) -> [String] {
+  public static func validatePortName(_ text: String) -> [String] {
     let bytes = text.utf8
-    var complaints: [String] = []
-    if bytes.count > 15 { complaints.append(tooLong(15)) }
+    var errors: [String] = []
+    if bytes.count > 15 { errors.append(tooLong(15)) }
     if !bytes.allSatisfy({ isLowerOrDigit($0) || $0 == dash }) || bytes.isEmpty {
-      complaints.append("must contain only alpha-numeric characters (a-z, 0-9), and hyphens (-)")
+      errors.append("must contain only alpha-numeric characters (a-z, 0-9), and hyphens (-)")
     }
     if !bytes.contains(where: { (UInt8(ascii: "a")...UInt8(ascii: "z")).contains($0) }) {
-      complaints.append("must contain at least one letter (a-z)")
+      errors.append("must contain at least one letter (a-z)")
     }
     if zip(bytes, bytes.dropFirst()).contains(where: { $0 == dash && $1 == dash }) {
-      complaints.append("must not contain consecutive hyphens")
+      errors.append("must not contain consecutive hyphens")
     }
     if bytes.first == dash || bytes.last == dash {
-      complaints.append("must not begin or end with a hyphen")
+      errors.append("must not begin or end with a hyphen")
     }
-    return complaints
+    return errors
   }
 
-  public static func portNumberComplaints(_ number: Int64) -> [String] {
+  public static func validatePortNumber(_ number: Int64) -> [String] {
     (1...65535).contains(number) ? [] : ["must be between 1 and 65535, inclusive"]
   }
 
-  public static func environmentNameComplaints(_ text: String) -> [String] {
-    let isGood =
+  public static func validateEnvironmentName(_ text: String) -> [String] {
+    let isValid =
       !text.isEmpty
       && text.utf8.allSatisfy { (0x20...0x7E).contains($0) && $0 != UInt8(ascii: "=") }
-    return isGood
+    return isValid
       ? []
       : [
         "a valid environment variable name must consist only of printable ASCII characters other "
@@ -117,18 +117,18 @@ public enum NameSyntax {
   }
 
   /// The key of a ConfigMap or Secret.
-  public static func configKeyComplaints(_ text: String) -> [String] {
-    var complaints: [String] = []
-    if text.utf8.count > 253 { complaints.append(tooLong(253)) }
-    let isGood =
+  public static func validateConfigKey(_ text: String) -> [String] {
+    var errors: [String] = []
+    if text.utf8.count > 253 { errors.append(tooLong(253)) }
+    let isValid =
       !text.isEmpty && text.utf8.allSatisfy { isLetterOrDigit($0) || isInnerPunctuation($0) }
-    if !isGood { complaints.append(configKey) }
+    if !isValid { errors.append(configKey) }
     switch text {
-    case ".", "..": complaints.append("must not be '\(text)'")
-    case let text where text.hasPrefix(bytes: ".."): complaints.append("must not start with '..'")
+    case ".", "..": errors.append("must not be '\(text)'")
+    case let text where text.hasPrefix(bytes: ".."): errors.append("must not start with '..'")
     default: break
     }
-    return complaints
+    return errors
   }
 
   public static func isPercent(_ text: String) -> Bool {

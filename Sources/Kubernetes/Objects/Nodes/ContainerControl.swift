@@ -62,11 +62,11 @@ public enum ContainerControl {
 
     private static let program = "keelson.dev/exec"
 
-    /// Reads a plain command, or one that `words` has encoded.
-    public init(_ words: [String]) {
-      command = words
-      guard words.count > 1, words[0] == Self.program,
-        let json = try? JSONValue(parsing: Bytes(words[1]))
+    /// Reads a plain command, or one that `arguments` has encoded.
+    public init(_ arguments: [String]) {
+      command = arguments
+      guard arguments.count > 1, arguments[0] == Self.program,
+        let json = try? JSONValue(parsing: Bytes(arguments[1]))
       else { return }
       command.removeFirst(2)
       (user, directory, signal) = (
@@ -76,7 +76,7 @@ public enum ContainerControl {
       isDetached = json["detached"] == true
     }
 
-    public var words: [String] {
+    public var arguments: [String] {
       var json = JSONObject()
       json["user"] = user.map(JSONValue.string)
       json["directory"] = directory.map(JSONValue.string)

@@ -16,7 +16,7 @@ public struct NodeTerm: Hashable, Sendable {
   }
 
   /// The name that the term demands of a node, if it allows exactly one.
-  var onlyName: String? {
+  var requiredNodeName: String? {
     fields.first { $0.key == "metadata.name" && $0.relation == .isIn && $0.values.count == 1 }?
       .values.first
   }
@@ -57,11 +57,11 @@ extension NodeTerm {
     }
 
     /// Both must be whole numbers.
-    private func compares(_ text: String?, _ holds: (Int64, Int64) -> Bool) -> Bool {
+    private func compares(_ text: String?, _ predicate: (Int64, Int64) -> Bool) -> Bool {
       guard values.count == 1, let bound = values.first.flatMap({ Int64($0) }),
         let number = text.flatMap({ Int64($0) })
       else { return false }
-      return holds(number, bound)
+      return predicate(number, bound)
     }
   }
 }

@@ -1,11 +1,11 @@
 public import JSON
 
-/// A node's answer to a `VolumeOrder`. It is the value of `/nodes/<node>/actual/volumes/<name>`,
+/// A node's answer to a `DesiredVolumeState`. It is the value of `/nodes/<node>/actual/volumes/<name>`,
 /// together with the revision of the order that it answers.
 public enum VolumeOutcome: Hashable, Sendable {
   /// The volume is as ordered, and its files are at `path`. If it is a plain folder, whose size
-  /// nothing limits, `unlimitedBecause` says why.
-  case ready(path: String, unlimitedBecause: String? = nil)
+  /// nothing limits, `unlimitedReason` says why.
+  case ready(path: String, unlimitedReason: String? = nil)
   /// The order can be completed only after a pod has mounted or unmounted the volume.
   case awaitsRestart
   /// The local volume is deleted, or the CSI volume is released.
@@ -14,11 +14,11 @@ public enum VolumeOutcome: Hashable, Sendable {
   case failed(String)
 
   /// Returns nil for a report that cannot be read, or that answers another revision of the order.
-  public init?(_ report: JSONObject, answering revision: Int64) {
+  public init?(_ report: JSONObject, forRevision revision: Int64) {
     guard report["revision"]?.int64 == revision else { return nil }
     let reason = report["reason"]?.string
     switch (report["state"]?.string, report["path"]?.string) {
-    case ("ready", let path?): self = .ready(path: path, unlimitedBecause: reason)
+    case ("ready", let path?): self = .ready(path: path, unlimitedReason: reason)
     case ("awaitsRestart", _): self = .awaitsRestart
     case ("deleted", _): self = .deleted
     case ("failed", _): self = .failed(reason ?? "")
@@ -26,7 +26,7 @@ public enum VolumeOutcome: Hashable, Sendable {
     }
   }
 
-  public func report(answering revision: Int64) -> JSONObject {
+  public func report(forRevision revision: Int64) -> JSONObject {
     var report = JSONObject()
     report["revision"] = .number(JSONNumber(revision))
     switch self {

@@ -10,11 +10,11 @@ public enum StrategicMerge {
   public static func apply(
     _ patch: JSONObject, to target: JSONObject, type: TypeSchema?, schema: Schema = .kubernetes
   ) throws(StrategicMergeError) -> JSONObject {
-    try merge(patch, into: target, PatchShape(type, schema: schema))
+    try merge(patch, into: target, PatchSchema(type, schema: schema))
   }
 
   private static func merge(
-    _ patch: JSONObject, into target: JSONObject, _ shape: PatchShape
+    _ patch: JSONObject, into target: JSONObject, _ shape: PatchSchema
   ) throws(StrategicMergeError) -> JSONObject {
     if let directive = patch[PatchDirective.patch] {
       switch directive.string {
@@ -38,8 +38,8 @@ public enum StrategicMerge {
       } else if let list = PatchDirective.list(member.name, after: PatchDirective.deleteFromList) {
         guard let deleted = member.value.array else { throw .deletionsMalformed(list) }
         guard case .array(let elements) = result[list] else { continue }
-        let gone = Set(deleted)
-        result[list] = .array(elements.filter { !gone.contains($0) })
+        let deletedSet = Set(deleted)
+        result[list] = .array(elements.filter { !deletedSet.contains($0) })
       } else {
         let order = patch[PatchDirective.elementOrder + member.name]
         let value = try merged(
@@ -55,7 +55,7 @@ public enum StrategicMerge {
   /// Nil where the member goes.
   private static func merged(
     _ member: JSONObject.Member, into target: JSONValue?, order: JSONValue?,
-    _ field: PatchShape.Member
+    _ field: PatchSchema.Member
   ) throws(StrategicMergeError) -> JSONValue? {
     switch member.value {
     case .null: return nil
@@ -75,7 +75,7 @@ public enum StrategicMerge {
 
   /// The elements of a list that is replaced, without directives and nulls.
   private static func replacement(
-    _ patch: [JSONValue], _ shape: PatchShape
+    _ patch: [JSONValue], _ shape: PatchSchema
   ) throws(StrategicMergeError) -> [JSONValue] {
     var elements: [JSONValue] = []
     for element in patch {
@@ -95,17 +95,17 @@ public enum StrategicMerge {
   ) throws(StrategicMergeError) {
     guard let directive = patch[PatchDirective.retainKeys] else { return }
     guard let names = directive.array else { throw .retainKeysMalformed }
-    let kept = Set(names)
+    let retained = Set(names)
     for member in patch.members where !member.value.isNull && !member.name.isPatchDirective {
-      guard kept.contains(.string(member.name)) else { throw .retainKeysMalformed }
+      guard retained.contains(.string(member.name)) else { throw .retainKeysMalformed }
     }
-    target.removeAll { !kept.contains(.string($0.name)) }
+    target.removeAll { !retained.contains(.string($0.name)) }
   }
 
   /// One list whose elements merge.
   private struct ListMerge {
     let name: String
-    let field: PatchShape.Member
+    let field: PatchSchema.Member
 
     /// The number of times that a patch may merge into one element. Each merge copies the element.
     private static let repeatsMax = 8
@@ -115,27 +115,27 @@ public enum StrategicMerge {
     ) throws(StrategicMergeError) -> [JSONValue] {
       let elements = target + patch
       guard let first = elements.first else { return [] }
-      let isOfObjects = first.object != nil
+      let hasObjects = first.object != nil
       for element in elements {
-        guard (element.object != nil) == isOfObjects, element.array == nil else {
+        guard (element.object != nil) == hasObjects, element.array == nil else {
           throw .mixedList(name)
         }
       }
-      var asked: ElementOrder?
-      if let order { asked = try ElementOrder(order, key: field.mergeKey) }
-      guard isOfObjects else {
+      var requestedOrder: ElementOrder?
+      if let order { requestedOrder = try ElementOrder(order, key: field.mergeKey) }
+      guard hasObjects else {
         var seen: Set<JSONValue> = []
         let merged = elements.filter { seen.insert($0).inserted }
-        try asked?.check(patch, of: name)
+        try requestedOrder?.check(patch, of: name)
         let patched = try ElementOrder(.array(patch), key: nil)
-        return (asked ?? patched).arranged(merged, as: target)
+        return (requestedOrder ?? patched).arranged(merged, as: target)
       }
       guard let key = field.mergeKey else { throw .listWithoutMergeKey(name) }
-      let (kept, changes) = try withoutDirectives(patch, target, key)
-      let merged = try mergeObjects(changes, into: kept, key)
-      try asked?.check(changes, of: name)
+      let (retained, changes) = try withoutDirectives(patch, target, key)
+      let merged = try mergeObjects(changes, into: retained, key)
+      try requestedOrder?.check(changes, of: name)
       let patched = try ElementOrder(.array(changes), key: key)
-      return (asked ?? patched).arranged(merged, as: target)
+      return (requestedOrder ?? patched).arranged(merged, as: target)
     }
 
     /// What stays of the target, and what is left of the patch, after `$patch: delete` and
@@ -176,21 +176,23 @@ public enum StrategicMerge {
       }
       var merged = target
       // The first one counts where a key comes twice.
-      var places: [JSONValue: Int] = [:]
-      for (place, element) in target.enumerated() {
-        if let value = element[key], places[value] == nil { places[value] = place }
+      var positions: [JSONValue: Int] = [:]
+      for (position, element) in target.enumerated() {
+        if let value = element[key], positions[value] == nil { positions[value] = position }
       }
       var merges: [Int: Int] = [:]
       for change in changes {
         let object = change.object ?? JSONObject()
         guard let value = object[key] else { throw .noMergeKey(key, in: object) }
-        if let place = places[value] {
-          merges[place, default: 0] += 1
-          guard merges[place, default: 0] <= Self.repeatsMax else { throw .repeatedMergeKey(name) }
-          let old = merged[place].object ?? JSONObject()
-          merged[place] = .object(try StrategicMerge.merge(object, into: old, field.shape))
+        if let position = positions[value] {
+          merges[position, default: 0] += 1
+          guard merges[position, default: 0] <= Self.repeatsMax else {
+            throw .repeatedMergeKey(name)
+          }
+          let old = merged[position].object ?? JSONObject()
+          merged[position] = .object(try StrategicMerge.merge(object, into: old, field.shape))
         } else {
-          places[value] = merged.count
+          positions[value] = merged.count
           merged.append(.object(try StrategicMerge.merge(object, into: JSONObject(), field.shape)))
         }
       }
@@ -202,15 +204,15 @@ public enum StrategicMerge {
 /// In which order a patch wants the elements of a list.
 private struct ElementOrder {
   /// Of an element, or of the value of its merge key.
-  private var places: [JSONValue: Int] = [:]
+  private var positions: [JSONValue: Int] = [:]
   private let key: String?
 
   init(_ order: JSONValue, key: String?) throws(StrategicMergeError) {
     self.key = key
     guard let elements = order.array else { throw .elementOrderMalformed }
-    for (place, element) in elements.enumerated() {
+    for (position, element) in elements.enumerated() {
       guard let value = Self.identity(element, key) else { throw .elementOrderMalformed }
-      places[value] = places[value] ?? place
+      positions[value] = positions[value] ?? position
     }
   }
 
@@ -219,42 +221,42 @@ private struct ElementOrder {
     return element[key]
   }
 
-  private func place(of element: JSONValue) -> Int? {
-    Self.identity(element, key).flatMap { places[$0] }
+  private func position(of element: JSONValue) -> Int? {
+    Self.identity(element, key).flatMap { positions[$0] }
   }
 
   /// Each element of the patch must be named, and in its order.
   func check(_ patch: [JSONValue], of list: String) throws(StrategicMergeError) {
-    guard !places.isEmpty else { return }
+    guard !positions.isEmpty else { return }
     var last = -1
     for element in patch {
-      guard let place = place(of: element), place >= last else {
+      guard let position = position(of: element), position >= last else {
         throw .elementOrderDiffers(list)
       }
-      last = place
+      last = position
     }
   }
 
   /// The named elements in the named order, each of the others before the first named one that was
   /// behind it in the list as it was.
   func arranged(_ merged: [JSONValue], as old: [JSONValue]) -> [JSONValue] {
-    var oldPlaces: [JSONValue: Int] = [:]
-    for (place, element) in old.enumerated() {
-      guard let value = Self.identity(element, key), oldPlaces[value] == nil else { continue }
-      oldPlaces[value] = place
+    var oldPositions: [JSONValue: Int] = [:]
+    for (position, element) in old.enumerated() {
+      guard let value = Self.identity(element, key), oldPositions[value] == nil else { continue }
+      oldPositions[value] = position
     }
     let named = merged.enumerated().compactMap { index, element in
-      place(of: element).map { (place: $0, index: index) }
+      position(of: element).map { (place: $0, index: index) }
     }.sorted { ($0.place, $0.index) < ($1.place, $1.index) }.map { merged[$0.index] }
-    let others = merged.filter { place(of: $0) == nil }.map { element in
-      (element: element, oldPlace: Self.identity(element, key).flatMap { oldPlaces[$0] })
+    let others = merged.filter { position(of: $0) == nil }.map { element in
+      (element: element, oldPlace: Self.identity(element, key).flatMap { oldPositions[$0] })
     }
     var result: [JSONValue] = []
     var rest = others[...]
     for element in named {
-      let oldPlace = Self.identity(element, key).flatMap { oldPlaces[$0] }
-      while let other = rest.first, let oldPlace,
-        let otherPlace = other.oldPlace, otherPlace < oldPlace
+      let oldPosition = Self.identity(element, key).flatMap { oldPositions[$0] }
+      while let other = rest.first, let oldPosition,
+        let otherPosition = other.oldPlace, otherPosition < oldPosition
       {
         result.append(other.element)
         rest = rest.dropFirst()

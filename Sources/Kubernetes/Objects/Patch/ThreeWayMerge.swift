@@ -12,38 +12,38 @@ public enum ThreeWayMerge {
     schema: Schema = .kubernetes
   ) -> JSONObject {
     difference(
-      original ?? JSONObject(), modified, current, PatchShape(type, schema: schema),
+      original ?? JSONObject(), modified, current, PatchSchema(type, schema: schema),
       retainsKeys: false)
   }
 
   private static func difference(
-    _ original: JSONObject, _ modified: JSONObject, _ current: JSONObject, _ shape: PatchShape,
+    _ original: JSONObject, _ modified: JSONObject, _ current: JSONObject, _ shape: PatchSchema,
     retainsKeys: Bool
   ) -> JSONObject {
     var patch = JSONObject()
     for member in modified.members {
       let field = shape.member(member.name)
       let before = original[member.name]
-      guard let now = current[member.name], !now.isNull else {
+      guard let live = current[member.name], !live.isNull else {
         if !member.value.isNull { patch[member.name] = member.value }
         continue
       }
-      switch (member.value, now) {
-      case (.object(let wanted), .object(let now)) where !field.strategy.replaces:
+      switch (member.value, live) {
+      case (.object(let desired), .object(let live)) where !field.strategy.replaces:
         let inner = difference(
-          before?.object ?? JSONObject(), wanted, now, field.shape,
+          before?.object ?? JSONObject(), desired, live, field.shape,
           retainsKeys: field.strategy.retainsKeys)
         if !inner.isEmpty { patch[member.name] = .object(inner) }
-      case (.array(let wanted), .array(let now)) where field.mergesList:
+      case (.array(let desired), .array(let live)) where field.mergesList:
         let list = ListDifference(
-          original: before?.array ?? [], modified: wanted, current: now, field: field)
+          original: before?.array ?? [], modified: desired, current: live, field: field)
         list.write(into: &patch, name: member.name)
       default:
-        if member.value != now { patch[member.name] = member.value }
+        if member.value != live { patch[member.name] = member.value }
       }
     }
     for member in original.members where modified[member.name] == nil {
-      if let now = current[member.name], !now.isNull { patch[member.name] = .null }
+      if let live = current[member.name], !live.isNull { patch[member.name] = .null }
     }
     if retainsKeys { retainKeys(modified, current, &patch) }
     return patch
@@ -53,10 +53,10 @@ public enum ThreeWayMerge {
   private static func retainKeys(
     _ modified: JSONObject, _ current: JSONObject, _ patch: inout JSONObject
   ) {
-    let kept = modified.members.filter { !$0.value.isNull }.map(\.name)
-    let hasMore = current.members.contains { !$0.value.isNull && modified[$0.name] == nil }
-    guard !kept.isEmpty, hasMore || !patch.isEmpty else { return }
-    patch[PatchDirective.retainKeys] = .array(kept.sorted().map { .string($0) })
+    let retained = modified.members.filter { !$0.value.isNull }.map(\.name)
+    let hasOtherMembers = current.members.contains { !$0.value.isNull && modified[$0.name] == nil }
+    guard !retained.isEmpty, hasOtherMembers || !patch.isEmpty else { return }
+    patch[PatchDirective.retainKeys] = .array(retained.sorted().map { .string($0) })
   }
 
   /// One list whose elements merge.
@@ -64,11 +64,11 @@ public enum ThreeWayMerge {
     let original: [JSONValue]
     let modified: [JSONValue]
     let current: [JSONValue]
-    let field: PatchShape.Member
+    let field: PatchSchema.Member
 
     func write(into patch: inout JSONObject, name: String) {
-      let isOfObjects = (modified + current + original).contains { $0.object != nil }
-      guard isOfObjects else { return writeScalars(into: &patch, name: name) }
+      let hasObjects = (modified + current + original).contains { $0.object != nil }
+      guard hasObjects else { return writeScalars(into: &patch, name: name) }
       guard let key = field.mergeKey, isMergeable(key) else {
         // Without keys the elements cannot be told apart.
         if modified != current { patch[name] = .array(modified) }
@@ -82,14 +82,15 @@ public enum ThreeWayMerge {
     }
 
     private func writeScalars(into patch: inout JSONObject, name: String) {
-      let wanted = Set(modified)
-      let there = Set(current)
+      let desired = Set(modified)
+      let existing = Set(current)
       let order = Self.distinct(modified)
-      let added = order.filter { !there.contains($0) }
-      let removed = Self.distinct(original.filter { !wanted.contains($0) && there.contains($0) })
+      let added = order.filter { !existing.contains($0) }
+      let removed = Self.distinct(
+        original.filter { !desired.contains($0) && existing.contains($0) })
       if !added.isEmpty { patch[name] = .array(added) }
       if !removed.isEmpty { patch[PatchDirective.deleteFromList + name] = .array(removed) }
-      let isReordered = Self.distinct(current.filter(wanted.contains)) != order
+      let isReordered = Self.distinct(current.filter(desired.contains)) != order
       if !current.isEmpty, !removed.isEmpty || isReordered {
         patch[PatchDirective.elementOrder + name] = .array(order)
       }
@@ -102,30 +103,30 @@ public enum ThreeWayMerge {
     }
 
     private func writeObjects(into patch: inout JSONObject, name: String, key: String) {
-      if hasTwins(modified, key) || hasTwins(current, key) {
-        return writeTwins(into: &patch, name: name, key: key)
+      if hasDuplicateKeys(modified, key) || hasDuplicateKeys(current, key) {
+        return writeWithDuplicateKeys(into: &patch, name: name, key: key)
       }
-      let there = Self.byKey(current, key)
+      let existing = Self.byKey(current, key)
       let before = Self.byKey(original, key)
-      let wanted = Self.byKey(modified, key)
+      let desired = Self.byKey(modified, key)
       var changes: [JSONValue] = []
       for element in modified {
         guard let value = element[key], case .object(let object) = element else { continue }
-        guard let now = there[value] else {
+        guard let live = existing[value] else {
           changes.append(element)
           continue
         }
         var inner = difference(
-          before[value] ?? JSONObject(), object, now, field.shape,
+          before[value] ?? JSONObject(), object, live, field.shape,
           retainsKeys: field.strategy.retainsKeys)
         guard !inner.isEmpty else { continue }
         inner[key] = value
         changes.append(.object(inner))
       }
-      var gone: Set<JSONValue> = []
+      var deleted: Set<JSONValue> = []
       for element in original {
-        guard let value = element[key], wanted[value] == nil, there[value] != nil,
-          gone.insert(value).inserted
+        guard let value = element[key], desired[value] == nil, existing[value] != nil,
+          deleted.insert(value).inserted
         else { continue }
         var deletion = JSONObject()
         deletion[PatchDirective.patch] = "delete"
@@ -134,7 +135,7 @@ public enum ThreeWayMerge {
       }
       if !changes.isEmpty { patch[name] = .array(changes) }
       let order = modified.compactMap { $0[key] }
-      let isReordered = current.compactMap { $0[key] }.filter { wanted[$0] != nil } != order
+      let isReordered = current.compactMap { $0[key] }.filter { desired[$0] != nil } != order
       if !current.isEmpty, !changes.isEmpty || isReordered {
         patch[PatchDirective.elementOrder + name] = .array(
           order.map { value in
@@ -145,23 +146,25 @@ public enum ThreeWayMerge {
       }
     }
 
-    private func hasTwins(_ elements: [JSONValue], _ key: String) -> Bool {
+    private func hasDuplicateKeys(_ elements: [JSONValue], _ key: String) -> Bool {
       Set(elements.compactMap { $0[key] }).count < elements.count
     }
 
     /// Elements that share a key (a port for TCP and for UDP) cannot be merged by it: where
     /// anything is to change, the list is replaced.
-    private func writeTwins(into patch: inout JSONObject, name: String, key: String) {
-      let wanted = Set(modified.compactMap { $0[key] })
-      let dropped = Set(original.compactMap { $0[key] }).subtracting(wanted)
-      let paired = current.filter { $0[key].map(wanted.contains) ?? false }
+    private func writeWithDuplicateKeys(into patch: inout JSONObject, name: String, key: String) {
+      let desired = Set(modified.compactMap { $0[key] })
+      let dropped = Set(original.compactMap { $0[key] }).subtracting(desired)
+      let paired = current.filter { $0[key].map(desired.contains) ?? false }
       let isSame =
         paired.count == modified.count
         && !current.contains { $0[key].map(dropped.contains) ?? false }
-        && zip(modified, paired).allSatisfy { wanted, now in
-          guard case .object(let wanted) = wanted, case .object(let now) = now else { return false }
-          return wanted[key] == now[key]
-            && difference(JSONObject(), wanted, now, field.shape, retainsKeys: false).isEmpty
+        && zip(modified, paired).allSatisfy { desired, live in
+          guard case .object(let desired) = desired, case .object(let live) = live else {
+            return false
+          }
+          return desired[key] == live[key]
+            && difference(JSONObject(), desired, live, field.shape, retainsKeys: false).isEmpty
         }
       guard !isSame else { return }
       var replacement = JSONObject()

@@ -14,7 +14,7 @@ struct MessageDecoding {
 
   func object(_ bytes: Bytes, _ type: TypeSchema) throws(ProtobufObjectError) -> JSONObject {
     guard depth < ProtobufReader.depthMax else { throw .tooDeep }
-    guard budget.take(type.fields.count + 1) else { throw .tooManyValues }
+    guard budget.consume(type.fields.count + 1) else { throw .tooManyValues }
     var found: [String: JSONValue] = [:]
     if let table = MessageTable.kubernetes[type.name] {
       do throws(ProtobufError) {
@@ -45,7 +45,7 @@ struct MessageDecoding {
   ) throws(ProtobufError) {
     var reader = ProtobufReader(bytes)
     while let tag = try reader.nextField() {
-      switch table.places[tag.number] {
+      switch table.slots[tag.number] {
       case nil: try reader.skip(tag)
       case .inlined(let inner)?: try read(try reader.readBytes(tag), inner, into: &found)
       case .field(let field)?:
@@ -56,7 +56,7 @@ struct MessageDecoding {
           elements.append(value)
           found[field.name] = .array(elements)
         case .list:
-          found[field.name] = .array(try texts(try reader.readBytes(tag)))
+          found[field.name] = .array(try strings(try reader.readBytes(tag)))
         case .map(let element):
           let entry = try entry(
             try reader.readBytes(tag), element, isWrapped: field.wireType != nil)
@@ -71,7 +71,7 @@ struct MessageDecoding {
   }
 
   private func entry(
-    _ bytes: Bytes, _ type: ValueType, isWrapped: Bool
+    _ bytes: Bytes, _ type: FieldType, isWrapped: Bool
   ) throws(ProtobufError) -> JSONObject.Member {
     var reader = ProtobufReader(bytes)
     var name = ""
@@ -79,7 +79,7 @@ struct MessageDecoding {
     while let tag = try reader.nextField() {
       switch tag.number {
       case 1: name = try reader.readString(tag)
-      case 2 where isWrapped: found = .array(try texts(try reader.readBytes(tag)))
+      case 2 where isWrapped: found = .array(try strings(try reader.readBytes(tag)))
       case 2: found = try value(type, tag, &reader)
       default: try reader.skip(tag)
       }
@@ -88,21 +88,21 @@ struct MessageDecoding {
   }
 
   /// A message of texts, which JSON shows as their list: ExtraValue, Verbs.
-  private func texts(_ bytes: Bytes) throws(ProtobufError) -> [JSONValue] {
+  private func strings(_ bytes: Bytes) throws(ProtobufError) -> [JSONValue] {
     var reader = ProtobufReader(bytes)
-    var texts: [JSONValue] = []
+    var strings: [JSONValue] = []
     while let tag = try reader.nextField() {
       if tag.number == 1 {
-        texts.append(.string(try reader.readString(tag)))
+        strings.append(.string(try reader.readString(tag)))
       } else {
         try reader.skip(tag)
       }
     }
-    return texts
+    return strings
   }
 
   private func value(
-    _ type: ValueType, _ tag: ProtobufField, _ reader: inout ProtobufReader
+    _ type: FieldType, _ tag: ProtobufField, _ reader: inout ProtobufReader
   ) throws(ProtobufError) -> JSONValue {
     switch type {
     case .string: return .string(try reader.readString(tag))
@@ -157,7 +157,7 @@ struct MessageDecoding {
     }
   }
 
-  private func isStruct(_ type: ValueType) -> Bool {
+  private func isStruct(_ type: FieldType) -> Bool {
     if case .object = type { true } else { false }
   }
 
@@ -167,23 +167,23 @@ struct MessageDecoding {
     case .envelope, .none, .nested: return .none
     case .number: break
     }
-    let isKept = !field.omitsEmpty
-    if field.isPointer { return isKept ? JSONValue.null : Optional.none }
+    let isIncluded = !field.omitsEmpty
+    if field.isPointer { return isIncluded ? JSONValue.null : Optional.none }
     guard case .object(let name) = field.type else {
-      return isKept ? zero(field.type) : Optional.none
+      return isIncluded ? zero(field.type) : Optional.none
     }
     guard let type = Schema.kubernetes.type(name) else { return .none }
     switch type.form {
     case .fields: return .object(try inner.object(Bytes(), type))
-    case .quantity: return isKept ? "0" : Optional.none
-    case .intOrString: return isKept ? 0 : Optional.none
+    case .quantity: return isIncluded ? "0" : Optional.none
+    case .intOrString: return isIncluded ? 0 : Optional.none
     case .duration: return "0s"
     case .time, .microTime, .any, .anyObject: return JSONValue.null
     case .schemaOrSchemas, .schemaOrBoolean, .schemaOrStrings: return .none
     }
   }
 
-  private func zero(_ type: ValueType) -> JSONValue {
+  private func zero(_ type: FieldType) -> JSONValue {
     switch type {
     case .string, .bytes: ""
     case .int32, .int64, .double: 0
@@ -198,13 +198,13 @@ final class ValueBudget {
   /// Fields of messages, empty ones too: several times what a body of 3 MiB holds in earnest.
   static let valuesMax = 2_000_000
 
-  private var left = valuesMax
+  private var remaining = valuesMax
   /// Something was refused because of it.
-  var isSpent: Bool { left < 0 }
+  var isExhausted: Bool { remaining < 0 }
 
   /// False: it is used up.
-  func take(_ count: Int) -> Bool {
-    left -= count
-    return left >= 0
+  func consume(_ count: Int) -> Bool {
+    remaining -= count
+    return remaining >= 0
   }
 }

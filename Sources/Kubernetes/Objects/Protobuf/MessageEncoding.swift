@@ -28,8 +28,8 @@ struct MessageEncoding {
     _ object: JSONObject, _ table: MessageTable, at path: String
   ) throws(ProtobufObjectError) -> Bytes {
     var buffer = ByteBuffer()
-    for (number, place) in table.places.sorted(by: { $0.key < $1.key }) {
-      switch place {
+    for (number, slot) in table.slots.sorted(by: { $0.key < $1.key }) {
+      switch slot {
       case .inlined(let inner):
         let bytes = try message(object, inner, at: path)
         if !bytes.isEmpty { buffer.write(bytes: bytes, field: number) }
@@ -49,7 +49,7 @@ struct MessageEncoding {
     case .list(let element):
       guard let elements = value.array else { throw .badValue(field: path) }
       if field.wireType != nil {
-        buffer.write(bytes: try texts(value, at: path), field: number)
+        buffer.write(bytes: try strings(value, at: path), field: number)
         return
       }
       for element in elements.enumerated().map({ ($0, $1, element) }) {
@@ -61,7 +61,7 @@ struct MessageEncoding {
         var inner = ByteBuffer()
         inner.write(string: entry.name, field: 1)
         if field.wireType != nil {
-          inner.write(bytes: try texts(entry.value, at: path), field: 2)
+          inner.write(bytes: try strings(entry.value, at: path), field: 2)
         } else if !entry.value.isNull {
           try write(
             entry.value, element, 2, at: "\(path)[\(entry.name.truncated(bytesMax: 64))]",
@@ -74,7 +74,7 @@ struct MessageEncoding {
     }
   }
 
-  private func texts(_ value: JSONValue, at path: String) throws(ProtobufObjectError) -> Bytes {
+  private func strings(_ value: JSONValue, at path: String) throws(ProtobufObjectError) -> Bytes {
     var buffer = ByteBuffer()
     for element in value.array ?? [] {
       guard let text = element.string else { throw .badValue(field: path) }
@@ -84,7 +84,7 @@ struct MessageEncoding {
   }
 
   private func write(
-    _ value: JSONValue, _ type: ValueType, _ number: UInt32, at path: String,
+    _ value: JSONValue, _ type: FieldType, _ number: UInt32, at path: String,
     into buffer: inout ByteBuffer
   ) throws(ProtobufObjectError) {
     switch (type, value) {
@@ -92,16 +92,16 @@ struct MessageEncoding {
     case (.bytes, .string(let text)):
       guard let bytes = Base64.decode(text) else { throw .badValue(field: path) }
       buffer.write(bytes: bytes, field: number)
-    case (.int32, .number(let given)):
-      guard let whole = given.int64.flatMap({ Int32(exactly: $0) }) else {
+    case (.int32, .number(let jsonNumber)):
+      guard let integer = jsonNumber.int64.flatMap({ Int32(exactly: $0) }) else {
         throw .badValue(field: path)
       }
-      buffer.write(varint: protobufVarint(whole), field: number)
-    case (.int64, .number(let given)):
-      guard let whole = given.int64 else { throw .badValue(field: path) }
-      buffer.write(varint: UInt64(bitPattern: whole), field: number)
-    case (.double, .number(let given)):
-      guard let real = given.double else { throw .badValue(field: path) }
+      buffer.write(varint: protobufVarint(integer), field: number)
+    case (.int64, .number(let jsonNumber)):
+      guard let integer = jsonNumber.int64 else { throw .badValue(field: path) }
+      buffer.write(varint: UInt64(bitPattern: integer), field: number)
+    case (.double, .number(let jsonNumber)):
+      guard let real = jsonNumber.double else { throw .badValue(field: path) }
       buffer.write(fixed64: real.bitPattern, field: number)
     case (.boolean, .bool(let flag)): buffer.write(varint: flag ? 1 : 0, field: number)
     case (.any, _): buffer.write(bytes: Bytes(value.text()), field: number)

@@ -49,7 +49,7 @@ public enum ProtobufObject {
       content = try MessageDecoding(depth: depth, budget: budget).object(unknown.raw, type)
     } catch {
       // A message inside another one can only tell that it is malformed.
-      if budget.isSpent { throw .tooManyValues }
+      if budget.isExhausted { throw .tooManyValues }
       if case .malformed(.tooDeep) = error { throw .tooDeep }
       throw error
     }

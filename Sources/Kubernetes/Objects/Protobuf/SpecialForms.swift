@@ -90,11 +90,11 @@ enum SpecialForms {
     guard (-62_135_596_800..<253_402_300_800).contains(seconds),
       (0..<1_000_000_000).contains(nanoseconds)
     else { return .null }
-    let whole = WallTime(milliseconds: seconds * 1000).rfc3339
-    guard isMicro else { return .string(whole) }
+    let secondsText = WallTime(milliseconds: seconds * 1000).rfc3339
+    guard isMicro else { return .string(secondsText) }
     let digits = String(nanoseconds / 1000)
     let fraction = String(repeating: "0", count: 6 - digits.count) + digits
-    return .string("\(whole.dropLast()).\(fraction)Z")
+    return .string("\(secondsText.dropLast()).\(fraction)Z")
   }
 
   private static func schemaUnion(
@@ -157,7 +157,7 @@ enum SpecialForms {
         buffer.write(varint: 0, field: 2)
         buffer.write(string: text, field: 3)
       case .number(let number):
-        guard let whole = number.int64, let number = Int32(exactly: whole) else { return nil }
+        guard let integer = number.int64, let number = Int32(exactly: integer) else { return nil }
         buffer.write(varint: 0, field: 1)
         buffer.write(varint: protobufVarint(number), field: 2)
         buffer.write(string: "", field: 3)

@@ -32,50 +32,51 @@ public struct EmptyFields: Sendable {
 
   private init(_ schema: Schema) {
     self.schema = schema
-    var places: [String: Int] = [:]
-    for (place, type) in schema.types.enumerated() {
+    var typeIndices: [String: Int] = [:]
+    for (position, type) in schema.types.enumerated() {
       switch type.form {
-      case .fields: places[type.name] = place
+      case .fields: typeIndices[type.name] = position
       // A schema within a schema may stand where a list or a boolean may.
       case .schemaOrSchemas, .schemaOrBoolean, .schemaOrStrings:
-        places[type.name] = schema.place(SchemaCheck.schemaProperties)
+        typeIndices[type.name] = schema.typeIndex(SchemaCheck.schemaProperties)
       case .quantity, .intOrString, .time, .microTime, .duration, .any, .anyObject: break
       }
     }
     fields = schema.types.map { type in
-      type.fields.map { Field(omitted: Omitted($0), shape: TypeShape($0.type, places)) }
+      type.fields.map { Field(omitted: Omitted($0), shape: TypeShape($0.type, typeIndices)) }
     }
   }
 
   /// The object without them; the same where it has none. Fields that the kind does not have stay.
-  public static func dropped(from object: JSONObject, of kind: Kind) -> JSONObject {
-    let place = kubernetes.schema.place(of: kind)
-    return place.flatMap { kubernetes.shorter(object, $0) } ?? object
+  public static func removed(from object: JSONObject, of kind: Kind) -> JSONObject {
+    let position = kubernetes.schema.typeIndex(of: kind)
+    return position.flatMap { kubernetes.withoutEmptyFields(object, $0) } ?? object
   }
 
   /// The same for an object within others, by its type's name.
-  public static func dropped(from object: JSONObject, type name: String) -> JSONObject {
-    kubernetes.schema.place(name).flatMap { kubernetes.shorter(object, $0) } ?? object
+  public static func removed(from object: JSONObject, type name: String) -> JSONObject {
+    kubernetes.schema.typeIndex(name).flatMap { kubernetes.withoutEmptyFields(object, $0) }
+      ?? object
   }
 
   // MARK: - Values, nil where nothing is to be dropped
 
-  private func shorter(_ object: JSONObject, _ type: Int) -> JSONObject? {
+  private func withoutEmptyFields(_ object: JSONObject, _ type: Int) -> JSONObject? {
     let typeSchema = schema.types[type]
     let check = typeSchema.number(of: .withoutEmptyFields)
     if object.hasPassed(check: check) { return nil }
     var members: [JSONObject.Member]?
-    for (place, member) in object.members.enumerated() {
+    for (position, member) in object.members.enumerated() {
       guard member.value.mayHoldEmptyFields, let index = typeSchema.index(ofField: member.name)
       else {
         members?.append(member)
         continue
       }
       let field = fields[type][index]
-      if field.omitted.covers(member.value) {
-        members = members ?? Array(object.members[..<place])
-      } else if let shape = field.shape, let value = shorter(member.value, shape) {
-        members = members ?? Array(object.members[..<place])
+      if field.omitted.omits(member.value) {
+        members = members ?? Array(object.members[..<position])
+      } else if let shape = field.shape, let value = withoutEmptyFields(member.value, shape) {
+        members = members ?? Array(object.members[..<position])
         members?.append(JSONObject.Member(name: member.name, value: value))
       } else {
         members?.append(member)
@@ -85,22 +86,22 @@ public struct EmptyFields: Sendable {
     return members.map(JSONObject.init(distinct:))
   }
 
-  private func shorter(_ value: JSONValue, _ shape: TypeShape) -> JSONValue? {
+  private func withoutEmptyFields(_ value: JSONValue, _ shape: TypeShape) -> JSONValue? {
     switch (shape, value) {
     case (.object(let type), .object(let object)):
-      return shorter(object, type).map(JSONValue.object)
+      return withoutEmptyFields(object, type).map(JSONValue.object)
     case (.list(let shape), .array(let elements)):
       var changed: [JSONValue]?
-      for (place, element) in elements.enumerated() {
-        guard let element = shorter(element, shape) else { continue }
+      for (position, element) in elements.enumerated() {
+        guard let element = withoutEmptyFields(element, shape) else { continue }
         changed = changed ?? elements
-        changed?[place] = element
+        changed?[position] = element
       }
       return changed.map(JSONValue.array)
     case (.map(let shape), .object(let entries)):
       var changed: JSONObject?
       for entry in entries.members {
-        guard let value = shorter(entry.value, shape) else { continue }
+        guard let value = withoutEmptyFields(entry.value, shape) else { continue }
         changed = changed ?? entries
         changed?[entry.name] = value
       }
@@ -128,7 +129,7 @@ extension EmptyFields.Omitted {
     }
   }
 
-  fileprivate func covers(_ value: JSONValue) -> Bool {
+  fileprivate func omits(_ value: JSONValue) -> Bool {
     switch (self, value) {
     case (.nothing, _): false
     case (_, .null): true

@@ -21,7 +21,7 @@ extension JSONObject {
 }
 
 extension JSONValue {
-  fileprivate func adopting(_ other: JSONValue, _ type: ValueType) -> JSONValue {
+  fileprivate func adopting(_ other: JSONValue, _ type: FieldType) -> JSONValue {
     switch (type, self, other) {
     case (.object(let name), .object(let own), .object(let theirs)):
       return Schema.kubernetes.type(name).map { .object(own.adopting(theirs, $0)) } ?? self

@@ -3,7 +3,7 @@ public import JSON
 /// One field of a type.
 public final class FieldSchema: Sendable {
   public let name: String
-  public let type: ValueType
+  public let type: FieldType
   public let wire: Wire
   /// Its protobuf type where `type` does not say it.
   public let wireType: String?
@@ -28,7 +28,7 @@ public final class FieldSchema: Sendable {
   public let allowed: [String]
 
   init(
-    name: String, type: ValueType, wire: Wire, wireType: String?, isRequired: Bool, isPointer: Bool,
+    name: String, type: FieldType, wire: Wire, wireType: String?, isRequired: Bool, isPointer: Bool,
     omitsEmpty: Bool, omitsZero: Bool, list: ListKind?, isAtomic: Bool?, patch: PatchStrategy,
     mergeKey: String?,
     defaultValue: JSONValue?, allowed: [String]
@@ -68,7 +68,7 @@ public final class FieldSchema: Sendable {
 }
 
 /// What a field holds.
-public indirect enum ValueType: Equatable, Sendable {
+public indirect enum FieldType: Equatable, Sendable {
   case string
   /// Base64 in JSON.
   case bytes
@@ -79,7 +79,7 @@ public indirect enum ValueType: Equatable, Sendable {
   case any
   /// A type of the schema, by its name.
   case object(String)
-  case list(ValueType)
+  case list(FieldType)
   /// Texts to values.
-  case map(ValueType)
+  case map(FieldType)
 }

@@ -47,14 +47,14 @@ struct GoTime {
       case .literal(let literal):
         guard rest.starts(with: literal.utf8) else { return failure(literal) }
         rest = rest.dropFirst(literal.utf8.count)
-      case .number(let name, let digits, let range, let word):
+      case .number(let name, let digits, let range, let unit):
         guard let number = Self.number(rest.prefix(digits), digits: digits) else {
           return failure(name)
         }
         guard range.contains(number) else {
-          return "parsing time \"\(text)\": \(word) out of range"
+          return "parsing time \"\(text)\": \(unit) out of range"
         }
-        parts[word] = number
+        parts[unit] = number
         rest = rest.dropFirst(digits)
       case .fraction(let digits):
         guard let left = Self.afterFraction(rest, digits: digits) else { return failure(".000000") }
@@ -68,7 +68,7 @@ struct GoTime {
       let extra = String(decoding: rest, as: UTF8.self)
       return "parsing time \"\(text)\": extra text: \"\(extra)\""
     }
-    guard Self.isDay(parts) else { return "parsing time \"\(text)\": day out of range" }
+    guard Self.isValidDay(parts) else { return "parsing time \"\(text)\": day out of range" }
     // Go also parses a comma and an offset of 24 hours, but such a time could not be encoded again.
     guard let time = WallTime(rfc3339: text), (0...9999).contains(CivilTime(time).year) else {
       return "parsing time \"\(text)\": not an RFC 3339 time in the years 0 to 9999"
@@ -90,10 +90,10 @@ struct GoTime {
     guard rest.first == UInt8(ascii: ".") || rest.first == UInt8(ascii: ",") else {
       return digits == 0 ? rest : nil
     }
-    let behind = rest.dropFirst()
-    let count = behind.prefix(while: isDigit).count
+    let afterPoint = rest.dropFirst()
+    let count = afterPoint.prefix(while: isDigit).count
     guard digits == 0 ? count > 0 : count == digits else { return digits == 0 ? rest : nil }
-    return behind.dropFirst(count)
+    return afterPoint.dropFirst(count)
   }
 
   private static func afterZone(_ rest: ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
@@ -107,7 +107,7 @@ struct GoTime {
     return rest.dropFirst(6)
   }
 
-  private static func isDay(_ parts: [String: Int]) -> Bool {
+  private static func isValidDay(_ parts: [String: Int]) -> Bool {
     guard let year = parts["year"], let month = parts["month"], let day = parts["day"] else {
       return false
     }
@@ -120,12 +120,12 @@ struct GoTime {
 /// encoding/base64 with padding.
 enum GoBase64 {
   /// Where decoding stops; nil where the text is base 64. Line breaks are skipped.
-  static func wrongByte(in text: String) -> Int? {
+  static func invalidByteOffset(in text: String) -> Int? {
     let bytes = Array(text.utf8)
     var digits = 0
     for (offset, byte) in bytes.enumerated() where byte != 0x0A && byte != 0x0D {
       guard isDigit(byte) else {
-        return byte == UInt8(ascii: "=") ? wrongPadding(bytes, offset, digits % 4) : offset
+        return byte == UInt8(ascii: "=") ? invalidPaddingOffset(bytes, offset, digits % 4) : offset
       }
       digits += 1
     }
@@ -133,16 +133,18 @@ enum GoBase64 {
     return digits % 4 == 0 ? nil : bytes.count - digits % 4
   }
 
-  /// `held`: digits of the last group before the padding at `offset`.
-  private static func wrongPadding(_ bytes: [UInt8], _ offset: Int, _ held: Int) -> Int? {
-    guard held >= 2 else { return offset }
-    var wanted = 4 - held
-    for place in offset..<bytes.count where bytes[place] != 0x0A && bytes[place] != 0x0D {
-      guard wanted > 0 else { return place }
-      guard bytes[place] == UInt8(ascii: "=") else { return place - 1 }
-      wanted -= 1
+  /// `groupDigits`: digits of the last group before the padding at `offset`.
+  private static func invalidPaddingOffset(_ bytes: [UInt8], _ offset: Int, _ groupDigits: Int)
+    -> Int?
+  {
+    guard groupDigits >= 2 else { return offset }
+    var remaining = 4 - groupDigits
+    for index in offset..<bytes.count where bytes[index] != 0x0A && bytes[index] != 0x0D {
+      guard remaining > 0 else { return index }
+      guard bytes[index] == UInt8(ascii: "=") else { return index - 1 }
+      remaining -= 1
     }
-    return wanted == 0 ? nil : bytes.count
+    return remaining == 0 ? nil : bytes.count
   }
 
   private static func isDigit(_ byte: UInt8) -> Bool {
@@ -157,7 +159,7 @@ enum GoBase64 {
 
 extension Quantity {
   /// The text matches Kubernetes' regular expression of a quantity, whatever its suffix means.
-  static func isShaped(_ text: String) -> Bool {
+  static func matchesPattern(_ text: String) -> Bool {
     var rest = Array(text.utf8)[...]
     if let first = rest.first, first == UInt8(ascii: "+") || first == UInt8(ascii: "-") {
       rest = rest.dropFirst()

@@ -7,7 +7,7 @@ import Base
 public struct Schema: Sendable {
   /// In the order of their names' bytes.
   public let types: [TypeSchema]
-  private let places: [String: Int]
+  private let indices: [String: Int]
   private let kinds: [String: Int]
 
   /// The built-in types, parsed at the first use.
@@ -16,39 +16,39 @@ public struct Schema: Sendable {
   /// Two types of one name are a programmer error.
   private init(_ types: [TypeSchema]) {
     self.types = types.sorted { $0.name.compareBytes(to: $1.name) < 0 }
-    var places: [String: Int] = [:]
+    var indices: [String: Int] = [:]
     var kinds: [String: Int] = [:]
-    for (place, type) in self.types.enumerated() {
-      precondition(places.updateValue(place, forKey: type.name) == nil, "a type comes twice")
-      for kind in type.kinds { kinds[kind] = place }
+    for (index, type) in self.types.enumerated() {
+      precondition(indices.updateValue(index, forKey: type.name) == nil, "a type comes twice")
+      for kind in type.kinds { kinds[kind] = index }
     }
-    self.places = places
+    self.indices = indices
     self.kinds = kinds
   }
 
   /// `core.v1.Container`: the API package (`rbac.v1`), not the group, and the type.
-  public func type(_ name: String) -> TypeSchema? { places[name].map { types[$0] } }
+  public func type(_ name: String) -> TypeSchema? { indices[name].map { types[$0] } }
 
   /// The type of a kind; nil for a kind that the API does not have.
   public func type(of kind: Kind) -> TypeSchema? {
-    place(of: kind).map { types[$0] }
+    typeIndex(of: kind).map { types[$0] }
   }
 
   /// As a manifest spells them: `apps/v1` and `Deployment`.
   public func type(apiVersion: String, kind: String) -> TypeSchema? {
-    place(apiVersion: apiVersion, kind: kind).map { types[$0] }
+    typeIndex(apiVersion: apiVersion, kind: kind).map { types[$0] }
   }
 
   /// A type's place in `types`.
-  func place(_ name: String) -> Int? { places[name] }
+  func typeIndex(_ name: String) -> Int? { indices[name] }
 
   /// Returns the place of a kind's type. A custom kind has none, whatever it is called.
-  func place(of kind: Kind) -> Int? {
-    kind.isCustom ? nil : place(apiVersion: kind.apiVersion, kind: kind.name)
+  func typeIndex(of kind: Kind) -> Int? {
+    kind.isCustom ? nil : typeIndex(apiVersion: kind.apiVersion, kind: kind.name)
   }
 
   /// Returns the place of the type that a manifest names.
-  func place(apiVersion: String, kind: String) -> Int? {
+  func typeIndex(apiVersion: String, kind: String) -> Int? {
     kinds["\(apiVersion)/\(kind)"] ?? kinds["*/\(kind)"]
   }
 }

@@ -18,7 +18,7 @@ public struct SchemaCheck {
   }
 
   /// What Go calls the place: the struct that holds it, and the names from the top.
-  private struct Place {
+  private struct FieldLocation {
     let type: TypeSchema
     let field: FieldSchema
   }
@@ -70,7 +70,7 @@ public struct SchemaCheck {
     for member in object.members {
       path.append(.field(member.name))
       if let field = type.field(member.name) {
-        check(member.value, field.type, Place(type: type, field: field))
+        check(member.value, field.type, FieldLocation(type: type, field: field))
       } else if !onlyDecodes {
         report(.unknownField(strictPath: strictPath))
       }
@@ -85,12 +85,12 @@ public struct SchemaCheck {
     }
   }
 
-  private mutating func check(_ value: JSONValue, _ type: ValueType, _ place: Place) {
+  private mutating func check(_ value: JSONValue, _ type: FieldType, _ location: FieldLocation) {
     guard !value.isNull else { return }
     switch (type, value) {
     case (.any, _), (.boolean, .bool): return
     case (.double, .number(let number)) where number.double != nil: return
-    case (.string, .string(let text)): checkAllowed(text, place.field)
+    case (.string, .string(let text)): checkAllowed(text, location.field)
     case (.bytes, .string(let text)): checkBase64(text)
     case (.int32, .number(let number))
     where number.int64.map { Int32(exactly: $0) != nil } ?? false,
@@ -98,28 +98,29 @@ public struct SchemaCheck {
       return
     case (.object(let name), _):
       guard let type = schema.type(name) else { return }
-      checkForm(value, type, place)
+      checkForm(value, type, location)
     case (.list(let element), .array(let elements)):
       for (index, value) in elements.enumerated() {
         path.append(.index(index))
-        check(value, element, place)
+        check(value, element, location)
         path.removeLast()
         if problems.count >= problemsMax { return }
       }
     case (.map(let element), .object(let entries)):
       for member in entries.members {
         path.append(.key(member.name))
-        check(member.value, element, place)
+        check(member.value, element, location)
         path.removeLast()
         if problems.count >= problemsMax { return }
       }
     case (.string, _), (.bytes, _), (.int32, _), (.int64, _), (.double, _), (.boolean, _),
       (.list, _), (.map, _):
-      reportType(value, type, place)
+      reportType(value, type, location)
     }
   }
 
-  private mutating func checkForm(_ value: JSONValue, _ type: TypeSchema, _ place: Place) {
+  private mutating func checkForm(_ value: JSONValue, _ type: TypeSchema, _ location: FieldLocation)
+  {
     switch (type.form, value) {
     case (.fields, .object(let object)): check(object, type)
     case (.any, _), (.anyObject, .object), (.schemaOrBoolean, .bool): return
@@ -133,11 +134,11 @@ public struct SchemaCheck {
         value, expectation(.object(type.name)),
         "json: cannot unmarshal \(value.goKind) into Go value of type string")
     case (.schemaOrSchemas, .array(let elements)), (.schemaOrStrings, .array(let elements)):
-      let inner: ValueType =
+      let inner: FieldType =
         type.form == .schemaOrStrings ? .string : .object(Self.schemaProperties)
       for (index, element) in elements.enumerated() where problems.count < problemsMax {
         path.append(.index(index))
-        check(element, inner, place)
+        check(element, inner, location)
         path.removeLast()
       }
     case (.schemaOrSchemas, .object(let object)), (.schemaOrBoolean, .object(let object)),
@@ -145,7 +146,7 @@ public struct SchemaCheck {
       if let properties = schema.type(Self.schemaProperties) { check(object, properties) }
     case (.fields, _), (.anyObject, _), (.schemaOrSchemas, _), (.schemaOrBoolean, _),
       (.schemaOrStrings, _):
-      reportType(value, .object(type.name), place)
+      reportType(value, .object(type.name), location)
     }
   }
 
@@ -161,7 +162,7 @@ public struct SchemaCheck {
   }
 
   private mutating func checkBase64(_ text: String) {
-    guard let offset = GoBase64.wrongByte(in: text) else { return }
+    guard let offset = GoBase64.invalidByteOffset(in: text) else { return }
     report(
       .malformed(
         expected: expectation(.bytes), found: "\"\(text)\"",
@@ -173,7 +174,7 @@ public struct SchemaCheck {
     let text = value.string ?? value.goText
     reportMalformed(
       value, "a quantity such as 500m or 64Mi",
-      Quantity.isShaped(text)
+      Quantity.matchesPattern(text)
         ? "unable to parse quantity's suffix"
         : "quantities must match the regular expression "
           + "'^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'")
@@ -199,7 +200,8 @@ public struct SchemaCheck {
     report(.malformed(expected: expected, found: value.goFound, text: text))
   }
 
-  private mutating func reportType(_ value: JSONValue, _ type: ValueType, _ place: Place) {
+  private mutating func reportType(_ value: JSONValue, _ type: FieldType, _ location: FieldLocation)
+  {
     let isNumeric = type == .int32 || type == .int64
     let goPath = path.compactMap { part in
       if case .field(let name) = part { name } else { nil }
@@ -207,7 +209,7 @@ public struct SchemaCheck {
     report(
       .wrongType(
         expected: expectation(type), found: isNumeric ? value.goFound : value.goKind,
-        field: ([place.type.shortName] + goPath).joined(separator: "."), goType: goType(type)))
+        field: ([location.type.shortName] + goPath).joined(separator: "."), goType: goType(type)))
   }
 
   private mutating func report(_ reason: SchemaProblem.Reason) {
@@ -227,7 +229,7 @@ public struct SchemaCheck {
     }
   }
 
-  private func expectation(_ type: ValueType) -> String {
+  private func expectation(_ type: FieldType) -> String {
     switch type {
     case .string: "a string"
     case .bytes: "a base64 string"
@@ -254,7 +256,7 @@ public struct SchemaCheck {
   }
 
   /// `[]v1.Container`: the last part of the package, and the type.
-  private func goType(_ type: ValueType) -> String {
+  private func goType(_ type: FieldType) -> String {
     switch type {
     case .string: "string"
     case .bytes: "[]uint8"
@@ -286,7 +288,7 @@ extension SchemaCheck {
   }
 
   private static func pruned(
-    _ value: JSONValue, _ type: ValueType, _ schema: Schema
+    _ value: JSONValue, _ type: FieldType, _ schema: Schema
   ) -> JSONValue {
     switch (type, value) {
     case (.object(let name), _):

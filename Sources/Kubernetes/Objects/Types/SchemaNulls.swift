@@ -12,7 +12,7 @@ extension TypeSchema {
   func withoutNulls(
     _ object: JSONObject, dropsEntries: Bool = false, schema: Schema = .kubernetes
   ) -> JSONObject {
-    guard JSONValue.object(object).holdsNull else { return object }
+    guard JSONValue.object(object).containsNull else { return object }
     return NullRule(schema: schema, dropsEntries: dropsEntries).applied(to: object, self)
   }
 }
@@ -30,7 +30,7 @@ private struct NullRule {
       })
   }
 
-  private func applied(to value: JSONValue, _ type: ValueType) -> JSONValue {
+  private func applied(to value: JSONValue, _ type: FieldType) -> JSONValue {
     switch (type, value) {
     case (.object(let name), .object(let object)):
       guard let type = schema.membersType(of: name) else { return value }
@@ -50,11 +50,11 @@ private struct NullRule {
     }
   }
 
-  private func entry(_ value: JSONValue, _ type: ValueType) -> JSONValue {
+  private func entry(_ value: JSONValue, _ type: FieldType) -> JSONValue {
     value.isNull ? zero(of: type) : applied(to: value, type)
   }
 
-  private func zero(of type: ValueType) -> JSONValue {
+  private func zero(of type: FieldType) -> JSONValue {
     switch type {
     case .string, .bytes: ""
     case .int32, .int64, .double: 0
@@ -74,12 +74,12 @@ private struct NullRule {
 }
 
 extension JSONValue {
-  fileprivate var holdsNull: Bool {
+  fileprivate var containsNull: Bool {
     switch self {
     case .null: true
     case .bool, .number, .string: false
-    case .array(let elements): elements.contains(where: \.holdsNull)
-    case .object(let object): object.members.contains { $0.value.holdsNull }
+    case .array(let elements): elements.contains(where: \.containsNull)
+    case .object(let object): object.members.contains { $0.value.containsNull }
     }
   }
 }

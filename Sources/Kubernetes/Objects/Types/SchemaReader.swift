@@ -92,7 +92,7 @@ enum SchemaReader {
   private static func field(_ words: [ArraySlice<UInt8>]) -> FieldSchema {
     var list: String?
     var options = FieldOptions()
-    for (place, word) in words.enumerated().dropFirst(4) {
+    for (index, word) in words.enumerated().dropFirst(4) {
       let (name, value) = option(word)
       switch name {
       case "required": options.isRequired = true
@@ -100,7 +100,7 @@ enum SchemaReader {
       case "omitempty": options.omitsEmpty = true
       case "omitzero": options.omitsZero = true
       case "list": list = value
-      case "keys": options.keys = texts(value)
+      case "keys": options.keys = commaSeparated(value)
       case "patch": options.patch = strategy(value)
       case "mergekey": options.mergeKey = value
       case "struct": options.isAtomic = value == "atomic"
@@ -108,7 +108,7 @@ enum SchemaReader {
       case "default": options.defaultValue = json(value)
       case "enum":
         // The last option: its values may hold spaces.
-        let rest = words[place...].joined(separator: [UInt8(ascii: " ")])
+        let rest = words[index...].joined(separator: [UInt8(ascii: " ")])
         options.allowed = string(ArraySlice(rest)).dropFirst("enum=".count)
           .split(byte: "|", omittingEmptySubsequences: false).map(String.init)
         return options.field(words, list: list)
@@ -160,7 +160,7 @@ enum SchemaReader {
     return numbers.count == 1 ? .number(numbers[0]) : .nested(numbers)
   }
 
-  private static func valueType(_ text: ArraySlice<UInt8>) -> ValueType {
+  private static func valueType(_ text: ArraySlice<UInt8>) -> FieldType {
     if text.starts(with: "[]".utf8) { return .list(valueType(text.dropFirst(2))) }
     if text.starts(with: "map[]".utf8) { return .map(valueType(text.dropFirst(5))) }
     let name = string(text)
@@ -178,7 +178,7 @@ enum SchemaReader {
 
   private static func strategy(_ text: String) -> FieldSchema.PatchStrategy {
     var strategy = FieldSchema.PatchStrategy()
-    for name in texts(text) {
+    for name in commaSeparated(text) {
       switch name {
       case "merge": strategy.merges = true
       case "retainKeys": strategy.retainsKeys = true
@@ -206,11 +206,11 @@ enum SchemaReader {
 
   /// `name=value`, or a name alone.
   static func option(_ word: ArraySlice<UInt8>) -> (name: String, value: String) {
-    guard let sign = word.firstIndex(of: UInt8(ascii: "=")) else { return (string(word), "") }
-    return (string(word[..<sign]), string(word[(sign + 1)...]))
+    guard let separator = word.firstIndex(of: UInt8(ascii: "=")) else { return (string(word), "") }
+    return (string(word[..<separator]), string(word[(separator + 1)...]))
   }
 
-  static func texts(_ text: String) -> [String] { text.split(byte: ",").map(String.init) }
+  static func commaSeparated(_ text: String) -> [String] { text.split(byte: ",").map(String.init) }
 
   static func string(_ bytes: ArraySlice<UInt8>) -> String {
     String(decoding: bytes, as: UTF8.self)

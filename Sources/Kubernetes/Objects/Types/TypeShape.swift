@@ -5,27 +5,27 @@ indirect enum TypeShape: Sendable {
   case list(TypeShape)
   case map(TypeShape)
 
-  /// Nil for a value without such objects. `places`: by the names of types.
-  init?(_ type: ValueType, _ places: [String: Int]) {
+  /// Nil for a value without such objects. `typeIndices`: by the names of types.
+  init?(_ type: FieldType, _ typeIndices: [String: Int]) {
     switch type {
     case .object(let name):
-      guard let place = places[name] else { return nil }
-      self = .object(place)
+      guard let typeIndex = typeIndices[name] else { return nil }
+      self = .object(typeIndex)
     case .list(let element):
-      guard let shape = TypeShape(element, places) else { return nil }
+      guard let shape = TypeShape(element, typeIndices) else { return nil }
       self = .list(shape)
     case .map(let element):
-      guard let shape = TypeShape(element, places) else { return nil }
+      guard let shape = TypeShape(element, typeIndices) else { return nil }
       self = .map(shape)
     case .string, .bytes, .int32, .int64, .double, .boolean, .any: return nil
     }
   }
 
   /// The type whose objects it holds.
-  var place: Int {
+  var typeIndex: Int {
     switch self {
-    case .object(let place): place
-    case .list(let element), .map(let element): element.place
+    case .object(let typeIndex): typeIndex
+    case .list(let element), .map(let element): element.typeIndex
     }
   }
 }

@@ -4,40 +4,40 @@ import JSON
 /// autoscaling/v1 knows one metric, the use of CPU. What else autoscaling/v2 has stands in
 /// annotations there (apis/autoscaling/v1/conversion.go).
 enum AutoscalerVersions {
-  private static let metricsNote = "autoscaling.alpha.kubernetes.io/metrics"
-  private static let behaviorNote = "autoscaling.alpha.kubernetes.io/behavior"
-  private static let conditionsNote = "autoscaling.alpha.kubernetes.io/conditions"
+  private static let metricsAnnotation = "autoscaling.alpha.kubernetes.io/metrics"
+  private static let behaviorAnnotation = "autoscaling.alpha.kubernetes.io/behavior"
+  private static let conditionsAnnotation = "autoscaling.alpha.kubernetes.io/conditions"
 
   // MARK: - To v1
 
   static func toV1(_ object: JSONObject) -> JSONObject {
     var result = object
-    var notes: [(String, JSONValue)] = []
+    var additions: [(String, JSONValue)] = []
     if var spec = object["spec"]?.object {
       var others: [JSONValue] = []
       for metric in spec["metrics"]?.array ?? [] {
-        if let use = cpuUse(metric, "target") {
-          spec["targetCPUUtilizationPercentage"] = use
+        if let utilization = cpuUtilization(metric, "target") {
+          spec["targetCPUUtilizationPercentage"] = utilization
         } else {
           others.append(metricToV1(metric))
         }
       }
-      if !others.isEmpty { notes.append((metricsNote, .array(others))) }
+      if !others.isEmpty { additions.append((metricsAnnotation, .array(others))) }
       if let behavior = spec["behavior"], !behavior.isNull {
-        notes.append((behaviorNote, behavior))
+        additions.append((behaviorAnnotation, behavior))
       }
       spec["metrics"] = nil
       spec["behavior"] = nil
       result["spec"] = .object(spec)
     }
     if var status = object["status"]?.object {
-      if let use = (status["currentMetrics"]?.array ?? []).lazy
-        .compactMap({ cpuUse($0, "current") }).first
+      if let utilization = (status["currentMetrics"]?.array ?? []).lazy
+        .compactMap({ cpuUtilization($0, "current") }).first
       {
-        status["currentCPUUtilizationPercentage"] = use
+        status["currentCPUUtilizationPercentage"] = utilization
       }
       if let conditions = status["conditions"], conditions.array?.isEmpty == false {
-        notes.append((conditionsNote, conditions))
+        additions.append((conditionsAnnotation, conditions))
       }
       status["currentMetrics"] = nil
       status["conditions"] = nil
@@ -47,24 +47,24 @@ enum AutoscalerVersions {
       }
       result["status"] = .object(status)
     }
-    if !notes.isEmpty { annotate(&result, notes) }
+    if !additions.isEmpty { annotate(&result, additions) }
     return result
   }
 
-  private static func annotate(_ object: inout JSONObject, _ notes: [(String, JSONValue)]) {
+  private static func annotate(_ object: inout JSONObject, _ additions: [(String, JSONValue)]) {
     var meta = object["metadata"]?.object ?? JSONObject()
     var annotations = meta["annotations"]?.object ?? JSONObject()
-    for (name, value) in notes { annotations[name] = .string(value.text()) }
+    for (name, value) in additions { annotations[name] = .string(value.text()) }
     meta["annotations"] = .object(annotations)
     object["metadata"] = .object(meta)
   }
 
   /// The percentage of CPU, of a spec's `target` or a status's `current`.
-  private static func cpuUse(_ metric: JSONValue, _ side: String) -> JSONValue? {
+  private static func cpuUtilization(_ metric: JSONValue, _ side: String) -> JSONValue? {
     guard metric["type"] == "Resource", metric["resource"]?["name"] == "cpu",
-      let use = metric["resource"]?[side]?["averageUtilization"], !use.isNull
+      let utilization = metric["resource"]?[side]?["averageUtilization"], !utilization.isNull
     else { return nil }
-    return use
+    return utilization
   }
 
   private static func metricToV1(_ metric: JSONValue) -> JSONValue {
@@ -118,54 +118,56 @@ enum AutoscalerVersions {
     var result = object
     var metrics: [JSONValue] = []
     var spec = object["spec"]?.object ?? JSONObject()
-    if let use = spec["targetCPUUtilizationPercentage"], !use.isNull {
+    if let utilization = spec["targetCPUUtilizationPercentage"], !utilization.isNull {
       metrics.append([
         "type": "Resource",
         "resource": [
-          "name": "cpu", "target": ["type": "Utilization", "averageUtilization": use],
+          "name": "cpu", "target": ["type": "Utilization", "averageUtilization": utilization],
         ],
       ])
     }
-    if case .array(let others)? = note(metricsNote, of: object) {
+    if case .array(let others)? = annotation(metricsAnnotation, of: object) {
       metrics += others.map(metricToV2)
     }
     spec["targetCPUUtilizationPercentage"] = nil
     if !metrics.isEmpty { spec["metrics"] = .array(metrics) }
-    if case .object(let behavior)? = note(behaviorNote, of: object) {
+    if case .object(let behavior)? = annotation(behaviorAnnotation, of: object) {
       spec["behavior"] = .object(behavior)
     }
     if object["spec"] != nil { result["spec"] = .object(spec) }
     if var status = object["status"]?.object {
-      if let use = status["currentCPUUtilizationPercentage"], !use.isNull {
+      if let utilization = status["currentCPUUtilizationPercentage"], !utilization.isNull {
         status["currentMetrics"] = [
           [
             "type": "Resource",
-            "resource": ["name": "cpu", "current": ["averageUtilization": use]],
+            "resource": ["name": "cpu", "current": ["averageUtilization": utilization]],
           ]
         ]
       }
       status["currentCPUUtilizationPercentage"] = nil
       if status["currentReplicas"] == 0 { status["currentReplicas"] = nil }
-      if case .array(let conditions)? = note(conditionsNote, of: object) {
+      if case .array(let conditions)? = annotation(conditionsAnnotation, of: object) {
         status["conditions"] = .array(conditions)
       }
       result["status"] = .object(status)
     }
-    dropNotes(&result)
+    removeAnnotations(&result)
     return result
   }
 
   /// Nil where there is none, or it is no JSON.
-  private static func note(_ name: String, of object: JSONObject) -> JSONValue? {
+  private static func annotation(_ name: String, of object: JSONObject) -> JSONValue? {
     guard let text = object["metadata"]?["annotations"]?[name]?.string else { return nil }
     return try? JSONValue(parsing: Bytes(text), options: JSONOptions(limitsCombiningMarks: true))
   }
 
-  private static func dropNotes(_ object: inout JSONObject) {
+  private static func removeAnnotations(_ object: inout JSONObject) {
     guard var meta = object["metadata"]?.object, var annotations = meta["annotations"]?.object
     else { return }
     let before = annotations.count
-    for name in [metricsNote, behaviorNote, conditionsNote] { annotations[name] = nil }
+    for name in [metricsAnnotation, behaviorAnnotation, conditionsAnnotation] {
+      annotations[name] = nil
+    }
     guard annotations.count < before else { return }
     meta["annotations"] = annotations.isEmpty ? nil : .object(annotations)
     object["metadata"] = .object(meta)

@@ -6,7 +6,7 @@ public import JSON
 /// What does not fit the other version's type is left as it is, for the schema's check to tell.
 public enum KindVersion {
   /// The object in the version that a client asked for. `version` is of the object's own kind.
-  public static func shown(_ object: JSONObject, as version: Kind) -> JSONObject {
+  public static func served(_ object: JSONObject, as version: Kind) -> JSONObject {
     convert(object, to: version)
   }
 
@@ -16,10 +16,10 @@ public enum KindVersion {
   }
 
   private static func convert(_ object: JSONObject, to kind: Kind) -> JSONObject {
-    let now = object["apiVersion"]?.string ?? ""
-    guard now != kind.apiVersion else { return object }
+    let currentVersion = object["apiVersion"]?.string ?? ""
+    guard currentVersion != kind.apiVersion else { return object }
     var converted = object
-    switch (now, kind.apiVersion) {
+    switch (currentVersion, kind.apiVersion) {
     case ("v1", "events.k8s.io/v1"): converted = EventVersions.toEvents(object)
     case ("events.k8s.io/v1", "v1"): converted = EventVersions.toCore(object)
     case ("autoscaling/v2", "autoscaling/v1"): converted = AutoscalerVersions.toV1(object)

@@ -40,7 +40,7 @@ struct FieldPath {
 }
 
 /// Findings are the errors of a walk, together with the place that it has reached.
-struct Findings {
+struct FieldErrorCollector {
   var path: FieldPath
   var errors: [FieldError] = []
 
@@ -58,7 +58,7 @@ struct Findings {
     errors.append(FieldError(path: path.text(field), type: type, value: value(), detail: detail))
   }
 
-  mutating func within(_ parts: FieldPath.Part..., body: (inout Findings) -> Void) {
+  mutating func within(_ parts: FieldPath.Part..., body: (inout FieldErrorCollector) -> Void) {
     for part in parts { path.push(part) }
     body(&self)
     for _ in parts { path.pop() }

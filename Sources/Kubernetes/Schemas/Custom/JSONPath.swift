@@ -30,7 +30,7 @@ public struct JSONPath: Sendable {
   /// It fails for a text that is no path. The text has no braces around it.
   public init?(_ text: String) {
     var parser = JSONPathParser(text)
-    guard let path = parser.wholePath() else { return nil }
+    guard let path = parser.parse() else { return nil }
     self = path
   }
 
@@ -52,7 +52,7 @@ public struct JSONPath: Sendable {
   private static func select(_ step: Step, in value: JSONValue, _ budget: inout Int) -> [JSONValue]
   {
     let items = value.array ?? []
-    func place(_ index: Int) -> Int { index < 0 ? index + items.count : index }
+    func resolvedIndex(_ index: Int) -> Int { index < 0 ? index + items.count : index }
     switch step {
     case .field(let name): return value[name].map { [$0] } ?? []
     case .children: return value.object?.members.map(\.value) ?? items
@@ -60,9 +60,11 @@ public struct JSONPath: Sendable {
       var all = [value]
       for child in select(.children, in: value, &budget) { all += select(step, in: child, &budget) }
       return all
-    case .index(let index): return value[place(index)].map { [$0] } ?? []
+    case .index(let index): return value[resolvedIndex(index)].map { [$0] } ?? []
     case .slice(let start, let end, let stride):
-      let (start, end) = (max(0, place(start ?? 0)), min(items.count, place(end ?? items.count)))
+      let (start, end) = (
+        max(0, resolvedIndex(start ?? 0)), min(items.count, resolvedIndex(end ?? items.count))
+      )
       return Swift.stride(from: start, to: end, by: stride).map { items[$0] }
     case .union(let steps):
       var all: [JSONValue] = []
@@ -73,7 +75,7 @@ public struct JSONPath: Sendable {
         budget -= 1
         guard let left = resolve(left, in: item, &budget) else { return false }
         guard let (comparison, right) = test else { return true }
-        return resolve(right, in: item, &budget).map { holds(left, comparison, $0) } ?? false
+        return resolve(right, in: item, &budget).map { compare(left, comparison, $0) } ?? false
       }
     }
   }
@@ -87,9 +89,10 @@ public struct JSONPath: Sendable {
     }
   }
 
-  private static func holds(_ left: JSONValue, _ comparison: Comparison, _ right: JSONValue) -> Bool
+  private static func compare(_ left: JSONValue, _ comparison: Comparison, _ right: JSONValue)
+    -> Bool
   {
-    let isEqual = left.withWholeNumber == right.withWholeNumber
+    let isEqual = left.withNormalizedInteger == right.withNormalizedInteger
     return switch comparison {
     case .equal: isEqual
     case .unequal: !isEqual

@@ -10,21 +10,21 @@ struct JSONPathParser {
 
   init(_ text: String) { rest = text[...] }
 
-  mutating func wholePath() -> JSONPath? {
-    _ = take("$")
+  mutating func parse() -> JSONPath? {
+    _ = consume("$")
     let path = path()
-    skipBlanks()
+    skipWhitespace()
     return rest.isEmpty ? path : nil
   }
 
   private mutating func path() -> JSONPath? {
     var steps: [JSONPath.Step] = []
     while true {
-      if take("[") {
+      if consume("[") {
         guard let step = brackets() else { return nil }
         steps.append(step)
-      } else if take(".") {
-        if take(".") { steps.append(.descendants) }
+      } else if consume(".") {
+        if consume(".") { steps.append(.descendants) }
         let name = name()
         if !name.isEmpty { steps.append(name == "*" ? .children : .field(name)) }
       } else {
@@ -34,34 +34,34 @@ struct JSONPathParser {
   }
 
   private mutating func name() -> String {
-    let ends = depth > 0 ? " .,[]{}()<>=!" : " .,[]{}"
+    let terminators = depth > 0 ? " .,[]{}()<>=!" : " .,[]{}"
     var name = ""
-    while let sign = rest.first, !ends.contains(sign) {
+    while let character = rest.first, !terminators.contains(character) {
       rest.removeFirst()
-      name.append(sign == "\\" ? rest.popFirst() ?? sign : sign)
+      name.append(character == "\\" ? rest.popFirst() ?? character : character)
     }
     return name
   }
 
   private mutating func brackets() -> JSONPath.Step? {
-    if take("?(") { return filter() }
+    if consume("?(") { return filter() }
     var steps: [JSONPath.Step] = []
     repeat {
-      skipBlanks()
+      skipWhitespace()
       guard let step = selector() else { return nil }
       steps.append(step)
-      skipBlanks()
-    } while take(",")
-    return take("]") ? .union(steps) : nil
+      skipWhitespace()
+    } while consume(",")
+    return consume("]") ? .union(steps) : nil
   }
 
   private mutating func selector() -> JSONPath.Step? {
-    if take("*") { return .children }
+    if consume("*") { return .children }
     if rest.first == "'" || rest.first == "\"" { return quoted().map(JSONPath.Step.field) }
     let start = integer()
-    guard take(":") else { return start.map(JSONPath.Step.index) }
+    guard consume(":") else { return start.map(JSONPath.Step.index) }
     let end = integer()
-    let stride = take(":") ? integer() ?? 1 : 1
+    let stride = consume(":") ? integer() ?? 1 : 1
     return stride > 0 ? .slice(start: start, end: end, stride: stride) : nil
   }
 
@@ -69,20 +69,21 @@ struct JSONPathParser {
     depth += 1
     defer { depth -= 1 }
     guard depth <= Self.depthMax, let left = operand() else { return nil }
-    guard let comparison = JSONPath.Comparison.allCases.first(where: { take($0.rawValue) }) else {
-      return take(")]") ? .filter(left, nil) : nil
+    guard let comparison = JSONPath.Comparison.allCases.first(where: { consume($0.rawValue) })
+    else {
+      return consume(")]") ? .filter(left, nil) : nil
     }
-    guard let right = operand(), take(")]") else { return nil }
+    guard let right = operand(), consume(")]") else { return nil }
     return .filter(left, (comparison, right))
   }
 
   private mutating func operand() -> JSONPath.Operand? {
-    skipBlanks()
-    defer { skipBlanks() }
-    if take("@") || rest.first == "." { return path().map(JSONPath.Operand.path) }
+    skipWhitespace()
+    defer { skipWhitespace() }
+    if consume("@") || rest.first == "." { return path().map(JSONPath.Operand.path) }
     if rest.first == "'" || rest.first == "\"" { return quoted().map { .literal(.string($0)) } }
-    if take("true") { return .literal(true) }
-    if take("false") { return .literal(false) }
+    if consume("true") { return .literal(true) }
+    if consume("false") { return .literal(false) }
     let digits = rest.prefix { $0.isNumber || "+-.".contains($0) }
     rest = rest[digits.endIndex...]
     let number = Int64(digits).map { JSONNumber($0) } ?? Double(digits).flatMap { JSONNumber($0) }
@@ -92,9 +93,9 @@ struct JSONPathParser {
   private mutating func quoted() -> String? {
     let quote = rest.popFirst()
     var text = ""
-    while let sign = rest.popFirst() {
-      if sign == quote { return text }
-      text.append(sign == "\\" ? rest.popFirst() ?? sign : sign)
+    while let character = rest.popFirst() {
+      if character == quote { return text }
+      text.append(character == "\\" ? rest.popFirst() ?? character : character)
     }
     return nil
   }
@@ -107,11 +108,11 @@ struct JSONPathParser {
     return Int(number)
   }
 
-  private mutating func take(_ signs: String) -> Bool {
-    guard rest.hasPrefix(signs) else { return false }
-    rest = rest.dropFirst(signs.count)
+  private mutating func consume(_ prefix: String) -> Bool {
+    guard rest.hasPrefix(prefix) else { return false }
+    rest = rest.dropFirst(prefix.count)
     return true
   }
 
-  private mutating func skipBlanks() { rest = rest.drop(while: \.isWhitespace) }
+  private mutating func skipWhitespace() { rest = rest.drop(while: \.isWhitespace) }
 }

@@ -27,10 +27,10 @@ final class SchemaNode: Sendable {
   let allowsEntries: Bool?
   let items: SchemaNode?
   let listKind: ValueList.Kind
-  let limits: Limits?
-  let contents: Contents
+  let constraints: ValueConstraints?
+  let features: Features
   /// The rules of this node are compiled at their first use.
-  let rules: Deferred<[Rule]>?
+  let rules: Deferred<[ValidationRule]>?
 
   /// The schemas of an object's fields. Names are compared by bytes, as in `JSONObject`.
   struct Properties {
@@ -42,12 +42,12 @@ final class SchemaNode: Sendable {
   enum JSONType: String, CaseIterable { case array, boolean, integer, number, object, string }
 
   /// The contents tell what a node or any below it has, so that walks skip what is not theirs.
-  struct Contents: OptionSet {
+  struct Features: OptionSet {
     let rawValue: UInt8
-    static let defaults = Contents(rawValue: 1)
-    static let rules = Contents(rawValue: 2)
-    static let uniqueItems = Contents(rawValue: 4)
-    static let embeddedResources = Contents(rawValue: 8)
+    static let defaults = Features(rawValue: 1)
+    static let rules = Features(rawValue: 2)
+    static let uniqueItems = Features(rawValue: 4)
+    static let embeddedResources = Features(rawValue: 8)
   }
 
   /// The parser's bound on the depth of JSON bounds this recursion, and that of every walk.
@@ -66,27 +66,27 @@ final class SchemaNode: Sendable {
     properties = Properties(
       nodes: Dictionary(fields.map { (ExactString($0.name), $0.node) }) { first, _ in first })
     defaults = fields.compactMap { name, node in node.defaultValue.map { (name, $0) } }
-    required = source.texts("required")
+    required = source.strings("required")
     entries = source["additionalProperties"]?.object.map { SchemaNode($0) }
     allowsEntries = source["additionalProperties"]?.bool
     items = source["items"]?.object.map { SchemaNode($0) }
     listKind =
       switch source["x-kubernetes-list-type"]?.string {
       case "set": .set
-      case "map": .map(keys: source.texts("x-kubernetes-list-map-keys"))
+      case "map": .map(keys: source.strings("x-kubernetes-list-map-keys"))
       default: .atomic
       }
-    limits = Limits(source)
+    constraints = ValueConstraints(source)
     let hasRules = !source.list("x-kubernetes-validations").isEmpty
-    var contents: Contents = [
+    var features: Features = [
       defaultValue == nil ? [] : .defaults, hasRules ? .rules : [],
       listKind == .atomic ? [] : .uniqueItems, isEmbedded ? .embeddedResources : [],
     ]
     for child in fields.map(\.node) + [entries, items].compactMap(\.self) {
-      contents.formUnion(child.contents)
+      features.formUnion(child.features)
     }
-    self.contents = contents
-    rules = hasRules ? Deferred { Rule.all(of: source, isRoot: isRoot) } : nil
+    self.features = features
+    rules = hasRules ? Deferred { ValidationRule.all(of: source, isRoot: isRoot) } : nil
   }
 
   /// A resource has `apiVersion`, `kind` and `metadata`, whatever its schema says.
@@ -101,27 +101,27 @@ final class SchemaNode: Sendable {
 
   /// Visits a value and those of its parts whose schemas hold the wanted contents.
   func visit(
-    _ value: JSONValue, holding wanted: Contents, _ findings: inout Findings,
-    _ body: (JSONValue, SchemaNode, inout Findings) -> Void
+    _ value: JSONValue, having requiredFeatures: Features, _ findings: inout FieldErrorCollector,
+    _ body: (JSONValue, SchemaNode, inout FieldErrorCollector) -> Void
   ) {
-    guard contents.contains(wanted) else { return }
+    guard features.contains(requiredFeatures) else { return }
     body(value, self, &findings)
     for field in value.object?.members ?? [] {
       guard let (node, part) = member(field.name) else { continue }
       findings.path.push(part)
-      node.visit(field.value, holding: wanted, &findings, body)
+      node.visit(field.value, having: requiredFeatures, &findings, body)
       findings.path.pop()
     }
     for (index, item) in (value.array ?? []).enumerated() {
       findings.path.push(.index(index))
-      items?.visit(item, holding: wanted, &findings, body)
+      items?.visit(item, having: requiredFeatures, &findings, body)
       findings.path.pop()
     }
   }
 }
 
 /// Limits are the keywords that restrict a value beyond its type. Most nodes have none.
-final class Limits: Sendable {
+final class ValueConstraints: Sendable {
   /// These bound the characters of a string, the items of a list and the members of an object.
   let length: Count, items: Count, members: Count
   let minimum: Bound?, maximum: Bound?
@@ -160,8 +160,8 @@ final class Limits: Sendable {
     format = source["format"]?.string.flatMap { name in
       StringFormat(name: name).map { (name, $0) }
     }
-    let written = source.list("enum")
-    choices = written.isEmpty ? nil : (written, Set(written.map(\.withWholeNumber)))
+    let enumValues = source.list("enum")
+    choices = enumValues.isEmpty ? nil : (enumValues, Set(enumValues.map(\.withNormalizedInteger)))
     (allOf, anyOf, oneOf) = (branches("allOf"), branches("anyOf"), branches("oneOf"))
     not = source["not"]?.object.map { SchemaNode($0) }
   }
@@ -170,22 +170,24 @@ final class Limits: Sendable {
 extension JSONObject {
   func list(_ name: String) -> [JSONValue] { self[name]?.array ?? [] }
 
-  func texts(_ name: String) -> [String] { list(name).compactMap(\.string) }
+  func strings(_ name: String) -> [String] { list(name).compactMap(\.string) }
 
   func text(_ name: String) -> String { self[name]?.string ?? "" }
 }
 
 extension JSONNumber {
   /// This is the number where it is an integer. `1.0` is one, as far as a double is exact.
-  var whole: Int64? {
+  var exactInteger: Int64? {
     int64 ?? double.flatMap { $0.magnitude < 0x1p53 ? Int64(exactly: $0) : nil }
   }
 }
 
 extension JSONValue {
   /// This turns `1.0` into `1`, and leaves any other value as it is.
-  var withWholeNumber: JSONValue {
-    guard case .number(let number) = self, let whole = number.whole else { return self }
-    return .number(JSONNumber(whole))
+  var withNormalizedInteger: JSONValue {
+    guard case .number(let number) = self, let exactInteger = number.exactInteger else {
+      return self
+    }
+    return .number(JSONNumber(exactInteger))
   }
 }

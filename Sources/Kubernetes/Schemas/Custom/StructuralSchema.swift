@@ -19,7 +19,7 @@ public final class StructuralSchema: Sendable {
     object: JSONObject, unknownFields: [String]
   ) {
     var pruning = Pruning()
-    let pruned = try pruning.changed(.object(object), tree.value)?.object
+    let pruned = try pruning.prune(.object(object), tree.value)?.object
     return (pruned ?? object, pruning.unknownFields.sorted())
   }
 
@@ -56,11 +56,11 @@ public final class StructuralSchema: Sendable {
     } else if let status = object["status"], let node = root.properties["status"] {
       errors = values.errors(in: status, replacing: old?["status"], node, at: "status")
     }
-    let duplicates = ListItems.duplicates(in: value, root)
-    if !duplicates.isEmpty, old.map({ ListItems.duplicates(in: $0, root).isEmpty }) ?? true {
+    let duplicates = ListItemIdentity.duplicates(in: value, root)
+    if !duplicates.isEmpty, old.map({ ListItemIdentity.duplicates(in: $0, root).isEmpty }) ?? true {
       errors += duplicates
     }
-    guard root.contents.contains(.rules) else { return (errors, []) }
+    guard root.features.contains(.rules) else { return (errors, []) }
     guard !errors.contains(where: { Self.blockingTypes.contains($0.type) }) else {
       return (errors + [Self.rulesSkipped], [])
     }

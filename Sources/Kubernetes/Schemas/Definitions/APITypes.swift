@@ -11,7 +11,7 @@ public struct APITypes: Sendable {
   private var resources: [String: Deferred<CustomResource>] = [:]
   /// It holds the names of each group's definitions.
   private var names: [String: Set<String>] = [:]
-  private var derivations = Derivations()
+  private var derivedValues = DerivedValueCache()
 
   /// Makes the types of an API without definitions.
   public init() {}
@@ -20,9 +20,9 @@ public struct APITypes: Sendable {
 
   /// Takes a definition that came, changed or, where `object` is nil, went. One whose group has no
   /// dot is left out: an older release stored such definitions, and no key can name their objects.
-  public mutating func follow(_ name: String, _ object: StoredObject?) {
+  public mutating func update(_ name: String, _ object: StoredObject?) {
     guard let group = Self.group(ofDefinition: name) else { return }
-    derivations = Derivations()
+    derivedValues = DerivedValueCache()
     guard let object else {
       resources[name] = nil
       names[group]?.remove(name)
@@ -60,8 +60,10 @@ public struct APITypes: Sendable {
 
   /// Returns what is served under `/apis/<group>/<version>/<plural>`.
   public func resource(group: String, version: String, plural: String) -> Resource? {
-    if let own = ResourceTable.kubernetes.resource(group: group, version: version, plural: plural) {
-      return own
+    if let builtIn = ResourceTable.kubernetes.resource(
+      group: group, version: version, plural: plural)
+    {
+      return builtIn
     }
     return self[definition: "\(plural).\(group)"]?.served.first {
       $0.kind.version == version && $0.kind.group == group
@@ -78,22 +80,24 @@ public struct APITypes: Sendable {
 
   /// Each established definition has one kind here, in the version that it stores.
   public var customKinds: [Kind] {
-    derived { types in types.customGroups.flatMap { types.definitions(in: $0).compactMap(\.kept) } }
+    derived { types in
+      types.customGroups.flatMap { types.definitions(in: $0).compactMap(\.storageKind) }
+    }
   }
 
   /// Returns the kept kind that an owner reference or a scale target names. For a custom kind any
   /// version of the group counts, since references outlive versions.
-  public func keptKind(apiVersion: String, name: String) -> Kind? {
-    if let kind = Kind.kept(apiVersion: apiVersion, name: name) { return kind }
+  public func storedKind(apiVersion: String, name: String) -> Kind? {
+    if let kind = Kind.stored(apiVersion: apiVersion, name: name) { return kind }
     let group = String(apiVersion.prefix { $0 != "/" })
-    return definitions(in: group).lazy.compactMap(\.kept).first { $0.name == name }
+    return definitions(in: group).lazy.compactMap(\.storageKind).first { $0.name == name }
   }
 
   /// Returns the one value of its type that is made of these types, such as the documents of
   /// discovery. It is made at the first call after a definition has changed. It must not hold the
   /// types themselves, or neither would ever be freed.
   public func derived<Value: Sendable>(_ make: (APITypes) -> Value) -> Value {
-    derivations.value { make(self) }
+    derivedValues.value { make(self) }
   }
 }
 
@@ -102,10 +106,11 @@ extension APITypes {
   /// whose definition is gone, is returned as it is.
   public func typed(_ object: StoredObject) -> StoredObject {
     guard let kind = object.objectKey?.kind, kind.isCustom, kind.custom == nil,
-      let own = self[kind]?.kind(of: object.json), own.isNamespaced == kind.isNamespaced
+      let versionKind = self[kind]?.kind(of: object.json),
+      versionKind.isNamespaced == kind.isNamespaced
     else { return object }
     var json = object.json
-    json["apiVersion"] = .string(own.apiVersion)
-    return object.seen(as: own, json)
+    json["apiVersion"] = .string(versionKind.apiVersion)
+    return object.retyped(as: versionKind, json)
   }
 }

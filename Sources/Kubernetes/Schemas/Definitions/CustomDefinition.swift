@@ -10,7 +10,7 @@ public final class CustomDefinition: Sendable {
   public let plural: String
   public let isNamespaced: Bool
   /// The spec asks for these names.
-  public let wanted: DefinedNames
+  public let requested: DefinedNames
   /// The status grants these names, and the kind is served by them.
   public let accepted: DefinedNames
   public let isEstablished: Bool
@@ -21,7 +21,7 @@ public final class CustomDefinition: Sendable {
   public let webhook: JSONObject?
 
   /// A create is refused in these words once the definition is being deleted.
-  public static let refusalWhileTerminating =
+  public static let terminatingMessage =
     "create not allowed while custom resource definition is terminating"
 
   init(_ object: StoredObject) {
@@ -32,16 +32,16 @@ public final class CustomDefinition: Sendable {
     group = APITypes.group(ofDefinition: name) ?? ""
     plural = String(name.prefix { $0 != "." })
     isNamespaced = spec?["scope"] != "Cluster"
-    wanted = DefinedNames(spec?["names"])
+    requested = DefinedNames(spec?["names"])
     accepted = DefinedNames(status?["acceptedNames"])
     versions = (spec?["versions"]?.array ?? []).enumerated()
       .map { DefinedVersion($1, at: $0, of: object) }
       .sorted { VersionOrder.isBefore($0.name, $1.name) }
     storage = versions.first(where: \.isStored)
-    let isSaidToBe = (status?["conditions"]?.array ?? []).contains {
+    let hasEstablishedCondition = (status?["conditions"]?.array ?? []).contains {
       $0["type"] == "Established" && $0["status"] == "True"
     }
-    isEstablished = isSaidToBe && storage != nil && !accepted.kind.isEmpty
+    isEstablished = hasEstablishedCondition && storage != nil && !accepted.kind.isEmpty
     let conversion = spec?["conversion"]
     webhook = conversion?["strategy"] == "Webhook" ? conversion?["webhook"]?.object : nil
   }
@@ -55,13 +55,13 @@ public struct DefinedNames: Equatable, Sendable {
   public var aliases = Resource.Aliases()
 
   public init(_ json: JSONValue?) {
-    func texts(_ name: String) -> [String] { (json?[name]?.array ?? []).compactMap(\.string) }
+    func strings(_ name: String) -> [String] { (json?[name]?.array ?? []).compactMap(\.string) }
     plural = json?["plural"]?.string ?? ""
     kind = json?["kind"]?.string ?? ""
     listKind = json?["listKind"]?.string ?? ""
     aliases.singular = json?["singular"]?.string ?? ""
-    aliases.shortNames = texts("shortNames")
-    aliases.categories = texts("categories")
+    aliases.shortNames = strings("shortNames")
+    aliases.categories = strings("categories")
   }
 
   public var json: JSONValue {

@@ -9,9 +9,9 @@ public final class CustomResource: Sendable {
   /// The versions that are served are in the order of discovery, the preferred one first.
   public let served: [Resource]
   /// New objects are stored in this version. It is nil until the definition is established.
-  public let kept: Kind?
+  public let storageKind: Kind?
   /// Other targets keep here what they make of this state of the definition.
-  public let derivations = Derivations()
+  public let derivedValues = DerivedValueCache()
 
   init(_ object: StoredObject) {
     let definition = CustomDefinition(object)
@@ -23,8 +23,8 @@ public final class CustomResource: Sendable {
         plural: definition.plural, isNamespaced: definition.isNamespaced,
         definition: CustomVersion(version, of: definition))
     }
-    kept = kinds.first { $0.version == definition.storage?.name }
-    let hash = kept.map(StorageVersionHash.text) ?? ""
+    storageKind = kinds.first { $0.version == definition.storage?.name }
+    let hash = storageKind.map(StorageVersionHash.text) ?? ""
     served = zip(kinds, versions).filter(\.1.isServed).map { kind, version in
       Resource(
         custom: kind, definition.accepted.aliases, storageVersionHash: hash,
@@ -51,6 +51,6 @@ public final class CustomResource: Sendable {
   /// returns the version that is stored now, so that the object can still be read and deleted.
   public func kind(of object: JSONObject) -> Kind? {
     let apiVersion = object["apiVersion"]?.string
-    return kinds.first { $0.apiVersion == apiVersion } ?? kept
+    return kinds.first { $0.apiVersion == apiVersion } ?? storageKind
   }
 }

@@ -34,12 +34,13 @@ public final class CustomVersion: KindDefinition {
   /// Returns a stored object with the defaults and the pruning of its own version.
   public func read(_ stored: JSONObject) -> JSONObject {
     let name = stored["apiVersion"]?.string?.split(byte: "/").last ?? ""
-    let own = definition.versions.first { $0.name == name } ?? definition.storage ?? version
-    return own.normalized(stored)
+    let storedVersion =
+      definition.versions.first { $0.name == name } ?? definition.storage ?? version
+    return storedVersion.normalized(stored)
   }
 
   /// Returns a stored object as this version shows it.
-  public func shown(_ stored: JSONObject) -> JSONObject {
+  public func served(_ stored: JSONObject) -> JSONObject {
     let object = read(stored)
     return object["apiVersion"]?.string == apiVersion ? object : converted(object)
   }
@@ -68,13 +69,13 @@ public final class CustomVersion: KindDefinition {
   /// Returns what every request for a deprecated version is warned of.
   public var deprecation: String? {
     guard version.isDeprecated else { return nil }
-    if let own = version.deprecationWarning { return own }
+    if let warning = version.deprecationWarning { return warning }
     let kind = definition.accepted.kind
     let text = "\(apiVersion) \(kind) is deprecated"
-    let better = definition.versions.prefix { $0 !== version }.first {
+    let replacement = definition.versions.prefix { $0 !== version }.first {
       $0.isServed && !$0.isDeprecated
     }
-    return better.map { "\(text); use \(definition.group)/\($0.name) \(kind)" } ?? text
+    return replacement.map { "\(text); use \(definition.group)/\($0.name) \(kind)" } ?? text
   }
 }
 
@@ -94,7 +95,7 @@ extension Kind {
 extension StoredObject {
   /// Returns the same state of a custom object, with other content and with a kind that carries its
   /// definition.
-  public func seen(as kind: Kind, _ json: JSONObject) -> StoredObject {
+  public func retyped(as kind: Kind, _ json: JSONObject) -> StoredObject {
     guard let key = objectKey else { return self }
     return StoredObject(
       key: .object(ObjectKey(kind, namespace: key.namespace, name: key.name)), json: json,

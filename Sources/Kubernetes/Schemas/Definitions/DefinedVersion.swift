@@ -20,9 +20,9 @@ public final class DefinedVersion: Sendable {
   private let readSchema: @Sendable () -> JSONObject
   private let structural: Deferred<StructuralSchema>
   /// Other targets keep here what they make of this version, such as its merge shapes.
-  public let derivations = Derivations()
+  public let derivedValues = DerivedValueCache()
 
-  init(_ json: JSONValue, at place: Int, of definition: StoredObject) {
+  init(_ json: JSONValue, at index: Int, of definition: StoredObject) {
     name = json["name"]?.string ?? ""
     isServed = json["served"]?.bool == true
     isStored = json["storage"]?.bool == true
@@ -35,7 +35,7 @@ public final class DefinedVersion: Sendable {
     }
     columns = json["additionalPrinterColumns"]?.array ?? []
     let read: @Sendable () -> JSONObject = {
-      let version = definition.json["spec"]?["versions"]?.array?[place]
+      let version = definition.json["spec"]?["versions"]?.array?[index]
       return version?["schema"]?["openAPIV3Schema"]?.object ?? JSONObject()
     }
     readSchema = read
@@ -48,8 +48,8 @@ public final class DefinedVersion: Sendable {
   public var schema: StructuralSchema { structural.value }
 
   /// The type of the version's objects in CEL expressions.
-  public var expressionType: CEL.ValueType {
-    guard case .object(let name, var fields)? = RuleShape(schemaJSON, isRoot: true)?.type else {
+  public var expressionType: CEL.CELType {
+    guard case .object(let name, var fields)? = RuleTypeInfo(schemaJSON, isRoot: true)?.type else {
       return .dyn
     }
     fields["metadata"] = .dyn

@@ -3,20 +3,20 @@ public import Objects
 
 /// Says where a custom object keeps what its scale subresource shows.
 public struct ScalePaths: Sendable {
-  public let wanted: MemberPath
-  public let actual: MemberPath
+  public let specReplicas: MemberPath
+  public let statusReplicas: MemberPath
   public let selector: MemberPath?
 
   init(_ json: JSONObject) {
-    wanted = MemberPath(json["specReplicasPath"]?.string ?? "")
-    actual = MemberPath(json["statusReplicasPath"]?.string ?? "")
+    specReplicas = MemberPath(json["specReplicasPath"]?.string ?? "")
+    statusReplicas = MemberPath(json["statusReplicasPath"]?.string ?? "")
     selector = json["labelSelectorPath"]?.string.map(MemberPath.init)
   }
 
   /// Returns what keeps an object from being shown as a Scale (apiextensions
   /// customResourceValidator).
   public func errors(in object: JSONObject) -> [FieldError] {
-    var errors = [wanted, actual].compactMap { path -> FieldError? in
+    var errors = [specReplicas, statusReplicas].compactMap { path -> FieldError? in
       guard let value = path.value(in: object) else { return nil }
       let detail: String
       switch value.int64 {

@@ -6,35 +6,35 @@ public import Objects
 public enum ApplyConfiguration {
   /// The error for a configuration that would replace an atomic list, map or struct, and so lose
   /// the parts that it does not name.
-  public struct AtomicField: Error {
+  public struct AtomicFieldError: Error {
     public let path: String
   }
 
   public static func merge(_ configuration: JSONObject, into object: JSONObject, of kind: Kind)
-    throws(AtomicField) -> JSONObject
+    throws(AtomicFieldError) -> JSONObject
   {
-    let walk = FieldWalk(shapes: .of(kind))
-    let shape = walk.shapes.shape(of: kind)
-    try check(.object(configuration), shape, at: "", walk)
-    return walk.merged(configuration, into: object, shape)
+    let walker = FieldWalker(shapes: .of(kind))
+    let shape = walker.shapes.shape(of: kind)
+    try check(.object(configuration), shape, at: "", walker)
+    return walker.merged(configuration, into: object, shape)
   }
 
   private static func check(
-    _ value: JSONValue, _ shape: MergeShape, at path: String, _ walk: FieldWalk
+    _ value: JSONValue, _ shape: MergeShape, at path: String, _ walker: FieldWalker
   )
-    throws(AtomicField)
+    throws(AtomicFieldError)
   {
-    switch (walk.inside(shape, value), value) {
+    switch (walker.childShapes(shape, value), value) {
     case (.members(let fields, let rest), .object(let object)):
       for member in object.members {
         let shape = fields?.shape(of: member.name) ?? rest
-        try check(member.value, shape, at: "\(path).\(member.name)", walk)
+        try check(member.value, shape, at: "\(path).\(member.name)", walker)
       }
     case (.elements(_, let element), .array(let values)):
       for (index, value) in values.enumerated() {
-        try check(value, element, at: "\(path)[\(index)]", walk)
+        try check(value, element, at: "\(path)[\(index)]", walker)
       }
-    case (_, .object), (_, .array): if case .leaf = shape { throw AtomicField(path: path) }
+    case (_, .object), (_, .array): if case .leaf = shape { throw AtomicFieldError(path: path) }
     case (_, .null), (_, .bool), (_, .number), (_, .string): break
     }
   }

@@ -5,7 +5,7 @@ public enum ApplyFailure: Error, Equatable, Sendable {
   /// 400 BadRequest
   case badRequest(String)
   /// 500 without a reason: the configuration does not fit its type.
-  case untyped(String)
+  case typeMismatch(String)
   /// 409 Conflict: others have set what the configuration wants otherwise. In the order of the
   /// managers, then of the paths; not empty.
   case conflicts([Conflict])
@@ -20,7 +20,7 @@ public enum ApplyFailure: Error, Equatable, Sendable {
 extension ApplyFailure {
   public var message: String {
     switch self {
-    case .badRequest(let text), .untyped(let text): return text
+    case .badRequest(let text), .typeMismatch(let text): return text
     case .conflicts(let conflicts):
       if conflicts.count == 1 {
         return "Apply failed with 1 conflict: \(conflicts[0].message): \(conflicts[0].field)"

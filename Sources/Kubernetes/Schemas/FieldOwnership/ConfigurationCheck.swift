@@ -4,34 +4,34 @@ import JSON
 /// What in a configuration does not fit its type, so that it cannot be applied; in
 /// structured-merge-diff's words (typed validation).
 struct ConfigurationCheck {
-  private let walk: FieldWalk
+  private let walker: FieldWalker
   private var path: [PathElement] = []
   private var problems: [String] = []
   private static let problemsMax = 32
 
   /// Nil for a good one. Several problems come as a list of lines.
   static func problem(
-    in object: JSONObject, _ shape: MergeShape, _ walk: FieldWalk
+    in object: JSONObject, _ shape: MergeShape, _ walker: FieldWalker
   ) -> String? {
-    var check = ConfigurationCheck(walk: walk)
+    var check = ConfigurationCheck(walker: walker)
     check.check(.object(object), shape)
     guard let first = check.problems.first else { return nil }
     guard check.problems.count > 1 else { return first }
     return "errors:" + check.problems.map { "\n  \($0)" }.joined()
   }
 
-  private init(walk: FieldWalk) {
-    self.walk = walk
+  private init(walker: FieldWalker) {
+    self.walker = walker
   }
 
   /// Kubernetes shows the values of custom objects in other words.
-  private var isCustom: Bool { walk.shapes.root != nil }
+  private var isCustom: Bool { walker.shapes.root != nil }
 
   private mutating func check(_ value: JSONValue, _ shape: MergeShape) {
     guard !value.isNull, problems.count < Self.problemsMax else { return }
     switch shape {
     case .leaf(let leaf): check(value, leaf)
-    case .fields(let place): checkFields(value, walk.shapes[place])
+    case .fields(let index): checkFields(value, walker.shapes[index])
     case .map(let element): checkMap(value, element)
     case .set: checkElements(value, keys: nil, .leaf(.scalar))
     case .list(let keys, let element): checkElements(value, keys: keys, element)
@@ -51,11 +51,11 @@ struct ConfigurationCheck {
       case .object, .array: report("expected scalar, got \(value.goValue)")
       case .null, .bool, .number, .string: return
       }
-    case .atomicObject(let place): checkFields(value, walk.shapes[place])
+    case .atomicObject(let index): checkFields(value, walker.shapes[index])
     case .atomicMap(let element): checkMap(value, element)
     case .atomicList(let element):
       guard let elements = value.array else { return reportList(value) }
-      for (place, value) in elements.enumerated() { descend(.index(place), value, element) }
+      for (index, value) in elements.enumerated() { descend(.index(index), value, element) }
     }
   }
 
@@ -64,7 +64,7 @@ struct ConfigurationCheck {
     for member in object.members {
       if let shape = fields.shape(of: member.name) {
         descend(.field(member.name), member.value, shape)
-      } else if !fields.takesOthers {
+      } else if !fields.preservesUnknownFields {
         path.append(.field(member.name))
         report("field not declared in schema")
         path.removeLast()
@@ -82,9 +82,9 @@ struct ConfigurationCheck {
   ) {
     guard let elements = value.array else { return reportList(value) }
     var seen: Set<PathElement> = []
-    for (place, value) in elements.enumerated() {
-      guard let element = FieldWalk.path(of: value, keys: keys) else {
-        report("element \(place): \(Self.reason(value, keys))")
+    for (index, value) in elements.enumerated() {
+      guard let element = FieldWalker.path(of: value, keys: keys) else {
+        report("element \(index): \(Self.reason(value, keys))")
         continue
       }
       if !seen.insert(element).inserted {

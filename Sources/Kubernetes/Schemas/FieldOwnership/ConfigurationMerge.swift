@@ -1,7 +1,7 @@
 import Base
 import JSON
 
-extension FieldWalk {
+extension FieldWalker {
   /// The live object with what the configuration names put over it (structured-merge-diff Merge).
   func merged(_ configuration: JSONObject, into live: JSONObject, _ shape: MergeShape) -> JSONObject
   {
@@ -9,62 +9,66 @@ extension FieldWalk {
   }
 
   private func merged(
-    _ wanted: JSONValue, into live: JSONValue, _ shape: MergeShape
+    _ applied: JSONValue, into live: JSONValue, _ shape: MergeShape
   ) -> JSONValue {
     // A null names no entries, so it leaves those of other managers in place.
-    if wanted.isNull, opens(shape), !live.isEmptyContainer { return live }
-    switch (inside(shape, wanted), wanted) {
-    case (.members(let fields, let rest), .object(let wanted)):
-      guard inside(shape, live) != nil, var result = live.object else { return .object(wanted) }
-      for member in wanted.members {
+    if applied.isNull, isGranular(shape), !live.isEmptyContainer { return live }
+    switch (childShapes(shape, applied), applied) {
+    case (.members(let fields, let rest), .object(let applied)):
+      guard childShapes(shape, live) != nil, var result = live.object else {
+        return .object(applied)
+      }
+      for member in applied.members {
         let shape = fields?.shape(of: member.name) ?? rest
         result[member.name] =
           result[member.name].map { merged(member.value, into: $0, shape) } ?? member.value
       }
       return .object(result)
-    case (.elements(let keys, let element), .array(let wanted)):
-      return .array(merged(wanted, into: live.array ?? [], keys, element))
-    case (.members, _), (.elements, _), (nil, _): return wanted
+    case (.elements(let keys, let element), .array(let applied)):
+      return .array(merged(applied, into: live.array ?? [], keys, element))
+    case (.members, _), (.elements, _), (nil, _): return applied
     }
   }
 
   /// Elements of both come in the order of the configuration; an element that only the live list
   /// has stays before the next one of both that it was before.
   private func merged(
-    _ wanted: [JSONValue], into live: [JSONValue], _ keys: [MergeShape.Key]?,
+    _ applied: [JSONValue], into live: [JSONValue], _ keys: [MergeShape.Key]?,
     _ element: MergeShape
   ) -> [JSONValue] {
-    var places: [PathElement: Int] = [:]
-    for (place, value) in wanted.enumerated() {
-      if let path = Self.path(of: value, keys: keys) { places[path] = place }
+    var positions: [PathElement: Int] = [:]
+    for (index, value) in applied.enumerated() {
+      if let path = Self.path(of: value, keys: keys) { positions[path] = index }
     }
-    var partners: [Int: JSONValue] = [:]
+    var liveMatches: [Int: JSONValue] = [:]
     for value in live {
-      guard let place = Self.path(of: value, keys: keys).flatMap({ places[$0] }) else { continue }
+      guard let index = Self.path(of: value, keys: keys).flatMap({ positions[$0] }) else {
+        continue
+      }
       // Live elements with the same key are all replaced by the applied one.
-      partners[place] = partners[place] == nil ? value : JSONValue.null
+      liveMatches[index] = liveMatches[index] == nil ? value : JSONValue.null
     }
     var result: [JSONValue] = []
     var next = 0
-    func take(through last: Int) {
+    func appendApplied(through last: Int) {
       while next <= last {
         result.append(
-          partners[next].map { merged(wanted[next], into: $0, element) } ?? wanted[next])
+          liveMatches[next].map { merged(applied[next], into: $0, element) } ?? applied[next])
         next += 1
       }
     }
-    let shared = partners.keys.sorted()
+    let shared = liveMatches.keys.sorted()
     var nextShared = shared[...]
     for value in live {
-      guard let place = Self.path(of: value, keys: keys).flatMap({ places[$0] }) else {
+      guard let index = Self.path(of: value, keys: keys).flatMap({ positions[$0] }) else {
         result.append(value)
         continue
       }
-      guard place == nextShared.first else { continue }
-      take(through: place)
+      guard index == nextShared.first else { continue }
+      appendApplied(through: index)
       nextShared = nextShared.dropFirst()
     }
-    take(through: wanted.count - 1)
+    appendApplied(through: applied.count - 1)
     return result
   }
 
@@ -77,13 +81,13 @@ extension FieldWalk {
   }
 
   private func removing(
-    _ gone: FieldSet, from value: JSONValue, _ shape: MergeShape
+    _ removed: FieldSet, from value: JSONValue, _ shape: MergeShape
   ) -> JSONValue? {
-    switch (inside(shape, value), value) {
+    switch (childShapes(shape, value), value) {
     case (.members(let fields, let rest), .object(let object)):
       var result: [JSONObject.Member] = []
       for member in object.members {
-        guard let node = gone[.field(member.name)] else {
+        guard let node = removed[.field(member.name)] else {
           result.append(member)
           continue
         }
@@ -95,7 +99,7 @@ extension FieldWalk {
       return result.isEmpty ? nil : .object(JSONObject(result))
     case (.elements(let keys, let element), .array(let values)):
       let result = values.compactMap { value -> JSONValue? in
-        guard let path = Self.path(of: value, keys: keys), let node = gone[path] else {
+        guard let path = Self.path(of: value, keys: keys), let node = removed[path] else {
           return value
         }
         return node.isMember ? nil : removing(node.children, from: value, element)
@@ -108,21 +112,21 @@ extension FieldWalk {
 
   /// With the fields of types that lead to a member: who owns `spec.replicas` holds `spec`, but who
   /// owns an entry of a map does not hold the map (fieldpath EnsureNamedFieldsAreMembers).
-  func withHolders(_ set: FieldSet, _ shape: MergeShape) -> FieldSet {
+  func includingParentFields(_ set: FieldSet, _ shape: MergeShape) -> FieldSet {
     let (fields, rest): (MergeShapes.Fields?, MergeShape) =
       switch shape {
-      case .fields(let place): (shapes[place], .unknown)
+      case .fields(let index): (shapes[index], .unknown)
       case .map(let element), .list(_, let element): (nil, element)
       case .leaf, .set, .unknown: (nil, .unknown)
       }
     return FieldSet(
       set.nodes.map { node in
         guard !node.children.isEmpty else { return node }
-        var known: MergeShape?
-        if case .field(let name) = node.element { known = fields?.shape(of: name) }
+        var fieldShape: MergeShape?
+        if case .field(let name) = node.element { fieldShape = fields?.shape(of: name) }
         return FieldSet.Node(
-          node.element, isMember: node.isMember || known != nil,
-          children: withHolders(node.children, known ?? rest))
+          node.element, isMember: node.isMember || fieldShape != nil,
+          children: includingParentFields(node.children, fieldShape ?? rest))
       })
   }
 }

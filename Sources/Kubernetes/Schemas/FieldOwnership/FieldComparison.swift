@@ -8,9 +8,9 @@ struct FieldComparison: Equatable {
 
   var isEmpty: Bool { changed.isEmpty && removed.isEmpty }
 
-  init(from old: JSONObject, to new: JSONObject, _ shape: MergeShape, _ walk: FieldWalk) {
-    let difference = Walker(walk: walk).members(
-      old, new, fields: walk.fieldsOf(shape), of: .unknown)
+  init(from old: JSONObject, to new: JSONObject, _ shape: MergeShape, _ walker: FieldWalker) {
+    let difference = Comparer(walker: walker).members(
+      old, new, fields: walker.fieldsOf(shape), of: .unknown)
     changed = difference.changed
     removed = difference.removed
   }
@@ -31,15 +31,15 @@ struct FieldComparison: Equatable {
   }
 }
 
-extension FieldWalk {
+extension FieldWalker {
   fileprivate func fieldsOf(_ shape: MergeShape) -> MergeShapes.Fields? {
-    if case .fields(let place) = shape { shapes[place] } else { nil }
+    if case .fields(let index) = shape { shapes[index] } else { nil }
   }
 }
 
 /// Two values side by side.
-private struct Walker {
-  let walk: FieldWalk
+private struct Comparer {
+  let walker: FieldWalker
 
   /// Of one value: whether it differs itself, and what differs below it.
   struct Difference {
@@ -94,7 +94,7 @@ private struct Walker {
     guard old != new else { return .none }
     let isEmpty = (old?.isEmptyContainer ?? true) && (new?.isEmptyContainer ?? true)
     if isEmpty { return leaf(old, new) }
-    guard let inside = inside(old, new, shape) else {
+    guard let children = children(old, new, shape) else {
       var difference = leaf(old, new)
       // A value without a schema can change between a map and a scalar, with all of its entries.
       if case .unknown = shape {
@@ -105,7 +105,7 @@ private struct Walker {
       return difference
     }
     var difference: Difference
-    switch inside {
+    switch children {
     case .members(let fields, let rest):
       difference = members(
         old?.object ?? JSONObject(), new?.object ?? JSONObject(), fields: fields, of: rest)
@@ -127,19 +127,19 @@ private struct Walker {
   }
 
   /// How both open; nil where they are compared as a whole. A null is of any form.
-  private func inside(
+  private func children(
     _ old: JSONValue?, _ new: JSONValue?, _ shape: MergeShape
-  ) -> FieldWalk.Inside? {
-    switch (known(old), known(new)) {
+  ) -> FieldWalker.ChildShapes? {
+    switch (nonNull(old), nonNull(new)) {
     case (nil, nil): return nil
-    case (let value?, nil), (nil, let value?): return walk.inside(shape, value)
+    case (let value?, nil), (nil, let value?): return walker.childShapes(shape, value)
     case (let old?, let new?):
-      guard walk.inside(shape, old) != nil else { return nil }
-      return walk.inside(shape, new)
+      guard walker.childShapes(shape, old) != nil else { return nil }
+      return walker.childShapes(shape, new)
     }
   }
 
-  private func known(_ value: JSONValue?) -> JSONValue? {
+  private func nonNull(_ value: JSONValue?) -> JSONValue? {
     // A bare nil would be a JSON null.
     value?.isNull ?? true ? Optional.none : value
   }
@@ -147,8 +147,8 @@ private struct Walker {
   private func elements(
     _ old: [JSONValue], _ new: [JSONValue], _ keys: [MergeShape.Key]?, _ element: MergeShape
   ) -> Difference {
-    var before = walk.elements(old, keys: keys).sorted { $0.path < $1.path }[...]
-    var after = walk.elements(new, keys: keys).sorted { $0.path < $1.path }[...]
+    var before = walker.elements(old, keys: keys).sorted { $0.path < $1.path }[...]
+    var after = walker.elements(new, keys: keys).sorted { $0.path < $1.path }[...]
     var parts = Parts()
     while var path = (before.first ?? after.first)?.path {
       if let other = after.first?.path { path = min(path, other) }

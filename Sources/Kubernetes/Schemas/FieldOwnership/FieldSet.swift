@@ -63,8 +63,8 @@ public struct FieldSet: Hashable, Sendable {
   public init(path: [PathElement]) {
     precondition(!path.isEmpty, "a path leads somewhere")
     var set = FieldSet()
-    for (place, element) in path.enumerated().reversed() {
-      set = FieldSet([Node(element, isMember: place == path.count - 1, children: set)])
+    for (index, element) in path.enumerated().reversed() {
+      set = FieldSet([Node(element, isMember: index == path.count - 1, children: set)])
     }
     self = set
   }
@@ -239,11 +239,11 @@ extension FieldSet {
     nodes.reserveCapacity(json.count)
     for member in json.members where member.name != "." {
       guard let element = try PathElement(memberName: member.name) else { continue }
-      guard let below = member.value.object else { throw .notAnObject(member.name) }
-      let children = try FieldSet(below)
+      guard let childObject = member.value.object else { throw .notAnObject(member.name) }
+      let children = try FieldSet(childObject)
       nodes.append(
         Node(
-          element, isMember: below["."] != nil || children.isEmpty,
+          element, isMember: childObject["."] != nil || children.isEmpty,
           children: children))
     }
     self.init(nodes)

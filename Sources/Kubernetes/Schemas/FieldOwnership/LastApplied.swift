@@ -10,11 +10,11 @@ public enum LastApplied {
   /// A manifest as kubectl writes it (kubectl util.GetModifiedConfiguration): without an earlier
   /// one, with `annotations` even where it has none, and with a line break at its end.
   static func text(of manifest: JSONObject) -> String {
-    var bare = manifest
-    bare.edit("metadata") { meta in
+    var stripped = manifest
+    stripped.edit("metadata") { meta in
       meta.edit("annotations") { $0[annotation] = nil }
     }
-    return JSONValue.object(bare).goJSON + "\n"
+    return JSONValue.object(stripped).goJSON + "\n"
   }
 
   /// The manifest with itself as the last applied one.

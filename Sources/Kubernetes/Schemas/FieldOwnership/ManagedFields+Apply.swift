@@ -21,19 +21,19 @@ extension ManagedFields {
     force: Bool = false, at now: WallTime
   ) throws(ApplyFailure) -> JSONObject {
     precondition(manager.operation == .apply, "an applier applies")
-    let application = try Application(configuration, live, kind, manager, now)
+    let operation = try ApplyOperation(configuration, live, kind, manager, now)
     do throws(ApplyFailure) {
-      return try application.result(force: force)
+      return try operation.result(force: force)
     } catch {
       guard case .conflicts(let conflicts) = error else { throw error }
-      let rest = application.withoutOwn(conflicts)
+      let rest = operation.withoutLastApplied(conflicts)
       guard rest.isEmpty else { throw .conflicts(rest) }
-      return try application.result(force: true)
+      return try operation.result(force: true)
     }
   }
 
   /// One configuration that fits its type, and what it is applied to.
-  private struct Application {
+  private struct ApplyOperation {
     let configuration: JSONObject
     /// Without its account.
     let live: JSONObject?
@@ -42,7 +42,7 @@ extension ManagedFields {
     let now: WallTime
     let managed: ManagedFields
     let shape: MergeShape
-    let walk: FieldWalk
+    let walker: FieldWalker
 
     init(
       _ configuration: JSONObject, _ live: JSONObject?, _ kind: Kind, _ manager: FieldManager,
@@ -52,26 +52,26 @@ extension ManagedFields {
       self.kind = kind
       self.manager = manager
       self.now = now
-      walk = FieldWalk(shapes: .of(kind))
-      shape = walk.shapes.shape(of: kind)
-      try Self.check(configuration, kind, shape, walk)
-      var bare = live
-      bare?.edit("metadata") { $0["managedFields"] = nil }
-      self.live = bare
+      walker = FieldWalker(shapes: .of(kind))
+      shape = walker.shapes.shape(of: kind)
+      try Self.check(configuration, kind, shape, walker)
+      var stripped = live
+      stripped?.edit("metadata") { $0["managedFields"] = nil }
+      self.live = stripped
       // Unreadable managed fields count as empty.
       var managed = (try? ManagedFields(live?["metadata"]?["managedFields"])) ?? ManagedFields()
-      if managed.isEmpty, let bare {
+      if managed.isEmpty, let stripped {
         let manager = FieldManager(
           name: ManagedFields.beforeFirstApply, operation: .update,
           apiVersion: manager.apiVersion, subresource: manager.subresource)
         managed.update(
-          by: manager, from: walk.shapes.zero(of: kind), to: bare, of: kind, at: now)
+          by: manager, from: walker.shapes.zero(of: kind), to: stripped, of: kind, at: now)
       }
       self.managed = managed
     }
 
     private static func check(
-      _ configuration: JSONObject, _ kind: Kind, _ shape: MergeShape, _ walk: FieldWalk
+      _ configuration: JSONObject, _ kind: Kind, _ shape: MergeShape, _ walker: FieldWalker
     ) throws(ApplyFailure) {
       let apiVersion = configuration["apiVersion"]?.string ?? ""
       let name = configuration["kind"]?.string ?? ""
@@ -83,71 +83,72 @@ extension ManagedFields {
       if let managed = meta?["managedFields"], !managed.isNull {
         throw .badRequest("metadata.managedFields must be nil")
       }
-      if let problem = ConfigurationCheck.problem(in: configuration, shape, walk) {
+      if let problem = ConfigurationCheck.problem(in: configuration, shape, walker) {
         let name = "\(meta?["namespace"]?.string ?? "")/\(meta?["name"]?.string ?? "")"
         let text = "failed to create typed patch object (\(name); \(type)): \(problem)"
         // Kubernetes answers 500, which makes clients retry what can never succeed.
-        throw kind.isCustom ? .badRequest(text) : .untyped(text)
+        throw kind.isCustom ? .badRequest(text) : .typeMismatch(text)
       }
     }
 
     func result(force: Bool) throws(ApplyFailure) -> JSONObject {
       var managed = managed
-      let place = managed.place(of: manager) ?? managed.entries.count
-      let before = place < managed.entries.count ? managed.entries[place].fields : FieldSet()
-      let applied = owned(walk.fields(of: configuration, shape))
-      let own = applied.subtracting(ManagedFields.unowned)
-      let entry = Entry(manager: manager, time: now.rfc3339, fields: own)
-      if place < managed.entries.count {
-        managed.entries[place] = entry
+      let entryIndex = managed.entryIndex(of: manager) ?? managed.entries.count
+      let before =
+        entryIndex < managed.entries.count ? managed.entries[entryIndex].fields : FieldSet()
+      let applied = ownable(walker.fields(of: configuration, shape))
+      let ownedFields = applied.subtracting(ManagedFields.unowned)
+      let entry = Entry(manager: manager, time: now.rfc3339, fields: ownedFields)
+      if entryIndex < managed.entries.count {
+        managed.entries[entryIndex] = entry
       } else {
         managed.entries.append(entry)
       }
-      guard let live else { return finished(configuration, managed, replacing: nil) }
-      let merged = walk.merged(configuration, into: live, shape)
+      guard let live else { return finalized(configuration, managed, replacing: nil) }
+      let merged = walker.merged(configuration, into: live, shape)
       // The name has no manager, but keeps `metadata` when its last managed field is removed.
       let name = FieldSet(path: [.field("metadata"), .field("name")])
-      let kept = FieldSet(union: managed.entries.map(\.fields) + [applied, name])
-      let object = pruned(merged, of: before, keeping: kept)
-      try managed.settle(
+      let retained = FieldSet(union: managed.entries.map(\.fields) + [applied, name])
+      let object = pruned(merged, of: before, keeping: retained)
+      try managed.resolveConflicts(
         ManagedFields.comparison(from: live, to: object, of: kind, manager.subresource),
         of: manager, force: force)
-      return finished(object, managed, replacing: live)
+      return finalized(object, managed, replacing: live)
     }
 
     /// What of a configuration counts through its subresource.
-    private func owned(_ fields: FieldSet) -> FieldSet {
+    private func ownable(_ fields: FieldSet) -> FieldSet {
       manager.subresource == "status"
         ? fields.removing(SubresourceMetadata.unownedByStatus(of: kind))
         : kind.hasStatus ? fields.removing(ManagedFields.statusPath) : fields
     }
 
-    /// Removes the fields that the manager applied before, except those in `kept`. A list element
+    /// Removes the fields that the manager applied before, except those in `retained`. A list element
     /// or map entry is removed only if the manager owned the element itself.
     private func pruned(
-      _ merged: JSONObject, of before: FieldSet, keeping kept: FieldSet
+      _ merged: JSONObject, of before: FieldSet, keeping retained: FieldSet
     ) -> JSONObject {
       guard !before.isEmpty else { return merged }
-      let lost = walk.withHolders(before, shape)
-      let all = walk.withHolders(walk.fields(of: merged, shape), shape)
-      let claimed = walk.withHolders(kept, shape)
-      func left(_ object: JSONObject) -> FieldSet {
-        walk.withHolders(walk.fields(of: object, shape), shape)
+      let previouslyApplied = walker.includingParentFields(before, shape)
+      let all = walker.includingParentFields(walker.fields(of: merged, shape), shape)
+      let claimed = walker.includingParentFields(retained, shape)
+      func remainingFields(_ object: JSONObject) -> FieldSet {
+        walker.includingParentFields(walker.fields(of: object, shape), shape)
       }
-      let without = walk.removing(lost, from: merged, shape)
-      let unclaimed = all.subtracting(left(without).union(claimed))
-      let withClaimed = walk.removing(unclaimed, from: merged, shape)
-      let gone = all.subtracting(left(withClaimed)).intersection(lost)
-      return walk.removing(gone, from: merged, shape)
+      let without = walker.removing(previouslyApplied, from: merged, shape)
+      let unclaimed = all.subtracting(remainingFields(without).union(claimed))
+      let withClaimed = walker.removing(unclaimed, from: merged, shape)
+      let removed = all.subtracting(remainingFields(withClaimed)).intersection(previouslyApplied)
+      return walker.removing(removed, from: merged, shape)
     }
 
-    private func finished(
+    private func finalized(
       _ object: JSONObject, _ managed: ManagedFields, replacing live: JSONObject?
     ) -> JSONObject {
       var object = object
       // Kubernetes decodes the result into its Go type; for a custom kind, only the metadata.
       if kind.isCustom {
-        object.edit("metadata") { $0 = EmptyFields.dropped(from: $0, type: "meta.v1.ObjectMeta") }
+        object.edit("metadata") { $0 = EmptyFields.removed(from: $0, type: "meta.v1.ObjectMeta") }
       } else if let type = Schema.kubernetes.type(of: kind) {
         object = type.decoded(object)
       }
@@ -181,17 +182,17 @@ extension ManagedFields {
 
     /// `kubectl apply --server-side` takes over what `kubectl apply` wrote before: a field that is
     /// as the annotation has it is no conflict (fieldmanager lastAppliedManager).
-    func withoutOwn(_ conflicts: [ApplyFailure.Conflict]) -> [ApplyFailure.Conflict] {
-      guard manager.name == "kubectl", let live, let remembered = remembered(in: live) else {
+    func withoutLastApplied(_ conflicts: [ApplyFailure.Conflict]) -> [ApplyFailure.Conflict] {
+      guard manager.name == "kubectl", let live, let lastApplied = lastApplied(in: live) else {
         return conflicts
       }
-      let comparison = FieldComparison(from: remembered, to: live, shape, walk)
-      let own = walk.fields(of: remembered, shape).subtracting(comparison.changed)
+      let comparison = FieldComparison(from: lastApplied, to: live, shape, walker)
+      let ownedFields = walker.fields(of: lastApplied, shape).subtracting(comparison.changed)
         .subtracting(comparison.removed)
-      return conflicts.filter { !own.contains($0.path) }
+      return conflicts.filter { !ownedFields.contains($0.path) }
     }
 
-    private func remembered(in live: JSONObject) -> JSONObject? {
+    private func lastApplied(in live: JSONObject) -> JSONObject? {
       guard let manifest = LastApplied.manifest(of: live) else { return nil }
       return manifest["apiVersion"]?.string == kind.apiVersion ? manifest : nil
     }
@@ -199,18 +200,18 @@ extension ManagedFields {
 
   /// Takes what an applier changes from the others; throws where they have it and `force` is not
   /// set.
-  private mutating func settle(
+  private mutating func resolveConflicts(
     _ comparison: FieldComparison, of manager: FieldManager, force: Bool
   ) throws(ApplyFailure) {
     var conflicts: [ApplyFailure.Conflict] = []
-    let others = entries.indices.filter { !entries[$0].manager.isSame(as: manager) }
+    let others = entries.indices.filter { !entries[$0].manager.sharesEntry(with: manager) }
       .sorted { entries[$0].manager.isBefore(entries[$1].manager) }
-    for place in others {
-      let contested = entries[place].fields.intersection(comparison.changed)
+    for entryIndex in others {
+      let contested = entries[entryIndex].fields.intersection(comparison.changed)
       conflicts += contested.paths.map {
-        ApplyFailure.Conflict(manager: entries[place].manager, path: $0)
+        ApplyFailure.Conflict(manager: entries[entryIndex].manager, path: $0)
       }
-      entries[place].fields = entries[place].fields.subtracting(contested)
+      entries[entryIndex].fields = entries[entryIndex].fields.subtracting(contested)
         .subtracting(comparison.removed)
     }
     if !force && !conflicts.isEmpty { throw .conflicts(conflicts) }

@@ -31,27 +31,27 @@ extension ManagedFields {
     _ manager: FieldManager, from old: JSONObject?, to new: inout JSONObject, of kind: Kind,
     at now: WallTime
   ) {
-    var managed = account(of: manager, from: old, to: new)
-    let given = new["metadata"]?["managedFields"]
+    var managed = initialFields(of: manager, from: old, to: new)
+    let provided = new["metadata"]?["managedFields"]
     new.edit("metadata") { $0["managedFields"] = nil }
     if old != nil && managed.isEmpty { return }
     let isChanged = managed.update(
       by: manager, from: old ?? MergeShapes.of(kind).zero(of: kind), to: new, of: kind, at: now)
     // What is as it was keeps its very text.
-    let isKept = !isChanged && given == old?["metadata"]?["managedFields"]
-    new.edit("metadata") { $0["managedFields"] = isKept ? given : managed.json }
+    let isUnchanged = !isChanged && provided == old?["metadata"]?["managedFields"]
+    new.edit("metadata") { $0["managedFields"] = isUnchanged ? provided : managed.json }
   }
 
   /// The account that a write begins with.
-  private static func account(
+  private static func initialFields(
     of manager: FieldManager, from old: JSONObject?, to new: JSONObject
   ) -> ManagedFields {
     let live = old?["metadata"]?["managedFields"]
-    let given = new["metadata"]?["managedFields"]
-    if manager.subresource.isEmpty, given != live {
-      if isReset(given) { return ManagedFields() }
+    let provided = new["metadata"]?["managedFields"]
+    if manager.subresource.isEmpty, provided != live {
+      if isReset(provided) { return ManagedFields() }
       // A client that does not understand managed fields must not destroy them.
-      if let managed = try? ManagedFields(given), !managed.isEmpty { return managed }
+      if let managed = try? ManagedFields(provided), !managed.isEmpty { return managed }
     }
     return (try? ManagedFields(live, isStored: true)) ?? ManagedFields()
   }
@@ -64,16 +64,16 @@ extension ManagedFields {
   ) -> Bool {
     let comparison = Self.comparison(from: old, to: new, of: kind, manager.subresource)
     guard !comparison.isEmpty else { return false }
-    let lost = comparison.changed.union(comparison.removed)
-    for place in entries.indices { entries[place].lose(lost) }
-    let taken = comparison.changed.subtracting(Self.unowned)
-    if !taken.isEmpty {
-      let place = place(of: manager) ?? entries.count
-      if place == entries.count {
+    let affected = comparison.changed.union(comparison.removed)
+    for entryIndex in entries.indices { entries[entryIndex].remove(affected) }
+    let acquired = comparison.changed.subtracting(Self.unowned)
+    if !acquired.isEmpty {
+      let entryIndex = entryIndex(of: manager) ?? entries.count
+      if entryIndex == entries.count {
         entries.append(Entry(manager: manager, time: nil, fields: FieldSet()))
       }
-      entries[place].fields = entries[place].fields.union(taken)
-      entries[place].time = now.rfc3339
+      entries[entryIndex].fields = entries[entryIndex].fields.union(acquired)
+      entries[entryIndex].time = now.rfc3339
     }
     entries.removeAll(where: \.isEmpty)
     mergeAncientUpdates()
@@ -86,7 +86,7 @@ extension ManagedFields {
   ) -> FieldComparison {
     let shapes = MergeShapes.of(kind)
     let comparison = FieldComparison(
-      from: old, to: new, shapes.shape(of: kind), FieldWalk(shapes: shapes)
+      from: old, to: new, shapes.shape(of: kind), FieldWalker(shapes: shapes)
     ).removing(Self.managedFieldsPath)
     switch subresource {
     case "status": return comparison.removing(SubresourceMetadata.unownedByStatus(of: kind))

@@ -68,14 +68,14 @@ extension ManagedFields {
     entries = []
     guard let json, !json.isNull else { return }
     guard let elements = json.array else { throw .notAList }
-    var places: [FieldManager.Identity: Int] = [:]
+    var indices: [FieldManager.Identity: Int] = [:]
     for element in elements {
       let entry = try Entry(element, isStored: isStored)
       let identity = entry.manager.identity
-      if let place = places[identity] {
-        entries[place] = entry
+      if let existingIndex = indices[identity] {
+        entries[existingIndex] = entry
       } else {
-        places[identity] = entries.count
+        indices[identity] = entries.count
         entries.append(entry)
       }
     }
@@ -86,16 +86,16 @@ extension ManagedFields {
   public var json: JSONValue? {
     guard !entries.isEmpty else { return nil }
     let sorted = entries.map { (entry: $0, seconds: $0.seconds) }.sorted { left, right in
-      let (one, other) = (left.entry.manager, right.entry.manager)
-      if one.operation != other.operation { return one.operation == .apply }
+      let (first, other) = (left.entry.manager, right.entry.manager)
+      if first.operation != other.operation { return first.operation == .apply }
       if left.seconds != right.seconds { return left.seconds < right.seconds }
-      return one.isBefore(other)
+      return first.isBefore(other)
     }
     return .array(sorted.map { .object($0.entry.json) })
   }
 
-  func place(of manager: FieldManager) -> Int? {
-    entries.firstIndex { $0.manager.isSame(as: manager) }
+  func entryIndex(of manager: FieldManager) -> Int? {
+    entries.firstIndex { $0.manager.sharesEntry(with: manager) }
   }
 
   /// The managed fields that a client means to clear: `managedFields: [{}]`.
@@ -105,7 +105,7 @@ extension ManagedFields {
   }
 
   /// The same but for the times.
-  public static func isSame(_ left: JSONValue?, _ right: JSONValue?) -> Bool {
+  public static func isEquivalent(_ left: JSONValue?, _ right: JSONValue?) -> Bool {
     guard let left = left?.array, let right = right?.array else {
       return (left?.array ?? []).isEmpty && (right?.array ?? []).isEmpty
     }
@@ -163,7 +163,7 @@ extension ManagedFields.Entry {
   }
 
   /// Takes these paths away; an entry that has none of them stays as it is.
-  mutating func lose(_ paths: FieldSet) {
+  mutating func remove(_ paths: FieldSet) {
     switch storage {
     case .text(let text):
       if Self.lacks(paths, text) { return }
@@ -214,7 +214,7 @@ extension FieldManager {
   }
 
   /// One entry serves both. An applier has one, whatever version it speaks.
-  public func isSame(as other: FieldManager) -> Bool {
+  public func sharesEntry(with other: FieldManager) -> Bool {
     name.hasBytes(of: other.name) && operation == other.operation
       && subresource.hasBytes(of: other.subresource)
       && (operation == .apply || apiVersion.hasBytes(of: other.apiVersion))

@@ -9,7 +9,7 @@ indirect enum MergeShape: Sendable {
   /// `x-kubernetes-list-type: atomic`.
   case leaf(Leaf)
   /// A type of the schema with fields of its own.
-  case fields(Place)
+  case fields(TypeIndex)
   case map(of: MergeShape)
   /// Elements that are scalars, each at most once.
   case set
@@ -23,13 +23,13 @@ indirect enum MergeShape: Sendable {
     case boolean
     /// Any scalar: a quantity, a port's name or number.
     case scalar
-    case atomicObject(Place)
+    case atomicObject(TypeIndex)
     case atomicMap(of: MergeShape)
     case atomicList(of: MergeShape)
   }
 
   /// Of a type in `MergeShapes`.
-  typealias Place = Int
+  typealias TypeIndex = Int
 
   struct Key: Sendable {
     let name: String
@@ -45,47 +45,47 @@ struct MergeShapes: Sendable {
   /// Of one type.
   struct Fields: Sendable {
     /// Empty for a type with so few fields that a search is faster.
-    private let places: [ExactString: Int]
+    private let indices: [ExactString: Int]
     private let names: [String]
     private let shapes: [MergeShape]
     /// What Go's zero value of the type writes in JSON.
     let zero: [JSONObject.Member]
     /// Fields that the type does not name are kept too (`x-kubernetes-preserve-unknown-fields`).
-    let takesOthers: Bool
+    let preservesUnknownFields: Bool
 
     init(
       _ fields: [(name: String, shape: MergeShape)], zero: [JSONObject.Member],
-      takesOthers: Bool = false
+      preservesUnknownFields: Bool = false
     ) {
       names = fields.map(\.name)
       shapes = fields.map(\.shape)
       let hashed = names.count > 48 ? names : []
-      places = Dictionary(hashed.enumerated().map { (ExactString($1), $0) }) { first, _ in first }
+      indices = Dictionary(hashed.enumerated().map { (ExactString($1), $0) }) { first, _ in first }
       self.zero = zero
-      self.takesOthers = takesOthers
+      self.preservesUnknownFields = preservesUnknownFields
     }
 
     func shape(of name: String) -> MergeShape? {
-      let place =
-        places.isEmpty ? names.firstIndex { $0.hasBytes(of: name) } : places[ExactString(name)]
-      return place.map { shapes[$0] }
+      let index =
+        indices.isEmpty ? names.firstIndex { $0.hasBytes(of: name) } : indices[ExactString(name)]
+      return index.map { shapes[$0] }
     }
   }
 
   private let types: [Fields]
-  private let places: [String: MergeShape.Place]
+  private let indices: [String: MergeShape.TypeIndex]
   /// The types of a custom kind have their places behind those that are built in.
   private var customTypes: [Fields] = []
   /// A custom kind's objects have this shape.
   var root: MergeShape?
 
   init(_ schema: Schema) {
-    var places: [String: MergeShape.Place] = [:]
-    for (place, type) in schema.types.enumerated() { places[type.name] = place }
-    self.places = places
+    var indices: [String: MergeShape.TypeIndex] = [:]
+    for (index, type) in schema.types.enumerated() { indices[type.name] = index }
+    self.indices = indices
     types = schema.types.map { type in
       Fields(
-        type.fields.map { ($0.name, Self.shape(of: $0, schema, places)) },
+        type.fields.map { ($0.name, Self.shape(of: $0, schema, indices)) },
         zero: type.fields.compactMap { Self.zero(of: $0, schema) })
     }
   }
@@ -95,40 +95,40 @@ struct MergeShapes: Sendable {
   /// Returns the shapes that a kind's objects are made of.
   static func of(_ kind: Kind) -> MergeShapes {
     guard let version = kind.custom?.version else { return .kubernetes }
-    return version.derivations.value { MergeShapes(customSchema: version.schemaJSON) }
+    return version.derivedValues.value { MergeShapes(customSchema: version.schemaJSON) }
   }
 
-  subscript(place: MergeShape.Place) -> Fields {
-    place < types.count ? types[place] : customTypes[place - types.count]
+  subscript(index: MergeShape.TypeIndex) -> Fields {
+    index < types.count ? types[index] : customTypes[index - types.count]
   }
 
-  mutating func add(_ fields: Fields) -> MergeShape.Place {
+  mutating func add(_ fields: Fields) -> MergeShape.TypeIndex {
     customTypes.append(fields)
     return types.count + customTypes.count - 1
   }
 
-  var metadata: MergeShape { places["meta.v1.ObjectMeta"].map(MergeShape.fields) ?? .unknown }
+  var metadata: MergeShape { indices["meta.v1.ObjectMeta"].map(MergeShape.fields) ?? .unknown }
 
   func shape(of kind: Kind) -> MergeShape {
     if let root { return root }
     let name = Schema.kubernetes.type(of: kind)?.name
-    return name.flatMap { places[$0] }.map(MergeShape.fields) ?? .unknown
+    return name.flatMap { indices[$0] }.map(MergeShape.fields) ?? .unknown
   }
 
   /// The object that Go makes of `{}`: structs that are no pointers are there.
   func zero(of kind: Kind) -> JSONObject {
-    guard case .fields(let place) = shape(of: kind) else { return JSONObject() }
-    return JSONObject(self[place].zero)
+    guard case .fields(let index) = shape(of: kind) else { return JSONObject() }
+    return JSONObject(self[index].zero)
   }
 
   // MARK: - From the schema
 
   private static func shape(
-    of field: FieldSchema, _ schema: Schema, _ places: [String: MergeShape.Place]
+    of field: FieldSchema, _ schema: Schema, _ indices: [String: MergeShape.TypeIndex]
   ) -> MergeShape {
     switch field.type {
     case .list(let element):
-      let shape = shape(of: element, isAtomic: nil, schema, places)
+      let shape = shape(of: element, isAtomic: nil, schema, indices)
       switch field.list {
       case .atomic: return .leaf(.atomicList(of: shape))
       case .set: return .set
@@ -140,23 +140,23 @@ struct MergeShapes: Sendable {
         return .list(keys: [Self.key(key, element, schema)], of: shape)
       }
     case .string, .bytes, .int32, .int64, .double, .boolean, .any, .object, .map:
-      return shape(of: field.type, isAtomic: field.isAtomic, schema, places)
+      return shape(of: field.type, isAtomic: field.isAtomic, schema, indices)
     }
   }
 
   private static func key(
-    _ name: String, _ element: ValueType, _ schema: Schema
+    _ name: String, _ element: FieldType, _ schema: Schema
   ) -> MergeShape.Key {
     guard case .object(let type) = element, let field = schema.type(type)?.field(name) else {
       return MergeShape.Key(name: name, defaultValue: nil)
     }
     // The schema gives required strings the default "", which is only Go's zero value.
-    let hasNone = field.isRequired && field.defaultValue == ""
-    return MergeShape.Key(name: name, defaultValue: hasNone ? nil : field.defaultValue)
+    let hasNoDefault = field.isRequired && field.defaultValue == ""
+    return MergeShape.Key(name: name, defaultValue: hasNoDefault ? nil : field.defaultValue)
   }
 
   private static func shape(
-    of type: ValueType, isAtomic: Bool?, _ schema: Schema, _ places: [String: MergeShape.Place]
+    of type: FieldType, isAtomic: Bool?, _ schema: Schema, _ indices: [String: MergeShape.TypeIndex]
   ) -> MergeShape {
     switch type {
     case .string, .bytes: return .leaf(.string)
@@ -164,16 +164,16 @@ struct MergeShapes: Sendable {
     case .boolean: return .leaf(.boolean)
     case .any: return .unknown
     case .list(let element):
-      return .leaf(.atomicList(of: shape(of: element, isAtomic: nil, schema, places)))
+      return .leaf(.atomicList(of: shape(of: element, isAtomic: nil, schema, indices)))
     case .map(let element):
-      let shape = shape(of: element, isAtomic: nil, schema, places)
+      let shape = shape(of: element, isAtomic: nil, schema, indices)
       return isAtomic ?? false ? .leaf(.atomicMap(of: shape)) : .map(of: shape)
     case .object(let name):
-      guard let place = places[name] else { return .unknown }
-      switch schema.types[place].form {
+      guard let index = indices[name] else { return .unknown }
+      switch schema.types[index].form {
       case .fields:
-        return isAtomic ?? schema.types[place].isAtomic
-          ? .leaf(.atomicObject(place)) : .fields(place)
+        return isAtomic ?? schema.types[index].isAtomic
+          ? .leaf(.atomicObject(index)) : .fields(index)
       case .quantity, .intOrString: return .leaf(.scalar)
       case .time, .microTime, .duration: return .leaf(.string)
       case .any, .anyObject, .schemaOrSchemas, .schemaOrBoolean, .schemaOrStrings: return .unknown

@@ -54,8 +54,8 @@ extension MergeShapes {
     for member in schema["properties"]?.object?.members ?? [] where !implied.contains(member.name) {
       fields.append((member.name, shape(ofCustom: member.value)))
     }
-    let takesOthers = schema["x-kubernetes-preserve-unknown-fields"] == true
-    let place = add(Fields(fields, zero: [], takesOthers: takesOthers))
-    return isAtomic ? .leaf(.atomicObject(place)) : .fields(place)
+    let preservesUnknownFields = schema["x-kubernetes-preserve-unknown-fields"] == true
+    let index = add(Fields(fields, zero: [], preservesUnknownFields: preservesUnknownFields))
+    return isAtomic ? .leaf(.atomicObject(index)) : .fields(index)
   }
 }

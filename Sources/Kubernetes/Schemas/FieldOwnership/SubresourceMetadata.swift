@@ -9,8 +9,8 @@ public enum SubresourceMetadata {
   private static let fields = ["annotations", "finalizers", "labels", "ownerReferences"]
 
   /// Which of them a write of the status leaves as they are.
-  public static func keptByStatus(of kind: Kind) -> [String] {
-    switch kind.folder {
+  public static func preservedByStatus(of kind: Kind) -> [String] {
+    switch kind.directory {
     case "deployments": ["labels"]
     // Old kubelets break them.
     case "pods": ["ownerReferences"]
@@ -24,18 +24,19 @@ public enum SubresourceMetadata {
 
   /// What nobody owns by a write of the status, because it does not change it (GetResetFields).
   static func unownedByStatus(of kind: Kind) -> FieldSet {
-    let kept = keptByStatus(of: kind)
+    let preserved = preservedByStatus(of: kind)
     let metadata: [[PathElement]] =
-      kept == fields ? [[.field("metadata")]] : kept.map { [.field("metadata"), .field($0)] }
+      preserved == fields
+      ? [[.field("metadata")]] : preserved.map { [.field("metadata"), .field($0)] }
     return metadata.reduce(FieldSet(path: [.field("spec")])) { $0.union(FieldSet(path: $1)) }
   }
 
-  public static func take(
-    from wanted: JSONObject, into object: inout JSONObject, keeping kept: [String] = []
+  public static func copy(
+    from source: JSONObject, into object: inout JSONObject, keeping preserved: [String] = []
   ) {
-    let meta = wanted["metadata"]
-    object.edit("metadata") { own in
-      for field in fields where !kept.contains(field) { own[field] = meta?[field] }
+    let meta = source["metadata"]
+    object.edit("metadata") { metadata in
+      for field in fields where !preserved.contains(field) { metadata[field] = meta?[field] }
     }
   }
 }

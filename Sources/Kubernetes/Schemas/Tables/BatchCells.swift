@@ -17,21 +17,21 @@ extension TableRows {
   }
 
   private static func state(of row: TableRow) -> String {
-    func holds(_ type: String) -> Bool { row.condition(type)?["status"]?.string == "True" }
-    if holds("Complete") { return "Complete" }
-    if holds("Failed") { return "Failed" }
+    func isTrue(_ type: String) -> Bool { row.condition(type)?["status"]?.string == "True" }
+    if isTrue("Complete") { return "Complete" }
+    if isTrue("Failed") { return "Failed" }
     if row.object.meta.isBeingDeleted { return "Terminating" }
-    for type in ["Suspended", "FailureTarget", "SuccessCriteriaMet"] where holds(type) {
+    for type in ["Suspended", "FailureTarget", "SuccessCriteriaMet"] where isTrue(type) {
       return type
     }
     return "Running"
   }
 
   private static func completions(of row: TableRow) -> String {
-    let done = row.status?["succeeded"]?.int64 ?? 0
-    if let wanted = row.spec?["completions"]?.int64 { return "\(done)/\(wanted)" }
+    let succeeded = row.status?["succeeded"]?.int64 ?? 0
+    if let desired = row.spec?["completions"]?.int64 { return "\(succeeded)/\(desired)" }
     let parallel = row.spec?["parallelism"]?.int64 ?? 0
-    return parallel > 1 ? "\(done)/1 of \(parallel)" : "\(done)/1"
+    return parallel > 1 ? "\(succeeded)/1 of \(parallel)" : "\(succeeded)/1"
   }
 
   private static func duration(of row: TableRow) -> String {
@@ -51,11 +51,13 @@ extension TableRows {
     let active = row.status?["active"]?.array?.count ?? 0
     return [
       row.name, .string(row.spec?["schedule"]?.string ?? ""),
-      .string(row.spec?["timeZone"]?.string ?? Absent.none), .string(suspend ?? Absent.unset),
-      .number(Int64(active)), .string(row.since(row.status?["lastScheduleTime"]) ?? Absent.none),
+      .string(row.spec?["timeZone"]?.string ?? CellPlaceholder.none),
+      .string(suspend ?? CellPlaceholder.unset),
+      .number(Int64(active)),
+      .string(row.since(row.status?["lastScheduleTime"]) ?? CellPlaceholder.none),
       row.age,
     ] + containerCells(row.spec?["jobTemplate"]?["spec"]?["template"]?["spec"]) + [
-      .string(Absent.none)
+      .string(CellPlaceholder.none)
     ]
   }
 }

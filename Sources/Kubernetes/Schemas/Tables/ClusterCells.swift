@@ -59,15 +59,16 @@ extension TableRows {
     .init("RequestedDuration", "Requested lifetime of the certificate."),
     .init("Condition", "Status of the request."),
   ]) { row in
-    func holds(_ type: String) -> Bool { row.condition(type) != nil }
-    var state = holds("Denied") ? "Denied" : holds("Approved") ? "Approved" : "Pending"
-    if holds("Failed") { state += ",Failed" }
+    func hasCondition(_ type: String) -> Bool { row.condition(type) != nil }
+    var state =
+      hasCondition("Denied") ? "Denied" : hasCondition("Approved") ? "Approved" : "Pending"
+    if hasCondition("Failed") { state += ",Failed" }
     if !(row.status?["certificate"]?.string ?? "").isEmpty { state += ",Issued" }
     let seconds = row.spec?["expirationSeconds"]?.int64
     return [
-      row.name, row.age, Absent.orNone(row.spec?["signerName"]?.string),
+      row.name, row.age, CellPlaceholder.orNone(row.spec?["signerName"]?.string),
       .string(row.spec?["username"]?.string ?? ""),
-      .string(seconds.map { Age.text(seconds: $0) } ?? Absent.none), .string(state),
+      .string(seconds.map { Age.text(seconds: $0) } ?? CellPlaceholder.none), .string(state),
     ]
   }
 
@@ -100,7 +101,7 @@ extension TableRows {
       }
       return [
         row.name, .number(Int64(row.spec?[list.lowercased()]?.array?.count ?? 0)),
-        .string(parameters ?? Absent.unset), row.age,
+        .string(parameters ?? CellPlaceholder.unset), row.age,
       ]
     }
   }
@@ -109,7 +110,7 @@ extension TableRows {
     .name, .init("PolicyName", "The policy that is bound."),
     .init("ParamRef", "Reference to the policy's parameters."), .age,
   ]) { row in
-    var parameters = Absent.unset
+    var parameters = CellPlaceholder.unset
     if let reference = row.spec?["paramRef"]?.object {
       if let name = reference["name"]?.string, !name.isEmpty {
         let namespace = reference["namespace"]?.string
@@ -132,9 +133,9 @@ extension TableRows {
     .init("MissingPL", "Whether the priority level is missing."),
   ]) { row in
     [
-      row.name, Absent.orNone(row.spec?["priorityLevelConfiguration"]?["name"]?.string),
+      row.name, CellPlaceholder.orNone(row.spec?["priorityLevelConfiguration"]?["name"]?.string),
       row.spec("matchingPrecedence"),
-      Absent.orNone(row.spec?["distinguisherMethod"]?["type"]?.string), row.age,
+      CellPlaceholder.orNone(row.spec?["distinguisherMethod"]?["type"]?.string), row.age,
       .string(row.condition("Dangling")?["status"]?.string ?? "?"),
     ]
   }
@@ -149,7 +150,7 @@ extension TableRows {
     let limited = row.spec?["limited"]
     let queuing = limited?["limitResponse"]?["queuing"]
     func number(_ value: JSONValue?) -> JSONValue {
-      value?.int64.map { .number($0) } ?? .string(Absent.none)
+      value?.int64.map { .number($0) } ?? .string(CellPlaceholder.none)
     }
     return [
       row.name, .string(row.spec?["type"]?.string ?? ""),

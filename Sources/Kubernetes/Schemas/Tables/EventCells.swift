@@ -19,8 +19,8 @@ enum EventCells {
 
   @Sendable static func cells(_ row: TableRow) -> [JSONValue] {
     let json = row.json
-    let made = TableRow.time(json["eventTime"])
-    let first = TableRow.time(json["firstTimestamp"]) ?? made
+    let eventTime = TableRow.time(json["eventTime"])
+    let first = TableRow.time(json["firstTimestamp"]) ?? eventTime
     let last =
       TableRow.time(json["series"]?["lastObservedTime"])
       ?? TableRow.time(json["lastTimestamp"]) ?? first

@@ -20,22 +20,22 @@ extension TableRows {
   ]) { row in
     let address = row.spec?["clusterIPs"]?[0]?.string ?? row.spec?["clusterIP"]?.string
     return [
-      row.name, .string(row.spec?["type"]?.string ?? ""), Absent.orNone(address),
-      .string(externalAddress(of: row)), Absent.orNone(ports(of: row)), row.age,
+      row.name, .string(row.spec?["type"]?.string ?? ""), CellPlaceholder.orNone(address),
+      .string(externalAddress(of: row)), CellPlaceholder.orNone(ports(of: row)), row.age,
       .string(CellList.labels(row.spec?["selector"])),
     ]
   }
 
   private static func externalAddress(of row: TableRow) -> String {
-    let external = CellList.texts(row.spec?["externalIPs"])
+    let external = CellList.strings(row.spec?["externalIPs"])
     switch row.spec?["type"]?.string {
     case "ClusterIP", "NodePort":
-      return external.isEmpty ? Absent.none : external.joined(separator: ",")
+      return external.isEmpty ? CellPlaceholder.none : external.joined(separator: ",")
     case "LoadBalancer":
       let all = balancers(row.status) + external
       return all.isEmpty ? "<pending>" : all.joined(separator: ",")
     case "ExternalName": return row.spec?["externalName"]?.string ?? ""
-    default: return Absent.unknown
+    default: return CellPlaceholder.unknown
     }
   }
 
@@ -75,7 +75,7 @@ extension TableRows {
         texts += addresses.map { $0.utf8.contains(0x3A) ? "[\($0)]:\(number)" : "\($0):\(number)" }
       }
     }
-    return [row.name, Absent.orNone(CellList.text(texts, of: count)), row.age]
+    return [row.name, CellPlaceholder.orNone(CellList.text(texts, of: count)), row.age]
   }
 
   private static let endpointSlice = TableRows([
@@ -87,9 +87,11 @@ extension TableRows {
       port["port"]?.int64.map { "\($0)" } ?? port["name"]?.string ?? "*"
     }
     let addresses = (row.json["endpoints"]?.array ?? []).flatMap {
-      CellList.texts($0["addresses"])
+      CellList.strings($0["addresses"])
     }
-    func orUnset(_ text: String) -> JSONValue { .string(text.isEmpty ? Absent.unset : text) }
+    func orUnset(_ text: String) -> JSONValue {
+      .string(text.isEmpty ? CellPlaceholder.unset : text)
+    }
     return [
       row.name, .string(row.json["addressType"]?.string ?? ""), orUnset(CellList.text(ports)),
       orUnset(CellList.text(addresses)), row.age,
@@ -107,7 +109,7 @@ extension TableRows {
       .filter { !$0.isEmpty }
     let hasTLS = !(row.spec?["tls"]?.array ?? []).isEmpty
     return [
-      row.name, .string(row.spec?["ingressClassName"]?.string ?? Absent.none),
+      row.name, .string(row.spec?["ingressClassName"]?.string ?? CellPlaceholder.none),
       .string(hosts.isEmpty ? "*" : CellList.text(hosts)),
       .string(balancers(row.status).joined(separator: ",")), .string(hasTLS ? "80, 443" : "80"),
       row.age,
@@ -118,7 +120,7 @@ extension TableRows {
     .name, .init("Controller", "The controller that implements the class."),
     .init("Parameters", "Reference to the controller's configuration."), .age,
   ]) { row in
-    var parameters = Absent.none
+    var parameters = CellPlaceholder.none
     if let reference = row.spec?["parameters"]?.object {
       let group = reference["apiGroup"]?.string.map { $0.isEmpty ? "" : ".\($0)" } ?? ""
       parameters = (reference["kind"]?.string ?? "") + group + "/"
@@ -147,6 +149,6 @@ extension TableRows {
   private static let serviceCIDR = TableRows([
     .name, .init("CIDRs", "Ranges that cluster IPs are allocated from."), .age,
   ]) { row in
-    [row.name, .string(CellList.texts(row.spec?["cidrs"]).joined(separator: ",")), row.age]
+    [row.name, .string(CellList.strings(row.spec?["cidrs"]).joined(separator: ",")), row.age]
   }
 }

@@ -17,15 +17,15 @@ enum NodeCells {
   @Sendable static func cells(_ row: TableRow) -> [JSONValue] {
     let object = row.object
     let info = object.json["status"]?["nodeInfo"]
-    func known(_ name: String) -> String {
+    func infoField(_ name: String) -> String {
       let text = info?[name]?.string ?? ""
-      return text.isEmpty ? Absent.unknown : text
+      return text.isEmpty ? CellPlaceholder.unknown : text
     }
     return [
       row.name, .string(status(object)), .string(roles(object.meta.labels)), row.age,
       .string(info?["kubeletVersion"]?.string ?? ""), .string(address("InternalIP", object)),
-      .string(address("ExternalIP", object)), .string(known("osImage")),
-      .string(known("kernelVersion")), .string(known("containerRuntimeVersion")),
+      .string(address("ExternalIP", object)), .string(infoField("osImage")),
+      .string(infoField("kernelVersion")), .string(infoField("containerRuntimeVersion")),
     ]
   }
 
@@ -51,12 +51,12 @@ enum NodeCells {
         roles.insert(value)
       }
     }
-    return roles.isEmpty ? Absent.none : roles.sorted().joined(separator: ",")
+    return roles.isEmpty ? CellPlaceholder.none : roles.sorted().joined(separator: ",")
   }
 
   private static func address(_ type: String, _ object: StoredObject) -> String {
     let addresses = object.json["status"]?["addresses"]?.array ?? []
     let found = addresses.first { $0["type"]?.string == type }
-    return found?["address"]?.string ?? Absent.none
+    return found?["address"]?.string ?? CellPlaceholder.none
   }
 }

@@ -99,7 +99,7 @@ public struct ObjectTable: Sendable {
       case .string(let text): text
       case .number(let number): number.text
       case .bool(let flag): flag ? "true" : "false"
-      case .null: Absent.none
+      case .null: CellPlaceholder.none
       case .array, .object: preconditionFailure("a cell is no list and no object")
       }
     }
@@ -119,12 +119,12 @@ struct TableRows: Sendable {
   }
 
   /// Kinds without rows of their own show when they were made.
-  static subscript(kind: Kind) -> TableRows { table[kind.folder] ?? plain }
+  static subscript(kind: Kind) -> TableRows { table[kind.directory] ?? plain }
 
   private static let plain = TableRows(
     [.name, .init("Created At", .date, "When the object was created.")]
   ) { row in
-    [row.name, row.json["metadata"]?["creationTimestamp"] ?? .string(Absent.unknown)]
+    [row.name, row.json["metadata"]?["creationTimestamp"] ?? .string(CellPlaceholder.unknown)]
   }
 
   private static let table = [
@@ -176,7 +176,7 @@ extension ObjectTable.Column {
 }
 
 /// Text shown where there is nothing.
-enum Absent {
+enum CellPlaceholder {
   static let none = "<none>"
   static let unknown = "<unknown>"
   static let unset = "<unset>"
@@ -204,18 +204,18 @@ enum CellList {
   /// `a=b,c=d`, by the terms' text (labels.FormatLabels); `<none>` for no labels.
   static func labels(_ labels: JSONValue?) -> String {
     let terms = (labels?.object?.members ?? []).map { "\($0.name)=\($0.value.string ?? "")" }
-    return terms.isEmpty ? Absent.none : terms.sorted().joined(separator: ",")
+    return terms.isEmpty ? CellPlaceholder.none : terms.sorted().joined(separator: ",")
   }
 
-  static func texts(_ list: JSONValue?) -> [String] { (list?.array ?? []).compactMap(\.string) }
+  static func strings(_ list: JSONValue?) -> [String] { (list?.array ?? []).compactMap(\.string) }
 }
 
 /// How long ago something was, as kubectl says it (apimachinery duration.HumanDuration).
 public enum Age {
   static func text(since time: WallTime?, now: WallTime) -> String {
-    guard let time else { return Absent.unknown }
+    guard let time else { return CellPlaceholder.unknown }
     let (milliseconds, overflow) = now.milliseconds.subtractingReportingOverflow(time.milliseconds)
-    guard !overflow else { return Absent.unknown }
+    guard !overflow else { return CellPlaceholder.unknown }
     return text(seconds: milliseconds / 1000)
   }
 

@@ -40,14 +40,14 @@ struct PodCells {
     if reason.isEmpty { reason = status?["phase"]?.string ?? "" }
     let scheduled = condition("PodScheduled")
     if scheduled?["reason"]?.string == "SchedulingGated" { reason = "SchedulingGated" }
-    lookAtInitContainers()
+    summarizeInitContainers()
     if !isInitializing || condition("Initialized")?["status"]?.string == "True" {
-      lookAtContainers()
+      summarizeContainers()
     }
     guard object.meta.isBeingDeleted else { return }
     if status?["reason"]?.string == "NodeLost" {
       reason = "Unknown"
-    } else if object.pod?.hasEnded != true {
+    } else if object.pod?.isTerminal != true {
       reason = "Terminating"
     }
   }
@@ -58,8 +58,8 @@ struct PodCells {
     return [
       .string(object.meta.name), .string("\(ready)/\(total)"), .string(reason),
       .string(restartText), .string(Age.text(since: object.meta.creationTime, now: now)),
-      Absent.orNone(address), Absent.orNone(spec?["nodeName"]?.string),
-      Absent.orNone(status?["nominatedNodeName"]?.string), .string(gates),
+      CellPlaceholder.orNone(address), CellPlaceholder.orNone(spec?["nodeName"]?.string),
+      CellPlaceholder.orNone(status?["nominatedNodeName"]?.string), .string(gates),
     ]
   }
 
@@ -70,7 +70,7 @@ struct PodCells {
 
   private var gates: String {
     let gates = spec?["readinessGates"]?.array ?? []
-    guard !gates.isEmpty else { return Absent.none }
+    guard !gates.isEmpty else { return CellPlaceholder.none }
     let byType = Dictionary(grouping: status?["conditions"]?.array ?? []) { $0["type"]?.string }
     let met = gates.count { gate in
       byType[gate["conditionType"]?.string ?? ""]?.first?["status"]?.string == "True"
@@ -84,7 +84,7 @@ struct PodCells {
 
   // MARK: - Containers
 
-  private mutating func lookAtInitContainers() {
+  private mutating func summarizeInitContainers() {
     let containers = spec?["initContainers"]?.array ?? []
     let sidecars = Set(
       containers.filter { $0["restartPolicy"]?.string == "Always" }
@@ -100,12 +100,12 @@ struct PodCells {
         continue
       }
       isInitializing = true
-      if let ended = state?["terminated"]?.object {
-        reason = "Init:" + Self.end(.object(ended))
-      } else if let waits = state?["waiting"]?["reason"]?.string, !waits.isEmpty,
-        waits != "PodInitializing"
+      if let terminated = state?["terminated"]?.object {
+        reason = "Init:" + Self.terminationReason(.object(terminated))
+      } else if let waitingReason = state?["waiting"]?["reason"]?.string, !waitingReason.isEmpty,
+        waitingReason != "PodInitializing"
       {
-        reason = "Init:\(waits)"
+        reason = "Init:\(waitingReason)"
       } else {
         reason = "Init:\(index)/\(containers.count)"
       }
@@ -114,15 +114,15 @@ struct PodCells {
   }
 
   private mutating func count(_ container: JSONValue, isSidecar: Bool) {
-    let more = container["restartCount"]?.int64 ?? 0
-    restarts = restarts.addingReportingOverflow(more).partialValue
-    lastRestart = Self.later(lastRestart, Self.lastEnd(container))
+    let restartCount = container["restartCount"]?.int64 ?? 0
+    restarts = restarts.addingReportingOverflow(restartCount).partialValue
+    lastRestart = Self.later(lastRestart, Self.lastTerminationTime(container))
     guard isSidecar else { return }
-    sidecarRestarts = sidecarRestarts.addingReportingOverflow(more).partialValue
-    lastSidecarRestart = Self.later(lastSidecarRestart, Self.lastEnd(container))
+    sidecarRestarts = sidecarRestarts.addingReportingOverflow(restartCount).partialValue
+    lastSidecarRestart = Self.later(lastSidecarRestart, Self.lastTerminationTime(container))
   }
 
-  private mutating func lookAtContainers() {
+  private mutating func summarizeContainers() {
     restarts = sidecarRestarts
     lastRestart = lastSidecarRestart
     var hasRunning = false
@@ -130,10 +130,10 @@ struct PodCells {
     for container in (status?["containerStatuses"]?.array ?? []).reversed() {
       count(container, isSidecar: false)
       let state = container["state"]
-      if let waits = state?["waiting"]?["reason"]?.string, !waits.isEmpty {
-        reason = waits
-      } else if let ended = state?["terminated"]?.object {
-        reason = Self.end(.object(ended))
+      if let waitingReason = state?["waiting"]?["reason"]?.string, !waitingReason.isEmpty {
+        reason = waitingReason
+      } else if let terminated = state?["terminated"]?.object {
+        reason = Self.terminationReason(.object(terminated))
       } else if container["ready"]?.bool == true, state?["running"]?.object != nil {
         hasRunning = true
         ready += 1
@@ -145,13 +145,13 @@ struct PodCells {
   }
 
   /// How a container ended.
-  private static func end(_ terminated: JSONValue) -> String {
+  private static func terminationReason(_ terminated: JSONValue) -> String {
     if let reason = terminated["reason"]?.string, !reason.isEmpty { return reason }
     if let signal = terminated["signal"]?.int64, signal != 0 { return "Signal:\(signal)" }
     return "ExitCode:\(terminated["exitCode"]?.int64 ?? 0)"
   }
 
-  private static func lastEnd(_ container: JSONValue) -> WallTime? {
+  private static func lastTerminationTime(_ container: JSONValue) -> WallTime? {
     container["lastState"]?["terminated"]?["finishedAt"]?.string.flatMap(WallTime.init(rfc3339:))
   }
 

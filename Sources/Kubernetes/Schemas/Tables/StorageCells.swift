@@ -31,9 +31,9 @@ extension TableRows {
       .string(accessModes(row.spec?["accessModes"])),
       .string(row.spec?["persistentVolumeReclaimPolicy"]?.string ?? ""), .string(phase(row)),
       .string(claim ?? ""), .string(className(row)),
-      .string(row.spec?["volumeAttributesClassName"]?.string ?? Absent.unset),
+      .string(row.spec?["volumeAttributesClassName"]?.string ?? CellPlaceholder.unset),
       .string(row.status?["reason"]?.string ?? ""), row.age,
-      .string(row.spec?["volumeMode"]?.string ?? Absent.unset),
+      .string(row.spec?["volumeMode"]?.string ?? CellPlaceholder.unset),
     ]
   }
 
@@ -45,13 +45,13 @@ extension TableRows {
   ]) { row in
     let volume = row.spec?["volumeName"]?.string ?? ""
     // What a claim holds counts only once it has a volume.
-    let holding = volume.isEmpty ? nil : row.status
+    let boundStatus = volume.isEmpty ? nil : row.status
     return [
       row.name, .string(phase(row)), .string(volume),
-      .string(volume.isEmpty ? "" : amount(holding?["capacity"]?["storage"] ?? "0")),
-      .string(accessModes(holding?["accessModes"])), .string(className(row)),
-      .string(row.spec?["volumeAttributesClassName"]?.string ?? Absent.unset), row.age,
-      .string(row.spec?["volumeMode"]?.string ?? Absent.unset),
+      .string(volume.isEmpty ? "" : amount(boundStatus?["capacity"]?["storage"] ?? "0")),
+      .string(accessModes(boundStatus?["accessModes"])), .string(className(row)),
+      .string(row.spec?["volumeAttributesClassName"]?.string ?? CellPlaceholder.unset), row.age,
+      .string(row.spec?["volumeMode"]?.string ?? CellPlaceholder.unset),
     ]
   }
 
@@ -75,7 +75,7 @@ extension TableRows {
 
   /// In Kubernetes' order, each once.
   private static func accessModes(_ modes: JSONValue?) -> String {
-    let modes = CellList.texts(modes)
+    let modes = CellList.strings(modes)
     return shortModes.filter { modes.contains($0.long) }.map(\.short).joined(separator: ",")
   }
 
@@ -109,16 +109,16 @@ extension TableRows {
     .init("RequiresRepublish", .boolean, "Whether volumes are republished periodically."),
     .init("Modes", "Supported volume lifecycle modes."), .age,
   ]) { row in
-    func flag(_ field: String, _ absent: Bool = false) -> JSONValue {
-      .bool(row.spec?[field]?.bool ?? absent)
+    func flag(_ field: String, _ defaultValue: Bool = false) -> JSONValue {
+      .bool(row.spec?[field]?.bool ?? defaultValue)
     }
     let requests = row.spec?["tokenRequests"]?.array
     let audiences = (requests ?? []).map { $0["audience"]?.string ?? "" }
-    let modes = CellList.texts(row.spec?["volumeLifecycleModes"])
+    let modes = CellList.strings(row.spec?["volumeLifecycleModes"])
     return [
       row.name, flag("attachRequired", true), flag("podInfoOnMount"), flag("storageCapacity"),
-      .string(requests == nil ? Absent.unset : audiences.joined(separator: ",")),
-      flag("requiresRepublish"), Absent.orNone(modes.joined(separator: ",")), row.age,
+      .string(requests == nil ? CellPlaceholder.unset : audiences.joined(separator: ",")),
+      flag("requiresRepublish"), CellPlaceholder.orNone(modes.joined(separator: ",")), row.age,
     ]
   }
 

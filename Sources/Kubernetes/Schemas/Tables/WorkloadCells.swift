@@ -79,7 +79,9 @@ extension TableRows {
       let group = owner.apiVersion.split(byte: "/").dropLast().first.map { ".\($0)" } ?? ""
       return "\(owner.kind.lowercased())\(group)/\(owner.name)"
     }
-    return [row.name, Absent.orNone(owner), .number(row.json["revision"]?.int64 ?? 0), row.age]
+    return [
+      row.name, CellPlaceholder.orNone(owner), .number(row.json["revision"]?.int64 ?? 0), row.age,
+    ]
   }
 
   private static let podTemplate = TableRows([
@@ -113,10 +115,11 @@ extension TableRows {
     .init("Replicas", "Current number of pods."), .age,
   ]) { row in
     let target = row.spec?["scaleTargetRef"]
-    let fewest = row.spec?["minReplicas"]?.int64.map { "\($0)" }
+    let minReplicas = row.spec?["minReplicas"]?.int64.map { "\($0)" }
     return [
       row.name, .string("\(target?["kind"]?.string ?? "")/\(target?["name"]?.string ?? "")"),
-      .string(MetricCells.text(row)), .string(fewest ?? Absent.unset), row.spec("maxReplicas"),
+      .string(MetricCells.text(row)), .string(minReplicas ?? CellPlaceholder.unset),
+      row.spec("maxReplicas"),
       row.status("currentReplicas"), row.age,
     ]
   }
@@ -137,7 +140,7 @@ extension TableRows {
 /// A selector as it is typed (meta/v1 FormatLabelSelector).
 enum LabelTerms {
   static func text(_ json: JSONValue?) -> String {
-    guard let object = json?.object else { return Absent.none }
+    guard let object = json?.object else { return CellPlaceholder.none }
     var terms: [(key: String, text: String)] = []
     for label in object["matchLabels"]?.object?.members ?? [] {
       terms.append((label.name, "\(label.name)=\(label.value.string ?? "")"))
@@ -155,7 +158,7 @@ enum LabelTerms {
       }
     }
     return terms.isEmpty
-      ? Absent.none : terms.sorted { $0.key < $1.key }.map(\.text).joined(separator: ",")
+      ? CellPlaceholder.none : terms.sorted { $0.key < $1.key }.map(\.text).joined(separator: ",")
   }
 }
 
@@ -163,9 +166,9 @@ enum LabelTerms {
 enum MetricCells {
   static func text(_ row: TableRow) -> String {
     let metrics = row.spec?["metrics"]?.array ?? []
-    guard !metrics.isEmpty else { return Absent.none }
-    let texts = metrics.enumerated().map { place, metric in
-      text(metric, row.status?["currentMetrics"]?[place])
+    guard !metrics.isEmpty else { return CellPlaceholder.none }
+    let texts = metrics.enumerated().map { index, metric in
+      text(metric, row.status?["currentMetrics"]?[index])
     }
     return CellList.text(texts, max: 2, separator: ", ")
   }
@@ -180,19 +183,20 @@ enum MetricCells {
     switch type {
     case "Resource", "ContainerResource":
       if let average = amount(target?["averageValue"]) {
-        return "\(name): \(amount(current?["averageValue"]) ?? Absent.unknown)/\(average)"
+        return "\(name): \(amount(current?["averageValue"]) ?? CellPlaceholder.unknown)/\(average)"
       }
       let percent = { (value: JSONValue?) in value?.int64.map { "\($0)%" } }
-      return "\(name): \(percent(current?["averageUtilization"]) ?? Absent.unknown)/"
+      return "\(name): \(percent(current?["averageUtilization"]) ?? CellPlaceholder.unknown)/"
         + (percent(target?["averageUtilization"]) ?? "<auto>")
     case "Pods":
-      return "\(amount(current?["averageValue"]) ?? Absent.unknown)/"
+      return "\(amount(current?["averageValue"]) ?? CellPlaceholder.unknown)/"
         + (amount(target?["averageValue"]) ?? "")
     default:
       if let average = amount(target?["averageValue"]) {
-        return "\(amount(current?["averageValue"]) ?? Absent.unknown)/\(average) (avg)"
+        return "\(amount(current?["averageValue"]) ?? CellPlaceholder.unknown)/\(average) (avg)"
       }
-      return "\(amount(current?["value"]) ?? Absent.unknown)/\(amount(target?["value"]) ?? "")"
+      return
+        "\(amount(current?["value"]) ?? CellPlaceholder.unknown)/\(amount(target?["value"]) ?? "")"
     }
   }
 

@@ -11,10 +11,10 @@ extension Command {
     runCommand(flags, arguments) { values in
       guard values.operands.count == 1, let script = CompletionScript(rawValue: values.operands[0])
       else {
-        complain("specify one shell: bash, zsh or fish")
+        printError("specify one shell: bash, zsh or fish")
         return 2
       }
-      say(script.text)
+      printOutput(script.text)
       return 0
     }
   }
@@ -26,12 +26,14 @@ extension Command {
     FlagSet(command: "keelson __complete")
   } run: { _, words in
     let typed = words.last ?? ""
-    switch WantedWord(after: words.dropLast(), typed: typed, in: Keelson.listedCommands) {
+    switch WordCompletion(after: words.dropLast(), typed: typed, in: Keelson.listedCommands) {
     case .file: return 3
-    case .among(let candidates):
-      for candidate in candidates where candidate.word.hasPrefix(typed) { say(candidate.line) }
-    case .live(let names):
-      for name in names.read() { say(name) }
+    case .candidates(let candidates):
+      for candidate in candidates where candidate.word.hasPrefix(typed) {
+        printOutput(candidate.line)
+      }
+    case .cluster(let names):
+      for name in names.read() { printOutput(name) }
     }
     return 0
   }

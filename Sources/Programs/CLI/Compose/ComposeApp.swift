@@ -7,17 +7,18 @@ extension Command {
   /// Runs `app new DIR` as `compose up` and returns its exit code. Returns nil if DIR has no
   /// compose file, or if `--file` asks for a Dockerfile.
   static func composeApp(_ values: FlagValues, flags: FlagSet) -> Int32? {
-    guard values.operands.count == 1, let folder = values.operands.first, !values.isGiven("file"),
-      let file = ProjectLoader.usualNames.first(where: { Files.exists("\(folder)/\($0)") })
+    guard values.operands.count == 1, let directory = values.operands.first,
+      !values.isGiven("file"),
+      let file = ProjectLoader.defaultNames.first(where: { Files.exists("\(directory)/\($0)") })
     else { return nil }
-    var arguments = ["up", "--build", "--wait", "--project-directory", folder]
+    var arguments = ["up", "--build", "--wait", "--project-directory", directory]
     for name in flags.flags.map(\.name) where values.isGiven(name) {
       switch name {
       case "dir", "kubeconfig", "context": arguments += ["--\(name)", values.text(name)]
       case "name", "namespace": arguments += ["--project-name", values.text(name)]
       case "timeout": arguments += ["--wait-timeout", "\(values.duration(name).milliseconds)ms"]
       default:
-        complain(
+        printError(
           "--\(name) cannot be used because the directory has a Compose file; "
             + "set the equivalent option in \(file), or pass --file Dockerfile to ignore \(file)")
         return 2

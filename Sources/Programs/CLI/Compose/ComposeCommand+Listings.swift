@@ -78,7 +78,7 @@ extension Command {
     guard let text = texts[call.values.text("format")] else {
       throw BadFlag("--format: expected pretty or json")
     }
-    say(call.values.boolean("short") ? version : text)
+    printOutput(call.values.boolean("short") ? version : text)
   }
 }
 

@@ -99,12 +99,12 @@ extension Command {
     Command(name, summary: summary) {
       var flags = FlagSet(command: "keelson compose \(name)", operands: operands)
       declare(&flags)
-      let taken = flags.flags.map(\.letter)
+      let usedLetters = flags.flags.map(\.letter)
       flags.declare(
-        "file", letter: taken.contains("f") ? nil : "f", .repeated,
+        "file", letter: usedLetters.contains("f") ? nil : "f", .repeated,
         help: "path of a Compose file; later files override earlier ones")
       flags.declare(
-        "project-name", letter: taken.contains("p") ? nil : "p", .text,
+        "project-name", letter: usedLetters.contains("p") ? nil : "p", .text,
         help: "project name (default: the name of the project directory)")
       flags.declare(
         "project-directory", .text, help: "base directory for relative paths in the Compose file")
@@ -119,7 +119,7 @@ extension Command {
       runCommand(
         flags, operands.contains("COMMAND") ? endingFlags(flags, in: arguments) : arguments
       ) { values in
-        onLoop { loop in
+        runOnEventLoop { loop in
           try await run(ComposeRun(values: values, loop: loop))
           return 0
         }

@@ -23,7 +23,7 @@ extension ComposeRun {
     exec.environment = variables(from: environmentVariables())
     let command = try RemoteCommand(
       client: access.client, hasInput: hasInput, hasTerminal: hasTerminal)
-    Machine.exit(try await command.run(exec.words, in: access.path(of: container)))
+    Machine.exit(try await command.run(exec.arguments, in: access.path(of: container)))
   }
 
   func runOneOff() async throws {
@@ -34,7 +34,7 @@ extension ComposeRun {
       values.givenText("name") ?? "\(service)-run-\(Hex.digits(Machine.randomWord()).prefix(8))"
     var loader = try loader()
     var project = try project(
-      from: &loader, wanted: [name], withDependencies: !values.boolean("no-deps")
+      from: &loader, selected: [name], withDependencies: !values.boolean("no-deps")
     ) { document, loader in
       guard document["services"]?[name] == nil else {
         throw BadFlag("--name: \(name) is the name of a service")
@@ -44,26 +44,26 @@ extension ComposeRun {
       document = try loader.overriding(document, with: oneOffSettings(loader)) { $0.name == name }
     }
     project.services[project.services.count - 1].awaitsAttach = !values.boolean("detach")
-    let own = [ObjectName.label(name)]
-    guard try await access().workloads(own).isEmpty else {
+    let serviceLabels = [ObjectName.label(name)]
+    guard try await access().workloads(serviceLabels).isEmpty else {
       throw BadFlag("--name: a container named \(name) already exists")
     }
     var (access, start) = try await prepare(translation(of: project, loader), loader)
     start.keepRunningServices()
     let remove: @Sendable () async throws -> Void = { [access] in
-      try await access.silent.down(own, withAnonymousVolumes: true)
+      try await access.silent.down(serviceLabels, withAnonymousVolumes: true)
     }
     _ = try SignalSource([.interrupt, .terminate], loop: loop) { signal in
       RawTerminal.disable()
       Task(executorPreference: loop) {
-        do { try await remove() } catch { complain("Error: \(error)") }
+        do { try await remove() } catch { printError("Error: \(error)") }
         Machine.exit(128 + signal.number)
       }
     }
     do {
       try await start.run()
-      guard !values.boolean("detach") else { return say(name) }
-      let code = try await attach(to: own, by: access)
+      guard !values.boolean("detach") else { return printOutput(name) }
+      let code = try await attach(to: serviceLabels, by: access)
       if values.boolean("rm") { try await remove() }
       Machine.exit(code)
     } catch {
@@ -87,7 +87,7 @@ extension ComposeRun {
 
   private func oneOffSettings(_ loader: ProjectLoader) -> JSONValue {
     let hasEntrypoint = values.isGiven("entrypoint")
-    let settings = JSONValue.filled([
+    let settings = JSONValue.omittingEmpty([
       "entrypoint": hasEntrypoint ? .string(values.text("entrypoint")) : .null,
       "environment": .texts(variables(from: loader.environment)),
       "user": .text(values.givenText("user")),
@@ -117,15 +117,15 @@ extension ComposeRun {
   /// Returns the service's running containers, or the one that `--index` selects. Throws for none.
   func running(_ service: String, by access: ProjectClient) async throws -> [Container] {
     let all = try await access.workloads([ObjectName.label(service)]).flatMap(\.containers).filter {
-      $0.isRunning && !$0.isLeaving
+      $0.isRunning && !$0.isTerminating
     }
     let index = values.integer("index")
-    let chosen = all.enumerated().filter { index == 0 || index == $0.offset + 1 }.map(\.element)
-    guard !chosen.isEmpty else {
+    let selected = all.enumerated().filter { index == 0 || index == $0.offset + 1 }.map(\.element)
+    guard !selected.isEmpty else {
       throw CommandError(
         "service \"\(service)\" is not running" + (all.isEmpty ? "" : " container #\(index)"),
         advice: "list the containers with `keelson compose ps`")
     }
-    return chosen
+    return selected
   }
 }

@@ -39,37 +39,38 @@ extension ComposeRun {
     """#
 
   func copy() async throws {
-    let ends = values.operands.map { text -> (service: String?, path: String) in
+    let endpoints = values.operands.map { text -> (service: String?, path: String) in
       guard let (service, path) = text.split(atFirst: ":"), !service.contains(byte: "/") else {
         return (nil, text.hasPrefix(bytes: "/") || text == "-" ? text : "./" + text)
       }
       return (String(service), "/" + path)
     }
-    guard ends.count == 2, ends.count(where: { $0.service != nil }) == 1,
-      let service = ends[0].service ?? ends[1].service
+    guard endpoints.count == 2, endpoints.count(where: { $0.service != nil }) == 1,
+      let service = endpoints[0].service ?? endpoints[1].service
     else {
       throw BadFlag(
         "specify one SERVICE:PATH and one local path, as in 'keelson compose cp web:/etc/hosts .'")
     }
     let access = try await access()
     let containers = try await running(service, by: access)
-    var parts = ends[0].path.split(byte: "/").map(String.init)
+    var parts = endpoints[0].path.split(byte: "/").map(String.init)
     let name = parts.last == ".." ? "." : parts.popLast() ?? "."
-    let directory = (ends[0].path.hasPrefix(bytes: "/") ? "/" : "./") + parts.joined(separator: "/")
+    let directory =
+      (endpoints[0].path.hasPrefix(bytes: "/") ? "/" : "./") + parts.joined(separator: "/")
     let packing = [
       "sh", "-c", Self.pack, "cp", directory, name, values.boolean("follow-link") ? "h" : "",
     ]
     let unpacking = [
-      "sh", "-c", Self.unpack, "cp", ends[1].path, ends[0].path == "-" ? "." : name,
+      "sh", "-c", Self.unpack, "cp", endpoints[1].path, endpoints[0].path == "-" ? "." : name,
       values.boolean("archive") ? "" : "o",
     ]
     // The whole archive is read first, so that a failed transfer replaces nothing.
     let archive = try TemporaryArchive()
-    guard ends[0].service == nil else {
+    guard endpoints[0].service == nil else {
       try await archive.receive(packing, in: containers[0], by: access)
-      return try archive.run(ends[1].path == "-" ? ["cat"] : unpacking, writes: false)
+      return try archive.run(endpoints[1].path == "-" ? ["cat"] : unpacking, writes: false)
     }
-    try archive.run(ends[0].path == "-" ? ["cat"] : packing, writes: true)
+    try archive.run(endpoints[0].path == "-" ? ["cat"] : packing, writes: true)
     for container in containers { try await archive.send(to: unpacking, in: container, by: access) }
   }
 }
@@ -85,31 +86,36 @@ private final class TemporaryArchive: Sendable {
     try Files.remove(path)
   }
 
-  func run(_ words: [String], writes: Bool) throws {
+  func run(_ arguments: [String], writes: Bool) throws {
     let reader = try Files.open(file.procPath, .read)
-    var program = ProcessSpecification("/usr/bin/env", words)
+    var program = ProcessSpecification("/usr/bin/env", arguments)
     program.descriptors = writes ? [0, file.rawValue, 2] : [reader.rawValue, 1, 2]
     try check(Process.spawn(program).wait().shellCode)
     try reader.close()
   }
 
-  func receive(_ words: [String], in container: Container, by access: ProjectClient) async throws {
+  func receive(_ arguments: [String], in container: Container, by access: ProjectClient)
+    async throws
+  {
     let command = try RemoteCommand(client: access.client, hasInput: false, hasTerminal: false)
     command.output = { [self] bytes throws(Errno) in try file.write(bytes) }
-    try check(await command.run(Self.asRoot(words, in: container), in: access.path(of: container)))
+    try check(
+      await command.run(Self.asRoot(arguments, in: container), in: access.path(of: container)))
   }
 
-  func send(to words: [String], in container: Container, by access: ProjectClient) async throws {
+  func send(to arguments: [String], in container: Container, by access: ProjectClient) async throws
+  {
     let command = try RemoteCommand(client: access.client, hasInput: true, hasTerminal: false)
     let reader = try Files.open(file.procPath, .read)
     command.input = { () throws(Errno) in try reader.read(64 << 10) }
-    try check(await command.run(Self.asRoot(words, in: container), in: access.path(of: container)))
+    try check(
+      await command.run(Self.asRoot(arguments, in: container), in: access.path(of: container)))
   }
 
-  private static func asRoot(_ words: [String], in container: Container) -> [String] {
-    var exec = ContainerControl.Exec(words)
+  private static func asRoot(_ arguments: [String], in container: Container) -> [String] {
+    var exec = ContainerControl.Exec(arguments)
     exec.user = container.allowsAnyUser ? "0" : nil
-    return exec.words
+    return exec.arguments
   }
 
   private func check(_ code: Int32) throws {

@@ -8,7 +8,7 @@ import Objects
 extension ComposeRun {
   func stop() async throws {
     let (access, workloads) = try await selection()
-    try announceStop(of: workloads)
+    try warnBeforeStop(of: workloads)
     try await access.stop(workloads)
   }
 
@@ -33,7 +33,7 @@ extension ComposeRun {
 
   func restart() async throws {
     let (access, workloads) = try await selection()
-    try announceStop(of: workloads)
+    try warnBeforeStop(of: workloads)
     let before = try await access.workloads()
     try await access.restart(workloads)
     if values.boolean("no-deps") { return }
@@ -46,19 +46,19 @@ extension ComposeRun {
     exec.signal = values.text("signal").uppercased()
     if ["SIGKILL", "KILL", "9"].contains(exec.signal) {
       access.graceSeconds = 0
-      try announceStop(of: workloads)
+      try warnBeforeStop(of: workloads)
       return try await access.stop(workloads)
     }
     for container in workloads.flatMap(\.containers) where container.isRunning {
       _ = try await RemoteCommand.output(
-        of: exec.words, in: access.path(of: container), by: access.client)
+        of: exec.arguments, in: access.path(of: container), by: access.client)
     }
   }
 
   func remove() async throws {
     let (access, workloads) = try await selection(withOneOffs: true)
     let removed = workloads.filter { !$0.isActive || values.boolean("stop") }
-    guard !removed.isEmpty else { return complain("No stopped containers") }
+    guard !removed.isEmpty else { return printError("No stopped containers") }
     if !values.boolean("force") {
       let volumes = values.boolean("volumes") ? " with their anonymous volumes" : ""
       try confirm(
@@ -70,10 +70,10 @@ extension ComposeRun {
   }
 
   /// Warns about the containers that lose their files, which they would keep in Docker.
-  private func announceStop(of workloads: [ServiceWorkload]) throws {
+  private func warnBeforeStop(of workloads: [ServiceWorkload]) throws {
     for workload in workloads { try workload.checkVolumes() }
     for workload in workloads where workload.isActive && !workload.keepsFiles {
-      complain("warning: \(workload.name) keeps only the files in volumes and bind mounts")
+      printError("warning: \(workload.name) keeps only the files in volumes and bind mounts")
     }
   }
 

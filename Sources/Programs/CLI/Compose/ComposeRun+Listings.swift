@@ -26,7 +26,7 @@ extension ComposeRun {
       try values.text("format") == "json"
       ? rows.map { $0.text() }
       : Listing(Container.listColumns, objects: rows).lines(format: values.text("format"))
-    for line in lines { say(line) }
+    for line in lines { printOutput(line) }
   }
 
   func containerRows(of services: [String], by access: ProjectClient) async throws -> [JSONValue] {
@@ -42,7 +42,8 @@ extension ComposeRun {
     let rows = containers.map { row in
       Container.listColumns.map { row[$0.key]?.string ?? row.at($0.key).text() }
     }
-    say(TextTable.indented.text([Container.listColumns.map(\.value)] + rows), terminator: "")
+    printOutput(
+      TextTable.indented.text([Container.listColumns.map(\.value)] + rows), terminator: "")
   }
 
   func logs() async throws {
@@ -66,7 +67,7 @@ extension ComposeRun {
   }
 
   func logs(of services: [String], by access: ProjectClient) -> ProjectLogs {
-    var logs = ProjectLogs(of: services, by: access, output: sayLogLine)
+    var logs = ProjectLogs(of: services, by: access, output: printLogLine)
     logs.showsTimes = values.boolean("timestamps")
     if values.boolean("no-log-prefix") { logs.prefix = { _ in "" } }
     return logs
@@ -76,11 +77,11 @@ extension ComposeRun {
     let (client, parts) = (try values.apiClient(loop: loop), try filters(on: "name"))
     // Every service has a Service for its name.
     let found = try await client.list(
-      "/api/v1/services?labelSelector=\(Mark.project),!\(SwarmMark.managed)")
+      "/api/v1/services?labelSelector=\(ComposeMetadata.project),!\(SwarmMetadata.managed)")
     var rows: [JSONValue] = []
     for namespace in Set(found.map(\.namespace)).sorted() {
       let containers = try await containerRows(
-        of: [], by: ProjectClient(client, name: namespace) { complain($0) })
+        of: [], by: ProjectClient(client, name: namespace) { printError($0) })
       let counts = Dictionary(
         containers.map { ($0["State"]?.string ?? "", 1) }, uniquingKeysWith: +)
       guard let name = containers.first?["Project"]?.string,
@@ -111,7 +112,7 @@ extension ComposeRun {
     guard let port = ports.first(where: { ($0.target, $0.transport) == (number, transport) }) else {
       throw CommandError("\(values.operands[0]) does not publish the port \(number)/\(transport)")
     }
-    say("\(port.address):\(port.published)")
+    printOutput("\(port.address):\(port.published)")
   }
 
   /// Reads `/proc`, because many images have no `ps`.
@@ -139,7 +140,7 @@ extension ComposeRun {
         } catch { failure = error }
       }
     }
-    say(TextTable.docker.text(rows), terminator: "")
+    printOutput(TextTable.docker.text(rows), terminator: "")
     if let failure { throw failure }
   }
 
@@ -154,16 +155,16 @@ extension ComposeRun {
 
   private func show(_ rows: [JSONValue], _ columns: Listing.Columns, identifier: String) throws {
     if values.boolean("quiet") { return printDistinct(identifier, of: rows) }
-    if values.text("format") == "json" { return say(JSONValue.array(rows).text()) }
+    if values.text("format") == "json" { return printOutput(JSONValue.array(rows).text()) }
     for line in try Listing(columns, objects: rows).lines(format: values.text("format")) {
-      say(line)
+      printOutput(line)
     }
   }
 
   private func printDistinct(_ field: String, of rows: [JSONValue]) {
     var seen: Set = [""]
     for text in rows.compactMap({ $0[field]?.string }) where seen.insert(text).inserted {
-      say(text)
+      printOutput(text)
     }
   }
 }

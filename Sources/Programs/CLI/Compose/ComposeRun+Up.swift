@@ -13,10 +13,10 @@ extension ComposeRun {
   func up() async throws {
     var loader = try loader()
     let translation = try translation(of: scaledProject(from: &loader), loader)
-    let decisive = try decisiveServices(of: translation.project).map(\.objectName)
+    let abortServices = try abortTriggerServices(of: translation.project).map(\.objectName)
     if values.boolean("dry-run") {
       try report(translation.project.manifestFindings)
-      return say(translation.objects.map(\.yaml).joined(separator: "---\n"), terminator: "")
+      return printOutput(translation.objects.map(\.yaml).joined(separator: "---\n"), terminator: "")
     }
     guard !values.boolean("force-recreate") || !values.boolean("no-recreate") else {
       throw BadFlag("--force-recreate cannot be combined with --no-recreate")
@@ -29,20 +29,20 @@ extension ComposeRun {
     }
     try await start.run()
     let started = translation.project.services.map(\.objectName)
-    if isAttached { try await attach(to: started, untilExitOf: decisive, by: access) }
+    if isAttached { try await attach(to: started, untilExitOf: abortServices, by: access) }
     printTable(of: try await containerRows(of: started, by: access))
   }
 
   /// Checks the cluster and provides the images, for `up` and `run`.
-  func prepare(_ planned: Translation, _ loader: ProjectLoader) async throws -> (
+  func prepare(_ initial: Translation, _ loader: ProjectLoader) async throws -> (
     ProjectClient, ProjectStart
   ) {
-    var translation = planned
+    var translation = initial
     var access = try await writeAccess(to: translation.project.writtenName)
     access.timeout = try timeout()
     translation.node = try await access.node(named: values.givenText("node"))
-    try report(await access.obstacles(to: translation))
-    try await access.makeNamespace(for: translation)
+    try report(await access.preflightErrors(to: translation))
+    try await access.createNamespace(for: translation)
     if values.text("pull") == "always" { try await access.pull(translation) }
     translation.project = try await access.build(
       translation.project, buildChoice, options: .init(environment: loader.environment)
@@ -55,7 +55,7 @@ extension ComposeRun {
     return (access, start)
   }
 
-  func applyCreationFlags(to document: inout Field, _ loader: ProjectLoader) throws {
+  func applyCreationFlags(to document: inout ComposeField, _ loader: ProjectLoader) throws {
     if values.boolean("skip-docker-socket") { try report(document.removeDockerSocket()) }
     switch values.text("pull") {
     case "always", "missing", "policy": break
@@ -86,7 +86,7 @@ extension ComposeRun {
   func translation(of project: Project, _ loader: ProjectLoader) throws -> Translation {
     try report(loader.warnings + project.findings + project.swarmOnlyFindings)
     guard !project.services.isEmpty else {
-      throw project.document.refusal(
+      throw project.document.error(
         "no services are enabled; add a service, or enable one with --profile")
     }
     var translation = Translation(project)
@@ -102,7 +102,7 @@ extension ComposeRun {
   private var isAttached: Bool { !values.boolean("detach") && !values.boolean("wait") }
 
   /// Returns the services whose exit stops the project.
-  private func decisiveServices(of project: Project) throws(BadFlag) -> [Service] {
+  private func abortTriggerServices(of project: Project) throws(BadFlag) -> [Service] {
     let name = values.givenText("exit-code-from")
     guard name != nil || values.boolean("abort-on-container-exit") else { return [] }
     guard isAttached else {
@@ -118,7 +118,7 @@ extension ComposeRun {
     return [service]
   }
 
-  private var buildChoice: ProjectClient.BuildChoice {
+  private var buildChoice: ProjectClient.BuildPolicy {
     if values.boolean("no-build") { return .never }
     return values.boolean("build") ? .all : .missing
   }
@@ -136,18 +136,20 @@ extension ComposeRun {
   /// Follows the logs until all containers have ended. An interrupt, or the exit of a decisive
   /// service, stops the services and ends the program.
   private func attach(
-    to services: [String], untilExitOf decisive: [String], by access: ProjectClient
+    to services: [String], untilExitOf abortServices: [String], by access: ProjectClient
   ) async throws {
     let logs = logs(of: services, by: access)
-    let following = Task(executorPreference: loop) { try await logs.follow(untilExitOf: decisive) }
+    let logTask = Task(executorPreference: loop) {
+      try await logs.follow(untilExitOf: abortServices)
+    }
     _ = try SignalSource([.interrupt, .terminate], loop: loop) { _ in
       // A second signal does not wait for the containers' end.
-      if following.isCancelled { Machine.exit(Self.interruptedCode) }
-      following.cancel()
+      if logTask.isCancelled { Machine.exit(Self.interruptedCode) }
+      logTask.cancel()
     }
-    let code = try await following.value
-    guard following.isCancelled || !decisive.isEmpty else { return }
-    complain("stopping")
+    let code = try await logTask.value
+    guard logTask.isCancelled || !abortServices.isEmpty else { return }
+    printError("stopping")
     try await access.stop(access.workloads(services))
     Machine.exit(code.map { Int32(clamping: $0) } ?? Self.interruptedCode)
   }

@@ -27,7 +27,9 @@ struct ComposeRun: Sendable {
       loader.declarations(), withVolumes: values.boolean("volumes"),
       withOrphans: values.boolean("remove-orphans"))
     if values.boolean("volumes") || values.isGiven("rmi") { try await access.removeBuildCache() }
-    try await access.removeNamespace { try await access.client.occupant(ofNamespace: access.name) }
+    try await access.removeNamespace {
+      try await access.client.remainingObject(ofNamespace: access.name)
+    }
   }
 
   func build() async throws {
@@ -36,10 +38,10 @@ struct ComposeRun: Sendable {
     { document, _ in _ = try document.removeDockerSocket() }
     try report(loader.warnings + project.findings)
     guard project.services.contains(where: { $0.build != nil }) else {
-      return say("Nothing to build: no service has a `build` section.")
+      return printOutput("Nothing to build: no service has a `build` section.")
     }
     let access = try await writeAccess(to: project.writtenName)
-    try await access.makeNamespace(for: Translation(project))
+    try await access.createNamespace(for: Translation(project))
     var options = ProjectClient.BuildOptions(environment: loader.environment)
     (options.arguments, options.ignoresCache) = (
       try values.assignments("build-arg"), values.boolean("no-cache")
@@ -58,7 +60,7 @@ struct ComposeRun: Sendable {
     try report(loader.warnings)
     let access = try await writeAccess(to: translation.project.writtenName)
     translation.node = try await access.node(named: values.givenText("node"))
-    try await access.makeNamespace(for: translation)
+    try await access.createNamespace(for: translation)
     try await (values.boolean("quiet") ? access.silent : access).pull(
       translation, ignoresFailures: values.boolean("ignore-pull-failures"))
   }
@@ -82,34 +84,34 @@ struct ComposeRun: Sendable {
         "volumes": project.document["volumes"]?.members.map(\.name) ?? [],
         "profiles": Set(profiles.compactMap(\.string)).sorted(),
       ]
-      for name in names[list] ?? [] { say(name) }
+      for name in names[list] ?? [] { printOutput(name) }
     } else if !values.boolean("quiet") {
-      say(format == "json" ? project.file.text() + "\n" : project.file.yaml, terminator: "")
+      printOutput(format == "json" ? project.file.text() + "\n" : project.file.yaml, terminator: "")
     }
     try report(loader.warnings + project.findings + project.swarmOnlyFindings)
   }
 
   func loader() throws -> ProjectLoader {
-    var loader = try ProjectLoader.ofThisProcess()
+    var loader = try ProjectLoader.forCurrentProcess()
     loader.files = values.repeated("file")
     loader.environmentFiles = values.repeated("env-file")
     loader.profiles = values.list("profile")
     loader.name = values.givenText("project-name")
-    loader.projectFolder = values.givenText("project-directory")
+    loader.projectDirectory = values.givenText("project-directory")
     return loader
   }
 
   func project(
-    from loader: inout ProjectLoader, wanted: [String]? = nil, withDependencies: Bool = true,
-    edit: (inout Field, ProjectLoader) throws -> Void = { _, _ in }
+    from loader: inout ProjectLoader, selected: [String]? = nil, withDependencies: Bool = true,
+    edit: (inout ComposeField, ProjectLoader) throws -> Void = { _, _ in }
   ) throws -> Project {
     do {
       var document = try loader.load()
       try edit(&document, loader)
-      let wanted = wanted ?? values.operands
-      var project = try Project(document, profiles: loader.profiles, wanted: wanted)
-      if !withDependencies, !wanted.isEmpty {
-        project.services.removeAll { !wanted.contains($0.name) }
+      let selected = selected ?? values.operands
+      var project = try Project(document, profiles: loader.profiles, requested: selected)
+      if !withDependencies, !selected.isEmpty {
+        project.services.removeAll { !selected.contains($0.name) }
       }
       return project
     } catch {
@@ -124,7 +126,7 @@ struct ComposeRun: Sendable {
     let name = try name ?? loader.projectName()
     var access = ProjectClient(
       try values.apiClient(loop: loop), name: ObjectName.label(name)
-    ) { complain($0) }
+    ) { printError($0) }
     access.buildLog = { try? StandardStream.error.write(Bytes($0 + "\n")) }
     if values.isGiven("timeout") {
       guard let seconds = UInt32(exactly: values.integer("timeout")) else {
@@ -141,7 +143,7 @@ struct ComposeRun: Sendable {
     let access = try await access(to: name)
     let address = ObjectAddress("v1", "Namespace", name: access.name)
     let namespace = try await access.client.get(address.path)
-    guard namespace?["metadata"]?["labels"]?[SwarmMark.managed]?.string == nil else {
+    guard namespace?["metadata"]?["labels"]?[SwarmMetadata.managed]?.string == nil else {
       throw CommandError(
         "the project's namespace \(access.name) is already used by `keelson stack` or "
           + "`keelson service`",
@@ -151,10 +153,10 @@ struct ComposeRun: Sendable {
   }
 
   /// Prints all findings, and fails if one is a refusal.
-  func report(_ findings: [Finding]) throws {
-    for finding in findings where !finding.isRefusal { complain("warning: \(finding)") }
-    let refusals = findings.filter(\.isRefusal)
-    for refusal in refusals.dropLast() { complain("Error: \(refusal)") }
-    if let last = refusals.last { throw last }
+  func report(_ findings: [ComposeFinding]) throws {
+    for finding in findings where !finding.isError { printError("warning: \(finding)") }
+    let errors = findings.filter(\.isError)
+    for failure in errors.dropLast() { printError("Error: \(failure)") }
+    if let last = errors.last { throw last }
   }
 }

@@ -14,9 +14,9 @@ public struct DemoNodes: Sendable {
   /// Selects from the cluster's Nodes. Fails if no node on this host is schedulable.
   public init(_ nodes: [JSONValue], isOnThisHost: (_ name: String) -> Bool) throws {
     objects = nodes.filter { node in
-      let facts = NodeFacts(node.object ?? JSONObject())
-      return isOnThisHost(node.name) && facts.isReady && !facts.isUnschedulable
-        && facts.taints.allSatisfy { $0.effect == .preferNoSchedule }
+      let summary = NodeSummary(node.object ?? JSONObject())
+      return isOnThisHost(node.name) && summary.isReady && !summary.isUnschedulable
+        && summary.taints.allSatisfy { $0.effect == .preferNoSchedule }
     }
     guard !objects.isEmpty else {
       throw DemoFailure(

@@ -5,7 +5,7 @@ import Objects
 struct DemoWorkload {
   /// This names the object that is made of it, and is its pods' label `app`.
   let name: String
-  var script = DemoWorkload.idling
+  var script = DemoWorkload.idleScript
   var cpuMillicores: Int64 = 1
   /// These are further fields of the container.
   var container = JSONObject()
@@ -13,7 +13,7 @@ struct DemoWorkload {
   var spec = JSONObject()
 
   /// This script does nothing, and ends at once when its pod is deleted.
-  static let idling = "trap 'exit 0' TERM; while :; do sleep 3600 & wait $!; done"
+  static let idleScript = "trap 'exit 0' TERM; while :; do sleep 3600 & wait $!; done"
 
   /// Mounts a volume, whose source is given as the pod's spec has it.
   mutating func mount(_ sourceKind: String, _ source: JSONValue, at path: String) {
@@ -22,7 +22,7 @@ struct DemoWorkload {
   }
 }
 
-extension Stage {
+extension DemoSession {
   var image: String { nodes.runContainers ? DemoNodes.image : "none" }
 
   func deploy(_ workload: DemoWorkload, replicas: Int64) async throws {
@@ -45,10 +45,10 @@ extension Stage {
 
   /// Returns kubectl's arguments for the image and the script, in which `sleep` stands for idling.
   func program(of workload: DemoWorkload) -> String {
-    guard workload.script.hasSuffix(DemoWorkload.idling) else {
+    guard workload.script.hasSuffix(DemoWorkload.idleScript) else {
       return "--image=\(image) -- sh -c '\(workload.script)'"
     }
-    let start = workload.script.dropLast(DemoWorkload.idling.count)
+    let start = workload.script.dropLast(DemoWorkload.idleScript.count)
     return "--image=\(image) -- " + (start.isEmpty ? "sleep 3600" : "sh -c '\(start)sleep 3600'")
   }
 

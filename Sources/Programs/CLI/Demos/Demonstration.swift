@@ -4,7 +4,7 @@ public struct Demonstration: Sendable {
   public let summary: String
   /// Pods that are processes have neither volumes nor addresses of their own.
   public internal(set) var needsContainers = false
-  let script: @Sendable (Stage) async throws -> Void
+  let script: @Sendable (DemoSession) async throws -> Void
 
   public static let all: [Demonstration] = [
     .binPacking, .selfHealing, .scaling, .discovery, .rollouts, .configuration, .storage, .batch,
@@ -13,9 +13,9 @@ public struct Demonstration: Sendable {
 
   /// Throws where the cluster does not do what is told, and when the task is cancelled. Close the
   /// stage afterwards in either case.
-  public func perform(on stage: Stage) async throws {
-    try await stage.open()
-    try await script(stage)
+  public func run(on session: DemoSession) async throws {
+    try await session.open()
+    try await script(session)
   }
 }
 

@@ -25,7 +25,7 @@ struct CommandGroup {
       ]),
     CommandGroup(
       title: "Troubleshooting",
-      common: [.doctor, .why, .history, .logs, .exec, .page],
+      common: [.doctor, .why, .history, .logs, .exec, .dashboard],
       others: [.undo, .diff, .blame, .top, .gone, .net]),
     CommandGroup(title: "Store", common: [.store, .reconcile], others: []),
     CommandGroup(
@@ -39,7 +39,7 @@ struct CommandGroup {
 
   /// The commands that only Keelson itself starts.
   static let internalCommands: [Command] = [
-    .supervise, .keeper, .podSupervisor, .supervisorTemplate, .probeRunner, .offers, .acme,
+    .supervise, .hostAgent, .podSupervisor, .supervisorTemplate, .probeRunner, .offers, .acme,
     .builder,
   ]
 

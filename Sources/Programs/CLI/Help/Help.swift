@@ -29,9 +29,9 @@ enum Help {
     return runCommand(flags, arguments) { values in
       if values.isGiven("search") { return search([values.text("search")] + values.operands) }
       if values.boolean("all") || values.operands == ["manual"] {
-        say(HelpIndex.complete, terminator: "")
+        printOutput(HelpIndex.complete, terminator: "")
       } else if values.operands.isEmpty {
-        say(HelpIndex.overview, terminator: "")
+        printOutput(HelpIndex.overview, terminator: "")
       } else {
         return show(values.operands)
       }
@@ -47,19 +47,19 @@ enum Help {
     let isCommand = path.count == words.count
     guard isCommand || page != nil else { return reject(words, topic: topic) }
     let code = isCommand ? describe(path) : 0
-    if let page { say((isCommand ? "\n" : "") + page.text, terminator: "") }
+    if let page { printOutput((isCommand ? "\n" : "") + page.text, terminator: "") }
     return code
   }
 
   private static func describe(_ path: [Command]) -> Int32 {
     guard let command = path.last else { return 0 }
     // A table prints its own summary.
-    if case .arguments = command.syntax { say(command.summary + "\n") }
+    if case .arguments = command.syntax { printOutput(command.summary + "\n") }
     let names = path.map(\.name)
     let code = path[0].run(names.dropFirst() + ["--help"])
     if let examples = CommandExamples.byCommand[names.joined(separator: " ")] {
       let rows = examples.map { ["keelson " + $0.key, "# " + $0.value] }
-      say("\nExamples:\n" + TextTable.indented.text(rows), terminator: "")
+      printOutput("\nExamples:\n" + TextTable.indented.text(rows), terminator: "")
     }
     return code
   }
@@ -69,15 +69,16 @@ enum Help {
       Keelson.listedCommands.rows.map(\.name) + manualPages.flatMap { [$0.topic] + $0.aliases }
     let guess = Spelling.nearest(to: topic, among: names).map { "; did you mean \"\($0)\"?" }
     let phrase = words.joined(separator: " ")
-    complain("no command or manual page is named \"\(phrase)\"\(guess ?? "")")
-    complain("Run 'keelson help --search \(phrase)' to search, or 'keelson help --all' for a list.")
+    printError("no command or manual page is named \"\(phrase)\"\(guess ?? "")")
+    printError(
+      "Run 'keelson help --search \(phrase)' to search, or 'keelson help --all' for a list.")
     return 2
   }
 
   private static func search(_ words: [String]) -> Int32 {
     let search = HelpSearch(words)
     guard !search.isEmpty else {
-      complain("--search: expected a word, as in 'keelson help --search backup'")
+      printError("--search: expected a word, as in 'keelson help --search backup'")
       return 2
     }
     let pages = manualPages.map {
@@ -89,10 +90,10 @@ enum Help {
     ].compactMap { $0 }
     guard !sections.isEmpty else {
       let guess = search.correction(in: pages).map { "; did you mean \"\($0)\"?" } ?? ""
-      complain("no manual page or command mentions \"\(words.joined(separator: " "))\"\(guess)")
+      printError("no manual page or command mentions \"\(words.joined(separator: " "))\"\(guess)")
       return 1
     }
-    say(sections.joined(separator: "\n"), terminator: "")
+    printOutput(sections.joined(separator: "\n"), terminator: "")
     return 0
   }
 

@@ -22,7 +22,7 @@ extension Command {
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
-      onLoop { loop in
+      runOnEventLoop { loop in
         let filters = ["since", "until", "user", "limit"]
         var query = try HistoryQuery(values, passing: filters, loop: loop)
         if values.boolean("purge") {
@@ -57,7 +57,7 @@ extension Command {
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
-      onLoop { loop in
+      runOnEventLoop { loop in
         guard values.isGiven("from") else {
           throw BadFlag(
             "specify --from, such as --from 1h; to compare files with the cluster, use 'keelson plan'"
@@ -78,7 +78,7 @@ extension Command {
     .ofHistory("blame", operands: "KIND/NAME")
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
-      onLoop { loop in
+      runOnEventLoop { loop in
         let query = try HistoryQuery(values, passing: [], loop: loop)
         try values.show(.blame(await query.send(.blame)), ifEmpty: "The object has no fields.")
         return 0
@@ -92,7 +92,7 @@ extension Command {
       try confirm("the purge", which: "permanently erases the earlier versions of \(name)")
     }
     _ = try await query.send(.purge)
-    say("Purged the history of \(name).")
+    printOutput("Purged the history of \(name).")
     return 0
   }
 }

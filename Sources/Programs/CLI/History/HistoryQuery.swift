@@ -45,7 +45,7 @@ struct HistoryQuery: Sendable {
         "this API server does not have the cluster history",
         advice: "upgrade the cluster; see 'keelson help upgrades'")
     }
-    return try JSONValue(answer: response.body, status: Int(response.status.rawValue))
+    return try JSONValue(response: response.body, status: Int(response.status.rawValue))
   }
 }
 

@@ -87,7 +87,7 @@ struct LastChange {
     while keys.count < 4, let current = next.take(), let key = current.objectKey {
       keys.append(key)
       if let owner = current.meta.controller,
-        let kind = Kind.kept(apiVersion: owner.apiVersion, name: owner.kind)
+        let kind = Kind.stored(apiVersion: owner.apiVersion, name: owner.kind)
       {
         next = try await access.object(ObjectKey(kind, namespace: key.namespace, name: owner.name))
       }

@@ -17,7 +17,7 @@ struct PastListing {
       throw BadFlag("--\(flag) cannot be combined with --at")
     }
     guard let point = values.givenText("at") else { throw BadFlag("--at must not be empty") }
-    let (selector, subjects) = (try CommandKit.selector(values.text("selector")), try subjects())
+    let (selector, targets) = (try CommandKit.selector(values.text("selector")), try targets())
     var query = HistoryQuery(
       client: try values.historyClient(loop: loop),
       parameters: ["at": try HistoryQuery.point(point)])
@@ -26,14 +26,16 @@ struct PastListing {
         values.isGiven("namespace") ? values.text("namespace") : query.client.context.namespace
     }
     var items: [JSONValue] = []
-    for subject in subjects {
-      (query.parameters["resource"], query.parameters["name"]) = subject
+    for target in targets {
+      (query.parameters["resource"], query.parameters["name"]) = target
       do {
         let response = try await query.send(.objects)
         // A duration would mean a later point in the next request.
         query.parameters["at"] = response.text("revision")
         items += response.at("items").elements
-        for warning in response.texts("warnings") { complain(Report.line("Warning: \(warning).")) }
+        for warning in response.texts("warnings") {
+          printError(CommandReport.line("Warning: \(warning)."))
+        }
       } catch let failure as APIFailure
         where failure.status == 404 && values.boolean("ignore-not-found")
       {}
@@ -41,17 +43,17 @@ struct PastListing {
     items.removeAll {
       selector?.matches(ObjectMeta(of: $0["content"]?.object ?? JSONObject()).labels) == false
     }
-    try show(items, isOne: subjects.count == 1 && query.isOfOneObject)
+    try show(items, isOne: targets.count == 1 && query.isOfOneObject)
     return 0
   }
 
-  private func subjects() throws -> [(resource: String, name: String?)] {
+  private func targets() throws -> [(resource: String, name: String?)] {
     let usage = BadFlag(
       "expected KIND[,KIND...], KIND NAME... or KIND/NAME...; names cannot be combined with -A")
     guard let first = values.operands.first else { throw usage }
     if values.operands.count == 1, !first.contains(byte: "/") {
       let all = ResourceTable.kubernetes.resources.filter {
-        $0.isKept && $0.categories.contains("all")
+        $0.isStored && $0.categories.contains("all")
       }
       return first.split(byte: ",").flatMap { $0 == "all" ? all.map(\.kind.plural) : [String($0)] }
         .map { ($0, nil) }
@@ -73,11 +75,11 @@ struct PastListing {
       ObjectListing.show(
         items.map { $0.at("content").sorted }, isOne: isOne, asYAML: values.text("output") == "yaml"
       )
-    case "name": for item in items { say(Report.line(item.text("object"))) }
+    case "name": for item in items { printOutput(CommandReport.line(item.text("object"))) }
     case "", "wide":
-      if items.isEmpty, !values.boolean("ignore-not-found") { complain("No resources found.") }
-      say(
-        Report.versions(
+      if items.isEmpty, !values.boolean("ignore-not-found") { printError("No resources found.") }
+      printOutput(
+        CommandReport.versions(
           items, showsNamespaces: values.boolean("all-namespaces"),
           showsHeading: !values.boolean("no-headers")),
         terminator: "")

@@ -37,7 +37,8 @@ struct UndoClient {
   func check(_ plan: UndoPlan) async throws -> [String] {
     if !options.isForced, let conflict = plan.conflicts.first {
       throw CommandError(
-        Report.line("the undo would lose data or a later change: \(conflict); nothing was changed"),
+        CommandReport.line(
+          "the undo would lose data or a later change: \(conflict); nothing was changed"),
         advice: "select fewer changes, or add --force to accept every conflict in the preview")
     }
     var rejections: [String] = []
@@ -72,7 +73,7 @@ struct UndoClient {
           event = .written
         case .requestPlan(let delay, let reasons):
           if let reason = reasons.first, logged.insert(reason).inserted {
-            log(Report.line("Waiting for \(reason)"))
+            log(CommandReport.line("Waiting for \(reason)"))
           }
           try await query.client.loop.sleep(for: delay)
           event = .planned(try await requestPlan(after: approved, withForecast: false))
@@ -104,7 +105,7 @@ struct UndoClient {
     var client = query.client
     client.userAgent = userAgent
     try await send(step, by: client, isDryRun: false)
-    log(Report.line("\(step.title) \(step.action.rawValue)d"))
+    log(CommandReport.line("\(step.title) \(step.action.rawValue)d"))
     guard let managers = step.managedFields else { return }
     do {
       try await client.patch(step.path, merging: ["metadata": ["managedFields": managers]])
@@ -117,7 +118,7 @@ struct UndoClient {
   {
     let (method, path): (Bytes, String) =
       switch step.action {
-      case .create: ("POST", Files.folder(of: step.path))
+      case .create: ("POST", Files.directory(of: step.path))
       case .update: ("PUT", step.path)
       case .delete: ("DELETE", step.path)
       }

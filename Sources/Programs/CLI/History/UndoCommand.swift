@@ -26,7 +26,7 @@ extension Command {
       help: "how long to wait for deletions, unavailable webhooks, volumes and pods")
     return flags
   } run: { flags, arguments in
-    runCommand(flags, arguments) { values in onLoop { try await undo(values, loop: $0) } }
+    runCommand(flags, arguments) { values in runOnEventLoop { try await undo(values, loop: $0) } }
   }
 
   /// Returns 1 unless everything that was selected has been reverted.
@@ -38,7 +38,7 @@ extension Command {
         "specify what to undo: KIND/NAME, --since, --revision or --id; see 'keelson help undo'")
     }
     let isJSON = values.text("output") == "json"
-    let log: @Sendable (String) -> Void = { isJSON ? complain($0) : say($0) }
+    let log: @Sendable (String) -> Void = { isJSON ? printError($0) : printOutput($0) }
     var client = UndoClient(query: query, log: log)
     client.options.isForced = values.boolean("force")
     client.options.waitsUntilReady = values.boolean("wait")
@@ -46,9 +46,11 @@ extension Command {
     let plan = try await client.prepare()
     let count = Set((plan.steps + plan.deferred).map(\.path)).count
     if count == 0, plan.problems.isEmpty { log("Nothing to undo.") }
-    say(isJSON ? plan.preview.text(.indented) : Report.undo(plan.preview))
+    printOutput(isJSON ? plan.preview.text(.indented) : CommandReport.undo(plan.preview))
     let rejections = try await client.check(plan)
-    for rejection in rejections { complain(Report.line("Refused in a dry run: \(rejection)")) }
+    for rejection in rejections {
+      printError(CommandReport.line("Refused in a dry run: \(rejection)"))
+    }
     if values.boolean("dry-run") || count == 0 && !plan.problems.isEmpty {
       return plan.problems.isEmpty && rejections.isEmpty && !plan.predictsFailure ? 0 : 1
     }
@@ -56,7 +58,7 @@ extension Command {
       try confirm("the undo", which: "changes \(count == 1 ? "1 object" : "\(count) objects")")
     }
     let failures = try await client.perform(plan)
-    for failure in failures { complain(Report.line("Not undone: \(failure)")) }
+    for failure in failures { printError(CommandReport.line("Not undone: \(failure)")) }
     return failures.isEmpty ? 0 : 1
   }
 

@@ -43,7 +43,7 @@ extension Command {
     return flags
   } run: { flags, arguments in
     ImageVerb.run(flags, arguments, operandsMin: 2) { values, images, _ in
-      guard values.boolean("from-host") else { throw ImageVerb.Misuse() }
+      guard values.boolean("from-host") else { throw ImageVerb.UsageError() }
       let name = try ImageReference(values.operands[0])
       announce("Built", try images.build(name, fromHost: Array(values.operands.dropFirst())))
     }
@@ -62,7 +62,7 @@ extension Command {
   } run: { flags, arguments in
     ImageVerb.run(flags, arguments, operandsMin: 0) { values, images, _ in
       let files = values.operands + (values.isGiven("input") ? [values.text("input")] : [])
-      if files.isEmpty, StandardStream.input.isTerminal { throw ImageVerb.Misuse() }
+      if files.isEmpty, StandardStream.input.isTerminal { throw ImageVerb.UsageError() }
       let name = values.isGiven("name") ? try ImageReference(values.text("name")) : nil
       for file in files.isEmpty ? ["-"] : files {
         guard file == "-" || Files.exists(file) else {
@@ -101,11 +101,14 @@ extension Command {
     ImageVerb.run(flags, arguments, operandsMin: 0) { _, images, _ in
       let rows = try images.catalog().images.flatMap { image in
         (image.tags.isEmpty ? image.names : image.tags).map { name in
-          [name, image.id.short, String(image.layers.count), mebibytes(UInt64(image.sizeBytes))]
+          [
+            name, image.id.short, String(image.layers.count),
+            formatMebibytes(UInt64(image.sizeBytes)),
+          ]
         }
       }
       let heading = ["NAME", "ID", "LAYERS", "SIZE"]
-      say(TextTable.kubectl.text([heading] + rows.sorted { $0[0] < $1[0] }), terminator: "")
+      printOutput(TextTable.kubectl.text([heading] + rows.sorted { $0[0] < $1[0] }), terminator: "")
     }
   }
 
@@ -118,20 +121,21 @@ extension Command {
     ImageVerb.run(flags, arguments, operandsMin: 1) { values, images, _ in
       for name in values.operands {
         try images.remove(name) { PodDirectory($0).title }
-        say("Removed \(name)")
+        printOutput("Removed \(name)")
       }
     }
   }
 
-  private static func announce(_ deed: String, _ image: StoredImage) {
-    say("\(deed) \(image.names[0]) (\(mebibytes(UInt64(image.sizeBytes))), \(image.digest))")
+  private static func announce(_ action: String, _ image: StoredImage) {
+    printOutput(
+      "\(action) \(image.names[0]) (\(formatMebibytes(UInt64(image.sizeBytes))), \(image.digest))")
   }
 }
 
 /// The flags, folders and exit codes that all verbs of `keelson image` share.
 private enum ImageVerb {
   /// The command line lacks something, and is answered with the usage.
-  struct Misuse: Error {}
+  struct UsageError: Error {}
 
   static func flags(_ name: String, operands: String) -> FlagSet {
     .ofCluster("keelson image " + name, operands: operands)
@@ -143,15 +147,15 @@ private enum ImageVerb {
   ) -> Int32 {
     runCommand(flags, arguments) { values in
       do {
-        guard values.operands.count >= operandsMin else { throw Misuse() }
+        guard values.operands.count >= operandsMin else { throw UsageError() }
         let cluster = try ClusterDirectory(clusterPath(values))
         try body(values, ImageDirectory(cluster.images), cluster)
         return 0
-      } catch is Misuse {
-        complain(flags.usage)
+      } catch is UsageError {
+        printError(flags.usage)
         return 2
       } catch {
-        complain("Error: \(error)")
+        printError("Error: \(error)")
         return 1
       }
     }

@@ -12,20 +12,21 @@ extension Command {
   ) {
     .ofCluster("keelson image push", operands: "NAME [NAME-IN-THE-REGISTRY]")
   } run: { flags, arguments in
-    runOnCluster(flags, arguments) { values, plan, folder, loop in
+    runOnCluster(flags, arguments) { values, plan, directory, loop in
       let names = try values.operands.map(ImageReference.init)
-      guard names.count <= 2, let source = names.first, let wanted = names.last else {
+      guard names.count <= 2, let source = names.first, let targetName = names.last else {
         throw BadFlag(
           "specify the local image to push and, optionally, the name to give it in the registry")
       }
-      let target = try ClusterRegistry.name(for: wanted)
-      let images = ImageDirectory(folder.images)
+      let target = try ClusterRegistry.name(for: targetName)
+      let images = ImageDirectory(directory.images)
       guard let image = try images.catalog().image(named: source) else {
         throw ImageError.unknownImage(source.description)
       }
-      try await RegistryClient(plan: plan, folder: folder, loop: loop)
+      try await RegistryClient(plan: plan, directory: directory, loop: loop)
         .push(image, of: images, as: target)
-      say("Pushed \(target) (\(mebibytes(UInt64(image.sizeBytes))), \(image.manifest))")
+      printOutput(
+        "Pushed \(target) (\(formatMebibytes(UInt64(image.sizeBytes))), \(image.manifest))")
       return 0
     }
   }

@@ -21,15 +21,15 @@ struct ProgressBars: Sendable {
       let columns = StandardStream.error.terminalColumns ?? 80
       let lines = Self.lines(layers).map { $0.prefix(columns - 1) }
       let erasure = String(repeating: "\u{1B}[A", count: drawn.lineCount) + "\u{1B}[J"
-      complain(erasure + lines.joined(separator: "\n"))
+      printError(erasure + lines.joined(separator: "\n"))
       drawn = (lines.count, Machine.now() + Self.interval)
     }
   }
 
   private static func lines(_ layers: [LayerProgress]) -> [String] {
     let active = layers.filter { $0.receivedBytes > 0 && !$0.isUnpacked }.map { layer in
-      let note = layer.receivedBytes == layer.blob.sizeBytes ? ", unpacking" : ""
-      return "\(layer.blob.digest.short) \(bar(PullProgress([layer])))\(note)"
+      let suffix = layer.receivedBytes == layer.blob.sizeBytes ? ", unpacking" : ""
+      return "\(layer.blob.digest.short) \(bar(PullProgress([layer])))\(suffix)"
     }
     let count = "\(layers.count(where: \.isUnpacked))/\(layers.count) layers"
     return active + ["total        \(bar(PullProgress(layers))), \(count)"]
@@ -39,6 +39,6 @@ struct ProgressBars: Sendable {
     let (received, total) = (UInt64(progress.receivedBytes), UInt64(progress.totalBytes))
     let filled = Int(received) * barColumns / Int(max(total, 1))
     let cells = (0..<barColumns).map { $0 < filled ? "=" : " " }.joined()
-    return "[\(cells)] \(mebibytes(received)) of \(mebibytes(total))"
+    return "[\(cells)] \(formatMebibytes(received)) of \(formatMebibytes(total))"
   }
 }

@@ -14,7 +14,7 @@ import Transport
 struct AgentAccess: Sendable {
   let values: FlagValues
   /// This is the folder of the cluster whose store the command speaks to, if that is known.
-  let folder: String?
+  let directory: String?
   let nodes: [StoredObject]
   let loop: EventLoop
 
@@ -32,7 +32,7 @@ struct AgentAccess: Sendable {
       "kubelet-client-key", .text, help: "path to the private key for --kubelet-client-certificate")
   }
 
-  func ask(_ probe: NetworkProbe) async throws -> NetworkProbe.Answer {
+  func send(_ probe: NetworkProbe) async throws -> NetworkProbe.Response {
     let node = nodes.first { $0.meta.name == probe.node }?.json ?? JSONObject()
     let port = node["status"]?["daemonEndpoints"]?["kubeletEndpoint"]?["Port"]?.int64
     guard let address = NodeRecord(node).addresses.first,
@@ -53,15 +53,15 @@ struct AgentAccess: Sendable {
     }
     switch outcome {
     case .failure(let error): throw failure(of: probe, error.description)
-    case .success(let answer) where answer.body.text.hasPrefix("404 page not found"):
+    case .success(let response) where response.body.text.hasPrefix("404 page not found"):
       throw failure(of: probe, "the node is simulated, or its version does not support this check")
-    case .success(let answer):
-      guard answer.status == .ok else {
+    case .success(let response):
+      guard response.status == .ok else {
         throw failure(
           of: probe,
-          "HTTP status \(answer.status.rawValue): \(answer.body.text.prefix { $0 != "\n" })")
+          "HTTP status \(response.status.rawValue): \(response.body.text.prefix { $0 != "\n" })")
       }
-      return NetworkProbe.Answer(try JSONValue(parsing: answer.body))
+      return NetworkProbe.Response(try JSONValue(parsing: response.body))
     }
   }
 
@@ -76,11 +76,13 @@ struct AgentAccess: Sendable {
     var files = ["client-certificate", "client-key", "certificate-authority"].map {
       values.text("kubelet-\($0)")
     }
-    if files.allSatisfy(\.isEmpty), let folder = try folder.map(ClusterDirectory.init),
-      let plan = try ClusterPlan.read(folder)
+    if files.allSatisfy(\.isEmpty), let directory = try directory.map(ClusterDirectory.init),
+      let plan = try ClusterPlan.read(directory)
     {
       let leaf = "agents/kube-apiserver"
-      files = [folder.certificate(leaf), folder.key(leaf), plan.trusted(.agents, in: folder)]
+      files = [
+        directory.certificate(leaf), directory.key(leaf), plan.caBundlePath(.agents, in: directory),
+      ]
     }
     guard !files.contains(where: \.isEmpty) else {
       throw ObjectFailure(

@@ -33,13 +33,13 @@ extension Command {
     return flags
   } run: { flags, arguments in
     ObjectCommand.run(flags, arguments) { values, access, loop in
-      try await NetworkChecking(access: access, values: values, loop: loop).run()
+      try await NetworkCheckRun(access: access, values: values, loop: loop).run()
     }
   }
 }
 
 /// Reads the cluster's objects, asks agents what the walk wants to know, and prints its lines.
-private struct NetworkChecking {
+private struct NetworkCheckRun {
   let access: ObjectAccess
   let values: FlagValues
   let loop: EventLoop
@@ -48,20 +48,23 @@ private struct NetworkChecking {
 
   /// Returns 1 where the connection does not get through.
   func run() async throws -> Int32 {
-    let ends = try ends()
+    let request = try parseRequest()
     var objects: [Kind: [StoredObject]] = [:]
-    for kind in NetworkScene.kinds { objects[kind] = try await access.list(kind, in: nil).objects }
-    var scene = NetworkScene(objects, serviceRanges: try await serviceRanges())
-    scene.announcers = try await announcers()
+    for kind in NetworkSnapshot.kinds {
+      objects[kind] = try await access.list(kind, in: nil).objects
+    }
+    var snapshot = NetworkSnapshot(objects, serviceRanges: try await serviceRanges())
+    snapshot.announcers = try await announcers()
     let agents = AgentAccess(
-      values: values, folder: access.admission?.folder, nodes: objects[.node] ?? [], loop: loop)
-    var answers: [NetworkProbe: NetworkProbe.Answer] = [:]
+      values: values, directory: access.admission?.directory, nodes: objects[.node] ?? [],
+      loop: loop)
+    var responses: [NetworkProbe: NetworkProbe.Response] = [:]
     while true {
-      switch NetworkWalk.outcome(ends, in: scene, answers: answers) {
-      case .needs(let probe): answers[probe] = try await agents.ask(probe)
-      case .ended(let passed, let fault):
-        try await report(passed, fault)
-        return fault == nil ? 0 : 1
+      switch NetworkTrace.outcome(request, in: snapshot, responses: responses) {
+      case .needs(let probe): responses[probe] = try await agents.send(probe)
+      case .finished(let passed, let failure):
+        try await report(passed, failure)
+        return failure == nil ? 0 : 1
       }
     }
   }
@@ -83,19 +86,21 @@ private struct NetworkChecking {
   }
 
   /// Prints the result, followed by the stages that passed.
-  private func report(_ passed: [NetworkWalk.Line], _ fault: NetworkWalk.Line?) async throws {
-    say(fault.map { "ENDS at \($0.stage): \($0.text)" } ?? "OPEN: no problems found")
-    if let key = fault?.about, let object = try await access.object(key) {
-      say(try await access.explanation(of: object).sentence)
+  private func report(_ passed: [NetworkTrace.Finding], _ failure: NetworkTrace.Finding?)
+    async throws
+  {
+    printOutput(failure.map { "ENDS at \($0.stage): \($0.text)" } ?? "OPEN: no problems found")
+    if let key = failure?.about, let object = try await access.object(key) {
+      printOutput(try await access.explanation(of: object).sentence)
     }
-    if !passed.isEmpty { say("") }
+    if !passed.isEmpty { printOutput("") }
     for line in passed {
       let gap = String(repeating: " ", count: Self.stageColumns - line.stage.rawValue.count)
-      say("ok  \(line.stage)\(gap)\(line.text)")
+      printOutput("ok  \(line.stage)\(gap)\(line.text)")
     }
   }
 
-  private func ends() throws -> WalkEnds {
+  private func parseRequest() throws -> NetworkTraceRequest {
     guard values.operands.count == 2 else {
       throw ObjectFailure(
         "error: specify a source and a destination, for example 'keelson net check client web:80'")
@@ -103,13 +108,13 @@ private struct NetworkChecking {
     guard let transport = IPProtocol(values.text("protocol").uppercased()) else {
       throw ObjectFailure("error: --protocol: expected TCP, UDP or SCTP")
     }
-    let wanted = values.text("family").lowercased()
-    let family = IPFamily.allCases.first { $0.rawValue.lowercased() == wanted }
-    guard family != nil || wanted.isEmpty else {
+    let familyName = values.text("family").lowercased()
+    let family = IPFamily.allCases.first { $0.rawValue.lowercased() == familyName }
+    guard family != nil || familyName.isEmpty else {
       throw ObjectFailure("error: --family: expected IPv4 or IPv6")
     }
     do {
-      return try WalkEnds(
+      return try NetworkTraceRequest(
         from: values.operands[0], to: values.operands[1], namespace: values.text("namespace"),
         transport: transport, family: family)
     } catch {

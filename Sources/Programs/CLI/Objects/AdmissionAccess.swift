@@ -13,7 +13,7 @@ import Transport
 struct AdmissionAccess: AdmissionClient {
   let values: FlagValues
   /// This is the folder of the cluster whose store the command speaks to, if that is known.
-  let folder: String?
+  let directory: String?
   let loop: EventLoop
 
   static func declareFlags(_ flags: inout FlagSet) {
@@ -29,8 +29,8 @@ struct AdmissionAccess: AdmissionClient {
     flags.declare("api-key", .text, help: "private key file for --api-cert")
   }
 
-  func ask(_ step: DelegatedStep) async throws -> DelegatedStep.Outcome {
-    guard let api = try values.apiAccess(servers: "master") ?? ownServers() else {
+  func admit(_ step: DelegatedStep) async throws -> DelegatedStep.Outcome {
+    guard let api = try values.apiAccess(servers: "master") ?? localServers() else {
       throw ObjectFailure(
         "error: an admission webhook or policy must check this change, "
           + "but no API server is configured to run the check.\n"
@@ -39,7 +39,7 @@ struct AdmissionAccess: AdmissionClient {
     return await withCheckedContinuation { continuation in
       loop.submit { [loop] in
         let client = DelegationClient(servers: api.endpoints, settings: api.settings, loop: loop)
-        client.ask(step) { outcome in
+        client.admit(step) { outcome in
           client.close()
           continuation.resume(returning: outcome)
         }
@@ -47,19 +47,21 @@ struct AdmissionAccess: AdmissionClient {
     }
   }
 
-  private func ownServers() throws -> (endpoints: [Endpoint], settings: ChannelSettings)? {
-    guard let folder = try folder.map(ClusterDirectory.init),
-      let plan = try ClusterPlan.read(folder)
+  private func localServers() throws -> (endpoints: [Endpoint], settings: ChannelSettings)? {
+    guard let directory = try directory.map(ClusterDirectory.init),
+      let plan = try ClusterPlan.read(directory)
     else { return nil }
     let endpoints = plan.apiEndpoints(from: .loopback).map {
       Endpoint(host: "\($0.address)", port: $0.port)
     }
     guard !endpoints.isEmpty else { return nil }
     let administrator = TLSCredentials(
-      certificateFile: folder.certificate("api/kubernetes-admin"),
-      privateKeyFile: folder.key("api/kubernetes-admin"))
+      certificateFile: directory.certificate("api/kubernetes-admin"),
+      privateKeyFile: directory.key("api/kubernetes-admin"))
     let tls = try TLSContext(
-      .client(administrator, trustedFile: plan.trusted(.api, in: folder), protocols: ["http/1.1"]))
+      .client(
+        administrator, trustedFile: plan.caBundlePath(.api, in: directory), protocols: ["http/1.1"])
+    )
     return (endpoints, ChannelSettings(tls: tls))
   }
 }

@@ -28,13 +28,13 @@ extension Command {
         throw ObjectFailure("error: --timeout only works with --wait")
       }
       let manifests = try await ManifestFiles(values: values, loop: loop).read(access)
-      var application = ObjectApplication(access: access)
+      var application = ManifestApplier(access: access)
       application.mode = mode
       if !values.text("field-manager").isEmpty {
         application.fieldManager = values.text("field-manager")
       }
       try await application.run(manifests) { manifest, outcome in
-        say("\(manifest.served.printedName)/\(manifest.name) \(outcome.rawValue)")
+        printOutput("\(manifest.served.printedName)/\(manifest.name) \(outcome.rawValue)")
       }
       guard values.boolean("wait") else { return 0 }
       return try await ReadinessWait(access: access, loop: loop)
@@ -67,10 +67,10 @@ extension FlagValues {
           + "See 'keelson \(command) --help' for usage.")
     }
     let isServerSide = boolean("server-side")
-    let takesFields = boolean("force-conflicts")
-    guard isServerSide || !takesFields else {
+    let forcesConflicts = boolean("force-conflicts")
+    guard isServerSide || !forcesConflicts else {
       throw ObjectFailure("error: --force-conflicts only works with --server-side")
     }
-    return isServerSide ? .serverSide(takesFields: takesFields) : .clientSide
+    return isServerSide ? .serverSide(force: forcesConflicts) : .clientSide
   }
 }

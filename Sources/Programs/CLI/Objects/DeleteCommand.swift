@@ -81,14 +81,14 @@ struct ObjectDeletion {
     }
     // Without --force nobody's data is put at risk by a 0.
     if grace == 0, !isForced { grace = 1 }
-    options = DeleteOptions(graceSeconds: grace < 0 ? nil : grace, propagation: propagation)
+    options = DeleteOptions(gracePeriodSeconds: grace < 0 ? nil : grace, propagation: propagation)
   }
 
   /// 1 where an object was not found.
   func run() async throws -> Int32 {
     let keys = try await targets()
     if isForced {
-      complain(
+      printError(
         "Warning: Immediate deletion does not wait for confirmation that the running resource has "
           + "been terminated. The resource may continue to run on the cluster indefinitely.")
     }
@@ -96,21 +96,22 @@ struct ObjectDeletion {
     var waiting: [StoredObject] = []
     for key in keys {
       if try await access.deleteIfUnreadable(key) {
-        say("\(key.kind.printedName) \"\(key.name)\" deleted")
+        printOutput("\(key.kind.printedName) \"\(key.name)\" deleted")
         continue
       }
       guard let deleted = try await delete(key) else {
         if values.boolean("ignore-not-found") { continue }
-        complain("Error from server (NotFound): \(Rejection.notFound(key.kind, name: key.name))")
+        printError("Error from server (NotFound): \(Rejection.notFound(key.kind, name: key.name))")
         code = 1
         continue
       }
-      say("\(key.kind.printedName) \"\(key.name)\" \(isForced ? "force deleted" : "deleted")")
+      printOutput(
+        "\(key.kind.printedName) \"\(key.name)\" \(isForced ? "force deleted" : "deleted")")
       waiting.append(deleted)
     }
     if values.boolean("wait"), !isForced {
       let limit = values.duration("timeout")
-      for object in waiting { try await awaitEnd(of: object, within: limit) }
+      for object in waiting { try await waitForDeletion(of: object, within: limit) }
     }
     return code
   }
@@ -138,7 +139,7 @@ struct ObjectDeletion {
         keys += found.filter { selector?.matches($0.meta.labels) ?? true }.compactMap(\.objectKey)
           .map { ObjectKey(kind, namespace: $0.namespace, name: $0.name) }
       }
-      if keys.isEmpty { say("No resources found") }
+      if keys.isEmpty { printOutput("No resources found") }
       return keys
     }
     return named.objects.map { object in
@@ -160,7 +161,7 @@ struct ObjectDeletion {
       try await readContents(of: key, into: &view)
       guard let transaction = try await transaction(for: Step([.delete(object, options)]), in: view)
       else { continue }
-      for warning in transaction.warnings { complain("Warning: \(warning)") }
+      for warning in transaction.warnings { printError("Warning: \(warning)") }
       // It is on its way out already.
       if transaction.writes.isEmpty { return object }
       if try await access.commit(transaction) { return object }
@@ -195,12 +196,12 @@ struct ObjectDeletion {
   }
 
   /// Returns when the object is gone, or another has its name.
-  private func awaitEnd(of object: StoredObject, within limit: Duration) async throws {
+  private func waitForDeletion(of object: StoredObject, within limit: Duration) async throws {
     guard let key = object.objectKey else { return }
     let watched = access
-    let isGone = try await withThrowingTaskGroup(of: Bool.self) { group in
+    let isDeleted = try await withThrowingTaskGroup(of: Bool.self) { group in
       group.addTask {
-        try await watched.awaitEnd(of: key, uid: object.meta.uid)
+        try await watched.waitForDeletion(of: key, uid: object.meta.uid)
         return true
       }
       if limit > .zero {
@@ -213,7 +214,7 @@ struct ObjectDeletion {
       group.cancelAll()
       return first
     }
-    guard isGone else {
+    guard isDeleted else {
       throw ObjectFailure(
         "error: timed out waiting for the condition on \(key.kind.plural)/\(key.name)")
     }
@@ -222,7 +223,7 @@ struct ObjectDeletion {
 
 extension ObjectAccess {
   /// Returns when the object with this uid is gone.
-  fileprivate func awaitEnd(of key: ObjectKey, uid: String) async throws {
+  fileprivate func waitForDeletion(of key: ObjectKey, uid: String) async throws {
     let bytes = StoreKey.object(key).bytes
     let read = try await client.range(.init(key: bytes))
     guard let kv = read.kvs.first, try Self.object(kv).meta.uid == uid else { return }

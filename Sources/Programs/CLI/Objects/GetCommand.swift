@@ -29,7 +29,7 @@ extension Command {
     return flags
   } run: { flags, arguments in
     if let values = try? flags.parse(arguments), values.isGiven("at") {
-      return onLoop { try await PastListing(values: values).run(on: $0) }
+      return runOnEventLoop { try await PastListing(values: values).run(on: $0) }
     }
     return ObjectCommand.run(flags, arguments) { values, access, _ in
       if let flag = ["kubeconfig", "context", "dir"].first(where: values.isGiven) {
@@ -45,7 +45,7 @@ extension Command {
 
 /// Prints objects as `kubectl get` does.
 struct ObjectListing {
-  private enum Form: String {
+  private enum OutputFormat: String {
     case table = ""
     case wide
     case json
@@ -55,7 +55,7 @@ struct ObjectListing {
 
   private let access: ObjectAccess
   private let values: FlagValues
-  private let form: Form
+  private let format: OutputFormat
   private let named: ResourceArgument
   private let selector: LabelSelector?
   private var table = TextTable.kubectl
@@ -63,12 +63,12 @@ struct ObjectListing {
   init(access: ObjectAccess, values: FlagValues) async throws {
     self.access = access
     self.values = values
-    guard let form = Form(rawValue: values.text("output")) else {
+    guard let format = OutputFormat(rawValue: values.text("output")) else {
       throw ObjectFailure(
         "error: unable to match a printer suitable for the output format "
           + "\"\(values.text("output"))\", allowed formats are: json,name,wide,yaml")
     }
-    self.form = form
+    self.format = format
     named = try await access.argument(values.operands)
     selector = try CommandKit.selector(values.text("selector"))
     if !named.objects.isEmpty, values.boolean("all-namespaces") {
@@ -95,9 +95,9 @@ struct ObjectListing {
     } else {
       (groups, revision, code) = try await readNamed()
     }
-    show(groups.map { kind, objects in (kind, objects.map { Self.shown($0, as: kind) }) })
+    show(groups.map { kind, objects in (kind, objects.map { Self.displayed($0, as: kind) }) })
     if values.boolean("watch"), code == 0, let kind = named.kinds.first {
-      try await follow(kind, after: revision)
+      try await watchChanges(kind, after: revision)
     }
     return code
   }
@@ -110,23 +110,24 @@ struct ObjectListing {
     var groups: [(kind: Kind, objects: [StoredObject])] = []
     var revision: Int64 = 0
     var code: Int32 = 0
-    for wanted in named.objects {
+    for target in named.objects {
       let key = ObjectKey(
-        wanted.kind, namespace: namespace(wanted.kind) ?? "", name: wanted.name)
+        target.kind, namespace: namespace(target.kind) ?? "", name: target.name)
       let read = try await access.client.range(RangeRequest(key: StoreKey.object(key).bytes))
       revision = read.header?.revision ?? 0
       guard let kv = read.kvs.first else {
         if !values.boolean("ignore-not-found") {
-          complain("Error from server (NotFound): \(Rejection.notFound(key.kind, name: key.name))")
+          printError(
+            "Error from server (NotFound): \(Rejection.notFound(key.kind, name: key.name))")
           code = 1
         }
         continue
       }
       let object = try ObjectAccess.object(kv)
-      if groups.last?.kind == wanted.kind {
+      if groups.last?.kind == target.kind {
         groups[groups.count - 1].objects.append(object)
       } else {
-        groups.append((wanted.kind, [object]))
+        groups.append((target.kind, [object]))
       }
     }
     return (groups, revision, code)
@@ -136,37 +137,38 @@ struct ObjectListing {
 
   /// A custom object that only a webhook could convert is shown in the version that it is stored
   /// in.
-  private static func shown(_ object: StoredObject, as kind: Kind) -> StoredObject {
+  private static func displayed(_ object: StoredObject, as kind: Kind) -> StoredObject {
     guard let custom = kind.custom else { return object }
-    let isApart = custom.needsWebhook(from: object.json["apiVersion"]?.string)
-    return object.seen(as: kind, isApart ? custom.read(object.json) : custom.shown(object.json))
+    let needsWebhook = custom.needsWebhook(from: object.json["apiVersion"]?.string)
+    return object.retyped(
+      as: kind, needsWebhook ? custom.read(object.json) : custom.served(object.json))
   }
 
   private mutating func show(_ groups: [(kind: Kind, objects: [StoredObject])]) {
     let all = groups.flatMap(\.objects)
-    switch form {
+    switch format {
     case .json, .yaml:
-      return Self.show(all.map(document), isOne: named.objects.count == 1, asYAML: form == .yaml)
+      return Self.show(all.map(document), isOne: named.objects.count == 1, asYAML: format == .yaml)
     case .name, .table, .wide: break
     }
     guard !all.isEmpty else {
       guard named.objects.isEmpty, !values.boolean("ignore-not-found") else { return }
-      let spaces = named.kinds.compactMap(namespace)
-      complain("No resources found" + (spaces.first.map { " in \($0) namespace." } ?? ""))
+      let namespaces = named.kinds.compactMap(namespace)
+      printError("No resources found" + (namespaces.first.map { " in \($0) namespace." } ?? ""))
       return
     }
-    let shown = groups.filter { !$0.objects.isEmpty }
-    for (place, group) in shown.enumerated() {
-      if form == .name {
-        for object in group.objects { say(name(of: object, group.kind)) }
+    let nonEmpty = groups.filter { !$0.objects.isEmpty }
+    for (index, group) in nonEmpty.enumerated() {
+      if format == .name {
+        for object in group.objects { printOutput(name(of: object, group.kind)) }
         continue
       }
-      if place > 0 { say("") }
+      if index > 0 { printOutput("") }
       table = TextTable.kubectl
       var rows = values.boolean("no-headers") ? [] : [header(group.kind)]
       let isMixed = groups.count > 1
       rows += group.objects.map { row($0, group.kind, isMixed: isMixed) }
-      say(table.append(rows), terminator: "")
+      printOutput(table.append(rows), terminator: "")
     }
   }
 
@@ -180,10 +182,10 @@ struct ObjectListing {
         "apiVersion": "v1", "items": .array(documents), "kind": "List",
         "metadata": ["resourceVersion": ""],
       ]
-    if asYAML { return say(value.yaml, terminator: "") }
+    if asYAML { return printOutput(value.yaml, terminator: "") }
     // kubectl indents by four.
     let lines = value.text(.indented).split(byte: "\n", omittingEmptySubsequences: false)
-    say(
+    printOutput(
       lines.map { String(repeating: " ", count: $0.prefix { $0 == " " }.count) + $0 }
         .joined(separator: "\n"))
   }
@@ -216,7 +218,7 @@ struct ObjectListing {
     _ table: ObjectTable
   ) -> [(place: Int, column: ObjectTable.Column)] {
     table.columns.enumerated().map { ($0.offset, $0.element) }
-      .filter { form == .wide || !$0.column.isWide }
+      .filter { format == .wide || !$0.column.isWide }
   }
 
   private func showsNamespace(_ kind: Kind) -> Bool {
@@ -227,8 +229,8 @@ struct ObjectListing {
   private func row(_ object: StoredObject, _ kind: Kind, isMixed: Bool) -> [String] {
     let table = ObjectTable(kind)
     let cells = table.cells(of: object, now: Machine.wallTime())
-    var row = columns(table).map { place, column in
-      let cell = cells[place].isEmpty ? "" : cells[place]
+    var row = columns(table).map { index, column in
+      let cell = cells[index].isEmpty ? "" : cells[index]
       return column.name == "Name" && isMixed ? "\(kind.printedName)/\(cell)" : cell
     }
     if showsNamespace(kind) { row.insert(object.meta.namespace, at: 0) }
@@ -238,22 +240,22 @@ struct ObjectListing {
   // MARK: - Watching
 
   /// Prints every change until the process is ended.
-  private mutating func follow(_ kind: Kind, after revision: Int64) async throws {
+  private mutating func watchChanges(_ kind: Kind, after revision: Int64) async throws {
     let names = Set(named.objects.map(\.name))
     for try await batch in access.watch(kind, in: namespace(kind), after: revision) {
       for event in batch.events {
         guard let kv = event.type == .put ? event.kv : event.prevKv,
           let stored = ObjectAccess.objectOrWarning(kv)
         else { continue }
-        let object = Self.shown(stored, as: kind)
+        let object = Self.displayed(stored, as: kind)
         guard names.isEmpty || names.contains(object.meta.name),
           selector?.matches(object.meta.labels) ?? true
         else { continue }
-        switch form {
-        case .json, .yaml: Self.show([document(object)], isOne: true, asYAML: form == .yaml)
-        case .name: say(name(of: object, kind))
+        switch format {
+        case .json, .yaml: Self.show([document(object)], isOne: true, asYAML: format == .yaml)
+        case .name: printOutput(name(of: object, kind))
         case .table, .wide:
-          say(table.append([row(object, kind, isMixed: false)]), terminator: "")
+          printOutput(table.append([row(object, kind, isMixed: false)]), terminator: "")
         }
       }
     }

@@ -44,30 +44,30 @@ enum ObjectCommand {
     _ body: @escaping @Sendable (FlagValues, ObjectAccess, EventLoop) async throws -> Int32
   ) -> Int32 {
     if arguments.contains("--help") || arguments.contains("-h") {
-      say(flags.usage, terminator: "")
+      printOutput(flags.usage, terminator: "")
       return 0
     }
     do {
       return try connected(flags, arguments, body)
     } catch let error as FlagError {
-      complain("error: \(error)\nSee '\(flags.command) --help' for usage.")
+      printError("error: \(error)\nSee '\(flags.command) --help' for usage.")
     } catch let failure as ObjectFailure {
-      complain(failure.message)
+      printError(failure.message)
     } catch let failure as BadFlag {
-      complain("error: \(failure.message)")
+      printError("error: \(failure.message)")
     } catch let failure as CommandFailure {
-      complain("error: \(failure.message)")
-      if let hint = failure.hint { complain(hint) }
+      printError("error: \(failure.message)")
+      if let hint = failure.hint { printError(hint) }
     } catch let rejection as Rejection {
       let reason = rejection.reason.isEmpty ? "" : " (\(rejection.reason))"
-      complain("Error from server\(reason): \(rejection.message)")
-    } catch let error as StoreError where error.isRefusal {
-      complain("error: the cluster's data store rejected the request: \(error)")
+      printError("Error from server\(reason): \(rejection.message)")
+    } catch let error as StoreError where error.isRejection {
+      printError("error: the cluster's data store rejected the request: \(error)")
     } catch let error as StoreError {
-      complain("error: the cluster's data store is not responding: \(error)")
-      complain("Check that the cluster is running with 'keelson status', or pass --endpoints.")
+      printError("error: the cluster's data store is not responding: \(error)")
+      printError("Check that the cluster is running with 'keelson status', or pass --endpoints.")
     } catch {
-      complain("error: \(error)")
+      printError("error: \(error)")
     }
     return 1
   }
@@ -80,13 +80,13 @@ enum ObjectCommand {
     let values = try flags.parse(arguments, environment: settings(of: flags))
     let path = LocalStore.Host.process.clientFilePath
     let configuration = try ClientConfiguration(values)
-    if let notice = configuration.notice, !isQuiet { complain(notice) }
+    if let notice = configuration.notice, !isQuiet { printError(notice) }
     let loop = try EventLoop()
     Signal.pipe.ignore()
     // Other endpoints may be another cluster's, whose writes this one's webhooks must not judge.
-    let folder = values.text("endpoints").isEmpty ? Files.folder(of: path) : nil
-    if let folder, !isQuiet { warnIfKubeconfigIsIgnored(clusterPath: folder) }
-    let admission = AdmissionAccess(values: values, folder: folder, loop: loop)
+    let directory = values.text("endpoints").isEmpty ? Files.directory(of: path) : nil
+    if let directory, !isQuiet { warnIfKubeconfigIsIgnored(clusterPath: directory) }
+    let admission = AdmissionAccess(values: values, directory: directory, loop: loop)
     return try loop.runBlocking {
       let client = try StoreClient(
         endpoints: configuration.endpoints, credentials: configuration.credentials,
@@ -96,9 +96,9 @@ enum ObjectCommand {
         await client.close()
         return value
       } catch let error as StoreError {
-        guard let folder else { throw error }
+        guard let directory else { throw error }
         let endpoints = configuration.endpoints
-        throw wrongHost(error, command: flags.command, directory: folder, endpoints) ?? error
+        throw wrongHost(error, command: flags.command, directory: directory, endpoints) ?? error
       }
     }
   }
@@ -118,7 +118,7 @@ enum ObjectCommand {
           + "or use kubectl.")
     }
     let ports = endpoints.compactMap { $0.split(atLast: ":").flatMap { UInt16($0.after) } }
-    guard !error.isRefusal, !Files.exists(host.clientFilePath),
+    guard !error.isRejection, !Files.exists(host.clientFilePath),
       !ports.contains(where: { host.isListening?($0) == true })
     else { return nil }
     return ObjectFailure(
@@ -130,10 +130,11 @@ enum ObjectCommand {
 
   /// Without this note, a user whose kubectl points elsewhere could change the wrong cluster.
   private static func warnIfKubeconfigIsIgnored(clusterPath: String) {
-    guard let chosen = Machine.environmentValue("KUBECONFIG"), !chosen.isEmpty,
-      let own = try? Files.read(clusterPath + "/kubeconfig"), (try? Files.read(chosen)) != own
+    guard let configured = Machine.environmentValue("KUBECONFIG"), !configured.isEmpty,
+      let local = try? Files.read(clusterPath + "/kubeconfig"),
+      (try? Files.read(configured)) != local
     else { return }
-    complain("Note: this command ignores $KUBECONFIG and uses the cluster in \(clusterPath).")
+    printError("Note: this command ignores $KUBECONFIG and uses the cluster in \(clusterPath).")
   }
 
   /// Only what concerns the connection comes from the environment: `KEELSON_NAMESPACE` must not
@@ -151,11 +152,11 @@ enum ObjectCommand {
 extension FlagValues {
   /// The namespace that kubectl would use: that of `-n`, or else of the kubeconfig's context.
   var contextNamespace: String {
-    let own = Files.folder(of: LocalStore.Host.process.clientFilePath) + "/kubeconfig"
-    let chosen = Machine.environmentValue("KUBECONFIG")?.split(byte: ":").first.map(String.init)
-    guard !isGiven("namespace"), text("endpoints").isEmpty, case let path = chosen ?? own,
+    let local = Files.directory(of: LocalStore.Host.process.clientFilePath) + "/kubeconfig"
+    let configured = Machine.environmentValue("KUBECONFIG")?.split(byte: ":").first.map(String.init)
+    guard !isGiven("namespace"), text("endpoints").isEmpty, case let path = configured ?? local,
       let context = try? KubeconfigContext(
-        nil, in: Files.read(path), folder: Files.folder(of: path))
+        nil, in: Files.read(path), directory: Files.directory(of: path))
     else { return text("namespace") }
     return context.namespace
   }
@@ -163,7 +164,7 @@ extension FlagValues {
 
 extension StoreError {
   /// Whether a member has answered, though not as it was wished.
-  fileprivate var isRefusal: Bool {
+  fileprivate var isRejection: Bool {
     switch self {
     case .status(let status): status.isDefinite
     case .compacted, .watchCanceled, .leaseExpired: true

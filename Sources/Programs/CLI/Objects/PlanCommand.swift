@@ -36,7 +36,7 @@ extension Command {
       var files = ManifestFiles(values: values, loop: loop)
       files.namespace = values.contextNamespace
       let registry = try await access.clusterRegistry()
-      var (writes, kept): ([Forecast.Write], Set<ObjectKey>) = ([], [])
+      var (writes, applied): ([Forecast.Write], Set<ObjectKey>) = ([], [])
       if values.boolean("delete") {
         writes = try await deletedKeys(values, files, access).map { .set($0, nil) }
       } else {
@@ -44,11 +44,11 @@ extension Command {
           registry: registry, mode: try values.applyMode(of: "plan"),
           fieldManager: values.givenText("field-manager"))
         let manifests = ManifestApply.ordered(try await files.read(access))
-        (writes, kept) = (manifests.map { .apply($0, by: apply) }, Set(manifests.map(\.key)))
+        (writes, applied) = (manifests.map { .apply($0, by: apply) }, Set(manifests.map(\.key)))
       }
       let (view, revision) = try await access.snapshot()
       if let selector {
-        writes += view.prunedObjects(matching: selector, keeping: kept).map { .set($0, nil) }
+        writes += view.prunedObjects(matching: selector, keeping: applied).map { .set($0, nil) }
       }
       var settings = Forecast.Settings(registry: registry)
       settings.scheduling = try values.scheduling()

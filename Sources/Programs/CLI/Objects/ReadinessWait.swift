@@ -25,19 +25,19 @@ struct ReadinessWait {
     var pending = manifests.map(\.key).filter { seen.insert($0).inserted }
     let applied = try await access.view(of: pending)
     let classes = try await lateBindingClasses()
-    var printed: [ObjectKey: Readiness] = [:]
+    var printed: [ObjectKey: ObjectReadiness] = [:]
     var view = applied
     while true {
       var failed: [ObjectKey] = []
       pending.removeAll { key in
         let readiness =
           view[key].map { object in
-            Readiness(
+            ObjectReadiness(
               key.kind, .object(object.json), applied: .object((applied[key] ?? object).json),
               lateBindingClasses: classes)
           } ?? .failed("deleted")
         if printed.updateValue(readiness, forKey: key) != readiness {
-          say("\(key.kind.printedName)/\(key.name) \(readiness.description)")
+          printOutput("\(key.kind.printedName)/\(key.name) \(readiness.description)")
         }
         if case .failed = readiness { failed.append(key) }
         if case .done = readiness { return true }
@@ -66,10 +66,10 @@ struct ReadinessWait {
   private func fail(_ problem: String, explaining keys: [ObjectKey], in view: ClusterView)
     async throws -> Int32
   {
-    complain("error: \(problem); the changes were not rolled back")
+    printError("error: \(problem); the changes were not rolled back")
     for key in keys.prefix(Self.explanationsMax) {
       guard let object = view[key]?.named(as: key.kind) else { continue }
-      complain(try await access.explanation(of: object).sentence)
+      printError(try await access.explanation(of: object).sentence)
     }
     return 1
   }

@@ -51,9 +51,9 @@ private struct WhyRun {
     var health: HealthQuery?
     for key in try await keys() {
       guard let object = try await access.object(key)?.named(as: key.kind) else {
-        complain("Error from server (NotFound): \(Rejection.notFound(key.kind, name: key.name))")
+        printError("Error from server (NotFound): \(Rejection.notFound(key.kind, name: key.name))")
         if key.kind == .pod {
-          complain(
+          printError(
             "If the pod was deleted in the last 24 hours, view its logs and exit codes with: "
               + "keelson gone \(key.name) -n \(key.namespace)")
         }
@@ -62,22 +62,22 @@ private struct WhyRun {
       }
       let explanation = try await access.explanation(
         of: object, scheduling: try values.scheduling())
-      say(explanation.sentence)
+      printOutput(explanation.sentence)
       if HealthQuery.kinds.contains(key.kind), !values.isGiven("endpoints") {
         if health == nil {
-          health = await HealthQuery(directory: access.admission?.folder, loop: loop)
+          health = await HealthQuery(directory: access.admission?.directory, loop: loop)
         }
-        for line in health?.lines(about: object) ?? [] { say(line) }
+        for line in health?.lines(about: object) ?? [] { printOutput(line) }
       }
       // A bound claim fails for reasons on its node, and not because of a change.
-      if explanation.chain.count > 1 || explanation.remedy != nil,
+      if explanation.chain.count > 1 || explanation.suggestion != nil,
         object.json["status"]?["phase"] != "Bound",
         let change = await lastChange(before: object)
       {
-        say(Report.lastChange(change))
+        printOutput(CommandReport.lastChange(change))
       }
       if values.boolean("all"), !explanation.details.isEmpty {
-        say("\n" + explanation.details, terminator: "")
+        printOutput("\n" + explanation.details, terminator: "")
       }
     }
     return code
@@ -85,7 +85,7 @@ private struct WhyRun {
 
   /// Returns nil on any error, because `why` must also work while no API server runs.
   private func lastChange(before failing: StoredObject) async -> JSONValue? {
-    guard let directory = access.admission?.folder,
+    guard let directory = access.admission?.directory,
       let client = try? APIClient(kubeconfig: directory + "/kubeconfig", loop: loop)
     else { return .none }
     return try? await LastChange(access: access, client: client).find(for: failing)
@@ -125,10 +125,10 @@ extension FlagSet {
 extension FlagValues {
   func scheduling() throws -> SchedulerConfiguration {
     do {
-      let own = ClusterDirectory.defaultPath + ClusterDirectory.schedulerFileName
-      let isOwn = !isGiven("scheduler-config") && !isGiven("endpoints")
-      return isOwn && Files.exists(own)
-        ? try SchedulerConfiguration(file: own)
+      let defaultFile = ClusterDirectory.defaultPath + ClusterDirectory.schedulerFileName
+      let usesDefault = !isGiven("scheduler-config") && !isGiven("endpoints")
+      return usesDefault && Files.exists(defaultFile)
+        ? try SchedulerConfiguration(file: defaultFile)
         : try schedulerConfiguration("scheduler-config")
     } catch {
       throw ObjectFailure("error: \(error.message)")

@@ -42,12 +42,12 @@ extension Command {
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
       if let code = composeApp(values, flags: flags) { return code }
-      return onLoop { loop in
-        let folder = try values.optionalOperand()
-        guard !folder.isEmpty else {
+      return runOnEventLoop { loop in
+        let directory = try values.optionalOperand()
+        guard !directory.isEmpty else {
           throw BadFlag("specify the application's source directory, as in 'keelson app new ./web'")
         }
-        var application = try DockerfileApp(folder: folder, values: values, loop: loop)
+        var application = try DockerfileApp(directory: directory, values: values, loop: loop)
         try await application.launch()
         return 0
       }

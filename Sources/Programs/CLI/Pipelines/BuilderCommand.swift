@@ -17,19 +17,21 @@ extension Command {
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
       do {
-        var recipe = BuildRecipe(repository: values.text("repository"))
-        (recipe.dockerfile, recipe.tag, recipe.target) = (
+        var buildSpec = BuildSpec(repository: values.text("repository"))
+        (buildSpec.dockerfile, buildSpec.tag, buildSpec.target) = (
           values.text("file"), values.text("tag"), values.givenText("target")
         )
-        (recipe.arguments, recipe.ignoresCache) = (
+        (buildSpec.arguments, buildSpec.ignoresCache) = (
           try values.assignments("build-arg"), values.boolean("no-cache")
         )
-        let result = try ImageBuilder(recipe, directory: values.text("context")) { sayLogLine($0) }
-          .run()
+        let result = try ImageBuilder(buildSpec, directory: values.text("context")) {
+          printLogLine($0)
+        }
+        .run()
         try Files.open("/dev/termination-log", .write).write(Bytes(result.message))
         return 0
       } catch {
-        say("Error: \(error)")
+        printOutput("Error: \(error)")
         return (error as? ImageBuilder.StepFailure)?.exitCode ?? 1
       }
     }

@@ -13,50 +13,50 @@ import Transport
 
 /// One run of `keelson app new` for a directory with a Dockerfile.
 struct DockerfileApp {
-  private let folder: String
+  private let directory: String
   private let values: FlagValues
   private let loop: EventLoop
   private let client: APIClient
-  private var recipe: BuildRecipe
+  private var buildSpec: BuildSpec
   private var application: Application
 
   /// Checks the directory and the flags before anything is changed.
-  init(folder: String, values: FlagValues, loop: EventLoop) throws {
+  init(directory: String, values: FlagValues, loop: EventLoop) throws {
     let candidates = values.givenText("file").map { [$0] } ?? ["Dockerfile", "Containerfile"]
-    guard let dockerfile = candidates.first(where: { Files.exists("\(folder)/\($0)") }) else {
+    guard let dockerfile = candidates.first(where: { Files.exists("\(directory)/\($0)") }) else {
       throw CommandError(
-        "\(folder)/\(candidates[0]) not found", advice: "specify the Dockerfile with --file")
+        "\(directory)/\(candidates[0]) not found", advice: "specify the Dockerfile with --file")
     }
-    let folderName = try resolvedFolder(folder).split(byte: "/").suffix(1).joined()
-    let name = values.givenText("name") ?? Application.name(from: folderName)
+    let directoryName = try resolvedDirectory(directory).split(byte: "/").suffix(1).joined()
+    let name = values.givenText("name") ?? Application.name(from: directoryName)
     guard !name.isEmpty, name == Application.name(from: name) else {
       throw BadFlag(
         "invalid application name \"\(name)\": use --name with up to 63 lowercase letters, "
           + "digits and dashes, such as web-2")
     }
-    self.folder = folder
+    self.directory = directory
     self.values = values
     self.loop = loop
     client = try values.apiClient(loop: loop)
-    recipe = BuildRecipe(repository: name)
-    recipe.dockerfile = dockerfile
-    recipe.ignoresCache = values.boolean("no-cache")
-    recipe.target = values.givenText("target")
-    recipe.arguments = try values.assignments("build-arg")
+    buildSpec = BuildSpec(repository: name)
+    buildSpec.dockerfile = dockerfile
+    buildSpec.ignoresCache = values.boolean("no-cache")
+    buildSpec.target = values.givenText("target")
+    buildSpec.arguments = try values.assignments("build-arg")
     application = Application(name: name, namespace: values.chosenNamespace(of: client))
-    application.directoryName = folderName
+    application.directoryName = directoryName
     application.variables = try values.assignments("env")
     application.host = values.givenText("host")
     application.port = try port()
   }
 
   mutating func launch() async throws {
-    let steps = Steps()
+    let steps = StepPrinter()
     try await checkObjects()
     let context = try context()
     try await values.enableBuilds(for: client, loop: loop)
-    let result = try await client.buildImage(recipe, from: context, in: application.namespace) {
-      sayLogLine("  build | \($0)")
+    let result = try await client.buildImage(buildSpec, from: context, in: application.namespace) {
+      printLogLine("  build | \($0)")
     }
     let image = result.image
     steps.done("image", image)
@@ -65,7 +65,7 @@ struct DockerfileApp {
       throw BadFlag("--host requires --port, because the image does not expose a port")
     }
     if result.hasVolume {
-      complain(
+      printError(
         "warning: the image declares a VOLUME, but data in that volume "
           + "is lost at every restart; for persistent storage, define the application in a "
           + "compose.yaml file (with `build: .`) and run this command again")
@@ -77,7 +77,7 @@ struct DockerfileApp {
   }
 
   private func context() throws -> BuildContext {
-    var context = try BuildContext(folder: folder, dockerfile: recipe.dockerfile)
+    var context = try BuildContext(directory: directory, dockerfile: buildSpec.dockerfile)
     for text in values.repeated("secret") {
       let pairs = text.split(byte: ",").compactMap { $0.split(atFirst: "=") }
       let options = Dictionary(pairs.map { (String($0), String($1)) }) { $1 }
@@ -122,13 +122,13 @@ struct DockerfileApp {
         "\(address) already exists and was not created by 'keelson app new'",
         advice: "choose another --name")
     }
-    var trial = application
-    if trial.host != nil { trial.port = trial.port ?? 80 }
-    for write in trial.writes(image: "unbuilt") {
-      let answer = try await client.send(
+    var dryRun = application
+    if dryRun.host != nil { dryRun.port = dryRun.port ?? 80 }
+    for write in dryRun.writes(image: "unbuilt") {
+      let response = try await client.send(
         Bytes(write.method), write.path + "&dryRun=All", contentType: write.contentType,
         body: Bytes(write.body.text()))
-      _ = try JSONValue(answer: answer.body, status: Int(answer.status.rawValue))
+      _ = try JSONValue(response: response.body, status: Int(response.status.rawValue))
     }
   }
 
@@ -138,20 +138,20 @@ struct DockerfileApp {
     // Without the add-on, the role `edit` gets a refusal here.
     let isCanary = try await client.send("GET", rollout.path).status.rawValue == 200
     let paths = [deployment.watchPath] + (isCanary ? [rollout.watchPath] : [])
-    var told: Set<String> = []
+    var printed: Set<String> = []
     for try await found in client.snapshots(of: paths, for: values.duration("timeout")) {
       guard let object = found[0].first else {
         throw CommandError("\(deployment) was deleted during the rollout")
       }
-      let workload = Workload(object, rollout: isCanary ? found[1].first : nil)
+      let workload = DeployTarget(object, rollout: isCanary ? found[1].first : nil)
       let outcome = workload.outcome(of: image, in: application.name)
       switch outcome {
       case .succeeded: return outcome
       case .failed(let reason, _): throw CommandError(reason, advice: deployment.whyCommand)
       case .running(let step):
-        guard isCanary, let step, told.insert(step).inserted else { continue }
-        say("  rollout | \(step)")
-        if RolloutSummary.asksForPromotion(step) { return outcome }
+        guard isCanary, let step, printed.insert(step).inserted else { continue }
+        printOutput("  rollout | \(step)")
+        if RolloutSummary.needsPromotion(step) { return outcome }
       }
     }
     guard isCanary else {

@@ -28,7 +28,7 @@ extension Command {
   } run: { flags, arguments in
     withReleases(flags, arguments) { releases, name, values in
       let release = try await releases.start(name, revision: values.givenText("revision"))
-      say(release.name)
+      printOutput(release.name)
       return values.boolean("no-wait") ? 0 : try await releases.follow(release)
     }
   }
@@ -52,7 +52,7 @@ extension Command {
   } run: { flags, arguments in
     withReleases(flags, arguments) { releases, name, values in
       let release = try await releases.approve(name)
-      say("\(release.name) is approved")
+      printOutput("\(release.name) is approved")
       return values.boolean("no-wait") ? 0 : try await releases.follow(release, withLogs: false)
     }
   }
@@ -97,15 +97,15 @@ extension Command {
 
   private static func withReleases(
     _ flags: FlagSet, _ arguments: [String],
-    _ body: @escaping @Sendable (Releases, String, FlagValues) async throws -> Int32
+    _ body: @escaping @Sendable (ReleaseClient, String, FlagValues) async throws -> Int32
   ) -> Int32 {
     runCommand(flags, arguments) { values in
-      onLoop { loop in
+      runOnEventLoop { loop in
         let name = try values.optionalOperand()
         guard !name.isEmpty else { throw BadFlag("usage: \(flags.command) \(flags.operands)") }
         let client = try values.apiClient(loop: loop)
         _ = try await client.toolbox()
-        let releases = Releases(client: client, namespace: values.chosenNamespace(of: client))
+        let releases = ReleaseClient(client: client, namespace: values.chosenNamespace(of: client))
         return try await body(releases, name, values)
       }
     }

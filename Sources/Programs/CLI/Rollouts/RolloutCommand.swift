@@ -100,7 +100,7 @@ extension Command {
     _ body: @escaping @Sendable (RolloutSession, FlagValues) async throws -> Int32
   ) -> Int32 {
     runCommand(flags, arguments) { values in
-      onLoop { try await body(RolloutSession(values, loop: $0), values) }
+      runOnEventLoop { try await body(RolloutSession(values, loop: $0), values) }
     }
   }
 }

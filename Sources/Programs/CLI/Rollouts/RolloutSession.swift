@@ -17,72 +17,73 @@ struct RolloutSession {
   private let generation: Int64
 
   private static let kinds = ["deployment", "deployments", "deploy", "deployment.apps", "rollout"]
-  private static let answerTimeMax = Duration.seconds(15)
-  private static let silence = CommandError(
+  private static let responseTimeout = Duration.seconds(15)
+  private static let notResponding = CommandError(
     "the rollout controller is not responding",
     advice: "check the status of the rollouts add-on with: keelson addon list rollouts"
   )
 
   /// The operands are a name, which may follow its kind as with kubectl.
   init(_ values: FlagValues, loop: EventLoop) async throws {
-    var words = values.operands.flatMap { $0.split(byte: "/").map(String.init) }
-    if words.count == 2, Self.kinds.contains(words[0]) { words.removeFirst() }
-    guard words.count == 1 else { throw BadFlag("specify the name of one Rollout or Deployment") }
+    var parts = values.operands.flatMap { $0.split(byte: "/").map(String.init) }
+    if parts.count == 2, Self.kinds.contains(parts[0]) { parts.removeFirst() }
+    guard parts.count == 1 else { throw BadFlag("specify the name of one Rollout or Deployment") }
     api = try values.apiClient(loop: loop)
     let given = PercentEncoding.encoded(values.text("namespace"))
     let namespace = given.isEmpty ? api.context.namespace : given
-    let name = PercentEncoding.encoded(words[0])
+    let name = PercentEncoding.encoded(parts[0])
     address = ObjectAddress("keelson.dev/v1", "Rollout", namespace: namespace, name: name)
     let deployment = ObjectAddress("apps/v1", "Deployment", namespace: namespace, name: name)
     let metadata = try await api.get(deployment.path)?["metadata"]
     generation = metadata?["generation"]?.int64 ?? 0
 
     // The kind outlives the add-on if it has objects. Not every user may read the switch.
-    let isOff = try await api.send("GET", ObjectAddress.steeringSwitch.path).status.rawValue == 404
-    guard !isOff, let found = try await api.get(address.watchPath)?["items"]?.array else {
+    let isDisabled =
+      try await api.send("GET", ObjectAddress.replicaOverrideSwitch.path).status.rawValue == 404
+    guard !isDisabled, let found = try await api.get(address.watchPath)?["items"]?.array else {
       throw CommandError(
         "the rollouts add-on is not enabled",
         advice: "for an ordinary rolling update, use 'kubectl rollout'; for canary and blue-green "
           + "rollouts, run: keelson addon enable rollouts")
     }
-    if found.isEmpty, metadata?["annotations"]?[SteeringOrder.strategyAnnotation]?.string == nil {
+    if found.isEmpty, metadata?["annotations"]?[ReplicaOverride.strategyAnnotation]?.string == nil {
       throw CommandError(
         "\(namespace)/\(name) is neither a Rollout nor a Deployment with the annotation "
-          + SteeringOrder.strategyAnnotation,
+          + ReplicaOverride.strategyAnnotation,
         advice: "list rollouts with 'kubectl get rollouts -A', or see 'keelson help canaries'")
     }
   }
 
   /// Prints the current status and, with a time limit, each change until the rollout finishes.
   func showStatus(for limit: Duration?) async throws -> Int32 {
-    var shown = try await present().summary
+    var shown = try await currentState().summary
     show(shown)
     if let limit {
-      let ended = try await api.wait(for: address.watchPath, within: limit) { found in
+      let finished = try await api.wait(for: address.watchPath, within: limit) { found in
         guard let summary = summary(in: found) else { return found.isEmpty }
         if summary != shown { show(summary) }
         shown = summary
         return summary.phase == .healthy || summary.phase == .degraded
       }
-      guard let ended else {
+      guard let finished else {
         throw CommandError(
           "timed out waiting for the rollout (--timeout); it is still in progress",
           advice: "to continue waiting, run this command again")
       }
-      if ended.isEmpty { throw CommandError("\(address) was deleted", advice: "") }
+      if finished.isEmpty { throw CommandError("\(address) was deleted", advice: "") }
     }
     return shown.phase == .degraded ? 1 : 0
   }
 
   /// Hands the request to the controller, and prints the state that follows from it.
   func send(_ request: RolloutRequest) async throws -> Int32 {
-    let (rollout, summary) = try await present()
-    if let objection = request.objection(to: rollout) {
-      throw CommandError("\(address.name): \(objection)", advice: summary.message)
+    let (rollout, summary) = try await currentState()
+    if let reason = request.rejectionReason(to: rollout) {
+      throw CommandError("\(address.name): \(reason)", advice: summary.message)
     }
     try await write(request: .string(request.rawValue))
     do {
-      show(try await present().summary)
+      show(try await currentState().summary)
     } catch {
       // A request that is granted hours later would surprise everybody.
       try await write(request: .null)
@@ -96,11 +97,11 @@ struct RolloutSession {
   }
 
   /// Waits until the controller has seen all that was written so far.
-  private func present() async throws -> (rollout: JSONValue, summary: RolloutSummary) {
-    let found = try await api.wait(for: address.watchPath, within: Self.answerTimeMax) {
+  private func currentState() async throws -> (rollout: JSONValue, summary: RolloutSummary) {
+    let found = try await api.wait(for: address.watchPath, within: Self.responseTimeout) {
       summary(in: $0) != nil
     }
-    guard let found, let summary = summary(in: found) else { throw Self.silence }
+    guard let found, let summary = summary(in: found) else { throw Self.notResponding }
     return (found[0], summary)
   }
 
@@ -109,6 +110,6 @@ struct RolloutSession {
   }
 
   private func show(_ summary: RolloutSummary) {
-    say("\(summary.phase.rawValue): \(summary.message)")
+    printOutput("\(summary.phase.rawValue): \(summary.message)")
   }
 }

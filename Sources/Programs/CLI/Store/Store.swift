@@ -14,5 +14,5 @@ extension Command {
         "backup": "'keelson store snapshot save FILE'", "delete": "'keelson store del'",
         "restore": "the steps in 'keelson help snapshots'",
       ]),
-    name: "store", arrange: { StoreCommand.verbFirst(StoreVerbs.exact($0)) })
+    name: "store", arrange: { StoreCommand.subcommandFirst(StoreVerbs.rawArguments($0)) })
 }

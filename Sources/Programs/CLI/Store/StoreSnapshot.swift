@@ -19,7 +19,7 @@ extension Command {
       let status = try backup.status()
       let summary = BackupSummary(
         hash: status.hash, revision: status.revision, keys: status.keys, bytes: status.bytes)
-      say(try summary.text(format: values.text("write-out")), terminator: "")
+      printOutput(try summary.text(format: values.text("write-out")), terminator: "")
     }
   }
 
@@ -32,14 +32,15 @@ extension Command {
     runOnBackup(flags, arguments) { values, backup in
       let outcome = try BackupRestore(values).run(from: backup)
       let (saved, first) = outcome.revisions
-      say("Restored \(outcome.keys) keys at revision \(saved) into \(outcome.folder).")
+      printOutput("Restored \(outcome.keys) keys at revision \(saved) into \(outcome.directory).")
       if first != saved {
-        say("The revision is now \(first), which forces clients to list their keys again.")
+        printOutput("The revision is now \(first), which forces clients to list their keys again.")
       }
-      if let former = outcome.former {
-        say("The previous data was moved to \(former).")
+      if let previous = outcome.oldDataDirectory {
+        printOutput("The previous data was moved to \(previous).")
       } else {
-        say("Running members are not affected. For the next steps, see 'keelson help snapshots'.")
+        printOutput(
+          "Running members are not affected. For the next steps, see 'keelson help snapshots'.")
       }
     }
   }
@@ -56,7 +57,7 @@ extension Command {
         return 0
       } catch {
         let failure = error as? CommandFailure ?? CommandFailure(.error, "\(error)")
-        complain(String(failure.text.dropLast()))
+        printError(String(failure.text.dropLast()))
         return failure.code.rawValue
       }
     }

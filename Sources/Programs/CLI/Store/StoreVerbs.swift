@@ -27,7 +27,7 @@ enum StoreVerbs {
 
   /// The last arguments of this process, byte for byte: where one is no UTF-8, Swift has replaced
   /// bytes of it, and a key or value would be another.
-  static func exact(_ arguments: [String]) -> [String] {
+  static func rawArguments(_ arguments: [String]) -> [String] {
     guard arguments.contains(where: { $0.contains("\u{FFFD}") }) else { return arguments }
     return ProcessArguments.bytes.suffix(arguments.count).map { ArgumentText.text($0) }
   }
@@ -76,7 +76,7 @@ enum StoreVerbs {
       let console = CommandConsole.process(loop)
       return try loop.runBlocking { await command.run(arguments, console) }
     } catch {
-      complain("Error: \(error)")
+      printError("Error: \(error)")
       return 1
     }
   }
@@ -95,8 +95,8 @@ extension CommandConsole {
       lines: standardInputLines,
       readAll: { readStandardInput() },
       readFile: { (path) throws(CommandFailure) in try read(path) },
-      runProgram: { (words, variables) async throws(CommandFailure) in
-        try await execute(words, variables)
+      runProgram: { (arguments, variables) async throws(CommandFailure) in
+        try await execute(arguments, variables)
       },
       connect: { (configuration) throws(StoreError) in
         try StoreClient(
@@ -109,7 +109,7 @@ extension CommandConsole {
     do {
       try stream.write(bytes)
     } catch {
-      exit(afterLosingOutput: error, quietly: CommandFailure.Code.io.rawValue)
+      exit(afterOutputError: error, brokenPipeCode: CommandFailure.Code.io.rawValue)
     }
   }
 
@@ -124,7 +124,7 @@ extension CommandConsole {
         all.write(part)
       }
     } catch {
-      complain("Error: cannot read standard input: \(error)")
+      printError("Error: cannot read standard input: \(error)")
       Machine.exit(CommandFailure.Code.io.rawValue)
     }
     return all.take()
@@ -149,7 +149,7 @@ extension CommandConsole {
           continuation.finish()
         }
       } catch {
-        complain("Error: cannot read standard input: \(error)")
+        printError("Error: cannot read standard input: \(error)")
         continuation.finish()
       }
     }
@@ -158,22 +158,22 @@ extension CommandConsole {
   /// With this process's input and output; waits for its end on a thread of its own, so that
   /// connections live on meanwhile.
   private static func execute(
-    _ words: [String], _ variables: [String]
+    _ arguments: [String], _ variables: [String]
   ) async throws(CommandFailure) {
     let environment = environmentVariables()
-    guard let name = words.first else { return }
+    guard let name = arguments.first else { return }
     guard let path = Process.find(name, path: environment["PATH"] ?? "/usr/bin:/bin") else {
       throw CommandFailure(.error, "exec: \"\(name)\": executable file not found in $PATH")
     }
-    var specification = ProcessSpecification(path, Array(words.dropFirst()))
+    var specification = ProcessSpecification(path, Array(arguments.dropFirst()))
     specification.environment = environment.map { "\($0.key)=\($0.value)" }.sorted() + variables
     specification.descriptors = [0, 1, 2]
-    let wanted = specification
+    let finalSpecification = specification
     let outcome: Result<ProcessExit, Errno> = await withCheckedContinuation { continuation in
       do throws(Errno) {
         try Thread.start(name: "program") {
           do throws(Errno) {
-            continuation.resume(returning: .success(try Process.spawn(wanted).wait()))
+            continuation.resume(returning: .success(try Process.spawn(finalSpecification).wait()))
           } catch {
             continuation.resume(returning: .failure(error))
           }

@@ -13,12 +13,12 @@ extension Command {
     runCommand(flags, arguments, environment: environmentVariables()) { values in
       let path = values.operands.first ?? values.text("data-dir")
       guard values.operands.count <= 1, !path.isEmpty else {
-        complain("Error: specify one data directory to verify, as an argument or with --data-dir")
+        printError("Error: specify one data directory to verify, as an argument or with --data-dir")
         return 2
       }
       let result = Verification(path, values)
-      for line in result.damage + result.summary { say(line) }
-      for line in result.errors { complain("Error: \(line)") }
+      for line in result.damage + result.summary { printOutput(line) }
+      for line in result.errors { printError("Error: \(line)") }
       return !result.damage.isEmpty ? 1 : result.errors.isEmpty ? 0 : 2
     }
   }

@@ -13,33 +13,35 @@ extension Command {
     run body: @escaping @Sendable (SwarmCall) async throws -> Void
   ) -> Command {
     let words = usage.split(byte: " ").map(String.init)
-    let (verb, wanted) = (words[1], words.dropFirst(2))
+    let (verb, operandNames) = (words[1], words.dropFirst(2))
     let counts =
-      wanted.count { !$0.hasPrefix("[") }...(usage.contains("...") ? Int.max : wanted.count)
+      operandNames.count {
+        !$0.hasPrefix("[")
+      }...(usage.contains("...") ? Int.max : operandNames.count)
     let aliases = [
       "ls": ["list"], "rm": words[0] == "stack" ? ["remove", "down"] : ["remove"], "deploy": ["up"],
     ]
     return Command(verb, aliases: aliases[verb] ?? [], summary: summary) {
       var flags = FlagSet(
-        command: "keelson \(words[0]) \(verb)", operands: wanted.joined(separator: " "))
+        command: "keelson \(words[0]) \(verb)", operands: operandNames.joined(separator: " "))
       declare(&flags)
       flags.declareAPIAccess()
       return flags
     } run: { flags, arguments in
-      let (own, command) =
+      let (flagArguments, command) =
         flags.split(dockerArguments: arguments, hasCommand: usage.contains("COMMAND"))
-      let code = runCommand(flags, own) { values in
-        onLoop { loop in
+      let code = runCommand(flags, flagArguments) { values in
+        runOnEventLoop { loop in
           guard counts.contains(values.operands.count) else {
             throw CommandError("wrong number of arguments", advice: "usage: keelson \(usage)")
           }
           let swarm = SwarmSession(
-            try values.apiClient(loop: loop), say: { say($0) }, warn: { complain($0) })
+            try values.apiClient(loop: loop), output: { printOutput($0) }, warn: { printError($0) })
           do {
             try await body(
               SwarmCall(values: values, operands: values.operands + command, swarm: swarm))
             return 0
-          } catch is SwarmCall.Reported {
+          } catch is SwarmCall.AlreadyReported {
             return 1
           }
         }

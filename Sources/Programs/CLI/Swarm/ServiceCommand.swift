@@ -23,7 +23,7 @@ extension Command {
     declareSpec(in: &flags, forUpdate: false)
   } run: { call in
     let random = "service-\(Hex.digits(Machine.randomWord()).prefix(6))"
-    var spec = try ServiceSpec(
+    var spec = try SwarmServiceSpec(
       name: call.values.isGiven("name") ? call.values.text("name") : random,
       image: call.operands[0], command: Array(call.operands.dropFirst()))
     for path in call.values.repeated("env-file") {
@@ -32,7 +32,7 @@ extension Command {
     }
     try call.report(spec.apply(call.values, environment: environmentVariables()))
     let plan = try await call.swarm.deploy(spec, as: .creation)
-    say(try await call.swarm.service(spec.name).id)
+    printOutput(try await call.swarm.service(spec.name).id)
     try await call.converge([plan])
   }
 
@@ -71,7 +71,7 @@ extension Command {
       var spec = try await call.swarm.service(name).spec
       spec.replicas = .string(count)
       plans.append(try await call.swarm.deploy(spec, as: .update))
-      say("\(name) scaled to \(count)")
+      printOutput("\(name) scaled to \(count)")
     }
     try await call.converge(plans)
   }
@@ -86,7 +86,7 @@ extension Command {
     var spec = try await call.swarm.service(call.operands[0]).spec
     try call.report(spec.apply(call.values, environment: environmentVariables()))
     let plan = try await call.swarm.deploy(spec, as: .update)
-    say(call.operands[0])
+    printOutput(call.operands[0])
     try await call.converge([plan])
   }
 
@@ -98,18 +98,18 @@ extension Command {
   private static let serviceRemove = swarm("service rm SERVICE...", "Remove services.") { call in
     try await call.forEach(call.operands) { reference in
       try await call.swarm.remove(call.swarm.service(reference))
-      say(reference)
+      printOutput(reference)
     }
   }
 
   private static func rollBack(_ call: SwarmCall) async throws {
     let plan = try await call.swarm.rollBack(call.operands[0])
-    say(call.operands[0])
+    printOutput(call.operands[0])
     try await call.converge([plan])
   }
 
   private static func declareSpec(in flags: inout FlagSet, forUpdate: Bool) {
-    ServiceSpec.declareFlags(in: &flags, forUpdate: forUpdate)
+    SwarmServiceSpec.declareFlags(in: &flags, forUpdate: forUpdate)
     SwarmFlags.wait(&flags)
     SwarmFlags.registry(&flags)
   }

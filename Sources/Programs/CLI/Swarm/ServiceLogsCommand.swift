@@ -20,7 +20,7 @@ extension Command {
     flags.declare("no-trunc", .boolean, help: "ignored; the output is never truncated")
   } run: { call in
     let (values, service) = (call.values, try await call.swarm.service(call.operands[0]))
-    var logs = call.swarm.logs(of: service.spec, output: sayLogLine)
+    var logs = call.swarm.logs(of: service.spec, output: printLogLine)
     logs.tailLines = UInt32(values.text("tail")).map(Int.init)
     guard logs.tailLines != nil || values.text("tail") == "all" else {
       throw BadFlag("--tail: expected a number of lines, or \"all\"")

@@ -25,7 +25,7 @@ extension Command {
     SwarmFlags.wait(&flags, detaches: true)
     SwarmFlags.registry(&flags)
   } run: { call in
-    var loader = try ProjectLoader.ofThisProcess()
+    var loader = try ProjectLoader.forCurrentProcess()
     (loader.name, loader.files) = (call.operands[0], call.values.list("compose-file"))
     guard !loader.files.isEmpty else {
       throw CommandError("specify a compose file with --compose-file")
@@ -41,7 +41,7 @@ extension Command {
   private static let stackList = swarm("stack ls", "List the stacks.", flags: SwarmFlags.format) {
     call in
     let listing = Listing(stacksOf: try await call.swarm.services())
-    for line in try listing.lines(format: call.values.text("format")) { say(line) }
+    for line in try listing.lines(format: call.values.text("format")) { printOutput(line) }
   }
 
   private static let stackTasks = swarm(
@@ -56,7 +56,9 @@ extension Command {
     "stack services STACK", "List a stack's services.", flags: SwarmFlags.list
   ) { call in
     let services = try await call.stackServices()
-    guard !services.isEmpty else { return complain("Nothing found in stack: \(call.operands[0])") }
+    guard !services.isEmpty else {
+      return printError("Nothing found in stack: \(call.operands[0])")
+    }
     try call.list(services, truncates: true)
   }
 
@@ -67,7 +69,7 @@ extension Command {
   } run: { call in
     let awaited = call.values.boolean("detach") ? [] : try await call.stackServices()
     try await call.forEach(call.operands) { try await call.swarm.remove(stack: $0) }
-    try await call.swarm.awaitEnd(of: awaited, within: call.values.duration("timeout"))
+    try await call.swarm.awaitTermination(of: awaited, within: call.values.duration("timeout"))
   }
 }
 

@@ -12,7 +12,7 @@ struct SwarmCall: Sendable {
   let swarm: SwarmSession
 
   /// All that went wrong has been printed, and only the exit code is left to give.
-  struct Reported: Error {}
+  struct AlreadyReported: Error {}
 
   /// Goes on behind an element that fails, as Docker does, and fails at the end.
   func forEach<Element>(_ elements: [Element], _ body: (Element) async throws -> Void) async throws
@@ -22,20 +22,20 @@ struct SwarmCall: Sendable {
       do {
         try await body(element)
       } catch {
-        complain("Error: \(error)")
+        printError("Error: \(error)")
         hasFailed = true
       }
     }
-    if hasFailed { throw Reported() }
+    if hasFailed { throw AlreadyReported() }
   }
 
   /// Prints the findings, and fails if one of them is a refusal.
-  func report(_ findings: [Finding]) throws {
-    for finding in findings { complain("\(finding.isRefusal ? "Error" : "warning"): \(finding)") }
-    if findings.contains(where: \.isRefusal) { throw Reported() }
+  func report(_ findings: [ComposeFinding]) throws {
+    for finding in findings { printError("\(finding.isError ? "Error" : "warning"): \(finding)") }
+    if findings.contains(where: \.isError) { throw AlreadyReported() }
   }
 
-  func list<Row: Resource>(
+  func list<Row: SwarmResource>(
     _ all: [Row], columns: Listing.Columns = Row.columns, truncates: Bool = false
   ) throws {
     let now = Machine.wallTime()
@@ -43,7 +43,7 @@ struct SwarmCall: Sendable {
       columns, rows: try all.filtered(by: values.repeated("filter")).map { $0.row(now: now) })
     if truncates { listing.truncate() }
     let format = values.boolean("quiet") ? "{{.ID}}" : values.text("format")
-    for line in try listing.lines(format: format) { say(line) }
+    for line in try listing.lines(format: format) { printOutput(line) }
   }
 
   func list(tasks: [SwarmTask]) throws { try list(tasks, truncates: !values.boolean("no-trunc")) }
@@ -54,13 +54,15 @@ struct SwarmCall: Sendable {
     let (format, isPretty) = (values.text("format"), values.boolean("pretty"))
     let printsArray = !isPretty && ["", "json"].contains(format)
     defer {
-      if printsArray { say(JSONValue.array(found).text(format.isEmpty ? .indented : .compact)) }
+      if printsArray {
+        printOutput(JSONValue.array(found).text(format.isEmpty ? .indented : .compact))
+      }
     }
     try await forEach(operands) { reference in
       let object = try find(reference)
       found.append(object)
       if printsArray { return }
-      say(isPretty ? object.yaml : try Listing.lines(of: [object], format: format).joined())
+      printOutput(isPretty ? object.yaml : try Listing.lines(of: [object], format: format).joined())
     }
   }
 

@@ -17,7 +17,7 @@ extension Command {
       let file = try SwarmFile(
         kind, name: call.operands[0], labels: call.values.repeated("label"),
         content: call.read(call.operands[1]))
-      say(try await call.swarm.create(file))
+      printOutput(try await call.swarm.create(file))
     }
     let list = swarm("\(noun) ls", "List the \(noun)s.", flags: SwarmFlags.list) { call in
       let columns = kind == .secret ? SwarmFile.secretColumns : SwarmFile.columns
@@ -33,7 +33,7 @@ extension Command {
     let remove = swarm("\(noun) rm NAME...", "Remove \(noun)s that no service uses.") { call in
       try await call.forEach(call.operands) { reference in
         try await call.swarm.remove(call.swarm.files(kind).find(noun, reference))
-        say(reference)
+        printOutput(reference)
       }
     }
     let table = CommandTable(

@@ -42,16 +42,16 @@ extension Command {
     flags.declare("label-add", .repeated, help: "add a node label, as KEY=VALUE")
     flags.declare("label-rm", .repeated, help: "remove the node label with this key")
   } run: { call in
-    let wanted = call.values.text("availability")
-    let availability = SwarmNode.Availability(rawValue: wanted.lowercased())
-    guard wanted.isEmpty || availability != nil else {
+    let requested = call.values.text("availability")
+    let availability = SwarmNode.Availability(rawValue: requested.lowercased())
+    guard requested.isEmpty || availability != nil else {
       throw SwarmError.invalid(
-        what: "availability", value: wanted, expected: "active, pause or drain")
+        what: "availability", value: requested, expected: "active, pause or drain")
     }
     try await call.swarm.update(
       call.swarm.nodes().find(call.operands[0]), to: availability,
       adding: call.values.repeated("label-add"), removing: call.values.repeated("label-rm"))
-    say(call.operands[0])
+    printOutput(call.operands[0])
   }
 
   private static let nodeRemove = swarm("node rm NODE...", "Remove nodes that are down.") { flags in
@@ -60,7 +60,7 @@ extension Command {
     try await call.forEach(call.operands) { reference in
       try await call.swarm.remove(
         call.swarm.nodes().find(reference), isForced: call.values.boolean("force"))
-      say(reference)
+      printOutput(reference)
     }
   }
 }

@@ -18,45 +18,47 @@ extension Command {
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
-      onLoop { try await showGonePods(values, by: values.apiClient(loop: $0)) }
+      runOnEventLoop { try await showDeletedPods(values, by: values.apiClient(loop: $0)) }
     }
   }
 
   /// Returns 1 if there is no record of a named pod.
-  private static func showGonePods(_ values: FlagValues, by client: APIClient) async throws -> Int32
+  private static func showDeletedPods(_ values: FlagValues, by client: APIClient) async throws
+    -> Int32
   {
-    let query = try GoneQuery(values, namespace: values.reportedNamespace(of: client))
-    guard let answer = try await client.get(query.apiTarget), let list = GoneList(answer) else {
+    let query = try DeletedPodQuery(values, namespace: values.reportedNamespace(of: client))
+    guard let response = try await client.get(query.apiTarget), let list = DeletedPodList(response)
+    else {
       throw CommandError(
         "cannot list deleted pods: this version of the API server does not support 'keelson gone'",
         advice: "upgrade the cluster; see `keelson help upgrades`")
     }
-    let place = query.namespace.isEmpty ? "any namespace" : "the namespace \(query.namespace)"
+    let scope = query.namespace.isEmpty ? "any namespace" : "the namespace \(query.namespace)"
     let now = Machine.wallTime()
     guard !query.name.isEmpty else {
-      let report = Report.listing(list, showsNamespaces: query.namespace.isEmpty, now: now)
+      let report = CommandReport.listing(list, showsNamespaces: query.namespace.isEmpty, now: now)
       try values.show(
-        report, ifEmpty: "No matching pods were deleted from \(place) in the last 24 hours.")
+        report, ifEmpty: "No matching pods were deleted from \(scope) in the last 24 hours.")
       return 0
     }
-    let emptiness = "No pod \"\(query.name)\" was deleted from \(place) in the last 24 hours."
-    try values.show(.describing(list, now: now), ifEmpty: emptiness)
+    let emptyMessage = "No pod \"\(query.name)\" was deleted from \(scope) in the last 24 hours."
+    try values.show(.describing(list, now: now), ifEmpty: emptyMessage)
     return list.pods.isEmpty ? 1 : 0
   }
 }
 
-extension GoneQuery {
+extension DeletedPodQuery {
   fileprivate init(_ values: FlagValues, namespace: String) throws(BadFlag) {
     var parameters = ["labelSelector": values.text("selector")]
     if values.isGiven("limit") { parameters["limit"] = values.text("limit") }
     var name = try values.optionalOperand()
     if name.contains(byte: "/") {
-      let words = name.split(byte: "/").map(String.init)
-      guard words.count == 2 else { throw BadFlag("expected KIND/NAME, not \"\(name)\"") }
+      let parts = name.split(byte: "/").map(String.init)
+      guard parts.count == 2 else { throw BadFlag("expected KIND/NAME, not \"\(name)\"") }
       // A custom kind is given by its own name, since its definition may be gone too.
-      let kind = ResourceTable.kubernetes.resource(named: words[0])?.kind.name ?? words[0]
-      name = kind == "Pod" ? words[1] : ""
-      if name.isEmpty { parameters["owner"] = "\(kind)/\(words[1])" }
+      let kind = ResourceTable.kubernetes.resource(named: parts[0])?.kind.name ?? parts[0]
+      name = kind == "Pod" ? parts[1] : ""
+      if name.isEmpty { parameters["owner"] = "\(kind)/\(parts[1])" }
     }
     guard name.isEmpty || !namespace.isEmpty else {
       throw BadFlag("a pod name cannot be combined with -A; specify its namespace with -n")

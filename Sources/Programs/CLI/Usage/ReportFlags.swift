@@ -43,13 +43,13 @@ extension FlagValues {
   }
 
   /// Prints the report in the form that `--output` names.
-  func show(_ report: Report, ifEmpty emptiness: String) throws(BadFlag) {
+  func show(_ report: CommandReport, ifEmpty emptyMessage: String) throws(BadFlag) {
     switch text("output") {
-    case "json": say(report.json.text(.indented))
-    case "" where report.text.isEmpty: complain(emptiness)
-    case "": say(report.text, terminator: "")
+    case "json": printOutput(report.json.text(.indented))
+    case "" where report.text.isEmpty: printError(emptyMessage)
+    case "": printOutput(report.text, terminator: "")
     case let other: throw BadFlag("--output: expected json, not \"\(other)\"")
     }
-    report.notes.forEach(complain)
+    report.notes.forEach(printError)
   }
 }

@@ -16,8 +16,8 @@ extension Command {
   ) {
     .ofReport("top pool", operands: "", isNamespaced: false)
   } run: { flags, arguments in
-    runTop(flags, arguments) { values, survey in
-      try values.show(.pool(of: try await survey.nodes()), ifEmpty: "No nodes found.")
+    runTop(flags, arguments) { values, collector in
+      try values.show(.pool(of: try await collector.nodes()), ifEmpty: "No nodes found.")
     }
   }
 
@@ -32,9 +32,9 @@ extension Command {
         + "sorts by usage")
     return flags
   } run: { flags, arguments in
-    runTop(flags, arguments) { values, survey in
+    runTop(flags, arguments) { values, collector in
       let order = try topOrder(values, ofPods: false)
-      let nodes = try await survey.nodes()
+      let nodes = try await collector.nodes()
       try values.show(.nodes(order?.sorted(nodes) ?? nodes), ifEmpty: "No nodes found.")
     }
   }
@@ -50,10 +50,10 @@ extension Command {
         + "sorts by usage")
     return flags
   } run: { flags, arguments in
-    runTop(flags, arguments) { values, survey in
+    runTop(flags, arguments) { values, collector in
       let order = try topOrder(values, ofPods: true)
-      let namespace = values.reportedNamespace(of: survey.client)
-      let pods = try await survey.pods(in: namespace)
+      let namespace = values.reportedNamespace(of: collector.client)
+      let pods = try await collector.pods(in: namespace)
       try values.show(
         .pods(order?.sorted(pods) ?? pods, showsNamespaces: namespace.isEmpty),
         ifEmpty: namespace.isEmpty ? "No pods found." : "No pods found in \(namespace).")
@@ -65,9 +65,10 @@ extension Command {
   private static let podOrders =
     "cpu, memory or storage, optionally followed by .requested or .limit"
 
-  private static func topOrder(_ values: FlagValues, ofPods: Bool) throws(BadFlag) -> TopOrder? {
+  private static func topOrder(_ values: FlagValues, ofPods: Bool) throws(BadFlag) -> TopSortOrder?
+  {
     guard values.isGiven("sort-by") else { return nil }
-    guard let order = TopOrder(values.text("sort-by"), ofPods: ofPods) else {
+    guard let order = TopSortOrder(values.text("sort-by"), ofPods: ofPods) else {
       throw BadFlag("--sort-by: expected \(ofPods ? podOrders : nodeOrders)")
     }
     return order
@@ -75,14 +76,14 @@ extension Command {
 
   private static func runTop(
     _ flags: FlagSet, _ arguments: [String],
-    _ body: @escaping @Sendable (FlagValues, TopSurvey) async throws -> Void
+    _ body: @escaping @Sendable (FlagValues, TopCollector) async throws -> Void
   ) -> Int32 {
     runCommand(flags, arguments) { values in
-      onLoop { loop in
-        let survey = TopSurvey(
+      runOnEventLoop { loop in
+        let collector = TopCollector(
           client: try values.apiClient(loop: loop), name: try values.optionalOperand(),
           selector: values.text("selector"))
-        try await body(values, survey)
+        try await body(values, collector)
         return 0
       }
     }

@@ -9,7 +9,7 @@ enum FieldLines {
 
   /// Returns one indented line for each field, and the changed lines of a text with several.
   static func text(_ fields: JSONValue) -> String {
-    fields.elements.flatMap(lines).map { "    \(Report.line($0))\n" }.joined()
+    fields.elements.flatMap(lines).map { "    \(CommandReport.line($0))\n" }.joined()
   }
 
   /// Returns the first change on one short line, and the number of the others.
@@ -22,11 +22,11 @@ enum FieldLines {
   }
 
   static func short(_ value: JSONValue, _ countMax: Int) -> String {
-    let text = spelled(value).unicodeScalars
+    let text = formatted(value).unicodeScalars
     return text.count > countMax ? String(text.prefix(countMax - 3)) + "..." : String(text)
   }
 
-  private static func spelled(_ value: JSONValue) -> String {
+  private static func formatted(_ value: JSONValue) -> String {
     value == "(hidden)" ? "(hidden)" : value.text()
   }
 
@@ -35,9 +35,9 @@ enum FieldLines {
     if let old = old?.string, let new = new?.string, (old + new).contains(byte: "\n") {
       return ["~ \(path):"] + changedLines(from: old, to: new)
     }
-    guard let old else { return ["+ \(path): \(spelled(new ?? .null))"] }
-    guard let new else { return ["- \(path): \(spelled(old))"] }
-    return ["~ \(path): \(spelled(old)) -> \(spelled(new))"]
+    guard let old else { return ["+ \(path): \(formatted(new ?? .null))"] }
+    guard let new else { return ["- \(path): \(formatted(old))"] }
+    return ["~ \(path): \(formatted(old)) -> \(formatted(new))"]
   }
 
   private static func changedLines(from oldText: String, to newText: String) -> [String] {
@@ -75,6 +75,7 @@ extension JSONValue {
 
   /// The object of a change or a step, as arguments for a command.
   public var objectArguments: String {
-    Report.line(text("object") + (text("namespace").isEmpty ? "" : " -n \(text("namespace"))"))
+    CommandReport.line(
+      text("object") + (text("namespace").isEmpty ? "" : " -n \(text("namespace"))"))
   }
 }

@@ -4,9 +4,9 @@ import Objects
 /// Holds what nodes and pods were measured to use. Whatever was not measured is missing.
 public struct Measurements: Sendable {
   /// The keys are the nodes' names.
-  private(set) var nodes: [String: [Measure: Int64]] = [:]
+  private(set) var nodes: [String: [TopResource: Int64]] = [:]
   /// The keys are the pods' uids.
-  private(set) var pods: [String: [Measure: Int64]] = [:]
+  private(set) var pods: [String: [TopResource: Int64]] = [:]
 
   public init() {}
 
@@ -28,7 +28,7 @@ public struct Measurements: Sendable {
     }
   }
 
-  private static func amounts(of usage: Usage) -> [Measure: Int64] {
+  private static func amounts(of usage: Usage) -> [TopResource: Int64] {
     [.cpu: usage.cpu.milliValue, .memory: usage.memoryBytes]
   }
 }

@@ -61,15 +61,23 @@ public enum Bcrypt {
   // MARK: - bcrypt's base64, which has another alphabet and no padding
 
   private static let letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
-  private static let (own, standard) = (Array("./\(letters)".utf8), Array("\(letters)+/".utf8))
+  private static let (bcryptAlphabet, standardAlphabet) = (
+    Array("./\(letters)".utf8), Array("\(letters)+/".utf8)
+  )
 
   private static func encode(_ bytes: Bytes) -> String {
-    Bytes(Base64.encode(bytes).utf8.compactMap { standard.firstIndex(of: $0).map { own[$0] } }).text
+    Bytes(
+      Base64.encode(bytes).utf8.compactMap {
+        standardAlphabet.firstIndex(of: $0).map { bcryptAlphabet[$0] }
+      }
+    ).text
   }
 
   /// Decodes the 22 characters of a salt.
   private static func decode(_ text: Bytes) -> Bytes? {
-    let translated = text.array.compactMap { own.firstIndex(of: $0).map { standard[$0] } }
+    let translated = text.array.compactMap {
+      bcryptAlphabet.firstIndex(of: $0).map { standardAlphabet[$0] }
+    }
     guard translated.count == text.count else { return nil }
     return Base64.decode(Bytes(translated).text + "AA")?.prefix(saltBytes)
   }

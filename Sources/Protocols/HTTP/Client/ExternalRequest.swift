@@ -5,7 +5,7 @@ public struct ExternalRequest: Hashable, Sendable {
   public let method: Bytes
   public private(set) var url: URL
   public let body: Bytes
-  private var ownFields: HeaderFields
+  private var customFields: HeaderFields
   private var redirectCount = 0
 
   /// The reason why a redirect is not followed.
@@ -30,14 +30,14 @@ public struct ExternalRequest: Hashable, Sendable {
   public init(
     _ method: Bytes = "GET", _ url: URL, fields: HeaderFields = [:], body: Bytes = Bytes()
   ) {
-    (self.method, self.url, ownFields, self.body) = (method, url, fields, body)
+    (self.method, self.url, customFields, self.body) = (method, url, fields, body)
   }
 
   /// All header fields. Some servers build URLs from `Host`, and some require `User-Agent`.
   public var fields: HeaderFields {
     var all: HeaderFields = ["host": Bytes(url.authority)]
-    if ownFields["user-agent"] == nil { all.append("user-agent", Self.userAgent) }
-    for field in ownFields { all.append(field) }
+    if customFields["user-agent"] == nil { all.append("user-agent", Self.userAgent) }
+    for field in customFields { all.append(field) }
     return all
   }
 
@@ -62,7 +62,7 @@ public struct ExternalRequest: Hashable, Sendable {
     (next.url, next.redirectCount) = (target, redirectCount + 1)
     let isUpgrade = url.port == nil && target.port == nil
     if target.host != url.host || target.effectivePort != url.effectivePort && !isUpgrade {
-      next.ownFields = HeaderFields(ownFields.filter { $0.name != "authorization" })
+      next.customFields = HeaderFields(customFields.filter { $0.name != "authorization" })
     }
     return next
   }

@@ -42,9 +42,11 @@ public struct RetryPolicy: Sendable {
 
   /// Parses a date such as `Sun, 06 Nov 1994 08:49:37 GMT`.
   private static func time(_ date: Bytes) -> WallTime? {
-    let words = date.text.split(byte: " ")
-    guard words.count == 6, let index = months.firstIndex(of: String(words[2])) else { return nil }
+    let components = date.text.split(byte: " ")
+    guard components.count == 6, let index = months.firstIndex(of: String(components[2])) else {
+      return nil
+    }
     let month = (index < 9 ? "0" : "") + String(index + 1)
-    return WallTime(rfc3339: "\(words[3])-\(month)-\(words[1])T\(words[4])Z")
+    return WallTime(rfc3339: "\(components[3])-\(month)-\(components[1])T\(components[4])Z")
   }
 }

@@ -10,7 +10,7 @@ public struct GRPCMessageReader: Sendable {
   private let usesGzip: Bool
   private var partial = ByteBuffer()
   /// Bytes of the message in `partial` once it is whole, with its prefix; nil until that has come.
-  private var wholeBytes: Int?
+  private var expectedBytes: Int?
   /// At most so many bytes of room are made on the word of a message's prefix alone.
   private static let reservedBytesMax = 4 << 20
 
@@ -24,7 +24,7 @@ public struct GRPCMessageReader: Sendable {
   public var isAtBoundary: Bool { partial.isEmpty }
 
   /// Bytes kept of a message that is not whole yet.
-  public var heldBytes: Int { partial.count }
+  public var bufferedBytes: Int { partial.count }
 
   /// The next message that is whole with `input`, the rest of what came; its bytes are taken off
   /// the front. Nil: all of it is taken.
@@ -33,16 +33,16 @@ public struct GRPCMessageReader: Sendable {
   /// and `internalError` for one that cannot be decompressed.
   public mutating func next(from input: inout Bytes) throws(GRPCStatus) -> Bytes? {
     if partial.isEmpty, input.count >= Self.prefixBytes {
-      let whole = Self.prefixBytes + (try messageLength(input))
-      if input.count >= whole {
-        let message = try message(in: input, end: whole)
-        input = input.dropFirst(whole)
+      let totalBytes = Self.prefixBytes + (try messageLength(input))
+      if input.count >= totalBytes {
+        let message = try message(in: input, end: totalBytes)
+        input = input.dropFirst(totalBytes)
         return message
       }
     }
-    guard !input.isEmpty, try complete(from: &input) else { return nil }
-    let whole = partial.take()
-    return try message(in: whole, end: whole.count)
+    guard !input.isEmpty, try fillPartial(from: &input) else { return nil }
+    let totalBytes = partial.take()
+    return try message(in: totalBytes, end: totalBytes.count)
   }
 
   private func message(in prefixed: Bytes, end: Int) throws(GRPCStatus) -> Bytes {
@@ -71,28 +71,28 @@ public struct GRPCMessageReader: Sendable {
   private static let compressedFlag: UInt8 = 1
 
   /// Moves bytes to `partial` until it holds one message; whether it does.
-  private mutating func complete(from input: inout Bytes) throws(GRPCStatus) -> Bool {
-    let whole: Int
-    if let known = wholeBytes {
-      whole = known
+  private mutating func fillPartial(from input: inout Bytes) throws(GRPCStatus) -> Bool {
+    let totalBytes: Int
+    if let known = expectedBytes {
+      totalBytes = known
     } else {
-      take(Self.prefixBytes - partial.count, from: &input)
+      appendToPartial(Self.prefixBytes - partial.count, from: &input)
       guard partial.count >= Self.prefixBytes else { return false }
-      whole = Self.prefixBytes + (try messageLength(partial.bytes))
+      totalBytes = Self.prefixBytes + (try messageLength(partial.bytes))
       // Else a long list's message is copied each time that it outgrows its room.
-      partial.reserve(min(whole, Self.reservedBytesMax) - partial.count)
-      wholeBytes = whole
+      partial.reserve(min(totalBytes, Self.reservedBytesMax) - partial.count)
+      expectedBytes = totalBytes
     }
-    take(whole - partial.count, from: &input)
-    guard partial.count == whole else { return false }
-    wholeBytes = nil
+    appendToPartial(totalBytes - partial.count, from: &input)
+    guard partial.count == totalBytes else { return false }
+    expectedBytes = nil
     return true
   }
 
-  private mutating func take(_ wanted: Int, from input: inout Bytes) {
-    guard wanted > 0 else { return }
-    partial.write(input.prefix(wanted))
-    input = input.dropFirst(wanted)
+  private mutating func appendToPartial(_ count: Int, from input: inout Bytes) {
+    guard count > 0 else { return }
+    partial.write(input.prefix(count))
+    input = input.dropFirst(count)
   }
 
   /// The length in a prefix of which five bytes are there.

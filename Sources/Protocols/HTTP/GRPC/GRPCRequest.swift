@@ -7,7 +7,7 @@ public enum GRPCRequestError: Error, Equatable, Sendable {
   /// Not `application/grpc`: answer with HTTP status 415 (PROTOCOL-HTTP2.md).
   case notGRPC
   /// The call's status; a `grpc-timeout` that is none, or an encoding that we lack.
-  case refused(GRPCStatus)
+  case rejected(GRPCStatus)
 }
 
 /// The header section of a gRPC call (grpc/doc/PROTOCOL-HTTP2.md).
@@ -28,14 +28,14 @@ public struct GRPCRequest: Equatable, Sendable {
     usesGzip = coding == FieldName.gzip
     if let coding, !usesGzip, coding != FieldName.identity {
       let text = "grpc: Decompressor is not installed for grpc-encoding \"\(coding.text)\""
-      throw .refused(GRPCStatus(.unimplemented, text))
+      throw .rejected(GRPCStatus(.unimplemented, text))
     }
     self.fields = fields
     path = fields[FieldName.path] ?? Bytes()
     if let text = fields[FieldName.grpcTimeout] {
       guard let timeout = Self.nanoseconds(timeout: text) else {
         let status = GRPCStatus(.internalError, "malformed grpc-timeout: \(text.text)")
-        throw .refused(status)
+        throw .rejected(status)
       }
       timeoutNanoseconds = timeout
     } else {

@@ -3,7 +3,7 @@ public import Base
 /// The answers of a gRPC server on one stream.
 extension HTTP2Connection {
   /// A unary call's whole answer: headers unless they were sent, the message, status OK.
-  public mutating func sendAnswer(stream: UInt32, _ message: Bytes) {
+  public mutating func sendUnaryResponse(stream: UInt32, _ message: Bytes) {
     guard let slot = streams.find(stream) else { return }
     if !streams[slot].hasSentHeaders { sendResponseHeaders(stream: stream) }
     sendMessage(stream: stream, message)

@@ -17,9 +17,9 @@ struct DynamicTable: Sendable {
     self.bytesMax = bytesMax
   }
 
-  /// The entry at `place` from the newest, or nil beyond the oldest.
-  subscript(place: Int) -> Field? {
-    place < entries.count ? entries[place] : nil
+  /// The entry at `position` from the newest, or nil beyond the oldest.
+  subscript(position: Int) -> Field? {
+    position < entries.count ? entries[position] : nil
   }
 
   /// §4.4: evicts the oldest until the entry fits; one larger than the table empties it.

@@ -19,7 +19,7 @@ public struct HPACKDecoder: Sendable {
   private var table: DynamicTable
   /// Blocks seen lately: calls repeat the same bytes.
   private var cache: [CachedBlock] = []
-  private var nextVictim = 0
+  private var nextEvictionIndex = 0
   /// Changes whenever an index may come to mean something else.
   private var generation: UInt64 = 0
   /// The generation after the block before: a table in motion is not worth caching.
@@ -43,22 +43,22 @@ public struct HPACKDecoder: Sendable {
 
   /// Decodes one whole block. After an error the table is lost and the decoder of no more use.
   public mutating func decode(_ block: Bytes) throws(HPACKError) -> Section {
-    for place in cache.indices where cache[place].generation ?? generation == generation {
-      if cache[place].block == block { return cache[place].section }
+    for cacheIndex in cache.indices where cache[cacheIndex].generation ?? generation == generation {
+      if cache[cacheIndex].block == block { return cache[cacheIndex].section }
     }
-    var parse = BlockParse(block: block)
+    var parser = HeaderBlockParser(block: block)
     let generationBefore = generation
-    let section = try parse.run(table: &table, tableBytesMax, listBytesMax)
-    if parse.changedTable { generation &+= 1 }
+    let section = try parser.run(table: &table, tableBytesMax, listBytesMax)
+    if parser.changedTable { generation &+= 1 }
     let isStable = generation == generationBefore && generation == lastGeneration
     lastGeneration = generation
-    if !parse.changedTable && (isStable || !parse.usedTable) {
-      remember(block, generation: parse.usedTable ? generation : nil, section)
+    if !parser.changedTable && (isStable || !parser.usedTable) {
+      addToCache(block, generation: parser.usedTable ? generation : nil, section)
     }
     return section
   }
 
-  private mutating func remember(_ block: Bytes, generation: UInt64?, _ section: Section) {
+  private mutating func addToCache(_ block: Bytes, generation: UInt64?, _ section: Section) {
     guard block.count <= Self.cachedBlockBytesMax else { return }
     // A copy: the block itself is a slice of a large read.
     var copy = ByteBuffer(capacity: block.count)
@@ -67,8 +67,8 @@ public struct HPACKDecoder: Sendable {
     if cache.count < Self.cachedBlocksMax {
       cache.append(entry)
     } else {
-      cache[nextVictim] = entry
-      nextVictim = (nextVictim + 1) % Self.cachedBlocksMax
+      cache[nextEvictionIndex] = entry
+      nextEvictionIndex = (nextEvictionIndex + 1) % Self.cachedBlocksMax
     }
   }
 
@@ -79,7 +79,7 @@ public struct HPACKDecoder: Sendable {
 }
 
 /// One pass over one block.
-private struct BlockParse {
+private struct HeaderBlockParser {
   let block: Bytes
   var offset = 0
   var usedTable = false

@@ -35,8 +35,8 @@ enum StaticTable {
   /// The lowest index of each name.
   static let indexOfName: [Bytes: Int] = {
     var indices: [Bytes: Int] = [:]
-    for (place, field) in fields.enumerated() where indices[field.name] == nil {
-      indices[field.name] = place + 1
+    for (offset, field) in fields.enumerated() where indices[field.name] == nil {
+      indices[field.name] = offset + 1
     }
     return indices
   }()

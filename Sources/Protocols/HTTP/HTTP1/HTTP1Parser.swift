@@ -86,18 +86,18 @@ public struct HTTP1Parser: Sendable {
     case .fields:
       guard let text = try readLine(&input) else { return }
       if text.isEmpty { try finishHead(&events) } else { try appendField(text) }
-    case .length(let left):
-      readBody(left, from: &input, &events)
+    case .length(let remaining):
+      readBody(remaining, from: &input, &events)
     case .chunkSize:
       guard let text = try readLine(&input) else { return }
       let size = try chunkSize(text)
       headBytes = 0
       state = size == 0 ? .trailers : .chunk(size)
-    case .chunk(let left):
-      let part = input.prefix(Int(clamping: left))
+    case .chunk(let remaining):
+      let part = input.prefix(Int(clamping: remaining))
       input = input.dropFirst(part.count)
       events.append(.body(part))
-      let rest = left - UInt64(part.count)
+      let rest = remaining - UInt64(part.count)
       state = rest == 0 ? .chunkEnd : .chunk(rest)
     case .chunkEnd:
       guard let text = try readLine(&input) else { return }
@@ -116,12 +116,12 @@ public struct HTTP1Parser: Sendable {
   }
 
   private mutating func readBody(
-    _ left: UInt64, from input: inout Bytes, _ events: inout [HTTP1Event]
+    _ remaining: UInt64, from input: inout Bytes, _ events: inout [HTTP1Event]
   ) {
-    let part = input.prefix(Int(clamping: left))
+    let part = input.prefix(Int(clamping: remaining))
     input = input.dropFirst(part.count)
     events.append(.body(part))
-    let rest = left - UInt64(part.count)
+    let rest = remaining - UInt64(part.count)
     if rest == 0 { finishMessage(&events) } else { state = .length(rest) }
   }
 
@@ -129,21 +129,21 @@ public struct HTTP1Parser: Sendable {
   private mutating func readLine(_ input: inout Bytes) throws(HTTP1Error) -> Bytes? {
     let end = input.firstOffset { $0 == UInt8(ascii: "\n") } ?? input.count
     let isComplete = end < input.count
-    let taken = isComplete ? end + 1 : end
-    headBytes += taken
+    let consumed = isComplete ? end + 1 : end
+    headBytes += consumed
     guard headBytes <= headLimit else { throw isChunked ? .badChunk : .headTooLarge }
-    let part = input.prefix(taken)
-    input = input.dropFirst(taken)
+    let part = input.prefix(consumed)
+    input = input.dropFirst(consumed)
     // A line that came in one piece is not copied.
     let isFirst = line.isEmpty
     if !isComplete || !isFirst { line.write(part) }
     guard isComplete else { return nil }
-    let whole = isFirst ? part : line.take()
-    guard whole.count >= 2, whole[whole.count - 2] == UInt8(ascii: "\r") else {
-      if role == .client, !isChunked { return whole.prefix(whole.count - 1) }
+    let fullLine = isFirst ? part : line.take()
+    guard fullLine.count >= 2, fullLine[fullLine.count - 2] == UInt8(ascii: "\r") else {
+      if role == .client, !isChunked { return fullLine.prefix(fullLine.count - 1) }
       throw isChunked ? .badChunk : .badField
     }
-    return whole.prefix(whole.count - 2)
+    return fullLine.prefix(fullLine.count - 2)
   }
 
   private var isChunked: Bool {
@@ -186,7 +186,7 @@ public struct HTTP1Parser: Sendable {
     case .server:
       let head = try HTTP1Syntax.requestHead(first, section)
       events.append(.request(head))
-      try begin(try HTTP1Syntax.bodyFraming(section) ?? .length(0), &events)
+      try startBody(try HTTP1Syntax.bodyFraming(section) ?? .length(0), &events)
     case .client:
       let head = try HTTP1Syntax.responseHead(first, section)
       guard head.status.rawValue >= 200 || head.status == .switchingProtocols else {
@@ -195,15 +195,15 @@ public struct HTTP1Parser: Sendable {
       }
       events.append(.response(head))
       // The other protocol's bytes are handed on as a body that has no end.
-      if head.status == .switchingProtocols { return try begin(.untilClose, &events) }
+      if head.status == .switchingProtocols { return try startBody(.untilClose, &events) }
       let isBodiless = nextResponseHasNoBody || head.status.forbidsBody
       nextResponseHasNoBody = false
       let framing = isBodiless ? .length(0) : try HTTP1Syntax.bodyFraming(section)
-      try begin(framing ?? .untilClose, &events)
+      try startBody(framing ?? .untilClose, &events)
     }
   }
 
-  private mutating func begin(
+  private mutating func startBody(
     _ framing: HTTP1BodyFraming, _ events: inout [HTTP1Event]
   ) throws(HTTP1Error) {
     switch framing {

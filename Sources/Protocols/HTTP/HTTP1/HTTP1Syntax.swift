@@ -95,17 +95,17 @@ enum HTTP1Syntax {
   }
 
   private static func keepsAlive(_ fields: HeaderFields, _ minor: UInt8) -> Bool {
-    var keeps = minor == 1
+    var isKeepAlive = minor == 1
     for value in fields.values(of: Name.connection) {
       for option in value.array.split(separator: UInt8(ascii: ",")) {
         switch lowercased(trimmed(Bytes(Array(option)))) {
         case "close": return false
-        case "keep-alive": keeps = true
+        case "keep-alive": isKeepAlive = true
         default: break
         }
       }
     }
-    return keeps
+    return isKeepAlive
   }
 
   static func trimmed(_ text: Bytes) -> Bytes {

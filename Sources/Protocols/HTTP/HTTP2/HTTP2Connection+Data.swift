@@ -7,8 +7,8 @@ extension HTTP2Connection {
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
     let body = try unpadded(header, payload)
     switch try admitData(header, bodyBytes: body.count) {
-    case .unwanted(let event): return event
-    case .wanted(let slot):
+    case .discarded(let event): return event
+    case .accepted(let slot):
       finishData(header, slot)
       let endStream = header.has(FrameFlags.endStream)
       guard !body.isEmpty || endStream else { return nil }
@@ -16,17 +16,17 @@ extension HTTP2Connection {
     }
   }
 
-  private enum Admission {
-    case wanted(slot: Int)
+  private enum DataAdmission {
+    case accepted(slot: Int)
     /// The stream is gone, perhaps just now, which the event tells.
-    case unwanted(HTTP2Event?)
+    case discarded(HTTP2Event?)
   }
 
   /// Counts a DATA frame, of which `bodyBytes` are no padding, against the windows and what its
   /// stream may still get.
   private mutating func admitData(
     _ header: FrameHeader, bodyBytes: Int
-  ) throws(HTTP2ConnectionError) -> Admission {
+  ) throws(HTTP2ConnectionError) -> DataAdmission {
     let stream = header.stream
     guard stream != 0 else { throw .badStream(type: header.type, stream: stream) }
     guard header.length <= receiveWindow else { throw .flowControl }
@@ -37,14 +37,14 @@ extension HTTP2Connection {
     if bodyBytes == 0 && !endStream { try spendControl() }
     guard let slot = streams.find(stream) else {
       guard !isIdle(stream) else { throw .badStream(type: header.type, stream: stream) }
-      return .unwanted(try receiveOnClosed(stream))
+      return .discarded(try receiveOnClosed(stream))
     }
-    if streams[slot].isRemoteClosed { return .unwanted(try streamError(stream, .streamClosed)) }
+    if streams[slot].isRemoteClosed { return .discarded(try streamError(stream, .streamClosed)) }
     guard streams[slot].hasReceivedHeaders else {
-      return .unwanted(try streamError(stream, .protocolError))
+      return .discarded(try streamError(stream, .protocolError))
     }
     guard header.length <= streams[slot].receiveWindow else {
-      return .unwanted(try streamError(stream, .flowControlError))
+      return .discarded(try streamError(stream, .flowControlError))
     }
     streams[slot].receiveWindow -= header.length
     if role == .server && streams[slot].isLocalClosed {
@@ -52,17 +52,17 @@ extension HTTP2Connection {
       guard streams[slot].droppableBytes > 0 else {
         writeReset(stream: stream, .noError)
         remove(slot)
-        return .unwanted(.reset(stream: stream, .noError))
+        return .discarded(.reset(stream: stream, .noError))
       }
     }
-    if let left = streams[slot].contentLeft {
+    if let remaining = streams[slot].contentRemaining {
       let length = UInt64(bodyBytes)
-      guard length <= left, !endStream || length == left else {
-        return .unwanted(try streamError(stream, .protocolError))
+      guard length <= remaining, !endStream || length == remaining else {
+        return .discarded(try streamError(stream, .protocolError))
       }
-      streams[slot].contentLeft = left - length
+      streams[slot].contentRemaining = remaining - length
     }
-    return .wanted(slot: slot)
+    return .accepted(slot: slot)
   }
 
   /// The last byte of an admitted frame has been handed on.
@@ -82,13 +82,13 @@ extension HTTP2Connection {
       && header.length >= DataInProgress.bytesMin
   }
 
-  mutating func beginLongData(_ header: FrameHeader) throws(HTTP2ConnectionError) -> HTTP2Event? {
+  mutating func startLongData(_ header: FrameHeader) throws(HTTP2ConnectionError) -> HTTP2Event? {
     switch try admitData(header, bodyBytes: header.length) {
-    case .unwanted(let event):
-      longData = DataInProgress(header: header, left: header.length, isWanted: false)
+    case .discarded(let event):
+      longData = DataInProgress(header: header, remaining: header.length, isAccepted: false)
       return event
-    case .wanted:
-      longData = DataInProgress(header: header, left: header.length, isWanted: true)
+    case .accepted:
+      longData = DataInProgress(header: header, remaining: header.length, isAccepted: true)
       return nil
     }
   }
@@ -96,14 +96,14 @@ extension HTTP2Connection {
   /// Hands on what has come of a long frame.
   mutating func receiveLongData(_ input: inout Bytes) -> HTTP2Event? {
     guard var data = longData else { return nil }
-    let part = input.prefix(data.left)
+    let part = input.prefix(data.remaining)
     input = input.dropFirst(part.count)
-    data.left -= part.count
-    longData = data.left == 0 ? nil : data
+    data.remaining -= part.count
+    longData = data.remaining == 0 ? nil : data
     // Its stream may be gone since the frame began.
-    guard data.isWanted, let slot = streams.find(data.header.stream) else { return nil }
-    if data.left == 0 { finishData(data.header, slot) }
-    let endsHere = data.left == 0 && data.header.has(FrameFlags.endStream)
+    guard data.isAccepted, let slot = streams.find(data.header.stream) else { return nil }
+    if data.remaining == 0 { finishData(data.header, slot) }
+    let endsHere = data.remaining == 0 && data.header.has(FrameFlags.endStream)
     return .data(stream: data.header.stream, part, endStream: endsHere)
   }
 }

@@ -6,13 +6,14 @@ extension HTTP2Connection {
   /// streams in turn, one frame each, up to `HTTP2Limits.outputBytesMax`. Call it again once
   /// that much is written.
   public mutating func takeOutput(into events: inout [HTTP2Event]) -> Bytes? {
-    while sendWindow > 0, output.count < limits.outputBytesMax, let stream = round.popFirst() {
+    while sendWindow > 0, output.count < limits.outputBytesMax, let stream = readyStreams.popFirst()
+    {
       guard let slot = streams.find(stream) else {
-        staleInRound -= 1
+        staleReadyCount -= 1
         continue
       }
       streams[slot].isScheduled = false
-      writeTurn(slot, &events)
+      writeNextFrame(slot, &events)
     }
     guard !output.isEmpty else {
       // Made ready for an answer that did not come: an idle connection holds no buffer.
@@ -25,11 +26,11 @@ extension HTTP2Connection {
 
   /// Whether `takeOutput` would give something.
   public var hasOutput: Bool {
-    !output.isEmpty || (sendWindow > 0 && round.count > staleInRound)
+    !output.isEmpty || (sendWindow > 0 && readyStreams.count > staleReadyCount)
   }
 
   /// One DATA frame of one stream, and its end where the queue is then empty.
-  private mutating func writeTurn(_ slot: Int, _ events: inout [HTTP2Event]) {
+  private mutating func writeNextFrame(_ slot: Int, _ events: inout [HTTP2Event]) {
     let stream = streams[slot].id
     let window = min(streams[slot].sendWindow, sendWindow)
     let length = min(FrameLimits.dataBytesMax, window, streams[slot].queuedBytes)
@@ -56,11 +57,11 @@ extension HTTP2Connection {
   /// Moves `length` queued bytes to the output: their only copy.
   private mutating func dequeue(_ slot: Int, _ length: Int) {
     streams[slot].queuedBytes -= length
-    var left = length
-    while left > 0, let chunk = streams[slot].queue.popFirst() {
-      let part = chunk.prefix(left)
+    var remaining = length
+    while remaining > 0, let chunk = streams[slot].queue.popFirst() {
+      let part = chunk.prefix(remaining)
       output.write(part)
-      left -= part.count
+      remaining -= part.count
       if part.count < chunk.count { streams[slot].queue.prepend(chunk.dropFirst(part.count)) }
     }
   }
@@ -70,19 +71,19 @@ extension HTTP2Connection {
     guard !streams[slot].isScheduled, streams[slot].queuedBytes > 0, streams[slot].sendWindow > 0
     else { return }
     streams[slot].isScheduled = true
-    round.append(streams[slot].id)
+    readyStreams.append(streams[slot].id)
   }
 
   /// A stream in the round is gone. Its id stays there and is skipped, but not without bound.
-  mutating func forgetInRound() {
-    staleInRound += 1
-    guard staleInRound > 64, staleInRound > round.count / 2 else { return }
-    var living = Deque<UInt32>()
-    for place in 0..<round.count {
-      let stream = round[place]
-      if let slot = streams.peek(stream), streams[slot].isScheduled { living.append(stream) }
+  mutating func markReadyEntryStale() {
+    staleReadyCount += 1
+    guard staleReadyCount > 64, staleReadyCount > readyStreams.count / 2 else { return }
+    var active = Deque<UInt32>()
+    for position in 0..<readyStreams.count {
+      let stream = readyStreams[position]
+      if let slot = streams.peek(stream), streams[slot].isScheduled { active.append(stream) }
     }
-    round = living
-    staleInRound = 0
+    readyStreams = active
+    staleReadyCount = 0
   }
 }

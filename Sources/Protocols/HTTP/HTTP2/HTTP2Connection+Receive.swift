@@ -5,12 +5,14 @@ extension HTTP2Connection {
   /// What `input` brings next; its bytes are taken off the front. Nil: all of it is taken. Behind
   /// `.failed` nothing comes any more.
   public mutating func next(from input: inout Bytes) -> HTTP2Event? {
-    if let stream = lostStreams.popFirst() { return .reset(stream: stream, .refusedStream) }
+    if let stream = unreportedRefusedStreams.popFirst() {
+      return .reset(stream: stream, .refusedStream)
+    }
     guard !isFailed else { return nil }
     // An idle connection holds no buffer; one that is asked answers about as much as last time.
     if output.isEmpty, !input.isEmpty { output.reserve(lastOutputBytes) }
     do throws(HTTP2ConnectionError) {
-      if prefaceLeft > 0 { try receivePreface(&input) }
+      if prefaceRemaining > 0 { try receivePreface(&input) }
       while !input.isEmpty {
         if let event = try receiveFrame(&input) { return event }
       }
@@ -27,10 +29,10 @@ extension HTTP2Connection {
   }
 
   private mutating func receivePreface(_ input: inout Bytes) throws(HTTP2ConnectionError) {
-    let seen = http2Preface.count - prefaceLeft
-    let part = input.prefix(prefaceLeft)
+    let seen = http2Preface.count - prefaceRemaining
+    let part = input.prefix(prefaceRemaining)
     guard part == http2Preface[seen..<seen + part.count] else { throw .badPreface }
-    prefaceLeft -= part.count
+    prefaceRemaining -= part.count
     input = input.dropFirst(part.count)
   }
 
@@ -43,15 +45,15 @@ extension HTTP2Connection {
     if partial.isEmpty, input.count >= FrameHeader.bytes {
       let header = FrameHeader(input)
       try check(header)
-      let whole = FrameHeader.bytes + header.length
-      if input.count >= whole {
-        let payload = input[FrameHeader.bytes..<whole]
-        input = input.dropFirst(whole)
+      let frameBytes = FrameHeader.bytes + header.length
+      if input.count >= frameBytes {
+        let payload = input[FrameHeader.bytes..<frameBytes]
+        input = input.dropFirst(frameBytes)
         return try receive(header, payload)
       }
       if isLongData(header) {
         input = input.dropFirst(FrameHeader.bytes)
-        return try beginLongData(header)
+        return try startLongData(header)
       }
     }
     fillPartial(to: FrameHeader.bytes, from: &input)
@@ -60,15 +62,15 @@ extension HTTP2Connection {
     try check(header)
     if isLongData(header) {
       partial.removeAll()
-      return try beginLongData(header)
+      return try startLongData(header)
     }
     fillPartial(to: FrameHeader.bytes + header.length, from: &input)
     guard partial.count == FrameHeader.bytes + header.length else { return nil }
     return try receive(header, partial.take().dropFirst(FrameHeader.bytes))
   }
 
-  private mutating func fillPartial(to wanted: Int, from input: inout Bytes) {
-    let missing = wanted - partial.count
+  private mutating func fillPartial(to count: Int, from input: inout Bytes) {
+    let missing = count - partial.count
     guard missing > 0 else { return }
     partial.write(input.prefix(missing))
     input = input.dropFirst(missing)
@@ -113,18 +115,18 @@ extension HTTP2Connection {
     }
   }
 
-  func spendingFailed(_ hadEnough: Bool, _ abuse: HTTP2Abuse) throws(HTTP2ConnectionError) {
+  func requireBudget(_ hadEnough: Bool, _ abuse: HTTP2Abuse) throws(HTTP2ConnectionError) {
     guard hadEnough else { throw .abuse(abuse) }
   }
 
   mutating func spendControl(_ amount: Int = 1) throws(HTTP2ConnectionError) {
-    try spendingFailed(controlBudget.spend(amount), .controlFlood)
+    try requireBudget(controlBudget.spend(amount), .controlFlood)
   }
 
   /// Whether nobody has used `stream` yet (RFC 9113 §5.1, idle).
   func isIdle(_ stream: UInt32) -> Bool {
-    let isPeers = (stream & 1 == 1) == (role == .server)
-    return isPeers ? stream > lastPeerStream : role == .server || stream >= nextStream
+    let isPeerInitiated = (stream & 1 == 1) == (role == .server)
+    return isPeerInitiated ? stream > lastPeerStream : role == .server || stream >= nextStream
   }
 
   /// The payload without padding (RFC 9113 §6.1, §6.2).
@@ -170,7 +172,7 @@ extension HTTP2Connection {
       try spendControl()
       return nil
     }
-    if role == .server { try spendingFailed(resetBudget.spend(), .rapidReset) }
+    if role == .server { try requireBudget(resetBudget.spend(), .rapidReset) }
     remove(slot)
     let code = HTTP2ErrorCode(rawValue: payload.bigEndian32(at: 0))
     return .reset(stream: header.stream, code)
@@ -195,7 +197,7 @@ extension HTTP2Connection {
       try peerSettings.apply(identifier: identifier, value: value)
       // §4.2 of RFC 7541: the smallest value in between counts, the last one may be larger again.
       if identifier == HTTP2Settings.headerTableIdentifier && value < 4096 {
-        owesTableSizeUpdate = true
+        needsTableSizeUpdate = true
       }
       // §6.5.2: a server takes no pushes, and says so by silence or 0.
       if identifier == HTTP2Settings.enablePushIdentifier && value == 1 && role == .client {
@@ -203,7 +205,7 @@ extension HTTP2Connection {
       }
     }
     let delta = Int(peerSettings.initialWindow) - Int(before.initialWindow)
-    if delta != 0 { try moveSendWindows(by: delta) }
+    if delta != 0 { try adjustSendWindows(by: delta) }
     try checkOutputFlood()
     FrameHeader(length: 0, type: FrameType.settings, flags: FrameFlags.ack, stream: 0)
       .write(into: &output)
@@ -211,7 +213,7 @@ extension HTTP2Connection {
   }
 
   /// RFC 9113 §6.9.2: a changed initial window moves the windows of all streams.
-  private mutating func moveSendWindows(by delta: Int) throws(HTTP2ConnectionError) {
+  private mutating func adjustSendWindows(by delta: Int) throws(HTTP2ConnectionError) {
     for slot in streams.usedSlots {
       streams[slot].sendWindow += delta
       guard streams[slot].sendWindow <= 0x7FFF_FFFF else { throw .flowControl }
@@ -249,7 +251,7 @@ extension HTTP2Connection {
       for stream in streams.usedSlots.map({ streams[$0].id }).filter({ $0 > last }).sorted() {
         guard let slot = streams.find(stream) else { continue }
         remove(slot)
-        lostStreams.append(stream)
+        unreportedRefusedStreams.append(stream)
       }
     }
     return .goAway(lastStream: last, code, debug: payload.dropFirst(8))
@@ -261,7 +263,7 @@ extension HTTP2Connection {
     guard payload.count == 4 else {
       throw .badFrameSize(type: header.type, bytes: payload.count)
     }
-    if updatesDue > 0 { updatesDue -= 1 } else { try spendControl() }
+    if windowUpdatesAllowed > 0 { windowUpdatesAllowed -= 1 } else { try spendControl() }
     let increment = Int(payload.bigEndian32(at: 0) & 0x7FFF_FFFF)
     if header.stream == 0 {
       guard increment > 0 else { throw .zeroIncrement }

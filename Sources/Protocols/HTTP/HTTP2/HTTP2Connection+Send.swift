@@ -5,7 +5,7 @@ extension HTTP2Connection {
   /// A new stream of a client, or nil while the peer allows none (its limit, GOAWAY, ids used up).
   public mutating func openStream() -> UInt32? {
     precondition(role == .client, "a server opens no streams")
-    guard !isFailed, !hasReceivedGoAway, servedThrough == nil, nextStream <= 0x7FFF_FFFF,
+    guard !isFailed, !hasReceivedGoAway, lastAcceptedStream == nil, nextStream <= 0x7FFF_FFFF,
       streams.count < Int(peerSettings.concurrentStreamsMax)
     else { return nil }
     let stream = nextStream
@@ -53,9 +53,9 @@ extension HTTP2Connection {
     checkSendable(slot)
     precondition(message.count <= UInt32.max, "a gRPC message's length has 32 bits")
     streams[slot].isEnded = endStream
-    let whole = message.count + GRPCMessageReader.prefixBytes
-    if canWriteNow(slot, whole) {
-      writeDataHeader(slot, whole, endStream: endStream)
+    let totalBytes = message.count + GRPCMessageReader.prefixBytes
+    if canWriteNow(slot, totalBytes) {
+      writeDataHeader(slot, totalBytes, endStream: endStream)
       output.write(UInt8(0))
       output.write(bigEndian: UInt32(message.count))
       output.write(message)
@@ -63,7 +63,7 @@ extension HTTP2Connection {
       return
     }
     let isSmall = message.count < FrameLimits.dataBytesMax
-    var prefix = ByteBuffer(capacity: isSmall ? whole : GRPCMessageReader.prefixBytes)
+    var prefix = ByteBuffer(capacity: isSmall ? totalBytes : GRPCMessageReader.prefixBytes)
     prefix.write(UInt8(0))
     prefix.write(bigEndian: UInt32(message.count))
     if isSmall { prefix.write(message) }
@@ -92,7 +92,7 @@ extension HTTP2Connection {
 
   /// Of a server, before it answers: lets the client send its request to the end, though nobody
   /// wants it. The reset that would stop it makes some clients, curl 7.88 for one, lose the answer.
-  public mutating func dropRest(stream: UInt32) {
+  public mutating func discardRemainingRequest(stream: UInt32) {
     guard let slot = streams.find(stream) else { return }
     streams[slot].droppableBytes = limits.droppedBytesMax
   }
@@ -114,7 +114,7 @@ extension HTTP2Connection {
   /// Refuses further streams of the peer; those open go on. With an error code: close soon after.
   public mutating func goAway(_ code: HTTP2ErrorCode, debug: Bytes = Bytes()) {
     guard !isFailed else { return }
-    servedThrough = lastPeerStream
+    lastAcceptedStream = lastPeerStream
     writeGoAway(last: lastPeerStream, code, debug: debug)
   }
 
@@ -129,7 +129,7 @@ extension HTTP2Connection {
   private func canWriteNow(_ slot: Int, _ bytes: Int) -> Bool {
     if streams[slot].queuedBytes > 0 { return false }
     if bytes == 0 { return true }
-    return round.count == staleInRound && bytes <= streams[slot].sendWindow
+    return readyStreams.count == staleReadyCount && bytes <= streams[slot].sendWindow
       && bytes <= sendWindow && bytes <= FrameLimits.dataBytesMax
       && output.count + bytes <= limits.outputBytesMax / 2
   }
@@ -159,24 +159,25 @@ extension HTTP2Connection {
     sendWindow -= bytes
     // The peer answers data with WINDOW_UPDATE, as often as it reads, and measures the line with
     // PING.
-    controlBudget.regain(4)
-    updatesDue = min(updatesDue + bytes / Self.bytesPerUpdate, Self.updatesDueMax)
+    controlBudget.replenish(4)
+    windowUpdatesAllowed = min(
+      windowUpdatesAllowed + bytes / Self.bytesPerUpdate, Self.windowUpdatesAllowedMax)
   }
 
   mutating func writeHeaders(_ stream: UInt32, _ block: Bytes, endStream: Bool) {
     let flag = endStream ? FrameFlags.endStream : 0
-    let update = owesTableSizeUpdate ? 1 : 0
+    let update = needsTableSizeUpdate ? 1 : 0
     let first = min(block.count, FrameLimits.dataBytesMax - update)
-    let isWhole = first == block.count
+    let fitsOneFrame = first == block.count
     FrameHeader(
       length: first + update, type: FrameType.headers,
-      flags: flag | (isWhole ? FrameFlags.endHeaders : 0), stream: stream
+      flags: flag | (fitsOneFrame ? FrameFlags.endHeaders : 0), stream: stream
     ).write(into: &output)
-    if owesTableSizeUpdate {
+    if needsTableSizeUpdate {
       output.write(UInt8(0x20))  // RFC 7541 §6.3: the table has 0 bytes from here on.
-      owesTableSizeUpdate = false
+      needsTableSizeUpdate = false
     }
-    guard !isWhole else { return output.write(block) }
+    guard !fitsOneFrame else { return output.write(block) }
     output.write(block.prefix(first))
     var written = first
     while written < block.count {

@@ -77,34 +77,36 @@ extension HTTP2Connection {
     _ stream: UInt32, _ section: HPACKDecoder.Section, endStream: Bool
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
     lastPeerStream = stream
-    guard servedThrough == nil, streams.count < limits.concurrentStreamsMax else {
+    guard lastAcceptedStream == nil, streams.count < limits.concurrentStreamsMax else {
       return try streamError(stream, .refusedStream)
     }
     guard !section.isTooLarge else {
-      return refuseHeaders(stream, endStream: endStream)
+      return rejectOversizedHeaders(stream, endStream: endStream)
     }
-    let verdict = verdict(onRequest: section)
-    let isLengthBroken = endStream && (verdict.contentLength ?? 0) != 0
-    guard verdict.isWellFormed, !isLengthBroken else {
+    let validation = validate(request: section)
+    let isLengthMismatch = endStream && (validation.contentLength ?? 0) != 0
+    guard validation.isWellFormed, !isLengthMismatch else {
       return try streamError(stream, .protocolError)
     }
     let slot = streams.insert(
       stream, sendWindow: Int(peerSettings.initialWindow), receiveWindow: limits.streamWindow)
     streams[slot].hasReceivedHeaders = true
-    streams[slot].contentLeft = verdict.contentLength
+    streams[slot].contentRemaining = validation.contentLength
     if endStream { closeRemote(slot) }
     return .headers(stream: stream, section.fields, endStream: endStream)
   }
 
-  private mutating func verdict(onRequest section: HPACKDecoder.Section) -> HeaderRules.Verdict {
+  private mutating func validate(request section: HPACKDecoder.Section)
+    -> HeaderRules.ValidationResult
+  {
     if let lastRequest, lastRequest.section == section { return lastRequest.verdict }
-    let verdict = HeaderRules.request(section)
-    lastRequest = (section, verdict)
-    return verdict
+    let validate = HeaderRules.request(section)
+    lastRequest = (section, validate)
+    return validate
   }
 
   /// The stream stays open for an answer that says so (RFC 9113 §10.5.1).
-  private mutating func refuseHeaders(
+  private mutating func rejectOversizedHeaders(
     _ stream: UInt32, endStream: Bool
   ) -> HTTP2Event {
     let slot = streams.insert(
@@ -118,17 +120,17 @@ extension HTTP2Connection {
     _ slot: Int, _ section: HPACKDecoder.Section, endStream: Bool
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
     let stream = streams[slot].id
-    let verdict = HeaderRules.response(section)
-    guard verdict.isWellFormed, !(verdict.isInformational && endStream) else {
+    let validation = HeaderRules.response(section)
+    guard validation.isWellFormed, !(validation.isInformational && endStream) else {
       return try streamError(stream, .protocolError)
     }
-    if verdict.isInformational {
+    if validation.isInformational {
       try spendControl()
       return nil
     }
     streams[slot].hasReceivedHeaders = true
     // A response to HEAD announces a length that never comes; then END_STREAM is here already.
-    streams[slot].contentLeft = verdict.contentLength
+    streams[slot].contentRemaining = validation.contentLength
     if endStream { closeRemote(slot) }
     return .headers(stream: stream, section.fields, endStream: endStream)
   }
@@ -137,7 +139,8 @@ extension HTTP2Connection {
     _ slot: Int, _ section: HPACKDecoder.Section, endStream: Bool
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
     let stream = streams[slot].id
-    guard endStream, HeaderRules.trailers(section), (streams[slot].contentLeft ?? 0) == 0 else {
+    guard endStream, HeaderRules.trailers(section), (streams[slot].contentRemaining ?? 0) == 0
+    else {
       return try streamError(stream, .protocolError)
     }
     closeRemote(slot)
@@ -150,7 +153,7 @@ extension HTTP2Connection {
   mutating func receiveOnClosed(
     _ stream: UInt32
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
-    for place in 0..<recentResets.count where recentResets[place] == stream { return nil }
+    for position in 0..<recentResets.count where recentResets[position] == stream { return nil }
     return try streamError(stream, .streamClosed)
   }
 
@@ -158,7 +161,7 @@ extension HTTP2Connection {
   mutating func streamError(
     _ stream: UInt32, _ code: HTTP2ErrorCode
   ) throws(HTTP2ConnectionError) -> HTTP2Event? {
-    try spendingFailed(streamErrorBudget.spend(), .streamErrors)
+    try requireBudget(streamErrorBudget.spend(), .streamErrors)
     try checkOutputFlood()
     let slot = streams.find(stream)
     writeReset(stream: stream, code)
@@ -183,7 +186,7 @@ extension HTTP2Connection {
     streams[slot].isLocalClosed = true
     if streams[slot].isRemoteClosed {
       remove(slot)
-      resetBudget.regain(1)
+      resetBudget.replenish(1)
     } else if role == .server && streams[slot].droppableBytes == 0 {
       writeReset(stream: streams[slot].id, .noError)
       remove(slot)
@@ -193,7 +196,7 @@ extension HTTP2Connection {
   mutating func remove(_ slot: Int) {
     if streams[slot].isScheduled {
       streams[slot].isScheduled = false
-      forgetInRound()
+      markReadyEntryStale()
     }
     streams.remove(slot: slot)
   }
@@ -210,8 +213,8 @@ extension HTTP2Connection {
     writeGoAway(last: lastPeerStream, error.code, debug: Bytes())
     isFailed = true
     streams.removeAll()
-    round.removeAll()
-    staleInRound = 0
+    readyStreams.removeAll()
+    staleReadyCount = 0
     partial = ByteBuffer()
     headerBlock = nil
     return .failed(error)

@@ -20,15 +20,15 @@ public struct HTTP2Connection: Sendable {
   // What comes in.
   var decoder: HPACKDecoder
   /// A client repeats its header section call after call, and it is judged once.
-  var lastRequest: (section: HPACKDecoder.Section, verdict: HeaderRules.Verdict)?
+  var lastRequest: (section: HPACKDecoder.Section, verdict: HeaderRules.ValidationResult)?
   /// The preface, a frame header or a frame of which bytes are missing.
   var partial = ByteBuffer()
-  var prefaceLeft: Int
+  var prefaceRemaining: Int
   var hasReceivedSettings = false
   var headerBlock: HeaderBlockInProgress?
   var longData: DataInProgress?
   /// Of a client: streams that the peer's GOAWAY ended, which is still to be told.
-  var lostStreams = Deque<UInt32>()
+  var unreportedRefusedStreams = Deque<UInt32>()
   /// Bytes that the peer may still send on all streams.
   var receiveWindow: Int
   var uncredited = 0
@@ -40,23 +40,23 @@ public struct HTTP2Connection: Sendable {
   // What goes out.
   var peerSettings = HTTP2Settings()
   /// The peer shrank HPACK's table: the next block says that we use none (RFC 7541 §4.2).
-  var owesTableSizeUpdate = false
+  var needsTableSizeUpdate = false
   var sendWindow = 65_535
   /// Streams with queued bytes and an open window, in the order of their turns.
-  var round = Deque<UInt32>()
-  var staleInRound = 0
+  var readyStreams = Deque<UInt32>()
+  var staleReadyCount = 0
   /// Of a client: what `openStream` gives next.
   var nextStream: UInt32 = 1
 
   var isFailed = false
   /// Set by `goAway`: the highest stream of the peer that is served.
-  var servedThrough: UInt32?
+  var lastAcceptedStream: UInt32?
   var hasReceivedGoAway = false
 
   var resetBudget: AbuseBudget
   var controlBudget: AbuseBudget
   /// WINDOW_UPDATEs that the peer may send for data that it has been sent, beside that budget.
-  var updatesDue = 0
+  var windowUpdatesAllowed = 0
   var streamErrorBudget: AbuseBudget
 
   /// HEADERS whose CONTINUATION is still to come.
@@ -72,9 +72,9 @@ public struct HTTP2Connection: Sendable {
   struct DataInProgress: Sendable {
     let header: FrameHeader
     /// Bytes still to come.
-    var left: Int
+    var remaining: Int
     /// The stream takes them.
-    let isWanted: Bool
+    let isAccepted: Bool
 
     static let bytesMin = 4_096
   }
@@ -85,7 +85,7 @@ public struct HTTP2Connection: Sendable {
   /// read, of the stream and of the connection.
   static let bytesPerUpdate = 512
   /// Go's clients let 1 GiB be on its way to them, and may read all of it at a later time.
-  static let updatesDueMax = (1 << 30) / bytesPerUpdate
+  static let windowUpdatesAllowedMax = (1 << 30) / bytesPerUpdate
 
   /// Puts our preface and SETTINGS in the output.
   public init(role: Role, limits: HTTP2Limits = HTTP2Limits()) {
@@ -95,7 +95,7 @@ public struct HTTP2Connection: Sendable {
     self.role = role
     self.limits = limits
     decoder = HPACKDecoder(listBytesMax: limits.headerListBytesMax)
-    prefaceLeft = role == .server ? http2Preface.count : 0
+    prefaceRemaining = role == .server ? http2Preface.count : 0
     receiveWindow = limits.connectionWindow
     resetBudget = AbuseBudget(max: limits.resetsMax)
     controlBudget = AbuseBudget(max: limits.controlFramesMax)
@@ -150,7 +150,9 @@ public struct HTTP2Connection: Sendable {
   public var openStreams: Int { streams.count }
 
   /// GOAWAY was sent or received and no stream is left.
-  public var isDrained: Bool { (servedThrough != nil || hasReceivedGoAway) && streams.count == 0 }
+  public var isDrained: Bool {
+    (lastAcceptedStream != nil || hasReceivedGoAway) && streams.count == 0
+  }
 
   /// One second has passed: refills the budgets that bound abuse.
   public mutating func replenish() {

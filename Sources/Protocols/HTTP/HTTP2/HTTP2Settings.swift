@@ -95,7 +95,7 @@ public struct HTTP2Limits: Equatable, Sendable {
   public var controlFramesMax = 10_000
   /// Stream errors per second.
   public var streamErrorsMax = 1_000
-  /// Bytes of a refused request that are read for nothing, see `dropRest`.
+  /// Bytes of a refused request that are read for nothing, see `discardRemainingRequest`.
   public var droppedBytesMax = 64 << 20
   /// Bytes of unsent control frames, while the peer does not read.
   public var controlOutputBytesMax = 1 << 20

@@ -28,7 +28,7 @@ struct HTTP2Stream: Sendable {
   /// Bytes that are still read and dropped behind our answer's end; 0: that end stops the client.
   var droppableBytes = 0
   /// What `content-length` leaves to come; nil: none was announced.
-  var contentLeft: UInt64?
+  var contentRemaining: UInt64?
 
   // What goes out.
   var hasSentHeaders = false
@@ -53,7 +53,7 @@ struct HTTP2StreamTable: Sendable {
   private var free: [Int] = []
   private var slotOfID = IntegerMap<UInt32, Int>()
   /// Where the last stream was found: calls on one stream follow each other.
-  private var recent = 0
+  private var lastFoundSlot = 0
 
   var count: Int { slotOfID.count }
 
@@ -63,13 +63,15 @@ struct HTTP2StreamTable: Sendable {
   }
 
   func peek(_ id: UInt32) -> Int? {
-    if recent < slots.count && slots[recent].id == id && id != 0 { return recent }
+    if lastFoundSlot < slots.count && slots[lastFoundSlot].id == id && id != 0 {
+      return lastFoundSlot
+    }
     return slotOfID[id]
   }
 
   mutating func find(_ id: UInt32) -> Int? {
     guard let slot = peek(id) else { return nil }
-    recent = slot
+    lastFoundSlot = slot
     return slot
   }
 
@@ -86,7 +88,7 @@ struct HTTP2StreamTable: Sendable {
     slots[slot].receiveWindow = receiveWindow
     let replaced = slotOfID.updateValue(slot, forKey: id)
     precondition(id != 0 && replaced == nil, "a stream id is used once")
-    recent = slot
+    lastFoundSlot = slot
     return slot
   }
 
@@ -100,7 +102,7 @@ struct HTTP2StreamTable: Sendable {
     slots = []
     free = []
     slotOfID = IntegerMap()
-    recent = 0
+    lastFoundSlot = 0
   }
 
   /// Slots in use, in the order of memory: the same on every run, since ids alone decide it.

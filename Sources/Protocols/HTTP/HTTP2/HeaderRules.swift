@@ -2,16 +2,16 @@ import Base
 
 /// Which header sections are well-formed messages (RFC 9113 §8.2.2, §8.3).
 enum HeaderRules {
-  struct Verdict: Equatable {
+  struct ValidationResult: Equatable {
     var isWellFormed: Bool
     var contentLength: UInt64?
     /// `:status` 100...199.
     var isInformational = false
 
-    static let malformed = Verdict(isWellFormed: false)
+    static let malformed = ValidationResult(isWellFormed: false)
   }
 
-  static func request(_ section: HPACKDecoder.Section) -> Verdict {
+  static func request(_ section: HPACKDecoder.Section) -> ValidationResult {
     guard section.isValid else { return .malformed }
     var pseudo = PseudoFields()
     guard let length = scan(section.fields, &pseudo) else { return .malformed }
@@ -25,10 +25,10 @@ enum HeaderRules {
         return .malformed
       }
     }
-    return Verdict(isWellFormed: true, contentLength: length.value)
+    return ValidationResult(isWellFormed: true, contentLength: length.value)
   }
 
-  static func response(_ section: HPACKDecoder.Section) -> Verdict {
+  static func response(_ section: HPACKDecoder.Section) -> ValidationResult {
     guard section.isValid else { return .malformed }
     var pseudo = PseudoFields()
     guard let length = scan(section.fields, &pseudo) else { return .malformed }
@@ -36,7 +36,8 @@ enum HeaderRules {
       let status = pseudo.status.map({ section.fields[$0].value }), status.count == 3,
       let code = decimal(status), code >= 100
     else { return .malformed }
-    return Verdict(isWellFormed: true, contentLength: length.value, isInformational: code < 200)
+    return ValidationResult(
+      isWellFormed: true, contentLength: length.value, isInformational: code < 200)
   }
 
   static func trailers(_ section: HPACKDecoder.Section) -> Bool {
@@ -56,7 +57,7 @@ enum HeaderRules {
     var status: Int?
 
     /// Whether a field of this name is known and was not there before.
-    mutating func take(_ name: Bytes, at position: Int) -> Bool {
+    mutating func record(_ name: Bytes, at position: Int) -> Bool {
       switch name.count {
       case 5 where name == FieldName.path: Self.set(&path, position)
       case 7 where name == FieldName.method: Self.set(&method, position)
@@ -67,9 +68,9 @@ enum HeaderRules {
       }
     }
 
-    private static func set(_ place: inout Int?, _ position: Int) -> Bool {
-      guard place == nil else { return false }
-      place = position
+    private static func set(_ stored: inout Int?, _ position: Int) -> Bool {
+      guard stored == nil else { return false }
+      stored = position
       return true
     }
   }
@@ -83,14 +84,16 @@ enum HeaderRules {
     _ fields: HeaderFields, _ pseudo: inout PseudoFields
   ) -> ContentLength? {
     var length = ContentLength()
-    var isPseudoOver = false
+    var hasSeenRegularField = false
     for position in fields.indices {
       if fields[position].name[0] == UInt8(ascii: ":") {
-        guard !isPseudoOver, pseudo.take(fields[position].name, at: position) else { return nil }
+        guard !hasSeenRegularField, pseudo.record(fields[position].name, at: position) else {
+          return nil
+        }
         continue
       }
       let field = fields[position]
-      isPseudoOver = true
+      hasSeenRegularField = true
       if isConnectionSpecific(field) { return nil }
       if field.name.count == 14 && field.name == FieldName.contentLength {
         guard let value = decimal(field.value), length.value == nil || length.value == value else {

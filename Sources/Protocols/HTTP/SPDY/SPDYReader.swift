@@ -3,7 +3,7 @@ public import Deflate
 
 /// The ways in which a peer's frames break the protocol.
 public enum SPDYError: Error, Hashable, Sendable {
-  case otherVersion
+  case unsupportedVersion
   case controlFrameTooLarge
   case frameTooShort
   case compression(InflateError)
@@ -29,7 +29,7 @@ public struct SPDYReader: Sendable {
       let length = Int(second) & SPDYFrame.payloadBytesMax
       let isControl = first & SPDYFrame.controlBit != 0
       if isControl {
-        guard first >> 16 == SPDYFrame.controlMark else { throw .otherVersion }
+        guard first >> 16 == SPDYFrame.controlMark else { throw .unsupportedVersion }
         guard length <= Self.controlBytesMax else { throw .controlFrameTooLarge }
       }
       guard fill(to: SPDYFrame.headBytes + length, from: &input) else { return nil }
@@ -90,7 +90,7 @@ public struct SPDYReader: Sendable {
 extension SPDYError: CustomStringConvertible {
   public var description: String {
     switch self {
-    case .otherVersion: "unsupported SPDY version"
+    case .unsupportedVersion: "unsupported SPDY version"
     case .controlFrameTooLarge: "a SPDY control frame exceeds the size limit"
     case .frameTooShort: "a SPDY frame is too short"
     case .compression(let error): "cannot decompress the SPDY headers: \(error)"

@@ -18,10 +18,10 @@ public struct WebSocketHandshake: Sendable {
   }
 
   /// Returns the fields that go with status 101. No extension is ever granted.
-  public func answer(subprotocol: String?, sha1: (Bytes) -> Bytes) -> HeaderFields {
+  public func responseFields(subprotocol: String?, sha1: (Bytes) -> Bytes) -> HeaderFields {
     var fields: HeaderFields = ["connection": "Upgrade", "upgrade": "websocket"]
-    let proof = sha1(Bytes(joining: [key, Self.keySuffix]))
-    fields.append("sec-websocket-accept", Bytes(Base64.encode(proof)))
+    let acceptHash = sha1(Bytes(joining: [key, Self.keySuffix]))
+    fields.append("sec-websocket-accept", Bytes(Base64.encode(acceptHash)))
     if let subprotocol { fields.append("sec-websocket-protocol", Bytes(subprotocol)) }
     return fields
   }

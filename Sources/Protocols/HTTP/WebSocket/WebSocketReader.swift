@@ -18,7 +18,7 @@ public enum WebSocketError: Error, Hashable, Sendable {
 public struct WebSocketReader: Sendable {
   private let messageBytesMax: Int
   private let maskBytes: Int
-  private var head: [UInt8] = []
+  private var header: [UInt8] = []
   /// The frame whose payload is being read.
   private var frame: Frame?
   private var payload = ByteBuffer()
@@ -41,7 +41,7 @@ public struct WebSocketReader: Sendable {
   /// Takes bytes off the front of `input` until a message is whole; returns nil when all are taken.
   /// After an error the connection cannot be read further.
   public mutating func next(from input: inout Bytes) throws(WebSocketError) -> WebSocketMessage? {
-    while let frame = try readHead(from: &input) {
+    while let frame = try readHeader(from: &input) {
       let part = input.prefix(frame.payloadBytes - payload.count)
       input = input.dropFirst(part.count)
       payload.write(part)
@@ -59,33 +59,33 @@ public struct WebSocketReader: Sendable {
     return nil
   }
 
-  private mutating func readHead(from input: inout Bytes) throws(WebSocketError) -> Frame? {
+  private mutating func readHeader(from input: inout Bytes) throws(WebSocketError) -> Frame? {
     while frame == nil, !input.isEmpty {
-      head.append(input[0])
+      header.append(input[0])
       input = input.dropFirst(1)
-      frame = try parseHead()
+      frame = try parseHeader()
     }
-    if frame != nil { head.removeAll(keepingCapacity: true) }
+    if frame != nil { header.removeAll(keepingCapacity: true) }
     return frame
   }
 
   /// Returns nil while the head is not whole.
-  private func parseHead() throws(WebSocketError) -> Frame? {
-    guard head.count >= 2 else { return nil }
-    guard (head[1] & 0x80 != 0) == (maskBytes > 0) else { throw .wrongMasking }
-    let shortLength = head[1] & 0x7F
+  private func parseHeader() throws(WebSocketError) -> Frame? {
+    guard header.count >= 2 else { return nil }
+    guard (header[1] & 0x80 != 0) == (maskBytes > 0) else { throw .wrongMasking }
+    let shortLength = header[1] & 0x7F
     let lengthBytes = shortLength < 126 ? 0 : shortLength == 126 ? 2 : 8
-    guard head.count == 2 + lengthBytes + maskBytes else { return nil }
-    let digits = lengthBytes == 0 ? [shortLength] : head[2..<2 + lengthBytes]
+    guard header.count == 2 + lengthBytes + maskBytes else { return nil }
+    let digits = lengthBytes == 0 ? [shortLength] : header[2..<2 + lengthBytes]
     let length = Int(clamping: digits.reduce(UInt64(0)) { $0 << 8 | UInt64($1) })
-    let (kind, isFinal) = (try kind(opcode: head[0] & 0x7F), head[0] & 0x80 != 0)
+    let (kind, isFinal) = (try kind(opcode: header[0] & 0x7F), header[0] & 0x80 != 0)
     if kind.isControl {
       guard isFinal, lengthBytes == 0 else { throw .badControlFrame }
     } else {
       guard length <= messageBytesMax - fragments.count else { throw .tooLarge }
     }
     return Frame(
-      kind: kind, isFinal: isFinal, payloadBytes: length, mask: head.suffix(maskBytes))
+      kind: kind, isFinal: isFinal, payloadBytes: length, mask: header.suffix(maskBytes))
   }
 
   private func kind(opcode: UInt8) throws(WebSocketError) -> WebSocketMessage.Kind {

@@ -35,9 +35,9 @@ public struct FieldPositions: Sendable {
     var lastLine = 0
     var pending = [found.node]
     // Aliases may lead to the same values again and again.
-    var left = nodes.count
-    while let node = pending.popLast(), left > 0 {
-      left -= 1
+    var remaining = nodes.count
+    while let node = pending.popLast(), remaining > 0 {
+      remaining -= 1
       lastLine = max(lastLine, nodes[node].position.line)
       pending += nodes[node].members.map(\.node) + nodes[node].elements
     }
@@ -49,13 +49,13 @@ public struct FieldPositions: Sendable {
       return (root, TextPosition(line: 1, column: 1), false)
     }
     var node = root
-    var place = nodes[root].position
+    var location = nodes[root].position
     var rest = path[...]
     while !rest.isEmpty {
-      guard let next = step(from: node, &rest) else { return (node, place, false) }
-      (node, place) = next
+      guard let next = step(from: node, &rest) else { return (node, location, false) }
+      (node, location) = next
     }
-    return (node, place, true)
+    return (node, location, true)
   }
 
   /// The positions of a list's element, as those of a document of its own.

@@ -31,7 +31,7 @@ public struct YAMLOptions: Hashable, Sendable {
 /// One document of a YAML or JSON text, as JSON, with the place of each field.
 ///
 /// YAML as kubectl reads it, whose reader is Go's yaml.v2 behind sigs.k8s.io/yaml: plain words mean
-/// what they mean in YAML 1.1 (`yes`, `on`, `0o17`, `017`, `1_000`), keys that are numbers or
+/// what they mean in YAML 1.1 (`trueValue`, `on`, `0o17`, `017`, `1_000`), keys that are numbers or
 /// booleans become texts, whole floats become whole numbers, dates stay texts, tags beyond YAML's
 /// core say nothing, and of a key that comes twice the last one counts.
 public struct YAMLDocument: Sendable {

@@ -66,31 +66,31 @@ public enum YAMLEncoding: Sendable {
     mutating func run() throws(YAMLError) {
       while offset < text.count {
         if let found = YAMLEncoding(startOf: text[offset...]) { encoding = found }
-        try takeLine()
+        try decodeLine()
         if output.last == 0x0A { line += 1 }
       }
     }
 
     /// Up to and with the next line feed, or up to where another encoding's mark stands.
-    private mutating func takeLine() throws(YAMLError) {
+    private mutating func decodeLine() throws(YAMLError) {
       let start = output.count
       let unit = encoding.unitBytes
       while offset < text.count {
         if unit == 1, text[offset] >= 0xFE, YAMLEncoding(startOf: text[offset...]) != nil { break }
         guard offset + unit <= text.count else { throw failure(start, "is truncated") }
-        let scalar = try takeScalar(start)
+        let scalar = try decodeScalar(start)
         if scalar == 0x0A { break }
       }
       guard encoding.unitBytes == 1 else { return }
       let added = output[start...]
       guard String(validating: added, as: UTF8.self) == nil else { return }
-      let good = Self.validCount(added)
-      let byte = added[added.startIndex + good]
-      throw YAMLError(reason: .notUTF8(byte), position: position(start, start + good))
+      let validBytes = Self.validCount(added)
+      let byte = added[added.startIndex + validBytes]
+      throw YAMLError(reason: .notUTF8(byte), position: position(start, start + validBytes))
     }
 
     /// The next character, which goes to the output.
-    private mutating func takeScalar(_ start: Int) throws(YAMLError) -> UInt32 {
+    private mutating func decodeScalar(_ start: Int) throws(YAMLError) -> UInt32 {
       var value: UInt32
       switch encoding {
       case .utf8:
@@ -98,13 +98,13 @@ public enum YAMLEncoding: Sendable {
         offset += 1
         return UInt32(output[output.count - 1])
       case .utf16(let isBigEndian):
-        value = takeUnit(2, isBigEndian)
+        value = readCodeUnit(2, isBigEndian)
         if (0xD800..<0xDC00).contains(value), offset + 2 <= text.count {
-          let low = takeUnit(2, isBigEndian)
+          let low = readCodeUnit(2, isBigEndian)
           guard (0xDC00..<0xE000).contains(low) else { throw failure(start, "is not valid UTF-16") }
           value = 0x10000 + (value - 0xD800) << 10 + (low - 0xDC00)
         }
-      case .utf32(let isBigEndian): value = takeUnit(4, isBigEndian)
+      case .utf32(let isBigEndian): value = readCodeUnit(4, isBigEndian)
       }
       guard let scalar = Unicode.Scalar(value) else {
         throw failure(start, "is not valid UTF-16 or UTF-32")
@@ -113,15 +113,15 @@ public enum YAMLEncoding: Sendable {
       return value
     }
 
-    private mutating func takeUnit(_ count: Int, _ isBigEndian: Bool) -> UInt32 {
+    private mutating func readCodeUnit(_ count: Int, _ isBigEndian: Bool) -> UInt32 {
       let bytes = text[offset..<offset + count]
       offset += count
       return (isBigEndian ? Array(bytes) : bytes.reversed())
         .reduce(0) { $0 << 8 | UInt32($1) }
     }
 
-    private func failure(_ start: Int, _ what: String) -> YAMLError {
-      YAMLError(reason: .badEncoding(what), position: position(start, output.count))
+    private func failure(_ start: Int, _ problem: String) -> YAMLError {
+      YAMLError(reason: .badEncoding(problem), position: position(start, output.count))
     }
 
     private func position(_ start: Int, _ end: Int) -> TextPosition {

@@ -29,10 +29,10 @@ public struct YAMLError: Error, Hashable, Sendable {
     case tooManyCombiningMarks
     case controlCharacter(UInt8)
     /// A character that begins nothing: `@`, a backquote, a stray indicator.
-    case cannotStart(UInt8)
-    case tabIndents
+    case invalidStartCharacter(UInt8)
+    case tabIndentation
     /// Something of a block where only the rest of a line may stand.
-    case notHere(String)
+    case notAllowedHere(String)
     /// What was expected, and what stands there.
     case expected(String, found: String)
     /// The text ends within what began there.
@@ -41,9 +41,9 @@ public struct YAMLError: Error, Hashable, Sendable {
     case badEscape
     case unknownAnchor(String)
     /// A value that its tag does not allow.
-    case notOfTag(String, value: String)
+    case invalidForTag(String, value: String)
     /// JSON has no such keys: maps, sequences, null.
-    case keyIsNoScalar
+    case nonScalarKey
     /// `.inf` and `.nan` have no JSON form.
     case notFinite(String)
     case unknownDirective(String)
@@ -79,17 +79,17 @@ extension YAMLError.Reason {
     case .aliasesTooLarge(let limit): "aliases expand to more than \(limit) bytes"
     case .tooManyCombiningMarks: String.combiningMarksMessage
     case .controlCharacter(let byte): "control character \(byte) is not allowed"
-    case .cannotStart(let byte):
+    case .invalidStartCharacter(let byte):
       "'\(Character(Unicode.Scalar(byte)))' cannot begin a value; put it in quotes"
-    case .tabIndents: "expected spaces before the value, found a tab"
-    case .notHere(let what): "\(what) is not allowed here; check the indentation"
+    case .tabIndentation: "expected spaces before the value, found a tab"
+    case .notAllowedHere(let what): "\(what) is not allowed here; check the indentation"
     case .expected(let what, let found): "expected \(what), found \(found)"
     case .unterminated(let what, let from): "\(what) opened on line \(from.line) is not closed"
     case .unknownEscape(let byte): "invalid escape sequence \\\(Character(Unicode.Scalar(byte)))"
     case .badEscape: "invalid hexadecimal escape sequence"
     case .unknownAnchor(let name): "anchor &\(name) is not defined before this alias"
-    case .notOfTag(let tag, let value): "\"\(value)\" is not a valid \(tag)"
-    case .keyIsNoScalar: "expected a string as the key"
+    case .invalidForTag(let tag, let value): "\"\(value)\" is not a valid \(tag)"
+    case .nonScalarKey: "expected a string as the key"
     case .notFinite(let text):
       "\(text) cannot be represented in JSON; put it in quotes if it is a string"
     case .unknownDirective(let name): "unknown directive %\(name); expected %YAML 1.1 or 1.2"

@@ -54,17 +54,17 @@ struct YAMLParser {
 
   private mutating func parseDocuments() throws(YAMLError) -> [YAMLDocument] {
     var documents: [YAMLDocument] = []
-    var isMarked = false
+    var hasMarker = false
     while true {
-      while take(.documentEnd) { isMarked = false }
-      if take(.documentStart) { isMarked = true }
-      if token.content == .streamEnd, !isMarked { return documents }
+      while consume(.documentEnd) { hasMarker = false }
+      if consume(.documentStart) { hasMarker = true }
+      if token.content == .streamEnd, !hasMarker { return documents }
       documents.append(try parseDocument())
       switch token.content {
-      case .documentStart, .documentEnd, .streamEnd: isMarked = false
+      case .documentStart, .documentEnd, .streamEnd: hasMarker = false
       case .flowMappingStart where documents.last?.value.object != nil:
         // JSON objects one after the other, as Go's JSON decoder and kubectl read them.
-        isMarked = false
+        hasMarker = false
       default: throw expected("the end of the document")
       }
       if token.content == .streamEnd { return documents }
@@ -76,10 +76,10 @@ struct YAMLParser {
     anchors = [:]
     duplicateKeys = []
     values = 0
-    let place = token.position
+    let location = token.position
     let value: Value
     switch token.content {
-    case .documentStart, .documentEnd, .streamEnd: value = try scalar(.null, at: place)
+    case .documentStart, .documentEnd, .streamEnd: value = try scalar(.null, at: location)
     default: value = try parseNode(.block)
     }
     positions.root = value.node
@@ -91,14 +91,14 @@ struct YAMLParser {
 
   private var token: YAMLToken { tokens[min(next, tokens.count - 1)] }
 
-  private mutating func take(_ content: YAMLToken.Content) -> Bool {
+  private mutating func consume(_ content: YAMLToken.Content) -> Bool {
     guard token.content == content else { return false }
     next += 1
     return true
   }
 
-  private func failure(_ reason: YAMLError.Reason, at place: TextPosition) -> YAMLError {
-    YAMLError(reason: reason, position: place)
+  private func failure(_ reason: YAMLError.Reason, at location: TextPosition) -> YAMLError {
+    YAMLError(reason: reason, position: location)
   }
 
   private func expected(_ what: String) -> YAMLError {
@@ -108,7 +108,7 @@ struct YAMLParser {
   // MARK: - Values
 
   /// What may stand where a value is wanted.
-  private enum Place {
+  private enum NodeContext {
     /// Any value.
     case block
     /// Any value; a sequence may stand in the mapping's own column.
@@ -125,40 +125,40 @@ struct YAMLParser {
     }
   }
 
-  private mutating func count(_ more: Int, at place: TextPosition) throws(YAMLError) {
+  private mutating func count(_ more: Int, at location: TextPosition) throws(YAMLError) {
     let (sum, overflow) = values.addingReportingOverflow(more)
     guard !overflow, sum <= options.valuesMax else {
-      throw failure(.tooManyValues(limit: options.valuesMax), at: place)
+      throw failure(.tooManyValues(limit: options.valuesMax), at: location)
     }
     values = sum
   }
 
   /// Checks the size and the depth of the document with an alias expanded.
-  private mutating func countAlias(of value: Value, at place: TextPosition) throws(YAMLError) {
+  private mutating func countAlias(of value: Value, at location: TextPosition) throws(YAMLError) {
     let size = JSONSize(of: value.json)
     // Members that a merge has replaced are not in the value, but their positions are copied.
     aliasBytes += max(size.bytes, 2 * value.count)
     guard aliasBytes <= options.aliasBytesMax else {
-      throw failure(.aliasesTooLarge(limit: options.aliasBytesMax), at: place)
+      throw failure(.aliasesTooLarge(limit: options.aliasBytesMax), at: location)
     }
     guard depth + size.depth <= options.depthMax else {
-      throw failure(.tooDeep(limit: options.depthMax), at: place)
+      throw failure(.tooDeep(limit: options.depthMax), at: location)
     }
   }
 
-  private mutating func node(at place: TextPosition) -> Int {
-    positions.nodes.append(FieldPositions.Node(position: place))
+  private mutating func node(at location: TextPosition) -> Int {
+    positions.nodes.append(FieldPositions.Node(position: location))
     return positions.nodes.count - 1
   }
 
   private mutating func scalar(
-    _ json: JSONValue, at place: TextPosition
+    _ json: JSONValue, at location: TextPosition
   ) throws(YAMLError) -> Value {
-    try count(1, at: place)
-    return Value(json: json, node: node(at: place), count: 1)
+    try count(1, at: location)
+    return Value(json: json, node: node(at: location), count: 1)
   }
 
-  private mutating func parseNode(_ place: Place) throws(YAMLError) -> Value {
+  private mutating func parseNode(_ context: NodeContext) throws(YAMLError) -> Value {
     let start = token.position
     if case .alias(let name) = token.content {
       guard let value = anchors[Bytes(name)] else { throw failure(.unknownAnchor(name), at: start) }
@@ -181,7 +181,7 @@ struct YAMLParser {
       next += 1
     }
     let hasProperties = anchor != nil || tag != nil
-    var value = try parseContent(place, tag.map { YAMLTag($0) }, hasProperties: hasProperties)
+    var value = try parseContent(context, tag.map { YAMLTag($0) }, hasProperties: hasProperties)
     if options.dialect == .compose, let tag, ["!reset", "!override"].contains(tag) {
       value = Value(json: [tag: value.json], node: value.node, count: value.count)
     }
@@ -190,22 +190,22 @@ struct YAMLParser {
   }
 
   private mutating func parseContent(
-    _ place: Place, _ tag: YAMLTag?, hasProperties: Bool
+    _ context: NodeContext, _ tag: YAMLTag?, hasProperties: Bool
   ) throws(YAMLError) -> Value {
     let start = token.position
     switch token.content {
     case .scalar(let text, let isPlain):
       next += 1
-      let meant = try YAMLTag.resolve(text, isPlain, tag, at: start)
-      let staysText =
-        options.dialect == .compose && tag == nil && !meant.isNull
-        && meant.text() != text.lowercased()
-      return try scalar(staysText ? .string(text) : meant, at: start)
+      let resolved = try YAMLTag.resolve(text, isPlain, tag, at: start)
+      let staysString =
+        options.dialect == .compose && tag == nil && !resolved.isNull
+        && resolved.text() != text.lowercased()
+      return try scalar(staysString ? .string(text) : resolved, at: start)
     case .flowSequenceStart, .blockSequenceStart, .blockEntry:
-      guard place.allows(token.content) else { break }
+      guard context.allows(token.content) else { break }
       try descend()
     case .flowMappingStart, .blockMappingStart:
-      guard place.allows(token.content) else { break }
+      guard context.allows(token.content) else { break }
       try descend()
     default: break
     }
@@ -213,12 +213,12 @@ struct YAMLParser {
     switch token.content {
     case .flowSequenceStart: value = try parseFlowSequence()
     case .flowMappingStart: value = try parseFlowMapping()
-    case .blockSequenceStart where place != .flow:
+    case .blockSequenceStart where context != .flow:
       next += 1
       value = try parseBlockSequence(isIndented: true)
-    case .blockEntry where place == .blockMapping:
+    case .blockEntry where context == .blockMapping:
       value = try parseBlockSequence(isIndented: false)
-    case .blockMappingStart where place != .flow:
+    case .blockMappingStart where context != .flow:
       next += 1
       value = try parseBlockMapping()
     default:
@@ -241,7 +241,7 @@ struct YAMLParser {
 
   private mutating func parseBlockSequence(isIndented: Bool) throws(YAMLError) -> Value {
     var sequence = SequenceInProgress(node: node(at: token.position))
-    while take(.blockEntry) {
+    while consume(.blockEntry) {
       switch token.content {
       case .blockEntry, .blockEnd: try add(scalar(.null, at: token.position), to: &sequence)
       case .key where !isIndented, .value where !isIndented:
@@ -249,7 +249,7 @@ struct YAMLParser {
       default: try add(parseNode(.block), to: &sequence)
       }
     }
-    if isIndented, !take(.blockEnd) { throw expected("'-' or the end of the sequence") }
+    if isIndented, !consume(.blockEnd) { throw expected("'-' or the end of the sequence") }
     return try finish(sequence)
   }
 
@@ -257,15 +257,15 @@ struct YAMLParser {
     let start = token.position
     var sequence = SequenceInProgress(node: node(at: start))
     next += 1
-    while !take(.flowSequenceEnd) {
+    while !consume(.flowSequenceEnd) {
       if token.content == .key {
         // `[a: b]` holds a mapping of one key.
         try add(parseFlowPair(), to: &sequence)
       } else {
         try add(parseNode(.flow), to: &sequence)
       }
-      if take(.flowSequenceEnd) { break }
-      guard take(.flowEntry) else {
+      if consume(.flowSequenceEnd) { break }
+      guard consume(.flowEntry) else {
         throw expected("',' or ']' to close the '[' on line \(start.line)")
       }
     }
@@ -307,26 +307,26 @@ struct YAMLParser {
 
   private mutating func parseBlockMapping() throws(YAMLError) -> Value {
     var mapping = MappingInProgress(node: node(at: token.position))
-    while take(.key) {
-      let place = token.position
-      let written = token.content
+    while consume(.key) {
+      let location = token.position
+      let keyToken = token.content
       let key =
         switch token.content {
-        case .key, .value, .blockEnd: try scalar(.null, at: place)
+        case .key, .value, .blockEnd: try scalar(.null, at: location)
         default: try parseNode(.blockMapping)
         }
       let value: Value
-      if take(.value) {
+      if consume(.value) {
         switch token.content {
-        case .key, .value, .blockEnd: value = try scalar(.null, at: place)
+        case .key, .value, .blockEnd: value = try scalar(.null, at: location)
         default: value = try parseNode(.blockMapping)
         }
       } else {
-        value = try scalar(.null, at: place)
+        value = try scalar(.null, at: location)
       }
-      try add(key, written: written, at: place, value, to: &mapping)
+      try add(key, keyToken: keyToken, at: location, value, to: &mapping)
     }
-    guard take(.blockEnd) else { throw expected("a key or the end of the mapping") }
+    guard consume(.blockEnd) else { throw expected("a key or the end of the mapping") }
     return try finish(mapping)
   }
 
@@ -334,10 +334,10 @@ struct YAMLParser {
     let start = token.position
     var mapping = MappingInProgress(node: node(at: start))
     next += 1
-    while !take(.flowMappingEnd) {
+    while !consume(.flowMappingEnd) {
       try parseFlowMember(of: &mapping)
-      if take(.flowMappingEnd) { break }
-      guard take(.flowEntry) else {
+      if consume(.flowMappingEnd) { break }
+      guard consume(.flowEntry) else {
         throw expected("',' or '}' to close the '{' on line \(start.line)")
       }
     }
@@ -345,14 +345,14 @@ struct YAMLParser {
   }
 
   private mutating func parseFlowMember(of mapping: inout MappingInProgress) throws(YAMLError) {
-    let isMarked = take(.key)
-    let place = token.position
+    let hasMarker = consume(.key)
+    let location = token.position
     let isAbsent = isFlowEnd || token.content == .value
-    let written = token.content
-    let key = isMarked && isAbsent ? try scalar(.null, at: place) : try parseNode(.flow)
-    let hasValue = take(.value) && !isFlowEnd
-    let value = hasValue ? try parseNode(.flow) : try scalar(.null, at: place)
-    try add(key, written: written, at: place, value, to: &mapping)
+    let keyToken = token.content
+    let key = hasMarker && isAbsent ? try scalar(.null, at: location) : try parseNode(.flow)
+    let hasValue = consume(.value) && !isFlowEnd
+    let value = hasValue ? try parseNode(.flow) : try scalar(.null, at: location)
+    try add(key, keyToken: keyToken, at: location, value, to: &mapping)
   }
 
   private var isFlowEnd: Bool {
@@ -363,60 +363,61 @@ struct YAMLParser {
   }
 
   private mutating func add(
-    _ key: Value, written: YAMLToken.Content, at place: TextPosition, _ value: Value,
+    _ key: Value, keyToken: YAMLToken.Content, at location: TextPosition, _ value: Value,
     to mapping: inout MappingInProgress
   ) throws(YAMLError) {
     mapping.count += value.count
     // YAML 1.1's merge key; in quotes it is a key like others.
-    if written == .scalar("<<", isPlain: true) {
-      return try merge(value, at: place, into: &mapping)
+    if keyToken == .scalar("<<", isPlain: true) {
+      return try merge(value, at: location, into: &mapping)
     }
-    guard let name = YAMLTag.keyText(key.json, written: written) else {
-      throw failure(.keyIsNoScalar, at: place)
+    guard let name = YAMLTag.keyText(key.json, token: keyToken) else {
+      throw failure(.nonScalarKey, at: location)
     }
     let isReplaced = mapping.merged.remove(Bytes(name)) != nil
     if !isReplaced, mapping.object[name] != nil {
-      noteDuplicate(name, key.json, at: place, value, in: mapping.node)
+      recordDuplicate(name, key.json, at: location, value, in: mapping.node)
     }
     mapping.object[name] = value.json
     positions.nodes[mapping.node].members.append(
-      FieldPositions.Member(name: name, position: place, node: value.node))
+      FieldPositions.Member(name: name, position: location, node: value.node))
   }
 
   /// Duplicate keys that are told: nobody reads on beyond them.
   private static let duplicatesMax = 100
 
-  private mutating func noteDuplicate(
-    _ name: String, _ key: JSONValue, at place: TextPosition, _ value: Value, in node: Int
+  private mutating func recordDuplicate(
+    _ name: String, _ key: JSONValue, at location: TextPosition, _ value: Value, in node: Int
   ) {
     guard duplicateKeys.count < Self.duplicatesMax else { return }
     let first = positions.nodes[node].members.first { $0.name.hasBytes(of: name) }
     duplicateKeys.append(
       YAMLDocument.DuplicateKey(
-        name: name, key: key, position: place,
-        valuePosition: positions.nodes[value.node].position, first: first?.position ?? place))
+        name: name, key: key, position: location,
+        valuePosition: positions.nodes[value.node].position, first: first?.position ?? location))
   }
 
   /// `<<: *a` or `<<: [*a, *b]`: the members are put where the key stands, as kubectl's reader does
   /// it. They replace those before it, and those behind it replace them; of a sequence the first
   /// mapping counts.
   private mutating func merge(
-    _ value: Value, at place: TextPosition, into mapping: inout MappingInProgress
+    _ value: Value, at location: TextPosition, into mapping: inout MappingInProgress
   ) throws(YAMLError) {
     var sources: [(json: JSONValue, node: Int)] = [(value.json, value.node)]
     if case .array(let elements) = value.json {
       sources = Array(zip(elements, positions.nodes[value.node].elements)).reversed()
     }
-    let written = options.dialect == .compose ? mapping.object.members.map { Bytes($0.name) } : []
-    let kept = Set(written).subtracting(mapping.merged)
+    let existingKeys =
+      options.dialect == .compose ? mapping.object.members.map { Bytes($0.name) } : []
+    let ownKeys = Set(existingKeys).subtracting(mapping.merged)
     for source in sources {
-      guard case .object(let object) = source.json else { throw failure(.badMerge, at: place) }
-      for member in object.members where !kept.contains(Bytes(member.name)) {
+      guard case .object(let object) = source.json else { throw failure(.badMerge, at: location) }
+      for member in object.members where !ownKeys.contains(Bytes(member.name)) {
         mapping.object[member.name] = member.value
         mapping.merged.insert(Bytes(member.name))
       }
       positions.nodes[mapping.node].members += positions.nodes[source.node].members.filter {
-        kept.isEmpty || !kept.contains(Bytes($0.name))
+        ownKeys.isEmpty || !ownKeys.contains(Bytes($0.name))
       }
     }
   }

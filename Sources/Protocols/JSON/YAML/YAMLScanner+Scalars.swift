@@ -5,13 +5,13 @@ extension YAMLScanner {
 
   /// A scalar without quotes (YAML 1.2.2 section 7.3.3).
   mutating func scanPlain() throws(YAMLError) {
-    try notePossibleKey()
-    let place = position
+    try savePossibleKey()
+    let location = position
     var content: [UInt8] = []
     var gap: [UInt8] = []
     while !isDocumentEnd, byte() != UInt8(ascii: "#") || content.isEmpty {
       let start = offset
-      while !isGap(), !endsPlain(), !isFileStart {
+      while !isWhitespaceOrEnd(), !endsPlain(), !isFileStart {
         try checkControl()
         advance()
       }
@@ -19,23 +19,23 @@ extension YAMLScanner {
       isKeyAllowed = false
       content += gap
       content += text[start..<offset]
-      gap = try takeGap()
+      gap = try scanWhitespace()
       guard !isAtEnd, flowDepth > 0 || column > indent, !gap.isEmpty else { break }
     }
-    append(.scalar(String(decoding: content, as: UTF8.self), isPlain: true), at: place)
+    append(.scalar(String(decoding: content, as: UTF8.self), isPlain: true), at: location)
   }
 
   /// A `:` that ends a key, or what ends a value in a flow collection.
   private func endsPlain() -> Bool {
     if byte() == UInt8(ascii: ":") {
-      return isGap(1) || flowDepth > 0 && isFlowIndicator(byte(1))
+      return isWhitespaceOrEnd(1) || flowDepth > 0 && isFlowIndicator(byte(1))
     }
     return flowDepth > 0 && isFlowIndicator(byte())
   }
 
   /// White space within a scalar of several lines, folded: one line break is a space, further ones
   /// stay.
-  private mutating func takeGap() throws(YAMLError) -> [UInt8] {
+  private mutating func scanWhitespace() throws(YAMLError) -> [UInt8] {
     var blanks: [UInt8] = []
     var breaks = 0
     while !isAtEnd, isBlank() || isBreak() {
@@ -46,7 +46,7 @@ extension YAMLScanner {
         if flowDepth == 0 { isKeyAllowed = true }
       } else {
         if breaks > 0, byte() == 0x09, column <= indent, flowDepth == 0, !isBlankLine() {
-          throw failure(.tabIndents)
+          throw failure(.tabIndentation)
         }
         blanks.append(byte())
         advance()
@@ -77,22 +77,24 @@ extension YAMLScanner {
 
   /// A scalar in single or double quotes (sections 7.3.1 and 7.3.2).
   mutating func scanQuoted() throws(YAMLError) {
-    try notePossibleKey()
+    try savePossibleKey()
     isKeyAllowed = false
-    let place = position
+    let location = position
     let quote = byte()
     var content: [UInt8] = []
     advance()
     while true {
-      if isAtEnd || isDocumentMark { throw failure(.unterminated("a quoted string", from: place)) }
+      if isAtEnd || isDocumentMark {
+        throw failure(.unterminated("a quoted string", from: location))
+      }
       if isBlank() || isBreak() {
-        try takeQuotedGap(of: quote, into: &content)
+        try scanQuotedWhitespace(of: quote, into: &content)
       } else if byte() == quote {
         guard quote == UInt8(ascii: "'"), byte(1) == quote else { break }
         content.append(quote)
         advance(2)
       } else if byte() == UInt8(ascii: "\\"), quote == UInt8(ascii: "\"") {
-        try takeEscape(into: &content)
+        try scanEscape(into: &content)
       } else {
         try checkControl()
         content.append(byte())
@@ -100,10 +102,10 @@ extension YAMLScanner {
       }
     }
     advance()
-    append(.scalar(String(decoding: content, as: UTF8.self), isPlain: false), at: place)
+    append(.scalar(String(decoding: content, as: UTF8.self), isPlain: false), at: location)
   }
 
-  private mutating func takeQuotedGap(
+  private mutating func scanQuotedWhitespace(
     of quote: UInt8, into content: inout [UInt8]
   ) throws(YAMLError) {
     var blanks: [UInt8] = []
@@ -121,7 +123,7 @@ extension YAMLScanner {
     content += fold(breaks, or: blanks)
   }
 
-  private mutating func takeEscape(into content: inout [UInt8]) throws(YAMLError) {
+  private mutating func scanEscape(into content: inout [UInt8]) throws(YAMLError) {
     if isBreak(1) {
       // The line goes on: neither break nor indentation are meant.
       advance()
@@ -131,15 +133,15 @@ extension YAMLScanner {
     }
     let letter = byte(1)
     if let digits = Self.escapeDigits(letter) {
-      let scalar = try takeHexadecimal(digits)
+      let scalar = try scanHexEscape(digits)
       content += Array(String(Character(scalar)).utf8)
       return
     }
-    guard !isEnd(1), let meaning = Self.escapes[letter] else {
+    guard !isEnd(1), let replacement = Self.escapes[letter] else {
       guard letter > 0x20, letter < 0x7F else { throw failure(.badEscape) }
       throw failure(.unknownEscape(letter))
     }
-    content += meaning
+    content += replacement
     advance(2)
   }
 
@@ -163,30 +165,30 @@ extension YAMLScanner {
   ]
 
   /// `\x`, `\u` or `\U` with its digits. Two `\u` may be a surrogate pair, as JSON writes it.
-  private mutating func takeHexadecimal(_ digits: Int) throws(YAMLError) -> Unicode.Scalar {
-    let place = position
-    let first = try hexadecimal(digits, at: 2, place)
+  private mutating func scanHexEscape(_ digits: Int) throws(YAMLError) -> Unicode.Scalar {
+    let location = position
+    let first = try hexadecimal(digits, at: 2, location)
     advance(2 + digits)
     if let scalar = Unicode.Scalar(first) { return scalar }
     guard digits == 4, (0xD800..<0xDC00).contains(first), byte() == UInt8(ascii: "\\"),
       byte(1) == UInt8(ascii: "u")
-    else { throw failure(.badEscape, at: place) }
-    let second = try hexadecimal(4, at: 2, place)
+    else { throw failure(.badEscape, at: location) }
+    let second = try hexadecimal(4, at: 2, location)
     guard (0xDC00...0xDFFF).contains(second),
       let scalar = Unicode.Scalar(0x10000 + (first - 0xD800) << 10 + (second - 0xDC00))
-    else { throw failure(.badEscape, at: place) }
+    else { throw failure(.badEscape, at: location) }
     advance(6)
     return scalar
   }
 
   private func hexadecimal(
-    _ digits: Int, at ahead: Int, _ place: TextPosition
+    _ digits: Int, at ahead: Int, _ location: TextPosition
   ) throws(YAMLError) -> UInt32 {
     var value: UInt32 = 0
     for index in 0..<digits {
       let digit = Character(Unicode.Scalar(byte(ahead + index)))
       guard digit.isASCII, let nibble = digit.hexDigitValue else {
-        throw failure(.badEscape, at: place)
+        throw failure(.badEscape, at: location)
       }
       value = value << 4 | UInt32(nibble)
     }
@@ -199,17 +201,17 @@ extension YAMLScanner {
 
   /// `|` and `>` (section 8.1): the lines behind are the text.
   mutating func scanBlockScalar(isFolded: Bool) throws(YAMLError) {
-    try forgetPossibleKey()
+    try removePossibleKey()
     isKeyAllowed = true
-    let place = position
+    let location = position
     advance()
-    let (chomping, given) = try takeBlockHeader()
+    let (chomping, explicitIndentation) = try scanBlockHeader()
     var breaks: [UInt8] = []
-    var indentation = given.map { max(indent, 0) + $0 } ?? 0
-    if given == nil {
+    var indentation = explicitIndentation.map { max(indent, 0) + $0 } ?? 0
+    if explicitIndentation == nil {
       indentation = try findIndentation(&breaks)
     } else {
-      try takeEmptyLines(indentation, &breaks)
+      try scanEmptyLines(indentation, &breaks)
     }
     var content: [UInt8] = []
     var lineBreak: [UInt8] = []
@@ -238,21 +240,21 @@ extension YAMLScanner {
         if isFileStart { break }
         advanceLine()
       }
-      try takeEmptyLines(indentation, &breaks)
+      try scanEmptyLines(indentation, &breaks)
     }
     switch chomping {
     case .strip: break
     case .clip: content += lineBreak
     case .keep: content += lineBreak + breaks
     }
-    append(.scalar(String(decoding: content, as: UTF8.self), isPlain: false), at: place)
+    append(.scalar(String(decoding: content, as: UTF8.self), isPlain: false), at: location)
   }
 
   /// How the last line breaks count, and how deep the text is indented where the header says so.
-  private mutating func takeBlockHeader() throws(YAMLError) -> (Chomping, Int?) {
+  private mutating func scanBlockHeader() throws(YAMLError) -> (Chomping, Int?) {
     var chomping: Chomping?
     var indentation: Int?
-    while !isGap(), byte() != UInt8(ascii: "#") {
+    while !isWhitespaceOrEnd(), byte() != UInt8(ascii: "#") {
       switch byte() {
       case UInt8(ascii: "+") where chomping == nil: chomping = .keep
       case UInt8(ascii: "-") where chomping == nil: chomping = .strip
@@ -277,20 +279,20 @@ extension YAMLScanner {
     while true {
       while byte() == 0x20 { advance() }
       deepest = max(deepest, column)
-      if byte() == 0x09, column <= indent, !isBlankLine() { throw failure(.tabIndents) }
+      if byte() == 0x09, column <= indent, !isBlankLine() { throw failure(.tabIndentation) }
       guard !isAtEnd, isBreak() else { return max(deepest, indent + 1, 1) }
       advanceLine()
       breaks.append(0x0A)
     }
   }
 
-  private mutating func takeEmptyLines(
+  private mutating func scanEmptyLines(
     _ indentation: Int, _ breaks: inout [UInt8]
   ) throws(YAMLError) {
     while true {
       while column < indentation, byte() == 0x20 { advance() }
       if column < indentation, byte() == 0x09, !isBlankLine(), column > indent {
-        throw failure(.tabIndents)
+        throw failure(.tabIndentation)
       }
       guard !isAtEnd, isBreak() else { return }
       advanceLine()

@@ -54,8 +54,8 @@ struct YAMLScanner {
     }
   }
 
-  func failure(_ reason: YAMLError.Reason, at place: TextPosition? = nil) -> YAMLError {
-    YAMLError(reason: reason, position: place ?? position)
+  func failure(_ reason: YAMLError.Reason, at location: TextPosition? = nil) -> YAMLError {
+    YAMLError(reason: reason, position: location ?? position)
   }
 
   // MARK: - Bytes
@@ -72,7 +72,9 @@ struct YAMLScanner {
   func isBreak(_ ahead: Int = 0) -> Bool { byte(ahead) == 0x0A || byte(ahead) == 0x0D }
 
   /// White space or the end.
-  func isGap(_ ahead: Int = 0) -> Bool { isEnd(ahead) || isBlank(ahead) || isBreak(ahead) }
+  func isWhitespaceOrEnd(_ ahead: Int = 0) -> Bool {
+    isEnd(ahead) || isBlank(ahead) || isBreak(ahead)
+  }
 
   /// A byte-order mark: another file begins, which was put behind the ones before.
   var isFileStart: Bool { byte() == 0xEF && byte(1) == 0xBB && byte(2) == 0xBF }
@@ -85,7 +87,7 @@ struct YAMLScanner {
     guard column == 0, byte() == UInt8(ascii: "-") || byte() == UInt8(ascii: ".") else {
       return false
     }
-    return byte(1) == byte() && byte(2) == byte() && isGap(3)
+    return byte(1) == byte() && byte(2) == byte() && isWhitespaceOrEnd(3)
   }
 
   /// One byte that is no line break.
@@ -105,19 +107,19 @@ struct YAMLScanner {
 
   // MARK: - Tokens
 
-  mutating func append(_ content: YAMLToken.Content, at place: TextPosition) {
-    tokens.append(YAMLToken(content: content, position: place))
+  mutating func append(_ content: YAMLToken.Content, at location: TextPosition) {
+    tokens.append(YAMLToken(content: content, position: location))
   }
 
   private mutating func scanToken() throws(YAMLError) {
     try skipToToken()
     try dropStaleKeys()
-    if flowDepth == 0 { unroll(to: column) }
+    if flowDepth == 0 { closeBlocks(to: column) }
     if isAtEnd { return try scanEnd() }
     if isFileStart { return try scanFileStart() }
     if column == 0, byte() == UInt8(ascii: "%") { return try scanDirective() }
     if isDocumentMark { return try scanDocumentMark() }
-    let isBlockEntry = byte() == UInt8(ascii: "-") && isGap(1)
+    let isBlockEntry = byte() == UInt8(ascii: "-") && isWhitespaceOrEnd(1)
     if isBlockEntry { return try scanBlockEntry() }
     switch byte() {
     case UInt8(ascii: "["): try openFlow(.flowSequenceStart)
@@ -125,18 +127,18 @@ struct YAMLScanner {
     case UInt8(ascii: "]"): try closeFlow(.flowSequenceEnd)
     case UInt8(ascii: "}"): try closeFlow(.flowMappingEnd)
     case UInt8(ascii: ","): try scanFlowEntry()
-    case UInt8(ascii: "?") where isGap(1): try scanExplicitKey()
-    case UInt8(ascii: ":") where isGap(1) || flowDepth > 0: try scanValue()
+    case UInt8(ascii: "?") where isWhitespaceOrEnd(1): try scanExplicitKey()
+    case UInt8(ascii: ":") where isWhitespaceOrEnd(1) || flowDepth > 0: try scanValue()
     case UInt8(ascii: "*"), UInt8(ascii: "&"): try scanAnchor()
     case UInt8(ascii: "!"): try scanTag()
     case UInt8(ascii: "|") where flowDepth == 0: try scanBlockScalar(isFolded: false)
     case UInt8(ascii: ">") where flowDepth == 0: try scanBlockScalar(isFolded: true)
     case UInt8(ascii: "'"), UInt8(ascii: "\""): try scanQuoted()
-    case 0x09: throw failure(.tabIndents)
+    case 0x09: throw failure(.tabIndentation)
     case 0..<0x20, 0x7F: throw failure(.controlCharacter(byte()))
     case UInt8(ascii: "@"), UInt8(ascii: "`"), UInt8(ascii: "%"), UInt8(ascii: "|"),
       UInt8(ascii: ">"):
-      throw failure(.cannotStart(byte()))
+      throw failure(.invalidStartCharacter(byte()))
     default: try scanPlain()
     }
   }
@@ -164,17 +166,17 @@ struct YAMLScanner {
   // MARK: - Keys
 
   /// Remembers that a key may begin here.
-  mutating func notePossibleKey() throws(YAMLError) {
+  mutating func savePossibleKey() throws(YAMLError) {
     let isRequired = flowDepth == 0 && indent == column
     guard isKeyAllowed else { return }
-    try forgetPossibleKey()
+    try removePossibleKey()
     possibleKeys[flowDepth] = PossibleKey(
       token: tokens.count, offset: offset, column: column, position: position,
       isRequired: isRequired)
   }
 
   /// Nothing that has begun in this collection is a key any more.
-  mutating func forgetPossibleKey() throws(YAMLError) {
+  mutating func removePossibleKey() throws(YAMLError) {
     if let key = possibleKeys[flowDepth], key.isRequired {
       throw failure(.expected("':' after the key", found: "none"), at: key.position)
     }
@@ -182,29 +184,29 @@ struct YAMLScanner {
   }
 
   private mutating func dropStaleKeys() throws(YAMLError) {
-    for place in possibleKeys.indices {
-      guard let key = possibleKeys[place] else { continue }
+    for level in possibleKeys.indices {
+      guard let key = possibleKeys[level] else { continue }
       guard key.position.line < line || offset - key.offset > Self.keyBytesMax else { continue }
       if key.isRequired {
         throw failure(.expected("':' after the key", found: "none"), at: key.position)
       }
-      possibleKeys[place] = nil
+      possibleKeys[level] = nil
     }
   }
 
   // MARK: - Blocks
 
   /// Opens a block where the text is indented deeper; `token` is where its first token stands.
-  private mutating func roll(
-    to column: Int, _ content: YAMLToken.Content, before token: Int, at place: TextPosition
+  private mutating func openBlock(
+    to column: Int, _ content: YAMLToken.Content, before token: Int, at location: TextPosition
   ) {
     guard flowDepth == 0, indent < column else { return }
     indents.append(indent)
     indent = column
-    tokens.insert(YAMLToken(content: content, position: place), at: token)
+    tokens.insert(YAMLToken(content: content, position: location), at: token)
   }
 
-  private mutating func unroll(to column: Int) {
+  private mutating func closeBlocks(to column: Int) {
     while indent > column {
       append(.blockEnd, at: position)
       indent = indents.removeLast()
@@ -213,15 +215,15 @@ struct YAMLScanner {
 
   private mutating func scanEnd() throws(YAMLError) {
     if let start = flowStarts.last { throw failure(.unterminated("'[' or '{'", from: start)) }
-    unroll(to: -1)
-    try forgetPossibleKey()
+    closeBlocks(to: -1)
+    try removePossibleKey()
     append(.streamEnd, at: position)
   }
 
   private mutating func scanDocumentMark() throws(YAMLError) {
     if let start = flowStarts.last { throw failure(.unterminated("'[' or '{'", from: start)) }
-    unroll(to: -1)
-    try forgetPossibleKey()
+    closeBlocks(to: -1)
+    try removePossibleKey()
     isKeyAllowed = false
     append(byte() == UInt8(ascii: "-") ? .documentStart : .documentEnd, at: position)
     advance(3)
@@ -230,8 +232,8 @@ struct YAMLScanner {
   /// What the file before left open ends; its last line may lack a line break.
   private mutating func scanFileStart() throws(YAMLError) {
     if let start = flowStarts.last { throw failure(.unterminated("'[' or '{'", from: start)) }
-    unroll(to: -1)
-    try forgetPossibleKey()
+    closeBlocks(to: -1)
+    try removePossibleKey()
     isKeyAllowed = true
     append(.documentEnd, at: position)
     offset += 3
@@ -239,35 +241,35 @@ struct YAMLScanner {
   }
 
   private mutating func scanDirective() throws(YAMLError) {
-    if flowDepth > 0 { throw failure(.notHere("a directive")) }
-    unroll(to: -1)
-    try forgetPossibleKey()
+    if flowDepth > 0 { throw failure(.notAllowedHere("a directive")) }
+    closeBlocks(to: -1)
+    try removePossibleKey()
     isKeyAllowed = false
-    let place = position
+    let location = position
     let start = offset
     skipComment()
-    let words = String(decoding: text[start + 1..<offset].prefix(256), as: UTF8.self)
+    let fields = String(decoding: text[start + 1..<offset].prefix(256), as: UTF8.self)
       .split(whereSeparator: { $0 == " " || $0 == "\t" })
-    guard words.first == "YAML", words.count >= 2, words[1] == "1.1" || words[1] == "1.2" else {
-      throw failure(.unknownDirective(words.first.map(String.init) ?? ""), at: place)
+    guard fields.first == "YAML", fields.count >= 2, fields[1] == "1.1" || fields[1] == "1.2" else {
+      throw failure(.unknownDirective(fields.first.map(String.init) ?? ""), at: location)
     }
   }
 
   private mutating func scanBlockEntry() throws(YAMLError) {
-    guard flowDepth == 0 else { throw failure(.cannotStart(byte())) }
-    guard isKeyAllowed else { throw failure(.notHere("a sequence entry ('-')")) }
-    roll(to: column, .blockSequenceStart, before: tokens.count, at: position)
-    try forgetPossibleKey()
+    guard flowDepth == 0 else { throw failure(.invalidStartCharacter(byte())) }
+    guard isKeyAllowed else { throw failure(.notAllowedHere("a sequence entry ('-')")) }
+    openBlock(to: column, .blockSequenceStart, before: tokens.count, at: position)
+    try removePossibleKey()
     append(.blockEntry, at: position)
     advance()
   }
 
   private mutating func scanExplicitKey() throws(YAMLError) {
     if flowDepth == 0 {
-      guard isKeyAllowed else { throw failure(.notHere("a mapping key")) }
-      roll(to: column, .blockMappingStart, before: tokens.count, at: position)
+      guard isKeyAllowed else { throw failure(.notAllowedHere("a mapping key")) }
+      openBlock(to: column, .blockMappingStart, before: tokens.count, at: position)
     }
-    try forgetPossibleKey()
+    try removePossibleKey()
     isKeyAllowed = flowDepth == 0
     append(.key, at: position)
     advance()
@@ -276,13 +278,13 @@ struct YAMLScanner {
   private mutating func scanValue() throws(YAMLError) {
     if let key = possibleKeys[flowDepth] {
       tokens.insert(YAMLToken(content: .key, position: key.position), at: key.token)
-      roll(to: key.column, .blockMappingStart, before: key.token, at: key.position)
+      openBlock(to: key.column, .blockMappingStart, before: key.token, at: key.position)
       possibleKeys[flowDepth] = nil
       isKeyAllowed = false
     } else {
       if flowDepth == 0 {
-        guard isKeyAllowed else { throw failure(.notHere("a second ': ' on the same line")) }
-        roll(to: column, .blockMappingStart, before: tokens.count, at: position)
+        guard isKeyAllowed else { throw failure(.notAllowedHere("a second ': ' on the same line")) }
+        openBlock(to: column, .blockMappingStart, before: tokens.count, at: position)
       }
       isKeyAllowed = flowDepth == 0
     }
@@ -294,7 +296,7 @@ struct YAMLScanner {
 
   private mutating func openFlow(_ content: YAMLToken.Content) throws(YAMLError) {
     guard flowDepth < flowDepthMax else { throw failure(.tooDeep(limit: flowDepthMax)) }
-    try notePossibleKey()
+    try savePossibleKey()
     flowStarts.append(position)
     possibleKeys.append(nil)
     isKeyAllowed = true
@@ -303,8 +305,8 @@ struct YAMLScanner {
   }
 
   private mutating func closeFlow(_ content: YAMLToken.Content) throws(YAMLError) {
-    guard flowDepth > 0 else { throw failure(.cannotStart(byte())) }
-    try forgetPossibleKey()
+    guard flowDepth > 0 else { throw failure(.invalidStartCharacter(byte())) }
+    try removePossibleKey()
     possibleKeys.removeLast()
     flowStarts.removeLast()
     isKeyAllowed = false
@@ -313,8 +315,8 @@ struct YAMLScanner {
   }
 
   private mutating func scanFlowEntry() throws(YAMLError) {
-    guard flowDepth > 0 else { throw failure(.cannotStart(byte())) }
-    try forgetPossibleKey()
+    guard flowDepth > 0 else { throw failure(.invalidStartCharacter(byte())) }
+    try removePossibleKey()
     isKeyAllowed = true
     append(.flowEntry, at: position)
     advance()
@@ -323,32 +325,32 @@ struct YAMLScanner {
   // MARK: - Properties
 
   private mutating func scanAnchor() throws(YAMLError) {
-    try notePossibleKey()
+    try savePossibleKey()
     isKeyAllowed = false
-    let place = position
+    let location = position
     let isAlias = byte() == UInt8(ascii: "*")
     advance()
     let start = offset
     while isNameByte(byte()) { advance() }
     let name = String(decoding: text[start..<offset], as: UTF8.self)
-    guard !name.isEmpty, isGap() || "?:,]}%@`".utf8.contains(byte()) else {
+    guard !name.isEmpty, isWhitespaceOrEnd() || "?:,]}%@`".utf8.contains(byte()) else {
       throw failure(
         .expected("letters, digits, - or _ after \(isAlias ? "*" : "&")", found: "none"))
     }
-    append(isAlias ? .alias(name) : .anchor(name), at: place)
+    append(isAlias ? .alias(name) : .anchor(name), at: location)
   }
 
   private mutating func scanTag() throws(YAMLError) {
-    try notePossibleKey()
+    try savePossibleKey()
     isKeyAllowed = false
-    let place = position
+    let location = position
     if byte(1) == UInt8(ascii: "<") {
       let start = offset
-      while !isGap(), byte() != UInt8(ascii: ">") { advance() }
+      while !isWhitespaceOrEnd(), byte() != UInt8(ascii: ">") { advance() }
       if byte() == UInt8(ascii: ">") { advance() }
-      return append(.tag(String(decoding: text[start..<offset], as: UTF8.self)), at: place)
+      return append(.tag(String(decoding: text[start..<offset], as: UTF8.self)), at: location)
     }
-    append(.tag(takeWord()), at: place)
+    append(.tag(scanWord()), at: location)
   }
 
   /// Of an anchor, as YAML 1.1's readers take it.
@@ -362,9 +364,9 @@ struct YAMLScanner {
   }
 
   /// Up to white space or what ends a value in a flow collection.
-  private mutating func takeWord() -> String {
+  private mutating func scanWord() -> String {
     let start = offset
-    while !isGap(), !isFlowIndicator(byte()) { advance() }
+    while !isWhitespaceOrEnd(), !isFlowIndicator(byte()) { advance() }
     return String(decoding: text[start..<offset], as: UTF8.self)
   }
 

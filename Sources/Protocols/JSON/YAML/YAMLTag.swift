@@ -34,19 +34,19 @@ enum YAMLTag: String {
 
   /// What a scalar means: by its tag, else by its look where it has no quotes.
   static func resolve(
-    _ text: String, _ isPlain: Bool, _ tag: YAMLTag?, at place: TextPosition
+    _ text: String, _ isPlain: Bool, _ tag: YAMLTag?, at position: TextPosition
   ) throws(YAMLError) -> JSONValue {
-    guard let tag else { return isPlain ? try plain(text, at: place) : .string(text) }
-    let problem = YAMLError(reason: .notOfTag(tag.rawValue, value: text), position: place)
+    guard let tag else { return isPlain ? try plain(text, at: position) : .string(text) }
+    let problem = YAMLError(reason: .invalidForTag(tag.rawValue, value: text), position: position)
     if tag == .binary {
       let digits = text.utf8.filter { $0 != 0x0A && $0 != 0x0D }
       guard let bytes = Base64.decode(String(decoding: digits, as: UTF8.self)) else {
         throw problem
       }
-      return .string(JSONParser.mended(bytes.array[...]))
+      return .string(JSONParser.replacingInvalidUTF8(bytes.array[...]))
     }
     if tag == .text || tag == .other { return .string(text) }
-    switch (tag, try plain(text, at: place)) {
+    switch (tag, try plain(text, at: position)) {
     case (.null, .null): return .null
     case (.boolean, .bool(let flag)): return .bool(flag)
     case (.float, .number(let number)): return .number(number)
@@ -59,13 +59,13 @@ enum YAMLTag: String {
   /// The text of a key: JSON's keys are texts, and kubectl's YAML reader turns numbers and booleans
   /// into such. Nil for any other.
   ///
-  /// `written`: what the key is made of, since `1e6` and `1000000` are one number and two keys.
-  static func keyText(_ key: JSONValue, written: YAMLToken.Content) -> String? {
+  /// `token`: what the key is made of, since `1e6` and `1000000` are one number and two keys.
+  static func keyText(_ key: JSONValue, token: YAMLToken.Content) -> String? {
     switch key {
     case .string(let text): return text
     case .bool(let flag): return flag ? "true" : "false"
     case .number(let number):
-      guard case .scalar(let text, isPlain: true) = written, isFloat(text) else {
+      guard case .scalar(let text, isPlain: true) = token, isFloat(text) else {
         return number.text
       }
       return GoNumber.keyText(number.double ?? 0)
@@ -78,14 +78,16 @@ enum YAMLTag: String {
     (try? plain(text, at: TextPosition(line: 1, column: 1)).string != nil && text != "<<") ?? false
   }
 
-  private static func plain(_ text: String, at place: TextPosition) throws(YAMLError) -> JSONValue {
+  private static func plain(_ text: String, at position: TextPosition) throws(YAMLError)
+    -> JSONValue
+  {
     switch text {
     case "", "~", "null", "Null", "NULL": return .null
     case "true", "True", "TRUE", "yes", "Yes", "YES", "y", "Y", "on", "On", "ON": return true
     case "false", "False", "FALSE", "no", "No", "NO", "n", "N", "off", "Off", "OFF": return false
     case ".inf", ".Inf", ".INF", "+.inf", "+.Inf", "+.INF", "-.inf", "-.Inf", "-.INF", ".nan",
       ".NaN", ".NAN":
-      throw YAMLError(reason: .notFinite(text), position: place)
+      throw YAMLError(reason: .notFinite(text), position: position)
     case "<<": return .string(text)
     default: break
     }
@@ -106,12 +108,12 @@ enum YAMLTag: String {
 
   private static func number(_ text: String) -> JSONValue? {
     let (unsigned, isNegative) = parts(of: text)
-    return whole(unsigned, isNegative).map(JSONValue.number) ?? float(unsigned, isNegative)
+    return parseInteger(unsigned, isNegative).map(JSONValue.number) ?? float(unsigned, isNegative)
   }
 
   private static func isFloat(_ text: String) -> Bool {
     let (unsigned, isNegative) = parts(of: text)
-    return whole(unsigned, isNegative) == nil
+    return parseInteger(unsigned, isNegative) == nil
   }
 
   /// Without underscores and sign; whether it is a minus.
@@ -123,12 +125,12 @@ enum YAMLTag: String {
   }
 
   /// Decimal, `0x`, `0o`, `0b`, and octal with a leading 0 as in YAML 1.1.
-  private static func whole(_ unsigned: String, _ isNegative: Bool) -> JSONNumber? {
+  private static func parseInteger(_ unsigned: String, _ isNegative: Bool) -> JSONNumber? {
     var digits = Substring(unsigned)
     var radix = 10
     let prefix = digits.prefix(2).lowercased()
-    if let marked = ["0x": 16, "0o": 8, "0b": 2][prefix] {
-      radix = marked
+    if let prefixRadix = ["0x": 16, "0o": 8, "0b": 2][prefix] {
+      radix = prefixRadix
       digits = digits.dropFirst(2)
     } else if digits.count > 1, digits.first == "0" {
       radix = 8
@@ -143,24 +145,24 @@ enum YAMLTag: String {
   /// `[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?`
   private static func float(_ unsigned: String, _ isNegative: Bool) -> JSONValue? {
     var rest = Substring(unsigned)
-    let whole = takeDigits(&rest)
+    let integerPart = consumeDigits(&rest)
     var fraction = Substring()
     if rest.first == "." {
       rest = rest.dropFirst()
-      fraction = takeDigits(&rest)
+      fraction = consumeDigits(&rest)
     }
-    guard !whole.isEmpty || !fraction.isEmpty else { return nil }
+    guard !integerPart.isEmpty || !fraction.isEmpty else { return nil }
     if let letter = rest.first, letter == "e" || letter == "E" {
       rest = rest.dropFirst()
       if let sign = rest.first, sign == "-" || sign == "+" { rest = rest.dropFirst() }
-      guard !takeDigits(&rest).isEmpty else { return nil }
+      guard !consumeDigits(&rest).isEmpty else { return nil }
     }
     // Go reads what is beyond a double's range as a text.
     guard rest.isEmpty, let magnitude = Double(unsigned), magnitude.isFinite else { return nil }
     return JSONNumber(go: isNegative ? -magnitude : magnitude).map(JSONValue.number)
   }
 
-  private static func takeDigits(_ rest: inout Substring) -> Substring {
+  private static func consumeDigits(_ rest: inout Substring) -> Substring {
     let digits = rest.prefix { $0.utf8.count == 1 && $0.utf8.first.map(isDigit) == true }
     rest = rest.dropFirst(digits.count)
     return digits

@@ -23,15 +23,15 @@ extension JSONValue {
     case .string(let text): buffer.writeYAML(text: text, level: level)
     case .array(let elements):
       if elements.isEmpty { buffer.write("[]\n") }
-      for (place, element) in elements.enumerated() {
-        if place > 0 || !isFirst { buffer.indent(level) }
+      for (position, element) in elements.enumerated() {
+        if position > 0 || !isFirst { buffer.indent(level) }
         buffer.write("- ")
         element.writeYAML(into: &buffer, level: level + 1, isFirst: true)
       }
     case .object(let object):
       if object.isEmpty { buffer.write("{}\n") }
-      for (place, member) in object.members.enumerated() {
-        if place > 0 || !isFirst { buffer.indent(level) }
+      for (position, member) in object.members.enumerated() {
+        if position > 0 || !isFirst { buffer.indent(level) }
         buffer.writeYAML(key: member.name, level: level)
         member.value.writeYAMLMember(into: &buffer, level: level)
       }
@@ -152,13 +152,13 @@ extension String {
     guard let first = utf8.first, let last = utf8.last, first != 0x20, last != 0x20 else {
       return false
     }
-    var before: UInt8 = 0
+    var previous: UInt8 = 0
     for byte in utf8 {
       // Beyond ASCII lie characters that some readers take for line breaks.
       guard byte >= 0x20, byte < 0x7F else { return false }
-      if before == UInt8(ascii: ":"), byte == 0x20 { return false }
-      if before == 0x20, byte == UInt8(ascii: "#") { return false }
-      before = byte
+      if previous == UInt8(ascii: ":"), byte == 0x20 { return false }
+      if previous == 0x20, byte == UInt8(ascii: "#") { return false }
+      previous = byte
     }
     if last == UInt8(ascii: ":") || self == "---" || self == "..." || self == "=" { return false }
     if hasPrefix("--- ") || hasPrefix("... ") { return false }

@@ -34,9 +34,9 @@ public enum ChannelLoss: Hashable, Sendable {
   case closed(ChannelCloseReason)
   case reset(HTTP2ErrorCode)
   /// The server's bytes are no HTTP/2.
-  case protocolBroken
+  case protocolError
   /// The server did not answer a ping.
-  case silent
+  case pingTimeout
 }
 
 /// What happens on a call, in order; nothing follows `.ended`.
@@ -67,7 +67,7 @@ public final class GRPCCall {
   private var timer: LoopTimer?
   private let loop: EventLoop
   /// Sent before there was a stream.
-  private var early: [Bytes] = []
+  private var pendingMessages: [Bytes] = []
   private var isHalfClosed = false
 
   init(
@@ -94,7 +94,7 @@ public final class GRPCCall {
       connection.http2.sendMessage(stream: stream, message)
       connection.scheduleFlush()
     } else {
-      early.append(message)
+      pendingMessages.append(message)
     }
   }
 
@@ -135,20 +135,20 @@ public final class GRPCCall {
   // MARK: - From the connection
 
   /// A stream is there: what waited goes out.
-  func begin(on connection: GRPCClientConnection, stream: UInt32) {
+  func start(on connection: GRPCClientConnection, stream: UInt32) {
     self.connection = connection
     self.stream = stream
     wasSent = true
     let headers = connection.headers(for: self, timeout: remaining)
     connection.http2.sendHeaders(stream: stream, encoded: headers, endStream: false)
-    for (position, message) in early.enumerated() {
-      let isLast = isHalfClosed && position == early.count - 1
+    for (position, message) in pendingMessages.enumerated() {
+      let isLast = isHalfClosed && position == pendingMessages.count - 1
       connection.http2.sendMessage(stream: stream, message, endStream: isLast)
     }
-    if isHalfClosed && early.isEmpty {
+    if isHalfClosed && pendingMessages.isEmpty {
       connection.http2.sendData(stream: stream, Bytes(), endStream: true)
     }
-    early.removeAll()
+    pendingMessages.removeAll()
   }
 
   private var remaining: Duration? { deadline.map { max($0 - Machine.now(), .nanoseconds(1)) } }
@@ -162,10 +162,10 @@ public final class GRPCCall {
     isEnded = true
     if let timer { loop.cancel(timer) }
     timer = nil
-    early.removeAll()
+    pendingMessages.removeAll()
     let connection = connection
     self.connection = nil
-    if let stream, let connection { connection.forget(stream, resetting: resetting) }
+    if let stream, let connection { connection.removeCall(stream, resetting: resetting) }
     stream = nil
     handler(.ended(error))
   }

@@ -72,7 +72,7 @@ public final class GRPCClient {
       messageBytesMax: settings.messageBytesMax, loop: loop, handler: handler)
     waiting.append(call)
     // The caller has the call, and may have sent on it, before anything happens.
-    loop.atTurnEnd { [self] in serveWaiting() }
+    loop.atIterationEnd { [self] in startWaitingCalls() }
     return call
   }
 
@@ -82,16 +82,16 @@ public final class GRPCClient {
     _ path: Bytes, _ request: Bytes, metadata: HeaderFields = HeaderFields(), timeout: Duration?,
     completion: @escaping (Result<Bytes, GRPCCallError>) -> Void
   ) -> GRPCCall {
-    var answer: Bytes?
+    var response: Bytes?
     let call = start(path, metadata: metadata, timeout: timeout) { event in
       switch event {
       case .opened, .writable: break
-      case .message(let message): answer = message
+      case .message(let message): response = message
       case .ended(let error):
         if let error {
           completion(.failure(error))
-        } else if let answer {
-          completion(.success(answer))
+        } else if let response {
+          completion(.success(response))
         } else {
           let status = GRPCStatus(
             .internalError, "the server returned status OK without a response message")
@@ -119,7 +119,7 @@ public final class GRPCClient {
 
   // MARK: - Connection
 
-  private func serveWaiting() {
+  private func startWaitingCalls() {
     while let call = waiting.first, call.isEnded { _ = waiting.popFirst() }
     guard !waiting.isEmpty else { return }
     switch state {
@@ -132,7 +132,7 @@ public final class GRPCClient {
           _ = waiting.popFirst()
           continue
         }
-        guard connection.begin(call) else { return }
+        guard connection.start(call) else { return }
         _ = waiting.popFirst()
       }
     }
@@ -174,21 +174,21 @@ public final class GRPCClient {
   }
 
   /// A server took the connection, and it ended before the server had said a word.
-  func heardNothing(on connection: GRPCClientConnection, _ error: DialError) {
+  func handshakeFailed(on connection: GRPCClientConnection, _ error: DialError) {
     guard case .connected(let current) = state, current === connection else { return }
     state = .idle
     failWaiting(.unreachable(error))
   }
 
   /// The server has said its first word, or a stream has ended.
-  func hasRoom(_ connection: GRPCClientConnection) {
-    serveWaiting()
+  func streamsBecameAvailable(_ connection: GRPCClientConnection) {
+    startWaitingCalls()
   }
 
   /// The connection takes no further calls.
   func detach(_ connection: GRPCClientConnection) {
     guard case .connected(let current) = state, current === connection else { return }
     state = .idle
-    serveWaiting()
+    startWaitingCalls()
   }
 }

@@ -15,7 +15,7 @@ final class GRPCClientConnection: ChannelDelegate {
   private var calls: [UInt32: GRPCCall] = [:]
   private var events: [HTTP2Event] = []
   /// Those that are being handled; both lists keep their storage.
-  private var handled: [HTTP2Event] = []
+  private var currentEvents: [HTTP2Event] = []
   /// Encoded header sections by path.
   private var sharedBlocks: [Bytes: Bytes] = [:]
   private var lastTimeout: (nanoseconds: UInt64, header: Bytes) = (0, Bytes())
@@ -27,12 +27,12 @@ final class GRPCClientConnection: ChannelDelegate {
   private var lastReplenished: Instant
   private var pingedAt: Instant?
   /// What the server's host had taken by then.
-  private var confirmedCount: UInt64 = 0
+  private var acknowledgedAtPing: UInt64 = 0
   private var keepAlive: RepeatingTimer?
   /// Ends the wait for the server's first word. A process that stands still has its connections
   /// taken by its host, and calls on them would be lost instead of asked elsewhere.
-  private var firstWord: LoopTimer?
-  private var isHeard = false
+  private var firstByteTimer: LoopTimer?
+  private var hasReceivedData = false
 
   /// Made once: a literal allocates at each use.
   private static let statusOK: Bytes = "200"
@@ -86,24 +86,26 @@ final class GRPCClientConnection: ChannelDelegate {
   }
 
   /// False while the server has not said a word, or allows no further stream.
-  func begin(_ call: GRPCCall) -> Bool {
-    guard isHeard, !isClosing, channel != nil, let stream = http2.openStream() else { return false }
+  func start(_ call: GRPCCall) -> Bool {
+    guard hasReceivedData, !isClosing, channel != nil, let stream = http2.openStream() else {
+      return false
+    }
     // Silence counts from the last sign of life that was due.
     if calls.isEmpty { lastReceived = loop.now }
     calls[stream] = call
-    call.begin(on: self, stream: stream)
+    call.start(on: self, stream: stream)
     scheduleFlush()
     return true
   }
 
-  func forget(_ stream: UInt32, resetting: Bool) {
+  func removeCall(_ stream: UInt32, resetting: Bool) {
     guard calls.removeValue(forKey: stream) != nil else { return }
     if resetting {
       // Says nothing of a stream that has ended on both sides.
       http2.reset(stream: stream, .cancel)
       if http2.hasOutput { scheduleFlush() }
     }
-    client?.hasRoom(self)
+    client?.streamsBecameAvailable(self)
   }
 
   func close() {
@@ -120,11 +122,11 @@ final class GRPCClientConnection: ChannelDelegate {
     self.channel = channel
     lastReceived = loop.now
     let interval = settings.keepAliveInterval / 2
-    keepAlive = loop.scheduleRepeating(every: interval) { [self] in checkSilence() }
+    keepAlive = loop.scheduleRepeating(every: interval) { [self] in checkKeepAlive() }
     let limit = settings.channel.connectTimeout
-    firstWord = loop.schedule(after: limit) { [self] in
-      firstWord = nil
-      client?.heardNothing(on: self, .closed(channel.peerAddress, .connectTimedOut))
+    firstByteTimer = loop.schedule(after: limit) { [self] in
+      firstByteTimer = nil
+      client?.handshakeFailed(on: self, .closed(channel.peerAddress, .connectTimedOut))
       channel.abort()
     }
     flush()
@@ -132,11 +134,11 @@ final class GRPCClientConnection: ChannelDelegate {
 
   func received(_ bytes: Bytes, on channel: Channel) {
     lastReceived = loop.now
-    if !isHeard {
-      isHeard = true
-      if let firstWord { loop.cancel(firstWord) }
-      firstWord = nil
-      client?.hasRoom(self)
+    if !hasReceivedData {
+      hasReceivedData = true
+      if let firstByteTimer { loop.cancel(firstByteTimer) }
+      firstByteTimer = nil
+      client?.streamsBecameAvailable(self)
     }
     pingedAt = nil
     if loop.now - lastReplenished >= .seconds(1) {
@@ -160,7 +162,7 @@ final class GRPCClientConnection: ChannelDelegate {
   func closed(_ channel: Channel, because reason: ChannelCloseReason) {
     // Not dialled again for those who wait: who takes a connection and ends it, such as a server
     // that wants a certificate, would do so for ever.
-    if !isHeard { client?.heardNothing(on: self, .closed(channel.peerAddress, reason)) }
+    if !hasReceivedData { client?.handshakeFailed(on: self, .closed(channel.peerAddress, reason)) }
     finish(loss ?? .closed(reason))
   }
 
@@ -169,15 +171,15 @@ final class GRPCClientConnection: ChannelDelegate {
     channel = nil
     keepAlive?.cancel()
     keepAlive = nil
-    if let firstWord { loop.cancel(firstWord) }
-    firstWord = nil
+    if let firstByteTimer { loop.cancel(firstByteTimer) }
+    firstByteTimer = nil
     client?.detach(self)
     // In the order in which they began.
     for (_, call) in calls.sorted(by: { $0.key < $1.key }) { call.end(.lost(loss)) }
     calls.removeAll()
   }
 
-  private func checkSilence() {
+  private func checkKeepAlive() {
     guard !calls.isEmpty, !isClosing else {
       pingedAt = nil
       return
@@ -185,16 +187,17 @@ final class GRPCClientConnection: ChannelDelegate {
     if let pinged = pingedAt {
       guard loop.now - pinged >= settings.keepAliveTimeout else { return }
       // The ping lies behind a large request, which the server still takes.
-      if let confirmed = channel?.progress?.confirmedCount, confirmed > confirmedCount {
-        confirmedCount = confirmed
+      if let acknowledged = channel?.progress?.acknowledgedCount, acknowledged > acknowledgedAtPing
+      {
+        acknowledgedAtPing = acknowledged
         pingedAt = loop.now
         return
       }
-      loss = .silent
+      loss = .pingTimeout
       channel?.abort()
     } else if loop.now - lastReceived >= settings.keepAliveInterval {
       pingedAt = loop.now
-      confirmedCount = channel?.progress?.confirmedCount ?? 0
+      acknowledgedAtPing = channel?.progress?.acknowledgedCount ?? 0
       http2.ping(1)
       scheduleFlush()
     }
@@ -206,9 +209,9 @@ final class GRPCClientConnection: ChannelDelegate {
     guard !isHandling else { return }
     isHandling = true
     while !events.isEmpty {
-      swap(&handled, &events)
-      for event in handled { handle(event) }
-      handled.removeAll(keepingCapacity: true)
+      swap(&currentEvents, &events)
+      for event in currentEvents { handle(event) }
+      currentEvents.removeAll(keepingCapacity: true)
     }
     isHandling = false
   }
@@ -223,7 +226,7 @@ final class GRPCClientConnection: ChannelDelegate {
       call.emit(.opened)
     case .data(let stream, let bytes, let endStream):
       guard let call = calls[stream] else { return }
-      take(bytes, call)
+      handleData(bytes, call)
       if endStream, !call.isEnded {
         end(call, GRPCStatus(trailers: HeaderFields(), httpStatus: call.httpStatus))
       }
@@ -238,14 +241,14 @@ final class GRPCClientConnection: ChannelDelegate {
     case .goAway:
       client?.detach(self)
     case .failed:
-      loss = .protocolBroken
+      loss = .protocolError
       client?.detach(self)
       flush()
       channel?.close()
     }
   }
 
-  private func take(_ bytes: Bytes, _ call: GRPCCall) {
+  private func handleData(_ bytes: Bytes, _ call: GRPCCall) {
     // An HTTP error page is no message.
     guard call.httpStatus == Self.statusOK else { return }
     var messages: [Bytes] = []
@@ -263,8 +266,8 @@ final class GRPCClientConnection: ChannelDelegate {
       return call.end(.status(status), resetting: true)
     }
     guard call.reader.isAtBoundary else {
-      let broken = GRPCStatus(.internalError, "the response contains a truncated message")
-      return call.end(.status(broken), resetting: true)
+      let truncated = GRPCStatus(.internalError, "the response contains a truncated message")
+      return call.end(.status(truncated), resetting: true)
     }
     call.end(nil, resetting: true)
   }
@@ -272,7 +275,7 @@ final class GRPCClientConnection: ChannelDelegate {
   func scheduleFlush() {
     guard !isFlushScheduled else { return }
     isFlushScheduled = true
-    loop.atTurnEnd { [self] in
+    loop.atIterationEnd { [self] in
       isFlushScheduled = false
       flush()
     }

@@ -43,14 +43,14 @@ public final class BlockingHTTPConnection: Sendable {
     moveToCurrentThread()
     state.connection.cancel()
     // Pending work refers to the loop, and would keep its descriptors open.
-    runOneTurn()
+    runOneIteration()
   }
 
   /// Whether the last response was read completely and the server has not closed the connection.
   public func isReusable() -> Bool {
     moveToCurrentThread()
     guard !state.isReading else { return false }
-    runOneTurn()
+    runOneIteration()
     return state.connection.isUsable
   }
 
@@ -61,7 +61,7 @@ public final class BlockingHTTPConnection: Sendable {
     moveToCurrentThread()
     let state = state
     precondition(!state.isReading, "the previous response must be read first")
-    guard state.connection.isUsable else { throw .cutShort(.peer) }
+    guard state.connection.isUsable else { throw .truncated(.peer) }
     state.isReading = true
     state.connection.stream(request, headTimeout: timeout) { [unowned state] in
       state.events.append($0)
@@ -90,7 +90,7 @@ public final class BlockingHTTPConnection: Sendable {
 
   private func moveToCurrentThread() { loop.run { true } }
 
-  private func runOneTurn() {
+  private func runOneIteration() {
     loop.stop()
     loop.run()
   }

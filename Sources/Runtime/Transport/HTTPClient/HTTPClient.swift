@@ -153,7 +153,7 @@ public struct HTTPClient: Sendable {
       let connection = reused ?? connect(to: server)
       let remaining = max(deadline - Machine.now(), .zero)
       connection.fetch(request, timeout: remaining, bodyBytesMax: bodyBytesMax) { outcome in
-        if reused != nil, !connection.hasReceivedBytes, case .failure(.cutShort) = outcome {
+        if reused != nil, !connection.hasReceivedBytes, case .failure(.truncated) = outcome {
           return attempt(over: nil)
         }
         addIdle(connection)

@@ -23,9 +23,9 @@ public final class HTTPConnection {
   private var tunnelTLS: TLSContext?
   private var tunnelRequest: TunnelRequest?
   /// The proxy of a plain HTTP server, which forwards each request itself.
-  private let forwarder: HTTPProxy?
+  private let forwardProxy: HTTPProxy?
   /// The owner of the channel after the server has switched protocols.
-  private var successor: (any ChannelDelegate)?
+  private var upgradeDelegate: (any ChannelDelegate)?
 
   init(to server: HTTPClient.Server, keepsAlive: Bool, loop: EventLoop, settings: ChannelSettings) {
     loop.preconditionOnLoop()
@@ -33,7 +33,7 @@ public final class HTTPConnection {
     self.keepsAlive = keepsAlive
     self.loop = loop
     var (endpoint, settings) = (server.endpoint, settings)
-    forwarder = settings.tls == nil ? server.proxy : nil
+    forwardProxy = settings.tls == nil ? server.proxy : nil
     if let proxy = server.proxy {
       (endpoint, tunnelTLS) = (HTTPClient.Server(proxy.url).endpoint, settings.tls.take())
     }
@@ -91,7 +91,7 @@ public final class HTTPConnection {
   public func handOver(to delegate: any ChannelDelegate) {
     guard let channel else { preconditionFailure("a head comes over a connection") }
     self.channel = nil
-    successor = delegate
+    upgradeDelegate = delegate
     // The new protocol's first bytes may have come in one read with the head.
     handler = { [unowned channel] event in
       if case .body(let bytes) = event { delegate.received(bytes, on: channel) }
@@ -117,9 +117,11 @@ public final class HTTPConnection {
     hasReceivedBytes = false
     parser.nextResponseHasNoBody = request.method == "HEAD"
     var fields = request.withDefaultHost(server.endpoint.description).fields
-    if let value = forwarder?.authorization { fields.append("proxy-authorization", Bytes(value)) }
+    if let value = forwardProxy?.authorization {
+      fields.append("proxy-authorization", Bytes(value))
+    }
     // A proxy needs the absolute URL (RFC 9112 §3.2.2).
-    let origin = forwarder == nil ? "" : "http://" + (fields["host"]?.text ?? "")
+    let origin = forwardProxy == nil ? "" : "http://" + (fields["host"]?.text ?? "")
     if !keepsAlive, fields["connection"] == nil { fields.append("connection", "close") }
     // Methods that define a body state its length even if it is empty (RFC 9110 §8.6).
     if !request.body.isEmpty || ["POST", "PUT", "PATCH"].contains(request.method) {
@@ -136,7 +138,7 @@ public final class HTTPConnection {
     switch tunnelRequest?.receive(bytes) {
     case nil: break
     case .rejected(let status): finish(.failed(.rejectedByProxy(status)))
-    case .invalid(let error): finish(.failed(.broken(error)))
+    case .invalid(let error): finish(.failed(.invalidResponse(error)))
     case .open:
       tunnelRequest = nil
       do throws(CryptoError) {
@@ -150,7 +152,7 @@ public final class HTTPConnection {
   private func handle(_ events: [HTTP1Event]) {
     for (index, event) in events.enumerated() {
       switch event {
-      case .response(let head) where forwarder != nil && head.status.rawValue == 407:
+      case .response(let head) where forwardProxy != nil && head.status.rawValue == 407:
         finish(.failed(.rejectedByProxy(head.status)))
       case .response(let head):
         self.head = head
@@ -159,8 +161,8 @@ public final class HTTPConnection {
       case .end:
         let isPersistent = head?.keepAlive == true
         finish(.end, staysOpen: keepsAlive && isPersistent && index == events.count - 1)
-      case .failed(.truncated): finish(.failed(.cutShort(.peer)))
-      case .failed(let error): finish(.failed(.broken(error)))
+      case .failed(.truncated): finish(.failed(.truncated(.peer)))
+      case .failed(let error): finish(.failed(.invalidResponse(error)))
       case .request: preconditionFailure("a client's parser reads responses")
       }
     }
@@ -202,23 +204,23 @@ extension HTTPConnection: ChannelDelegate {
   }
 
   public func peerClosed(_ channel: Channel) {
-    if let successor { return successor.peerClosed(channel) }
+    if let upgradeDelegate { return upgradeDelegate.peerClosed(channel) }
     isUsable = false
     // A body without a length ends here.
     var events: [HTTP1Event] = []
     parser.receiveEnd(into: &events)
     handle(events)
-    finish(.failed(.cutShort(.peer)))
+    finish(.failed(.truncated(.peer)))
   }
 
-  public func congestionChanged(_ channel: Channel) { successor?.congestionChanged(channel) }
+  public func congestionChanged(_ channel: Channel) { upgradeDelegate?.congestionChanged(channel) }
 
   public func closed(_ channel: Channel, because reason: ChannelCloseReason) {
     // Simple servers end a response without a length by closing without close_notify. Go accepts
     // that.
     if keepsAlive, case .tls(.truncated) = reason { return peerClosed(channel) }
     self.channel = nil
-    finish(.failed(.cutShort(reason)))
-    successor?.closed(channel, because: reason)
+    finish(.failed(.truncated(reason)))
+    upgradeDelegate?.closed(channel, because: reason)
   }
 }

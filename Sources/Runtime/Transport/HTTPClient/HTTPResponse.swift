@@ -14,9 +14,9 @@ public enum HTTPClientError: Error, Hashable, Sendable {
   /// Neither `http` nor `https`, or `https` without a TLS context.
   case unsupportedScheme(String)
   /// The response is not HTTP/1.1.
-  case broken(HTTP1Error)
+  case invalidResponse(HTTP1Error)
   /// The connection ended before the response was complete.
-  case cutShort(ChannelCloseReason)
+  case truncated(ChannelCloseReason)
   case bodyTooLarge(bytesMax: Int)
   case timedOut
   case invalidProxy(HTTPProxy.Invalid)

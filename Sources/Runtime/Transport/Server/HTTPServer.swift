@@ -56,7 +56,7 @@ public struct HTTPRequest: Sendable {
   }
 
   /// `OPTIONS *`: the server answers it.
-  var isAboutServer: Bool { target.count == 1 && target[0] == UInt8(ascii: "*") }
+  var isServerWide: Bool { target.count == 1 && target[0] == UInt8(ascii: "*") }
 
   /// What follows the `?`; empty without one.
   public var query: Bytes { target.dropFirst(path.count + 1) }
@@ -64,7 +64,7 @@ public struct HTTPRequest: Sendable {
 
 /// What a client is told whose request the server itself turns away: the body is larger than
 /// `HTTPServerLimits.bodyBytesMax`, say.
-public struct HTTPRefusal: Sendable {
+public struct HTTPRejection: Sendable {
   public var fields: HeaderFields
   public var body: Bytes
 
@@ -85,16 +85,16 @@ public struct HTTPRefusal: Sendable {
 public enum CallAdmission: Sendable {
   /// `tag` comes back with everything that happens on the call.
   case accept(tag: UInt32)
-  case refuse(GRPCStatus)
+  case reject(GRPCStatus)
   /// Resets the stream with REFUSED_STREAM. Clients then retry even a write, at another server.
-  case refuseUnprocessed
+  case rejectUnprocessed
 }
 
 /// How far a client has taken an answer: of two looks at it, equal ones mean that it took nothing.
 public struct StreamProgress: Hashable, Sendable {
   let pendingBytes: Int
   /// Of the connection, where that is what holds the stream back.
-  let confirmedCount: UInt64
+  let acknowledgedCount: UInt64
 }
 
 /// What a server tells its user, on the loop's thread.
@@ -117,7 +117,7 @@ public protocol HTTPServerDelegate: AnyObject {
   func received(_ request: HTTPRequest, on stream: HTTPStreamID)
   /// The words for a request that the server turns away with `status`; nothing else comes of it.
   /// `request` has no body, and is nil where not even its head could be read.
-  func refusal(_ status: StatusCode, of request: HTTPRequest?) -> HTTPRefusal
+  func rejection(_ status: StatusCode, of request: HTTPRequest?) -> HTTPRejection
   /// A plain request's stream is gone before its response was complete.
   func requestClosed(on stream: HTTPStreamID)
   /// The unsent output of a response that was congested fell to its low mark.
@@ -128,8 +128,8 @@ extension HTTPServerDelegate {
   /// Who sends only whole responses need not know.
   public func requestWritable(on stream: HTTPStreamID) {}
 
-  public func refusal(_ status: StatusCode, of request: HTTPRequest?) -> HTTPRefusal {
-    HTTPRefusal(status)
+  public func rejection(_ status: StatusCode, of request: HTTPRequest?) -> HTTPRejection {
+    HTTPRejection(status)
   }
 }
 
@@ -154,7 +154,7 @@ public struct HTTPServerLimits: Sendable {
   /// A gRPC message; etcd: `--max-request-bytes` + 512 KiB.
   public var messageBytesMax = Limits.requestBytesMax + (512 << 10)
   /// Messages and bodies of one connection that are not whole yet, together.
-  public var heldBytesMax = 64 << 20
+  public var bufferedBytesMax = 64 << 20
   public var http2 = HTTP2Limits()
   public var http1 = HTTP1Limits()
 
@@ -164,7 +164,7 @@ public struct HTTPServerLimits: Sendable {
 /// What a server has seen, for metrics.
 public struct HTTPServerMetrics: Hashable, Sendable {
   public var connectionsAccepted: UInt64 = 0
-  public var connectionsRefused: UInt64 = 0
+  public var connectionsRejected: UInt64 = 0
   public var handshakesFailed: UInt64 = 0
   /// Connections that ended because their bytes broke the protocol.
   public var protocolErrors: UInt64 = 0
@@ -181,13 +181,13 @@ public final class HTTPServer {
   let limits: HTTPServerLimits
   let logger: Logger
   weak var delegate: (any HTTPServerDelegate)?
-  public internal(set) var figures = HTTPServerMetrics()
+  public internal(set) var metrics = HTTPServerMetrics()
   var handshakeWarnings = WarningLimiter()
 
   private var listeners: [TCPListener] = []
   private var connections = IntegerMap<UInt64, ServerConnection>()
   private var nextConnection: UInt64
-  private var sweeper: RepeatingTimer?
+  private var sweepTimer: RepeatingTimer?
   private var deadlines = Heap<CallDeadline>()
   private var isClosing = false
   private var shortageLoggedAt: Instant?
@@ -203,7 +203,7 @@ public final class HTTPServer {
 
   private enum Bounds {
     /// How often deadlines, idle connections and abuse budgets are looked after.
-    static let sweep = Duration.seconds(1)
+    static let sweepInterval = Duration.seconds(1)
   }
 
   /// The server does not hold its delegate. `firstConnection` keeps identifiers of several servers
@@ -241,11 +241,11 @@ public final class HTTPServer {
       accept(socket, peer, settings)
     }
     listener.priority = limits.priority
-    listener.onRefusal = { [self] in noteDescriptorShortage() }
+    listener.onRejection = { [self] in recordDescriptorShortage() }
     listeners.append(listener)
     // One timer for all connections: a timer each would cost more than it tells.
-    if sweeper == nil {
-      sweeper = loop.scheduleRepeating(every: Bounds.sweep) { [self] in sweep() }
+    if sweepTimer == nil {
+      sweepTimer = loop.scheduleRepeating(every: Bounds.sweepInterval) { [self] in sweep() }
     }
     return listener.address
   }
@@ -277,8 +277,8 @@ public final class HTTPServer {
     isClosing = true
     for listener in listeners { listener.close() }
     listeners.removeAll()
-    sweeper?.cancel()
-    sweeper = nil
+    sweepTimer?.cancel()
+    sweepTimer = nil
     for number in connections.keys.sorted() { connections[number]?.sendAndClose() }
   }
 
@@ -289,7 +289,7 @@ public final class HTTPServer {
   ) {
     guard connections.count < limits.connectionsMax, !isClosing else {
       // The socket ends here.
-      figures.connectionsRefused += 1
+      metrics.connectionsRejected += 1
       return
     }
     let number = nextConnection
@@ -299,16 +299,16 @@ public final class HTTPServer {
       connection = try ServerConnection(
         socket, from: peer, settings, number: number, server: self)
     } catch {
-      figures.connectionsRefused += 1
+      metrics.connectionsRejected += 1
       logger.warn("failed to set up an incoming connection", ["peer": peer, "reason": "\(error)"])
       return
     }
-    figures.connectionsAccepted += 1
+    metrics.connectionsAccepted += 1
     connections[number] = connection
   }
 
-  private func noteDescriptorShortage() {
-    figures.connectionsRefused += 1
+  private func recordDescriptorShortage() {
+    metrics.connectionsRejected += 1
     if let shortageLoggedAt, loop.now - shortageLoggedAt < .seconds(60) { return }
     shortageLoggedAt = loop.now
     logger.warn(
@@ -317,7 +317,7 @@ public final class HTTPServer {
       ["connections": connections.count])
   }
 
-  func forget(_ number: UInt64) {
+  func removeConnection(_ number: UInt64) {
     connections[number] = nil
   }
 
@@ -336,8 +336,8 @@ public final class HTTPServer {
   // MARK: - gRPC answers
 
   /// A unary call's whole answer: headers, the message, status OK.
-  public func sendAnswer(_ message: Bytes, on stream: HTTPStreamID) {
-    connections[stream.connection]?.sendAnswer(message, on: stream.stream)
+  public func sendUnaryResponse(_ message: Bytes, on stream: HTTPStreamID) {
+    connections[stream.connection]?.sendUnaryResponse(message, on: stream.stream)
   }
 
   /// A message of a stream; headers go before the first.
@@ -346,11 +346,11 @@ public final class HTTPServer {
   }
 
   /// Announces a message whose bytes follow by `sendMessagePart`, with nothing else between them.
-  public func beginMessage(byteCount: UInt32, on stream: HTTPStreamID) {
-    connections[stream.connection]?.beginMessage(byteCount: byteCount, on: stream.stream)
+  public func startMessage(byteCount: UInt32, on stream: HTTPStreamID) {
+    connections[stream.connection]?.startMessage(byteCount: byteCount, on: stream.stream)
   }
 
-  /// Sends the next bytes of the message that `beginMessage` announced.
+  /// Sends the next bytes of the message that `startMessage` announced.
   public func sendMessagePart(_ part: Bytes, on stream: HTTPStreamID) {
     connections[stream.connection]?.sendMessagePart(part, on: stream.stream)
   }

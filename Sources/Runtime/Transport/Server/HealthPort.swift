@@ -8,11 +8,11 @@ public import Linux
 public final class HealthPort {
   private let port: PlainHTTPPort
 
-  /// Listens on `address`. `obstacles` returns the reasons why the component is not ready.
-  /// `constants` has the responses for additional paths.
+  /// Listens on `address`. `notReadyReasons` returns the reasons why the component is not ready.
+  /// `staticPages` has the responses for additional paths.
   public init(
-    on address: SocketAddress, loop: EventLoop, logger: Logger, constants: [String: String] = [:],
-    metrics: @escaping () -> String, obstacles: @escaping () -> [String]
+    on address: SocketAddress, loop: EventLoop, logger: Logger, staticPages: [String: String] = [:],
+    metrics: @escaping () -> String, notReadyReasons: @escaping () -> [String]
   ) throws(Errno) {
     port = try PlainHTTPPort(on: address, loop: loop, logger: logger) { request in
       guard request.method == "GET" else {
@@ -22,11 +22,11 @@ public final class HealthPort {
       case "/metrics": return Self.page(.ok, metrics())
       case "/healthz", "/livez": return Self.page(.ok, "ok")
       case "/readyz":
-        let lines = obstacles().map { "[-]\($0)\n" }
+        let lines = notReadyReasons().map { "[-]\($0)\n" }
         if lines.isEmpty { return Self.page(.ok, "ok") }
         return Self.page(.internalServerError, lines.joined() + "readyz check failed\n")
       case let path:
-        return constants[path].map { Self.page(.ok, $0) }
+        return staticPages[path].map { Self.page(.ok, $0) }
           ?? Self.page(.notFound, "404 page not found\n")
       }
     }

@@ -17,7 +17,7 @@ struct OpenCalls {
   /// Only a call that stands within a message has a reader here.
   private var readers = IntegerMap<UInt32, GRPCMessageReader>()
   /// The bytes that those readers keep.
-  private(set) var heldBytes = 0
+  private(set) var bufferedBytes = 0
   /// A client repeats its header section call after call, and it is read once.
   private var lastRequest: GRPCRequest?
 
@@ -49,11 +49,11 @@ struct OpenCalls {
     of call: Call, on stream: UInt32, from input: inout Bytes
   ) throws(GRPCStatus) -> Bytes? {
     var reader =
-      takeReader(stream)
+      removeReader(stream)
       ?? GRPCMessageReader(messageBytesMax: messageBytesMax, usesGzip: call.usesGzip)
     let message = try reader.next(from: &input)
     guard !reader.isAtBoundary else { return message }
-    heldBytes += reader.heldBytes
+    bufferedBytes += reader.bufferedBytes
     readers[stream] = reader
     return message
   }
@@ -61,22 +61,22 @@ struct OpenCalls {
   /// Notes that the client sends no more. Returns the call, or nil where it is over, and throws
   /// where the client stopped within a message.
   mutating func halfClose(_ stream: UInt32) throws(GRPCStatus) -> Call? {
-    guard let place = calls.index(forKey: stream) else { return nil }
-    guard takeReader(stream) == nil else {
+    guard let position = calls.index(forKey: stream) else { return nil }
+    guard removeReader(stream) == nil else {
       throw GRPCStatus(.internalError, "the request contains a truncated message")
     }
-    calls[at: place].isHalfClosed = true
-    return calls[at: place]
+    calls[at: position].isHalfClosed = true
+    return calls[at: position]
   }
 
   mutating func remove(_ stream: UInt32) -> Call? {
-    _ = takeReader(stream)
+    _ = removeReader(stream)
     return calls.removeValue(forKey: stream)
   }
 
-  private mutating func takeReader(_ stream: UInt32) -> GRPCMessageReader? {
+  private mutating func removeReader(_ stream: UInt32) -> GRPCMessageReader? {
     guard readers.count > 0, let reader = readers.removeValue(forKey: stream) else { return nil }
-    heldBytes -= reader.heldBytes
+    bufferedBytes -= reader.bufferedBytes
     return reader
   }
 }

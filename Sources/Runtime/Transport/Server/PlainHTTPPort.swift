@@ -5,7 +5,7 @@ public import Linux
 
 /// A port of plain HTTP at which each request gets a short page at once.
 public final class PlainHTTPPort {
-  private let pages: Pages
+  private let pages: PageResponder
   private let server: HTTPServer
   /// Where it listens, with the port that the kernel chose if 0 was asked for.
   public let address: SocketAddress
@@ -24,7 +24,7 @@ public final class PlainHTTPPort {
     on address: SocketAddress, limits: HTTPServerLimits = HTTPServerLimits(), loop: EventLoop,
     logger: Logger, page: @escaping (HTTPRequest) -> Page
   ) throws(Errno) {
-    pages = Pages(page)
+    pages = PageResponder(page)
     server = HTTPServer(loop: loop, delegate: pages, logger: logger, limits: limits)
     pages.server = server
     do {
@@ -38,7 +38,7 @@ public final class PlainHTTPPort {
   public func close() { server.close() }
 }
 
-private final class Pages: HTTPServerDelegate {
+private final class PageResponder: HTTPServerDelegate {
   private let page: (HTTPRequest) -> PlainHTTPPort.Page
   weak var server: HTTPServer?
 
@@ -60,7 +60,7 @@ private final class Pages: HTTPServerDelegate {
   func callOpened(
     _ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer
   ) -> CallAdmission {
-    .refuse(GRPCStatus(.unimplemented, "this port serves health and metrics only"))
+    .reject(GRPCStatus(.unimplemented, "this port serves health and metrics only"))
   }
 
   func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {}

@@ -27,8 +27,8 @@ final class ServerConnection: Channel {
     case opening
     /// The first bytes so far: a prefix of HTTP/2's preface.
     case sniffing(Bytes)
-    case http1(HTTP1ServerHalf)
-    case http2(HTTP2ServerHalf)
+    case http1(HTTP1ServerHandler)
+    case http2(HTTP2ServerHandler)
     /// HTTP has made way for another protocol, which the delegate speaks.
     case switched(any ChannelDelegate)
     case closed
@@ -55,14 +55,14 @@ final class ServerConnection: Channel {
   }
 
   /// Nothing comes in or goes out any more.
-  var isGone: Bool {
+  var isClosed: Bool {
     if case .closed = state { return true }
     return false
   }
 
   // MARK: - The channel's events
 
-  override func hearOpened() {
+  override func didOpen() {
     client = HTTPPeer(address: peerAddress, identity: peer, isSecure: isSecure)
     switch negotiatedProtocol {
     case "h2": startHTTP2()
@@ -75,17 +75,17 @@ final class ServerConnection: Channel {
 
   private func startHTTP2() {
     guard let client else { preconditionFailure("the channel is open") }
-    state = .http2(HTTP2ServerHalf(connection: self, peer: client, limits: server.limits))
+    state = .http2(HTTP2ServerHandler(connection: self, peer: client, limits: server.limits))
   }
 
   private func startHTTP1() {
-    state = .http1(HTTP1ServerHalf(connection: self, limits: server.limits))
+    state = .http1(HTTP1ServerHandler(connection: self, limits: server.limits))
   }
 
-  override func hearReceived(_ bytes: Bytes) {
+  override func didReceive(_ bytes: Bytes) {
     lastReceived = server.loop.now
     sentSinceReceived = 0
-    server.figures.bytesReceived += UInt64(bytes.count)
+    server.metrics.bytesReceived += UInt64(bytes.count)
     switch state {
     case .opening, .closed: break
     case .sniffing(let before):
@@ -105,52 +105,52 @@ final class ServerConnection: Channel {
     switch state {
     case .opening, .sniffing, .closed: break
     case .switched(let delegate): delegate.received(bytes, on: self)
-    case .http1(let half): half.receive(bytes)
-    case .http2(let half):
-      half.receive(bytes)
+    case .http1(let handler): handler.receive(bytes)
+    case .http2(let handler):
+      handler.receive(bytes)
       scheduleFlush()
     }
   }
 
-  override func hearPeerClosed() {
+  override func peerDidClose() {
     switch state {
     case .opening, .sniffing, .closed: sendAndClose()
     case .switched(let delegate): delegate.peerClosed(self)
-    case .http1(let half): half.receiveEnd()
+    case .http1(let handler): handler.receiveEnd()
     // Nothing on an HTTP/2 connection outlives its client's end.
     case .http2: sendAndClose()
     }
   }
 
-  override func hearCongestionChanged() {
+  override func congestionDidChange() {
     if case .switched(let delegate) = state { return delegate.congestionChanged(self) }
     if isCongested {
       // Who does not read what he asked for does not get to ask for more.
       pauseReading()
     } else {
       scheduleFlush()
-      guard case .http1(let half) = state else { return resumeReading() }
-      half.resume()
-      half.writable()
+      guard case .http1(let handler) = state else { return resumeReading() }
+      handler.resume()
+      handler.writable()
     }
   }
 
-  override func hearClosed(because reason: ChannelCloseReason) {
+  override func didClose(because reason: ChannelCloseReason) {
     // A client that does not believe us may just be gone, or have sent an alert before.
     if case .opening = state, isSecure, reason != .local, hasReceived {
-      server.figures.handshakesFailed += 1
+      server.metrics.handshakesFailed += 1
       if let message = server.handshakeWarnings.admit("TLS handshake failed", at: server.loop.now) {
         server.logger.warn(message, ["peer": peerAddress, "reason": reason])
       }
     }
     let last = state
     state = .closed
-    server.forget(number)
+    server.removeConnection(number)
     switch last {
     case .opening, .sniffing, .closed: break
     case .switched(let delegate): delegate.closed(self, because: reason)
-    case .http1(let half): half.connectionClosed()
-    case .http2(let half): half.connectionClosed()
+    case .http1(let handler): handler.connectionClosed()
+    case .http2(let handler): handler.connectionClosed()
     }
   }
 
@@ -162,9 +162,9 @@ final class ServerConnection: Channel {
     switch state {
     case .opening, .sniffing:
       if now - openedAt >= limits.headTimeout { abort() }
-    case .http1(let half): half.sweep(now)
-    case .http2(let half):
-      half.sweep(now)
+    case .http1(let handler): handler.sweep(now)
+    case .http2(let handler):
+      handler.sweep(now)
       scheduleFlush()
     case .switched, .closed: break
     }
@@ -172,8 +172,8 @@ final class ServerConnection: Channel {
 
   /// A call's deadline has passed.
   func expire(_ stream: UInt32) {
-    guard case .http2(let half) = state else { return }
-    half.expire(stream)
+    guard case .http2(let handler) = state else { return }
+    handler.expire(stream)
     scheduleFlush()
   }
 
@@ -193,9 +193,9 @@ final class ServerConnection: Channel {
   func drain() {
     switch state {
     case .opening, .sniffing, .switched, .closed: sendAndClose()
-    case .http1(let half): half.drain()
-    case .http2(let half):
-      half.drain()
+    case .http1(let handler): handler.drain()
+    case .http2(let handler):
+      handler.drain()
       scheduleFlush()
     }
   }
@@ -208,54 +208,54 @@ final class ServerConnection: Channel {
 
   /// Sends a turn's output.
   override func send(_ bytes: Bytes) {
-    noteSent(bytes.count)
+    recordSent(bytes.count)
     super.send(bytes)
   }
 
   override func write(_ buffer: inout ByteBuffer) {
-    noteSent(buffer.count)
+    recordSent(buffer.count)
     super.write(&buffer)
   }
 
-  private func noteSent(_ count: Int) {
-    server.figures.bytesSent += UInt64(count)
+  private func recordSent(_ count: Int) {
+    server.metrics.bytesSent += UInt64(count)
     sentSinceReceived += count
   }
 
   func scheduleFlush() {
     guard !isFlushScheduled else { return }
     isFlushScheduled = true
-    server.loop.atTurnEnd { [self] in
+    server.loop.atIterationEnd { [self] in
       isFlushScheduled = false
       flush()
     }
   }
 
   private func flush() {
-    guard case .http2(let half) = state else { return }
-    half.flush()
+    guard case .http2(let handler) = state else { return }
+    handler.flush()
   }
 
   // MARK: - The user's sends
 
   func id(_ stream: UInt32) -> HTTPStreamID { HTTPStreamID(connection: number, stream: stream) }
 
-  private func withHTTP2(_ body: (HTTP2ServerHalf) -> Void) {
-    guard case .http2(let half) = state else { return }
-    body(half)
+  private func withHTTP2(_ body: (HTTP2ServerHandler) -> Void) {
+    guard case .http2(let handler) = state else { return }
+    body(handler)
     scheduleFlush()
   }
 
-  func sendAnswer(_ message: Bytes, on stream: UInt32) {
-    withHTTP2 { $0.sendAnswer(message, on: stream) }
+  func sendUnaryResponse(_ message: Bytes, on stream: UInt32) {
+    withHTTP2 { $0.sendUnaryResponse(message, on: stream) }
   }
 
   func sendMessage(_ message: Bytes, on stream: UInt32) {
     withHTTP2 { $0.sendMessage(message, on: stream) }
   }
 
-  func beginMessage(byteCount: UInt32, on stream: UInt32) {
-    withHTTP2 { $0.beginMessage(byteCount: byteCount, on: stream) }
+  func startMessage(byteCount: UInt32, on stream: UInt32) {
+    withHTTP2 { $0.startMessage(byteCount: byteCount, on: stream) }
   }
 
   func sendMessagePart(_ part: Bytes, on stream: UInt32) {
@@ -272,7 +272,7 @@ final class ServerConnection: Channel {
 
   func isCongested(_ stream: UInt32) -> Bool {
     switch state {
-    case .http2(let half): half.http2.isCongested(stream: stream)
+    case .http2(let handler): handler.http2.isCongested(stream: stream)
     case .http1: isCongested
     case .opening, .sniffing, .switched, .closed: false
     }
@@ -280,16 +280,16 @@ final class ServerConnection: Channel {
 
   func pendingBytes(_ stream: UInt32) -> Int {
     switch state {
-    case .http2(let half): half.http2.pendingBytes(stream: stream)
+    case .http2(let handler): handler.http2.pendingBytes(stream: stream)
     case .http1: unsentCount
     case .opening, .sniffing, .switched, .closed: 0
     }
   }
 
   func progress(_ stream: UInt32) -> StreamProgress? {
-    guard !isGone else { return nil }
-    let confirmed = isCongested ? progress?.confirmedCount : nil
-    return StreamProgress(pendingBytes: pendingBytes(stream), confirmedCount: confirmed ?? 0)
+    guard !isClosed else { return nil }
+    let acknowledged = isCongested ? progress?.acknowledgedCount : nil
+    return StreamProgress(pendingBytes: pendingBytes(stream), acknowledgedCount: acknowledged ?? 0)
   }
 
   func withholdCredit(_ stream: UInt32) {
@@ -302,32 +302,32 @@ final class ServerConnection: Channel {
 
   func reset(_ stream: UInt32, _ code: HTTP2ErrorCode) {
     switch state {
-    case .http2(let half):
-      half.reset(stream, code)
+    case .http2(let handler):
+      handler.reset(stream, code)
       scheduleFlush()
-    case .http1(let half): half.reset(stream)
+    case .http1(let handler): handler.reset(stream)
     case .opening, .sniffing, .switched, .closed: break
     }
   }
 
   func respond(_ status: StatusCode, _ fields: HeaderFields, _ body: Bytes, on stream: UInt32) {
     switch state {
-    case .http2(let half):
-      half.respond(status, fields, body, on: stream)
+    case .http2(let handler):
+      handler.respond(status, fields, body, on: stream)
       scheduleFlush()
-    case .http1(let half): half.respond(status, fields, body, on: stream)
+    case .http1(let handler): handler.respond(status, fields, body, on: stream)
     case .opening, .sniffing, .switched, .closed: break
     }
   }
 
   func cancelOnEOF(_ stream: UInt32) {
-    if case .http1(let half) = state { half.cancelOnEOF(stream) }
+    if case .http1(let handler) = state { handler.cancelOnEOF(stream) }
   }
 
   func switchProtocols(
     _ fields: HeaderFields, on stream: UInt32, to delegate: any ChannelDelegate
   ) -> Bool {
-    guard case .http1(let half) = state, half.switchProtocols(fields, on: stream) else {
+    guard case .http1(let handler) = state, handler.switchProtocols(fields, on: stream) else {
       reset(stream, .protocolError)
       return false
     }
@@ -339,20 +339,20 @@ final class ServerConnection: Channel {
 
   func sendHead(_ status: StatusCode, _ fields: HeaderFields, on stream: UInt32) {
     switch state {
-    case .http2(let half):
-      half.sendHead(status, fields, on: stream)
+    case .http2(let handler):
+      handler.sendHead(status, fields, on: stream)
       scheduleFlush()
-    case .http1(let half): half.sendHead(status, fields, on: stream)
+    case .http1(let handler): handler.sendHead(status, fields, on: stream)
     case .opening, .sniffing, .switched, .closed: break
     }
   }
 
   func sendBody(_ bytes: Bytes, isLast: Bool, on stream: UInt32) {
     switch state {
-    case .http2(let half):
-      half.sendBody(bytes, isLast: isLast, on: stream)
+    case .http2(let handler):
+      handler.sendBody(bytes, isLast: isLast, on: stream)
       scheduleFlush()
-    case .http1(let half): half.sendBody(bytes, isLast: isLast, on: stream)
+    case .http1(let handler): handler.sendBody(bytes, isLast: isLast, on: stream)
     case .opening, .sniffing, .switched, .closed: break
     }
   }

@@ -9,7 +9,7 @@ import StoreServerCore
 /// revoked at every member, whichever leads.
 final class AccessScenario {
   let calls: ScriptedCalls
-  private unowned let world: World
+  private unowned let world: SimulationWorld
   /// The keys whose permission was revoked, with every outcome known.
   private var revokedKeys: [Bytes] = []
   private var keyCount = 0
@@ -27,7 +27,7 @@ final class AccessScenario {
     ClientIdentity(commonName: "", organizations: [], user: .token(name: name, revision: 1 << 40))
   }
 
-  init(in world: World) {
+  init(in world: SimulationWorld) {
     self.world = world
     calls = ScriptedCalls(in: world)
   }
@@ -35,7 +35,7 @@ final class AccessScenario {
   func run() {
     world.startStore()
     setUp(step: 0)
-    world.queue.plan(.heal, after: world.plan.faultTime)
+    world.queue.schedule(.heal, after: world.plan.faultTime)
     world.runUntil(Instant(nanoseconds: 0) + world.plan.faultTime + world.plan.healingTime) {
       false
     }
@@ -87,7 +87,7 @@ final class AccessScenario {
   }
 
   private var appliedIndexes: [LogIndex] {
-    world.hosts.compactMap { $0.member?.figures.appliedIndex }
+    world.hosts.compactMap { $0.member?.stats.appliedIndex }
   }
 
   private func use(_ key: Bytes) {

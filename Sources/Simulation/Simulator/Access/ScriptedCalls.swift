@@ -6,13 +6,13 @@ import StoreServerCore
 
 /// Timers and single calls to random members, for clients that are written as closures.
 final class ScriptedCalls {
-  private unowned let world: World
+  private unowned let world: SimulationWorld
   /// By number and by connection. Both are looked up only.
   private var timers: [Int: () -> Void] = [:]
   private var completions: [Int: (EtcdStatus) -> Void] = [:]
   private var timerCount = 0
 
-  init(in world: World) {
+  init(in world: SimulationWorld) {
     self.world = world
   }
 
@@ -24,7 +24,7 @@ final class ScriptedCalls {
   private func after(_ delay: Duration, _ work: @escaping () -> Void) {
     timerCount += 1
     timers[timerCount] = work
-    world.queue.plan(.script(timer: timerCount), after: delay)
+    world.queue.schedule(.script(timer: timerCount), after: delay)
   }
 
   /// Makes a call, and cancels it after a random timeout. Code 14 is an unknown outcome.
@@ -45,7 +45,7 @@ final class ScriptedCalls {
 
   func fire(_ timer: Int) { timers.removeValue(forKey: timer)?() }
 
-  func received(_ reply: World.Reply, on connection: Int) {
+  func received(_ reply: SimulationWorld.Reply, on connection: Int) {
     let status: EtcdStatus = if case .end(_, let status) = reply { status } else { .ok }
     completions.removeValue(forKey: connection)?(status)
   }

@@ -10,11 +10,13 @@ public enum AcknowledgedWriteChecker {
     let revision = end.header?.revision ?? 0
     var newest: [Bytes: Int64] = [:]
     for operation in operations {
-      guard case .answered(let response, _) = operation.outcome, response.isChange else { continue }
+      guard case .answered(let response, _) = operation.outcome, response.createdRevision else {
+        continue
+      }
       if response.revision > revision {
         violations.append("the store ends at \(revision), without \(operation)")
       }
-      for key in written(operation.request, response) {
+      for key in putKeys(operation.request, response) {
         newest[key] = max(newest[key] ?? 0, response.revision)
       }
     }
@@ -27,11 +29,12 @@ public enum AcknowledgedWriteChecker {
   }
 
   /// The keys that an answered request put.
-  private static func written(_ request: Request, _ response: Response) -> [Bytes] {
+  private static func putKeys(_ request: SimulatedRequest, _ response: SimulatedResponse) -> [Bytes]
+  {
     switch (request, response) {
     case (.put(let put), _): return [put.key]
-    case (.transaction(let txn), .transaction(let answer)):
-      return (answer.succeeded ? txn.success : txn.failure).compactMap { inner in
+    case (.transaction(let txn), .transaction(let txnResponse)):
+      return (txnResponse.succeeded ? txn.success : txn.failure).compactMap { inner in
         if case .put(let put) = inner.request { return put.key }
         return nil
       }

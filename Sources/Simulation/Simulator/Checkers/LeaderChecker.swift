@@ -13,7 +13,7 @@ public struct LeaderChecker: Sendable {
   public var termCount: Int { formerTermCount + leaders.count }
 
   /// Begins anew for another cluster.
-  mutating func forgetTerms() {
+  mutating func resetTerms() {
     (formerTermCount, leaders) = (termCount, [:])
   }
 

@@ -22,7 +22,7 @@ public struct LinearizabilityChecker {
   public static let stepsMax = 20_000
 
   private let operations: [Operation]
-  private let times: TimeLine
+  private let times: RevisionTimeline
   /// Answered changes, by the revision that they made.
   private var producers: [Int64: Int] = [:]
   /// Answers to compare with the state at a revision.
@@ -38,21 +38,21 @@ public struct LinearizabilityChecker {
   private var last: Int64 = 1
   private var result = Result()
 
-  public static func check(_ history: History) -> Result {
+  public static func check(_ history: ClientHistory) -> Result {
     var checker = LinearizabilityChecker(history)
     checker.checkRealTime()
     if checker.result.violations.isEmpty { checker.search() }
     return checker.result
   }
 
-  private init(_ history: History) {
+  private init(_ history: ClientHistory) {
     operations = history.operations
-    times = TimeLine(history)
+    times = RevisionTimeline(history)
     for (index, operation) in operations.enumerated() {
       switch operation.outcome {
-      case .unknown: if operation.mayChange { unknown.append(index) }
+      case .unknown: if operation.mayCreateRevision { unknown.append(index) }
       case .refused: continue
-      case .answered(let response, _): sort(index, response)
+      case .answered(let response, _): classify(index, response)
       }
     }
     for watch in history.watches {
@@ -62,30 +62,30 @@ public struct LinearizabilityChecker {
     }
   }
 
-  private mutating func sort(_ index: Int, _ response: Response) {
+  private mutating func classify(_ index: Int, _ response: SimulatedResponse) {
     let revision = response.revision
     last = max(last, revision)
     switch (operations[index].request, response) {
     case (.leaseRevoke, _):
       revocations[revision, default: []].append(index)
-    case (.range(let request), .range(let answer)):
+    case (.range(let request), .range(let actual)):
       let read = request.revision > 0 ? request.revision : revision
       readers[read, default: []].append(index)
-      for kv in answer.kvs {
+      for kv in actual.kvs {
         let known = unchangedUntil[kv.key]?[kv.modRevision] ?? 0
         unchangedUntil[kv.key, default: [:]][kv.modRevision] = max(known, read)
-        for made in [kv.createRevision, kv.modRevision] {
-          putKeys[made, default: []].insert(kv.key)
+        for putRevision in [kv.createRevision, kv.modRevision] {
+          putKeys[putRevision, default: []].insert(kv.key)
         }
       }
-      for kv in answer.kvs where !request.keysOnly {
+      for kv in actual.kvs where !request.keysOnly {
         evidence[kv.modRevision, default: []].append((kv.key, kv.value))
         last = max(last, kv.modRevision)
       }
     case (.compact, _), (.leaseGrant, _), (.leaseTimeToLive, _):
       break
     default:
-      guard response.isChange else {
+      guard response.createdRevision else {
         readers[revision, default: []].append(index)
         return
       }
@@ -108,8 +108,8 @@ public struct LinearizabilityChecker {
   private mutating func checkRealTime() {
     for operation in operations where operation.isLinearizable {
       guard case .answered(let response, _) = operation.outcome else { continue }
-      let floor = times.floor(at: operation.began)
-      if response.revision < floor || (response.isChange && response.revision == floor) {
+      let floor = times.floor(at: operation.startedAt)
+      if response.revision < floor || (response.createdRevision && response.revision == floor) {
         result.violations.append(
           "stale: revision \(floor) was known when this began: \(operation)")
       }
@@ -135,7 +135,7 @@ public struct LinearizabilityChecker {
     var used: Set<Int> = []
     var choices: [Choice] = []
     var deepest: (revision: Int64, reason: String) = (0, "")
-    if let reason = misread(state) {
+    if let reason = readMismatch(state) {
       result.violations.append(reason)
       return
     }
@@ -147,7 +147,7 @@ public struct LinearizabilityChecker {
       }
       let revision = state.revision + 1
       var failure = advance(&state, used: &used, choices: &choices)
-      if failure == nil { failure = misread(state) }
+      if failure == nil { failure = readMismatch(state) }
       guard let failure else { continue }
       if revision >= deepest.revision { deepest = (revision, failure) }
       guard backtrack(&state, &used, &choices) else {
@@ -170,11 +170,11 @@ public struct LinearizabilityChecker {
     guard !candidates.isEmpty else { return "nobody made revision \(revision)" }
     choices.append(
       Choice(revision: revision, state: state, used: used, candidates: candidates.reversed()))
-    return take(&state, &used, &choices)
+    return applyNextCandidate(&state, &used, &choices)
   }
 
   /// Applies the next candidate of the newest choice.
-  private mutating func take(
+  private mutating func applyNextCandidate(
     _ state: inout ModelStore, _ used: inout Set<Int>, _ choices: inout [Choice]
   ) -> String? {
     guard let candidate = choices[choices.count - 1].candidates.popLast() else {
@@ -196,7 +196,9 @@ public struct LinearizabilityChecker {
       }
       state = choice.state
       used = choice.used
-      if take(&state, &used, &choices) == nil, misread(state) == nil { return true }
+      if applyNextCandidate(&state, &used, &choices) == nil, readMismatch(state) == nil {
+        return true
+      }
     }
     return false
   }
@@ -216,7 +218,7 @@ public struct LinearizabilityChecker {
     }
     for index in unknown where !used.contains(index) {
       let operation = operations[index]
-      guard times.floor(at: operation.began) < revision else { continue }
+      guard times.floor(at: operation.startedAt) < revision else { continue }
       var trial = state
       let events = trial.apply(operation.request).events
       if trial.revision == revision, isPossible(events, at: revision) {
@@ -265,21 +267,21 @@ public struct LinearizabilityChecker {
       guard agrees(events, at: revision) else {
         return "revision \(revision) was seen to be something else: \(operation)"
       }
-      guard case .answered(let answer, _) = operation.outcome, let response else { return nil }
-      return answer.withoutHeaders == response
+      guard case .answered(let actual, _) = operation.outcome, let response else { return nil }
+      return actual.withoutHeaders == response
         ? nil : "\(operation) should be answered \(response)"
     }
   }
 
   /// Compares the answers that the state at this revision gave.
-  private func misread(_ state: ModelStore) -> String? {
+  private func readMismatch(_ state: ModelStore) -> String? {
     for index in readers[state.revision] ?? [] {
       let operation = operations[index]
       var trial = state
       let (response, events) = trial.apply(operation.request)
       guard events.isEmpty else { return "this should have changed something: \(operation)" }
-      guard case .answered(let answer, _) = operation.outcome, let response else { continue }
-      if answer.withoutHeaders != response {
+      guard case .answered(let actual, _) = operation.outcome, let response else { continue }
+      if actual.withoutHeaders != response {
         return "\(operation) should be answered \(response) at revision \(state.revision)"
       }
     }
@@ -295,7 +297,7 @@ public struct LinearizabilityChecker {
 
 extension Operation {
   /// Whether it could make a revision.
-  var mayChange: Bool {
+  var mayCreateRevision: Bool {
     switch request {
     case .put, .deleteRange, .transaction, .leaseRevoke: true
     case .range, .compact, .leaseGrant, .leaseTimeToLive: false
@@ -303,9 +305,9 @@ extension Operation {
   }
 }
 
-extension Response {
+extension SimulatedResponse {
   /// Whether it answers a request that made a revision.
-  var isChange: Bool {
+  var createdRevision: Bool {
     switch self {
     case .put: true
     case .deleteRange(let response): response.deleted > 0
@@ -323,10 +325,10 @@ extension Response {
 }
 
 /// The greatest revision that any client knew of, by time.
-struct TimeLine {
+struct RevisionTimeline {
   private var points: [(at: Instant, revision: Int64)] = []
 
-  init(_ history: History) {
+  init(_ history: ClientHistory) {
     var seen: [(at: Instant, revision: Int64)] = []
     for operation in history.operations {
       guard case .answered(let response, let at) = operation.outcome else { continue }

@@ -8,37 +8,39 @@ struct ModelStore {
 
   /// The response without headers that a write must give, and the events that it makes: the next
   /// revision's, or none where it changes nothing.
-  mutating func apply(_ request: Request) -> (response: Response?, events: [Event]) {
-    var turn = Turn(keys: keys, main: revision + 1)
-    let response: Response?
+  mutating func apply(_ request: SimulatedRequest) -> (
+    response: SimulatedResponse?, events: [Event]
+  ) {
+    var pending = Transaction(keys: keys, main: revision + 1)
+    let response: SimulatedResponse?
     switch request {
-    case .put(let put): response = .put(turn.put(put))
-    case .deleteRange(let delete): response = .deleteRange(turn.delete(delete))
-    case .transaction(let txn): response = .transaction(turn.transaction(txn))
+    case .put(let put): response = .put(pending.put(put))
+    case .deleteRange(let delete): response = .deleteRange(pending.delete(delete))
+    case .transaction(let txn): response = .transaction(pending.transaction(txn))
     case .leaseRevoke(let revoke):
-      turn.endLease(revoke.id)
+      pending.endLease(revoke.id)
       response = nil
-    case .range(let range): response = .range(turn.range(range))
+    case .range(let range): response = .range(pending.range(range))
     case .compact, .leaseGrant, .leaseTimeToLive: response = nil
     }
-    finish(turn)
-    return (response, turn.events)
+    finish(pending)
+    return (response, pending.events)
   }
 
   /// A lease's keys go in one revision.
   mutating func endLease(_ id: Int64) -> [Event] {
-    var turn = Turn(keys: keys, main: revision + 1)
-    turn.endLease(id)
-    finish(turn)
-    return turn.events
+    var pending = Transaction(keys: keys, main: revision + 1)
+    pending.endLease(id)
+    finish(pending)
+    return pending.events
   }
 
   /// The leases that hold keys, ascending.
   var leases: [Int64] { Set(keys.values.map(\.lease)).subtracting([0]).sorted() }
 
-  private mutating func finish(_ turn: Turn) {
-    guard !turn.events.isEmpty else { return }
-    keys = turn.keys
+  private mutating func finish(_ pending: Transaction) {
+    guard !pending.events.isEmpty else { return }
+    keys = pending.keys
     revision += 1
   }
 
@@ -49,7 +51,7 @@ struct ModelStore {
   }
 
   /// One request under way.
-  private struct Turn {
+  private struct Transaction {
     var keys: [Bytes: KeyValue]
     let main: Int64
     var events: [Event] = []
@@ -136,13 +138,13 @@ struct ModelStore {
     }
 
     private func holds<Value: Comparable>(
-      _ result: Compare.CompareResult, _ found: Value, _ wanted: Value
+      _ result: Compare.CompareResult, _ found: Value, _ expected: Value
     ) -> Bool {
       switch result {
-      case .equal: found == wanted
-      case .greater: found > wanted
-      case .less: found < wanted
-      case .notEqual: found != wanted
+      case .equal: found == expected
+      case .greater: found > expected
+      case .less: found < expected
+      case .notEqual: found != expected
       case .unrecognized: preconditionFailure("the workload compares as etcd does")
       }
     }

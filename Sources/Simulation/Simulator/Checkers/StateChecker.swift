@@ -24,9 +24,9 @@ public struct StateChecker: Sendable {
   public init() {}
 
   public mutating func add(_ sample: Sample) {
-    let place = [sample.compactRevision, sample.revision]
-    guard let known = first[place] else {
-      first[place] = sample
+    let key = [sample.compactRevision, sample.revision]
+    guard let known = first[key] else {
+      first[key] = sample
       return
     }
     if known.hash != sample.hash { violations.append("two states: \(known) and \(sample)") }

@@ -44,13 +44,14 @@ public enum WatchChecker {
       }
       reached = end
     }
-    let wanted = expected(from: run.start, through: last ?? reached, request, events)
+    let expectedEvents = expected(from: run.start, through: last ?? reached, request, events)
     let found = seen.map { normalized($0, request) }
-    guard found != wanted else { return nil }
-    let place = zip(found, wanted).prefix { $0 == $1 }.count
-    let got = place < found.count ? "\(found[place])" : "nothing"
-    let due = place < wanted.count ? "\(wanted[place])" : "nothing"
-    return "event \(place) is \(got), should be \(due)"
+    guard found != expectedEvents else { return nil }
+    let mismatchIndex = zip(found, expectedEvents).prefix { $0 == $1 }.count
+    let actualText = mismatchIndex < found.count ? "\(found[mismatchIndex])" : "nothing"
+    let expectedText =
+      mismatchIndex < expectedEvents.count ? "\(expectedEvents[mismatchIndex])" : "nothing"
+    return "event \(mismatchIndex) is \(actualText), should be \(expectedText)"
   }
 
   private static func expected(
@@ -58,16 +59,16 @@ public enum WatchChecker {
     _ events: [Int64: [Event]]
   ) -> [Event] {
     guard start <= last else { return [] }
-    var wanted: [Event] = []
+    var expectedEvents: [Event] = []
     for revision in start...last {
       for event in events[revision] ?? [] {
         guard let key = event.kv?.key,
           ModelStore.isKey(key, within: request.key, request.rangeEnd)
         else { continue }
-        wanted.append(normalized(event, request))
+        expectedEvents.append(normalized(event, request))
       }
     }
-    return wanted
+    return expectedEvents
   }
 
   /// The previous value counts only where the watcher asked for it, and it may be compacted away.

@@ -30,7 +30,7 @@ final class DirectStore {
       do {
         try space.range(request, identity: nil, header: ResponseHeader(), into: &buffer)
       } catch {
-        return .refused(error.status)
+        return .rejected(error.status)
       }
       return (try? .range(RangeResponse(decoding: buffer.take()))) ?? .unknown
     case .leaseGrant, .leaseKeepAlive, .leaseRevoke: preconditionFailure("leases are not served")
@@ -44,7 +44,7 @@ final class DirectStore {
     switch effect {
     case .call(let id, let request):
       let result = call(request)
-      queues[client, default: []].append(.answered(id, result))
+      queues[client, default: []].append(.completed(id, result))
     case .watch(let id, let request):
       watches.append((client, id))
       send(WatchRequest(requestUnion: .create(request)), on: watches.count - 1)
@@ -93,12 +93,12 @@ final class DirectStore {
     watches[stream] = nil
   }
 
-  private func apply(_ kind: Command.Kind, _ body: Bytes) -> Bytes {
-    let command = Command(kind: kind, origin: NodeID(1), request: 1, identity: nil, body: body)
+  private func apply(_ kind: KVCommand.Kind, _ body: Bytes) -> Bytes {
+    let command = KVCommand(kind: kind, origin: NodeID(1), request: 1, identity: nil, body: body)
     var outcomes = AppliedOutcomes()
     space.apply(
       CommandBatch(clusterMilliseconds: 0, wallTime: now, commands: [command]),
-      answering: NodeID(1),
+      respondingTo: NodeID(1),
       header: ResponseHeader(), into: &outcomes)
     return outcomes.buffer.take()
   }

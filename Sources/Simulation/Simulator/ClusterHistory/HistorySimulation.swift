@@ -41,7 +41,7 @@ public enum HistorySimulation {
       default: for _ in 0...random.below(8) { world.step(host) }
       }
     }
-    world.settle()
+    world.heal()
     for (number, host) in world.hosts.enumerated() {
       world.crash(host)
       if let violation = check(host, in: world, allowsGaps: allowsGaps) {

@@ -85,7 +85,7 @@ final class HistoryWorld {
       switch effect {
       case .store(let effect): store.perform(effect, for: host.client)
       case .respond(let id, let response): host.handlers.removeValue(forKey: id)?(response)
-      case .note(let note): if !note.isWarning { report.copies += 1 }
+      case .log(let event): if !event.isWarning { report.copies += 1 }
       case .fetch(let peer, let target):
         send(target, to: hosts.filter { $0 !== host }[peer]) {
           [weak host, client = host.client] response in
@@ -114,7 +114,7 @@ final class HistoryWorld {
   }
 
   /// Ends the faults, and gives the recorders time to fill their gaps.
-  func settle() {
+  func heal() {
     for host in hosts { (host.disk.operationsBeforeCrash, host.disk.syncsToFail) = (nil, 0) }
     for _ in 0..<400 { hosts.forEach(step) }
   }
@@ -134,7 +134,7 @@ final class HistoryWorld {
 
   private func send(_ target: String, to host: Host, then handler: @escaping (APIResponse?) -> Void)
   {
-    let request = APIServerCore.RequestTarget(target).flatMap {
+    let request = APIServerCore.APIRequestTarget(target).flatMap {
       HistoryRequest($0, user: "admin", view: ClusterView(), revision: store.revision) { _ in true }
     }
     guard let request else { preconditionFailure("not a route: \(target)") }

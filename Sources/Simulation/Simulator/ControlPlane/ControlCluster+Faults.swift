@@ -3,42 +3,42 @@ import StoreServerCore
 
 extension ControlCluster {
   func injectFault() {
-    guard !isCalm, !plan.faults.isEmpty else { return }
+    guard !isFaultFree, !plan.faults.isEmpty else { return }
     counters.faults += 1
     inject(plan.faults[world.random.below(plan.faults.count)])
-    plan(.fault, after: .milliseconds(world.random.below(2 * plan.pauseBetweenFaults)))
+    schedule(.fault, after: .milliseconds(world.random.below(2 * plan.pauseBetweenFaults)))
   }
 
   private func inject(_ fault: ControlPlan.Fault) {
     let process = processes[world.random.below(processes.count)]
     let node = nodes[world.random.below(nodes.count)]
-    note("fault", "\(fault)", [["process", "\(process.number)"], ["node", node.name]])
+    logEvent("fault", "\(fault)", [["process", "\(process.number)"], ["node", node.name]])
     switch fault {
     case .killProcess: process.kill(in: self)
     case .killBehindWrites: process.writesBeforeKill = world.random.below(5)
     case .pauseProcess: pause(process.number)
     case .pauseBehindWrites: process.writesBeforePause = world.random.below(5)
-    case .stopProcess: process.stopOrderly(in: self)
+    case .stopProcess: process.stopGracefully(in: self)
     case .breakConnections:
-      process.caller?.breakConnections()
+      process.client?.breakConnections()
       node.breakConnection()
     case .stallConnections:
-      process.caller?.stall(for: .milliseconds(500 + world.random.below(15_000)))
+      process.client?.stall(for: .milliseconds(500 + world.random.below(15_000)))
     case .laggardTakesOver:
       // It wins an election while it has not heard of the pods that its predecessor made.
-      process.caller?.lagsBehind = "/registry/pods/"
+      process.client?.laggingKeyPrefix = "/registry/pods/"
       for other in processes where other !== process {
         other.writesBeforeKill = 2 + world.random.below(5)
       }
     case .handOver:
-      for host in world.hosts { world.give(host, .handOver) }
+      for host in world.hosts { world.deliver(host, .transferLeadership) }
     case .storeCrash: world.crash(world.random.below(world.hosts.count))
     case .compaction: compact()
     case .nodeReboots: node.reboot(in: self)
     case .agentKilled: node.killAgent(in: self)
     case .agentPaused:
       node.pause()
-      plan(.nodeResume(node.number), after: .milliseconds(500 + world.random.below(20_000)))
+      schedule(.nodeResume(node.number), after: .milliseconds(500 + world.random.below(20_000)))
     case .nodeSlow: node.slowDown(for: .milliseconds(1_000 + world.random.below(5_000)))
     case .supervisorKilled: node.killSupervisor(in: self)
     }
@@ -54,17 +54,17 @@ extension ControlCluster {
 
   /// The faults end: what is down starts, what stands still goes on.
   func heal() {
-    setCalm()
+    stopFaults()
     world.heal()
     for process in processes {
       process.writesBeforeKill = nil
       process.writesBeforePause = nil
       process.resume(in: self)
-      if !process.isRunning { plan(.start(process: process.number), after: .milliseconds(200)) }
+      if !process.isRunning { schedule(.start(process: process.number), after: .milliseconds(200)) }
     }
     for node in nodes {
       node.resume(in: self)
-      if !node.isAgentRunning { planNodeStart(of: node.number, after: .zero) }
+      if !node.isAgentRunning { scheduleNodeStart(of: node.number, after: .zero) }
     }
   }
 }

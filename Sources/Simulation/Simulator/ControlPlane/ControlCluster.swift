@@ -10,10 +10,10 @@ import Reconcilers
 /// hollow nodes with the real agent, a user, and an observer who shows every revision to the
 /// checkers.
 final class ControlCluster {
-  enum Happening {
+  enum ScheduledEvent {
     case start(process: Int)
-    case tick(process: Int, life: Int)
-    case usage(process: Int, life: Int, PlanTicket, UsageResponse.Outcome)
+    case tick(process: Int, incarnation: Int)
+    case usage(process: Int, incarnation: Int, PlanTicket, UsageResponse.Outcome)
     case resume(process: Int)
     case nodeStart(Int)
     case nodeTick(Int)
@@ -23,39 +23,40 @@ final class ControlCluster {
     case heal
   }
 
-  unowned let world: World
+  unowned let world: SimulationWorld
   let plan: ControlPlan
   private(set) var processes: [SimulatedProcess] = []
   private(set) var nodes: [SimulatedNode] = []
-  private let story: any Story
+  private let scenario: any ClusterScenario
   /// The milestones that no revision has reached yet.
   private var milestones: [Milestone]
   let user: SimulatedUser
   var observer = Observer()
-  var ledger = CallLedger()
-  var names: [String: String] = [:]
+  var txnTracker = TxnTracker()
+  var podNames: [String: String] = [:]
   var counters = ControlSimulation.Counters()
-  private var observing: [SimulatedClient] = []
+  private var observerClients: [SimulatedClient] = []
   private var checkers: [any HistoryChecker] = [
     SurgeChecker(), AvailabilityChecker(), DecisionChecker(), DesiredNodeChecker(),
     CollectionChecker(), FinalizerChecker(), EvictionChecker(), ObjectChecker(),
     LeadershipChecker(),
   ]
   private var identities = IdentityChecker()
-  private(set) var isCalm = false
+  private(set) var isFaultFree = false
   /// Where people want to read along.
   private let log: ((String) -> Void)?
 
   init(
-    world: World, plan: ControlPlan, story: any Story, random: inout PRNG, log: ((String) -> Void)?
+    world: SimulationWorld, plan: ControlPlan, scenario: any ClusterScenario, random: inout PRNG,
+    log: ((String) -> Void)?
   ) {
     self.world = world
     self.plan = plan
     self.log = log
-    self.story = story
-    milestones = story.milestones
-    checkers += story.checkers
-    user = SimulatedUser(actions: story.actions, random: random.fork())
+    self.scenario = scenario
+    milestones = scenario.milestones
+    checkers += scenario.checkers
+    user = SimulatedUser(actions: scenario.actions, random: random.fork())
     for group in plan.groups where !reconcilers(of: group).isEmpty {
       for copy in 1...2 {
         processes.append(
@@ -78,7 +79,7 @@ final class ControlCluster {
 
   /// As `--only` takes them; `others` are those that no group names.
   private func reconcilers(of group: [String]) -> [any Reconciler] {
-    let controllerManager = story.reconcilers
+    let controllerManager = scenario.reconcilers
     return group.flatMap { name -> [any Reconciler] in
       switch name {
       case "controller-manager": return controllerManager
@@ -98,30 +99,30 @@ final class ControlCluster {
   func start() {
     observe()
     for number in processes.indices {
-      plan(.start(process: number), after: .milliseconds(500 + world.random.below(1_500)))
+      schedule(.start(process: number), after: .milliseconds(500 + world.random.below(1_500)))
     }
     for number in nodes.indices {
-      plan(.nodeStart(number), after: .milliseconds(500 + world.random.below(3_000)))
+      schedule(.nodeStart(number), after: .milliseconds(500 + world.random.below(3_000)))
     }
     user.start(in: self)
-    plan(.fault, after: .milliseconds(3_000))
-    plan(.heal, after: plan.faultTime)
+    schedule(.fault, after: .milliseconds(3_000))
+    schedule(.heal, after: plan.faultTime)
   }
 
-  func plan(_ happening: Happening, after delay: Duration) {
-    world.queue.plan(.control(happening), after: delay)
+  func schedule(_ event: ScheduledEvent, after delay: Duration) {
+    world.queue.schedule(.control(event), after: delay)
   }
 
-  func plan(_ happening: Happening, at instant: Instant) {
-    world.queue.plan(.control(happening), at: instant)
+  func schedule(_ event: ScheduledEvent, at instant: Instant) {
+    world.queue.schedule(.control(event), at: instant)
   }
 
-  func happen(_ happening: Happening) {
-    switch happening {
+  func handle(_ event: ScheduledEvent) {
+    switch event {
     case .start(let number): processes[number].start(in: self)
-    case .tick(let number, let life): processes[number].tick(life, in: self)
-    case .usage(let number, let life, let ticket, let outcome):
-      processes[number].hand(outcome, for: ticket, life: life, in: self)
+    case .tick(let number, let incarnation): processes[number].tick(incarnation, in: self)
+    case .usage(let number, let incarnation, let ticket, let outcome):
+      processes[number].deliverUsage(outcome, for: ticket, incarnation: incarnation, in: self)
     case .resume(let number): processes[number].resume(in: self)
     case .nodeStart(let number): nodes[number].start(in: self)
     case .nodeTick(let number): nodes[number].tick(in: self)
@@ -132,20 +133,20 @@ final class ControlCluster {
     }
   }
 
-  func note(_ who: String, _ text: String, _ fields: [[String]]) {
+  func logEvent(_ source: String, _ text: String, _ fields: [[String]]) {
     guard let log else { return }
     let details = fields.map { $0.joined(separator: "=") }.joined(separator: " ")
-    log("\(world.queue.now.milliseconds) \(who): \(text) \(details)")
+    log("\(world.queue.now.milliseconds) \(source): \(text) \(details)")
   }
 
   // MARK: - Processes
 
-  func planStart(of number: Int) {
-    plan(.start(process: number), after: .milliseconds(50 + world.random.below(2_000)))
+  func scheduleStart(of number: Int) {
+    schedule(.start(process: number), after: .milliseconds(50 + world.random.below(2_000)))
   }
 
-  func planNodeStart(of number: Int, after delay: Duration) {
-    plan(.nodeStart(number), after: isCalm ? .milliseconds(100) : delay)
+  func scheduleNodeStart(of number: Int, after delay: Duration) {
+    schedule(.nodeStart(number), after: isFaultFree ? .milliseconds(100) : delay)
   }
 
   /// Stops a process, now and then for longer than its leases last.
@@ -153,8 +154,8 @@ final class ControlCluster {
     guard processes[number].isRunning, !processes[number].isPaused else { return }
     processes[number].pause()
     counters.pauses += 1
-    let most = world.random.chance(Ratio(2, in: 3)) ? 2 * Int(plan.leaseSeconds) * 1_000 : 2_000
-    plan(.resume(process: number), after: .milliseconds(100 + world.random.below(most)))
+    let pauseMax = world.random.chance(Ratio(2, in: 3)) ? 2 * Int(plan.leaseSeconds) * 1_000 : 2_000
+    schedule(.resume(process: number), after: .milliseconds(100 + world.random.below(pauseMax)))
   }
 
   // MARK: - Checks
@@ -163,47 +164,47 @@ final class ControlCluster {
   /// is kept.
   private func observe() {
     for host in world.hosts {
-      let caller = SimulatedClient(
+      let client = SimulatedClient(
         world: world, host: host.number, random: world.random.fork()
       ) { [unowned self] event in
         guard case .delivered(_, let delivery) = event else { return }
         switch delivery {
         case .events(_, let events):
-          take(events.filter { ($0.kv?.modRevision ?? 0) > observer.revision })
+          handleEvents(events.filter { ($0.kv?.modRevision ?? 0) > observer.revision })
         case .compacted(let oldest):
-          observed(from: oldest, at: host.number)
+          handleCompaction(from: oldest, at: host.number)
         case .ended(let status):
           world.violations.append("the observer's watch ends: \(status)")
         }
       }
-      observing.append(caller)
-      observe(from: Observer.watch.startRevision, by: caller)
+      observerClients.append(client)
+      observe(from: Observer.watch.startRevision, by: client)
     }
   }
 
-  private func observe(from revision: Int64, by caller: SimulatedClient) {
+  private func observe(from revision: Int64, by client: SimulatedClient) {
     var watch = Observer.watch
     watch.startRevision = revision
-    caller.perform(.watch(StoreWatchID(1), watch))
+    client.perform(.watch(StoreWatchID(1), watch))
   }
 
   /// A member that was away has compacted what another one showed meanwhile.
-  private func observed(from oldest: Int64, at host: Int) {
+  private func handleCompaction(from oldest: Int64, at host: Int) {
     guard oldest <= observer.revision + 1 else {
       world.violations.append(
         "revision \(observer.revision + 1) is compacted and was never shown")
       return
     }
-    observe(from: observer.revision + 1, by: observing[host])
+    observe(from: observer.revision + 1, by: observerClients[host])
   }
 
-  private func take(_ events: [Event]) {
+  private func handleEvents(_ events: [Event]) {
     var observer = self.observer
     self.observer = Observer()
     defer { self.observer = observer }
     do throws(JSONError) {
-      try observer.take(events, times: world.revisionTimes, ledger: &ledger) { moment in
-        if let log { log(moment.line) }
+      try observer.process(events, times: world.revisionTimes, txnTracker: &txnTracker) { moment in
+        if let log { log(moment.logLine) }
         if moment.changes.count(where: { $0.kind == .resourceQuota }) > 1 {
           counters.sharedCharges += 1
         }
@@ -220,18 +221,18 @@ final class ControlCluster {
   }
 
   /// `pods`: uids and names of what runs on the node now.
-  func runs(_ pods: [String: String], on node: String) {
-    if let problem = identities.take(pods, on: node) {
+  func recordRunningPods(_ pods: [String: String], on node: String) {
+    if let problem = identities.record(pods, on: node) {
       world.violations.append("\(IdentityChecker.name): \(problem)")
     }
   }
 
   /// What the end lacks or has too much of.
   var differences: [String] {
-    story.differences(in: self) + EndState.leftovers(on: nodes, in: view)
+    scenario.differences(in: self) + EndState.orphanedResources(on: nodes, in: view)
       + milestones.map { "it never happened that \($0.name)" }
   }
 
   /// No fault begins from here on.
-  func setCalm() { isCalm = true }
+  func stopFaults() { isFaultFree = true }
 }

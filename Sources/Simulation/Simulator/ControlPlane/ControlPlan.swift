@@ -22,17 +22,17 @@ struct ControlPlan {
   let pauseBetweenFaults: Int
   var faultTime: Duration
   /// How long everything may take to come to rest behind the last fault.
-  var settlingTime: Duration
+  var convergenceTimeout: Duration
   /// Every life of a component's process ends right before its n-th write but candidates' keys; 0:
   /// it does not.
-  let killEach: Int
+  let killBeforeWrite: Int
   /// Containers end by themselves now and then, and are started again: then it never comes to rest.
   var hasExits: Bool
   /// Two quotas count the pods of one namespace; they never limit them.
   let hasQuotas: Bool
   var plantedBug: PlantedBug?
 
-  init(random: inout PRNG, isUndisturbed: Bool, hasQuotas: Bool) {
+  init(random: inout PRNG, isFaultFree: Bool, hasQuotas: Bool) {
     self.hasQuotas = hasQuotas
     nodes = (0..<(2 + random.below(2))).map { "n\($0 + 1)" }
     let splits: [[[String]]] = [
@@ -44,17 +44,17 @@ struct ControlPlan {
     leaseSeconds = random.chance(Ratio(1, in: 2)) ? 10 : 4
     actionCount = 4 + random.below(6)
     userPause = [200, 800, 2_500][random.below(3)]
-    let wanted = 1 + random.below(4)
+    let faultKindCount = 1 + random.below(4)
     // What meets a leader in the middle of a plan finds most.
     let kinds = Fault.allCases + [.pauseBehindWrites, .pauseBehindWrites, .killBehindWrites]
-    let chosen = (0..<wanted).map { _ in kinds[random.below(kinds.count)] }
-    faults = isUndisturbed ? [] : chosen
+    let chosen = (0..<faultKindCount).map { _ in kinds[random.below(kinds.count)] }
+    faults = isFaultFree ? [] : chosen
     pauseBetweenFaults = 500 + random.below(5_000)
-    let isKilledEach = random.chance(Ratio(1, in: 6))
-    let each = 2 + random.below(6)
-    killEach = isKilledEach && !isUndisturbed ? each : 0
-    hasExits = random.chance(Ratio(1, in: 5)) && !isUndisturbed
+    let killsEveryIncarnation = random.chance(Ratio(1, in: 6))
+    let writeNumber = 2 + random.below(6)
+    killBeforeWrite = killsEveryIncarnation && !isFaultFree ? writeNumber : 0
+    hasExits = random.chance(Ratio(1, in: 5)) && !isFaultFree
     faultTime = .seconds(25 + random.below(20))
-    settlingTime = .seconds(240)
+    convergenceTimeout = .seconds(240)
   }
 }

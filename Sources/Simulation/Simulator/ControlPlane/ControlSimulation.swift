@@ -38,13 +38,13 @@ public enum ControlSimulation {
 
   public struct Options {
     /// The same user on the same cluster, and nothing befalls it.
-    public var isUndisturbed = false
+    public var isFaultFree = false
     /// Hears what happens, in words.
     public var log: ((String) -> Void)?
     private(set) var plantedBug: PlantedBug?
 
     /// One of `plantedBugs`.
-    public mutating func plant(_ name: String) {
+    public mutating func plantBug(_ name: String) {
       plantedBug = PlantedBug(rawValue: name)
     }
 
@@ -57,25 +57,26 @@ public enum ControlSimulation {
 
   /// Runs one seed to its end. Deterministic.
   public static func run(seed: UInt64, options: Options = Options()) -> Report {
-    run(seed: seed, options: options) { ScriptedStory(random: &$0, plan: $1) }
+    run(seed: seed, options: options) { ScriptedScenario(random: &$0, plan: $1) }
   }
 
-  /// Runs the story that `tell` draws from the seed; it may change the plan to suit the story.
+  /// Runs the story that `makeScenario` draws from the seed; it may change the plan to suit the story.
   static func run(
-    seed: UInt64, options: Options, tell: (inout PRNG, inout ControlPlan) -> any Story
+    seed: UInt64, options: Options,
+    makeScenario: (inout PRNG, inout ControlPlan) -> any ClusterScenario
   ) -> Report {
     var random = PRNG(seed: seed ^ 0x5EED_C0DE)
     var plan = ControlPlan(
-      random: &random, isUndisturbed: options.isUndisturbed, hasQuotas: seed % 8 == 3)
+      random: &random, isFaultFree: options.isFaultFree, hasQuotas: seed % 8 == 3)
     plan.plantedBug = options.plantedBug
-    let store = FaultPlan(controlPlane: &random, isUndisturbed: options.isUndisturbed)
-    let world = World(plan: store, random: random.fork(), sabotage: nil)
-    let story = tell(&random, &plan)
+    let store = FaultPlan(controlPlane: &random, isFaultFree: options.isFaultFree)
+    let world = SimulationWorld(plan: store, random: random.fork(), misbehavior: nil)
+    let scenario = makeScenario(&random, &plan)
     let cluster = ControlCluster(
-      world: world, plan: plan, story: story, random: &random, log: options.log)
+      world: world, plan: plan, scenario: scenario, random: &random, log: options.log)
     world.control = cluster
     cluster.run()
-    cluster.counters.revisions = cluster.observer.momentCount
+    cluster.counters.revisions = cluster.observer.revisionCount
     cluster.counters.autoCompactions = world.counters.autoCompactions
     cluster.counters.simulatedSeconds = Int(world.queue.now.milliseconds / 1_000)
     defer { world.control = nil }
@@ -92,7 +93,7 @@ extension ControlCluster {
     let faultsEnd = Instant(nanoseconds: 0) + plan.faultTime
     world.runUntil(faultsEnd + .milliseconds(1)) { false }
     // Nothing is asked of it any more: it comes to rest, and stays there.
-    let deadline = faultsEnd + plan.settlingTime
+    let deadline = faultsEnd + plan.convergenceTimeout
     while world.violations.isEmpty {
       world.runUntil(world.queue.now + .milliseconds(500)) { false }
       guard !user.isDone || !differences.isEmpty else { break }
@@ -100,34 +101,34 @@ extension ControlCluster {
       if !user.isDone { world.violations.append("end: the user is stuck at: \(user.waitingFor)") }
       world.violations += differences.map { "end: \($0)" }
     }
-    rest()
+    checkSteadyState()
     if world.violations.isEmpty { world.checkRetention() }
   }
 
   /// What is as it should be is left alone: no write in a while.
-  private func rest() {
+  private func checkSteadyState() {
     guard !plan.hasExits, world.violations.isEmpty else { return }
     // The leases of those that were killed last must have lapsed, and others have taken over; what
     // streams held back must have come.
-    let lapsed =
+    let leasesExpiredAt =
       Instant(nanoseconds: 0) + plan.faultTime + .seconds(plan.leaseSeconds + 8)
       + .milliseconds(SimulatedClient.holdMillisecondsMax)
     // The scheduler rewrites the reason of a waiting pod up to 10 s after the change that it tells.
-    let afterthoughts = Duration.seconds(view.pods(onNode: "").isEmpty ? 3 : 13)
-    world.runUntil(max(world.queue.now + afterthoughts, lapsed)) { false }
+    let statusUpdateDelay = Duration.seconds(view.pods(onNode: "").isEmpty ? 3 : 13)
+    world.runUntil(max(world.queue.now + statusUpdateDelay, leasesExpiredAt)) { false }
     // A container whose supervisor was killed is started again after a back-off that doubles, up to
     // some minutes: that is a change, though a late one.
     var windowsLeft = plan.faults.contains(.supervisorKilled) ? 40 : 1
     var problems = ["rest: never"]
     while !problems.isEmpty, windowsLeft > 0, world.violations.isEmpty {
-      problems = unrest()
+      problems = steadyStateViolations()
       windowsLeft -= 1
     }
     world.violations += problems
   }
 
   /// What is not at rest within the next seconds.
-  private func unrest() -> [String] {
+  private func steadyStateViolations() -> [String] {
     let (before, reads) = (observer.revision, counters.reads)
     world.runUntil(world.queue.now + .seconds(8)) { false }
     guard world.violations.isEmpty else { return [] }

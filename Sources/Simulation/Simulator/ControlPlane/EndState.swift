@@ -12,8 +12,9 @@ import ReconcilerKit
 /// part of it.
 enum EndState {
   static func expected(_ script: UserScript, nodes: [String]) -> [String] {
-    let made = script.scope.hasNamespaces ? ["kube-node-lease", "kube-public", "kube-system"] : []
-    var lines = (["default"] + made + script.namespaces).map { "Namespace \($0)" }
+    let systemNamespaces =
+      script.scope.hasNamespaces ? ["kube-node-lease", "kube-public", "kube-system"] : []
+    var lines = (["default"] + systemNamespaces + script.namespaces).map { "Namespace \($0)" }
     for workload in script.workloads {
       let name = "\(workload.namespace)/\(workload.name)"
       lines.append("\(workload.kind.name) \(name) replicas=\(workload.replicas) is settled")
@@ -26,13 +27,13 @@ enum EndState {
         lines.append("container of \(name)")
       }
     }
-    for identity in script.identities {
+    for identity in script.namedPods {
       lines.append("Pod default/\(identity) image=db:v1 Running ready")
       lines.append("container of default/\(identity)")
     }
     let pods = script.workloads.filter { $0.namespace == "default" }.map(\.replicas).reduce(0, +)
     for quota in script.scope.quotas {
-      lines.append("ResourceQuota default/\(quota) pods=\(pods + script.identities.count)")
+      lines.append("ResourceQuota default/\(quota) pods=\(pods + script.namedPods.count)")
     }
     lines += nodes.map { "Node \($0) ready" }
     return lines.sorted()
@@ -42,7 +43,7 @@ enum EndState {
   static func found(in view: ClusterView, running: [String]) -> [String] {
     var lines: [String] = []
     for namespace in view.objects(.namespace) {
-      lines.append("Namespace \(namespace.meta.name)" + ending(namespace))
+      lines.append("Namespace \(namespace.meta.name)" + deletionSuffix(namespace))
     }
     for deployment in view.objects(.deployment) {
       let names = ["replicas", "updatedReplicas", "readyReplicas", "availableReplicas"]
@@ -53,17 +54,18 @@ enum EndState {
     }
     for quota in view.objects(.resourceQuota) {
       let used = quota.json["status"]?["used"]?["pods"]?.string ?? "?"
-      lines.append("ResourceQuota \(name(quota)) pods=\(used)" + ending(quota))
+      lines.append("ResourceQuota \(name(quota)) pods=\(used)" + deletionSuffix(quota))
     }
     for pod in view.objects(.pod) { lines.append(line(ofPod: pod, view)) }
     for node in view.objects(.node) {
       let taints = node.json["spec"]?["taints"]?.array ?? []
       lines.append(
         "Node \(node.meta.name)" + (node.node?.isReady == true ? " ready" : " not ready")
-          + taints.compactMap { $0["key"]?.string }.map { " \($0)" }.joined() + ending(node))
+          + taints.compactMap { $0["key"]?.string }.map { " \($0)" }.joined() + deletionSuffix(node)
+      )
     }
     for pod in running.compactMap(view.object(uid:)) {
-      lines.append("container of \(whose(pod, view).replacing(bytes: "of ", with: ""))")
+      lines.append("container of \(ownerDescription(pod, view).replacing(bytes: "of ", with: ""))")
     }
     return lines.sorted()
   }
@@ -76,7 +78,7 @@ enum EndState {
       status?["observedGeneration"]?.int64 == root.meta.generation
       && counts.allSatisfy { $0 == replicas }
     return "\(root.objectKey?.kind.name ?? "?") \(name(root)) replicas=\(replicas)"
-      + (isSettled ? " is settled" : " with \(counts)") + ending(root)
+      + (isSettled ? " is settled" : " with \(counts)") + deletionSuffix(root)
   }
 
   private static func line(ofSet set: StoredObject, _ view: ClusterView) -> String? {
@@ -86,23 +88,23 @@ enum EndState {
       return line(ofRoot: set, counting: names)
     }
     guard let owner = set.meta.controller.flatMap({ view.object(uid: $0.uid) }) else {
-      return "ReplicaSet without owner replicas=\(replicas)" + ending(set)
+      return "ReplicaSet without owner replicas=\(replicas)" + deletionSuffix(set)
     }
-    let held = set.json["status"]?["replicas"]?.int64 ?? 0
-    guard replicas != 0 || held != 0 || set.meta.isBeingDeleted else { return nil }
+    let statusReplicas = set.json["status"]?["replicas"]?.int64 ?? 0
+    guard replicas != 0 || statusReplicas != 0 || set.meta.isBeingDeleted else { return nil }
     let image = Self.image(set.json["spec"]?["template"]?["spec"])
     return "ReplicaSet of \(name(owner)) image=\(image) replicas=\(replicas)"
-      + (held == replicas ? "" : " but \(held)") + ending(set)
+      + (statusReplicas == replicas ? "" : " but \(statusReplicas)") + deletionSuffix(set)
   }
 
   private static func line(ofPod pod: StoredObject, _ view: ClusterView) -> String {
-    let whose = whose(pod, view)
-    return "Pod \(whose) image=\(image(pod.json["spec"])) \(pod.pod?.phase.rawValue ?? "?")"
-      + (pod.pod?.isReady == true ? " ready" : "") + ending(pod)
+    let owner = ownerDescription(pod, view)
+    return "Pod \(owner) image=\(image(pod.json["spec"])) \(pod.pod?.phase.rawValue ?? "?")"
+      + (pod.pod?.isReady == true ? " ready" : "") + deletionSuffix(pod)
   }
 
   /// Lists what nodes keep or run although no pod asks for it. No story may end with any.
-  static func leftovers(on nodes: [SimulatedNode], in view: ClusterView) -> [String] {
+  static func orphanedResources(on nodes: [SimulatedNode], in view: ClusterView) -> [String] {
     var lines: [String] = []
     for entry in view.objects(in: .nodes) {
       switch entry.key {
@@ -130,7 +132,7 @@ enum EndState {
   }
 
   /// `of default/web` for a Deployment's pod, else its own name.
-  private static func whose(_ pod: StoredObject, _ view: ClusterView) -> String {
+  private static func ownerDescription(_ pod: StoredObject, _ view: ClusterView) -> String {
     guard let controller = pod.meta.controller else { return name(pod) }
     guard let set = view.object(uid: controller.uid) else { return "without owner" }
     guard set.meta.controller != nil else { return "of \(name(set))" }
@@ -149,7 +151,7 @@ enum EndState {
     podSpec?["containers"]?[0]?["image"]?.string ?? "?"
   }
 
-  private static func ending(_ object: StoredObject) -> String {
+  private static func deletionSuffix(_ object: StoredObject) -> String {
     object.meta.isBeingDeleted ? " on its way out" : ""
   }
 
@@ -158,8 +160,8 @@ enum EndState {
     var surplus = found
     var missing: [String] = []
     for line in expected {
-      if let place = surplus.firstIndex(of: line) {
-        surplus.remove(at: place)
+      if let position = surplus.firstIndex(of: line) {
+        surplus.remove(at: position)
       } else {
         missing.append(line)
       }

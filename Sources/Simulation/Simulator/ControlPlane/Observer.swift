@@ -10,16 +10,16 @@ struct Observer {
   private(set) var view = ClusterView()
   private(set) var revision: Int64 = 1
   /// How many revisions had changes.
-  private(set) var momentCount = 0
+  private(set) var revisionCount = 0
 
   static let watch = WatchCreateRequest(
     key: Bytes([0]), rangeEnd: KeyRanges.unbounded, startRevision: 1)
 
   /// The revisions of a delivery, in order, each with the view behind it. `times`: when each
   /// was first applied.
-  mutating func take(
-    _ events: [Event], times: [Instant], ledger: inout CallLedger,
-    show: (RevisionMoment) -> Void
+  mutating func process(
+    _ events: [Event], times: [Instant], txnTracker: inout TxnTracker,
+    onRevision: (ObservedRevision) -> Void
   ) throws(JSONError) {
     var rest = events[...]
     while let first = rest.first?.kv?.modRevision {
@@ -29,23 +29,23 @@ struct Observer {
       for key in group.compactMap({ $0.kv?.key }) {
         before[key] = StoreKey(key).flatMap { view[$0] }?.modRevision ?? 0
       }
-      var changes: [RevisionMoment.Change] = []
+      var changes: [ObservedRevision.Change] = []
       for event in group {
         if let change = try apply(event) { changes.append(change) }
       }
       revision = first
-      momentCount += 1
-      show(
-        RevisionMoment(
+      revisionCount += 1
+      onRevision(
+        ObservedRevision(
           revision: first, at: times[Int(first)], changes: changes, view: view,
-          authors: ledger.authors(of: first, group, before: before)))
+          authors: txnTracker.authors(of: first, group, before: before)))
     }
   }
 
-  private mutating func apply(_ event: Event) throws(JSONError) -> RevisionMoment.Change? {
+  private mutating func apply(_ event: Event) throws(JSONError) -> ObservedRevision.Change? {
     guard let kv = event.kv, let key = StoreKey(kv.key) else { return nil }
     guard event.type == .put else {
-      return RevisionMoment.Change(key: key, old: view.remove(key), new: nil, bytes: 0)
+      return ObservedRevision.Change(key: key, old: view.remove(key), new: nil, bytes: 0)
     }
     // Candidates and heartbeats say nothing by their values.
     var json: JSONObject? = JSONObject()
@@ -60,7 +60,7 @@ struct Observer {
     let object = StoredObject(
       key: key, json: json ?? JSONObject(), createRevision: kv.createRevision,
       modRevision: kv.modRevision, lease: kv.lease)
-    return RevisionMoment.Change(
+    return ObservedRevision.Change(
       key: key, old: view.put(object), new: object, bytes: kv.value.count)
   }
 }

@@ -7,15 +7,15 @@ extension SimulatedClient {
   ///
   /// `host`: asks only this member, and no stream falls behind; nil: whichever serves.
   convenience init(
-    world: World, host: Int? = nil, random: PRNG, deliver: @escaping (StoreEvent) -> Void
+    world: SimulationWorld, host: Int? = nil, random: PRNG, deliver: @escaping (StoreEvent) -> Void
   ) {
     var random = random
     let hosts = host.map { [$0] } ?? Array(world.hosts.indices)
-    let setting = Setting(
+    let setting = Options(
       hosts: hosts, first: random.below(hosts.count),
-      requestTimeout: .milliseconds(4_000 + random.below(3_000)), fallsBehind: host == nil)
+      requestTimeout: .milliseconds(4_000 + random.below(3_000)), streamsLag: host == nil)
     self.init(world: world, setting, random: random) { deliver(StoreEvent($0)) }
   }
 
-  func perform(_ effect: StoreEffect) { take(ClientCore.Event(effect)) }
+  func perform(_ effect: StoreEffect) { handle(ClientCore.Event(effect)) }
 }

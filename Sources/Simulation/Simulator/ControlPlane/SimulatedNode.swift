@@ -11,12 +11,12 @@ final class SimulatedNode {
   let name: String
   private var node: HollowNode
   /// Counts the agent's processes.
-  private(set) var life = 0
+  private(set) var incarnation = 0
   private(set) var isPaused = false
   private var isPowered = true
   private var inbox: [HollowNode.Event] = []
-  private var caller: SimulatedClient?
-  private var entries: [StoreCallID: Int] = [:]
+  private var client: SimulatedClient?
+  private var pendingTxns: [StoreCallID: Int] = [:]
   private let wallOffset: Int64
   private let clockOffset: Duration
 
@@ -63,20 +63,20 @@ final class SimulatedNode {
 
   func start(in cluster: ControlCluster) {
     guard !node.isAgentRunning else { return }
-    life += 1
+    incarnation += 1
     isPowered = true
-    let life = life
-    caller = SimulatedClient(world: cluster.world, random: cluster.world.random.fork()) {
+    let incarnation = incarnation
+    client = SimulatedClient(world: cluster.world, random: cluster.world.random.fork()) {
       [unowned self, unowned cluster] event in
-      guard self.life == life else { return }
-      if case .answered(let id, let answer) = event,
-        let entry = entries.removeValue(forKey: id)
+      guard self.incarnation == incarnation else { return }
+      if case .completed(let id, let result) = event,
+        let entry = pendingTxns.removeValue(forKey: id)
       {
-        cluster.ledger.settle(entry, answer)
+        cluster.txnTracker.recordOutcome(entry, result)
       }
-      give(.store(event), in: cluster)
+      deliver(.store(event), in: cluster)
     }
-    give(.start, in: cluster)
+    deliver(.start, in: cluster)
   }
 
   /// The agent is killed; the containers run on.
@@ -88,8 +88,9 @@ final class SimulatedNode {
       if case .tick = $0 { true } else { false }
     }
     endProcess()
-    if wasDue { cluster.plan(.nodeTick(number), after: .milliseconds(1)) }
-    cluster.planNodeStart(of: number, after: .milliseconds(100 + cluster.world.random.below(8_000)))
+    if wasDue { cluster.schedule(.nodeTick(number), after: .milliseconds(1)) }
+    cluster.scheduleNodeStart(
+      of: number, after: .milliseconds(100 + cluster.world.random.below(8_000)))
   }
 
   /// The machine loses its power and comes back.
@@ -98,16 +99,16 @@ final class SimulatedNode {
     node.reboot()
     isPowered = false
     endProcess()
-    noteRunning(in: cluster)
-    cluster.planNodeStart(
+    reportRunningPods(in: cluster)
+    cluster.scheduleNodeStart(
       of: number, after: .milliseconds(1_000 + cluster.world.random.below(30_000)))
   }
 
   private func endProcess() {
-    life += 1
-    caller?.stop()
-    caller = nil
-    entries = [:]
+    incarnation += 1
+    client?.stop()
+    client = nil
+    pendingTxns = [:]
     inbox = []
     isPaused = false
   }
@@ -116,19 +117,19 @@ final class SimulatedNode {
   func pause() {
     guard node.isAgentRunning else { return }
     isPaused = true
-    caller?.pause()
+    client?.pause()
   }
 
   func resume(in cluster: ControlCluster) {
     guard isPaused else { return }
     isPaused = false
-    let life = life
+    let incarnation = incarnation
     let events = inbox
     inbox = []
-    for event in events where self.life == life { give(event, in: cluster) }
-    guard self.life == life else { return }
+    for event in events where self.incarnation == incarnation { deliver(event, in: cluster) }
+    guard self.incarnation == incarnation else { return }
     // Later than what the client had handed on before.
-    caller?.resume()
+    client?.resume()
   }
 
   func killSupervisor(in cluster: ControlCluster) {
@@ -137,69 +138,69 @@ final class SimulatedNode {
     let uid = uids[cluster.world.random.below(uids.count)]
     var effects: [HollowNode.Effect] = []
     node.killSupervisor(of: uid, at: moment(cluster), into: &effects)
-    carryOut(effects, in: cluster)
+    perform(effects, in: cluster)
   }
 
   /// All that the agent sends and hears comes late, but in time for its heartbeat.
-  func slowDown(for duration: Duration) { caller?.stall(for: duration) }
+  func slowDown(for duration: Duration) { client?.stall(for: duration) }
 
-  func breakConnection() { caller?.breakConnections() }
+  func breakConnection() { client?.breakConnections() }
 
   /// Ticks serve the containers, too: they come while the agent is down.
   func tick(in cluster: ControlCluster) {
     guard isPowered else { return }
-    give(.tick, in: cluster)
+    deliver(.tick, in: cluster)
   }
 
   // MARK: - Steps
 
-  private func give(_ event: HollowNode.Event, in cluster: ControlCluster) {
+  private func deliver(_ event: HollowNode.Event, in cluster: ControlCluster) {
     if isPaused {
       inbox.append(event)
       return
     }
     var effects: [HollowNode.Effect] = []
     node.step([event], at: moment(cluster), into: &effects)
-    carryOut(effects, in: cluster)
-    noteRunning(in: cluster)
+    perform(effects, in: cluster)
+    reportRunningPods(in: cluster)
   }
 
-  private func carryOut(_ effects: [HollowNode.Effect], in cluster: ControlCluster) {
+  private func perform(_ effects: [HollowNode.Effect], in cluster: ControlCluster) {
     for effect in effects {
       switch effect {
       case .store(let effect):
         if case .call(let id, .txn(let txn)) = effect {
-          entries[id] = cluster.ledger.add(
-            txn, by: .node(number, life: life), leases: [])
+          pendingTxns[id] = cluster.txnTracker.add(
+            txn, by: .node(number, incarnation: incarnation), leases: [])
         }
         if case .call(_, .range) = effect { cluster.counters.reads += 1 }
-        caller?.perform(effect)
+        client?.perform(effect)
       case .wake(let instant):
-        cluster.plan(
+        cluster.schedule(
           .nodeTick(number), at: Instant(nanoseconds: instant.nanoseconds - clockOffset.nanoseconds)
         )
-      case .note(let note):
-        cluster.note(name, note.text, note.fields)
-      case .notice, .stopped:
+      case .log(let logEvent):
+        cluster.logEvent(name, logEvent.text, logEvent.fields)
+      case .recordEvent, .stopped:
         break
       }
     }
   }
 
-  private func noteRunning(in cluster: ControlCluster) {
+  private func reportRunningPods(in cluster: ControlCluster) {
     var pods: [String: String] = [:]
     for uid in runningPods {
-      pods[uid] = cluster.names[uid] ?? name(of: uid, in: cluster)
+      pods[uid] = cluster.podNames[uid] ?? name(of: uid, in: cluster)
     }
-    cluster.runs(pods, on: name)
+    cluster.recordRunningPods(pods, on: name)
   }
 
   private func name(of uid: String, in cluster: ControlCluster) -> String {
-    guard let desired = node.desired(uid) else { return uid }
+    guard let desired = node.spec(uid) else { return uid }
     do throws(JSONError) {
       let meta = try JSONValue(parsing: desired.value)["metadata"]
       let name = (meta?["namespace"]?.string ?? "") + "/" + (meta?["name"]?.string ?? "")
-      cluster.names[uid] = name
+      cluster.podNames[uid] = name
       return name
     } catch {
       cluster.world.violations.append("\(self.name) keeps a pod that cannot be read: \(error)")

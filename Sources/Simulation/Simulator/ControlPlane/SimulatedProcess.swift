@@ -12,15 +12,15 @@ final class SimulatedProcess {
   private let reconcilers: [any Reconciler]
   private(set) var component: ControlComponent?
   /// Counts processes: what was planned for an earlier one does not happen.
-  private(set) var life = 0
+  private(set) var incarnation = 0
   /// Stopped by SIGSTOP: nothing is carried out, what comes in waits, clocks and leases go on.
   private(set) var isPaused = false
   private var inbox: [ControlComponent.Event] = []
-  private var effectsLeft: [ControlComponent.Effect] = []
-  private(set) var caller: SimulatedClient?
+  private var pendingEffects: [ControlComponent.Effect] = []
+  private(set) var client: SimulatedClient?
   /// Each life's leases, in the order of their grants.
   private var leases: [Int64] = []
-  private var entries: [StoreCallID: Int] = [:]
+  private var pendingTxns: [StoreCallID: Int] = [:]
   /// Killed, or stopped, behind this many further Txns, right before the next one goes out.
   /// Candidates' keys do not count.
   var writesBeforeKill: Int?
@@ -50,23 +50,25 @@ final class SimulatedProcess {
 
   func start(in cluster: ControlCluster) {
     guard component == nil else { return }
-    life += 1
+    incarnation += 1
     var configuration = ControlComponent.Configuration(
-      identity: "\(identity)-\(life)", reconcilers: reconcilers,
+      identity: "\(identity)-\(incarnation)", reconcilers: reconcilers,
       entropy: cluster.world.random.next())
     configuration.leaseSeconds = cluster.plan.leaseSeconds
     configuration.plantedBug = cluster.plan.plantedBug
-    let life = life
-    caller = SimulatedClient(world: cluster.world, random: cluster.world.random.fork()) {
+    let incarnation = incarnation
+    client = SimulatedClient(world: cluster.world, random: cluster.world.random.fork()) {
       [unowned self, unowned cluster] event in
-      guard self.life == life else { return }
-      settle(event, in: cluster)
-      give(.store(event), in: cluster)
+      guard self.incarnation == incarnation else { return }
+      recordOutcome(event, in: cluster)
+      deliver(.store(event), in: cluster)
     }
     component = ControlComponent(configuration)
     cluster.counters.starts += 1
-    if cluster.plan.killEach > 0, !cluster.isCalm { writesBeforeKill = cluster.plan.killEach - 1 }
-    give(.start, in: cluster)
+    if cluster.plan.killBeforeWrite > 0, !cluster.isFaultFree {
+      writesBeforeKill = cluster.plan.killBeforeWrite - 1
+    }
+    deliver(.start, in: cluster)
   }
 
   /// The process ends without a word.
@@ -74,19 +76,19 @@ final class SimulatedProcess {
     guard component != nil else { return }
     end()
     cluster.counters.kills += 1
-    cluster.planStart(of: number)
+    cluster.scheduleStart(of: number)
   }
 
   private func end() {
     component = nil
-    life += 1
-    caller?.stop()
-    caller = nil
+    incarnation += 1
+    client?.stop()
+    client = nil
     isPaused = false
     inbox = []
-    effectsLeft = []
+    pendingEffects = []
     leases = []
-    entries = [:]
+    pendingTxns = [:]
     writesBeforeKill = nil
     writesBeforePause = nil
   }
@@ -94,45 +96,46 @@ final class SimulatedProcess {
   func pause() {
     guard component != nil else { return }
     isPaused = true
-    caller?.pause()
+    client?.pause()
   }
 
   func resume(in cluster: ControlCluster) {
     guard isPaused else { return }
     isPaused = false
-    let life = life
+    let incarnation = incarnation
     // What was decided before the stop goes out now, then what came in is read: first what the
     // client had handed on before it stood still, too.
-    let effects = effectsLeft
-    effectsLeft = []
-    carryOut(effects[...], in: cluster)
+    let effects = pendingEffects
+    pendingEffects = []
+    perform(effects[...], in: cluster)
     let events = inbox
     inbox = []
-    for event in events where self.life == life { give(event, in: cluster) }
-    guard self.life == life, !isPaused else { return }
-    caller?.resume()
-    if self.life == life { give(.tick, in: cluster) }
+    for event in events where self.incarnation == incarnation { deliver(event, in: cluster) }
+    guard self.incarnation == incarnation, !isPaused else { return }
+    client?.resume()
+    if self.incarnation == incarnation { deliver(.tick, in: cluster) }
   }
 
   /// As SIGTERM: candidates are withdrawn, then the process ends.
-  func stopOrderly(in cluster: ControlCluster) {
-    give(.stop, in: cluster)
+  func stopGracefully(in cluster: ControlCluster) {
+    deliver(.stop, in: cluster)
   }
 
-  func tick(_ life: Int, in cluster: ControlCluster) {
-    guard self.life == life, !isPaused else { return }
-    give(.tick, in: cluster)
+  func tick(_ incarnation: Int, in cluster: ControlCluster) {
+    guard self.incarnation == incarnation, !isPaused else { return }
+    deliver(.tick, in: cluster)
   }
 
-  func hand(
-    _ outcome: UsageResponse.Outcome, for ticket: PlanTicket, life: Int, in cluster: ControlCluster
+  func deliverUsage(
+    _ outcome: UsageResponse.Outcome, for ticket: PlanTicket, incarnation: Int,
+    in cluster: ControlCluster
   ) {
-    if self.life == life { give(.usage(ticket, outcome), in: cluster) }
+    if self.incarnation == incarnation { deliver(.usage(ticket, outcome), in: cluster) }
   }
 
   // MARK: - Steps
 
-  private func give(_ event: ControlComponent.Event, in cluster: ControlCluster) {
+  private func deliver(_ event: ControlComponent.Event, in cluster: ControlCluster) {
     guard component != nil else { return }
     if isPaused {
       inbox.append(event)
@@ -140,41 +143,40 @@ final class SimulatedProcess {
     }
     var effects: [ControlComponent.Effect] = []
     component?.step([event], at: moment(cluster), into: &effects)
-    carryOut(effects[...], in: cluster)
+    perform(effects[...], in: cluster)
   }
 
-  private func carryOut(_ effects: ArraySlice<ControlComponent.Effect>, in cluster: ControlCluster)
-  {
-    let life = life
-    for (place, effect) in zip(effects.indices, effects) {
+  private func perform(_ effects: ArraySlice<ControlComponent.Effect>, in cluster: ControlCluster) {
+    let incarnation = incarnation
+    for (position, effect) in zip(effects.indices, effects) {
       if case .store(.call(_, .txn(let txn))) = effect, !txn.isElection,
         !isAllowedToWrite(in: cluster)
       {
-        if isPaused { effectsLeft += effects[place...] }
+        if isPaused { pendingEffects += effects[position...] }
         return
       }
       if isPaused {
-        effectsLeft.append(effect)
+        pendingEffects.append(effect)
         continue
       }
-      guard self.life == life else { return }
-      carryOut(effect, in: cluster)
+      guard self.incarnation == incarnation else { return }
+      perform(effect, in: cluster)
     }
   }
 
   /// False where the process was killed or stopped instead.
   private func isAllowedToWrite(in cluster: ControlCluster) -> Bool {
     guard !isPaused else { return false }
-    if let left = writesBeforeKill {
-      writesBeforeKill = left - 1
-      if left <= 0 {
+    if let remaining = writesBeforeKill {
+      writesBeforeKill = remaining - 1
+      if remaining <= 0 {
         kill(in: cluster)
         return false
       }
     }
-    if let left = writesBeforePause {
-      writesBeforePause = left - 1
-      if left <= 0 {
+    if let remaining = writesBeforePause {
+      writesBeforePause = remaining - 1
+      if remaining <= 0 {
         writesBeforePause = nil
         cluster.pause(number)
         return false
@@ -183,40 +185,42 @@ final class SimulatedProcess {
     return true
   }
 
-  private func carryOut(_ effect: ControlComponent.Effect, in cluster: ControlCluster) {
+  private func perform(_ effect: ControlComponent.Effect, in cluster: ControlCluster) {
     switch effect {
     case .store(let effect):
       if case .call(let id, .txn(let txn)) = effect {
-        entries[id] = cluster.ledger.add(
-          txn, by: .process(number, life: life), leases: leases)
+        pendingTxns[id] = cluster.txnTracker.add(
+          txn, by: .process(number, incarnation: incarnation), leases: leases)
         cluster.counters.writes += 1
       }
       if case .call(_, .range) = effect { cluster.counters.reads += 1 }
-      caller?.perform(effect)
+      client?.perform(effect)
     // Nobody looks for what a process left: its leases lapse.
     case .saveLease: break
     case .delegate: preconditionFailure("a simulated component follows no webhooks")
-    case .runErrand: preconditionFailure("no simulated reconciler has a program to run")
-    case .askUsage(let ticket, let question):
-      cluster.plan(
-        .usage(process: number, life: life, ticket, cluster.answer(question)),
+    case .runExternalCall: preconditionFailure("no simulated reconciler has a program to run")
+    case .requestUsage(let ticket, let query):
+      cluster.schedule(
+        .usage(process: number, incarnation: incarnation, ticket, cluster.queryUsage(query)),
         after: .milliseconds(cluster.world.random.below(1_000)))
     case .wake(let instant):
-      cluster.plan(
-        .tick(process: number, life: life),
+      cluster.schedule(
+        .tick(process: number, incarnation: incarnation),
         at: Instant(nanoseconds: instant.nanoseconds - clockOffset.nanoseconds))
-    case .note(let note):
-      cluster.note(identity, note.text, note.fields)
+    case .note(let logEvent):
+      cluster.logEvent(identity, logEvent.text, logEvent.fields)
     case .stopped:
       end()
-      cluster.planStart(of: number)
+      cluster.scheduleStart(of: number)
     }
   }
 
-  private func settle(_ event: StoreEvent, in cluster: ControlCluster) {
-    guard case .answered(let id, let answer) = event else { return }
-    if case .leaseGrant(let grant) = answer { leases.append(grant.id) }
-    if let entry = entries.removeValue(forKey: id) { cluster.ledger.settle(entry, answer) }
+  private func recordOutcome(_ event: StoreEvent, in cluster: ControlCluster) {
+    guard case .completed(let id, let result) = event else { return }
+    if case .leaseGrant(let grant) = result { leases.append(grant.id) }
+    if let entry = pendingTxns.removeValue(forKey: id) {
+      cluster.txnTracker.recordOutcome(entry, result)
+    }
   }
 }
 

@@ -11,18 +11,18 @@ final class SimulatedUser {
 
   private var remaining: ArraySlice<UserAction>
   private var random: PRNG
-  private var habits: [UserAction.Habit] = []
+  private var recurringActions: [UserAction.RecurringAction] = []
   private let registry = ObjectRegistry(writer: "user")
-  private var caller: SimulatedClient?
+  private var client: SimulatedClient?
   private var nextCall: UInt64 = 1
   private var pending: (id: StoreCallID, entry: Int, isAction: Bool)?
   /// Nothing is decided before the view has this revision.
-  private var wanted: Int64 = 0
+  private var requiredRevision: Int64 = 0
   /// After an unknown outcome the late write may still come: whoever deletes what it made anew
   /// would meet it again.
-  private var patientUntil = Instant(nanoseconds: 0)
+  private var pausedUntil = Instant(nanoseconds: 0)
   private var attempts = 0
-  private var actionBegan = Instant(nanoseconds: 0)
+  private var actionStartedAt = Instant(nanoseconds: 0)
   /// The registry's last word against the present action.
   private var rejection: Rejection?
 
@@ -40,32 +40,33 @@ final class SimulatedUser {
   }
 
   func start(in cluster: ControlCluster) {
-    caller = SimulatedClient(world: cluster.world, random: random.fork()) {
+    client = SimulatedClient(world: cluster.world, random: random.fork()) {
       [unowned self, unowned cluster] event in
-      if case .answered(let id, let answer) = event { answered(id, answer, in: cluster) }
+      if case .completed(let id, let result) = event { handleResult(id, result, in: cluster) }
     }
-    plan(in: cluster)
+    scheduleNextAction(in: cluster)
   }
 
-  private func plan(in cluster: ControlCluster) {
-    cluster.plan(.user, after: .milliseconds(100 + random.below(cluster.plan.userPause)))
+  private func scheduleNextAction(in cluster: ControlCluster) {
+    cluster.schedule(.user, after: .milliseconds(100 + random.below(cluster.plan.userPause)))
   }
 
   /// One turn: the habits first, then the next action.
   func act(in cluster: ControlCluster) {
-    plan(in: cluster)
+    scheduleNextAction(in: cluster)
     let observer = cluster.observer
-    guard pending == nil, observer.revision >= wanted, cluster.world.queue.now >= patientUntil
+    guard pending == nil, observer.revision >= requiredRevision,
+      cluster.world.queue.now >= pausedUntil
     else {
       return
     }
-    for habit in habits {
-      guard let step = consider(habit, in: cluster) else { continue }
+    for recurringAction in recurringActions {
+      guard let step = evaluate(recurringAction, in: cluster) else { continue }
       return send(step, isAction: false, in: cluster)
     }
     guard let action = remaining.first else { return }
     attempts += 1
-    switch consider(action.decide, in: cluster) {
+    switch evaluate(action.decide, in: cluster) {
     case .done:
       finish(in: cluster)
     case .wait:
@@ -76,20 +77,22 @@ final class SimulatedUser {
     }
   }
 
-  private func consider<Answer>(
-    _ question: (inout UserAction.Turn) -> Answer, in cluster: ControlCluster
-  ) -> Answer {
-    var turn = UserAction.Turn(
-      cluster: cluster, random: random, number: attempts,
-      waited: cluster.world.queue.now - actionBegan)
-    defer { random = turn.random }
-    return question(&turn)
+  private func evaluate<Output>(
+    _ body: (inout UserAction.Context) -> Output, in cluster: ControlCluster
+  ) -> Output {
+    var context = UserAction.Context(
+      cluster: cluster, random: random, attempt: attempts,
+      waited: cluster.world.queue.now - actionStartedAt)
+    defer { random = context.random }
+    return body(&context)
   }
 
   private func finish(in cluster: ControlCluster) {
-    if let habit = remaining.popFirst()?.habit { habits.append(habit) }
+    if let recurringAction = remaining.popFirst()?.recurringAction {
+      recurringActions.append(recurringAction)
+    }
     attempts = 0
-    actionBegan = cluster.world.queue.now
+    actionStartedAt = cluster.world.queue.now
     rejection = nil
   }
 
@@ -112,24 +115,24 @@ final class SimulatedUser {
     let txn = TxnRequest(transaction)
     let id = StoreCallID(nextCall)
     nextCall += 1
-    pending = (id, cluster.ledger.add(txn, by: .user, leases: []), isAction)
-    caller?.perform(.call(id, .txn(txn)))
+    pending = (id, cluster.txnTracker.add(txn, by: .user, leases: []), isAction)
+    client?.perform(.call(id, .txn(txn)))
   }
 
-  private func answered(_ id: StoreCallID, _ answer: StoreResult, in cluster: ControlCluster) {
+  private func handleResult(_ id: StoreCallID, _ result: StoreResult, in cluster: ControlCluster) {
     guard let call = pending, call.id == id else { return }
     pending = nil
-    cluster.ledger.settle(call.entry, answer)
-    switch answer {
+    cluster.txnTracker.recordOutcome(call.entry, result)
+    switch result {
     case .txn(let response):
-      wanted = response.header?.revision ?? 0
+      requiredRevision = response.header?.revision ?? 0
       guard response.succeeded else { return }
       cluster.counters.userWrites += 1
       if call.isAction, remaining.first?.isRepeated == false { finish(in: cluster) }
     case .unknown:
-      patientUntil = cluster.world.queue.now + .seconds(8)
+      pausedUntil = cluster.world.queue.now + .seconds(8)
       if call.isAction, remaining.first?.isOptional == true { finish(in: cluster) }
-    case .refused, .range, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
+    case .rejected, .range, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
       return
     }
   }

@@ -8,22 +8,22 @@ import ReconcilerKit
 struct UserAction {
   /// Names it in reports.
   let name: String
-  let decide: (inout Turn) -> Decision
+  let decide: (inout Context) -> Decision
   /// The end is the same without it: it is given up after some turns, or after a lost answer.
   var isOptional = false
   /// A write does not finish it; only `done` does.
   var isRepeated = false
   /// Once the action is done, the user does this at every turn, before anything else.
-  var habit: Habit?
+  var recurringAction: RecurringAction?
 
-  typealias Habit = (inout Turn) -> Step?
+  typealias RecurringAction = (inout Context) -> Step?
 
   /// All that the user knows when it decides.
-  struct Turn {
+  struct Context {
     let cluster: ControlCluster
     var random: PRNG
     /// Counts the turns of the present action, from 1.
-    let number: Int
+    let attempt: Int
     /// The time since the action before was done.
     let waited: Duration
 
@@ -36,7 +36,7 @@ struct UserAction {
     case write(Step)
   }
 
-  init(_ name: String, isOptional: Bool = false, decide: @escaping (inout Turn) -> Decision) {
+  init(_ name: String, isOptional: Bool = false, decide: @escaping (inout Context) -> Decision) {
     self.name = name
     self.isOptional = isOptional
     self.decide = decide
@@ -54,10 +54,10 @@ extension UserAction {
       $0["name"] = .string(key.name)
       if key.kind.isNamespaced { $0["namespace"] = .string(key.namespace) }
     }
-    return UserAction("create \(key.kind.name) \(key.name)") { turn in
-      let namespace = turn.view[ObjectKey(.namespace, name: key.namespace)]
+    return UserAction("create \(key.kind.name) \(key.name)") { context in
+      let namespace = context.view[ObjectKey(.namespace, name: key.namespace)]
       guard !key.kind.isNamespaced || namespace?.meta.isBeingDeleted == false else { return .wait }
-      if let old = turn.view[key] { return old.meta.isBeingDeleted ? .wait : .done }
+      if let old = context.view[key] { return old.meta.isBeingDeleted ? .wait : .done }
       return .write(Step([.create(key.kind, object)]))
     }
   }
@@ -66,8 +66,8 @@ extension UserAction {
   static func edit(
     _ key: ObjectKey, _ member: String = "spec", change: @escaping (inout JSONObject) -> Void
   ) -> UserAction {
-    UserAction("edit \(key.kind.name) \(key.name)") { turn in
-      guard let old = turn.view[key] else { return .wait }
+    UserAction("edit \(key.kind.name) \(key.name)") { context in
+      guard let old = context.view[key] else { return .wait }
       var object = old.json
       object.edit(member, change)
       return .write(Step([.update(from: old, to: object)]))
@@ -75,8 +75,8 @@ extension UserAction {
   }
 
   static func delete(_ key: ObjectKey, _ options: DeleteOptions = DeleteOptions()) -> UserAction {
-    UserAction("delete \(key.kind.name) \(key.name)") { turn in
-      guard let old = turn.view[key], !old.meta.isBeingDeleted else { return .done }
+    UserAction("delete \(key.kind.name) \(key.name)") { context in
+      guard let old = context.view[key], !old.meta.isBeingDeleted else { return .done }
       return .write(Step([.delete(old, options)]))
     }
   }
@@ -85,9 +85,9 @@ extension UserAction {
   static func deleteAnyPod(
     graceSeconds: Int64? = nil, where matches: @escaping (StoredObject) -> Bool = { _ in true }
   ) -> UserAction {
-    UserAction("delete a pod", isOptional: true) { turn in
-      guard let pod = turn.anyPod(where: matches) else { return .wait }
-      return .write(Step([.delete(pod, DeleteOptions(graceSeconds: graceSeconds))]))
+    UserAction("delete a pod", isOptional: true) { context in
+      guard let pod = context.anyPod(where: matches) else { return .wait }
+      return .write(Step([.delete(pod, DeleteOptions(gracePeriodSeconds: graceSeconds))]))
     }
   }
 
@@ -96,19 +96,19 @@ extension UserAction {
     UserAction("wait until \(name)") { holds($0.view) ? .done : .wait }
   }
 
-  static func rest(for duration: Duration) -> UserAction {
+  static func sleep(for duration: Duration) -> UserAction {
     UserAction("rest") { $0.waited >= duration ? .done : .wait }
   }
 
   /// Takes up a habit for the rest of the run.
-  static func fromNowOn(_ habit: @escaping Habit) -> UserAction {
+  static func recurring(_ recurringAction: @escaping RecurringAction) -> UserAction {
     var action = UserAction("take up a habit") { _ in .done }
-    action.habit = habit
+    action.recurringAction = recurringAction
     return action
   }
 }
 
-extension UserAction.Turn {
+extension UserAction.Context {
   /// Draws one of the pods that match and are not being deleted.
   mutating func anyPod(where matches: (StoredObject) -> Bool) -> StoredObject? {
     let pods = view.objects(.pod).filter { !$0.meta.isBeingDeleted && matches($0) }

@@ -32,15 +32,15 @@ struct UserScript {
     /// Waits until the workload has taken over what an earlier one of its name left.
     case awaitAdoption(UserWorkload)
     /// A finalizer on the workload, or on one of its pods.
-    case hold(UserWorkload, isPod: Bool)
+    case addFinalizer(UserWorkload, isPod: Bool)
     /// Takes the user's finalizers off everything.
-    case release
+    case removeFinalizers
     /// A pod with a name of its own, made again under it whenever it is gone, as a StatefulSet
     /// does.
-    case keepIdentity(String)
-    case deleteIdentity(String)
-    case makeNamespace(String)
-    case makeQuota(String)
+    case maintainNamedPod(String)
+    case deleteNamedPod(String)
+    case createNamespace(String)
+    case createQuota(String)
     case deleteNamespace(String)
     case rest
   }
@@ -49,22 +49,22 @@ struct UserScript {
   private(set) var actions: [Action] = []
   /// What stands at the end.
   private(set) var workloads: [UserWorkload] = []
-  private(set) var identities: [String] = []
+  private(set) var namedPods: [String] = []
   private(set) var namespaces: [String] = []
 
   init(random: inout PRNG, actionCount: Int, scope: Scope) {
     self.scope = scope
     // Whoever is first makes it: the user or the namespace reconciler.
-    actions.append(.makeNamespace("default"))
-    actions += scope.quotas.map(Action.makeQuota)
+    actions.append(.createNamespace("default"))
+    actions += scope.quotas.map(Action.createQuota)
     add("web", in: "default", &random)
     for _ in 0..<actionCount { addAction(&random) }
     // A pause is no end: what was put off would stay so.
-    for place in workloads.indices where workloads[place].isPaused {
-      workloads[place].isPaused = false
-      actions.append(.change(workloads[place]))
+    for position in workloads.indices where workloads[position].isPaused {
+      workloads[position].isPaused = false
+      actions.append(.change(workloads[position]))
     }
-    actions.append(.release)
+    actions.append(.removeFinalizers)
   }
 
   private mutating func add(_ name: String, in namespace: String, _ random: inout PRNG) {
@@ -85,23 +85,23 @@ struct UserScript {
 
   private mutating func addAction(_ random: inout PRNG) {
     guard !workloads.isEmpty else { return add("web", in: "default", &random) }
-    let place = random.below(workloads.count)
+    let position = random.below(workloads.count)
     switch random.below(100) {
-    case 0..<20: change(place) { $0.replicas = $0.replicas % 3 + 1 }
-    case 20..<27: change(place) { $0.replicas = 0 }
-    case 27..<50 where workloads[place].kind == .deployment:
+    case 0..<20: change(position) { $0.replicas = $0.replicas % 3 + 1 }
+    case 20..<27: change(position) { $0.replicas = 0 }
+    case 27..<50 where workloads[position].kind == .deployment:
       let version = 1 + random.below(3)
-      change(place) { $0.version = version }
-    case 50..<55 where workloads[place].kind == .deployment:
-      change(place) { $0.isPaused.toggle() }
+      change(position) { $0.version = version }
+    case 50..<55 where workloads[position].kind == .deployment:
+      change(position) { $0.isPaused.toggle() }
     case 55..<63:
       actions.append(
-        .deletePod(of: workloads[place], graceSeconds: random.chance(Ratio(1, in: 3)) ? 0 : nil))
-    case 63..<71 where scope.hasGarbageCollection: replace(place, &random)
+        .deletePod(of: workloads[position], graceSeconds: random.chance(Ratio(1, in: 3)) ? 0 : nil))
+    case 63..<71 where scope.hasGarbageCollection: replace(position, &random)
     case 71..<78:
-      actions += [.hold(workloads[place], isPod: true)]
-      if random.chance(Ratio(1, in: 2)) { actions += [.rest, .release] }
-    case 78..<87: keepIdentity(&random)
+      actions += [.addFinalizer(workloads[position], isPod: true)]
+      if random.chance(Ratio(1, in: 2)) { actions += [.rest, .removeFinalizers] }
+    case 78..<87: maintainNamedPod(&random)
     case 87..<92 where scope.hasNamespaces: toggleNamespace(&random)
     case 92..<95 where workloads.count < 2:
       let isFree = !workloads.contains { $0.namespace == "default" && $0.name == "web" }
@@ -110,22 +110,22 @@ struct UserScript {
     }
   }
 
-  private mutating func change(_ place: Int, _ body: (inout UserWorkload) -> Void) {
-    body(&workloads[place])
-    actions.append(.change(workloads[place]))
+  private mutating func change(_ position: Int, _ body: (inout UserWorkload) -> Void) {
+    body(&workloads[position])
+    actions.append(.change(workloads[position]))
   }
 
   /// Deletes a workload; what is orphaned is adopted by the next one of its kind and name.
-  private mutating func replace(_ place: Int, _ random: inout PRNG) {
-    let old = workloads.remove(at: place)
+  private mutating func replace(_ position: Int, _ random: inout PRNG) {
+    let old = workloads.remove(at: position)
     let propagation: DeleteOptions.Propagation =
       [.background, .foreground, .orphan][random.below(3)]
-    let isHeld = random.chance(Ratio(1, in: 3))
-    if isHeld { actions.append(.hold(old, isPod: false)) }
+    let hasFinalizer = random.chance(Ratio(1, in: 3))
+    if hasFinalizer { actions.append(.addFinalizer(old, isPod: false)) }
     actions.append(.delete(old, propagation))
-    if isHeld { actions += [.rest, .release] }
+    if hasFinalizer { actions += [.rest, .removeFinalizers] }
     // What is held holds its owner: its name would never be free again.
-    if propagation == .foreground { actions.append(.release) }
+    if propagation == .foreground { actions.append(.removeFinalizers) }
     if propagation == .orphan {
       workloads.append(old)
       actions += [.apply(old), .awaitAdoption(old)]
@@ -134,13 +134,13 @@ struct UserScript {
     }
   }
 
-  private mutating func keepIdentity(_ random: inout PRNG) {
+  private mutating func maintainNamedPod(_ random: inout PRNG) {
     let name = "db-\(random.below(2))"
-    if identities.contains(name) {
-      actions.append(.deleteIdentity(name))
+    if namedPods.contains(name) {
+      actions.append(.deleteNamedPod(name))
     } else {
-      identities.append(name)
-      actions.append(.keepIdentity(name))
+      namedPods.append(name)
+      actions.append(.maintainNamedPod(name))
     }
   }
 
@@ -148,11 +148,11 @@ struct UserScript {
     guard namespaces.isEmpty else {
       namespaces = []
       workloads.removeAll { $0.namespace == "team" }
-      actions += [.deleteNamespace("team"), .release]
+      actions += [.deleteNamespace("team"), .removeFinalizers]
       return
     }
     namespaces = ["team"]
-    actions.append(.makeNamespace("team"))
+    actions.append(.createNamespace("team"))
     add("job", in: "team", &random)
   }
 }

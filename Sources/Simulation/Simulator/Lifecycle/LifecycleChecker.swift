@@ -51,7 +51,7 @@ struct LifecycleChecker {
       return "is not announced"
     }
     guard host.files.servers == servers else { return "has an outdated server list" }
-    guard host.files.authorities == cluster.stores[store].authorities,
+    guard host.files.caBundle == cluster.stores[store].caBundle,
       cluster.hasCurrentCertificate(index)
     else { return "has outdated certificates" }
     guard host.processes?.versions.values.allSatisfy({ $0 == host.installedVersion }) == true else {

@@ -29,10 +29,10 @@ extension LifecycleRun {
       powerOn(host)
     }
     for _ in 0..<6 {
-      let isSettled = settle()
+      let hasConverged = runUntilIdle()
       let repairs = repairs()
       if tasks.isEmpty, repairs.isEmpty {
-        guard isSettled else { return cluster.violation ?? "the cluster does not stop changing" }
+        guard hasConverged else { return cluster.violation ?? "the cluster does not stop changing" }
         break
       }
       if !repairs.isEmpty { attempt(repairs) }
@@ -43,12 +43,12 @@ extension LifecycleRun {
   /// Returns what the errors of the commands and `keelson status` tell the operator to do.
   private func repairs() -> [LifecycleTask] {
     let controls = expected(with: .controlPlane)
-    func authorities(_ host: Int) -> ModelAuthorities? { cluster.hosts[host].files.authorities }
+    func caBundle(_ host: Int) -> ModelCABundle? { cluster.hosts[host].files.caBundle }
     let invalid = controls.first {
-      authorities($0)?.signer.lifetime.isValid(at: cluster.now) == false
+      caBundle($0)?.signer.lifetime.isValid(at: cluster.now) == false
     }
     let newest = controls.max {
-      authorities($0)?.generation ?? 0 < authorities($1)?.generation ?? 0
+      caBundle($0)?.generation ?? 0 < caBundle($1)?.generation ?? 0
     }
     if let host = invalid ?? (cluster.hasPassedRotationDeadline ? newest : nil) {
       let others = expected.filter { $0 != host && cluster.hosts[$0].files.plan != nil }

@@ -8,17 +8,19 @@ enum LifecycleOperation: CaseIterable {
 }
 
 extension LifecycleRun {
-  mutating func beginCluster() {
-    cluster.terms.leafValidity = .seconds(86_400) * (pick([90, 365, 365, 730]) ?? 365)
-    cluster.terms.authorityValidity = cluster.terms.leafValidity * (4 + random.below(3))
-    cluster.hasOneAuthority = random.chance(Ratio(1, in: 5))
+  mutating func startCluster() {
+    cluster.certificateSettings.leafValidity =
+      .seconds(86_400) * (pick([90, 365, 365, 730]) ?? 365)
+    cluster.certificateSettings.caValidity =
+      cluster.certificateSettings.leafValidity * (4 + random.below(3))
+    cluster.hasSingleCA = random.chance(Ratio(1, in: 5))
     cluster.hasAPIAddress = random.chance(Ratio(1, in: 2))
     let host = addHost()
     (expected, tasks) = ([host], [.initialize(host)])
   }
 
   /// Does nothing if the operation is impossible in this cluster.
-  mutating func begin(_ operation: LifecycleOperation) {
+  mutating func start(_ operation: LifecycleOperation) {
     guard let control = pick(expected(with: .controlPlane)) else { return }
     let other = pick(expected.filter { $0 != control })
     let hasSpareMember = expected(with: .store).count >= 3
@@ -50,16 +52,16 @@ extension LifecycleRun {
       (cluster.hosts[mayFail].processes, cluster.hosts[mayFail].files.member) = (nil, nil)
       tasks = [.up(mayFail)]
     case .rotate: tasks = Array(repeating: .rotate(control), count: 1 + random.below(3))
-    case .upgrade: beginUpgrade()
+    case .upgrade: startUpgrade()
     case .wait: advanceClocks()
     case .backUp: tasks = [.backUp(control)]
-    case .restoreOnNewHost: beginRestoreOnNewHost(control)
-    case .trialRestore: if usableBackup(control) != nil { beginTrialRestore() }
-    case .restoreInPlace: if isStore(control) { beginRestoreInPlace(on: control) }
+    case .restoreOnNewHost: startRestoreOnNewHost(control)
+    case .trialRestore: if usableBackup(control) != nil { startTrialRestore() }
+    case .restoreInPlace: if isStore(control) { startRestoreInPlace(on: control) }
     }
   }
 
-  private mutating func beginUpgrade() {
+  private mutating func startUpgrade() {
     let version = cluster.nextID()
     for host in expected { cluster.hosts[host].installedVersion = version }
     let servers = expected.filter { cluster.hosts[$0].roles.isServer }
@@ -73,7 +75,7 @@ extension LifecycleRun {
   /// recover if its CAs expire meanwhile.
   private mutating func advanceClocks() {
     let day: Int64 = 86_400_000
-    guard let end = cluster.hosts[expected[0]].files.authorities?.signer.lifetime.end else {
+    guard let end = cluster.hosts[expected[0]].files.caBundle?.signer.lifetime.end else {
       return
     }
     let time = cluster.now.milliseconds + day * Int64(30 + random.below(1500))
@@ -86,28 +88,28 @@ extension LifecycleRun {
 
   /// The manual says that hosts must join again if the CAs were rotated after the backup.
   private func usableBackup(_ control: Int) -> ModelBackup? {
-    guard let signer = cluster.hosts[control].files.authorities?.signer,
-      cluster.backup?.store.authorities?.signer == signer,
+    guard let signer = cluster.hosts[control].files.caBundle?.signer,
+      cluster.backup?.store.caBundle?.signer == signer,
       !signer.lifetime.isOverdue(at: cluster.now)
     else { return nil }
     return cluster.backup
   }
 
   /// The backup is restored behind a firewall while the cluster runs. Then the firewall opens.
-  private mutating func beginTrialRestore() {
+  private mutating func startTrialRestore() {
     let host = addHost()
     (trialHost, cluster.hosts[host].isFirewalled, cluster.hosts[host].isTrial) = (host, true, true)
     cluster.now = WallTime(milliseconds: cluster.now.milliseconds + 60_000)
     tasks = [.restore(host), .openFirewall(host)]
   }
 
-  private mutating func beginRestoreOnNewHost(_ control: Int) {
+  private mutating func startRestoreOnNewHost(_ control: Int) {
     guard let backup = usableBackup(control) else { return }
     let servers = expected.filter { cluster.hosts[$0].roles.isServer }
     for server in servers { destroy(server) }
     let (nodes, host) = (expected, addHost())
     let address = cluster.hosts[host].address
-    giveUpStores(for: backup)
+    abandonStores(for: backup)
     expected.append(host)
     // The manual says to repeat the removals that happened after the backup.
     let removed = backup.store.records.list.hosts.filter { record in
@@ -122,16 +124,16 @@ extension LifecycleRun {
       + returning.map { .powerOn($0) } + nodes.map { .reconnect($0, to: address) }
   }
 
-  private mutating func beginRestoreInPlace(on host: Int) {
+  private mutating func startRestoreInPlace(on host: Int) {
     guard let backup = cluster.backup else { return }
     let others = expected(with: .store).filter { $0 != host }
-    giveUpStores(for: backup)
+    abandonStores(for: backup)
     tasks =
       others.map { .down($0) } + [.restore(host)]
       + others.map { .reconnect($0, to: cluster.hosts[host].address) }
   }
 
-  private mutating func giveUpStores(for backup: ModelBackup) {
+  private mutating func abandonStores(for backup: ModelBackup) {
     (firstCurrentStore, acknowledged) = (cluster.stores.count, backup.store.userValue)
     // A restore takes time.
     cluster.now = WallTime(milliseconds: cluster.now.milliseconds + 60_000)

@@ -112,7 +112,7 @@ struct LifecycleRun {
   }
 
   /// Runs every actor until it has nothing to do. Returns false if the cluster keeps changing.
-  mutating func settle() -> Bool {
+  mutating func runUntilIdle() -> Bool {
     for _ in 0..<12 {
       let (changes, remaining, wasIdle) = (cluster.changes, tasks.count, queues.isEmpty)
       for host in cluster.hosts.indices { cluster.startMember(on: host) }

@@ -23,17 +23,17 @@ public enum LifecycleSimulation {
 
   private static let operationCount = 16
   /// The number of scheduling decisions in an operation before its faults end.
-  private static let turnCount = 400
+  private static let decisionCount = 400
 
-  /// Runs one seed to its end. `planted` is one of `plantedBugs`.
+  /// Runs one seed to its end. `plantedBug` is one of `plantedBugs`.
   public static func run(
-    seed: UInt64, planted: String? = nil, log: ((String) -> Void)? = nil
+    seed: UInt64, plantedBug: String? = nil, log: ((String) -> Void)? = nil
   ) -> Report {
     var (run, report) = (LifecycleRun(seed: seed), Report())
-    (run.cluster.bug, run.log) = (planted.flatMap(LifecycleBug.init), log)
+    (run.cluster.bug, run.log) = (plantedBug.flatMap(LifecycleBug.init), log)
     let crashed = run.random.below(operationCount)
     for index in 0..<operationCount where report.violations.isEmpty {
-      let name = begin(index, in: &run)
+      let name = startOperation(index, in: &run)
       log?("== \(name): \(run.tasks)")
       report.operations += 1
       if let violation = operate(&run, crashesEverywhere: index == crashed, &report) {
@@ -48,16 +48,16 @@ public enum LifecycleSimulation {
   }
 
   /// Returns the name of the operation. The first ones create a cluster and a backup.
-  private static func begin(_ index: Int, in run: inout LifecycleRun) -> String {
+  private static func startOperation(_ index: Int, in run: inout LifecycleRun) -> String {
     guard index > 0 else {
-      run.beginCluster()
+      run.startCluster()
       return "init"
     }
     let early: [LifecycleOperation] = [.join, .join, .join, .backUp]
     while true {
       let choices = index < 5 ? early : LifecycleOperation.allCases + [.join, .join, .rotate]
       let operation = run.pick(choices) ?? .join
-      run.begin(operation)
+      run.start(operation)
       if !run.tasks.isEmpty || operation == .wait { return "\(operation)" }
     }
   }
@@ -66,7 +66,7 @@ public enum LifecycleSimulation {
     _ run: inout LifecycleRun, crashesEverywhere: Bool, _ report: inout Report
   ) -> String? {
     let faultRate = run.pick([0, 1, 3, 10] as [UInt64]) ?? 0
-    var remaining = turnCount
+    var remaining = decisionCount
     while remaining > 0 {
       // The host agents get fewer turns after the operator has finished.
       remaining -= run.tasks.isEmpty ? 3 : 1

@@ -49,10 +49,10 @@ enum LifecycleTask {
       case .remove(let name, _): return try cluster.remove(name, on: host)
       case .rotate: return try cluster.rotate(on: host, isRequested: true)
       case .replaceAuthorities(_, let others):
-        return cluster.replaceAuthorities(on: host, copyingTo: others)
+        return cluster.replaceCAs(on: host, copyingTo: others)
       case .upgrade: return try cluster.upgrade(host)
       case .rollBack: return try cluster.rollBack(host)
-      case .backUp: try cluster.takeBackup(on: host)
+      case .backUp: try cluster.createBackup(on: host)
       case .restore: return try cluster.restore(on: host)
       case .reconnect(_, let address): return try cluster.reconnect(host, to: address)
       case .openFirewall:

@@ -8,36 +8,36 @@ struct NodeStore {
   private var history: [Event] = []
   private var watches: [(id: StoreWatchID, request: WatchCreateRequest)] = []
   /// Answers and deliveries that the agent has yet to hear, in order.
-  var news: [StoreEvent] = []
+  var pendingEvents: [StoreEvent] = []
 
   var watchCount: Int { watches.count }
 
   subscript(key: Bytes) -> Bytes? {
     get { model.keys[key]?.value }
     set {
-      let put = newValue.map { Request.put(PutRequest(key: key, value: $0)) }
+      let put = newValue.map { SimulatedRequest.put(PutRequest(key: key, value: $0)) }
       _ = apply(put ?? .deleteRange(DeleteRangeRequest(key: key)))
     }
   }
 
   /// The agent's process has ended.
-  mutating func disconnect() { (watches, news) = ([], []) }
+  mutating func disconnect() { (watches, pendingEvents) = ([], []) }
 
   mutating func perform(_ effect: StoreEffect) {
     switch effect {
     case .call(let id, let call):
-      let answer = answer(call)
-      news.append(.answered(id, answer))
+      let response = execute(call)
+      pendingEvents.append(.completed(id, response))
     case .watch(let id, let request):
       watches.append((id, request))
       deliver(history.filter { $0.kv?.modRevision ?? 0 >= request.startRevision }, id, request)
     case .cancelWatch(let id): watches.removeAll { $0.id == id }
     case .requestProgress(let id):
-      news.append(.delivered(id, .events(revision: model.revision, [])))
+      pendingEvents.append(.delivered(id, .events(revision: model.revision, [])))
     }
   }
 
-  private mutating func answer(_ call: StoreCall) -> StoreResult {
+  private mutating func execute(_ call: StoreCall) -> StoreResult {
     switch call {
     case .range(let request):
       guard case .range(var response)? = apply(.range(request)) else { return .unknown }
@@ -53,7 +53,7 @@ struct NodeStore {
     }
   }
 
-  private mutating func apply(_ request: Request) -> Response? {
+  private mutating func apply(_ request: SimulatedRequest) -> SimulatedResponse? {
     let (response, events) = model.apply(request)
     history += events
     for (id, request) in watches { deliver(events, id, request) }
@@ -65,6 +65,6 @@ struct NodeStore {
     let own = events.filter {
       ModelStore.isKey($0.kv?.key ?? Bytes(), within: watch.key, watch.rangeEnd)
     }
-    if !own.isEmpty { news.append(.delivered(id, .events(revision: model.revision, own))) }
+    if !own.isEmpty { pendingEvents.append(.delivered(id, .events(revision: model.revision, own))) }
   }
 }

@@ -4,9 +4,9 @@ import JSON
 /// A seeded pod, and what its user does to it.
 struct PodScript {
   let isProcess: Bool
-  let policy: String
-  let initial: [(name: String, isSidecar: Bool)]
-  let main: [String]
+  let restartPolicy: String
+  let initContainers: [(name: String, isSidecar: Bool)]
+  let mainContainers: [String]
   /// In order, each behind a pause.
   private(set) var edits: [(pause: Duration, edit: Edit)] = []
   /// The pod is deleted after this time, wherever it stands; nil lets it settle first.
@@ -22,40 +22,43 @@ struct PodScript {
   }
 
   /// How often each edit has been made.
-  typealias Edited = [Edit: Int]
+  typealias EditCounts = [Edit: Int]
 
   static let uid = "u1"
   static let configMap = Bytes("/registry/configmaps/default/settings")
 
   init(random: inout PRNG) {
     isProcess = random.chance(Ratio(1, in: 6))
-    policy = ["Always", "Always", "OnFailure", "Never"][random.below(4)]
-    initial = (0..<random.below(3)).map { ("init-\($0)", random.chance(Ratio(1, in: 2))) }
-    main = (0...random.below(2)).map { "main-\($0)" }
+    restartPolicy = ["Always", "Always", "OnFailure", "Never"][random.below(4)]
+    initContainers = (0..<random.below(3)).map { ("init-\($0)", random.chance(Ratio(1, in: 2))) }
+    mainContainers = (0...random.below(2)).map { "main-\($0)" }
     hasHooks = random.chance(Ratio(1, in: 2))
     lifetime = random.chance(Ratio(1, in: 3)) ? .milliseconds(random.below(200)) : nil
     isDeletedByForce = random.chance(Ratio(1, in: 3))
-    let more = (0..<(isProcess ? 0 : random.below(3))).map { _ in
+    let extraEdits = (0..<(isProcess ? 0 : random.below(3))).map { _ in
       Edit.allCases[random.below(Edit.allCases.count)]
     }
-    for edit in [.writeConfigMap] + more {
+    for edit in [.writeConfigMap] + extraEdits {
       edits.append((.milliseconds(random.below([10, 200, 2_000][random.below(3)])), edit))
     }
   }
 
-  static func image(_ edited: Edited) -> String { "web:\(edited[.changeImage] ?? 0)" }
-  static func memory(_ edited: Edited) -> String { "\(64 + (edited[.resize] ?? 0))Mi" }
-  static func text(_ edited: Edited) -> String { "text \(edited[.writeConfigMap] ?? 0)" }
+  static func image(_ editCounts: EditCounts) -> String { "web:\(editCounts[.changeImage] ?? 0)" }
+  static func memory(_ editCounts: EditCounts) -> String { "\(64 + (editCounts[.resize] ?? 0))Mi" }
+  static func text(_ editCounts: EditCounts) -> String {
+    "text \(editCounts[.writeConfigMap] ?? 0)"
+  }
 
   /// The pod as the dispatcher would write it.
-  func desired(_ edited: Edited, isDeleted: Bool = false, isDrained: Bool = false) -> Bytes {
+  func desired(_ editCounts: EditCounts, isDeleted: Bool = false, isDrained: Bool = false) -> Bytes
+  {
     var spec = JSONObject()
-    spec["restartPolicy"] = .string(policy)
+    spec["restartPolicy"] = .string(restartPolicy)
     spec["initContainers"] = .array(
-      initial.map { container($0.name, [:], policy: $0.isSidecar ? "Always" : nil) })
-    spec["containers"] = .array(main.map { container($0, edited) })
+      initContainers.map { container($0.name, [:], restartPolicy: $0.isSidecar ? "Always" : nil) })
+    spec["containers"] = .array(mainContainers.map { container($0, editCounts) })
     spec["ephemeralContainers"] = .array(
-      (0..<(edited[.debug] ?? 0)).map { ["name": .string("debug-\($0)"), "image": "shell"] })
+      (0..<(editCounts[.debug] ?? 0)).map { ["name": .string("debug-\($0)"), "image": "shell"] })
     if !isProcess {
       let sources: JSONValue = [
         ["configMap": ["name": "settings"]], ["serviceAccountToken": ["path": "token"]],
@@ -69,16 +72,18 @@ struct PodScript {
     return Bytes(pod.text())
   }
 
-  private func container(_ name: String, _ edited: Edited, policy: String? = nil) -> JSONValue {
+  private func container(_ name: String, _ editCounts: EditCounts, restartPolicy: String? = nil)
+    -> JSONValue
+  {
     var container = JSONObject()
     container["name"] = .string(name)
-    container["image"] = .string(isProcess ? "none" : Self.image(edited))
+    container["image"] = .string(isProcess ? "none" : Self.image(editCounts))
     container["command"] = ["serve"]
-    container["restartPolicy"] = policy.map(JSONValue.string)
+    container["restartPolicy"] = restartPolicy.map(JSONValue.string)
     container["envFrom"] = [["configMapRef": ["name": "settings"]]]
-    container["resources"] = ["limits": ["memory": .string(Self.memory(edited))]]
+    container["resources"] = ["limits": ["memory": .string(Self.memory(editCounts))]]
     if !isProcess { container["volumeMounts"] = [["name": "files", "mountPath": "/files"]] }
-    if hasHooks, policy != nil || main.contains(name) {
+    if hasHooks, restartPolicy != nil || mainContainers.contains(name) {
       let action: JSONValue = ["exec": ["command": ["true"]]]
       container["readinessProbe"] = action
       container["lifecycle"] = ["postStart": action, "preStop": action]

@@ -13,7 +13,7 @@ public struct AuthAudit: Hashable, Sendable {
   public let caller: String?
 
   /// Returns nil for a command that changes neither users nor roles.
-  init?(_ command: Command) {
+  init?(_ command: KVCommand) {
     guard let change = try? AuthChange(decoding: command.body), let action = change.kind.action
     else { return nil }
     self.action = action

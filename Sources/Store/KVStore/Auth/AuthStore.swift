@@ -43,7 +43,7 @@ struct AuthStore {
 
   // MARK: - Changes
 
-  mutating func enable() throws(AuthRefusal) {
+  mutating func enable() throws(AuthError) {
     guard let root = users[Self.root] else { throw .rootUserMissing }
     guard root.roles.contains(Self.root) else { throw .rootRoleMissing }
     isEnabled = true
@@ -56,7 +56,7 @@ struct AuthStore {
     disabledRevision = revision
   }
 
-  mutating func add(_ request: AuthUserAddRequest) throws(AuthRefusal) {
+  mutating func add(_ request: AuthUserAddRequest) throws(AuthError) {
     let name = Bytes(request.name)
     guard !name.isEmpty else { throw .userNameEmpty }
     guard name.count <= Self.nameBytesMax else { throw .nameTooLong }
@@ -67,14 +67,14 @@ struct AuthStore {
     users[name] = User(passwordHash: hash, hasNoPassword: hasNoPassword, passwordRevision: revision)
   }
 
-  mutating func delete(_ request: AuthUserDeleteRequest) throws(AuthRefusal) {
+  mutating func delete(_ request: AuthUserDeleteRequest) throws(AuthError) {
     let name = Bytes(request.name)
     if isEnabled, name == Self.root { throw .invalidManagement }
     guard users.removeValue(forKey: name) != nil else { throw .userNotFound }
     revision += 1
   }
 
-  mutating func change(_ request: AuthUserChangePasswordRequest) throws(AuthRefusal) {
+  mutating func change(_ request: AuthUserChangePasswordRequest) throws(AuthError) {
     let name = Bytes(request.name)
     guard var user = users[name] else { throw .userNotFound }
     if !user.hasNoPassword { user.passwordHash = try Self.hash(request.hashedPassword) }
@@ -83,13 +83,13 @@ struct AuthStore {
     users[name] = user
   }
 
-  private static func hash(_ encoded: String) throws(AuthRefusal) -> Bytes {
+  private static func hash(_ encoded: String) throws(AuthError) -> Bytes {
     guard let hash = Base64.decode(encoded), hash.isEmpty || hash.hasPrefix("$2"), hash.count <= 60
     else { throw .invalidPasswordHash }
     return hash
   }
 
-  mutating func grant(_ request: AuthUserGrantRoleRequest) throws(AuthRefusal) {
+  mutating func grant(_ request: AuthUserGrantRoleRequest) throws(AuthError) {
     let (name, role) = (Bytes(request.user), Bytes(request.role))
     guard let granted = users[name]?.roles else { throw .userNotFound }
     guard role == Self.root || roles[role] != nil else { throw .roleNotFound }
@@ -98,7 +98,7 @@ struct AuthStore {
     revision += 1
   }
 
-  mutating func revoke(_ request: AuthUserRevokeRoleRequest) throws(AuthRefusal) {
+  mutating func revoke(_ request: AuthUserRevokeRoleRequest) throws(AuthError) {
     let (name, role) = (Bytes(request.name), Bytes(request.role))
     if isEnabled, name == Self.root, role == Self.root { throw .invalidManagement }
     guard let granted = users[name]?.roles else { throw .userNotFound }
@@ -107,7 +107,7 @@ struct AuthStore {
     revision += 1
   }
 
-  mutating func add(_ request: AuthRoleAddRequest) throws(AuthRefusal) {
+  mutating func add(_ request: AuthRoleAddRequest) throws(AuthError) {
     let name = Bytes(request.name)
     guard !name.isEmpty else { throw .roleNameEmpty }
     guard name.count <= Self.nameBytesMax else { throw .nameTooLong }
@@ -116,7 +116,7 @@ struct AuthStore {
     revision += 1
   }
 
-  mutating func delete(_ request: AuthRoleDeleteRequest) throws(AuthRefusal) {
+  mutating func delete(_ request: AuthRoleDeleteRequest) throws(AuthError) {
     let role = Bytes(request.role)
     if isEnabled, role == Self.root { throw .invalidManagement }
     guard roles.removeValue(forKey: role) != nil else { throw .roleNotFound }
@@ -126,7 +126,7 @@ struct AuthStore {
     revision += 1
   }
 
-  mutating func grant(_ request: AuthRoleGrantPermissionRequest) throws(AuthRefusal) {
+  mutating func grant(_ request: AuthRoleGrantPermissionRequest) throws(AuthError) {
     guard var permission = request.perm else { throw .permissionNotGiven }
     guard !permission.key.isEmpty,
       !KeyRange(key: permission.key, rangeEnd: permission.rangeEnd).isEmpty
@@ -145,18 +145,18 @@ struct AuthStore {
     revision += 1
   }
 
-  mutating func revoke(_ request: AuthRoleRevokePermissionRequest) throws(AuthRefusal) {
+  mutating func revoke(_ request: AuthRoleRevokePermissionRequest) throws(AuthError) {
     let name = Bytes(request.role)
     guard let granted = roles[name] else { throw .roleNotFound }
-    let kept = granted.filter { $0.key != request.key || $0.rangeEnd != request.rangeEnd }
-    guard kept.count < granted.count else { throw .permissionNotGranted }
-    roles[name] = kept
+    let remaining = granted.filter { $0.key != request.key || $0.rangeEnd != request.rangeEnd }
+    guard remaining.count < granted.count else { throw .permissionNotGranted }
+    roles[name] = remaining
     revision += 1
   }
 }
 
 /// Why a request about users or roles is refused.
-public enum AuthRefusal: Error, Hashable, Sendable {
+public enum AuthError: Error, Hashable, Sendable {
   case rootUserMissing, rootRoleMissing
   case userNameEmpty, userExists, userNotFound
   case roleNameEmpty, roleExists, roleNotFound, roleNotGranted

@@ -189,21 +189,21 @@ public struct CertificateRoles: Hashable, Sendable {
     _ text: String, _ path: String
   ) throws(CertificateRolesError) -> Pattern {
     let bytes = Array(text.utf8)
-    let mark = Array("{cn}".utf8)
-    var places: [Int] = []
-    if bytes.count >= mark.count {
-      for start in 0...bytes.count - mark.count
-      where bytes[start..<start + mark.count].elementsEqual(mark) {
-        places.append(start)
+    let placeholder = Array("{cn}".utf8)
+    var offsets: [Int] = []
+    if bytes.count >= placeholder.count {
+      for start in 0...bytes.count - placeholder.count
+      where bytes[start..<start + placeholder.count].elementsEqual(placeholder) {
+        offsets.append(start)
       }
     }
-    guard let place = places.first else { return Pattern(before: Bytes(bytes), after: nil) }
-    let before = Bytes(Array(bytes[..<place]))
-    let after = Bytes(Array(bytes[(place + mark.count)...]))
+    guard let offset = offsets.first else { return Pattern(before: Bytes(bytes), after: nil) }
+    let before = Bytes(Array(bytes[..<offset]))
+    let after = Bytes(Array(bytes[(offset + placeholder.count)...]))
     let slash = UInt8(ascii: "/")
-    let isWhole =
+    let isCompleteComponent =
       (before.isEmpty || before[before.count - 1] == slash) && (after.isEmpty || after[0] == slash)
-    guard places.count == 1, isWhole else { throw .unsafePlaceholder(path: path) }
+    guard offsets.count == 1, isCompleteComponent else { throw .unsafePlaceholder(path: path) }
     return Pattern(before: before, after: after)
   }
 }

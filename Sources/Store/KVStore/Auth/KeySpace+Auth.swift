@@ -15,27 +15,28 @@ extension KeySpace {
   /// A certificate role needs no user, so enabling authentication does not affect Keelson's
   /// components. It is also the most that a token can give to the holder of that certificate.
   private func computePermissions(_ identity: ClientIdentity) throws(KVError) -> Permissions {
-    let ofCertificate = identity.certificate.flatMap { certificate in
+    let certificatePermissions = identity.certificate.flatMap { certificate in
       certificateRoles.map { Permissions(certificate, under: $0) }
     }
     guard auth.isEnabled else {
-      guard let ofCertificate else { throw .permissionDenied }
-      return ofCertificate
+      guard let certificatePermissions else { throw .permissionDenied }
+      return certificatePermissions
     }
-    let ofRole = ofCertificate?.hasRole == true ? ofCertificate : nil
+    let rolePermissions = certificatePermissions?.hasRole == true ? certificatePermissions : nil
     switch identity.user {
     case .token(let name, let revision):
       guard auth.user(named: name, tokenRevision: revision) != nil else {
         throw .auth(.invalidToken)
       }
-      let ofUser = Permissions(user: name.detached, in: auth)
-      return ofRole.map(ofUser.intersection) ?? ofUser
+      let userPermissions = Permissions(user: name.detached, in: auth)
+      return rolePermissions.map(userPermissions.intersection) ?? userPermissions
     case .invalidToken: throw .auth(.invalidToken)
-    case .certificate: return ofRole ?? Permissions(user: identity.commonName.detached, in: auth)
+    case .certificate:
+      return rolePermissions ?? Permissions(user: identity.commonName.detached, in: auth)
     case nil:
       if identity == .store { return .unrestricted }
-      guard let ofRole else { throw .auth(.userNameEmpty) }
-      return ofRole
+      guard let rolePermissions else { throw .auth(.userNameEmpty) }
+      return rolePermissions
     }
   }
 
@@ -48,7 +49,7 @@ extension KeySpace {
   /// The roles take effect with this entry of the log, for open watches too. An empty document puts
   /// them out of force.
   mutating func applyCertificateRoles(
-    _ command: Command, _ writer: inout ResponseWriter
+    _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {
     try authorize(.administrator, command.identity)
     if command.body.isEmpty {

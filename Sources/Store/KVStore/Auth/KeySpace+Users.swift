@@ -23,7 +23,7 @@ extension KeySpace {
 
   /// The change takes effect with this entry of the log, for open watches too.
   mutating func applyAuthChange(
-    _ command: Command, _ writer: inout ResponseWriter
+    _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {
     let decoded: AuthChange?
     do throws(ProtobufError) {
@@ -64,12 +64,12 @@ extension KeySpace {
     do {
       try body(&auth, request)
     } catch {
-      throw .auth(error as? AuthRefusal ?? .invalidManagement)
+      throw .auth(error as? AuthError ?? .invalidManagement)
     }
   }
 
   /// Writes the response to a query. Users may read their own entry and their own roles.
-  public func answer(
+  public func respond(
     _ query: AuthQuery, identity: ClientIdentity?, header: ResponseHeader,
     into buffer: inout ByteBuffer
   ) throws(KVError) {

@@ -16,7 +16,7 @@ enum BackupSchema {
   static let keys: Bytes = "key"
   static let leases: Bytes = "lease"
   static let meta: Bytes = "meta"
-  static let own: Bytes = "keelson"
+  static let keelson: Bytes = "keelson"
   static let auth: Bytes = "auth"
   static let users: Bytes = "authUsers"
   static let userRoles: Bytes = "authRoles"
@@ -28,7 +28,7 @@ enum BackupSchema {
   /// Keys of `meta`. etcd sets the first when a compaction has ended, the second when it begins.
   static let compactions: [Bytes] = ["finishedCompactRev", "scheduledCompactRev"]
 
-  /// Keys of `own`. The first holds the roles' revision (varint) and their document, the second
+  /// Keys of `keelson`. The first holds the roles' revision (varint) and their document, the second
   /// milliseconds (varint). Those with the prefix hold runs of a revision, wall milliseconds
   /// (varints) and a user's name behind its length.
   static let roles: Bytes = "roles"
@@ -72,7 +72,7 @@ enum BackupSchema {
     return BoltEntry(key: key(of: record), value: record.memory.bytes(value(of: record)))
   }
 
-  static func entry(of lease: Manifest.LeaseRecord) -> BoltEntry {
+  static func entry(of lease: KeySpaceManifest.LeaseRecord) -> BoltEntry {
     var (key, value) = (ByteBuffer(), ByteBuffer())
     key.write(bigEndian: lease.id)
     value.write(varint: UInt64(bitPattern: lease.id), field: 1)
@@ -108,11 +108,11 @@ enum BackupSchema {
   /// requires a term and a configuration.
   static func metaEntries(compacted: Int64) -> [BoltEntry] {
     let one = Bytes([0, 0, 0, 0, 0, 0, 0, 1])
-    let marks = compactions.map { BoltEntry(key: $0, value: key(main: compacted)) }
+    let compactionEntries = compactions.map { BoltEntry(key: $0, value: key(main: compacted)) }
     return [
       BoltEntry(key: "confState", value: #"{"voters":[1],"auto_leave":false}"#),
       BoltEntry(key: "consistent_index", value: one),
-    ] + (compacted > 0 ? marks : []) + [
+    ] + (compacted > 0 ? compactionEntries : []) + [
       BoltEntry(key: "storageVersion", value: "3.6.0"), BoltEntry(key: "term", value: one),
     ]
   }

@@ -15,7 +15,7 @@ public enum BackupError: Error, Hashable, Sendable {
 
 extension BoltReader {
   /// Whether Keelson wrote this backup. One of etcd says nothing about certificate roles.
-  public var hasCertificateRoles: Bool { bucketNames.contains(BackupSchema.own) }
+  public var hasCertificateRoles: Bool { bucketNames.contains(BackupSchema.keelson) }
 
   /// Returns the checksum that `etcdutl snapshot status` prints: of every name, key and value.
   public func statusHash() throws(BackupError) -> UInt32 {
@@ -80,20 +80,21 @@ extension KeySpace {
     guard backup.bucketNames.contains(BackupSchema.keys) else { throw .noKeys }
     var space = KeySpace(configuration: configuration)
     var writers = Deque<Writer>()
-    try backup.visit(BackupSchema.own) { try space.restore(own: $0, into: &writers) }
+    try backup.visit(BackupSchema.keelson) { try space.restore(keelsonEntry: $0, into: &writers) }
     try backup.visit(BackupSchema.leases) { try space.restore(lease: $0) }
     space.auth = try AuthStore(from: backup)
     var last = (main: Int64(1), sub: Int.max)
     try backup.visit(BackupSchema.keys) { entry in
-      guard let place = BackupSchema.revision(entry.key), last < (place.main, place.sub) else {
+      guard let position = BackupSchema.revision(entry.key), last < (position.main, position.sub)
+      else {
         throw BackupError.damaged(bucket: BackupSchema.keys.text)
       }
-      last = (place.main, place.sub)
+      last = (position.main, position.sub)
       // `etcdutl snapshot restore --bump-revision` leaves a revision without a key.
       if entry.value.isEmpty { return }
-      while let first = writers.first, first.revision < place.main { _ = writers.popFirst() }
-      let writer = writers.first.flatMap { $0.revision == place.main ? $0 : nil } ?? Writer()
-      try space.restore(KeyValue(decoding: entry.value), at: place, by: writer)
+      while let first = writers.first, first.revision < position.main { _ = writers.popFirst() }
+      let writer = writers.first.flatMap { $0.revision == position.main ? $0 : nil } ?? Writer()
+      try space.restore(KeyValue(decoding: entry.value), at: position, by: writer)
     }
     try backup.visit(BackupSchema.meta) { entry in
       guard BackupSchema.compactions.contains(entry.key) else { return }
@@ -105,7 +106,9 @@ extension KeySpace {
     return space
   }
 
-  private mutating func restore(own entry: BoltEntry, into writers: inout Deque<Writer>) throws {
+  private mutating func restore(keelsonEntry entry: BoltEntry, into writers: inout Deque<Writer>)
+    throws
+  {
     var reader = FormatReader(entry.value)
     if entry.key == BackupSchema.roles {
       let revision = try reader.readVarint()
@@ -134,31 +137,31 @@ extension KeySpace {
   }
 
   private mutating func restore(
-    _ pair: KeyValue, at place: (main: Int64, sub: Int, isTombstone: Bool), by writer: Writer
+    _ pair: KeyValue, at position: (main: Int64, sub: Int, isTombstone: Bool), by writer: Writer
   ) throws(BackupError) {
-    let counts = 1...place.main
+    let validRange = 1...position.main
     let isPut =
-      pair.modRevision == place.main && counts.contains(pair.createRevision)
-      && counts.contains(pair.version)
-    guard (1...LogRecord.keyBytesMax).contains(pair.key.count), isPut || place.isTombstone else {
+      pair.modRevision == position.main && validRange.contains(pair.createRevision)
+      && validRange.contains(pair.version)
+    guard (1...LogRecord.keyBytesMax).contains(pair.key.count), isPut || position.isTombstone else {
       throw .damaged(bucket: BackupSchema.keys.text)
     }
-    append(pair, at: place, wall: writer.wall, user: writer.user)
+    append(pair, at: position, wall: writer.wall, user: writer.user)
   }
 
   /// Appends a change that another store has made, with the numbers that it has there.
   mutating func append(
-    _ pair: KeyValue, at place: (main: Int64, sub: Int, isTombstone: Bool), wall: WallTime,
+    _ pair: KeyValue, at position: (main: Int64, sub: Int, isTombstone: Bool), wall: WallTime,
     user: Bytes
   ) {
-    let mark = place.isTombstone ? KeyTree.uncounted : 0
-    let replaced = tree.set(pair.key, to: log.nextOrdinal | mark)
+    let tombstoneFlag = position.isTombstone ? KeyTree.uncounted : 0
+    let replaced = tree.set(pair.key, to: log.nextOrdinal | tombstoneFlag)
     let put = LogChange.Put(
       value: pair.value, createRevision: pair.createRevision, version: pair.version,
       lease: pair.lease)
     let change = LogChange(
-      main: place.main, sub: place.sub, key: pair.key,
-      previous: (replaced ?? 0) & ~KeyTree.uncounted, put: place.isTombstone ? nil : put)
+      main: position.main, sub: position.sub, key: pair.key,
+      previous: (replaced ?? 0) & ~KeyTree.uncounted, put: position.isTombstone ? nil : put)
     _ = log.append(change, wall: wall, user: user)
   }
 
@@ -177,9 +180,11 @@ extension KeySpace {
   ///
   /// Clients may have seen revisions that the state lacks. So it skips as many as it is told, and
   /// marks all before them compacted: every watch then ends, and its client lists anew.
-  public mutating func beginAnew(with roster: MemberList, skippingRevisions skipped: Int64) {
+  public mutating func startNewCluster(
+    with memberList: MemberList, skippingRevisions skipped: Int64
+  ) {
     precondition((0...1 << 60).contains(skipped), "revisions have room to count on")
-    adopt(roster)
+    adopt(memberList)
     guard skipped > 0 else { return }
     revision += skipped
     compacted = revision

@@ -16,11 +16,11 @@ extension KeySpace {
   /// How many changes of keys there have ever been.
   private var changeCount: Int64 { Int64(log.nextOrdinal - 1) }
 
-  mutating func applyImport(_ command: Command, _ writer: inout ResponseWriter) throws(KVError) {
+  mutating func applyImport(_ command: KVCommand, _ writer: inout ResponseWriter) throws(KVError) {
     let request: ImportRequest = try RequestCheck.decode(command.body)
     try authorize(.administrator, command.identity)
-    try refuseWhenCorrupt()
-    try refuseWhenFull()
+    try rejectIfCorrupt()
+    try rejectIfFull()
     guard request.copiedRevision < Self.revisionMax else { throw .importOutOfOrder }
     if !request.events.isEmpty, !hasApplied(request) {
       try check(request)
@@ -35,7 +35,7 @@ extension KeySpace {
     for lease in request.leases where lease.id != 0 {
       lessor.set(lease.id, seconds: lease.grantedTTL, expiry: expiry(after: lease.ttl))
     }
-    if request.isLast { endHeldLeases() }
+    if request.isLast { expireHeldLeases() }
     writer.writeHeader(revision)
     writer.write(changeCount, field: 2)
   }
@@ -52,15 +52,16 @@ extension KeySpace {
   private func check(_ request: ImportRequest) throws(KVError) {
     guard request.changesBefore == changeCount else { throw .importOutOfOrder }
     // A revision may be continued, since a large one does not fit into one request.
-    var least = max(revision, 2)
+    var minimumRevision = max(revision, 2)
     for event in request.events {
       guard let pair = event.kv, !pair.key.isEmpty else { throw .keyNotProvided }
-      guard (least..<max(least, Self.revisionMax)).contains(pair.modRevision) else {
+      guard (minimumRevision..<max(minimumRevision, Self.revisionMax)).contains(pair.modRevision)
+      else {
         throw .importOutOfOrder
       }
-      least = pair.modRevision
-      let counts = 1...pair.modRevision
-      let isPut = counts.contains(pair.createRevision) && counts.contains(pair.version)
+      minimumRevision = pair.modRevision
+      let validRange = 1...pair.modRevision
+      let isPut = validRange.contains(pair.createRevision) && validRange.contains(pair.version)
       guard isPut || event.type == .delete else { throw .importOutOfOrder }
     }
   }
@@ -81,7 +82,7 @@ extension KeySpace {
   }
 
   /// The leases that the last requests did not name have ended in the other store.
-  private mutating func endHeldLeases() {
+  private mutating func expireHeldLeases() {
     for lease in lessor.records where lease.expiry == Self.never {
       lessor.set(lease.id, seconds: 0, expiry: clusterMilliseconds)
     }

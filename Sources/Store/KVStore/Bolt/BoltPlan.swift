@@ -18,7 +18,7 @@ public struct BoltPlan: Sendable {
   public init() {}
 
   /// Begins a bucket, or goes on with the last one. Names must ascend.
-  public mutating func begin(bucket name: Bytes) {
+  public mutating func start(bucket name: Bytes) {
     if let last = buckets.last?.name {
       if last == name { return }
       precondition(last < name, "buckets come in the order of their names")

@@ -7,7 +7,7 @@ public import Base
 public struct BoltWriter: Sendable {
   private let leaves: [BoltPlan.Leaf]
   private var leavesWritten = 0
-  private var gathered: [BoltEntry] = []
+  private var pendingEntries: [BoltEntry] = []
   private var nextLeafPage = Self.firstLeafPage
   /// The pages behind the leaves, and the number of the one that would follow them.
   private var tail = ByteBuffer()
@@ -41,7 +41,7 @@ public struct BoltWriter: Sendable {
   /// The length of the whole file in bytes.
   public var size: UInt64 { pageCount * UInt64(BoltPage.bytes) }
 
-  public func begin(into buffer: inout ByteBuffer) {
+  public func start(into buffer: inout ByteBuffer) {
     for page: UInt64 in [0, 1] {
       var meta = ByteBuffer()
       for number in [BoltPage.magic, BoltPage.version, UInt32(BoltPage.bytes), 0] {
@@ -58,13 +58,13 @@ public struct BoltWriter: Sendable {
 
   /// Takes the plan's entries once more, in their order. Bytes come with a leaf's last entry.
   public mutating func add(_ entry: BoltEntry, into buffer: inout ByteBuffer) {
-    gathered.append(entry)
-    guard gathered.count == leaves[leavesWritten].count else { return }
-    let span = Self.writeLeaf(gathered, flags: 0, at: nextLeafPage, into: &buffer)
+    pendingEntries.append(entry)
+    guard pendingEntries.count == leaves[leavesWritten].count else { return }
+    let span = Self.writeLeaf(pendingEntries, flags: 0, at: nextLeafPage, into: &buffer)
     precondition(span == BoltPage.span(of: leaves[leavesWritten].bytes), "a leaf is as planned")
     nextLeafPage += span
     leavesWritten += 1
-    gathered.removeAll(keepingCapacity: true)
+    pendingEntries.removeAll(keepingCapacity: true)
   }
 
   public mutating func finish(into buffer: inout ByteBuffer) {
@@ -78,13 +78,13 @@ public struct BoltWriter: Sendable {
     while level.count > 1 {
       // Children are shared out evenly, since bbolt cannot delete below a branch with only one.
       let branches = (level.count + Self.childrenMax - 1) / Self.childrenMax
-      var above: [Child] = []
+      var parents: [Child] = []
       for branch in 0..<branches {
         let share = level[branch * level.count / branches..<(branch + 1) * level.count / branches]
-        above.append((share[share.startIndex].firstKey, pageCount))
+        parents.append((share[share.startIndex].firstKey, pageCount))
         pageCount += Self.writeBranch(Array(share), at: pageCount, into: &tail)
       }
-      level = above
+      level = parents
     }
     var value = ByteBuffer()
     value.write(littleEndian: level.first?.page ?? 0)
@@ -99,14 +99,14 @@ public struct BoltWriter: Sendable {
     _ entries: [BoltEntry], flags: UInt32, at page: UInt64, into buffer: inout ByteBuffer
   ) -> UInt64 {
     var body = ByteBuffer()
-    var place = entries.count * BoltPage.elementBytes
+    var dataOffset = entries.count * BoltPage.elementBytes
     for entry in entries {
-      let distance = place - body.count
+      let distance = dataOffset - body.count
       body.write(littleEndian: flags)
       body.write(littleEndian: UInt32(distance))
       body.write(littleEndian: UInt32(entry.key.count))
       body.write(littleEndian: UInt32(entry.value.count))
-      place += entry.key.count + entry.value.count
+      dataOffset += entry.key.count + entry.value.count
     }
     for entry in entries {
       body.write(entry.key)
@@ -119,12 +119,12 @@ public struct BoltWriter: Sendable {
     _ children: [Child], at page: UInt64, into buffer: inout ByteBuffer
   ) -> UInt64 {
     var body = ByteBuffer()
-    var place = children.count * BoltPage.elementBytes
+    var dataOffset = children.count * BoltPage.elementBytes
     for child in children {
-      body.write(littleEndian: UInt32(place - body.count))
+      body.write(littleEndian: UInt32(dataOffset - body.count))
       body.write(littleEndian: UInt32(child.firstKey.count))
       body.write(littleEndian: child.page)
-      place += child.firstKey.count
+      dataOffset += child.firstKey.count
     }
     for child in children { body.write(child.firstKey) }
     return writePage(page, .branch, count: children.count, body: body.take(), into: &buffer)

@@ -29,7 +29,7 @@ public struct Checkpoint: Hashable, Sendable {
 /// its distance in bytes from the one before.
 ///
 /// Version 4 is version 3 followed by the `AuthStore`. It is written only once that was changed.
-struct Manifest {
+struct KeySpaceManifest {
   static let magic: UInt32 = 0x4E41_4D4B  // "KMAN"
 
   var revision: Int64 = 1
@@ -43,7 +43,7 @@ struct Manifest {
   var alarms: [AlarmMember] = []
   var leases: [LeaseRecord] = []
   var attributes: [KeySpace.MemberAttributes] = []
-  var roster: MemberList?
+  var memberList: MemberList?
   var segments: [SegmentID] = []
   /// For each of the segments, this lists where its holes start.
   var holes: [[UInt32]] = []
@@ -59,9 +59,9 @@ struct Manifest {
 
   func encode() -> Bytes {
     var buffer = ByteBuffer(capacity: tail.count + 1024)
-    buffer.write(littleEndian: Manifest.magic)
+    buffer.write(littleEndian: KeySpaceManifest.magic)
     let hasHoles = holes.contains { !$0.isEmpty }
-    let version: UInt8 = auth.isUsed ? 4 : hasHoles ? 3 : roster == nil ? 1 : 2
+    let version: UInt8 = auth.isUsed ? 4 : hasHoles ? 3 : memberList == nil ? 1 : 2
     buffer.write(version)
     buffer.write(varint: UInt64(revision))
     buffer.write(varint: UInt64(compacted + 1))
@@ -93,15 +93,15 @@ struct Manifest {
       buffer.write(littleEndian: segment.checksum)
     }
     buffer.write(prefixed: tail)
-    if version >= 3 { buffer.write(roster == nil ? 0 as UInt8 : 1) }
-    if let roster { buffer.write(prefixed: roster.encoded) }
+    if version >= 3 { buffer.write(memberList == nil ? 0 as UInt8 : 1) }
+    if let memberList { buffer.write(prefixed: memberList.encoded) }
     if version >= 3 { writeHoles(into: &buffer) }
     if version >= 4 { auth.encode(into: &buffer) }
     let body = buffer.take()
-    var whole = ByteBuffer(capacity: body.count + 4)
-    whole.write(body)
-    whole.write(littleEndian: CRC32C.checksum(body))
-    return whole.take()
+    var output = ByteBuffer(capacity: body.count + 4)
+    output.write(body)
+    output.write(littleEndian: CRC32C.checksum(body))
+    return output.take()
   }
 
   private func writeHoles(into buffer: inout ByteBuffer) {
@@ -118,7 +118,7 @@ struct Manifest {
   init(decoding bytes: Bytes) throws(KVFormatError) {
     guard bytes.count >= 9 else { throw .truncated(offset: bytes.count) }
     var reader = FormatReader(bytes[0..<bytes.count - 4])
-    guard try reader.readInteger(UInt32.self) == Manifest.magic else { throw .wrongMagic }
+    guard try reader.readInteger(UInt32.self) == KeySpaceManifest.magic else { throw .wrongMagic }
     let version = try reader.readUInt8()
     guard (1...4).contains(version) else { throw .unknownVersion(version) }
     var trailer = FormatReader(bytes[bytes.count - 4..<bytes.count])
@@ -145,13 +145,14 @@ struct Manifest {
     for _ in 0..<(try reader.readCount(itemBytesMin: 6)) {
       segments.append(
         SegmentID(
-          firstRevision: try Manifest.readRevision(&reader), length: try reader.readVarint(),
+          firstRevision: try KeySpaceManifest.readRevision(&reader),
+          length: try reader.readVarint(),
           checksum: try reader.readInteger(UInt32.self)))
     }
     tail = try reader.readPrefixed()
-    let hasRoster = version >= 3 ? try reader.readUInt8() != 0 : version == 2
-    if hasRoster { try readRoster(&reader) }
-    for _ in segments { holes.append(version >= 3 ? try Manifest.readHoles(&reader) : []) }
+    let hasMemberList = version >= 3 ? try reader.readUInt8() != 0 : version == 2
+    if hasMemberList { try readMemberList(&reader) }
+    for _ in segments { holes.append(version >= 3 ? try KeySpaceManifest.readHoles(&reader) : []) }
     if version >= 4 { auth = try AuthStore(from: &reader) }
     guard reader.isAtEnd else { throw .trailingBytes(count: reader.remaining) }
   }
@@ -168,18 +169,18 @@ struct Manifest {
     return offsets
   }
 
-  private mutating func readRoster(_ reader: inout FormatReader) throws(KVFormatError) {
+  private mutating func readMemberList(_ reader: inout FormatReader) throws(KVFormatError) {
     let bytes = try reader.readPrefixed()
     do throws(ProtobufError) {
-      roster = try MemberList(decoding: bytes)
+      memberList = try MemberList(decoding: bytes)
     } catch {
       throw .inconsistentRecord(offset: reader.offset - bytes.count)
     }
   }
 
   private mutating func readScalars(_ reader: inout FormatReader) throws(KVFormatError) {
-    revision = try Manifest.readRevision(&reader)
-    compacted = try Manifest.readRevision(&reader) - 1
+    revision = try KeySpaceManifest.readRevision(&reader)
+    compacted = try KeySpaceManifest.readRevision(&reader) - 1
     guard revision >= 1, compacted <= revision else {
       throw .outOfRange(UInt64(bitPattern: compacted), offset: reader.offset)
     }
@@ -189,7 +190,7 @@ struct Manifest {
     guard nextOrdinal >= 1, nextOrdinal < 1 << 62 else {
       throw .outOfRange(nextOrdinal, offset: reader.offset)
     }
-    certificateRolesRevision = try Manifest.readRevision(&reader)
+    certificateRolesRevision = try KeySpaceManifest.readRevision(&reader)
     certificateRoles = try reader.readPrefixed().detached
   }
 
@@ -217,7 +218,7 @@ struct Manifest {
 extension KeySpace {
   /// The state now. Cheap: the tail segment and the leases are copied, sealed segments are named.
   public func checkpoint() -> Checkpoint {
-    var manifest = Manifest()
+    var manifest = KeySpaceManifest()
     manifest.revision = revision
     manifest.compacted = compacted
     manifest.clusterMilliseconds = clusterMilliseconds
@@ -230,23 +231,23 @@ extension KeySpace {
     manifest.alarms = alarmMembers
     manifest.leases = lessor.records
     manifest.attributes = memberAttributes
-    manifest.roster = roster
-    manifest.segments = log.identities
+    manifest.memberList = memberList
+    manifest.segments = log.segmentIDs
     manifest.holes = log.segments.dropLast().map(\.holes)
     if configuration.plantedBug.is(.holesForgotten) {
       manifest.holes = manifest.holes.map { _ in [] }
     }
     let tail = log.segments[log.tail].memory
     manifest.tail = tail.bytes(0..<tail.count)
-    return Checkpoint(segments: log.identities, manifest: manifest.encode())
+    return Checkpoint(segments: log.segmentIDs, manifest: manifest.encode())
   }
 
   /// The sealed segments, in the order of the log.
-  public var segments: [SegmentID] { log.identities }
+  public var segments: [SegmentID] { log.segmentIDs }
 
   /// A copy of a sealed segment, or nil if there is no such segment or its file is damaged.
   public func segment(_ id: SegmentID) -> Bytes? {
-    guard let position = log.identities.firstIndex(of: id) else { return nil }
+    guard let position = log.segmentIDs.firstIndex(of: id) else { return nil }
     let memory = log.segments[position].memory
     let bytes = memory.bytes(0..<memory.count)
     guard let source = log.segments[position].source, !id.matches(bytes) else { return bytes }
@@ -258,7 +259,7 @@ extension KeySpace {
 
   /// Returns the file of a sealed segment, or nil if the segment is in memory or does not exist.
   public func mappedFile(of id: SegmentID) -> (any MappedFile)? {
-    log.identities.firstIndex(of: id).flatMap { log.segments[$0].memory.file }
+    log.segmentIDs.firstIndex(of: id).flatMap { log.segments[$0].memory.file }
   }
 
   /// Sealed segments that are not read from mapped files yet.
@@ -268,7 +269,7 @@ extension KeySpace {
   /// is in memory as long as the system likes. False, and nothing changes, where the state has no
   /// such segment (any more) or the file does not hold it.
   public mutating func map(_ id: SegmentID, to file: any MappedFile) -> Bool {
-    guard let position = log.identities.firstIndex(of: id) else { return false }
+    guard let position = log.segmentIDs.firstIndex(of: id) else { return false }
     return log.map(position, to: file)
   }
 

@@ -10,12 +10,12 @@ extension KeySpace {
   }
 
   mutating func applyLeaseGrant(
-    _ command: Command, _ writer: inout ResponseWriter
+    _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {
     let request: LeaseGrantRequest = try RequestCheck.decode(command.body)
     try authorize(.authenticated, command.identity)
-    try refuseWhenCorrupt()
-    try refuseWhenFull()
+    try rejectIfCorrupt()
+    try rejectIfFull()
     guard request.ttl <= RequestCheck.leaseTTLMax else { throw .leaseTTLTooLarge }
     // 0 is no lease: the proposer has chosen an identifier.
     guard request.id != 0 else { throw .leaseNotFound }
@@ -28,20 +28,20 @@ extension KeySpace {
   }
 
   mutating func applyLeaseRevoke(
-    _ command: Command, _ writer: inout ResponseWriter
+    _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {
     let request: LeaseRevokeRequest = try RequestCheck.decode(command.body)
     let permissions = try permissions(command.identity)
-    try refuseWhenCorrupt()
+    try rejectIfCorrupt()
     guard let lease = lessor[request.id] else { throw .leaseNotFound }
     if let permissions { try checkKeys(of: lease, .write, permissions) }
-    end(lease, beginWrite(command))
+    revoke(lease, startWrite(command))
     writer.writeHeader(revision)
   }
 
   /// An unknown lease is answered with TTL 0, as etcd's keep-alive stream does.
   mutating func applyLeaseRenew(
-    _ command: Command, _ writer: inout ResponseWriter
+    _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {
     let request: LeaseKeepAliveRequest = try RequestCheck.decode(command.body)
     let permissions = try permissions(command.identity)
@@ -64,14 +64,14 @@ extension KeySpace {
   /// Strictly later than the expiry: cluster time is in whole milliseconds, and no lease may end
   /// before its granted time.
   mutating func expireLeases() {
-    while let lease = lessor.nextEnded(before: clusterMilliseconds) {
-      end(lease, WriteContext(main: revision + 1, user: Bytes()))
+    while let lease = lessor.nextExpired(before: clusterMilliseconds) {
+      revoke(lease, WriteContext(main: revision + 1, user: Bytes()))
       counters.leasesExpired += 1
     }
   }
 
   /// Deletes the lease's keys in key order, all in one revision.
-  private mutating func end(_ lease: Lease, _ context: WriteContext) {
+  private mutating func revoke(_ lease: Lease, _ context: WriteContext) {
     var write = context
     for key in lease.sortedKeys where damagedSegment == nil {
       guard let value = tree.find(key), value & KeyTree.uncounted == 0,
@@ -95,15 +95,15 @@ extension KeySpace {
     let permissions = try permissions(identity)
     let lease = lessor[request.id]
     if request.keys, let lease, let permissions { try checkKeys(of: lease, .read, permissions) }
-    answer(header, into: &buffer) { writer in
+    writeResponse(header, into: &buffer) { writer in
       writer.writeHeader(revision)
       writer.write(request.id, field: 2)
       guard let lease else {
         writer.write(-1, field: 3)
         return
       }
-      let left = lease.expiry > now ? (lease.expiry - now) / 1000 : 0
-      writer.write(Int64(clamping: left), field: 3)
+      let remainingSeconds = lease.expiry > now ? (lease.expiry - now) / 1000 : 0
+      writer.write(Int64(clamping: remainingSeconds), field: 3)
       writer.write(lease.grantedSeconds, field: 4)
       if request.keys { for key in lease.sortedKeys { writer.write(bytes: key, field: 5) } }
     }
@@ -116,7 +116,7 @@ extension KeySpace {
     if let permissions = try permissions(identity), permissions.userName != nil {
       for lease in lessor.sorted { try checkKeys(of: lease, .read, permissions) }
     }
-    answer(header, into: &buffer) { writer in
+    writeResponse(header, into: &buffer) { writer in
       writer.writeHeader(revision)
       for lease in lessor.sorted {
         writer.write(message: LeaseStatus(id: lease.id), field: 2)

@@ -7,7 +7,7 @@ struct Lease {
   /// Cluster time at which it is still held; it ends at the first batch after.
   var expiry: UInt64
   /// The expiry under which it stands in the queue; renewals move only `expiry`.
-  var queued: UInt64
+  var queuedExpiry: UInt64
   var keys: Set<Bytes> = []
   /// A range that contains every key. It does not shrink when a key is detached.
   var keyBounds: ClosedRange<Bytes>?
@@ -19,13 +19,13 @@ struct Lease {
 /// All leases, in cluster time: milliseconds that the log carries.
 struct Lessor {
   private var leases: [Int64: Lease] = [:]
-  private var queue = Heap<Due>()
+  private var queue = Heap<QueueEntry>()
 
-  struct Due: Comparable {
+  struct QueueEntry: Comparable {
     let expiry: UInt64
     let id: Int64
 
-    static func < (left: Due, right: Due) -> Bool {
+    static func < (left: QueueEntry, right: QueueEntry) -> Bool {
       (left.expiry, left.id) < (right.expiry, right.id)
     }
   }
@@ -43,16 +43,16 @@ struct Lessor {
   }
 
   /// By identifier, for a checkpoint.
-  var records: [Manifest.LeaseRecord] {
+  var records: [KeySpaceManifest.LeaseRecord] {
     leases.values.sorted { $0.id < $1.id }.map {
-      Manifest.LeaseRecord(id: $0.id, grantedSeconds: $0.grantedSeconds, expiry: $0.expiry)
+      KeySpaceManifest.LeaseRecord(id: $0.id, grantedSeconds: $0.grantedSeconds, expiry: $0.expiry)
     }
   }
 
   mutating func grant(_ id: Int64, seconds: Int64, expiry: UInt64) {
     precondition(leases[id] == nil, "a lease is granted once")
-    leases[id] = Lease(id: id, grantedSeconds: seconds, expiry: expiry, queued: expiry)
-    queue.insert(Due(expiry: expiry, id: id))
+    leases[id] = Lease(id: id, grantedSeconds: seconds, expiry: expiry, queuedExpiry: expiry)
+    queue.insert(QueueEntry(expiry: expiry, id: id))
   }
 
   /// Grants a lease, or gives one that exists other times, which may be shorter.
@@ -72,21 +72,21 @@ struct Lessor {
     // A revoked lease stays queued until its expiry, which may be centuries away.
     guard queue.count > 2 * leases.count + 1024 else { return }
     queue = Heap()
-    for lease in sorted { queue.insert(Due(expiry: lease.queued, id: lease.id)) }
+    for lease in sorted { queue.insert(QueueEntry(expiry: lease.queuedExpiry, id: lease.id)) }
   }
 
   /// The next lease that ended before `time`, least expiry first; it stays until it is removed.
-  mutating func nextEnded(before time: UInt64) -> Lease? {
+  mutating func nextExpired(before time: UInt64) -> Lease? {
     while let due = queue.first, due.expiry < time {
       _ = queue.popFirst()
       // A lease that was removed, or removed and granted anew, left this place behind.
-      guard var lease = leases[due.id], lease.queued == due.expiry else { continue }
+      guard var lease = leases[due.id], lease.queuedExpiry == due.expiry else { continue }
       // A renewed one takes its new place even where it is due, too: the order must not depend on
       // how long ago this member last looked, or restored its state.
       if lease.expiry == due.expiry { return lease }
-      lease.queued = lease.expiry
+      lease.queuedExpiry = lease.expiry
       leases[due.id] = lease
-      queue.insert(Due(expiry: lease.expiry, id: lease.id))
+      queue.insert(QueueEntry(expiry: lease.expiry, id: lease.id))
     }
     return nil
   }

@@ -8,26 +8,26 @@ import EtcdAPI
 struct CompactionProgress {
   let target: Int64
   /// Every hole is to be closed, because a client has asked for a defragmentation.
-  var closesHoles = false
+  var removesHoles = false
   /// The first ordinal of the next segment to look at.
   var next: UInt64 = 0
-  var sifting: Sifting?
-  var cleanup: Cleanup?
+  var scan: SegmentScan?
+  var cleanup: IndexCleanup?
 
   /// The progress of a compaction through one segment, with the records kept so far.
-  struct Sifting {
+  struct SegmentScan {
     /// The log's sealed segments do not move while one is sifted.
     let position: Int
     var slot = 0
-    var kept: [Int] = []
-    var keptBytes = 0
+    var retained: [Int] = []
+    var retainedBytes = 0
     /// The deletions that go, and are their keys' last records.
     var deleted: [LogRecord] = []
   }
 
   /// Deletions that are gone from the log and not yet from the index, in segments that are kept for
   /// their keys only.
-  struct Cleanup {
+  struct IndexCleanup {
     let records: [LogRecord]
     var done = 0
   }
@@ -36,44 +36,44 @@ struct CompactionProgress {
 extension KeySpace {
   /// Compacts logically at once; the memory comes back in slices.
   mutating func applyCompact(
-    _ command: Command, _ writer: inout ResponseWriter
+    _ command: KVCommand, _ writer: inout ResponseWriter
   ) throws(KVError) {
     let request: CompactionRequest = try RequestCheck.decode(command.body)
     try authorize(.administrator, command.identity)
-    try refuseWhenCorrupt()
+    try rejectIfCorrupt()
     if request.revision <= compacted { throw .compacted }
     if request.revision > revision { throw .futureRevision }
     compacted = request.revision
     let tail = log.segments[log.tail]
     if tail.supersededBytes > tail.bytes / 2 { log.seal() }
-    beginCompaction()
+    startCompaction()
     writer.writeHeader(revision)
   }
 
   /// Begins at the log's start. What the compaction before has left undone is done too.
-  mutating func beginCompaction() {
+  mutating func startCompaction() {
     compaction = CompactionProgress(
-      target: compacted, closesHoles: compaction?.closesHoles ?? false,
+      target: compacted, removesHoles: compaction?.removesHoles ?? false,
       cleanup: compaction?.cleanup)
   }
 
   /// Begins to rewrite the segments that have holes, at this member alone; for the administrator.
-  /// It has ended once `hasCompactionBegun` is false.
-  public mutating func beginDefragmentation(identity: ClientIdentity?) throws(KVError) {
+  /// It has ended once `hasPendingCompaction` is false.
+  public mutating func startDefragmentation(identity: ClientIdentity?) throws(KVError) {
     try authorize(.administrator, identity)
-    beginCompaction()
-    compaction?.closesHoles = true
+    startCompaction()
+    compaction?.removesHoles = true
   }
 
   /// Whether a compaction has not yet given back all that it can.
-  public var hasCompactionBegun: Bool { compaction != nil }
+  public var hasPendingCompaction: Bool { compaction != nil }
 
   /// Whether `compactSlice` can do something now. It waits for `pumpWatches` to tell synced watches
   /// of what it would remove, and for ranges that are being read at older revisions.
   public var isCompacting: Bool {
     guard let compaction else { return false }
-    let isTold = hub.position >= compaction.target || hub.count == 0
-    return isTold && pins.allSatisfy { $0 >= compaction.target }
+    let areWatchersNotified = hub.position >= compaction.target || hub.count == 0
+    return areWatchersNotified && pinnedRevisions.allSatisfy { $0 >= compaction.target }
   }
 
   /// Removes what the last compaction left behind, looking at about `bytesMax` bytes. Changes
@@ -82,20 +82,20 @@ extension KeySpace {
   /// With `leavesHoles` a segment is rewritten only once a quarter of it is stale. Its checkpoints
   /// then need a program that knows format 3 of the log.
   public mutating func compactSlice(bytesMax: Int, leavesHoles: Bool = false) {
-    var left = bytesMax
+    var budget = bytesMax
     guard isCompacting, var progress = compaction else { return }
     compaction = nil
-    while left > 0, damagedSegment == nil {
+    while budget > 0, damagedSegment == nil {
       if progress.cleanup != nil {
-        cleanIndex(&progress, &left)
-      } else if var sifting = progress.sifting.take() {
-        sift(&sifting, at: progress.target, &left)
-        if sifting.slot < log.segments[sifting.position].count {
-          progress.sifting = sifting
+        cleanIndex(&progress, &budget)
+      } else if var scan = progress.scan.take() {
+        filterRecords(&scan, at: progress.target, &budget)
+        if scan.slot < log.segments[scan.position].count {
+          progress.scan = scan
         } else {
-          finish(sifting, &progress, leavesHoles: leavesHoles)
+          finish(scan, &progress, leavesHoles: leavesHoles)
         }
-      } else if !beginSegment(&progress) {
+      } else if !startNextSegment(&progress) {
         return
       }
     }
@@ -103,80 +103,80 @@ extension KeySpace {
   }
 
   /// Chooses the next segment that may have something to lose; false: there is none.
-  private func beginSegment(_ progress: inout CompactionProgress) -> Bool {
+  private func startNextSegment(_ progress: inout CompactionProgress) -> Bool {
     let start = partition(log.tail) { log.segments[$0].firstOrdinal < progress.next }
     for position in start..<log.tail {
       let segment = log.segments[position]
       let hasStale = segment.supersededBytes > 0 || segment.tombstoneCount > 0
       let isDue = hasStale && segment.firstRevision < progress.target
-      guard isDue || (progress.closesHoles && !segment.holes.isEmpty) else { continue }
+      guard isDue || (progress.removesHoles && !segment.holes.isEmpty) else { continue }
       progress.next = segment.lastOrdinal + 1
-      progress.sifting = CompactionProgress.Sifting(position: position)
+      progress.scan = CompactionProgress.SegmentScan(position: position)
       return true
     }
     return false
   }
 
-  private func sift(
-    _ sifting: inout CompactionProgress.Sifting, at target: Int64, _ left: inout Int
+  private func filterRecords(
+    _ scan: inout CompactionProgress.SegmentScan, at target: Int64, _ budget: inout Int
   ) {
-    let segment = log.segments[sifting.position]
-    while left > 0, sifting.slot < segment.count {
-      let record = segment.record(sifting.slot)
-      let replaced = segment.superseded[sifting.slot]
-      left -= record.length
+    let segment = log.segments[scan.position]
+    while budget > 0, scan.slot < segment.count {
+      let record = segment.record(scan.slot)
+      let replaced = segment.superseded[scan.slot]
+      budget -= record.length
       if configuration.plantedBug.is(.currentValueCompacted), record.main < target,
         replaced > target
       {
-        sifting.slot += 1
+        scan.slot += 1
         continue
       }
-      if record.isKept(superseded: replaced, at: target) {
-        sifting.kept.append(sifting.slot)
-        sifting.keptBytes += record.length
+      if record.isRetained(superseded: replaced, at: target) {
+        scan.retained.append(scan.slot)
+        scan.retainedBytes += record.length
       } else if replaced == 0 {
-        sifting.deleted.append(record)
+        scan.deleted.append(record)
       }
-      sifting.slot += 1
+      scan.slot += 1
     }
   }
 
   /// Takes out of a segment what was not kept.
   private mutating func finish(
-    _ sifting: CompactionProgress.Sifting, _ progress: inout CompactionProgress, leavesHoles: Bool
+    _ scan: CompactionProgress.SegmentScan, _ progress: inout CompactionProgress, leavesHoles: Bool
   ) {
-    let segment = log.segments[sifting.position]
+    let segment = log.segments[scan.position]
     guard damagedSegment == nil else { return }
-    let mustClose = progress.closesHoles && !segment.holes.isEmpty
-    guard sifting.kept.count < segment.count || mustClose else { return }
-    if leavesHoles, !progress.closesHoles, sifting.keptBytes > segment.memory.count / 4 * 3 {
-      log.thin(sifting.position, keeping: sifting.kept)
+    let mustRewrite = progress.removesHoles && !segment.holes.isEmpty
+    guard scan.retained.count < segment.count || mustRewrite else { return }
+    if leavesHoles, !progress.removesHoles, scan.retainedBytes > segment.memory.count / 4 * 3 {
+      log.markHoles(scan.position, keeping: scan.retained)
     } else {
-      rewrite(sifting)
+      rewrite(scan)
     }
-    if !sifting.deleted.isEmpty {
-      progress.cleanup = CompactionProgress.Cleanup(records: sifting.deleted)
+    if !scan.deleted.isEmpty {
+      progress.cleanup = CompactionProgress.IndexCleanup(records: scan.deleted)
     }
   }
 
-  private mutating func rewrite(_ sifting: CompactionProgress.Sifting) {
-    let position = sifting.position
+  private mutating func rewrite(_ scan: CompactionProgress.SegmentScan) {
+    let position = scan.position
     // Small neighbours become one segment, so that their number follows the data.
     let isAfterSmall = position > 0 && log.segments[position - 1].bytes < log.segmentBytes / 4
     let before = isAfterSmall ? log.segments[position - 1] : nil
-    var copy = LogSegment(capacity: (before?.bytes ?? LogSegment.prefaceBytes) + sifting.keptBytes)
+    var copy = LogSegment(capacity: (before?.bytes ?? LogSegment.headerBytes) + scan.retainedBytes)
     if let before { for slot in 0..<before.count { copy.copy(slot, of: before) } }
-    for slot in sifting.kept { copy.copy(slot, of: log.segments[position]) }
+    for slot in scan.retained { copy.copy(slot, of: log.segments[position]) }
     log.replace((isAfterSmall ? position - 1 : position)..<position + 1, by: copy)
   }
 
-  private mutating func cleanIndex(_ progress: inout CompactionProgress, _ left: inout Int) {
+  private mutating func cleanIndex(_ progress: inout CompactionProgress, _ budget: inout Int) {
     guard var cleanup = progress.cleanup else { return }
-    while left > 0, cleanup.done < cleanup.records.count {
+    while budget > 0, cleanup.done < cleanup.records.count {
       let record = cleanup.records[cleanup.done].verified
       cleanup.done += 1
       // Finding and removing costs about as much as copying this many bytes.
-      left -= 1024
+      budget -= 1024
       let key = record.key
       // A key that was put again since stays.
       if tree.find(key) == record.ordinal | KeyTree.uncounted { _ = tree.remove(key) }

@@ -2,7 +2,7 @@ import Base
 import EtcdAPI
 
 /// The deletion of a range of keys, which may take several steps. All go in one revision.
-struct Deletion {
+struct RangeDeletion {
   let request: DeleteRangeRequest
   var write: WriteContext
   /// The first key that was not looked at; nil once there is none.
@@ -20,7 +20,7 @@ extension KeySpace {
   /// Deletes at most `keysMax` further keys. Once none is left, it writes the response and returns
   /// true.
   mutating func advance(
-    _ deletion: inout Deletion, keysMax: Int, _ writer: inout ResponseWriter,
+    _ deletion: inout RangeDeletion, keysMax: Int, _ writer: inout ResponseWriter,
     _ form: ResponseWriter.HeaderForm
   ) -> Bool {
     for value in nextValues(of: &deletion, keysMax: keysMax) {
@@ -29,7 +29,7 @@ extension KeySpace {
       }
       delete(record, &deletion.write)
       deletion.count += 1
-      if deletion.request.prevKv && writer.isWanted { deletion.previous.append(record) }
+      if deletion.request.prevKv && writer.isEnabled { deletion.previous.append(record) }
     }
     guard deletion.next == nil else { return false }
     counters.deletes += 1
@@ -40,7 +40,7 @@ extension KeySpace {
   }
 
   /// Returns the index values of the next keys that exist, and moves on behind them.
-  private func nextValues(of deletion: inout Deletion, keysMax: Int) -> [UInt64] {
+  private func nextValues(of deletion: inout RangeDeletion, keysMax: Int) -> [UInt64] {
     guard let start = deletion.next.take() else { return [] }
     let range = KeyRange(key: start, rangeEnd: deletion.request.rangeEnd)
     if range.isSingle {

@@ -14,12 +14,12 @@ extension KeySpace {
   /// Prepares for decoding a batch, which would else wait for each command's first bytes in turn.
   public mutating func prefetch(batch bytes: Bytes) {
     for offset in stride(from: 0, to: min(bytes.count, 256 << 10), by: 64) {
-      prefetcher.keep(Int64(bytes[offset]))
+      prefetcher.consume(Int64(bytes[offset]))
     }
   }
 
   /// Prepares for the puts among some commands, which read the fields of their keys' last records.
-  mutating func prefetchPuts(of commands: ArraySlice<Command>) {
+  mutating func prefetchPuts(of commands: ArraySlice<KVCommand>) {
     guard commands.count >= Self.prefetchedKeysMin else { return }
     var keys: [Bytes] = []
     keys.reserveCapacity(commands.count)

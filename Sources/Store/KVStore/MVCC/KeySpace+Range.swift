@@ -12,11 +12,11 @@ extension KeySpace {
   }
 
   /// Writes a RangeResponse straight from the log. `readRevision` was asked before.
-  func answerRange(
+  func writeRange(
     _ request: RangeRequest, at readRevision: Int64, current: Int64, _ writer: inout ResponseWriter,
     _ form: ResponseWriter.HeaderForm
   ) {
-    guard writer.isWanted, form == .whole || writer.admitRange() else { return }
+    guard writer.isEnabled, form == .full || writer.admitRange() else { return }
     let range = KeyRange(key: request.key, rangeEnd: request.rangeEnd)
     writer.writeHeader(current, form)
     if request.countOnly {
@@ -33,14 +33,14 @@ extension KeySpace {
       records.count < request.readLimit
       ? records.count : self.count(range, at: readRevision, current: current)
     if request.isFiltered { records.removeAll { !request.accepts($0) } }
-    let more = records.count > request.answerLimit
+    let more = records.count > request.responseLimit
     if request.isSorted {
-      var ordering = RangeOrdering(request)
+      var ordering = RangeSorter(request)
       for record in records { ordering.add(record) }
       records = []
       while !ordering.isEmpty { if let record = ordering.next() { records.append(record) } }
     }
-    for record in records.prefix(request.answerLimit) {
+    for record in records.prefix(request.responseLimit) {
       if request.keysOnly {
         record.writeWithoutValue(into: &writer.buffer, field: 2)
       } else {
@@ -100,12 +100,12 @@ extension KeySpace {
   /// Keys that existed at `revision` less those that exist now, over the keys changed since.
   private func countChange(_ range: KeyRange, from since: UInt64, at revision: Int64) -> Int {
     var change = 0
-    guard var place = log.place(atOrAfter: since) else { return 0 }
-    while place.segment < log.segments.count {
-      let segment = log.segments[place.segment]
-      while place.slot < segment.count {
-        let record = segment.record(place.slot)
-        place.slot += 1
+    guard var location = log.locate(atOrAfter: since) else { return 0 }
+    while location.segment < log.segments.count {
+      let segment = log.segments[location.segment]
+      while location.slot < segment.count {
+        let record = segment.record(location.slot)
+        location.slot += 1
         let key = record.key
         guard range.contains(key) else { continue }
         let previous = log.record(record.previous)
@@ -114,7 +114,7 @@ extension KeySpace {
         if let previous, !previous.isTombstone { change += 1 }
         if let value = tree.find(key), value & KeyTree.uncounted == 0 { change -= 1 }
       }
-      place = (place.segment + 1, 0)
+      location = (location.segment + 1, 0)
     }
     return change
   }

@@ -48,42 +48,42 @@ extension KeySpace {
   ) {
     // The outer header has the revision after the Txn, which is known once it ran: a Txn of which
     // some operation writes has a fixed one.
-    let willWrite = isNested || writes(path)
-    writer.writeHeader(willWrite ? write.main : revision, isNested ? .empty : .whole)
+    let willWrite = isNested || willChangeState(path)
+    writer.writeHeader(willWrite ? write.main : revision, isNested ? .empty : .full)
     writer.write(path.succeeded, field: 2)
     var nested = path.nested.makeIterator()
     for operation in path.operations {
-      let response = writer.begin(field: 3)
+      let response = writer.startMessage(field: 3)
       switch operation.request {
       case .range(let request):
-        let body = writer.begin(field: 1)
+        let body = writer.startMessage(field: 1)
         let current = visibleRevision(write)
         let revision = request.revision > 0 ? request.revision : current
-        answerRange(request, at: revision, current: current, &writer, .nested)
-        writer.end(body)
+        writeRange(request, at: revision, current: current, &writer, .nested)
+        writer.endMessage(body)
       case .put(let request):
-        let body = writer.begin(field: 2)
+        let body = writer.startMessage(field: 2)
         put(request, &write, &writer, .nested)
-        writer.end(body)
+        writer.endMessage(body)
       case .deleteRange(let request):
-        let body = writer.begin(field: 3)
-        var deletion = Deletion(request, in: write)
+        let body = writer.startMessage(field: 3)
+        var deletion = RangeDeletion(request, in: write)
         _ = advance(&deletion, keysMax: .max, &writer, .nested)
         write = deletion.write
-        writer.end(body)
+        writer.endMessage(body)
       case .txn:
-        let body = writer.begin(field: 4)
+        let body = writer.startMessage(field: 4)
         if let next = nested.next() { run(next, &write, &writer, isNested: true) }
-        writer.end(body)
+        writer.endMessage(body)
       case nil: preconditionFailure("empty operations are refused before")
       }
-      writer.end(response)
+      writer.endMessage(response)
     }
   }
 
   /// Whether running the path changes anything: puts do, deletions where something is there to
   /// delete before the Txn (what it puts itself it cannot delete).
-  private func writes(_ path: TransactionPath) -> Bool {
+  private func willChangeState(_ path: TransactionPath) -> Bool {
     var nested = path.nested.makeIterator()
     for operation in path.operations {
       switch operation.request {
@@ -91,7 +91,7 @@ extension KeySpace {
       case .deleteRange(let request):
         let range = KeyRange(key: request.key, rangeEnd: request.rangeEnd)
         if count(range, at: revision, current: revision) > 0 { return true }
-      case .txn: if let next = nested.next(), writes(next) { return true }
+      case .txn: if let next = nested.next(), willChangeState(next) { return true }
       case .range, nil: break
       }
     }
@@ -100,24 +100,24 @@ extension KeySpace {
 
   /// The same for a Txn that only reads.
   func read(_ path: TransactionPath, _ writer: inout ResponseWriter, isNested: Bool = false) {
-    writer.writeHeader(revision, isNested ? .empty : .whole)
+    writer.writeHeader(revision, isNested ? .empty : .full)
     writer.write(path.succeeded, field: 2)
     var nested = path.nested.makeIterator()
     for operation in path.operations {
-      let response = writer.begin(field: 3)
+      let response = writer.startMessage(field: 3)
       switch operation.request {
       case .range(let request):
-        let body = writer.begin(field: 1)
+        let body = writer.startMessage(field: 1)
         let readRevision = request.revision > 0 ? request.revision : revision
-        answerRange(request, at: readRevision, current: revision, &writer, .nested)
-        writer.end(body)
+        writeRange(request, at: readRevision, current: revision, &writer, .nested)
+        writer.endMessage(body)
       case .txn:
-        let body = writer.begin(field: 4)
+        let body = writer.startMessage(field: 4)
         if let next = nested.next() { read(next, &writer, isNested: true) }
-        writer.end(body)
+        writer.endMessage(body)
       case .put, .deleteRange, nil: preconditionFailure("a read-only Txn only reads")
       }
-      writer.end(response)
+      writer.endMessage(response)
     }
   }
 
@@ -161,21 +161,21 @@ extension Compare {
   /// the request gives. A union of another target counts as zero (etcd compareKV).
   private func order(of record: LogRecord?) -> Int {
     let fields = record?.knownFields ?? LogRecord.Fields()
-    var given: Int64 = 0
-    let own: Int64
+    var expected: Int64 = 0
+    let actual: Int64
     switch target {
     case .version:
-      own = fields.version
-      if case .version(let number) = targetUnion { given = number }
+      actual = fields.version
+      if case .version(let number) = targetUnion { expected = number }
     case .create:
-      own = fields.createRevision
-      if case .createRevision(let number) = targetUnion { given = number }
+      actual = fields.createRevision
+      if case .createRevision(let number) = targetUnion { expected = number }
     case .mod:
-      own = fields.modRevision
-      if case .modRevision(let number) = targetUnion { given = number }
+      actual = fields.modRevision
+      if case .modRevision(let number) = targetUnion { expected = number }
     case .lease:
-      own = fields.lease
-      if case .lease(let number) = targetUnion { given = number }
+      actual = fields.lease
+      if case .lease(let number) = targetUnion { expected = number }
     case .value:
       var value = Bytes()
       if case .value(let bytes) = targetUnion { value = bytes }
@@ -183,6 +183,6 @@ extension Compare {
       return record.map { $0.memory.compare(fields.value, with: value) } ?? 0
     case .unrecognized: return 0
     }
-    return own == given ? 0 : own < given ? -1 : 1
+    return actual == expected ? 0 : actual < expected ? -1 : 1
   }
 }

@@ -9,7 +9,7 @@ struct WriteContext {
 }
 
 extension KeySpace {
-  func beginWrite(_ command: Command) -> WriteContext {
+  func startWrite(_ command: KVCommand) -> WriteContext {
     WriteContext(main: revision + 1, user: writerName(command.identity))
   }
 
@@ -17,8 +17,8 @@ extension KeySpace {
   /// unless the store has no access control.
   ///
   /// Earlier releases ignore both names. Hashes leave them out, so such members still agree.
-  func beginWrite(_ command: Command, _ request: TxnRequest) -> WriteContext {
-    if request.client.isEmpty, request.apiUser.isEmpty { return beginWrite(command) }
+  func startWrite(_ command: KVCommand, _ request: TxnRequest) -> WriteContext {
+    if request.client.isEmpty, request.apiUser.isEmpty { return startWrite(command) }
     var origin = WriteOrigin(storeUser: writerName(command.identity), client: request.client)
     let isAPIServer = command.identity?.organizations.contains(Self.apiServerRole) == true
     if isAPIServer || certificateRoles == nil && !auth.isEnabled {

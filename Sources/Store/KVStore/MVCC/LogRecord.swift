@@ -119,7 +119,7 @@ struct LogRecord {
 
   /// Whether a compaction up to `compacted` keeps this record: it is the newest of its key at that
   /// revision and no deletion, or it is not older than that revision.
-  func isKept(superseded: Int64, at compacted: Int64) -> Bool {
+  func isRetained(superseded: Int64, at compacted: Int64) -> Bool {
     main >= compacted || (!isTombstone && (superseded == 0 || superseded > compacted))
   }
 

@@ -41,7 +41,7 @@ public struct SegmentID: Hashable, Comparable, Sendable {
 struct LogSegment {
   static let magic: UInt32 = 0x4745_534B  // "KSEG"
   static let version: UInt8 = 1
-  static let prefaceBytes = 8
+  static let headerBytes = 8
 
   private(set) var memory: SegmentMemory
   /// Where each record starts, in order.
@@ -124,7 +124,7 @@ struct LogSegment {
   }
 
   /// Notes a record that was just written behind the others.
-  mutating func noteAppended(at offset: Int, superseded replaced: Int64) {
+  mutating func registerRecord(at offset: Int, superseded replaced: Int64) {
     let record = LogRecord(memory: memory, offset: offset)
     let ordinal = record.ordinal
     if isEmpty {
@@ -150,32 +150,32 @@ struct LogSegment {
   }
 
   /// Notes a record that is to be passed over.
-  mutating func noteHole(at offset: Int) {
+  mutating func registerHole(at offset: Int) {
     holes.append(UInt32(offset))
     holeBytes += LogRecord(memory: memory, offset: offset).length
   }
 
   /// Returns this sealed segment with holes in place of all records but those in `slots`, which
   /// ascend.
-  func keeping(_ slots: [Int]) -> LogSegment {
-    var thinned = LogSegment(memory, isSealed: true)
-    (thinned.holes, thinned.holeBytes) = (holes, holeBytes)
+  func retaining(_ slots: [Int]) -> LogSegment {
+    var filtered = LogSegment(memory, isSealed: true)
+    (filtered.holes, filtered.holeBytes) = (holes, holeBytes)
     if let source {
-      (thinned.source, thinned.recordChecksums) = (source, slots.map { recordChecksums[$0] })
+      (filtered.source, filtered.recordChecksums) = (source, slots.map { recordChecksums[$0] })
     }
-    var kept = slots[...]
+    var remaining = slots[...]
     for slot in 0..<count {
       // A damaged record is returned as a placeholder in other memory.
       guard record(slot).memory === memory else { return self }
-      if kept.first == slot {
-        kept.removeFirst()
-        thinned.noteAppended(at: Int(offsets[slot]), superseded: superseded[slot])
+      if remaining.first == slot {
+        remaining.removeFirst()
+        filtered.registerRecord(at: Int(offsets[slot]), superseded: superseded[slot])
       } else {
-        thinned.noteHole(at: Int(offsets[slot]))
+        filtered.registerHole(at: Int(offsets[slot]))
       }
     }
-    thinned.holes.sort()
-    return thinned
+    filtered.holes.sort()
+    return filtered
   }
 
   /// The identity of a segment that will not change any more.
@@ -207,7 +207,7 @@ struct LogSegment {
       memory: memory, offset: start, source: record.source, checksums: record.checksums)
     guard copy.verified.memory === memory else { return }
     copy.verifyBody()
-    noteAppended(at: start, superseded: other.superseded[slot])
+    registerRecord(at: start, superseded: other.superseded[slot])
   }
 }
 

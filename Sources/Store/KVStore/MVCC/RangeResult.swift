@@ -16,7 +16,7 @@ public struct RangeResult {
   private var recordBytes = 0
   /// How many records of the first block are written.
   private var recordsWritten = 0
-  private var isBegun = false
+  private var isStarted = false
   /// Whether the last byte was written.
   public private(set) var isWritten = false
 
@@ -51,8 +51,8 @@ public struct RangeResult {
     precondition(!isWritten, "an answer ends once")
     buffer.reserve(min(bytesMax, byteCount))
     let start = buffer.count
-    if !isBegun { buffer.write(head) }
-    isBegun = true
+    if !isStarted { buffer.write(head) }
+    isStarted = true
     let firstKey = buffer.count
     while true {
       for record in (fullBlocks.first ?? lastBlock)[recordsWritten...] {

@@ -10,7 +10,7 @@ struct RevisionLog: ~Copyable {
   /// Sealed ones, then the one that grows.
   private(set) var segments: [LogSegment]
   /// The identity of each sealed segment.
-  private(set) var identities: [SegmentID]
+  private(set) var segmentIDs: [SegmentID]
   /// First ordinals of the segments: searched without touching them.
   private var starts: [UInt64]
   private(set) var nextOrdinal: UInt64 = 1
@@ -22,9 +22,9 @@ struct RevisionLog: ~Copyable {
     precondition(segmentBytes >= 1024, "a segment holds at least a few records")
     self.segmentBytes = segmentBytes
     segments = [LogSegment(capacity: segmentBytes)]
-    identities = []
+    segmentIDs = []
     starts = [1]
-    bytes = LogSegment.prefaceBytes
+    bytes = LogSegment.headerBytes
   }
 
   var tail: Int { segments.count - 1 }
@@ -32,7 +32,7 @@ struct RevisionLog: ~Copyable {
   // MARK: Reading
 
   func record(_ ordinal: UInt64) -> LogRecord? {
-    guard let (segment, slot) = place(of: ordinal) else { return nil }
+    guard let (segment, slot) = locate(of: ordinal) else { return nil }
     return segments[segment].record(slot)
   }
 
@@ -50,25 +50,25 @@ struct RevisionLog: ~Copyable {
   /// Loads what a read of some records looks at first, or what a write needs to replace them.
   func prefetch(_ ordinals: [UInt64], isForWrites: Bool, by prefetch: inout Prefetch) {
     let bytes = isForWrites ? 128 : 384
-    var places: [(segment: Int, slot: Int)] = []
-    places.reserveCapacity(ordinals.count)
-    for ordinal in ordinals { if let place = place(of: ordinal) { places.append(place) } }
+    var locations: [(segment: Int, slot: Int)] = []
+    locations.reserveCapacity(ordinals.count)
+    for ordinal in ordinals { if let location = locate(of: ordinal) { locations.append(location) } }
     // This loop is kept short, so that its cache misses overlap.
-    let offsets = places.map { segment, slot in
-      if isForWrites { prefetch.keep(segments[segment].superseded[slot]) }
+    let offsets = locations.map { segment, slot in
+      if isForWrites { prefetch.consume(segments[segment].superseded[slot]) }
       if slot < segments[segment].recordChecksums.count {
-        prefetch.keep(Int64(segments[segment].recordChecksums[slot].body))
+        prefetch.consume(Int64(segments[segment].recordChecksums[slot].body))
       }
       return segments[segment].offsets[slot]
     }
-    for (place, offset) in zip(places, offsets) {
-      prefetch.add(segments[place.segment].memory, at: Int(offset), bytes: bytes)
+    for (location, offset) in zip(locations, offsets) {
+      prefetch.add(segments[location.segment].memory, at: Int(offset), bytes: bytes)
     }
     prefetch.load()
   }
 
   /// Where the record with this ordinal is.
-  private func place(of ordinal: UInt64) -> (segment: Int, slot: Int)? {
+  private func locate(of ordinal: UInt64) -> (segment: Int, slot: Int)? {
     // This search has no branch that depends on the ordinal, so none is mispredicted.
     var (segment, count) = (0, starts.count)
     while count > 1 {
@@ -81,7 +81,7 @@ struct RevisionLog: ~Copyable {
   }
 
   /// The first place at or behind an ordinal; nil behind the last record.
-  func place(atOrAfter ordinal: UInt64) -> (segment: Int, slot: Int)? {
+  func locate(atOrAfter ordinal: UInt64) -> (segment: Int, slot: Int)? {
     var segment = max(0, partition(segments.count) { starts[$0] <= ordinal } - 1)
     var slot = segments[segment].slot(atOrAfter: ordinal)
     while slot == segments[segment].count {
@@ -104,7 +104,7 @@ struct RevisionLog: ~Copyable {
 
   /// The revision that replaced a record, 0 for none.
   func superseded(_ ordinal: UInt64) -> Int64 {
-    guard let (segment, slot) = place(of: ordinal) else { return 0 }
+    guard let (segment, slot) = locate(of: ordinal) else { return 0 }
     return segments[segment].superseded[slot]
   }
 
@@ -131,45 +131,45 @@ struct RevisionLog: ~Copyable {
     change.appendBody(to: memory)
     memory.append(user)
     precondition(memory.count == start + length, "a record has the length that was computed")
-    segments[tail].noteAppended(at: start, superseded: 0)
+    segments[tail].registerRecord(at: start, superseded: 0)
     bytes += length
     supersede(change.previous, by: change.main)
     return ordinal
   }
 
   mutating func supersede(_ ordinal: UInt64, by revision: Int64) {
-    guard ordinal != 0, let (segment, slot) = place(of: ordinal) else { return }
+    guard ordinal != 0, let (segment, slot) = locate(of: ordinal) else { return }
     segments[segment].supersede(slot, by: revision)
   }
 
   /// Closes the tail and opens a new one with room for a record of `nextCapacity` bytes.
   mutating func seal(nextCapacity: Int = 0) {
     guard !segments[tail].isEmpty else {
-      let capacity = max(segmentBytes, LogSegment.prefaceBytes + nextCapacity)
+      let capacity = max(segmentBytes, LogSegment.headerBytes + nextCapacity)
       segments[tail] = LogSegment(capacity: capacity)
       return
     }
-    identities.append(segments[tail].seal())
-    let capacity = max(segmentBytes, LogSegment.prefaceBytes + nextCapacity)
+    segmentIDs.append(segments[tail].seal())
+    let capacity = max(segmentBytes, LogSegment.headerBytes + nextCapacity)
     segments.append(LogSegment(capacity: capacity))
     starts.append(nextOrdinal)
-    bytes += LogSegment.prefaceBytes
+    bytes += LogSegment.headerBytes
   }
 
   // MARK: Mapped files
 
   /// Sealed segments whose bytes lie in memory of this process.
   var unmapped: [SegmentID] {
-    identities.indices.filter { segments[$0].memory.file == nil }.map { identities[$0] }
+    segmentIDs.indices.filter { segments[$0].memory.file == nil }.map { segmentIDs[$0] }
   }
 
   /// Reads a sealed segment from its file from now on; false where it is not this segment's.
   mutating func map(_ position: Int, to file: any MappedFile) -> Bool {
     precondition(position < tail, "the tail is not in a file")
-    guard segments[position].memory.holds(file), let memory = SegmentMemory(file) else {
+    guard segments[position].memory.hasSameContents(file), let memory = SegmentMemory(file) else {
       return false
     }
-    let source = SegmentSource(identities[position], reportingTo: damage)
+    let source = SegmentSource(segmentIDs[position], reportingTo: damage)
     segments[position].move(to: memory, source: source)
     file.releasePages()
     return true
@@ -188,36 +188,36 @@ struct RevisionLog: ~Copyable {
     for position in range { bytes -= segments[position].bytes }
     guard !segment.isEmpty else {
       segments.removeSubrange(range)
-      identities.removeSubrange(range)
+      segmentIDs.removeSubrange(range)
       starts.removeSubrange(range)
       return
     }
     var sealed = segment
-    let identity = sealed.seal()
+    let id = sealed.seal()
     bytes += sealed.bytes
     segments.replaceSubrange(range, with: CollectionOfOne(sealed))
-    identities.replaceSubrange(range, with: CollectionOfOne(identity))
+    segmentIDs.replaceSubrange(range, with: CollectionOfOne(id))
     starts.replaceSubrange(range, with: CollectionOfOne(sealed.firstOrdinal))
   }
 
   /// Makes holes of a sealed segment's records but those in `slots`, which is not empty.
-  mutating func thin(_ position: Int, keeping slots: [Int]) {
+  mutating func markHoles(_ position: Int, keeping slots: [Int]) {
     precondition(position < tail && !slots.isEmpty, "a sealed segment remains")
-    let thinned = segments[position].keeping(slots)
-    bytes += thinned.bytes - segments[position].bytes
-    segments[position] = thinned
-    starts[position] = thinned.firstOrdinal
+    let filtered = segments[position].retaining(slots)
+    bytes += filtered.bytes - segments[position].bytes
+    segments[position] = filtered
+    starts[position] = filtered.firstOrdinal
   }
 
   /// Takes over a sealed segment of a checkpoint; the tail is still empty.
-  mutating func adopt(_ segment: LogSegment, _ identity: SegmentID) {
+  mutating func adopt(_ segment: LogSegment, _ id: SegmentID) {
     precondition(segments[tail].isEmpty, "sealed segments come before the tail")
     var segment = segment
     if segment.memory.file != nil {
-      segment.move(to: segment.memory, source: SegmentSource(identity, reportingTo: damage))
+      segment.move(to: segment.memory, source: SegmentSource(id, reportingTo: damage))
     }
     segments.insert(segment, at: tail)
-    identities.append(identity)
+    segmentIDs.append(id)
     starts.insert(segment.firstOrdinal, at: starts.count - 1)
     starts[tail] = segment.lastOrdinal + 1
     bytes += segment.bytes

@@ -21,8 +21,8 @@ public struct MemberChange: Hashable, Sendable {
   /// The member's id; with its peer URLs where it is added or updated.
   public var member: Member
   /// The id of the member that takes the place of one that is replaced.
-  public var successor: UInt64 = 0
-  public var verdict: Result<MemberList, MemberRefusal> = .failure(.overtaken)
+  public var replacementID: UInt64 = 0
+  public var decision: Result<MemberList, MemberChangeError> = .failure(.overtaken)
 
   public init(_ action: Action, _ member: Member) {
     self.action = action
@@ -35,11 +35,11 @@ public struct MemberChange: Hashable, Sendable {
     var buffer = ByteBuffer()
     buffer.write(varint: action.rawValue, field: 1)
     buffer.write(message: member, field: 2)
-    switch verdict {
-    case .success(let roster): buffer.write(bytes: roster.encoded, field: 3)
-    case .failure(let refusal): buffer.write(varint: refusal.rawValue, field: 4)
+    switch decision {
+    case .success(let memberList): buffer.write(bytes: memberList.encoded, field: 3)
+    case .failure(let rejection): buffer.write(varint: rejection.rawValue, field: 4)
     }
-    if successor != 0 { buffer.write(varint: successor, field: 5) }
+    if replacementID != 0 { buffer.write(varint: replacementID, field: 5) }
     return buffer.take()
   }
 
@@ -50,10 +50,10 @@ public struct MemberChange: Hashable, Sendable {
       switch field.number {
       case 1: action = Action(rawValue: try reader.readUInt64(field)) ?? .update
       case 2: member = try Member(decoding: reader.readBytes(field))
-      case 3: verdict = .success(try MemberList(decoding: reader.readBytes(field)))
+      case 3: decision = .success(try MemberList(decoding: reader.readBytes(field)))
       case 4:
-        verdict = .failure(MemberRefusal(rawValue: try reader.readUInt64(field)) ?? .overtaken)
-      case 5: successor = try reader.readUInt64(field)
+        decision = .failure(MemberChangeError(rawValue: try reader.readUInt64(field)) ?? .overtaken)
+      case 5: replacementID = try reader.readUInt64(field)
       default: try reader.skip(field)
       }
     }
@@ -61,7 +61,7 @@ public struct MemberChange: Hashable, Sendable {
 }
 
 /// Why the roster was not changed. The numbers are part of the log's format.
-public enum MemberRefusal: UInt64, Error, Sendable {
+public enum MemberChangeError: UInt64, Error, Sendable {
   /// Another change came between the leader's verdict and its place in the log.
   case overtaken = 1
   case notFound = 2
@@ -96,7 +96,7 @@ public enum MemberRefusal: UInt64, Error, Sendable {
 extension KeySpace {
   /// Puts the roster of a verdict in force, if it follows the present one. The answer is empty: the
   /// member that was asked answers once Raft's configuration has followed.
-  mutating func applyMemberChange(_ command: Command) throws(KVError) {
+  mutating func applyMemberChange(_ command: KVCommand) throws(KVError) {
     try authorize(.administrator, command.identity)
     let change: MemberChange
     do throws(ProtobufError) {
@@ -104,17 +104,17 @@ extension KeySpace {
     } catch {
       throw .malformed(error)
     }
-    switch change.verdict {
-    case .failure(let refusal): throw .member(refusal)
+    switch change.decision {
+    case .failure(let rejection): throw .member(rejection)
     case .success(let next):
-      guard next.version == (roster?.version ?? 0) + 1 else { throw .member(.overtaken) }
+      guard next.version == (memberList?.version ?? 0) + 1 else { throw .member(.overtaken) }
       adopt(next)
     }
   }
 
   /// Takes a roster, and forgets what was known of those who are not on it.
   mutating func adopt(_ next: MemberList) {
-    roster = next
+    memberList = next
     memberAttributes.removeAll { next[$0.member] == nil }
     alarmMembers.removeAll { next.hasRemoved(NodeID($0.memberID)) }
   }

@@ -26,9 +26,9 @@ extension KeySpace {
       }
       writer.canceled(stream, cancel.watchID, revision: revision, into: &output)
     case .progress:
-      guard hub.streams[stream]?.owesProgress == false else { return }
-      hub.streams[stream]?.owesProgress = true
-      hub.owing.append(stream)
+      guard hub.streams[stream]?.isProgressRequested == false else { return }
+      hub.streams[stream]?.isProgressRequested = true
+      hub.pendingProgressStreams.append(stream)
     case nil: return
     }
   }
@@ -37,11 +37,11 @@ extension KeySpace {
   public mutating func closeWatchStream(_ stream: UInt64) {
     guard let closed = hub.streams[stream] else { return }
     // All at once: each watch would look for itself among the others.
-    hub.streams[stream]?.late.removeAll()
+    hub.streams[stream]?.unsynced.removeAll()
     for slot in closed.slots.values.sorted() { hub.remove(slot) }
     hub.streams[stream] = nil
-    hub.owing.removeAll { $0 == stream }
-    hub.endings.removeAll { $0.stream == stream }
+    hub.pendingProgressStreams.removeAll { $0 == stream }
+    hub.cancellations.removeAll { $0.stream == stream }
   }
 
   /// A congested stream gets nothing from `pumpWatches`; its watches go on from where they were.
@@ -57,8 +57,8 @@ extension KeySpace {
     hub = WatchHub()
     swap(&hub, &replaced.hub)
     for slot in hub.slots where hub.watchers[slot].isSynced {
-      let next = max(hub.watchers[slot].next, hub.position + 1)
-      if next <= revision { hub.makeLate(slot, from: next) }
+      let next = max(hub.watchers[slot].nextRevision, hub.position + 1)
+      if next <= revision { hub.markUnsynced(slot, from: next) }
     }
     hub.position = revision
     hub.nextOrdinal = log.nextOrdinal
@@ -78,23 +78,23 @@ extension KeySpace {
       grants = try watchGrants(range, identity)
     } catch {
       let reason = cancelReason(error, for: identity)
-      return writer.refused(stream, revision: revision, reason: reason, into: &output)
+      return writer.rejected(stream, revision: revision, reason: reason, into: &output)
     }
     if request.startRevision < 0 {
       let reason = KVError.compacted.status.text
-      return writer.refused(stream, revision: revision, reason: reason, into: &output)
+      return writer.rejected(stream, revision: revision, reason: reason, into: &output)
     }
     if range.isEmpty {
       let reason = "mvcc: watcher range is empty"
-      return writer.refused(stream, revision: revision, reason: reason, into: &output)
+      return writer.rejected(stream, revision: revision, reason: reason, into: &output)
     }
     guard let id = watchID(stream, request.watchID) else {
       let reason = "mvcc: duplicate watch ID provided on the WatchStream"
-      return writer.refused(stream, revision: revision, reason: reason, into: &output)
+      return writer.rejected(stream, revision: revision, reason: reason, into: &output)
     }
     writer.created(stream, id, revision: revision, into: &output)
     if request.startRevision > 0 && request.startRevision < compacted {
-      hub.streams[stream]?.noteCompacted(id)
+      hub.streams[stream]?.recordCompacted(id)
       return writer.compacted(stream, id, compactRevision: compacted, into: &output)
     }
     if hub.count == 0 {
@@ -109,9 +109,10 @@ extension KeySpace {
         skipsDeletes: request.filters.contains(.nodelete), wantsPrevious: request.prevKv,
         wantsOrigin: request.withOrigin,
         wantsProgress: request.progressNotify, mayFragment: request.fragment,
-        next: request.startRevision == 0 ? revision + 1 : request.startRevision, grants: grants,
+        nextRevision: request.startRevision == 0 ? revision + 1 : request.startRevision,
+        grants: grants,
         lastSent: now))
-    if hub.watchers[slot].next > hub.position { hub.sync(slot) } else { hub.enqueue(slot) }
+    if hub.watchers[slot].nextRevision > hub.position { hub.sync(slot) } else { hub.enqueue(slot) }
   }
 
   /// The id that the client chose, if it is free, or the next free one.
@@ -156,17 +157,17 @@ extension KeySpace {
       do throws(KVError) {
         hub.setGrants(try watchGrants(watcher.range, watcher.identity), of: slot)
       } catch {
-        endWatch(slot, .refused(reason: cancelReason(error, for: watcher.identity)))
+        endWatch(slot, .rejected(reason: cancelReason(error, for: watcher.identity)))
       }
     }
   }
 
   /// Removes a watch and leaves word for its client.
-  mutating func endWatch(_ slot: Int, _ cause: WatchHub.Ending.Cause) {
+  mutating func endWatch(_ slot: Int, _ cause: WatchHub.Cancellation.Cause) {
     let watcher = hub.watchers[slot]
-    if case .compacted = cause { hub.streams[watcher.stream]?.noteCompacted(watcher.id) }
-    hub.endings.append(
-      WatchHub.Ending(stream: watcher.stream, id: watcher.id, cause: cause))
+    if case .compacted = cause { hub.streams[watcher.stream]?.recordCompacted(watcher.id) }
+    hub.cancellations.append(
+      WatchHub.Cancellation(stream: watcher.stream, id: watcher.id, cause: cause))
     hub.remove(slot)
   }
 }

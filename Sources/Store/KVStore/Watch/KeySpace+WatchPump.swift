@@ -13,15 +13,15 @@ extension KeySpace {
   ) -> Bool {
     let writer = WatchResponseWriter(header, fragmentBytes: watchFragmentBytes)
     var budget = PumpBudget(bytes: bytesMax, records: 32 * 1024)
-    while hub.position < revision && !budget.isSpent && damagedSegment == nil {
-      tellSynced(&budget, now, writer, &output)
+    while hub.position < revision && !budget.isExhausted && damagedSegment == nil {
+      notifySynced(&budget, now, writer, &output)
     }
-    tellEndings(writer, &output)
-    while !budget.isSpent, let stream = hub.queue.popFirst() {
-      serveLate(stream, &budget, now, writer, &output)
+    sendCancellations(writer, &output)
+    while !budget.isExhausted, let stream = hub.queue.popFirst() {
+      serveUnsynced(stream, &budget, now, writer, &output)
     }
-    tellEndings(writer, &output)
-    if hub.position == revision { tellProgress(now, progressPeriod, writer, &output) }
+    sendCancellations(writer, &output)
+    if hub.position == revision { sendProgress(now, progressPeriod, writer, &output) }
     return hub.position < revision || !hub.queue.isEmpty
   }
 
@@ -31,7 +31,7 @@ extension KeySpace {
   // MARK: Synced watchers
 
   /// Tells synced watchers of the next few revisions.
-  private mutating func tellSynced(
+  private mutating func notifySynced(
     _ budget: inout PumpBudget, _ now: Instant, _ writer: WatchResponseWriter,
     _ output: inout WatchOutput
   ) {
@@ -43,52 +43,52 @@ extension KeySpace {
     var pass = WatchPass()
     var through = hub.position
     let start = output.buffer.count
-    var seen = 0
+    var scanned = 0
     var bytes = 0
-    var lost: [Int] = []
+    var revoked: [Int] = []
     var slots: [Int] = []
-    guard var place = log.place(atOrAfter: hub.nextOrdinal) else {
+    guard var location = log.locate(atOrAfter: hub.nextOrdinal) else {
       // An import has skipped revisions.
       return hub.position = revision
     }
-    scan: while place.segment < log.segments.count {
-      let segment = log.segments[place.segment]
-      while place.slot < segment.count {
-        let record = segment.record(place.slot)
+    scan: while location.segment < log.segments.count {
+      let segment = log.segments[location.segment]
+      while location.slot < segment.count {
+        let record = segment.record(location.slot)
         // Only whole revisions.
-        if record.main != through && (seen >= 1024 || bytes >= 1 << 20) { break scan }
+        if record.main != through && (scanned >= 1024 || bytes >= 1 << 20) { break scan }
         through = record.main
         hub.nextOrdinal = record.ordinal + 1
-        place.slot += 1
-        seen += 1
+        location.slot += 1
+        scanned += 1
         let key = record.key
         slots.removeAll(keepingCapacity: true)
         hub.match(key, into: &slots)
         if !slots.isEmpty {
           let position = pass.add(record)
-          for slot in slots where hub.watchers[slot].wants(record) {
+          for slot in slots where hub.watchers[slot].accepts(record) {
             if hub.streams[hub.watchers[slot].stream]?.isCongested == true {
-              hub.makeLate(slot, from: record.main)
+              hub.markUnsynced(slot, from: record.main)
             } else {
               pass.link(position, to: slot, of: &hub)
               bytes += record.bodyLength
             }
           }
         }
-        if record.isTombstone { loseGrant(key, &lost) }
+        if record.isTombstone { revokeGrant(key, &revoked) }
       }
-      place = (place.segment + 1, 0)
+      location = (location.segment + 1, 0)
     }
     hub.position = hub.nextOrdinal == log.nextOrdinal ? revision : through
-    tell(&pass, now, writer, &output)
-    for slot in lost where hub.watchers[slot].isOpen {
-      endWatch(slot, .refused(reason: KVError.permissionDenied.status.text))
+    sendEvents(&pass, now, writer, &output)
+    for slot in revoked where hub.watchers[slot].isOpen {
+      endWatch(slot, .rejected(reason: KVError.permissionDenied.status.text))
     }
-    budget.records -= seen
+    budget.records -= scanned
     budget.bytes -= output.buffer.count - start
   }
 
-  private mutating func tell(
+  private mutating func sendEvents(
     _ pass: inout WatchPass, _ now: Instant, _ writer: WatchResponseWriter,
     _ output: inout WatchOutput
   ) {
@@ -113,48 +113,48 @@ extension KeySpace {
   }
 
   /// A grant key went: the watches that rest on it alone see nothing behind this revision.
-  private mutating func loseGrant(_ key: Bytes, _ lost: inout [Int]) {
+  private mutating func revokeGrant(_ key: Bytes, _ revoked: inout [Int]) {
     guard !hub.grants.isEmpty, let slots = hub.grants[key] else { return }
     for slot in slots {
       hub.setGrants(hub.watchers[slot].grants.filter { $0 != key }, of: slot)
       guard hub.watchers[slot].grants.isEmpty else { continue }
-      lost.append(slot)
-      hub.watchers[slot].next = .max
+      revoked.append(slot)
+      hub.watchers[slot].nextRevision = .max
     }
   }
 
-  private mutating func tellEndings(
+  private mutating func sendCancellations(
     _ writer: WatchResponseWriter, _ output: inout WatchOutput
   ) {
-    for ending in hub.endings {
-      switch ending.cause {
-      case .refused(let reason):
+    for cancellation in hub.cancellations {
+      switch cancellation.cause {
+      case .rejected(let reason):
         writer.canceled(
-          ending.stream, ending.id, revision: revision, reason: reason, into: &output)
+          cancellation.stream, cancellation.id, revision: revision, reason: reason, into: &output)
       case .compacted(let compactRevision):
         writer.compacted(
-          ending.stream, ending.id, compactRevision: compactRevision, into: &output)
+          cancellation.stream, cancellation.id, compactRevision: compactRevision, into: &output)
       }
     }
-    hub.endings.removeAll()
+    hub.cancellations.removeAll()
   }
 
   // MARK: Progress
 
-  private mutating func tellProgress(
+  private mutating func sendProgress(
     _ now: Instant, _ period: Duration, _ writer: WatchResponseWriter, _ output: inout WatchOutput
   ) {
-    var owing: [UInt64] = []
-    swap(&owing, &hub.owing)
-    for number in owing {
+    var pendingStreams: [UInt64] = []
+    swap(&pendingStreams, &hub.pendingProgressStreams)
+    for number in pendingStreams {
       guard let stream = hub.streams[number] else { continue }
-      if stream.late.isEmpty, !stream.isCongested,
+      if stream.unsynced.isEmpty, !stream.isCongested,
         stream.slots.values.allSatisfy({ hasReachedStart(of: hub.watchers[$0]) })
       {
-        hub.streams[number]?.owesProgress = false
+        hub.streams[number]?.isProgressRequested = false
         writer.progress(number, -1, revision: revision, into: &output)
       } else {
-        hub.owing.append(number)
+        hub.pendingProgressStreams.append(number)
       }
     }
     guard hub.progressCount > 0 else {
@@ -180,6 +180,6 @@ extension KeySpace {
   /// Clients resume after the revision of a progress notification, so an earlier revision would
   /// make them receive events from before their start.
   private func hasReachedStart(of watcher: Watcher) -> Bool {
-    watcher.next - 1 <= revision || configuration.plantedBug.is(.progressBeforeStart)
+    watcher.nextRevision - 1 <= revision || configuration.plantedBug.is(.progressBeforeStart)
   }
 }

@@ -39,7 +39,7 @@ struct Watcher {
   let wantsProgress: Bool
   let mayFragment: Bool
   /// Revisions below are delivered, or were not asked for.
-  var next: Int64
+  var nextRevision: Int64
   var isOpen = true
   /// Whether it is told of changes as they happen; else it reads the log to catch up.
   var isSynced = false
@@ -60,9 +60,9 @@ struct WatchStream {
   /// The client takes no more for now.
   var isCongested = false
   /// A progress request waits until all watchers are synced.
-  var owesProgress = false
+  var isProgressRequested = false
   /// Slots that catch up, oldest first.
-  var late = Deque<Int>()
+  var unsynced = Deque<Int>()
   /// Whether the stream stands in the hub's queue of streams that catch up.
   var isQueued = false
   /// The ids of watches that a compaction ended. etcd still answers their client's cancel.
@@ -70,7 +70,7 @@ struct WatchStream {
 
   private static let compactedMax = 4096
 
-  mutating func noteCompacted(_ id: Int64) {
+  mutating func recordCompacted(_ id: Int64) {
     // A client that never cancels them must not fill the memory.
     if compacted.count == Self.compactedMax { compacted.removeAll() }
     compacted.insert(id)
@@ -88,7 +88,7 @@ struct WatchHub {
   private var free: [Int] = []
   var streams: [UInt64: WatchStream] = [:]
   /// Synced watchers of one key, and of ranges.
-  private var singles: [Bytes: [Int]] = [:]
+  private var singleKeyWatchers: [Bytes: [Int]] = [:]
   private var ranges = IntervalTree<Int>()
   private(set) var syncedCount = 0
   /// The revision through which synced watchers were told.
@@ -100,20 +100,20 @@ struct WatchHub {
   /// Watchers by the grant key that permits them.
   private(set) var grants: [Bytes: [Int]] = [:]
   /// Watches that ended otherwise than by their clients, to be told.
-  var endings: [Ending] = []
+  var cancellations: [Cancellation] = []
   /// Streams that owe a progress response.
-  var owing: [UInt64] = []
+  var pendingProgressStreams: [UInt64] = []
   var nextProgressScan: Instant?
   /// Watchers that want to hear of progress.
   private(set) var progressCount = 0
 
-  struct Ending {
+  struct Cancellation {
     let stream: UInt64
     let id: Int64
     let cause: Cause
 
     enum Cause {
-      case refused(reason: String)
+      case rejected(reason: String)
       case compacted(Int64)
     }
   }
@@ -163,29 +163,31 @@ struct WatchHub {
     syncedCount += 1
     let range = watchers[slot].range
     if range.isSingle {
-      singles[range.start, default: []].append(slot)
+      singleKeyWatchers[range.start, default: []].append(slot)
     } else {
       ranges.insert(range.start, range.end, slot)
     }
   }
 
   /// Takes late watchers that have caught up out of their streams' turns, and syncs them.
-  mutating func sync(late slots: [Int]) {
+  mutating func sync(unsynced slots: [Int]) {
     for slot in slots { sync(slot) }
     for number in Set(slots.map { watchers[$0].stream }).sorted() {
-      guard let late = streams[number]?.late else { continue }
-      var kept = Deque<Int>()
-      for place in 0..<late.count where !watchers[late[place]].isSynced { kept.append(late[place]) }
-      streams[number]?.late = kept
+      guard let unsynced = streams[number]?.unsynced else { continue }
+      var remaining = Deque<Int>()
+      for offset in 0..<unsynced.count where !watchers[unsynced[offset]].isSynced {
+        remaining.append(unsynced[offset])
+      }
+      streams[number]?.unsynced = remaining
     }
   }
 
   /// Lists a stream's late watchers whose next revision is one of these, unless its client takes
   /// nothing.
-  func lateWatchers(of number: UInt64, standingIn revisions: ClosedRange<Int64>) -> [Int] {
+  func unsyncedWatchers(of number: UInt64, nextRevisionIn revisions: ClosedRange<Int64>) -> [Int] {
     guard let stream = streams[number], !stream.isCongested else { return [] }
-    return (0..<stream.late.count).map { stream.late[$0] }.filter {
-      revisions.contains(watchers[$0].next)
+    return (0..<stream.unsynced.count).map { stream.unsynced[$0] }.filter {
+      revisions.contains(watchers[$0].nextRevision)
     }
   }
 
@@ -194,8 +196,8 @@ struct WatchHub {
     syncedCount -= 1
     let range = watchers[slot].range
     if range.isSingle {
-      singles[range.start]?.removeAll { $0 == slot }
-      if singles[range.start]?.isEmpty == true { singles[range.start] = nil }
+      singleKeyWatchers[range.start]?.removeAll { $0 == slot }
+      if singleKeyWatchers[range.start]?.isEmpty == true { singleKeyWatchers[range.start] = nil }
     } else {
       let removed = ranges.remove(range.start, range.end, slot)
       precondition(removed, "a synced watcher stands in the tree")
@@ -203,22 +205,22 @@ struct WatchHub {
   }
 
   /// From now on the watcher reads the log from `revision` on.
-  mutating func makeLate(_ slot: Int, from revision: Int64) {
+  mutating func markUnsynced(_ slot: Int, from revision: Int64) {
     if watchers[slot].isSynced { unsync(slot) }
-    watchers[slot].next = revision
+    watchers[slot].nextRevision = revision
     enqueue(slot)
   }
 
   mutating func enqueue(_ slot: Int) {
     let stream = watchers[slot].stream
-    streams[stream, default: WatchStream()].late.append(slot)
+    streams[stream, default: WatchStream()].unsynced.append(slot)
     enqueueStream(stream)
   }
 
   /// Gives a stream with late watchers its turn, unless its client takes nothing.
   mutating func enqueueStream(_ number: UInt64) {
     guard let stream = streams[number], !stream.isQueued, !stream.isCongested,
-      !stream.late.isEmpty
+      !stream.unsynced.isEmpty
     else { return }
     streams[number]?.isQueued = true
     queue.append(number)
@@ -227,16 +229,16 @@ struct WatchHub {
   private mutating func dequeue(_ slot: Int) {
     let number = watchers[slot].stream
     guard let stream = streams[number] else { return }
-    var kept = Deque<Int>()
-    for place in 0..<stream.late.count where stream.late[place] != slot {
-      kept.append(stream.late[place])
+    var remaining = Deque<Int>()
+    for offset in 0..<stream.unsynced.count where stream.unsynced[offset] != slot {
+      remaining.append(stream.unsynced[offset])
     }
-    streams[number]?.late = kept
+    streams[number]?.unsynced = remaining
   }
 
   /// Appends the synced watchers of a key.
   func match(_ key: Bytes, into slots: inout [Int]) {
-    if let exact = singles[key] { slots += exact }
+    if let exact = singleKeyWatchers[key] { slots += exact }
     ranges.collect(containing: key, into: &slots)
   }
 

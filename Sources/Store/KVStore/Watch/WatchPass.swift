@@ -64,8 +64,8 @@ struct WatchPass {
 }
 
 extension Watcher {
-  func wants(_ record: LogRecord) -> Bool {
-    record.main >= next && !(record.isTombstone ? skipsDeletes : skipsPuts)
+  func accepts(_ record: LogRecord) -> Bool {
+    record.main >= nextRevision && !(record.isTombstone ? skipsDeletes : skipsPuts)
   }
 }
 
@@ -74,5 +74,5 @@ struct PumpBudget {
   var bytes: Int
   var records: Int
 
-  var isSpent: Bool { bytes <= 0 || records <= 0 }
+  var isExhausted: Bool { bytes <= 0 || records <= 0 }
 }

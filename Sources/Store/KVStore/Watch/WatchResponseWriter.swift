@@ -20,7 +20,7 @@ struct WatchResponseWriter {
   }
 
   /// A watch that could not be created: created and canceled at once, with id -1.
-  func refused(
+  func rejected(
     _ stream: UInt64, revision: Int64, reason: String, into output: inout WatchOutput
   ) {
     write(stream, -1, revision, into: &output) { buffer in
@@ -64,12 +64,12 @@ struct WatchResponseWriter {
     output.eventCount += events.count
     var first = 0
     let head = headBytes(watcher.id, revision)
-    let whole = events.reduce(head) { $0 + fieldBytes($1) }
+    let totalBytes = events.reduce(head) { $0 + fieldBytes($1) }
     // etcd's rule (`sendFragments`): at least one event, and a whole response below the limit.
-    let isSplit = watcher.mayFragment && whole >= fragmentBytes
+    let isSplit = watcher.mayFragment && totalBytes >= fragmentBytes
     while first < events.count {
       var end = first
-      var bytes = head + Self.markBytes
+      var bytes = head + Self.fragmentFieldBytes
       while end < events.count {
         let length = fieldBytes(events[end])
         if isSplit && end > first && bytes + length >= fragmentBytes { break }
@@ -90,7 +90,7 @@ struct WatchResponseWriter {
   }
 
   /// Of the field that marks a fragment.
-  private static let markBytes = 2
+  private static let fragmentFieldBytes = 2
 
   private func fieldBytes(_ event: Range<Int>) -> Int {
     1 + varintLength(UInt64(event.count)) + event.count

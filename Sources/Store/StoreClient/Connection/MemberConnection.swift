@@ -22,7 +22,7 @@ package protocol MemberConnection: AnyObject {
   /// Opens a stream in both directions and sends its first message; it lasts until one side ends
   /// it.
   func open(
-    _ method: MethodPath, _ first: Bytes, token: String?,
+    _ method: MethodPath, _ firstMessage: Bytes, token: String?,
     handler: @escaping (StreamEvent) -> Void
   ) -> any MemberStream
 }

@@ -14,7 +14,7 @@ struct TransportConnector: MemberConnector {
   let loop: EventLoop
 
   func connect(to endpoint: StoreEndpoint) throws(CallFailure) -> any MemberConnection {
-    var channel = ChannelSettings(tls: try context(for: endpoint))
+    var channel = ChannelSettings(tls: try tlsContext(for: endpoint))
     channel.handshakeTimeout = options.dialTimeout
     var settings = GRPCClientSettings(channel: channel)
     settings.channel.connectTimeout = options.dialTimeout
@@ -29,7 +29,7 @@ struct TransportConnector: MemberConnector {
   }
 
   /// nil: plain text.
-  private func context(for endpoint: StoreEndpoint) throws(CallFailure) -> TLSContext? {
+  private func tlsContext(for endpoint: StoreEndpoint) throws(CallFailure) -> TLSContext? {
     guard endpoint.isSecure ?? credentials.requiresTLS else { return nil }
     do {
       return try TLSContext(credentials.tlsSettings(protocols: ["h2"]))
@@ -47,19 +47,19 @@ extension StoreCredentials {
 
   /// The TLS settings of a client that offers these ALPN protocols.
   package func tlsSettings(protocols: [String]) -> TLSSettings {
-    var own: TLSCredentials?
+    var clientCredentials: TLSCredentials?
     if let certificate, let key {
-      own = TLSCredentials(certificateFile: certificate, privateKeyFile: key)
+      clientCredentials = TLSCredentials(certificateFile: certificate, privateKeyFile: key)
     }
     return TLSSettings(
-      role: .client, credentials: own, trustedFile: trustedCAs,
+      role: .client, credentials: clientCredentials, trustedFile: trustedCAs,
       verification: skipsVerification ? .none : .required, protocols: protocols)
   }
 }
 
 private final class TransportConnection: MemberConnection {
   /// A member that lost its leader ends streams that say so, rather than keep them silent.
-  private static let wantsLeader: HeaderFields = ["hasleader": "true"]
+  private static let requireLeaderMetadata: HeaderFields = ["hasleader": "true"]
 
   private let endpoint: String
   private let loop: EventLoop
@@ -115,13 +115,13 @@ private final class TransportConnection: MemberConnection {
   }
 
   private static func metadata(token: String?, requiresLeader: Bool) -> HeaderFields {
-    var metadata = requiresLeader ? wantsLeader : HeaderFields()
+    var metadata = requiresLeader ? requireLeaderMetadata : HeaderFields()
     if let token { metadata.append("token", Bytes(token)) }
     return metadata
   }
 
   func open(
-    _ method: MethodPath, _ first: Bytes, token: String?,
+    _ method: MethodPath, _ firstMessage: Bytes, token: String?,
     handler: @escaping (StreamEvent) -> Void
   ) -> any MemberStream {
     let stream = TransportStream(connection: self)
@@ -133,13 +133,13 @@ private final class TransportConnection: MemberConnection {
     ) { [endpoint, logger] event in
       switch event {
       case .opened, .writable: break
-      case .message(let message): if !stream.isOver { handler(.message(message)) }
+      case .message(let message): if !stream.isEnded { handler(.message(message)) }
       case .ended(let error):
         logger.debug("stream closed", ["error": error.map { "\($0)" } ?? "none"])
         if stream.end() { handler(.ended(error.map { CallFailure($0, endpoint: endpoint) })) }
       }
     }
-    stream.send(first)
+    stream.send(firstMessage)
     if !method.isClientStreaming { stream.call?.halfClose() }
     return stream
   }
@@ -152,11 +152,11 @@ private final class TransportStream: MemberStream {
 
   init(connection: TransportConnection) { self.connection = connection }
 
-  var isOver: Bool { connection == nil }
+  var isEnded: Bool { connection == nil }
 
   /// False where it had ended before.
   func end() -> Bool {
-    guard !isOver else { return false }
+    guard !isEnded else { return false }
     (connection, call) = (nil, nil)
     return true
   }
@@ -225,8 +225,8 @@ extension ChannelLoss {
     switch self {
     case .closed(let reason): reason.text
     case .reset(let code): "stream reset: \(code)"
-    case .protocolBroken: "the server's response is not HTTP/2; the endpoint may require https"
-    case .silent: "keepalive ping timed out"
+    case .protocolError: "the server's response is not HTTP/2; the endpoint may require https"
+    case .pingTimeout: "keepalive ping timed out"
     }
   }
 }

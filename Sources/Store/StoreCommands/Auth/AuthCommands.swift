@@ -11,7 +11,7 @@ extension StoreCommand {
     "auth", "enable", summary: "Enable authentication. The user root must exist."
   ) { (values, session) async throws(CommandFailure) in
     try values.requireOperands(0, "auth enable command does not accept any arguments")
-    try await session.ask { (client) async throws(StoreError) in
+    try await session.call { (client) async throws(StoreError) in
       do throws(StoreError) {
         _ = try await client.auth(AuthEnableRequest())
       } catch .status(.rootRoleMissing) {
@@ -27,7 +27,7 @@ extension StoreCommand {
     "auth", "disable", summary: "Disable authentication."
   ) { (values, session) async throws(CommandFailure) in
     try values.requireOperands(0, "auth disable command does not accept any arguments")
-    _ = try await session.ask { (client) async throws(StoreError) in
+    _ = try await session.call { (client) async throws(StoreError) in
       try await client.auth(AuthDisableRequest())
     }
     session.console.write("Authentication Disabled\n")
@@ -56,7 +56,7 @@ extension CommandSession {
     _ request: Request
   ) async throws(CommandFailure) -> Request.Response {
     try checkFormat()
-    return try await ask { (client) async throws(StoreError) in try await client.auth(request) }
+    return try await call { (client) async throws(StoreError) in try await client.auth(request) }
   }
 }
 

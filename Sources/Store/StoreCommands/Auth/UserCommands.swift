@@ -119,8 +119,8 @@ extension StoreCommand {
     let password = try console.readPassword("Password of \(name): ")
     if password.isEmpty { throw CommandFailure(.badArguments, "empty password") }
     guard values.boolean("interactive") else { return password }
-    let again = try console.readPassword("Type password of \(name) again for confirmation: ")
-    guard Bytes(again) == Bytes(password) else {
+    let confirmation = try console.readPassword("Type password of \(name) again for confirmation: ")
+    guard Bytes(confirmation) == Bytes(password) else {
       throw CommandFailure(.badArguments, "given passwords are different")
     }
     return password

@@ -32,7 +32,7 @@ extension StoreCommand {
       putCount: Int(rate * (duration / .seconds(1))), keyBytes: 256, valueBytes: 1_024,
       duration: duration)
     let result = try await session.measure(load, values) { clients in await load.run(on: clients) }
-    let (lines, hasPassed) = result.verdict(expectedRate: rate)
+    let (lines, hasPassed) = result.report(expectedRate: rate)
     session.console.write(Bytes(lines.map { $0 + "\n" }.joined()))
     if !hasPassed { throw CommandFailure(.error, "") }
   }
@@ -98,7 +98,7 @@ extension WriteLoad.Statistics {
   }
 
   /// Returns the report of `check perf`. `expectedRate` is in writes per second.
-  func verdict(expectedRate: Double) -> (lines: [String], hasPassed: Bool) {
+  func report(expectedRate: Double) -> (lines: [String], hasPassed: Bool) {
     let rate = Double(count) / elapsedSeconds
     let throughput = "\(Int(rate.rounded())) writes/s"
     let slowest = decimal(slowestSeconds, digits: 6) + "s"
@@ -140,24 +140,25 @@ extension CommandSession {
         return .failure(error)
       }
     }
-    var slow = configuration
-    slow.options.requestTimeout = max(slow.options.requestTimeout, .seconds(30))
-    let store = ImportPeer("cleanup", try client(slow))
-    let deleted = try await store.ask { (client) async throws(StoreError) in
+    var slowConfiguration = configuration
+    slowConfiguration.options.requestTimeout = max(
+      slowConfiguration.options.requestTimeout, .seconds(30))
+    let store = ImportPeer("cleanup", try client(slowConfiguration))
+    let deleted = try await store.call { (client) async throws(StoreError) in
       try await client.deleteRange(DeleteRangeRequest(prefix: load.prefix))
     }
     let value = try result.get()
     if values.boolean("auto-compact"), let revision = deleted.header?.revision {
       console.write(Bytes("Compacting with revision \(revision)\n"))
-      _ = try await store.ask { (client) async throws(StoreError) in
+      _ = try await store.call { (client) async throws(StoreError) in
         try await client.compact(CompactionRequest(revision: revision, physical: true))
       }
       console.write(Bytes("Compacted with revision \(revision)\n"))
     }
     for endpoint in configuration.endpoints where values.boolean("auto-defrag") {
       console.write(Bytes("Defragmenting \(GoText.quoted(endpoint))\n"))
-      slow.endpoints = [endpoint]
-      _ = try await ImportPeer(endpoint, try client(slow)).ask {
+      slowConfiguration.endpoints = [endpoint]
+      _ = try await ImportPeer(endpoint, try client(slowConfiguration)).call {
         (client) async throws(StoreError) in
         try await client.defragment()
       }

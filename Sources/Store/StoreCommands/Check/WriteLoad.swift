@@ -56,7 +56,7 @@ struct WriteLoad: Sendable {
     (request.limit, request.keysOnly) = (1, true)
     var clients: [StoreClient] = []
     while clients.count < clientCount {
-      let response = try await session.ask { (client) async throws(StoreError) in
+      let response = try await session.call { (client) async throws(StoreError) in
         clients.append(client)
         return try await client.range(request)
       }

@@ -36,7 +36,8 @@ struct ServiceDiscovery {
       for (target, port) in try Self.lookUp(name, at: servers.isEmpty ? [.loopbackV4] : servers) {
         let endpoint = "\(scheme)://\(target.labels.joined(separator: ".")):\(port)"
         // DNS is not authenticated, so a certificate only counts for a name in the given domain.
-        let isSecure = scheme == "https" && (target == domain || target.stem(in: domain) != nil)
+        let isSecure =
+          scheme == "https" && (target == domain || target.relativeName(in: domain) != nil)
         if isSecure || isInsecureAllowed {
           endpoints.append(endpoint)
         } else {

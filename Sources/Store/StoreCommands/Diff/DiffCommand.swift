@@ -17,7 +17,7 @@ extension StoreCommand {
     let format = session.printer.style.format
     guard format != .fields, format != .protobuf else { throw format.unsupported }
     if case .prefixes(let desired, let actual, _) = target {
-      let reconciler = try await session.ask { (client) async throws(StoreError) in
+      let reconciler = try await session.call { (client) async throws(StoreError) in
         try await client.reconciler(desired: desired, actual: actual)
       }
       if let reconciler, reconciler.actual != actual {
@@ -62,7 +62,7 @@ private struct DiffRun {
   private static let readsMax = 126
 
   mutating func run(watches: Bool) async throws(CommandFailure) {
-    let (entries, revision) = try await readFirst()
+    let (entries, revision) = try await readInitialState()
     let updates = state.replace(with: entries)
     guard watches else {
       return console.write(Bytes(printer.text(updates.map(\.row), at: revision)))
@@ -81,7 +81,9 @@ private struct DiffRun {
 
   // MARK: - Reading
 
-  private func readFirst() async throws(CommandFailure) -> (entries: [KeyValue], revision: Int64) {
+  private func readInitialState() async throws(CommandFailure) -> (
+    entries: [KeyValue], revision: Int64
+  ) {
     let unknown: Bytes
     do throws(StoreError) {
       let result = try await readAll()

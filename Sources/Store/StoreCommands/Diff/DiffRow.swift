@@ -26,11 +26,11 @@ struct DiffRow: Hashable, Sendable {
   }
 
   /// The table's words for the values of `difference` that JSON output must keep.
-  private static let tableWords = [
+  private static let tableLabels = [
     "not wanted": "not desired", "newer wish not taken up": "desired is newer",
   ]
 
-  var differenceText: String { withStaleness(Self.tableWords[difference] ?? difference) }
+  var differenceText: String { withStaleness(Self.tableLabels[difference] ?? difference) }
 
   private func withStaleness(_ text: String) -> String {
     ([text].filter { !$0.isEmpty } + (isStale ? ["stale report"] : [])).joined(separator: ", ")

@@ -64,9 +64,9 @@ struct NodeDiff {
     }
   }
 
-  /// Returns the row of a pair, with the differences that do not depend on the kind. `answered` is
+  /// Returns the row of a pair, with the differences that do not depend on the kind. `observedRevision` is
   /// the revision of the desired value that the report refers to.
-  private static func row(_ kind: DiffRow.Kind, _ pair: Pair, answered: Int64?) -> DiffRow {
+  private static func row(_ kind: DiffRow.Kind, _ pair: Pair, observedRevision: Int64?) -> DiffRow {
     var row = DiffRow(kind: kind, id: pair.id, name: pair.id.text)
     row.details["desired"] = pair.desired?.json ?? .null
     row.details["actual"] = pair.actual?.json ?? .null
@@ -76,7 +76,7 @@ struct NodeDiff {
     case (let desired?, let actual?):
       if desired.json == nil || actual.json == nil {
         row.difference = "unreadable"
-      } else if let answered, answered < desired.modRevision {
+      } else if let observedRevision, observedRevision < desired.modRevision {
         row.difference = "newer wish not taken up"
       }
     }
@@ -90,8 +90,8 @@ struct NodeDiff {
   // MARK: - Pods
 
   private static func pod(_ pair: Pair) -> DiffRow {
-    let answered = pair.actual?["desiredRevision"]?.int64
-    var row = row(.pod, pair, answered: answered.flatMap { $0 > 0 ? $0 : nil })
+    let observedRevision = pair.actual?["desiredRevision"]?.int64
+    var row = row(.pod, pair, observedRevision: observedRevision.flatMap { $0 > 0 ? $0 : nil })
     row.name = podName(pair.desired) ?? podName(pair.actual) ?? ""
     row.desired = summary(pair.desired, podAction)
     row.actual = summary(pair.actual, podStatus)
@@ -130,7 +130,7 @@ struct NodeDiff {
   // MARK: - Volumes, Ingresses and other keys
 
   private static func volume(_ pair: Pair) -> DiffRow {
-    var row = row(.volume, pair, answered: pair.actual?["revision"]?.int64)
+    var row = row(.volume, pair, observedRevision: pair.actual?["revision"]?.int64)
     row.desired = summary(pair.desired) {
       ($0["action"]?.string ?? "no action") + ($0["bytes"]?.int64.map { " \($0) bytes" } ?? "")
     }
@@ -150,7 +150,8 @@ struct NodeDiff {
     let report = entries["actual/ingress"].map(Document.init)
     return ids(under: "desired/ingress/").sorted().map { id in
       let desired = entry("desired/ingress/", id).map(Document.init)
-      var row = Self.row(.ingress, (id, desired, report), answered: report?["revision"]?.int64)
+      var row = Self.row(
+        .ingress, (id, desired, report), observedRevision: report?["revision"]?.int64)
       let faults = (report?["faults"]?[id.text]?.array ?? []).compactMap { $0[0]?.string }
       let failure = report?["failure"]?.string
       row.desired = Self.summary(desired) { "serve \($0["routes"]?.array?.count ?? 0) routes" }

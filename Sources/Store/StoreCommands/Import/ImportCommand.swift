@@ -31,19 +31,19 @@ extension StoreCommand {
           ? "The import reads all keys, users and roles. Pass a user with the role root as --from-user."
           : importHint(for: error)
       }
-      var move = StoreImport(
+      var storeImport = StoreImport(
         source: source, target: ImportPeer("the store", try session.client(), hint: importHint),
         console: session.console
       ) { () async throws(CommandFailure) in
         try await AuthRecords.read(from: source, etcd, session)
       }
-      try await move.run(waitsForEnter: !values.boolean("cut-over"))
+      try await storeImport.run(waitsForEnter: !values.boolean("cut-over"))
     })
 
   @Sendable private static func importHint(for error: StoreError) -> String? {
     switch error {
     case .compacted, .status(.compacted), .status(.futureRevision), .status(.importOutOfOrder):
-      StoreImport.startAnew
+      StoreImport.restartHint
     case .timedOut(let cause?):
       "No member responded (\(cause)). Check the endpoint URLs and certificates."
     case .timedOut(nil): "Increase --command-timeout and run the import again."

@@ -11,7 +11,7 @@ struct ImportPeer: Sendable {
   private let hint: @Sendable (StoreError) -> String?
 
   /// The first key, and as a range's end the end of all keys.
-  static let edge = Bytes([0])
+  static let zeroKey = Bytes([0])
 
   init(
     _ name: String, _ client: StoreClient,
@@ -20,7 +20,7 @@ struct ImportPeer: Sendable {
     (self.name, self.client, self.hint) = (name, client, hint)
   }
 
-  func ask<Response>(
+  func call<Response>(
     _ body: (StoreClient) async throws(StoreError) -> Response
   ) async throws(CommandFailure) -> Response {
     do {
@@ -37,12 +37,12 @@ struct ImportPeer: Sendable {
   }
 
   /// Returns the newest revision, by a linearizable read.
-  func revision(reading key: Bytes = edge) async throws(CommandFailure) -> Int64 {
+  func revision(reading key: Bytes = zeroKey) async throws(CommandFailure) -> Int64 {
     try await read(RangeRequest(key: key, countOnly: true)).header?.revision ?? 0
   }
 
   func read(_ request: RangeRequest) async throws(CommandFailure) -> RangeResponse {
-    try await ask { (client) async throws(StoreError) in try await client.range(request) }
+    try await call { (client) async throws(StoreError) in try await client.range(request) }
   }
 
   /// Reads the keys with a prefix at a revision, and passes each page and its request to `body`.

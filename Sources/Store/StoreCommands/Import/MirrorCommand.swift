@@ -135,7 +135,7 @@ private final class Mirror {
     // A watch that is up to date survives compactions and lost members.
     request.progressNotify = true
     // A destination that cannot be reached fails now, not at the first change.
-    _ = try await destination.ask { (client) async throws(StoreError) in
+    _ = try await destination.call { (client) async throws(StoreError) in
       try await client.txn(TxnRequest())
     }
     let current = try await source.revision(reading: request.key)
@@ -147,7 +147,7 @@ private final class Mirror {
       request.startRevision = current + 1
     }
     var batches = source.client.watch(request).makeAsyncIterator()
-    while let batch = try await source.ask({ (_) async throws(StoreError) in
+    while let batch = try await source.call({ (_) async throws(StoreError) in
       try await batches.next()
     }) {
       try await apply(plan.transactions(for: batch.events))
@@ -156,7 +156,7 @@ private final class Mirror {
 
   private func apply(_ transactions: [TxnRequest]) async throws(CommandFailure) {
     for transaction in transactions {
-      _ = try await destination.ask { (client) async throws(StoreError) in
+      _ = try await destination.call { (client) async throws(StoreError) in
         try await client.txn(transaction)
       }
       count += transaction.success.count

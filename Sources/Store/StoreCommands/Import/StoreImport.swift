@@ -17,16 +17,16 @@ struct StoreImport {
   private var changes: Int64 = 0
   private var revision: Int64 = 0
 
-  static let startAnew =
+  static let restartHint =
     "No other client may write to the store during an import. Restart the members with empty "
     + "data directories, and run the import again. etcd was not changed."
-  private static let noCopy = CommandFailure(
-    .error, "the store is neither empty nor a copy of the source etcd cluster", hint: startAnew)
+  private static let notACopyFailure = CommandFailure(
+    .error, "the store is neither empty nor a copy of the source etcd cluster", hint: restartHint)
   private static let requestBytes = 512 << 10
   private static let leasesPerRequest = 10_000
   private static let tick = Duration.milliseconds(100)
   /// For so many ticks etcd must have no write before the cut-over.
-  private static let quietTicks = 10
+  private static let requiredIdleTicks = 10
 
   private enum Input: Sendable {
     case events([Event])
@@ -51,28 +51,30 @@ struct StoreImport {
     try await apply(ImportRequest())
     try await checkTarget(accepts: auth)
     if changes == 0 { try await copy(at: newest) }
-    guard try await source.revision() >= revision else { throw Self.noCopy }
+    guard try await source.revision() >= revision else { throw Self.notACopyFailure }
     let keys = try await compare()
-    say(
+    printLine(
       "The store has the same \(keys) keys as etcd at revision \(revision). Replicating new "
         + "changes.")
-    if waitsForEnter { say("Stop the API servers, and then press Enter to finish the import.") }
+    if waitsForEnter {
+      printLine("Stop the API servers, and then press Enter to finish the import.")
+    }
     try await follow(waitsForEnter: waitsForEnter)
     if await !auth.areCurrent(in: source) { auth = try await readAuth() }
     try await copyUsers(auth)
-    let leases = try await moveLeases()
+    let leases = try await copyLeases()
     if auth.isEnabled { try await enableAuthentication() }
-    say(
+    printLine(
       "Finished the import at revision \(revision), with \(leases) leases. Replication from "
         + "etcd has stopped.")
     let endpoints = target.client.endpoints.map(\.text).joined(separator: ",")
-    say("Start the API servers with --etcd-servers=\(endpoints)")
+    printLine("Start the API servers with --etcd-servers=\(endpoints)")
   }
 
   /// Fails if the target cannot store users, and warns if it is less protected than etcd.
   private func checkTarget(accepts auth: AuthRecords) async throws(CommandFailure) {
     if auth.users.isEmpty, auth.roles.isEmpty { return }
-    let status = try await target.ask { (client) async throws(StoreError) in
+    let status = try await target.call { (client) async throws(StoreError) in
       try await client.auth(AuthStatusRequest())
     }
     guard auth.isEnabled, !status.enabled else { return }
@@ -84,12 +86,13 @@ struct StoreImport {
 
   private func copyUsers(_ auth: AuthRecords) async throws(CommandFailure) {
     if auth.users.isEmpty, auth.roles.isEmpty { return }
-    let existing = try await target.ask { (client) async throws(StoreError) in
+    let existing = try await target.call { (client) async throws(StoreError) in
       try await auth.add(to: client)
     }
-    say("Copied \(auth.users.count) users and \(auth.roles.count) roles.")
+    printLine("Copied \(auth.users.count) users and \(auth.roles.count) roles.")
     for name in existing {
-      say("The user \(GoText.quoted(name)) already existed in the store and keeps its password.")
+      printLine(
+        "The user \(GoText.quoted(name)) already existed in the store and keeps its password.")
     }
   }
 
@@ -101,28 +104,30 @@ struct StoreImport {
         .error, "all data is copied, but authentication could not be enabled: \(error)",
         hint: "Any client may be able to use the store. Run 'keelson store auth enable' now.")
     }
-    say("Authentication is enabled, as in etcd.")
+    printLine("Authentication is enabled, as in etcd.")
   }
 
-  private func say(_ line: String) { console.write(Bytes(line + "\n")) }
+  private func printLine(_ line: String) { console.write(Bytes(line + "\n")) }
 
   /// The store takes changes in the order of their revisions, so all keys are read first.
-  private mutating func copy(at copied: Int64) async throws(CommandFailure) {
-    say("Copying revision \(copied).")
+  private mutating func copy(at copiedRevision: Int64) async throws(CommandFailure) {
+    printLine("Copying revision \(copiedRevision).")
     var pairs: [KeyValue] = []
-    try await source.readPages(at: copied) { _, page in pairs += page.kvs }
+    try await source.readPages(at: copiedRevision) { _, page in pairs += page.kvs }
     pairs.sort { $0.modRevision < $1.modRevision }
     try await send(pairs.lazy.map { Event(kv: $0) })
-    try await apply(ImportRequest(copiedRevision: copied))
+    try await apply(ImportRequest(copiedRevision: copiedRevision))
   }
 
   /// Reads both stores at the target's revision, and returns how many keys they have.
   private func compare() async throws(CommandFailure) -> Int {
     var count = 0
-    try await source.readPages(at: revision) { (request, theirs) async throws(CommandFailure) in
-      let ours = try await target.read(request)
-      guard ours.kvs == theirs.kvs, ours.more == theirs.more else { throw Self.noCopy }
-      count += ours.kvs.count
+    try await source.readPages(at: revision) { (request, sourcePage) async throws(CommandFailure) in
+      let targetPage = try await target.read(request)
+      guard targetPage.kvs == sourcePage.kvs, targetPage.more == sourcePage.more else {
+        throw Self.notACopyFailure
+      }
+      count += targetPage.kvs.count
     }
     return count
   }
@@ -130,43 +135,43 @@ struct StoreImport {
   /// Applies etcd's changes until the cut-over is wanted and no more come.
   private mutating func follow(waitsForEnter: Bool) async throws(CommandFailure) {
     let (inputs, sink) = AsyncStream<Input>.makeStream()
-    let feeding = Task { [source, console, revision] in
-      await Self.feed(sink, from: source, behind: revision, waitsForEnter ? console : nil)
+    let inputTask = Task { [source, console, revision] in
+      await Self.forwardInputs(sink, from: source, after: revision, waitsForEnter ? console : nil)
     }
-    defer { feeding.cancel() }
-    var isWanted = !waitsForEnter
-    var (quiet, waited) = (0, 0)
+    defer { inputTask.cancel() }
+    var isCutOverRequested = !waitsForEnter
+    var (idleTicks, waitedTicks) = (0, 0)
     var lastKey = Bytes()
     for await input in inputs {
       switch input {
       case .events(let events):
         try await send(events)
-        (quiet, lastKey) = (0, events.last?.kv?.key ?? lastKey)
-      case .enter: isWanted = true
+        (idleTicks, lastKey) = (0, events.last?.kv?.key ?? lastKey)
+      case .enter: isCutOverRequested = true
       case .endOfInput:
-        guard !isWanted else { continue }
+        guard !isCutOverRequested else { continue }
         throw CommandFailure(
           .error, "standard input was closed while waiting for Enter",
           hint: "Run the import again in a terminal, or stop all clients that write to etcd and "
             + "add --cut-over. The import resumes where it stopped.")
       case .failed(let error): throw source.failure(error)
       case .tick:
-        guard isWanted else { continue }
-        (quiet, waited) = (quiet + 1, waited + 1)
-        if quiet >= Self.quietTicks, try await source.revision() <= revision { return }
-        if waited == 3 * Self.quietTicks {
-          say("Waiting: a client is still writing \(lastKey) to etcd.")
+        guard isCutOverRequested else { continue }
+        (idleTicks, waitedTicks) = (idleTicks + 1, waitedTicks + 1)
+        if idleTicks >= Self.requiredIdleTicks, try await source.revision() <= revision { return }
+        if waitedTicks == 3 * Self.requiredIdleTicks {
+          printLine("Waiting: a client is still writing \(lastKey) to etcd.")
         }
       }
     }
   }
 
-  private static func feed(
-    _ sink: AsyncStream<Input>.Continuation, from source: ImportPeer, behind revision: Int64,
+  private static func forwardInputs(
+    _ sink: AsyncStream<Input>.Continuation, from source: ImportPeer, after revision: Int64,
     _ console: CommandConsole?
   ) async {
     let request = WatchCreateRequest(
-      key: ImportPeer.edge, rangeEnd: ImportPeer.edge, startRevision: revision + 1)
+      key: ImportPeer.zeroKey, rangeEnd: ImportPeer.zeroKey, startRevision: revision + 1)
     await withTaskGroup { group in
       group.addTask {
         do throws(StoreError) {
@@ -188,19 +193,19 @@ struct StoreImport {
   }
 
   /// Gives each of etcd's leases the time that it has left, and returns how many there are.
-  private mutating func moveLeases() async throws(CommandFailure) -> Int {
-    let listed = try await source.ask { (client) async throws(StoreError) in
+  private mutating func copyLeases() async throws(CommandFailure) -> Int {
+    let listed = try await source.call { (client) async throws(StoreError) in
       try await client.leases()
     }
     var leases: [LeaseTimeToLiveResponse] = []
     for lease in listed.leases {
-      var left = try await source.ask { (client) async throws(StoreError) in
+      var remaining = try await source.call { (client) async throws(StoreError) in
         try await client.leaseTimeToLive(id: lease.id)
       }
-      guard left.ttl >= 0 else { continue }
+      guard remaining.ttl >= 0 else { continue }
       // etcd rounds down, and no lease may end early.
-      (left.header, left.ttl) = (nil, min(left.ttl + 1, left.grantedTTL))
-      leases.append(left)
+      (remaining.header, remaining.ttl) = (nil, min(remaining.ttl + 1, remaining.grantedTTL))
+      leases.append(remaining)
     }
     for start in stride(from: 0, to: leases.count, by: Self.leasesPerRequest) {
       try await apply(ImportRequest(leases: Array(leases[start...].prefix(Self.leasesPerRequest))))
@@ -223,7 +228,7 @@ struct StoreImport {
   }
 
   private mutating func apply(_ request: ImportRequest) async throws(CommandFailure) {
-    let response = try await target.ask { (client) async throws(StoreError) in
+    let response = try await target.call { (client) async throws(StoreError) in
       try await client.applyImport(request)
     }
     (changes, revision) = (response.changes, response.header?.revision ?? 0)

@@ -62,7 +62,7 @@ extension StoreCommand {
 extension CommandSession {
   /// Prints the leader's key whenever the leader or its value changes, until a signal arrives.
   fileprivate func observeElection(_ name: String) async throws(CommandFailure) {
-    let (client, prefix) = (try client(), Candidate.prefix(of: name))
+    let (client, prefix) = (try client(), LockCandidate.prefix(of: name))
     try await untilStopSignal { () async throws(CommandFailure) in
       var view = ElectionView()
       do throws(StoreError) {

@@ -43,7 +43,7 @@ struct LockHolder {
     } catch {
       throw CommandFailure(error)
     }
-    let candidate = Candidate(name: name, lease: lease, client: client)
+    let candidate = LockCandidate(name: name, lease: lease, client: client)
     let failure = await withTaskGroup(of: Void.self, returning: CommandFailure?.self) { group in
       group.addTask { await Self.renew(candidate, sink) }
       group.addTask { [value] in await Self.hold(candidate, value, sink) }
@@ -60,7 +60,9 @@ struct LockHolder {
     try await release(candidate, after: failure)
   }
 
-  private static func renew(_ candidate: Candidate, _ sink: AsyncStream<Input>.Continuation) async {
+  private static func renew(_ candidate: LockCandidate, _ sink: AsyncStream<Input>.Continuation)
+    async
+  {
     do throws(StoreError) {
       try await candidate.renew()
     } catch {
@@ -69,7 +71,7 @@ struct LockHolder {
   }
 
   private static func hold(
-    _ candidate: Candidate, _ value: Bytes, _ sink: AsyncStream<Input>.Continuation
+    _ candidate: LockCandidate, _ value: Bytes, _ sink: AsyncStream<Input>.Continuation
   ) async {
     do throws(StoreError) {
       let held = try await candidate.acquire(value: value)
@@ -155,7 +157,7 @@ struct LockHolder {
 
   /// Revokes the lease, which deletes the key, and then throws the earlier failure.
   private func release(
-    _ candidate: Candidate, after failure: CommandFailure?
+    _ candidate: LockCandidate, after failure: CommandFailure?
   ) async throws(CommandFailure) {
     do throws(StoreError) {
       _ = try await candidate.client.leaseRevoke(id: candidate.lease)

@@ -30,13 +30,13 @@ extension ClientPort {
       && certificate.organizations != [CertificateRoles.node]
   }
 
-  func begin(_ job: PasswordJob) {
+  func startPasswordJob(_ job: PasswordJob) {
     guard let owner else { return }
     let (origin, issuer) = (job.origin, tokens?.issuer(secret: owner.tokenSecret))
     passwords.add(job, issuer: issuer) { [weak self] in
       self?.calls.method(of: origin) != nil
     } completion: { [weak self] outcome in
-      if case .verify(let user, _, _) = job.work, case .refused(.authenticationFailed) = outcome {
+      if case .verify(let user, _, _) = job.work, case .rejected(.authenticationFailed) = outcome {
         self?.logger.warn("authentication failed", ["user": user.prefix(255).text])
       }
       self?.finish(origin, with: outcome)
@@ -46,10 +46,11 @@ extension ClientPort {
   private func finish(_ origin: RequestOrigin, with outcome: PasswordWorkers.Outcome) {
     guard let owner else { return }
     switch outcome {
-    case .request(let event): owner.take(event)
-    case .refused(let status): refuse(origin, status)
+    case .request(let event): owner.handle(event)
+    case .rejected(let status): reject(origin, status)
     case .token(let token):
-      deliver(answer: AuthenticateResponse(header: owner.header, token: token).encoded, to: origin)
+      deliver(
+        response: AuthenticateResponse(header: owner.header, token: token).encoded, to: origin)
     }
   }
 }

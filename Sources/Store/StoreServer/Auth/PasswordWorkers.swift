@@ -12,14 +12,14 @@ final class PasswordWorkers {
     case token(String)
     /// The request with the password's hash, for the member.
     case request(ClientEvent)
-    case refused(EtcdStatus)
+    case rejected(EtcdStatus)
   }
 
   private struct Entry {
     let job: PasswordJob
     /// Nil if the member issues no tokens.
-    let issuer: Tokens.Issuer?
-    let isWanted: () -> Bool
+    let issuer: StoreAuthTokens.Issuer?
+    let isStillNeeded: () -> Bool
     let completion: (Outcome) -> Void
   }
 
@@ -40,46 +40,49 @@ final class PasswordWorkers {
     pool = try WorkerPool(threads: threadCount)
   }
 
-  /// Queues a job. It is dropped if `isWanted` is false before or after the work.
+  /// Queues a job. It is dropped if `isStillNeeded` is false before or after the work.
   func add(
-    _ job: PasswordJob, issuer: Tokens.Issuer?, isWanted: @escaping () -> Bool,
+    _ job: PasswordJob, issuer: StoreAuthTokens.Issuer?, isStillNeeded: @escaping () -> Bool,
     completion: @escaping (Outcome) -> Void
   ) {
-    guard waiting.count < Self.waitingMax else { return completion(.refused(.tooManyRequests)) }
-    waiting.append(Entry(job: job, issuer: issuer, isWanted: isWanted, completion: completion))
+    guard waiting.count < Self.waitingMax else { return completion(.rejected(.tooManyRequests)) }
+    waiting.append(
+      Entry(job: job, issuer: issuer, isStillNeeded: isStillNeeded, completion: completion))
     startNext()
   }
 
   private func startNext() {
     while runningCount < threadCount, let entry = waiting.popFirst() {
-      guard entry.isWanted() else { continue }
+      guard entry.isStillNeeded() else { continue }
       runningCount += 1
       let (job, issuer, cost) = (entry.job, entry.issuer, cost)
       loop.offload(to: pool) {
         PasswordWorkers.perform(job, cost: cost, issuer: issuer)
       } completion: { [self] outcome in
         runningCount -= 1
-        if entry.isWanted() { entry.completion(outcome) }
+        if entry.isStillNeeded() { entry.completion(outcome) }
         startNext()
       }
     }
   }
 
-  private static func perform(_ job: PasswordJob, cost: Int, issuer: Tokens.Issuer?) -> Outcome {
+  private static func perform(_ job: PasswordJob, cost: Int, issuer: StoreAuthTokens.Issuer?)
+    -> Outcome
+  {
     guard case .verify(let user, let hash, let revision) = job.work else {
       guard job.password.count <= Bcrypt.passwordBytesMax,
         let request = job.request(with: Bcrypt.hash(job.password, cost: cost))
       else {
-        return .refused(EtcdStatus(code: 2, text: "bcrypt: password length exceeds 72 bytes"))
+        return .rejected(EtcdStatus(code: 2, text: "bcrypt: password length exceeds 72 bytes"))
       }
       return .request(request)
     }
-    guard let issuer else { return .refused(.authenticationFailed) }
+    guard let issuer else { return .rejected(.authenticationFailed) }
     // An unknown user takes as long as a wrong password, so the time does not tell who exists.
     if hash.isEmpty { _ = Bcrypt.hash(job.password, cost: cost) }
-    guard Bcrypt.matches(job.password, hash: hash) else { return .refused(.authenticationFailed) }
+    guard Bcrypt.matches(job.password, hash: hash) else { return .rejected(.authenticationFailed) }
     guard let token = issuer.token(for: user, revision: revision, at: Machine.wallTime()) else {
-      return .refused(
+      return .rejected(
         EtcdStatus(code: 2, text: "auth: token signing attempted with verify-only key"))
     }
     return .token(token)

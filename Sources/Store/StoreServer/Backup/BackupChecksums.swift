@@ -9,7 +9,7 @@ struct BackupChecksums {
   private var digests: [RequestOrigin: Digest] = [:]
 
   /// Takes a SnapshotResponse of the core's.
-  mutating func sent(_ message: Bytes, to origin: RequestOrigin) {
+  mutating func update(_ message: Bytes, to origin: RequestOrigin) {
     let digest = digests[origin] ?? Digest(.sha256)
     digests[origin] = digest
     do throws(ProtobufError) {
@@ -21,7 +21,7 @@ struct BackupChecksums {
 
   /// Forgets a backup, and returns the message that would end it; nil for any other call.
   @discardableResult
-  mutating func end(_ origin: RequestOrigin) -> Bytes? {
+  mutating func finish(_ origin: RequestOrigin) -> Bytes? {
     guard let digest = digests.removeValue(forKey: origin) else { return nil }
     var response = SnapshotResponse()
     response.blob = digest.finish()

@@ -10,16 +10,16 @@ import StoreServerCore
 /// The directory is built beside its place and renamed when it is whole.
 public struct BackupRestore {
   private let values: FlagValues
-  private let folder: String
+  private let directory: String
 
   /// What was made.
   public struct Outcome: Sendable {
-    public let folder: String
+    public let directory: String
     public let keys: Int
     /// The backup's revision, and the one at which the member begins.
     public let revisions: (backup: Int64, first: Int64)
     /// Where `--in-place` has put the directory that was there.
-    public let former: String?
+    public let oldDataDirectory: String?
   }
 
   /// The names are those of `etcdutl snapshot restore`.
@@ -31,7 +31,7 @@ public struct BackupRestore {
     flags.declare(
       "wal-dir", .text,
       help: "directory for the write-ahead log (default: inside the data directory)")
-    StoreConfiguration.declareFounding(&flags)
+    StoreConfiguration.declareInitialCluster(&flags)
     StoreConfiguration.declareEncryption(&flags)
     flags.declare(
       "in-place", .boolean,
@@ -58,9 +58,9 @@ public struct BackupRestore {
 
   public init(_ values: FlagValues) {
     self.values = values
-    var folder = StoreConfiguration.dataDirectory(values)
-    while folder.count > 1, folder.hasSuffix(bytes: "/") { folder.removeLast() }
-    self.folder = folder
+    var directory = StoreConfiguration.dataDirectory(values)
+    while directory.count > 1, directory.hasSuffix(bytes: "/") { directory.removeLast() }
+    self.directory = directory
   }
 
   public func run(from backup: BackupFile) throws(RestoreError) -> Outcome {
@@ -71,9 +71,10 @@ public struct BackupRestore {
           ? .negative(flag: "bump-revision") : .tooLarge(flag: "bump-revision", max: 1 << 50))
     }
     let isInPlace = values.boolean("in-place")
-    let lock = isInPlace ? try starting { () throws(StartError) in try lockFolder() } : nil
+    let lock =
+      isInPlace ? try wrappingStartError { () throws(StartError) in try lockDirectory() } : nil
     defer { extendLifetime(lock) }
-    let planned = isInPlace ? try keptAffiliation() : try flaggedAffiliation()
+    let planned = isInPlace ? try storedClusterIdentity() : try clusterIdentityFromFlags()
     let reader = try backup.reader()
     if !values.boolean("skip-hash-check") { try backup.verifyChecksum() }
     guard reader.hasCertificateRoles || values.isGiven("certificate-roles") else {
@@ -82,46 +83,57 @@ public struct BackupRestore {
     var state = try backup.state(of: reader)
     if values.isGiven("certificate-roles") { state.setCertificateRoles(try roles()) }
     let (keys, revision) = (state.keyCount, state.revision)
-    let affiliation = Self.affiliation(planned, hash: try backup.statusHash(of: reader), skipped)
+    let clusterIdentity = Self.restoredClusterIdentity(
+      planned, hash: try backup.statusHash(of: reader), skipped)
     // A second restore would hand out the revisions of the first again, under the same id.
-    if isInPlace, affiliation.identity == planned.identity {
-      throw .restoredBefore(folder, skipped: skipped)
+    if isInPlace, clusterIdentity.identity == planned.identity {
+      throw .restoredBefore(directory, skipped: skipped)
     }
-    let encryption = try starting { () throws(StartError) in
+    let encryption = try wrappingStartError { () throws(StartError) in
       try KeyFile.read(values.text("encryption-key-file"))
     }
-    if isInPlace { try checkPresentData(encryption, revision: revision, skipped: skipped) }
-    let wal = WALDirectory(dataDirectory: folder, path: values.text("wal-dir"))
-    try starting { () throws(StartError) in try wal.requireAvailable() }
-    let former = try replaceFolder(by: state, affiliation, encryption, skipping: skipped)
-    _ = try starting { () throws(StartError) in try wal.attach(Logger("store", minimum: .warn)) }
+    if isInPlace { try checkExistingData(encryption, revision: revision, skipped: skipped) }
+    let wal = WALDirectory(dataDirectory: directory, path: values.text("wal-dir"))
+    try wrappingStartError { () throws(StartError) in try wal.requireAvailable() }
+    let oldDataDirectory = try replaceDirectory(
+      by: state, clusterIdentity, encryption, skipping: skipped)
+    _ = try wrappingStartError { () throws(StartError) in
+      try wal.attach(Logger("store", minimum: .warn))
+    }
     return Outcome(
-      folder: folder, keys: keys, revisions: (revision, revision + skipped), former: former)
+      directory: directory, keys: keys, revisions: (revision, revision + skipped),
+      oldDataDirectory: oldDataDirectory)
   }
 
   // MARK: - Whose directory it is to be
 
-  private func lockFolder() throws(StartError) -> LockedDirectory {
-    guard Files.exists(folder) else { throw .dataDirectory(folder, .notFound) }
-    return try LockedDirectory(folder)
+  private func lockDirectory() throws(StartError) -> LockedDirectory {
+    guard Files.exists(directory) else { throw .dataDirectory(directory, .notFound) }
+    return try LockedDirectory(directory)
   }
 
-  private func keptAffiliation() throws(RestoreError) -> Affiliation {
-    let kept = try starting { () throws(StartError) in try Affiliation.read(in: folder) }
-    guard let kept, kept.roster[kept.identity.member] != nil else { throw .noMember(folder) }
-    return kept
-  }
-
-  private func flaggedAffiliation() throws(RestoreError) -> Affiliation {
-    let names = try system { () throws(Errno) in Files.exists(folder) ? try Files.list(folder) : []
+  private func storedClusterIdentity() throws(RestoreError) -> ClusterIdentity {
+    let stored = try wrappingStartError { () throws(StartError) in
+      try ClusterIdentity.read(in: directory)
     }
-    guard names.allSatisfy({ $0 == FormerData.lostAndFound }) else {
-      throw .directoryNotEmpty(folder)
+    guard let stored, stored.memberList[stored.identity.member] != nil else {
+      throw .noMember(directory)
+    }
+    return stored
+  }
+
+  private func clusterIdentityFromFlags() throws(RestoreError) -> ClusterIdentity {
+    let names = try wrappingErrno { () throws(Errno) in
+      Files.exists(directory) ? try Files.list(directory) : []
+    }
+    guard names.allSatisfy({ $0 == OldDataArchive.lostAndFound }) else {
+      throw .directoryNotEmpty(directory)
     }
     do throws(ConfigurationError) {
-      let (cluster, local) = try StoreConfiguration.founding(values)
-      return Affiliation(
-        identity: MemberIdentity(cluster: cluster.id, member: local.id), roster: cluster.roster)
+      let (cluster, local) = try StoreConfiguration.initialCluster(values)
+      return ClusterIdentity(
+        identity: MemberIdentity(cluster: cluster.id, member: local.id),
+        memberList: cluster.memberList)
     } catch {
       throw .flags(error)
     }
@@ -129,85 +141,93 @@ public struct BackupRestore {
 
   /// The cluster's id follows from the backup, the skipped revisions and the members, and from
   /// nothing else. So all that are restored alike agree, and refuse those that are not.
-  private static func affiliation(
-    _ planned: Affiliation, hash: UInt32, _ skipped: Int64
-  ) -> Affiliation {
-    let words = [UInt64(hash), UInt64(skipped)] + planned.roster.members.map(\.id)
-    let cluster = words.reduce(UInt64(0)) { mixed, word in
-      var mixer = PRNG(seed: mixed ^ word)
+  private static func restoredClusterIdentity(
+    _ planned: ClusterIdentity, hash: UInt32, _ skipped: Int64
+  ) -> ClusterIdentity {
+    let inputs = [UInt64(hash), UInt64(skipped)] + planned.memberList.members.map(\.id)
+    let cluster = inputs.reduce(UInt64(0)) { mixed, input in
+      var mixer = PRNG(seed: mixed ^ input)
       return mixer.next()
     }
-    return Affiliation(
+    return ClusterIdentity(
       identity: MemberIdentity(cluster: cluster | 1, member: planned.identity.member),
-      roster: MemberList(version: 1, members: planned.roster.members))
+      memberList: MemberList(version: 1, members: planned.memberList.members))
   }
 
   private func roles() throws(RestoreError) -> CertificateRoles? {
     let path = values.text("certificate-roles")
     if path == "none" { return nil }
-    return try starting { () throws(StartError) in try StoreProcess.readRoles(path).roles }
+    return try wrappingStartError { () throws(StartError) in try StoreProcess.readRoles(path).roles
+    }
   }
 
   // MARK: - The directory
 
-  private static let draftName = "restoring"
+  private static let stagingName = "restoring"
 
   /// Refuses to write in the clear what was encrypted, or to come to revisions that were handed
   /// out. A directory that cannot be read tells neither, and may be why one restores.
-  private func checkPresentData(
+  private func checkExistingData(
     _ encryption: Encryption, revision: Int64, skipped: Int64
   ) throws(RestoreError) {
-    guard let stored = try? Files.read("\(folder)/\(CheckpointSummary.file.text)") else { return }
-    let present = CheckpointSummary(stored, encryption: encryption)
-    if present.isEncrypted, !values.isGiven("encryption-key-file") { throw .keyFileNeeded(folder) }
+    guard let stored = try? Files.read("\(directory)/\(CheckpointSummary.file.text)") else {
+      return
+    }
+    let existing = CheckpointSummary(stored, encryption: encryption)
+    if existing.isEncrypted, !values.isGiven("encryption-key-file") {
+      throw .keyFileNeeded(directory)
+    }
     // Half of the bump is left for the revisions that came after the checkpoint.
-    guard skipped > 0, let reached = present.revision, reached > revision + skipped / 2 else {
+    guard skipped > 0, let reached = existing.revision, reached > revision + skipped / 2 else {
       return
     }
     let step = StoreMember.skippedRevisions
     throw .revisionsInUse(
-      folder, reached: reached, enough: (2 * ((reached - revision) / step) + 3) * step)
+      directory, reached: reached, suggestedBump: (2 * ((reached - revision) / step) + 3) * step)
   }
 
-  private func replaceFolder(
-    by state: consuming KeySpace, _ affiliation: Affiliation, _ encryption: Encryption,
+  private func replaceDirectory(
+    by state: consuming KeySpace, _ clusterIdentity: ClusterIdentity, _ encryption: Encryption,
     skipping skipped: Int64
   ) throws(RestoreError) -> String? {
-    var setup = affiliation.memberConfiguration
-    setup.encryption = encryption
-    let draft = "\(folder)/\(Self.draftName)"
-    let loop = try system { () throws(Errno) in try EventLoop() }
-    let disk = try system { () throws(Errno) in
-      try Files.removeTree(draft)
-      try Files.makeFolders(draft)
-      try affiliation.write(in: draft)
-      return try DiskThread(root: draft, loop: loop) { _, _ in }
+    var memberConfiguration = clusterIdentity.memberConfiguration
+    memberConfiguration.encryption = encryption
+    let staging = "\(directory)/\(Self.stagingName)"
+    let loop = try wrappingErrno { () throws(Errno) in try EventLoop() }
+    let disk = try wrappingErrno { () throws(Errno) in
+      try Files.removeTree(staging)
+      try Files.makeDirectories(staging)
+      try clusterIdentity.write(in: staging)
+      return try DiskThread(root: staging, loop: loop) { _, _ in }
     }
     defer { disk.close() }
     do throws(MemberError) {
       try StoreMember.restore(
-        state, as: setup, among: affiliation.roster,
+        state, as: memberConfiguration, among: clusterIdentity.memberList,
         skippingRevisions: skipped, disk: disk, salt: Machine.randomWord())
     } catch {
-      throw .start(description: StartError.member(error, directory: draft).description)
+      throw .start(description: StartError.member(error, directory: staging).description)
     }
-    return try system { () throws(Errno) in
-      let former = try FormerData.putAside(in: folder, before: "restore", keeping: Self.draftName)
-      try FormerData.move(Files.list(draft), from: draft, to: folder)
-      try Files.removeFolder(draft)
-      return former
+    return try wrappingErrno { () throws(Errno) in
+      let oldDataDirectory = try OldDataArchive.archive(
+        in: directory, before: "restore", keeping: Self.stagingName)
+      try OldDataArchive.move(Files.list(staging), from: staging, to: directory)
+      try Files.removeDirectory(staging)
+      return oldDataDirectory
     }
   }
 
-  private func system<Value>(_ body: () throws(Errno) -> Value) throws(RestoreError) -> Value {
+  private func wrappingErrno<Value>(_ body: () throws(Errno) -> Value) throws(RestoreError) -> Value
+  {
     do {
       return try body()
     } catch {
-      throw .system(folder, error)
+      throw .system(directory, error)
     }
   }
 
-  private func starting<Value>(_ body: () throws(StartError) -> Value) throws(RestoreError) -> Value
+  private func wrappingStartError<Value>(_ body: () throws(StartError) -> Value)
+    throws(RestoreError) -> Value
   {
     do {
       return try body()
@@ -217,13 +237,13 @@ public struct BackupRestore {
   }
 }
 
-extension Affiliation {
+extension ClusterIdentity {
   /// The least that making a directory needs.
   var memberConfiguration: MemberConfiguration {
-    let own = MemberConfiguration.InitialMember(id: identity.member, name: "", peerURLs: [])
+    let localMember = MemberConfiguration.InitialMember(id: identity.member, name: "", peerURLs: [])
     var configuration = MemberConfiguration(
-      id: identity.member, clusterID: identity.cluster, initialMembers: [own])
-    configuration.roster = roster
+      id: identity.member, clusterID: identity.cluster, initialMembers: [localMember])
+    configuration.memberList = memberList
     return configuration
   }
 }

@@ -16,7 +16,7 @@ public enum RestoreError: Error {
   /// The directory was last restored from this backup, skipping as many revisions.
   case restoredBefore(String, skipped: Int64)
   /// The directory has handed out revisions that the restored one would come to again.
-  case revisionsInUse(String, reached: Int64, enough: Int64)
+  case revisionsInUse(String, reached: Int64, suggestedBump: Int64)
   /// The directory is encrypted, and no key file was given.
   case keyFileNeeded(String)
   case flags(ConfigurationError)
@@ -49,9 +49,9 @@ extension RestoreError: CustomStringConvertible {
     case .restoredBefore(let path, let skipped):
       "data-dir \"\(path)\" was already restored from this snapshot. To restore it again, "
         + "set --bump-revision well above \(skipped), to the same value on every member."
-    case .revisionsInUse(let path, let reached, let enough):
+    case .revisionsInUse(let path, let reached, let suggestedBump):
       "data-dir \"\(path)\" has reached revision \(reached), so the restored store could "
-        + "reuse revisions. Use a larger --bump-revision, such as \(enough), with the same "
+        + "reuse revisions. Use a larger --bump-revision, such as \(suggestedBump), with the same "
         + "value on every member."
     case .keyFileNeeded(let path):
       "data-dir \"\(path)\" is encrypted. Specify its --encryption-key-file so that the "

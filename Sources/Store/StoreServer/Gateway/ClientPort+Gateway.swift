@@ -51,7 +51,7 @@ extension ClientPort {
       var call = GatewayCall(encoder: GatewayResponseEncoder(route), fields: fields)
       if let timeout {
         call.deadline = loop.schedule(after: timeout) { [weak self] in
-          self?.refuse(origin, .deadlineExceeded)
+          self?.reject(origin, .deadlineExceeded)
         }
       }
       gatewayCalls[origin] = call
@@ -85,8 +85,10 @@ extension ClientPort {
     }
     gatewayCalls[origin] = GatewayCall(
       encoder: GatewayResponseEncoder(route), fields: fields, socket: socket)
-    let answer = handshake.answer(subprotocol: hasToken ? "Bearer" : nil) { Digest.hash($0, .sha1) }
-    if server?.switchProtocols(answer, on: stream, to: socket) != true { cancel(origin) }
+    let response = handshake.responseFields(subprotocol: hasToken ? "Bearer" : nil) {
+      Digest.hash($0, .sha1)
+    }
+    if server?.switchProtocols(response, on: stream, to: socket) != true { cancel(origin) }
   }
 
   private func handle(
@@ -99,7 +101,7 @@ extension ClientPort {
       do throws(EtcdStatus) {
         for message in try messages(in: json, of: route) { receive(message, on: origin) }
       } catch {
-        refuse(origin, error)
+        reject(origin, error)
       }
     }
   }
@@ -145,15 +147,16 @@ extension ClientPort {
   }
 
   /// Returns the response to a request that the HTTP server refuses itself.
-  func refusal(_ status: StatusCode, of request: HTTPRequest?) -> HTTPRefusal {
+  func rejection(_ status: StatusCode, of request: HTTPRequest?) -> HTTPRejection {
     guard status == .contentTooLarge, let request, gateway.isEnabled,
       GatewayRoute.isGatewayPath(request.target)
-    else { return HTTPRefusal(status) }
+    else { return HTTPRejection(status) }
     var fields = gateway.corsFields(for: request.fields)
     fields.append(FieldName.contentType, Self.json)
     let error = EtcdStatus(
       code: 8, text: "request body is larger than \(2 * messageBytesMax) bytes")
-    return HTTPRefusal(fields: fields, body: GatewayResponseEncoder.encode(error, isStream: false))
+    return HTTPRejection(
+      fields: fields, body: GatewayResponseEncoder.encode(error, isStream: false))
   }
 
   // MARK: - Open calls
@@ -180,7 +183,7 @@ extension ClientPort {
     do throws(ProtobufError) {
       chunk = isPart ? try call.encoder.encode(part: bytes) : try call.encoder.encode(bytes)
     } catch {
-      return refuse(origin, Self.status(of: error))
+      return reject(origin, Self.status(of: error))
     }
     if let socket = call.socket { return socket.send(line: chunk) }
     if !call.hasSentHead { server?.sendHead(.ok, call.fields, on: origin.id) }
@@ -189,9 +192,9 @@ extension ClientPort {
     server?.sendBody(chunk, isLast: false, on: origin.id)
   }
 
-  func finish(_ call: GatewayCall, answer: Bytes, on stream: HTTPStreamID) {
+  func finish(_ call: GatewayCall, response: Bytes, on stream: HTTPStreamID) {
     do throws(ProtobufError) {
-      let body = try call.encoder.encode(answer)
+      let body = try call.encoder.encode(response)
       guard call.hasSentHead else {
         server?.respond(.ok, call.fields, body: body, on: stream)
         return

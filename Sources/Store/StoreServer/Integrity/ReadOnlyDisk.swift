@@ -12,12 +12,12 @@ final class ReadOnlyDisk: Disk {
   }
 
   func root(of file: FilePath) -> String {
-    file == "wal" || file.folder == "wal" ? walParent : directory
+    file == "wal" || file.directory == "wal" ? walParent : directory
   }
 
-  func list(_ folder: FilePath?) throws(DiskError) -> [String] {
+  func list(_ directory: FilePath?) throws(DiskError) -> [String] {
     do throws(DiskError) {
-      return try access(folder ?? ".") { path throws(Errno) in try Files.list(path) }
+      return try access(directory ?? ".") { path throws(Errno) in try Files.list(path) }
     } catch {
       guard case .notFound = error else { throw error }
       return []

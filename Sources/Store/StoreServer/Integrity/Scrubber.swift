@@ -38,7 +38,7 @@ final class Scrubber {
 
   /// Does the work of one `period`, and calls `report` on the loop for each finding.
   func advance(
-    _ member: borrowing StoreMember, _ affiliation: Affiliation, on loop: EventLoop,
+    _ member: borrowing StoreMember, _ clusterIdentity: ClusterIdentity, on loop: EventLoop,
     report: @escaping (Finding) -> Void
   ) {
     guard !isBusy else { return }
@@ -51,7 +51,7 @@ final class Scrubber {
       checks.append((file, true))
       bytes += file.sizeMin
     }
-    let identityFiles = affiliation.files
+    let identityFiles = clusterIdentity.files
     isBusy = true
     let work: @Sendable () -> [Finding] = { [directory, checks] in
       Scrubber.verify(checks, and: identityFiles, in: directory)
@@ -79,7 +79,7 @@ final class Scrubber {
     let changed = identityFiles.filter { name, content in
       !passes { try Files.read("\(directory)/\(name)") == content }
     }
-    guard passes({ try Files.status(directory).kind == .folder }) else {
+    guard passes({ try Files.status(directory).kind == .directory }) else {
       return [.directoryRemoved]
     }
     return changed.map { Finding.identityDamaged($0.key) }
@@ -101,7 +101,7 @@ final class Scrubber {
     do {
       return try check()
     } catch {
-      let damage: [Errno?] = [.notFound, .notFolder, .inputOutput, .badMessage]
+      let damage: [Errno?] = [.notFound, .notDirectory, .inputOutput, .badMessage]
       return !damage.contains(error as? Errno)
     }
   }

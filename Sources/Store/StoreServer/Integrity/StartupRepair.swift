@@ -9,12 +9,12 @@ import WAL
 /// Repairs a data directory in which recovery has found damage. No client is served meanwhile.
 ///
 ///     damaged checkpoint --> copy files from a peer --> restart under the same ID
-///     damaged log --> the other members replace this one --> `Rebuild`
+///     damaged log --> the other members replace this one --> `MemberRebuild`
 ///     no other member --> refuse to start, or discard the log if the operator asks for it
 final class StartupRepair {
   private let configuration: StoreConfiguration
-  private let setup: MemberConfiguration
-  private var affiliation: Affiliation
+  private let memberConfiguration: MemberConfiguration
+  private var clusterIdentity: ClusterIdentity
   private let transport: PeerTransport
   private let disk: any Disk
   private var repair: CheckpointRepair?
@@ -25,25 +25,28 @@ final class StartupRepair {
   private static let reminderPeriod = Duration.seconds(10)
 
   init(
-    _ configuration: StoreConfiguration, _ setup: MemberConfiguration, _ affiliation: Affiliation,
+    _ configuration: StoreConfiguration, _ memberConfiguration: MemberConfiguration,
+    _ clusterIdentity: ClusterIdentity,
     transport: PeerTransport, disk: any Disk
   ) {
-    (self.configuration, self.setup, self.affiliation) = (configuration, setup, affiliation)
+    (self.configuration, self.memberConfiguration, self.clusterIdentity) = (
+      configuration, memberConfiguration, clusterIdentity
+    )
     (self.transport, self.disk) = (transport, disk)
   }
 
   private var directory: String { configuration.dataDirectory }
   private var logger: Logger { transport.logger }
   private var peers: [NodeID] {
-    affiliation.roster.members.map { NodeID($0.id) }.filter { $0 != setup.id }
+    clusterIdentity.memberList.members.map { NodeID($0.id) }.filter { $0 != memberConfiguration.id }
   }
 
   /// Runs the loop until the repair has finished or is cancelled.
-  func run(after damage: MemberError) throws(StartError) -> StoreServer.Ending {
+  func run(after damage: MemberError) throws(StartError) -> StoreServer.Termination {
     defer { transport.close() }
-    if peers.isEmpty || Rescue.isDue(configuration) {
+    if peers.isEmpty || ForceNewCluster.isDue(configuration) {
       guard damage.logPosition == configuration.integrity.discardedLogPosition else {
-        throw .damagedAlone(damage, directory: directory)
+        throw .damagedWithoutPeers(damage, directory: directory)
       }
       try discardLog()
       return .restart
@@ -59,9 +62,9 @@ final class StartupRepair {
     }
     transport.close()
     // The directory is marked only after the replacement, so restoring the file by hand works too.
-    _ = try Admission(configuration: configuration, predecessor: affiliation).decide(
+    _ = try MemberBootstrap(configuration: configuration, predecessor: clusterIdentity).decide(
       transport.channelSettings, loop: transport.loop)
-    try save(named: Rebuild.marker)
+    try save(named: MemberRebuild.marker)
     return isCancelled ? .exit(code: 0) : .rebuild
   }
 
@@ -78,17 +81,19 @@ final class StartupRepair {
   }
 
   private func copyCheckpoint() {
-    transport.assume(affiliation.identity)
-    transport.onDismissal = { [weak self] in self?.isRemoved = true }
-    transport.onRoster = { [weak self] roster in
-      guard let self, roster.version > affiliation.roster.version else { return }
-      affiliation.roster = roster
-      transport.loop.submitLocally { [self] in beginCopy() }
+    transport.setIdentity(clusterIdentity.identity)
+    transport.onRemoval = { [weak self] in self?.isRemoved = true }
+    transport.onMemberList = { [weak self] memberList in
+      guard let self, memberList.version > clusterIdentity.memberList.version else { return }
+      clusterIdentity.memberList = memberList
+      transport.loop.submitLocally { [self] in startCopy() }
     }
-    beginCopy()
+    startCopy()
     transport.dialAll()
     let loop = transport.loop
-    let ticks = loop.scheduleRepeating(every: setup.heartbeat) { [self] in handle(.tick) }
+    let ticks = loop.scheduleRepeating(every: memberConfiguration.heartbeat) { [self] in
+      handle(.tick)
+    }
     defer { ticks.cancel() }
     while !loop.run(
       atMost: Self.reminderPeriod,
@@ -102,22 +107,24 @@ final class StartupRepair {
     if let repair, repair.isFinished { logger.info("checkpoint repaired", ["peer": repair.source]) }
   }
 
-  private func beginCopy() {
-    guard affiliation.roster[setup.id] != nil, !peers.isEmpty else { return isRemoved = true }
-    transport.listRoster = { [roster = affiliation.roster] in roster }
-    transport.talk(to: affiliation.roster.members)
-    repair = CheckpointRepair(setup, peers: peers, disk: disk)
+  private func startCopy() {
+    guard clusterIdentity.memberList[memberConfiguration.id] != nil, !peers.isEmpty else {
+      return isRemoved = true
+    }
+    transport.currentMemberList = { [memberList = clusterIdentity.memberList] in memberList }
+    transport.updatePeers(to: clusterIdentity.memberList.members)
+    repair = CheckpointRepair(memberConfiguration, peers: peers, disk: disk)
   }
 
   private func discardLog() throws(StartError) {
     let archive = FilePath("before-discard-\(Machine.wallTime().milliseconds)")
     do throws(MemberError) {
-      let kept = try StoreMember.discardDamagedLog(
-        setup, movingTo: archive, disk: disk, salt: Machine.randomWord())
-      affiliation.roster = kept.roster
+      let retained = try StoreMember.discardDamagedLog(
+        memberConfiguration, movingTo: archive, disk: disk, salt: Machine.randomWord())
+      clusterIdentity.memberList = retained.roster
       logger.warn(
         "discarded the write-ahead log from the damaged record onward; all later writes are lost",
-        ["last-revision-kept": kept.revision, "moved-to": "\(directory)/\(archive.text)"])
+        ["last-revision-kept": retained.revision, "moved-to": "\(directory)/\(archive.text)"])
     } catch {
       throw .member(error, directory: directory)
     }
@@ -126,7 +133,7 @@ final class StartupRepair {
 
   private func save(named name: String) throws(StartError) {
     do throws(Errno) {
-      try affiliation.write(in: directory, named: name)
+      try clusterIdentity.write(in: directory, named: name)
     } catch {
       throw .dataDirectory(directory, error)
     }
@@ -137,7 +144,7 @@ extension MemberError {
   /// The value of `--discard-log-from` for this error, or nil if the log is not damaged.
   var logPosition: String? {
     if case .log(.corrupt(let file, let offset, _)) = self { return "\(file.text):\(offset)" }
-    if case .log(.missing(let folder)) = self { return folder.text }
+    if case .log(.missing(let directory)) = self { return directory.text }
     return nil
   }
 }

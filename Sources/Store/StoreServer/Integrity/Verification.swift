@@ -26,7 +26,7 @@ public struct Verification: Sendable {
   /// Checks the data directory `path`. Blocks.
   public init(_ path: String, _ values: FlagValues) {
     do throws(StartError) {
-      guard !Files.exists(path + "/member/snap") else { throw .directoryOfEtcd(path) }
+      guard !Files.exists(path + "/member/snap") else { throw .etcdDataDirectory(path) }
       guard ["member", "peers", "checkpoint"].contains(where: { Files.exists("\(path)/\($0)") })
       else {
         errors.append("\(path) is not a member's data directory, or this user cannot read it.")
@@ -49,7 +49,7 @@ public struct Verification: Sendable {
 
   private static func lock(_ path: String) throws(StartError) -> FileDescriptor {
     do throws(Errno) {
-      let descriptor = try Files.open(path, [.read, .folder])
+      let descriptor = try Files.open(path, [.read, .directory])
       if try descriptor.tryLock(exclusive: false) { return descriptor }
     } catch {
       throw .system(path, error)
@@ -60,9 +60,9 @@ public struct Verification: Sendable {
   /// Returns the directory that contains the member's `wal/`.
   private static func walParent(of path: String, _ values: FlagValues) throws(StartError) -> String
   {
-    let isLocal = (try? Files.status(path + "/wal", followLinks: false).kind) == .folder
+    let isLocal = (try? Files.status(path + "/wal", followLinks: false).kind) == .directory
     guard let id = try WALDirectory.id(in: path), !isLocal else { return path }
-    let linked = (try? Files.linkTarget(path + "/wal")).map(Files.folder(of:))
+    let linked = (try? Files.linkTarget(path + "/wal")).map(Files.directory(of:))
     guard let parent = values.text("wal-dir").isEmpty ? linked : values.text("wal-dir") else {
       throw .wal("", .flagMissing(data: path, log: nil))
     }
@@ -74,26 +74,26 @@ public struct Verification: Sendable {
   private mutating func check(
     _ path: String, on disk: ReadOnlyDisk, _ encryption: Encryption
   ) throws(StartError) {
-    let affiliation = try checkIdentity(path, on: disk)
-    var setup = affiliation.memberConfiguration
-    setup.encryption = encryption
+    let clusterIdentity = try checkIdentity(path, on: disk)
+    var memberConfiguration = clusterIdentity.memberConfiguration
+    memberConfiguration.encryption = encryption
     let mark = (try? Files.read(path + "/applied")).flatMap(AppliedMark.latest(in:))
-    let check = DirectoryCheck(setup, on: disk, mark: mark) {
+    let check = DirectoryCheck(memberConfiguration, on: disk, mark: mark) {
       StoreProcess.mapping(of: $0, in: path)
     }
     // The first release wrote no list of members.
-    let isAlone = affiliation.roster.members.count == 1
+    let isAlone = clusterIdentity.memberList.members.count == 1
     for error in check.errors {
       let root = if case .log = error { disk.root(of: "wal") } else { path }
       report(error, in: root, isAlone: isAlone)
     }
-    if Files.exists("\(path)/\(Rebuild.marker)") {
+    if Files.exists("\(path)/\(MemberRebuild.marker)") {
       damage.append(
         "\(path) is marked as damaged or outdated. The member will be rebuilt at its next "
           + "start.")
     }
     guard let state = check.state, damage.isEmpty, errors.isEmpty else { return }
-    let identity = affiliation.identity
+    let identity = clusterIdentity.identity
     summary = [
       "\(path) is intact: member \(identity.member) of cluster "
         + "\(String(identity.cluster, radix: 16)), revision \(state.revision), \(state.keys) keys, "
@@ -108,11 +108,11 @@ public struct Verification: Sendable {
   /// Checks the files `member` and `peers`, and returns what they say.
   private mutating func checkIdentity(
     _ path: String, on disk: ReadOnlyDisk
-  ) throws(StartError) -> Affiliation {
+  ) throws(StartError) -> ClusterIdentity {
     let stored = Result { () throws(MemberError) in try MemberIdentity.read(from: disk) }
-    var kept: Affiliation?
+    var fromPeersFile: ClusterIdentity?
     do throws(StartError) {
-      kept = try Affiliation.read(in: path)
+      fromPeersFile = try ClusterIdentity.read(in: path)
     } catch {
       guard case .peersDamaged = error else { throw error }
     }
@@ -121,18 +121,19 @@ public struct Verification: Sendable {
     switch stored {
     case .success(nil):
       damage.append(StartError.text(of: .identityLost(remains: "checkpoint"), path))
-    case .failure(.corrupt) where kept != nil:
+    case .failure(.corrupt) where fromPeersFile != nil:
       damage.append("\(path)/member is damaged. \(rewrite)")
     case .failure(let error): report(error, in: path, isAlone: false)
     case .success: break
     }
     // The first release wrote no `peers`, and earlier releases no `log-end`.
     let expectsPeers = Files.exists(path + "/peers") || Files.exists(path + "/log-end")
-    if expectsPeers, kept == nil || identity.map({ $0 != kept?.identity }) == true {
+    if expectsPeers, fromPeersFile == nil || identity.map({ $0 != fromPeersFile?.identity }) == true
+    {
       damage.append("\(path)/peers is damaged or missing." + (identity == nil ? "" : " \(rewrite)"))
     }
     let unknown = MemberIdentity(cluster: 0, member: NodeID(1))
-    return kept ?? Affiliation(identity: identity ?? unknown, roster: MemberList())
+    return fromPeersFile ?? ClusterIdentity(identity: identity ?? unknown, memberList: MemberList())
   }
 
   private mutating func report(_ error: MemberError, in root: String, isAlone: Bool) {

@@ -8,15 +8,15 @@ import Transport
 final class IncomingPeer: ChannelDelegate {
   /// Who dialled; nil before an accepted hello.
   private(set) var peer: NodeID?
-  private let number: UInt64
+  private let connectionID: UInt64
   private unowned let transport: PeerTransport
   private var reader = PeerWireReader()
   private var payloads: [Bytes] = []
   private var timer: LoopTimer?
   private var channel: Channel?
 
-  init(_ number: UInt64, transport: PeerTransport) {
-    self.number = number
+  init(_ connectionID: UInt64, transport: PeerTransport) {
+    self.connectionID = connectionID
     self.transport = transport
   }
 
@@ -26,7 +26,7 @@ final class IncomingPeer: ChannelDelegate {
     let opened = try Channel(
       accepting: socket, peer: address, loop: transport.loop, settings: settings, delegate: self)
     channel = opened
-    let limit = settings.handshakeTimeout + PeerTransport.Bounds.helloTimeout
+    let limit = settings.handshakeTimeout + PeerTransport.TransportLimits.helloTimeout
     timer = transport.loop.schedule(after: limit) { [self] in
       timer = nil
       transport.logger.warn(
@@ -50,7 +50,7 @@ final class IncomingPeer: ChannelDelegate {
         if let peer {
           transport.delegate?.peerReceived(payload, from: peer)
         } else {
-          greet(try PeerHello(decoding: payload), on: channel)
+          handleHello(try PeerHello(decoding: payload), on: channel)
         }
       }
     } catch {
@@ -61,21 +61,23 @@ final class IncomingPeer: ChannelDelegate {
     }
   }
 
-  private func greet(_ hello: PeerHello, on channel: Channel) {
+  private func handleHello(_ hello: PeerHello, on channel: Channel) {
     cancelTimer()
-    let isInquiry = hello.isInquiry
-    if isInquiry, hello.cluster == transport.cluster { transport.onReplacementWish(hello.from) }
-    let verdict = isInquiry ? .accepted : transport.judge(hello, on: number)
-    let answer = PeerHello(
+    let isMemberListQuery = hello.isMemberListQuery
+    if isMemberListQuery, hello.cluster == transport.cluster {
+      transport.onReplacementRequest(hello.from)
+    }
+    let verdict = isMemberListQuery ? .accepted : transport.evaluate(hello, on: connectionID)
+    let response = PeerHello(
       cluster: transport.cluster, from: transport.local, to: hello.from, verdict: verdict)
     var buffer = ByteBuffer()
-    PeerWire.write(answer.encoded, into: &buffer)
+    PeerWire.write(response.encoded, into: &buffer)
     // A member that was away may know only the predecessors of all who are there now.
-    if isInquiry || verdict == .otherMember {
-      PeerWire.write(transport.listRoster().encoded, into: &buffer)
+    if isMemberListQuery || verdict == .otherMember {
+      PeerWire.write(transport.currentMemberList().encoded, into: &buffer)
     }
     channel.write(&buffer)
-    if isInquiry { return channel.close() }
+    if isMemberListQuery { return channel.close() }
     guard verdict != .accepted else {
       peer = hello.from
       return
@@ -105,7 +107,7 @@ final class IncomingPeer: ChannelDelegate {
       transport.logger.warn(message, ["address": channel.peerAddress, "error": "\(error)"])
     }
     self.channel = nil
-    transport.ended(number)
+    transport.removeIncoming(connectionID)
   }
 
   private func cancelTimer() {

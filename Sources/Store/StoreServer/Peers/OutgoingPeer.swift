@@ -18,25 +18,25 @@ final class OutgoingPeer: ChannelDelegate {
   private var reader = PeerWireReader()
   private var scratch = ByteBuffer()
   private var nextURL = 0
-  private var delay = PeerTransport.Bounds.redialFirst
-  private var greetingTimer: LoopTimer?
+  private var delay = PeerTransport.TransportLimits.redialFirst
+  private var handshakeTimer: LoopTimer?
   /// What the last attempt ended with, so that the log tells each reason once.
-  private var lastComplaint = ""
+  private var lastFailureReason = ""
   /// Set while output waits for the peer.
-  private var readerWatch: ReaderWatch?
+  private var readerWatch: PeerProgressMonitor?
   private var isDropping = false
   /// Whether the peer's URLs have changed since the current connection was dialed.
   private var hasNewURLs = false
   /// Frames wait here while this attempt catches up with the peer's own connection; otherwise nil.
   /// An answer to its first words, such as a vote, would else be lost and cost a time-out.
-  private var held: (frames: [[Bytes]], byteCount: Int)?
+  private var buffered: (frames: [[Bytes]], byteCount: Int)?
 
   private enum State {
     /// Until the timer dials; nil: until `dial`.
     case waiting(LoopTimer?)
     case resolving
-    case dialling(Channel)
-    case greeting(Channel)
+    case dialing(Channel)
+    case handshaking(Channel)
     case connected(Channel)
     case closed
   }
@@ -65,19 +65,21 @@ final class OutgoingPeer: ChannelDelegate {
     return false
   }
 
-  var takesFrames: Bool { isConnected || held != nil }
+  var acceptsFrames: Bool { isConnected || buffered != nil }
 
   func send(_ frame: [Bytes]) {
     let count = frame.reduce(0) { $0 + $1.count }
     guard case .connected(let channel) = state else {
-      guard let before = held?.byteCount, before + count <= PeerTransport.Bounds.heldBytesMax else {
+      guard let bufferedBytes = buffered?.byteCount,
+        bufferedBytes + count <= PeerTransport.TransportLimits.bufferedBytesMax
+      else {
         return
       }
-      held?.frames.append(frame)
-      held?.byteCount += count
+      buffered?.frames.append(frame)
+      buffered?.byteCount += count
       return
     }
-    guard channel.unsentCount + count <= PeerTransport.Bounds.queueBytesMax else {
+    guard channel.unsentCount + count <= PeerTransport.TransportLimits.queueBytesMax else {
       if !isDropping {
         transport.logger.warn(
           "dropping messages to a peer that is receiving them too slowly", ["peer": name])
@@ -88,23 +90,23 @@ final class OutgoingPeer: ChannelDelegate {
     isDropping = false
     PeerWire.writeHeader(of: frame, into: &scratch)
     channel.write(&scratch)
-    for piece in frame { channel.write(piece) }
+    for chunk in frame { channel.write(chunk) }
     // The member's promises have to be a connection's first frame. What waited follows at once,
     // since forwarded writes that are overtaken count as repeated.
-    held.take()?.frames.forEach(send)
+    buffered.take()?.frames.forEach(send)
   }
 
   /// Closes a connection whose peer acknowledges no data, long before TCP would time out. On a slow
   /// link the queue may grow although the peer is reading.
-  func endIfStalled() {
+  func closeIfStalled() {
     guard case .connected(let channel) = state else { return }
     guard channel.unsentCount > 0, let progress = channel.progress else { return readerWatch = nil }
     let now = transport.loop.now
-    var watch = readerWatch ?? ReaderWatch(progress, at: now)
-    _ = watch.mayRead(progress, at: now)
+    var watch = readerWatch ?? PeerProgressMonitor(progress, at: now)
+    _ = watch.isPeerReading(progress, at: now)
     readerWatch = watch
-    guard watch.isSilent(for: PeerTransport.Bounds.stall, at: now) else { return }
-    complain("the peer is not reading from the connection")
+    guard watch.isSilent(for: PeerTransport.TransportLimits.stallTimeout, at: now) else { return }
+    logFailure("the peer is not reading from the connection")
     channel.abort()
   }
 
@@ -114,7 +116,7 @@ final class OutgoingPeer: ChannelDelegate {
       if let timer { transport.loop.cancel(timer) }
       state = .closed
     case .resolving, .closed: state = .closed
-    case .dialling(let channel), .greeting(let channel), .connected(let channel):
+    case .dialing(let channel), .handshaking(let channel), .connected(let channel):
       state = .closed
       channel.close()
     }
@@ -123,17 +125,17 @@ final class OutgoingPeer: ChannelDelegate {
   // MARK: - Dialling
 
   /// The peer is alive: it has just dialled us.
-  func heard() {
+  func handleIncomingConnection() {
     // The peer has restarted at its new address. Nothing closes a connection to an address that no
     // longer exists, and TCP would take minutes to time out.
     if hasNewURLs, case .connected(let channel) = state { channel.abort() }
-    if !isConnected, held == nil { held = ([], 0) }
+    if !isConnected, buffered == nil { buffered = ([], 0) }
     dialNow()
   }
 
   private func dialNow() {
     guard case .waiting = state else { return }
-    delay = PeerTransport.Bounds.redialFirst
+    delay = PeerTransport.TransportLimits.redialFirst
     dial()
   }
 
@@ -174,26 +176,26 @@ final class OutgoingPeer: ChannelDelegate {
     do {
       let channel = try url.connect(
         at: address, transport.channelSettings, loop: transport.loop, delegate: self)
-      state = .dialling(channel)
+      state = .dialing(channel)
     } catch {
       retry(because: "\(error)")
     }
   }
 
   private func retry(because reason: String) {
-    complain(reason)
-    held = nil
+    logFailure(reason)
+    buffered = nil
     let timer = transport.loop.schedule(after: delay) { [self] in
       if case .waiting = state { state = .waiting(nil) }
       dial()
     }
     state = .waiting(timer)
-    delay = min(delay * 2, PeerTransport.Bounds.redialMax)
+    delay = min(delay * 2, PeerTransport.TransportLimits.redialMax)
   }
 
-  private func complain(_ reason: String) {
-    guard reason != lastComplaint else { return }
-    lastComplaint = reason
+  private func logFailure(_ reason: String) {
+    guard reason != lastFailureReason else { return }
+    lastFailureReason = reason
     transport.logger.warn(
       "failed to connect to peer", ["peer": name, "id": peer, "reason": reason])
   }
@@ -201,77 +203,77 @@ final class OutgoingPeer: ChannelDelegate {
   // MARK: - Channel
 
   func opened(_ channel: Channel) {
-    guard case .dialling = state else { return }
-    state = .greeting(channel)
+    guard case .dialing = state else { return }
+    state = .handshaking(channel)
     reader = PeerWireReader()
     let hello = PeerHello(cluster: transport.cluster, from: transport.local, to: peer)
     PeerWire.write(hello.encoded, into: &scratch)
     channel.write(&scratch)
-    greetingTimer = transport.loop.schedule(after: PeerTransport.Bounds.helloTimeout) {
+    handshakeTimer = transport.loop.schedule(after: PeerTransport.TransportLimits.helloTimeout) {
       [self] in
-      complain("the handshake timed out")
+      logFailure("the handshake timed out")
       channel.abort()
     }
   }
 
   func received(_ bytes: Bytes, on channel: Channel) {
-    guard case .greeting = state else {
-      complain("the peer sent unexpected data after the handshake")
+    guard case .handshaking = state else {
+      logFailure("the peer sent unexpected data after the handshake")
       return channel.abort()
     }
     var payloads: [Bytes] = []
     do {
       try reader.receive(bytes, into: &payloads)
       guard let first = payloads.first else { return }
-      let answer = try PeerHello(decoding: first)
-      greeted(answer, on: channel)
+      let response = try PeerHello(decoding: first)
+      handleHelloResponse(response, on: channel)
       // It leaves in one write with the answer. Where it comes apart, the next attempt brings it.
-      if answer.verdict == .otherMember, payloads.count > 1 {
-        transport.onRoster(try MemberList(decoding: payloads[1]))
+      if response.verdict == .otherMember, payloads.count > 1 {
+        transport.onMemberList(try MemberList(decoding: payloads[1]))
       }
     } catch {
-      complain("invalid handshake response: \(error)")
+      logFailure("invalid handshake response: \(error)")
       channel.abort()
     }
   }
 
-  private func greeted(_ answer: PeerHello, on channel: Channel) {
-    cancelGreetingTimer()
-    switch answer.verdict {
+  private func handleHelloResponse(_ response: PeerHello, on channel: Channel) {
+    cancelHandshakeTimer()
+    switch response.verdict {
     case .accepted:
-      guard answer.cluster == transport.cluster, answer.from == peer else {
-        complain(
-          "member \(answer.from) responded at this peer's address instead of the expected "
+      guard response.cluster == transport.cluster, response.from == peer else {
+        logFailure(
+          "member \(response.from) responded at this peer's address instead of the expected "
             + "member; check the peer URLs with 'keelson store member list'")
         return channel.abort()
       }
       state = .connected(channel)
-      delay = PeerTransport.Bounds.redialFirst
-      lastComplaint = ""
+      delay = PeerTransport.TransportLimits.redialFirst
+      lastFailureReason = ""
       readerWatch = nil
       transport.logger.info("peer connected", ["peer": name, "id": peer])
       transport.delegate?.peerConnected(peer)
     case .otherCluster:
-      let theirs = String(answer.cluster, radix: 16)
+      let theirs = String(response.cluster, radix: 16)
       let ours = String(transport.cluster, radix: 16)
-      complain(
+      logFailure(
         "the peer belongs to another cluster (its cluster ID is \(theirs), and the "
           + "local cluster ID is \(ours)); check --initial-cluster and "
           + "--initial-cluster-token on both members")
       channel.close()
     case .otherMember:
-      complain(
-        "member \(answer.from) responded at this peer's address instead of the expected "
+      logFailure(
+        "member \(response.from) responded at this peer's address instead of the expected "
           + "member; check the peer URLs with 'keelson store member list'")
       channel.close()
     case .unknownMember:
-      complain(
+      logFailure(
         "the local member (ID \(transport.local)) is not in the peer's member list; if "
           + "this persists, check the list with 'keelson store member list'")
       channel.close()
     case .removed:
       channel.close()
-      if answer.cluster == transport.cluster { transport.onDismissal() }
+      if response.cluster == transport.cluster { transport.onRemoval() }
     }
   }
 
@@ -282,11 +284,11 @@ final class OutgoingPeer: ChannelDelegate {
   func congestionChanged(_ channel: Channel) {}
 
   func closed(_ channel: Channel, because reason: ChannelCloseReason) {
-    cancelGreetingTimer()
+    cancelHandshakeTimer()
     switch state {
     case .waiting, .resolving, .closed: return
-    case .dialling: retry(because: "\(reason)")
-    case .greeting: retry(because: lastComplaint.isEmpty ? "\(reason)" : lastComplaint)
+    case .dialing: retry(because: "\(reason)")
+    case .handshaking: retry(because: lastFailureReason.isEmpty ? "\(reason)" : lastFailureReason)
     case .connected:
       state = .waiting(nil)
       transport.logger.warn(
@@ -296,8 +298,8 @@ final class OutgoingPeer: ChannelDelegate {
     }
   }
 
-  private func cancelGreetingTimer() {
-    if let greetingTimer { transport.loop.cancel(greetingTimer) }
-    greetingTimer = nil
+  private func cancelHandshakeTimer() {
+    if let handshakeTimer { transport.loop.cancel(handshakeTimer) }
+    handshakeTimer = nil
   }
 }

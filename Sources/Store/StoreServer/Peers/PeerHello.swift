@@ -31,11 +31,11 @@ public struct PeerHello: Equatable, Sendable {
 
   /// Returns the hello of somebody who is no member yet, or who wants a successor for the member
   /// that it was. The answer is followed by the roster.
-  static func inquiry(replacing former: MemberIdentity?) -> PeerHello {
+  static func memberListQuery(replacing former: MemberIdentity?) -> PeerHello {
     PeerHello(cluster: former?.cluster ?? 0, from: former?.member ?? NodeID(0), to: NodeID(0))
   }
 
-  var isInquiry: Bool { to == NodeID(0) }
+  var isMemberListQuery: Bool { to == NodeID(0) }
 
   /// "KEELPEER": nothing else that dials by mistake starts with it.
   static let magic: UInt64 = 0x5245_4550_4C45_454B
@@ -77,12 +77,12 @@ public struct PeerHello: Equatable, Sendable {
   }
 
   /// What an acceptor answers to this hello.
-  public func judged(
-    by local: NodeID, of cluster: UInt64, members: [NodeID], dismissed: [NodeID] = []
+  public func evaluate(
+    by local: NodeID, of cluster: UInt64, members: [NodeID], removed: [NodeID] = []
   ) -> Verdict {
     if self.cluster != cluster { return .otherCluster }
     if to != local { return .otherMember }
-    if dismissed.contains(from) { return .removed }
+    if removed.contains(from) { return .removed }
     return members.contains(from) && from != local ? .accepted : .unknownMember
   }
 }

@@ -18,8 +18,8 @@ final class PeerMetrics {
   }
 
   subscript(id: NodeID) -> Peer {
-    if let known = peers[id] { return known }
-    let made = Peer(
+    if let existing = peers[id] { return existing }
+    let metrics = Peer(
       sentBytes: registry.counter(
         "etcd_network_peer_sent_bytes_total", help: "Total number of bytes sent to a peer.",
         labels: ["To": id.description]),
@@ -34,7 +34,7 @@ final class PeerMetrics {
       roundTripSeconds: registry.histogram(
         "etcd_network_peer_round_trip_time_seconds",
         help: "Round-trip time to a peer.", labels: ["To": id.description]))
-    peers[id] = made
-    return made
+    peers[id] = metrics
+    return metrics
   }
 }

@@ -28,16 +28,16 @@ package final class PeerTransport: Network {
   var handshakeWarnings = WarningLimiter()
   let channelSettings: ChannelSettings
   /// Answers the inquiry of somebody who wants to join.
-  var listRoster: () -> MemberList = { MemberList() }
+  var currentMemberList: () -> MemberList = { MemberList() }
   /// Runs when a peer says that this member was removed.
-  var onDismissal: () -> Void = {}
+  var onRemoval: () -> Void = {}
   /// Runs when a peer whose disk is an older copy asks for a successor.
-  var onReplacementWish: (NodeID) -> Void = { _ in }
+  var onReplacementRequest: (NodeID) -> Void = { _ in }
   /// Takes the roster of a member that has answered in the place of the one that was dialled.
-  var onRoster: (MemberList) -> Void = { _ in }
-  private let flagged: InitialCluster
+  var onMemberList: (MemberList) -> Void = { _ in }
+  private let initialCluster: InitialCluster
   private let workers: WorkerPool
-  private var dismissed: [NodeID] = []
+  private var removedMembers: [NodeID] = []
   private let acceptSettings: ChannelSettings
   private var outgoing: [NodeID: OutgoingPeer] = [:]
   private var listeners: [TCPListener] = []
@@ -47,16 +47,16 @@ package final class PeerTransport: Network {
   private(set) weak var delegate: (any PeerTransportDelegate)?
   private var stallTimer: RepeatingTimer?
 
-  enum Bounds {
+  enum TransportLimits {
     /// Unsent bytes to one peer; Raft's flow control keeps below it while the peer takes them.
     static let queueBytesMax = 64 << 20
     /// Bytes for a peer that has dialled us, while our own connection to it is being made.
-    static let heldBytesMax = 1 << 20
+    static let bufferedBytesMax = 1 << 20
     static let helloTimeout = Duration.seconds(5)
     static let redialFirst = Duration.milliseconds(50)
     static let redialMax = Duration.seconds(1)
     /// A peer that takes no byte for so long is dialled anew.
-    static let stall = Duration.seconds(5)
+    static let stallTimeout = Duration.seconds(5)
     /// Accepted connections without a hello. Each peer has at most one more.
     static let unidentifiedMax = 48
   }
@@ -70,10 +70,10 @@ package final class PeerTransport: Network {
     self.delegate = delegate
     local = configuration.local.id
     cluster = configuration.cluster.id
-    flagged = configuration.cluster
+    initialCluster = configuration.cluster
     self.workers = workers
     (channelSettings, acceptSettings) = try Self.settings(configuration, workers)
-    talk(to: configuration.cluster.roster.members)
+    updatePeers(to: configuration.cluster.memberList.members)
   }
 
   /// Returns the settings of the connections that a member dials, and of those that it accepts.
@@ -84,12 +84,12 @@ package final class PeerTransport: Network {
     var accept = ChannelSettings(workers: workers)
     if let files = configuration.peerTLS {
       var client = TLSSettings.client(
-        files.outgoing ?? files.credentials, trustedFile: files.trustedAuthorities, protocols: [])
+        files.outgoing ?? files.credentials, trustedFile: files.trustedCAs, protocols: [])
       // `--peer-auto-tls` encrypts without authentication, as in etcd.
       if files.generated != nil { client.verification = .none }
       dial.tls = try TLSContext(client.restricted(by: files.policy))
       accept.tls = try TLSContext(
-        .server(files.credentials, trustedFile: files.trustedAuthorities, protocols: []).restricted(
+        .server(files.credentials, trustedFile: files.trustedCAs, protocols: []).restricted(
           by: files.policy))
       dial.allowedPeerNames = configuration.allowedPeerNames
       accept.allowedPeerNames = configuration.allowedPeerNames
@@ -98,17 +98,17 @@ package final class PeerTransport: Network {
   }
 
   /// Takes the ids of the data directory in place of those of the flags; before `dialAll`.
-  func assume(_ identity: MemberIdentity) {
+  func setIdentity(_ identity: MemberIdentity) {
     (cluster, local) = (identity.cluster, identity.member)
   }
 
   /// Dials those who have come, and hangs up on those who have gone.
   func update(_ peers: Peers) {
-    dismissed = peers.dismissed
-    talk(to: peers.members)
+    removedMembers = peers.removed
+    updatePeers(to: peers.members)
   }
 
-  func talk(to members: [Member]) {
+  func updatePeers(to members: [Member]) {
     let others = members.filter { $0.id != local.value && !urls(of: $0).isEmpty }
     for id in outgoing.keys where !others.contains(where: { $0.id == id.value }) {
       outgoing.removeValue(forKey: id)?.close()
@@ -117,8 +117,8 @@ package final class PeerTransport: Network {
     for member in others {
       let id = NodeID(member.id)
       let name = member.name.isEmpty ? id.description : member.name
-      if let known = outgoing[id] {
-        known.update(name: name, urls: urls(of: member))
+      if let existing = outgoing[id] {
+        existing.update(name: name, urls: urls(of: member))
         continue
       }
       outgoing[id] = OutgoingPeer(
@@ -131,7 +131,7 @@ package final class PeerTransport: Network {
   /// their new addresses, find each other.
   private func urls(of member: Member) -> [MemberURL] {
     let listed = MemberURL.all(of: member)
-    let flags = flagged.member(named: member.name)?.peerURLs ?? []
+    let flags = initialCluster.member(named: member.name)?.peerURLs ?? []
     return listed + flags.filter { !listed.contains($0) }
   }
 
@@ -151,7 +151,7 @@ package final class PeerTransport: Network {
   package func dialAll() {
     for peer in outgoing.values { peer.dial() }
     stallTimer = loop.scheduleRepeating(every: .seconds(1)) { [self] in
-      for peer in outgoing.values { peer.endIfStalled() }
+      for peer in outgoing.values { peer.closeIfStalled() }
     }
   }
 
@@ -161,7 +161,7 @@ package final class PeerTransport: Network {
   }
 
   /// Whether a connection to the peer stands, or frames wait for one that is about to.
-  package func takesFrames(for peer: NodeID) -> Bool { outgoing[peer]?.takesFrames ?? false }
+  package func acceptsFrames(for peer: NodeID) -> Bool { outgoing[peer]?.acceptsFrames ?? false }
 
   func isConnected(to peer: NodeID) -> Bool { outgoing[peer]?.isConnected ?? false }
 
@@ -182,15 +182,15 @@ package final class PeerTransport: Network {
   ) {
     // A member sends its hello at once. Closing the oldest keeps idle clients from blocking it.
     let unidentified = incoming.filter { $0.value.peer == nil }.keys
-    if unidentified.count >= Bounds.unidentifiedMax, let oldest = unidentified.min() {
+    if unidentified.count >= TransportLimits.unidentifiedMax, let oldest = unidentified.min() {
       incoming.removeValue(forKey: oldest)?.close()
     }
-    let number = nextIncoming
+    let connectionID = nextIncoming
     nextIncoming += 1
     do {
-      let peer = IncomingPeer(number, transport: self)
+      let peer = IncomingPeer(connectionID, transport: self)
       try peer.open(socket, from: address, settings: settings)
-      incoming[number] = peer
+      incoming[connectionID] = peer
     } catch {
       logger.warn("failed to accept a peer connection", ["address": address, "error": "\(error)"])
     }
@@ -199,19 +199,19 @@ package final class PeerTransport: Network {
   // MARK: - From incoming connections
 
   /// The answer to a hello. An accepted peer's older connection is dead, or it would not dial.
-  func judge(_ hello: PeerHello, on number: UInt64) -> PeerHello.Verdict {
-    let verdict = hello.judged(
-      by: local, of: cluster, members: Array(outgoing.keys), dismissed: dismissed)
+  func evaluate(_ hello: PeerHello, on connectionID: UInt64) -> PeerHello.Verdict {
+    let verdict = hello.evaluate(
+      by: local, of: cluster, members: Array(outgoing.keys), removed: removedMembers)
     if verdict == .accepted {
-      for (other, peer) in incoming where other != number && peer.peer == hello.from {
+      for (other, peer) in incoming where other != connectionID && peer.peer == hello.from {
         peer.close()
       }
-      outgoing[hello.from]?.heard()
+      outgoing[hello.from]?.handleIncomingConnection()
     }
     return verdict
   }
 
-  func ended(_ number: UInt64) {
-    incoming[number] = nil
+  func removeIncoming(_ connectionID: UInt64) {
+    incoming[connectionID] = nil
   }
 }

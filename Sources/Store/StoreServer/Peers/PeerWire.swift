@@ -22,7 +22,7 @@ public enum PeerWire {
     let count = payload.reduce(0) { $0 + $1.count }
     precondition(count <= payloadBytesMax, "a frame must be split by its sender")
     var checksum = CRC32C()
-    for piece in payload { checksum.update(piece) }
+    for chunk in payload { checksum.update(chunk) }
     buffer.write(littleEndian: UInt32(count))
     buffer.write(littleEndian: checksum.value)
   }
@@ -61,19 +61,19 @@ public struct PeerWireReader: Sendable {
       payloads.append(try Self.payload(of: partial.take()))
     }
     while input.count >= PeerWire.headerBytes {
-      let whole = PeerWire.headerBytes + (try Self.length(header: input))
-      guard input.count >= whole else { break }
-      payloads.append(try Self.payload(of: input[0..<whole]))
-      input = input.dropFirst(whole)
+      let frameLength = PeerWire.headerBytes + (try Self.length(header: input))
+      guard input.count >= frameLength else { break }
+      payloads.append(try Self.payload(of: input[0..<frameLength]))
+      input = input.dropFirst(frameLength)
     }
     partial.write(input)
   }
 
   private mutating func fill(upTo count: Int, from input: inout Bytes) {
-    let wanted = min(count - partial.count, input.count)
-    guard wanted > 0 else { return }
-    partial.write(input.prefix(wanted))
-    input = input.dropFirst(wanted)
+    let missing = min(count - partial.count, input.count)
+    guard missing > 0 else { return }
+    partial.write(input.prefix(missing))
+    input = input.dropFirst(missing)
   }
 
   private static func length(header: Bytes) throws(PeerWireError) -> Int {

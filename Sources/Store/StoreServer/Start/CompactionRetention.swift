@@ -28,33 +28,33 @@ enum CompactionRetention {
     } else if let duration = Duration(goText: text) {
       retention = duration
     } else {
-      throw .compactionRetention(fault(in: text))
+      throw .compactionRetention(parseError(in: text))
     }
-    guard retention >= .zero else { throw .compactionRetention(.belowZero(text)) }
+    guard retention >= .zero else { throw .compactionRetention(.negative(text)) }
     return retention == .zero ? .off : .periodic(retention: retention)
   }
 
   private static func revisions(_ text: String) throws(ConfigurationError) -> AutoCompactionPolicy {
     guard let count = Int64(text), count >= 0 else {
       let isDuration = Duration(goText: text) != nil
-      throw .compactionRetention(isDuration ? .notRevisions(text) : fault(in: text))
+      throw .compactionRetention(isDuration ? .notRevisions(text) : parseError(in: text))
     }
     return count == 0 ? .off : .revisions(count)
   }
 
   /// What Go's time.ParseDuration says of a text that is no duration.
-  private static func fault(in text: String) -> ConfigurationError.RetentionFault {
+  private static func parseError(in text: String) -> ConfigurationError.RetentionError {
     var rest = Substring(text)
     if let first = rest.first, first == "-" || first == "+" { rest = rest.dropFirst() }
     while let first = rest.first, isDigit(first) || first == "." {
-      let whole = rest.prefix(while: isDigit)
-      rest = rest.dropFirst(whole.count)
+      let integerPart = rest.prefix(while: isDigit)
+      rest = rest.dropFirst(integerPart.count)
       var fraction = Substring()
       if rest.first == "." {
         fraction = rest.dropFirst().prefix(while: isDigit)
         rest = rest.dropFirst(1 + fraction.count)
       }
-      guard !whole.isEmpty || !fraction.isEmpty else { break }
+      guard !integerPart.isEmpty || !fraction.isEmpty else { break }
       let unit = rest.prefix { !isDigit($0) && $0 != "." }
       if unit.isEmpty { return .missingUnit(text) }
       if Duration(goText: "1\(unit)") == nil { return .unknownUnit(String(unit), text) }

@@ -4,15 +4,15 @@ public import StoreServerCore
 /// Why a member cannot be started with what it was told.
 public enum ConfigurationError: Error, Equatable, Sendable {
   /// What Go's time.ParseDuration finds wrong with a text, and what this store does.
-  public enum RetentionFault: Equatable, Sendable {
+  public enum RetentionError: Equatable, Sendable {
     case invalidDuration(String)
     case missingUnit(String)
     case unknownUnit(String, String)
-    case belowZero(String)
+    case negative(String)
     case notRevisions(String)
   }
 
-  case invalidURL(String, MemberURLError.Fault)
+  case invalidURL(String, MemberURLError.Reason)
   /// An element of `--initial-cluster` is not `name=url`.
   case malformedInitialCluster(String)
   case localNameMissing(String)
@@ -29,7 +29,7 @@ public enum ConfigurationError: Error, Equatable, Sendable {
   case unknownClusterState(String)
   case compactionModeUndefined
   case unknownCompactionMode(String)
-  case compactionRetention(RetentionFault)
+  case compactionRetention(RetentionError)
   /// A TLS file is named while its partners are not.
   case incompleteTLS(missing: String, because: String)
   case plainNodePort(String)
@@ -45,7 +45,7 @@ extension MemberURL {
     do throws(MemberURLError) {
       try self.init(parsing: text)
     } catch {
-      throw .invalidURL(error.text, error.fault)
+      throw .invalidURL(error.text, error.reason)
     }
   }
 
@@ -120,7 +120,7 @@ extension ConfigurationError: CustomStringConvertible {
   }
 }
 
-extension ConfigurationError.RetentionFault: CustomStringConvertible {
+extension ConfigurationError.RetentionError: CustomStringConvertible {
   /// Go's words where Go has any.
   public var description: String {
     switch self {
@@ -128,7 +128,7 @@ extension ConfigurationError.RetentionFault: CustomStringConvertible {
     case .missingUnit(let text): "time: missing unit in duration \"\(text)\""
     case .unknownUnit(let unit, let text):
       "time: unknown unit \"\(unit)\" in duration \"\(text)\""
-    case .belowZero(let text): "\"\(text)\" is negative"
+    case .negative(let text): "\"\(text)\" is negative"
     case .notRevisions(let text): "\"\(text)\" is not a valid number of revisions"
     }
   }

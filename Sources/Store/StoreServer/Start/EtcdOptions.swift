@@ -6,7 +6,7 @@ import Linux
 /// store's own flags.
 public enum EtcdOptions {
   /// Flags that tune parts which this store does not have, or switch on what it always does.
-  static let moot: KeyValuePairs<String, FlagSet.Kind> = [
+  static let ignoredFlags: KeyValuePairs<String, FlagSet.Kind> = [
     "backend-batch-interval": .text, "backend-batch-limit": .text,
     "backend-bbolt-freelist-type": .text, "compaction-batch-limit": .text,
     "compaction-sleep-interval": .text, "enable-pprof": .boolean, "enable-v2": .boolean,
@@ -23,7 +23,7 @@ public enum EtcdOptions {
     "socket-options": "socket-",
   ]
   /// etcd's sample file sets these, for features that stay off without a further key.
-  private static let idleKeys = ["proxy-", "discovery-fallback"]
+  private static let ignoredKeyPrefixes = ["proxy-", "discovery-fallback"]
 
   /// The keys of those sections whose flags have other names.
   private static let renamedKeys = [
@@ -42,9 +42,9 @@ public enum EtcdOptions {
     let given = try StoreConfiguration.flags.parse(arguments, environment: environment)
     let path = given.text("config-file")
     var configuration = try StoreConfiguration(path.isEmpty ? given : values(in: path, and: given))
-    let honoured = AccessOptions.allFlags + ["config-file", "encryption-key-file"]
+    let honored = AccessOptions.allFlags + ["config-file", "encryption-key-file"]
     for flag in StoreConfiguration.flags.flags.map(\.name)
-    where !path.isEmpty && given.isGiven(flag) && !honoured.contains(flag) {
+    where !path.isEmpty && given.isGiven(flag) && !honored.contains(flag) {
       let setting = AccessOptions(values: given).spelling(flag)
       configuration.warnings.append("\(setting) is ignored because --config-file is set")
     }
@@ -99,7 +99,9 @@ public enum EtcdOptions {
     let text = (value.array ?? [value]).map { $0.string ?? $0.text() }.joined(separator: ",")
     let kind = StoreConfiguration.flags.flags.first { $0.name == name }?.kind
     if ["false", "off"].contains(text) { return kind == .boolean ? ["--\(name)=false"] : [] }
-    if ["", "null"].contains(text) || idleKeys.contains(where: name.hasPrefix) { return [] }
+    if ["", "null"].contains(text) || ignoredKeyPrefixes.contains(where: name.hasPrefix) {
+      return []
+    }
     if name == "self-signed-cert-validity", text == "0" { return [] }
     // The file has durations in nanoseconds.
     return ["--\(name)=\(text)\(kind == .duration && value.string == nil ? "ns" : "")"]

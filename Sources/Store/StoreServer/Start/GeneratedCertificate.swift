@@ -28,7 +28,7 @@ struct GeneratedCertificate: Equatable, Sendable {
       throw .tls(error)
     }
     do {
-      try Files.makeFolders(directory)
+      try Files.makeDirectories(directory)
       try Files.replace(credentials.privateKeyFile, with: key)
       try Files.replace(credentials.certificateFile, with: certificate)
     } catch {
@@ -47,14 +47,14 @@ struct GeneratedCertificate: Equatable, Sendable {
 
   private func generate() throws(CryptoError) -> (certificate: Bytes, key: Bytes) {
     let (now, validity) = (Machine.wallTime(), Duration.seconds(validityYears * 365 * 86_400))
-    let authority = try CertificateAuthority.make(
+    let ca = try CertificateAuthority.create(
       commonName: "keelson-auto-tls-ca", now: now, validity: validity)
-    let issued = try authority.issue(
+    let issued = try ca.issue(
       CertificateProfile(
         commonName: "keelson-auto-tls", usage: .both,
         hostNames: hosts.filter { SocketHost($0) == nil },
         addresses: hosts.filter { SocketHost($0) != nil }, now: now, validity: validity))
-    let chain = [try issued.certificate.pem(), try authority.certificate.pem()]
+    let chain = [try issued.certificate.pem(), try ca.certificate.pem()]
     return (Bytes(joining: chain), try issued.key.pem())
   }
 }

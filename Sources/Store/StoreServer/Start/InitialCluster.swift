@@ -43,7 +43,7 @@ public struct InitialCluster: Equatable, Sendable {
     id = Self.clusterID(members.map(\.id))
   }
 
-  var roster: MemberList {
+  var memberList: MemberList {
     MemberList(
       members: members.map { member in
         var entry = EtcdAPI.Member()

@@ -11,7 +11,7 @@ import StoreServerCore
 /// again. Empty lines, and whatever follows a `#`, are passed over.
 package enum KeyFile {
   /// What is wrong with a key file. No message repeats a line, since it may be most of a key.
-  package enum Fault: Error, Equatable, Sendable {
+  package enum Failure: Error, Equatable, Sendable {
     case unreadable(Errno)
     case empty
     case notAKey(line: Int)
@@ -33,19 +33,19 @@ package enum KeyFile {
     }
   }
 
-  static func encryption(in content: Bytes) throws(Fault) -> Encryption {
+  static func encryption(in content: Bytes) throws(Failure) -> Encryption {
     var keys: [SymmetricKey?] = []
     let lines = text(of: content).split(
       omittingEmptySubsequences: false, whereSeparator: \.isNewline)
-    for (place, line) in lines.enumerated() {
+    for (index, line) in lines.enumerated() {
       let word = String(line.prefix { $0 != "#" }.filter { !$0.isWhitespace })
       if word.isEmpty { continue }
       let key = [Hex.decode(word), Base64.decode(word)].compactMap { $0.flatMap(SymmetricKey.init) }
-      guard !key.isEmpty || word == "none" else { throw .notAKey(line: place + 1) }
+      guard !key.isEmpty || word == "none" else { throw .notAKey(line: index + 1) }
       keys.append(key.first)
     }
     guard let current = keys.first else { throw .empty }
-    return Encryption(current: current, former: keys.dropFirst().compactMap { $0 })
+    return Encryption(current: current, previous: keys.dropFirst().compactMap { $0 })
   }
 
   /// Editors of Windows write marks of the byte order, and UTF-16.
@@ -54,7 +54,7 @@ package enum KeyFile {
   }
 }
 
-extension KeyFile.Fault: CustomStringConvertible {
+extension KeyFile.Failure: CustomStringConvertible {
   package var description: String {
     let advice =
       "Each key is one line of 32 base64-encoded bytes. Generate one with: openssl rand "

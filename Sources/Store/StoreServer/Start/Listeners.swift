@@ -26,7 +26,7 @@ final class Listeners {
       configuration.listenClientURLs.map { ($0, $0.isSecure ? secure : plain) }
       + configuration.listenNodeURLs.map { ($0, forNodes) }
     for (url, settings) in ports {
-      let (address, families) = try place(of: url)
+      let (address, families) = try listenAddress(of: url)
       do {
         try clients.listen(on: open(url, address, families), at: address.host, settings: settings)
       } catch {
@@ -34,9 +34,9 @@ final class Listeners {
       }
     }
     for url in configuration.listenMetricsURLs {
-      let (address, families) = try place(of: url)
+      let (address, families) = try listenAddress(of: url)
       do {
-        try clients.listenForPages(
+        try clients.listenForMetrics(
           on: open(url, address, families), at: address.host,
           settings: url.isSecure ? secure : plain)
       } catch {
@@ -47,7 +47,7 @@ final class Listeners {
 
   func open(for peers: PeerTransport) throws(StartError) {
     for url in configuration.listenPeerURLs {
-      let (address, families) = try place(of: url)
+      let (address, families) = try listenAddress(of: url)
       do {
         try peers.accept(from: open(url, address, families), at: url)
       } catch {
@@ -91,7 +91,7 @@ final class Listeners {
     of files: StoreConfiguration.TLSFiles?, _ workers: WorkerPool
   ) throws(StartError) -> ChannelSettings {
     guard let files else { return ChannelSettings(workers: workers) }
-    let server = TLSSettings.server(files.credentials, trustedFile: files.trustedAuthorities)
+    let server = TLSSettings.server(files.credentials, trustedFile: files.trustedCAs)
     do {
       return ChannelSettings(
         tls: try TLSContext(server.restricted(by: files.policy)), workers: workers)
@@ -101,12 +101,14 @@ final class Listeners {
   }
 
   /// Returns the address of a URL, and the address families that the other URLs leave to it.
-  private func place(of url: MemberURL) throws(StartError) -> (SocketAddress, ListeningFamilies) {
-    guard let own = try? url.resolve() else { throw .noAddress(url.text) }
+  private func listenAddress(of url: MemberURL) throws(StartError) -> (
+    SocketAddress, ListeningFamilies
+  ) {
+    guard let address = try? url.resolve() else { throw .noAddress(url.text) }
     let all = [
       configuration.listenClientURLs, configuration.listenMetricsURLs,
       configuration.listenPeerURLs, configuration.listenNodeURLs,
     ]
-    return (own, own.families(beside: all.joined().compactMap { try? $0.resolve() }))
+    return (address, address.families(beside: all.joined().compactMap { try? $0.resolve() }))
   }
 }

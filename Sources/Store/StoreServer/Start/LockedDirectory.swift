@@ -8,8 +8,8 @@ final class LockedDirectory {
   init(_ path: String) throws(StartError) {
     let isFree: Bool
     do throws(Errno) {
-      try Files.makeFolders(path, mode: 0o700)
-      descriptor = try Files.open(path, [.read, .folder])
+      try Files.makeDirectories(path, mode: 0o700)
+      descriptor = try Files.open(path, [.read, .directory])
       isFree = try descriptor.tryLock()
     } catch {
       throw .dataDirectory(path, error)

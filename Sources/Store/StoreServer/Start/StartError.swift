@@ -12,29 +12,29 @@ package enum StartError: Error {
   case dataDirectory(String, Errno)
   /// Another process has the data directory open.
   case inUse(String)
-  case wal(String, WALDirectoryFault)
+  case wal(String, WALDirectoryError)
   /// `--initial-cluster-state existing` with nothing in the data directory.
-  case nothingToRestart(String)
+  case noExistingData(String)
   /// No member of `--initial-cluster` answered; each text says why.
-  case nobodyToJoin([String])
+  case noMemberResponded([String])
   /// The cluster has no member with these peer URLs.
   case notAdded(name: String, peerURLs: String)
   /// The data directory is empty, but its member has taken part before.
   case alreadyBootstrapped(name: String)
   /// The data directory is an older copy, and the other members have not made room for a successor.
   case notReplaced(String)
-  case nothingToRescue(String)
+  case noDataForNewCluster(String)
   /// `--force-new-cluster` while the members at these peer URLs are running.
   case quorumNotLost(running: [String])
   /// The data directory is one that etcd has made.
-  case directoryOfEtcd(String)
+  case etcdDataDirectory(String)
   case peersDamaged(String)
   /// The data is damaged, and there is no other member to repair it from.
-  case damagedAlone(MemberError, directory: String)
+  case damagedWithoutPeers(MemberError, directory: String)
   case damagedAndRemoved(String)
   case roles(path: String, Errno)
   case rolesInvalid(path: String, CertificateRolesError)
-  case keyFile(String, KeyFile.Fault)
+  case keyFile(String, KeyFile.Failure)
   case tls(CryptoError)
   case member(MemberError, directory: String)
   case system(String, Errno)
@@ -58,37 +58,37 @@ extension StartError {
     case .inUse(let path):
       "directory \(path) is in use by another process. Each member needs its own directory."
     case .wal(let path, let fault): fault.description(of: path) + " Nothing was changed."
-    case .nothingToRestart(let path):
+    case .noExistingData(let path):
       "data directory \(path) contains no member data, but --initial-cluster-state is "
         + "\"existing\". Specify the data directory of an existing member, list the members to "
         + "join in --initial-cluster, or start a new cluster with --initial-cluster-state new."
-    case .nobodyToJoin(let troubles):
+    case .noMemberResponded(let failures):
       "cannot join the cluster: no member in --initial-cluster is responding: "
-        + troubles.joined(separator: "; ")
+        + failures.joined(separator: "; ")
     case .notAdded(let name, let urls):
       "cannot join the cluster: no member has the peer URLs \(urls). Add this member first: "
         + "keelson store member add \(name) --peer-urls \(urls)"
     case .alreadyBootstrapped(let name):
       "member has already been bootstrapped, and its data directory is empty. "
-        + Self.replacement(of: name)
+        + Self.replacementAdvice(of: name)
     case .notReplaced(let path):
       "data directory \(path) is damaged or outdated, and the other members could not replace "
         + "this member because they need a quorum. Start the other members, then start this one "
         + "again. If they are permanently lost, start the member that has the newest data with "
         + "--force-new-cluster."
-    case .nothingToRescue(let path):
+    case .noDataForNewCluster(let path):
       "data directory \(path) contains no member data, so --force-new-cluster would create an "
         + "empty store. Specify the data directory of a surviving member, or restore a backup."
     case .quorumNotLost(let running):
       "--force-new-cluster would remove running members (\(running.joined(separator: ", "))) and "
         + "lose their newest writes. The cluster has a quorum: start this member without the flag. "
         + "To discard the others, stop them first. Nothing was changed."
-    case .directoryOfEtcd(let path):
+    case .etcdDataDirectory(let path):
       "data directory \(path) is in etcd's format. Create a new data directory from a "
         + "snapshot, or from member/snap/db, with 'keelson store snapshot restore'. Nothing was "
         + "changed."
-    case .peersDamaged(let path): "\(path) is damaged. " + Self.lostMember
-    case .damagedAlone(let error, let directory):
+    case .peersDamaged(let path): "\(path) is damaged. " + Self.lostMemberAdvice
+    case .damagedWithoutPeers(let error, let directory):
       Self.text(of: error, directory) + Self.adviceWithoutPeers(for: error)
     case .damagedAndRemoved(let path):
       "this member was removed from the cluster. To join again, empty the data directory \(path)."
@@ -98,7 +98,7 @@ extension StartError {
     case .keyFile(let path, let fault): "--encryption-key-file \(path): \(fault)"
     case .tls(let error): "cannot set up TLS: \(Self.text(of: error))"
     case .member(let error, let directory): Self.text(of: error, directory)
-    case .system(let what, let error): "\(what): \(error)"
+    case .system(let operation, let error): "\(operation): \(error)"
     }
   }
 
@@ -140,10 +140,10 @@ extension StartError {
     case .identityLost(let remains):
       "data directory \(directory) contains \(remains.text), but its member identity file "
         + "(\"member\") is missing. "
-        + lostMember
+        + lostMemberAdvice
     case .corrupt(let file, let offset):
       "\(directory)/\(file.text) is damaged\(offset > 0 ? " at byte \(offset)" : "")."
-        + (error.damagedPart == nil ? " " + lostMember : "")
+        + (error.damagedPart == nil ? " " + lostMemberAdvice : "")
     case .missing(let file): "\(directory)/\(file.text) is missing."
     case .unknownVersion(let file, let version):
       "\(directory)/\(file.text) has format version \(version), which this version of Keelson "
@@ -154,7 +154,7 @@ extension StartError {
         + "changed."
     case .state(let error):
       "data directory \(directory): the checkpoint (the on-disk copy of the data) cannot be "
-        + "read: \(error). " + lostMember
+        + "read: \(error). " + lostMemberAdvice
     case .log(let error): text(of: error, directory)
     case .disk(let error): text(of: error, directory)
     }
@@ -162,7 +162,8 @@ extension StartError {
 
   private static func text(of error: WALError, _ directory: String) -> String {
     switch error {
-    case .missing(let folder): "\(directory)/\(folder.text) contains no write-ahead log."
+    case .missing(let subdirectory):
+      "\(directory)/\(subdirectory.text) contains no write-ahead log."
     case .corrupt(let file, _, .missingSegment): "\(directory)/\(file.text) is missing."
     case .corrupt(let file, let offset, let damage):
       "\(directory)/\(file.text) is damaged at byte \(offset) (\(damage)), in data that was "
@@ -188,15 +189,15 @@ extension StartError {
   }
 
   /// The advice for a member whose data is lost.
-  static func replacement(of name: String) -> String {
+  static func replacementAdvice(of name: String) -> String {
     "Run 'keelson store member replace \(name)' with --endpoints set to a healthy member. "
       + "Then start this member with an empty data directory; it copies the data from the "
       + "other members."
   }
 
-  private static let lostMember =
+  private static let lostMemberAdvice =
     "This member cannot start, because the damaged data may include Raft votes and "
     + "acknowledged writes. "
-    + replacement(of: "NAME")
+    + replacementAdvice(of: "NAME")
     + " If there are no other members, restore a backup. Nothing was changed."
 }

@@ -20,7 +20,7 @@ public struct StoreConfiguration: Equatable, Sendable {
   public let forcesNewCluster: Bool
   public let learnersMax: Int
   /// The flags of etcd that were given and have no effect here.
-  public let mootFlags: [String]
+  public let ignoredFlags: [String]
   /// Messages about other settings that have no effect, for the log.
   public internal(set) var warnings: [String]
   public let clusterToken: String
@@ -48,7 +48,7 @@ public struct StoreConfiguration: Equatable, Sendable {
   public let certificateRolesFile: String?
   /// The path of `--encryption-key-file`, which is empty where none is given.
   public let encryptionKeyFile: String
-  let log: LogOptions
+  let log: StoreLogOptions
   let keepAlive: KeepAlive
   /// A step that applies commands and takes longer than this is logged and counted.
   let slowApplyThreshold: Duration
@@ -90,8 +90,8 @@ extension StoreConfiguration {
     declareSecurity(&flags)
     TLSFiles.declare(&flags)
     AccessOptions.declare(&flags)
-    LogOptions.declare(&flags)
-    for (name, kind) in EtcdOptions.moot {
+    StoreLogOptions.declare(&flags)
+    for (name, kind) in EtcdOptions.ignoredFlags {
       flags.declare(name, kind, help: "accepted for etcd compatibility; has no effect")
     }
     UnsupportedOptions.declare(&flags)
@@ -165,8 +165,8 @@ extension StoreConfiguration {
       help: "timeout for the response to a keepalive ping")
   }
 
-  /// Declares the flags that `founding` reads.
-  static func declareFounding(_ flags: inout FlagSet) {
+  /// Declares the flags that `initialCluster` reads.
+  static func declareInitialCluster(_ flags: inout FlagSet) {
     flags.declare(
       "name", .text, default: "default", help: "name of this member, as listed in --initial-cluster"
     )
@@ -183,7 +183,7 @@ extension StoreConfiguration {
   }
 
   private static func declareClustering(_ flags: inout FlagSet) {
-    declareFounding(&flags)
+    declareInitialCluster(&flags)
     flags.declare(
       "advertise-client-urls", .text, default: "http://localhost:2379",
       help: "comma-separated URLs that clients use to reach this member")
@@ -256,19 +256,19 @@ extension StoreConfiguration {
     dataDirectory = Self.dataDirectory(values)
 
     (listenClientURLs, listenMetricsURLs) = try Self.clientAndMetricsURLs(values)
-    listenPeerURLs = try Self.bindable(values.text("listen-peer-urls"))
-    listenNodeURLs = try Self.bindable(ifSet: values.text("listen-node-urls"))
+    listenPeerURLs = try Self.listenURLs(values.text("listen-peer-urls"))
+    listenNodeURLs = try Self.listenURLs(ifSet: values.text("listen-node-urls"))
     if values.isGiven("listen-client-urls"), !values.isGiven("advertise-client-urls") {
       throw .advertiseClientURLsRequired
     }
     advertiseClientURLs = try MemberURL.list(values.text("advertise-client-urls"))
 
     clusterToken = values.text("initial-cluster-token")
-    (cluster, local) = try Self.founding(values)
+    (cluster, local) = try Self.initialCluster(values)
     mayBootstrap = try Self.mayBootstrap(values.text("initial-cluster-state"))
     forcesNewCluster = values.boolean("force-new-cluster")
     learnersMax = try Self.nonNegative("max-learners", values)
-    mootFlags = EtcdOptions.moot.map(\.key).filter(values.isGiven)
+    ignoredFlags = EtcdOptions.ignoredFlags.map(\.key).filter(values.isGiven)
 
     (heartbeatInterval, electionTicks) = try Self.timing(values)
     clientTLS = try TLSFiles(
@@ -303,7 +303,7 @@ extension StoreConfiguration {
     let roles = values.text("certificate-roles")
     certificateRolesFile = roles.isEmpty ? nil : roles
     encryptionKeyFile = values.text("encryption-key-file")
-    log = try LogOptions(values)
+    log = try StoreLogOptions(values)
     keepAlive = KeepAlive(values)
     slowApplyThreshold = Self.duration("warning-apply-duration", values)
   }
@@ -335,7 +335,7 @@ extension StoreConfiguration {
   private static func clientAndMetricsURLs(
     _ values: FlagValues
   ) throws(ConfigurationError) -> (clients: [MemberURL], metrics: [MemberURL]) {
-    let clients = try bindable(values.text("listen-client-urls"))
+    let clients = try listenURLs(values.text("listen-client-urls"))
     for url in clients where url.isSecure && url.port != 0 {
       if clients.contains(where: { !$0.isSecure && ($0.host, $0.port) == (url.host, url.port) }) {
         throw .unusable(
@@ -343,8 +343,8 @@ extension StoreConfiguration {
           reason: "port \(url.port) cannot serve both http and https; give each its own port")
       }
     }
-    let metrics = try bindable(ifSet: values.text("listen-metrics-urls"))
-    let http = try bindable(ifSet: values.text("listen-client-http-urls"))
+    let metrics = try listenURLs(ifSet: values.text("listen-metrics-urls"))
+    let http = try listenURLs(ifSet: values.text("listen-client-http-urls"))
     // Without the gateway, etcd gives no access to keys at the HTTP URLs.
     let servesKeys = values.boolean("enable-grpc-gateway")
     return servesKeys ? (clients + http, metrics) : (clients, metrics + http)
@@ -360,19 +360,20 @@ extension StoreConfiguration {
   }
 
   /// Reads the members that a cluster begins with, and which of them this one is.
-  static func founding(
+  static func initialCluster(
     _ values: FlagValues
   ) throws(ConfigurationError) -> (InitialCluster, InitialCluster.Member) {
     let advertised = try MemberURL.list(values.text("initial-advertise-peer-urls"))
-    let alone = advertised.map { "\(values.text("name"))=\($0)" }.joined(separator: ",")
+    let singleMember = advertised.map { "\(values.text("name"))=\($0)" }.joined(separator: ",")
     let members = values.text("initial-cluster")
     let cluster = try InitialCluster(
-      parsing: members.isEmpty ? alone : members, token: values.text("initial-cluster-token"))
+      parsing: members.isEmpty ? singleMember : members, token: values.text("initial-cluster-token")
+    )
     return (cluster, try cluster.member(named: values.text("name"), advertising: advertised))
   }
 
   /// Listeners take an address or `localhost`; a name could change where a member listens.
-  private static func bindable(_ text: String) throws(ConfigurationError) -> [MemberURL] {
+  private static func listenURLs(_ text: String) throws(ConfigurationError) -> [MemberURL] {
     let urls = try MemberURL.list(text)
     for url in urls where url.host != "localhost" && url.socketPath == nil {
       let isAddress =
@@ -384,8 +385,8 @@ extension StoreConfiguration {
     return urls
   }
 
-  private static func bindable(ifSet text: String) throws(ConfigurationError) -> [MemberURL] {
-    text.isEmpty ? [] : try bindable(text)
+  private static func listenURLs(ifSet text: String) throws(ConfigurationError) -> [MemberURL] {
+    text.isEmpty ? [] : try listenURLs(text)
   }
 
   private static func mayBootstrap(_ state: String) throws(ConfigurationError) -> Bool {

@@ -21,7 +21,7 @@ public enum StoreProcess {
     Signal.pipe.ignore()
     // A turn's answers take about 1 MiB, and so does each of the segments between two checkpoints.
     // New pages for them were three quarters of a list's cost.
-    Machine.keepHeap(blockBytes: 2 << 20, freeBytes: 8 << 20)
+    Machine.retainFreedMemory(blockBytes: 2 << 20, freeBytes: 8 << 20)
     do {
       if case .exit(let code) = try serve(configuration, livenessSignal) { return code }
       try restart(with: arguments)
@@ -45,105 +45,115 @@ public enum StoreProcess {
   /// Executes the program again in this process, which releases all sockets, threads and memory.
   private static func restart(with arguments: [String]) throws(StartError) -> Never {
     if PrivateRoot.isEntered { Machine.exit(restartExitCode) }
-    let path = try system("cannot re-execute the keelson binary") { () throws(Errno) in
+    let path = try wrappingErrno("cannot re-execute the keelson binary") { () throws(Errno) in
       try Machine.executablePath()
     }
     // An upgrade may have deleted the file since the process started.
     let program = Files.exists(path) ? path : "/proc/self/exe"
     throw .system(
-      "cannot re-execute the keelson binary", Process.become([program] + arguments))
+      "cannot re-execute the keelson binary", Process.exec([program] + arguments))
   }
 
   /// How long the end of the process waits for a reader of its log.
-  private static let logPatience = Duration.seconds(1)
+  private static let logDrainTimeout = Duration.seconds(1)
 
   private static func serve(
     _ configuration: StoreConfiguration, _ livenessSignal: Signal
-  ) throws(StartError) -> StoreServer.Ending {
-    let loop = try system("cannot set up the event loop") { () throws(Errno) in try EventLoop() }
-    let shell = Shell()
-    let signals = try system("cannot handle signals") { () throws(Errno) in
+  ) throws(StartError) -> StoreServer.Termination {
+    let loop = try wrappingErrno("cannot set up the event loop") { () throws(Errno) in
+      try EventLoop()
+    }
+    let router = EventRouter()
+    let signals = try wrappingErrno("cannot handle signals") { () throws(Errno) in
       // Before any thread starts, or that thread takes them.
       try SignalSource([.terminate, .interrupt, livenessSignal], loop: loop) {
-        if $0 != livenessSignal { shell.leave($0) }
+        if $0 != livenessSignal { router.shutDown($0) }
       }
     }
     defer { signals.close() }
     // What waits before and after the member's life does so here, where no client is heard.
-    let aside = try system("cannot set up the event loop") { () throws(Errno) in try EventLoop() }
-    let log = try system("cannot start a thread") { () throws(Errno) in
+    let auxiliaryLoop = try wrappingErrno("cannot set up the event loop") { () throws(Errno) in
+      try EventLoop()
+    }
+    let log = try wrappingErrno("cannot start a thread") { () throws(Errno) in
       try QueuedLog { configuration.log.write($0) }
     }
-    defer { drain(log, on: aside) }
+    defer { drain(log, on: auxiliaryLoop) }
     let logger = configuration.log.logger(sink: log.add)
     raiseOpenFilesLimit(logger)
     logWarnings(of: configuration, logger)
-    let workers = try system("cannot start a thread") { () throws(Errno) in try WorkerPool() }
+    let workers = try wrappingErrno("cannot start a thread") { () throws(Errno) in try WorkerPool()
+    }
     // Before its own port is open: members that begin together then do not wait for each other.
-    let admitted = try admit(configuration, workers, logger, on: aside)
+    let newIdentity = try bootstrapIdentity(configuration, workers, logger, on: auxiliaryLoop)
 
     // Ports first: whoever holds them may hold the data directory, too.
-    let clients = try system("cannot start a thread") { () throws(Errno) in
+    let clients = try wrappingErrno("cannot start a thread") { () throws(Errno) in
       try ClientPort(loop: loop, configuration: configuration, logger: logger)
     }
     let listeners = Listeners(configuration)
     defer { listeners.removeSocketFiles() }
     try listeners.open(for: clients, workers)
-    let peers = try makePeers(configuration, loop, logger, workers, shell)
+    let peers = try makePeerTransport(configuration, loop, logger, workers, router)
     try listeners.open(for: peers)
 
     let directory = try LockedDirectory(configuration.dataDirectory)
     let walLock = try configuration.wal.attach(logger)
     defer { extendLifetime(walLock) }
-    let (disk, mark) = try open(configuration.dataDirectory, loop, logger, shell)
-    try Affiliation.repairFiles(configuration, disk: disk, logger)
-    var affiliation =
-      if let admitted { admitted } else { try self.affiliation(configuration, disk: disk) }
+    let (disk, mark) = try open(configuration.dataDirectory, loop, logger, router)
+    try ClusterIdentity.repairFiles(configuration, disk: disk, logger)
+    var clusterIdentity =
+      if let newIdentity { newIdentity } else {
+        try self.readClusterIdentity(configuration, disk: disk)
+      }
     let member: StoreMember
     do throws(StartError) {
-      member = try recover(configuration, &affiliation, disk: disk, mark: mark.past, logger)
+      member = try recover(configuration, &clusterIdentity, disk: disk, mark: mark.previous, logger)
     } catch {
       guard case .member(let damage, _) = error, damage.damagedPart != nil else { throw error }
       clients.close()
       defer { withExtendedLifetime(directory) { disk.close() } }
       let repair = StartupRepair(
-        configuration, try setup(configuration, affiliation), affiliation, transport: peers,
+        configuration, try makeMemberConfiguration(configuration, clusterIdentity), clusterIdentity,
+        transport: peers,
         disk: disk)
-      shell.repair = repair
+      router.repair = repair
       return try repair.run(after: damage)
     }
     let scrubber = Scrubber(configuration, workers: workers)
     let server = StoreServer(
-      configuration, affiliation, member: member,
-      parts: StoreServer.Parts(
+      configuration, clusterIdentity, member: member,
+      dependencies: StoreServer.Dependencies(
         disk: disk, mark: mark, scrubber: scrubber, log: log, logger: logger,
         wal: walLock == nil ? nil : configuration.wal), loop: loop)
-    shell.server = server
+    router.server = server
     let ending = server.run(clients: clients, peers: peers)
-    shell.server = nil
+    router.server = nil
     disk.close()
-    if ending == .exit(code: 0) { rest(mark, logger) }
+    if ending == .exit(code: 0) { saveMark(mark, logger) }
     if case .exit(let code) = ending { logger.info("ended", ["exit-code": code]) }
     withExtendedLifetime(directory) {}
     return ending
   }
 
   private static func open(
-    _ directory: String, _ loop: EventLoop, _ logger: Logger, _ shell: Shell
+    _ directory: String, _ loop: EventLoop, _ logger: Logger, _ router: EventRouter
   ) throws(StartError) -> (DiskThread, AppliedMarkFile) {
-    try system("data directory \(directory)") { () throws(Errno) in
-      let disk = try DiskThread(root: directory, loop: loop) { shell.server?.diskAnswered($0, $1) }
+    try wrappingErrno("data directory \(directory)") { () throws(Errno) in
+      let disk = try DiskThread(root: directory, loop: loop) {
+        router.server?.diskCompleted($0, $1)
+      }
       return (disk, try AppliedMarkFile(dataDirectory: directory, logger: logger))
     }
   }
 
   /// Stands between the parts that are made before the server and the server.
-  private final class Shell: PeerTransportDelegate {
+  private final class EventRouter: PeerTransportDelegate {
     var server: StoreServer?
     weak var repair: StartupRepair?
 
-    func leave(_ signal: Signal) {
-      server?.leave(signal)
+    func shutDown(_ signal: Signal) {
+      server?.shutDown(signal)
       repair?.cancel()
     }
 
@@ -159,14 +169,14 @@ public enum StoreProcess {
   }
 
   private static func logWarnings(of configuration: StoreConfiguration, _ logger: Logger) {
-    for flag in configuration.mootFlags { logger.warn("--\(flag) has no effect on this store") }
+    for flag in configuration.ignoredFlags { logger.warn("--\(flag) has no effect on this store") }
     for warning in configuration.warnings + configuration.log.checkFiles() { logger.warn(warning) }
   }
 
   private static func drain(_ log: QueuedLog, on loop: EventLoop) {
-    let looks = loop.scheduleRepeating(every: .milliseconds(1)) {}
-    _ = loop.run(atMost: logPatience) { log.isDrained }
-    looks.cancel()
+    let wakeups = loop.scheduleRepeating(every: .milliseconds(1)) {}
+    _ = loop.run(atMost: logDrainTimeout) { log.isDrained }
+    wakeups.cancel()
   }
 
   private static func raiseOpenFilesLimit(_ logger: Logger) {
@@ -177,17 +187,17 @@ public enum StoreProcess {
     }
   }
 
-  private static func system<Value>(
-    _ what: String, _ body: () throws(Errno) -> Value
+  private static func wrappingErrno<Value>(
+    _ operation: String, _ body: () throws(Errno) -> Value
   ) throws(StartError) -> Value {
     do {
       return try body()
     } catch {
-      throw .system(what, error)
+      throw .system(operation, error)
     }
   }
 
-  private static func makePeers(
+  private static func makePeerTransport(
     _ configuration: StoreConfiguration, _ loop: EventLoop, _ logger: Logger,
     _ workers: WorkerPool, _ delegate: any PeerTransportDelegate
   ) throws(StartError) -> PeerTransport {
@@ -203,11 +213,11 @@ public enum StoreProcess {
   // MARK: - Data
 
   /// Returns what the member is to be, or nil if its directory names one already.
-  private static func admit(
+  private static func bootstrapIdentity(
     _ configuration: StoreConfiguration, _ workers: WorkerPool, _ logger: Logger, on loop: EventLoop
-  ) throws(StartError) -> Affiliation? {
-    let folder = configuration.dataDirectory
-    guard !Files.exists(folder + "/member/snap") else { throw .directoryOfEtcd(folder) }
+  ) throws(StartError) -> ClusterIdentity? {
+    let directory = configuration.dataDirectory
+    guard !Files.exists(directory + "/member/snap") else { throw .etcdDataDirectory(directory) }
     for files in [configuration.clientTLS, configuration.peerTLS] {
       try files?.generated?.ensure(logger)
     }
@@ -217,53 +227,59 @@ public enum StoreProcess {
     } catch {
       throw .tls(error)
     }
-    try Rescue.requireLostQuorum(configuration, settings, loop: loop)
-    let rebuild = Rebuild(configuration: configuration, logger: logger)
-    if let successor = try rebuild.run(settings, loop: loop) { return successor }
-    guard !Files.exists(folder + "/member") else { return nil }
-    if Files.exists(folder + "/" + CheckpointSummary.file.text),
-      !Files.exists(folder + "/member.new")
+    try ForceNewCluster.requireLostQuorum(configuration, settings, loop: loop)
+    let rebuild = MemberRebuild(configuration: configuration, logger: logger)
+    if let rebuiltIdentity = try rebuild.run(settings, loop: loop) { return rebuiltIdentity }
+    guard !Files.exists(directory + "/member") else { return nil }
+    if Files.exists(directory + "/" + CheckpointSummary.file.text),
+      !Files.exists(directory + "/member.new")
     {
-      throw .member(.identityLost(remains: CheckpointSummary.file), directory: folder)
+      throw .member(.identityLost(remains: CheckpointSummary.file), directory: directory)
     }
-    guard !configuration.forcesNewCluster else { throw .nothingToRescue(folder) }
-    return try Admission(configuration: configuration).decide(settings, loop: loop)
+    guard !configuration.forcesNewCluster else { throw .noDataForNewCluster(directory) }
+    return try MemberBootstrap(configuration: configuration).decide(settings, loop: loop)
   }
 
-  private static func affiliation(
+  private static func readClusterIdentity(
     _ configuration: StoreConfiguration, disk: DiskThread
-  ) throws(StartError) -> Affiliation {
-    let folder = configuration.dataDirectory
-    let stored = try reading(folder) { () throws(MemberError) in try MemberIdentity.read(from: disk)
+  ) throws(StartError) -> ClusterIdentity {
+    let directory = configuration.dataDirectory
+    let stored = try wrappingMemberError(directory) { () throws(MemberError) in
+      try MemberIdentity.read(from: disk)
     }
-    guard let stored else { return Affiliation(founding: configuration) }
-    return .of(stored, kept: try Affiliation.read(in: folder), configuration: configuration)
+    guard let stored else { return ClusterIdentity(bootstrapping: configuration) }
+    return .resolve(
+      stored, saved: try ClusterIdentity.read(in: directory), configuration: configuration)
   }
 
   private static func recover(
-    _ configuration: StoreConfiguration, _ affiliation: inout Affiliation, disk: DiskThread,
+    _ configuration: StoreConfiguration, _ clusterIdentity: inout ClusterIdentity, disk: DiskThread,
     mark: AppliedMark?, _ logger: Logger
   ) throws(StartError) -> StoreMember {
-    let folder = configuration.dataDirectory
-    var setup = try setup(configuration, affiliation)
-    let stored = try reading(folder) { () throws(MemberError) in try MemberIdentity.read(from: disk)
+    let directory = configuration.dataDirectory
+    var memberConfiguration = try makeMemberConfiguration(configuration, clusterIdentity)
+    let stored = try wrappingMemberError(directory) { () throws(MemberError) in
+      try MemberIdentity.read(from: disk)
     }
     // One that joins could not tell its ids from its flags, so they are on disk before it is.
-    if stored == nil { try keep(affiliation, in: folder) }
-    if stored == affiliation.identity,
-      let alone = try Rescue.run(
-        setup, isAsked: configuration.forcesNewCluster, in: folder, disk: disk, logger)
+    if stored == nil { try save(clusterIdentity, in: directory) }
+    if stored == clusterIdentity.identity,
+      let singleMemberList = try ForceNewCluster.run(
+        memberConfiguration, isRequested: configuration.forcesNewCluster, in: directory, disk: disk,
+        logger)
     {
-      (affiliation.roster, setup.roster) = (alone, alone)
+      (clusterIdentity.memberList, memberConfiguration.memberList) = (
+        singleMemberList, singleMemberList
+      )
     }
     let time = Moment(instant: Machine.now(), wall: Machine.wallTime())
     let member: StoreMember
     do throws(MemberError) {
       member = try StoreMember.recover(
-        setup, disk: disk, time: time, seed: Machine.randomWord(), mark: mark,
-        map: { mapping(of: $0, in: folder) })
+        memberConfiguration, disk: disk, time: time, seed: Machine.randomWord(), mark: mark,
+        map: { mapping(of: $0, in: directory) })
     } catch {
-      throw .member(error, directory: folder)
+      throw .member(error, directory: directory)
     }
     if let position = member.tornLogPosition {
       logger.warn(
@@ -274,67 +290,75 @@ public enum StoreProcess {
         "feature gate \(gate) has no effect on this store; you can remove it from "
           + "--feature-gates")
     }
-    if let key = setup.encryption.current {
+    if let key = memberConfiguration.encryption.current {
       logger.info("the data directory is encrypted", ["key": Hex.digits(key.name)])
     }
-    affiliation.roster = member.peers.roster
-    if try Affiliation.read(in: folder) != affiliation { try keep(affiliation, in: folder) }
+    clusterIdentity.memberList = member.peers.memberList
+    if try ClusterIdentity.read(in: directory) != clusterIdentity {
+      try save(clusterIdentity, in: directory)
+    }
     return member
   }
 
-  static func mapping(of file: FilePath, in folder: String) -> FileMapping? {
+  static func mapping(of file: FilePath, in directory: String) -> FileMapping? {
     // On failure the member reads the file instead, and reports any error of that.
-    try? FileMapping("\(folder)/\(file.text)")
+    try? FileMapping("\(directory)/\(file.text)")
   }
 
-  private static func keep(_ affiliation: Affiliation, in folder: String) throws(StartError) {
+  private static func save(_ clusterIdentity: ClusterIdentity, in directory: String)
+    throws(StartError)
+  {
     do {
-      try affiliation.write(in: folder)
+      try clusterIdentity.write(in: directory)
     } catch {
-      throw .dataDirectory(folder, error)
+      throw .dataDirectory(directory, error)
     }
   }
 
-  private static func reading<Value>(
-    _ folder: String, _ body: () throws(MemberError) -> Value
+  private static func wrappingMemberError<Value>(
+    _ directory: String, _ body: () throws(MemberError) -> Value
   ) throws(StartError) -> Value {
     do {
       return try body()
     } catch {
-      throw .member(error, directory: folder)
+      throw .member(error, directory: directory)
     }
   }
 
-  private static func setup(
-    _ configuration: StoreConfiguration, _ affiliation: Affiliation
+  private static func makeMemberConfiguration(
+    _ configuration: StoreConfiguration, _ clusterIdentity: ClusterIdentity
   ) throws(StartError) -> MemberConfiguration {
-    let own = MemberConfiguration.InitialMember(
-      id: affiliation.identity.member, name: configuration.name,
+    let localMember = MemberConfiguration.InitialMember(
+      id: clusterIdentity.identity.member, name: configuration.name,
       peerURLs: configuration.local.peerURLs.map(\.text))
-    var setup = MemberConfiguration(
-      id: own.id, clusterID: affiliation.identity.cluster, initialMembers: [own],
+    var makeMemberConfiguration = MemberConfiguration(
+      id: localMember.id, clusterID: clusterIdentity.identity.cluster,
+      initialMembers: [localMember],
       clientURLs: configuration.advertiseClientURLs.map(\.text),
       heartbeat: configuration.heartbeatInterval, electionTicks: configuration.electionTicks)
-    if !affiliation.roster.members.isEmpty { setup.roster = affiliation.roster }
-    setup.encryption = try KeyFile.read(configuration.encryptionKeyFile)
-    setup.tokenSecretOffer = SecureRandom.bytes(32)
-    setup.limits.learnersMax = configuration.learnersMax
-    setup.limits.quotaBytes = configuration.quotaBytes ?? .max
-    setup.limits.autoCompaction = configuration.autoCompaction
-    setup.limits.hashCheckPeriod = configuration.integrity.checkPeriod
-    setup.limits.requiresInitialHashCheck = configuration.integrity.requiresInitialCheck
-    setup.limits.transactionOperationsMax = configuration.transactionOperationsMax
-    setup.limits.requestBytesMax = configuration.requestBytesMax
-    setup.limits.watchProgressPeriod = configuration.watchProgressInterval
-    if let path = configuration.certificateRolesFile {
-      setup.certificateRoles = try readRoles(path).document
+    if !clusterIdentity.memberList.members.isEmpty {
+      makeMemberConfiguration.memberList = clusterIdentity.memberList
     }
-    return setup
+    makeMemberConfiguration.encryption = try KeyFile.read(configuration.encryptionKeyFile)
+    makeMemberConfiguration.proposedTokenSecret = SecureRandom.bytes(32)
+    makeMemberConfiguration.limits.learnersMax = configuration.learnersMax
+    makeMemberConfiguration.limits.quotaBytes = configuration.quotaBytes ?? .max
+    makeMemberConfiguration.limits.autoCompaction = configuration.autoCompaction
+    makeMemberConfiguration.limits.hashCheckPeriod = configuration.integrity.checkPeriod
+    makeMemberConfiguration.limits.requiresInitialHashCheck =
+      configuration.integrity.requiresInitialCheck
+    makeMemberConfiguration.limits.transactionOperationsMax = configuration.transactionOperationsMax
+    makeMemberConfiguration.limits.requestBytesMax = configuration.requestBytesMax
+    makeMemberConfiguration.limits.watchProgressPeriod = configuration.watchProgressInterval
+    if let path = configuration.certificateRolesFile {
+      makeMemberConfiguration.certificateRoles = try readRoles(path).document
+    }
+    return makeMemberConfiguration
   }
 
-  private static func rest(_ mark: AppliedMarkFile, _ logger: Logger) {
+  private static func saveMark(_ mark: AppliedMarkFile, _ logger: Logger) {
     do {
-      try mark.rest()
+      try mark.saveToDisk()
     } catch {
       logger.warn(
         "failed to save the last applied Raft index; after a reboot, this member will not "

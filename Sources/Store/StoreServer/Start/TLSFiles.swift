@@ -7,7 +7,7 @@ extension StoreConfiguration {
   public struct TLSFiles: Equatable, Sendable {
     let credentials: TLSCredentials
     /// The CAs of the certificates that clients must present. With nil, none is requested.
-    public let trustedAuthorities: String?
+    public let trustedCAs: String?
     let policy: TLSPolicy
     /// `--peer-client-cert-file` and `--peer-client-key-file`, for connections to other members.
     var outgoing: TLSCredentials?
@@ -40,19 +40,19 @@ extension StoreConfiguration.TLSFiles {
   ) throws(ConfigurationError) {
     guard let secure = urls.first(where: \.isSecure) else { return nil }
     let access = AccessOptions(values: values)
-    if let own = try Self.pair(values, prefix: prefix) {
-      credentials = own
+    if let configured = try Self.pair(values, prefix: prefix) {
+      credentials = configured
     } else if prefix != "node-", values.boolean(prefix + "auto-tls") {
-      let made = try Self.generated(values, prefix: prefix, urls: urls + advertised)
-      (credentials, generated) = (made.credentials, made)
+      let certificate = try Self.generated(values, prefix: prefix, urls: urls + advertised)
+      (credentials, generated) = (certificate.credentials, certificate)
     } else {
       throw .incompleteTLS(missing: "\(prefix)cert-file", because: "\(secure) is served with TLS")
     }
-    let authorities = values.text(prefix + "trusted-ca-file")
-    trustedAuthorities = authorities.isEmpty ? nil : authorities
+    let caFile = values.text(prefix + "trusted-ca-file")
+    trustedCAs = caFile.isEmpty ? nil : caFile
     policy = try access.policy(prefix: prefix)
     guard prefix == "peer-" else {
-      if authorities.isEmpty, let flag = AccessOptions.clientFlags.first(where: access.isSet) {
+      if caFile.isEmpty, let flag = AccessOptions.clientFlags.first(where: access.isSet) {
         throw .incompleteTLS(
           missing: "trusted-ca-file", because: "--\(flag) needs a CA to verify client certificates")
       }
@@ -64,7 +64,7 @@ extension StoreConfiguration.TLSFiles {
         access.spelling(flag),
         reason: "--peer-auto-tls cannot authenticate peers; use --peer-cert-file instead")
     }
-    if generated == nil, authorities.isEmpty {
+    if generated == nil, caFile.isEmpty {
       throw .incompleteTLS(
         missing: "peer-trusted-ca-file", because: "members verify each other's certificates")
     }

@@ -3,7 +3,7 @@ import Linux
 
 /// etcd's flags for features that this store does not have.
 enum UnsupportedOptions {
-  /// Flags that only tune etcd's internals, or a feature of `refused`. They cause a warning.
+  /// Flags that only tune etcd's internals, or a feature of `rejected`. They cause a warning.
   static let ignored: [(name: String, kind: FlagSet.Kind)] = {
     let alsoExperimental = [
       "bootstrap-defrag-threshold-megabytes", "distributed-tracing-address",
@@ -43,7 +43,7 @@ enum UnsupportedOptions {
   ]
 
   /// Features that a user would miss, with the alternative to each.
-  private static let refused: [(names: [String], kind: FlagSet.Kind, reason: String)] = [
+  private static let rejected: [(names: [String], kind: FlagSet.Kind, reason: String)] = [
     (
       ["discovery", "discovery-srv", "discovery-endpoints", "discovery-token"], .text,
       "discovery is not supported; list the members in --initial-cluster"
@@ -75,7 +75,7 @@ enum UnsupportedOptions {
         help: "accepted for etcd compatibility; the store always behaves as if this flag were "
           + "true")
     }
-    for (names, kind, reason) in refused {
+    for (names, kind, reason) in rejected {
       for name in names { flags.declare(name, kind, help: reason) }
     }
     for (name, kind) in ignored {
@@ -87,11 +87,11 @@ enum UnsupportedOptions {
   /// variables, so these only cause a warning for a member that already has data.
   static func check(_ values: FlagValues) throws(ConfigurationError) -> [String] {
     let spelling = AccessOptions(values: values).spelling
-    let moot =
+    let ineffective =
       ignored.map(\.name).filter(values.isGiven)
       + alwaysOn.filter { values.isGiven($0) && !values.boolean($0) }
-    var warnings = moot.map { "\(spelling($0)) has no effect on this store" }
-    for (names, kind, reason) in refused {
+    var warnings = ineffective.map { "\(spelling($0)) has no effect on this store" }
+    for (names, kind, reason) in rejected {
       for name in names {
         let isSet =
           kind == .boolean ? values.boolean(name) : !["", "off"].contains(values.text(name))

@@ -33,12 +33,12 @@ struct WALDirectory: Equatable, Sendable {
   /// Returns the lock of the WAL directory, or nil if the log is in the data directory.
   func attach(_ logger: Logger) throws(StartError) -> LockedDirectory? {
     let id = try Self.id(in: dataDirectory)
-    var isLinked = id != nil && kind(of: local) != .folder
+    var isLinked = id != nil && kind(of: local) != .directory
     guard !namesLocalLog else {
       if isLinked { throw .wal(path, .flagMissing(data: dataDirectory, log: linkTarget)) }
       return nil
     }
-    if isFromEnvironment, id == nil, Files.exists(dataDirectory + "/member"), formerLink == nil {
+    if isFromEnvironment, id == nil, Files.exists(dataDirectory + "/member"), archivedLink == nil {
       logger.warn(
         "ignoring ETCD_WAL_DIR because this member already has a write-ahead log in its "
           + "data directory; to move the log, start the member once with --wal-dir")
@@ -56,22 +56,22 @@ struct WALDirectory: Equatable, Sendable {
     }
     let lock = try LockedDirectory(path)
     if !isLinked {
-      try archiveFormerLog(found)
+      try archiveOldLog(found)
       try requireUnused()
-      try system { () throws(Errno) in try moveLog() }
+      try wrappingErrno { () throws(Errno) in try moveLog() }
       if Files.exists(dataDirectory + "/member") {
         logger.info("moved the write-ahead log", ["to": external])
       }
     } else if found != nil, found != id {
       throw .wal(path, .foreign)
     }
-    try system { () throws(Errno) in try link() }
+    try wrappingErrno { () throws(Errno) in try link() }
     return lock
   }
 
   /// Throws unless `attach` would succeed after the data directory is restored from a backup.
   func requireAvailable() throws(StartError) {
-    guard !namesLocalLog, formerLink == nil else { return }
+    guard !namesLocalLog, archivedLink == nil else { return }
     guard !Self.resolved(path).hasPrefix(bytes: Self.resolved(dataDirectory) + "/") else {
       throw .wal(path, .insideDataDirectory)
     }
@@ -80,7 +80,7 @@ struct WALDirectory: Equatable, Sendable {
 
   /// Creates whatever is missing of the link and the IDs, for a log that is in this directory.
   func link() throws(Errno) {
-    try Files.makeFolders(external)
+    try Files.makeDirectories(external)
     let id = try Self.contents("\(dataDirectory)/\(Self.idFile)") ?? Self.newID()
     for file in [dataDirectory, path].map({ "\($0)/\(Self.idFile)" })
     where try Self.contents(file) != id {
@@ -99,28 +99,28 @@ struct WALDirectory: Equatable, Sendable {
     try Files.replace(movingID, with: id)
     try Files.replace(file, with: id)
     try Files.removeTree(external)
-    try Files.makeFolder(external)
-    try Files.syncFolder(path)
-    try Files.syncFolder(Files.folder(of: Self.resolved(path)))
+    try Files.makeDirectory(external)
+    try Files.syncDirectory(path)
+    try Files.syncDirectory(Files.directory(of: Self.resolved(path)))
     guard Files.exists(local) else { return }
     for name in try Files.list(local) where name.hasSuffix(bytes: ".wal") {
       try Files.replace("\(external)/\(name)", with: Files.read("\(local)/\(name)"))
     }
     try Files.rename(local, to: moved)
-    try Files.syncFolder(dataDirectory)
+    try Files.syncDirectory(dataDirectory)
   }
 
   /// A restore, a rebuild or a discarded log moves the link to `DATA/before-...`. This moves its
   /// log to `WAL/before-...`, so that the former data stays complete.
-  private func archiveFormerLog(_ found: Bytes?) throws(StartError) {
-    guard let (name, link) = formerLink else { return }
-    let owner = try Self.id(in: Files.folder(of: link))
+  private func archiveOldLog(_ found: Bytes?) throws(StartError) {
+    guard let (name, link) = archivedLink else { return }
+    let owner = try Self.id(in: Files.directory(of: link))
     guard found == nil || found == owner else { return }
-    try system { () throws(Errno) in
+    try wrappingErrno { () throws(Errno) in
       let archive = "\(path)/\(name)"
-      try Files.makeFolders(archive)
+      try Files.makeDirectories(archive)
       let names = ["wal", Self.idFile].filter { Files.exists("\(path)/\($0)") }
-      try FormerData.move(names, from: path, to: archive)
+      try OldDataArchive.move(names, from: path, to: archive)
       try Self.point(link, to: Self.resolved(archive) + "/wal")
     }
   }
@@ -130,7 +130,7 @@ struct WALDirectory: Equatable, Sendable {
     try Files.removeTree(link + ".new")
     try Files.makeLink(link + ".new", to: target)
     try Files.rename(link + ".new", to: link)
-    try Files.syncFolder(Files.folder(of: link))
+    try Files.syncDirectory(Files.directory(of: link))
   }
 
   // MARK: - Inspection
@@ -158,8 +158,10 @@ struct WALDirectory: Equatable, Sendable {
 
   private var linkTarget: String? { try? Files.linkTarget(local) }
 
-  private var formerLink: (name: String, path: String)? {
-    let names = ((try? Files.list(dataDirectory)) ?? []).filter { $0.hasPrefix(FormerData.prefix) }
+  private var archivedLink: (name: String, path: String)? {
+    let names = ((try? Files.list(dataDirectory)) ?? []).filter {
+      $0.hasPrefix(OldDataArchive.prefix)
+    }
     let target = Self.resolved(path) + "/wal"
     return names.flatMap { [($0, "\(dataDirectory)/\($0)"), ($0, "\(dataDirectory)/\($0)/wal")] }
       .first { (try? Files.linkTarget($0.1)) == target }
@@ -171,7 +173,7 @@ struct WALDirectory: Equatable, Sendable {
 
   /// Returns the absolute path without symbolic links. Its last components need not exist.
   private static func resolved(_ path: String) -> String {
-    if let directory = try? Files.open(path, [.read, .folder]),
+    if let directory = try? Files.open(path, [.read, .directory]),
       let absolute = try? Files.linkTarget(directory.procPath)
     {
       return absolute
@@ -207,7 +209,7 @@ struct WALDirectory: Equatable, Sendable {
     }
   }
 
-  private func system(_ body: () throws(Errno) -> Void) throws(StartError) {
+  private func wrappingErrno(_ body: () throws(Errno) -> Void) throws(StartError) {
     do {
       try body()
     } catch {
@@ -217,7 +219,7 @@ struct WALDirectory: Equatable, Sendable {
 }
 
 /// The reason why a WAL directory cannot be used.
-package enum WALDirectoryFault: Sendable {
+package enum WALDirectoryError: Sendable {
   case flagMissing(data: String, log: String?)
   case logMissing(data: String)
   case foreign
@@ -228,7 +230,7 @@ package enum WALDirectoryFault: Sendable {
     switch self {
     case .flagMissing(let data, let log):
       "data directory \(data) has its log in a WAL directory. Start the member with --wal-dir "
-        + "\(log.map(Files.folder(of:)) ?? "as before")."
+        + "\(log.map(Files.directory(of:)) ?? "as before")."
     case .logMissing(let data):
       "WAL directory \(path) is missing or empty, but data directory \(data) needs its log. Mount "
         + "the disk or correct --wal-dir. If the log is lost, start once with "

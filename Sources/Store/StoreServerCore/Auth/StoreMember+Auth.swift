@@ -5,7 +5,7 @@ import Protobuf
 
 /// A command that waits until it is known whether every member can read it.
 struct HeldWrite {
-  var command: Command
+  var command: KVCommand
   let until: Instant
 }
 
@@ -22,32 +22,32 @@ extension StoreMember {
     .roleRevokePermission: .revokePermission,
   ]
 
-  mutating func takeAuthRequest(
+  mutating func handleAuthRequest(
     _ origin: RequestOrigin, _ method: Method, _ identity: ClientIdentity?, _ body: Bytes
   ) throws(KVError) {
     if let kind = Self.authChanges[method] {
-      takeAuthChange(kind, body, identity, for: origin)
+      proposeAuthChange(kind, body, identity, for: origin)
     } else if method == .userAdd || method == .userChangePassword {
-      try takePasswordChange(origin, method, identity, body)
+      try handlePasswordChange(origin, method, identity, body)
     } else if method == .authenticate {
-      queue(.authenticate(try RequestCheck.decode(body)), origin, identity)
+      enqueueRead(.authenticate(try RequestCheck.decode(body)), origin, identity)
     } else if method == .userGet || method == .roleGet {
       // Both requests have only a name.
       let name = Bytes(try RequestCheck.decode(body, as: AuthUserGetRequest.self).name)
-      queue(.auth(method == .userGet ? .user(name) : .role(name)), origin, identity)
+      enqueueRead(.auth(method == .userGet ? .user(name) : .role(name)), origin, identity)
     } else {
       let query: AuthQuery = method == .userList ? .users : method == .roleList ? .roles : .status
-      queue(.auth(query), origin, identity)
+      enqueueRead(.auth(query), origin, identity)
     }
   }
 
-  private mutating func takeAuthChange(
+  private mutating func proposeAuthChange(
     _ kind: AuthChange.Kind, _ body: Bytes, _ identity: ClientIdentity?, for origin: RequestOrigin
   ) {
     if kind == .enable, wouldLockOutComponents {
       return reply.items.append(.end(origin, .componentsWithoutRoles))
     }
-    let change = AuthChange(kind, request: body, secret: configuration.tokenSecretOffer)
+    let change = AuthChange(kind, request: body, secret: configuration.proposedTokenSecret)
     propose(.auth, change.encoded, identity, for: .unary(origin))
   }
 
@@ -60,7 +60,7 @@ extension StoreMember {
   }
 
   /// Takes UserAdd or UserChangePassword. Both come again once the password is hashed.
-  private mutating func takePasswordChange(
+  private mutating func handlePasswordChange(
     _ origin: RequestOrigin, _ method: Method, _ identity: ClientIdentity?, _ body: Bytes
   ) throws(KVError) {
     let password: String?
@@ -79,29 +79,30 @@ extension StoreMember {
     }
     guard let password else {
       let kind: AuthChange.Kind = method == .userAdd ? .addUser : .changePassword
-      return takeAuthChange(kind, withoutPassword, identity, for: origin)
+      return proposeAuthChange(kind, withoutPassword, identity, for: origin)
     }
     let work = PasswordJob.Work.hash(method, identity, request: withoutPassword)
-    queue(
+    enqueueRead(
       .password(PasswordJob(origin: origin, password: Bytes(password), work: work)), origin,
       identity)
   }
 
   /// Has a password hashed if the caller may change users, so that nobody else causes that work.
-  mutating func beginHashing(_ job: PasswordJob, for read: WaitingRead) throws(KVError) {
+  mutating func startPasswordHashing(_ job: PasswordJob, for read: WaitingRead) throws(KVError) {
     try keySpace.authorize(.administrator, read.identity)
     effects.append(.password(job))
   }
 
   /// Has a password verified against the current state.
-  mutating func beginAuthentication(
+  mutating func startAuthentication(
     _ request: AuthenticateRequest, for origin: RequestOrigin
   ) throws(KVError) {
     let user = Bytes(request.name)
     let hash = try keySpace.passwordHash(of: user)
     guard !keySpace.tokenSecret.isEmpty else {
       // A backup has no token secret, so the first call after a restore proposes one.
-      let offer = AuthChange(.offerSecret, request: Bytes(), secret: configuration.tokenSecretOffer)
+      let offer = AuthChange(
+        .offerSecret, request: Bytes(), secret: configuration.proposedTokenSecret)
       return propose(.auth, offer.encoded, .store, for: .authenticate(origin, request))
     }
     let work = PasswordJob.Work.verify(user: user, hash: hash, revision: keySpace.authRevision)
@@ -112,27 +113,35 @@ extension StoreMember {
   // MARK: - Members of older versions
 
   /// Queues an `auth` command, or one with a user, in a form that every member can read.
-  mutating func admit(_ write: HeldWrite) {
+  mutating func enqueueIfSupported(_ write: HeldWrite) {
     var write = write
     if write.command.identity?.user != nil, !keySpace.isAuthUsed {
       // The entries that this member has not applied yet may enable authentication.
-      guard catchUp.isOver else { return heldWrites.append(write) }
+      guard catchUp.isComplete else { return heldWrites.append(write) }
       write.command.identity = write.command.identity?.certificate
     }
-    guard write.command.kind == .auth, !isUnderstood(.auth) else {
-      return gathered.add(write.command, at: now.instant)
+    guard write.command.kind == .auth, !isSupportedByAllMembers(.auth) else {
+      return proposalQueue.add(write.command, at: now.instant)
     }
     // The members of a new cluster publish their formats within moments.
-    let isStarting = listedRoster.members.contains { record(of: NodeID($0.id)) == nil }
-    if isStarting || !catchUp.isOver, now.instant < write.until { return heldWrites.append(write) }
-    if let refused = pending.remove(write.command.request) { end(refused.client, .notCapable) }
+    let isStarting = reportedMemberList.members.contains {
+      publishedRecord(of: NodeID($0.id)) == nil
+    }
+    if isStarting || !catchUp.isComplete, now.instant < write.until {
+      return heldWrites.append(write)
+    }
+    if let rejected = pendingWrites.remove(write.command.request) {
+      endCall(rejected.client, .notCapable)
+    }
   }
 
   mutating func releaseHeldWrites() {
     guard !heldWrites.isEmpty else { return }
     let writes = heldWrites
     heldWrites = []
-    for write in writes where pending.contains(write.command.request) { admit(write) }
+    for write in writes where pendingWrites.contains(write.command.request) {
+      enqueueIfSupported(write)
+    }
   }
 }
 

@@ -11,11 +11,11 @@ import WAL
 /// behind its length (varint); the key space's manifest behind its length.
 struct CheckpointManifest: Equatable {
   static let file: FilePath = "checkpoint/manifest"
-  static let fileNew: FilePath = "checkpoint/manifest.new"
+  static let temporaryFile: FilePath = "checkpoint/manifest.new"
 
   var snapshot: SnapshotMetadata
   /// The log was durable up to here when this was written: it must reach so far when it is read.
-  var floor: WALPosition
+  var durableFloor: WALPosition
   /// The key space's own manifest, which names its segments.
   var state: Bytes
 
@@ -33,8 +33,8 @@ struct CheckpointManifest: Equatable {
     buffer.write(littleEndian: UInt32(0))
     buffer.write(littleEndian: snapshot.last.term.value)
     buffer.write(littleEndian: snapshot.last.index.value)
-    buffer.write(littleEndian: floor.generation)
-    buffer.write(littleEndian: floor.offset)
+    buffer.write(littleEndian: durableFloor.generation)
+    buffer.write(littleEndian: durableFloor.offset)
     buffer.write(prefixed: snapshot.configuration.encoded())
     buffer.write(prefixed: state)
     buffer.patch(littleEndian: buffer.checksum(of: 16..<buffer.count), at: 12)
@@ -46,9 +46,9 @@ struct CheckpointManifest: Equatable {
     case damaged(offset: Int)
   }
 
-  init(snapshot: SnapshotMetadata, floor: WALPosition, state: Bytes) {
+  init(snapshot: SnapshotMetadata, durableFloor: WALPosition, state: Bytes) {
     self.snapshot = snapshot
-    self.floor = floor
+    self.durableFloor = durableFloor
     self.state = state
   }
 
@@ -63,7 +63,7 @@ struct CheckpointManifest: Equatable {
       version = try reader.readInteger(littleEndian: UInt32.self)
       let checksum = try reader.readInteger(littleEndian: UInt32.self)
       if version == Self.version, CRC32C.checksum(bytes.dropFirst(16)) == checksum,
-        let manifest = try Self.body(&reader)
+        let manifest = try Self.decodeBody(&reader)
       {
         self = manifest
         return
@@ -75,7 +75,7 @@ struct CheckpointManifest: Equatable {
     throw .damaged(offset: reader.offset)
   }
 
-  private static func body(
+  private static func decodeBody(
     _ reader: inout ByteReader
   ) throws(ByteReaderError) -> CheckpointManifest? {
     let term = Term(try reader.readInteger(littleEndian: UInt64.self))
@@ -93,6 +93,6 @@ struct CheckpointManifest: Equatable {
     return CheckpointManifest(
       snapshot: SnapshotMetadata(
         last: EntryID(term: term, index: index), configuration: configuration),
-      floor: WALPosition(generation: generation, offset: offset), state: state)
+      durableFloor: WALPosition(generation: generation, offset: offset), state: state)
   }
 }

@@ -15,7 +15,7 @@ public struct CheckpointSummary: Sendable {
     isEncrypted = Encryption.keyName(of: stored) != nil
     do {
       let manifest = try CheckpointManifest(decoding: encryption.open(stored, of: Self.file))
-      revision = try KeySpaceRestoration.revision(of: manifest.state)
+      revision = try KeySpaceRestorer.revision(of: manifest.state)
     } catch {
       revision = nil
     }

@@ -14,10 +14,10 @@ public struct Encryption: Sendable {
   static let headerBytes = 16
   private static let magic: Bytes = "KEELENC\n"
 
-  /// The `former` keys only decrypt.
-  public init(current: (any EncryptionKey)? = nil, former: [any EncryptionKey] = []) {
+  /// The `previous` keys only decrypt.
+  public init(current: (any EncryptionKey)? = nil, previous: [any EncryptionKey] = []) {
     self.current = current
-    keys = current.map { [$0] + former } ?? former
+    keys = current.map { [$0] + previous } ?? previous
   }
 
   /// Returns the name of the key that stored bytes are encrypted with; nil where they are not.

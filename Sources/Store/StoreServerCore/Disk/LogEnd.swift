@@ -20,7 +20,9 @@ enum LogEnd {
   }
 
   /// The operations that create the file without a position.
-  static var reset: [DiskOperation] { [.create(file, size: bytes), .sync(file), .syncFolder(nil)] }
+  static var reset: [DiskOperation] {
+    [.create(file, size: bytes), .sync(file), .syncDirectory(nil)]
+  }
 
   /// Returns nil if the file is damaged or missing, as in directories of earlier releases. Blocks.
   static func read(from disk: any Disk) -> WALPosition? {

@@ -7,49 +7,51 @@ import WAL
 extension MemberConfiguration {
   /// Returns the submissions that write a segment, each short and each synced. They write to the
   /// segment's own file unless another one is named.
-  func writing(_ bytes: Bytes, as id: SegmentID, to draft: FilePath? = nil) -> [[DiskOperation]] {
+  func writeOperations(_ bytes: Bytes, as id: SegmentID, to temporaryFile: FilePath? = nil)
+    -> [[DiskOperation]]
+  {
     let stored = encryption.seal(bytes, for: CheckpointManifest.file(id))
-    let file = draft ?? CheckpointManifest.file(id)
+    let file = temporaryFile ?? CheckpointManifest.file(id)
     if wal.plantedBug.is(.segmentUnsynced) {
       return [[.create(file, size: 0), .write(file, offset: 0, stored)]]
     }
     // Each write is longer by the encryption's overhead, so that those bytes need no further sync.
     let step = limits.checkpointWriteBytes + stored.count - bytes.count
     return stride(from: 0, to: stored.count, by: step).map { offset in
-      let piece = stored.dropFirst(offset).prefix(step)
+      let chunk = stored.dropFirst(offset).prefix(step)
       let creation: [DiskOperation] = offset == 0 ? [.create(file, size: 0)] : []
-      return creation + [.write(file, offset: UInt64(offset), piece), .sync(file)]
+      return creation + [.write(file, offset: UInt64(offset), chunk), .sync(file)]
     }
   }
 
   /// Returns what puts a manifest in the place of the one before, all or nothing, once the names of
   /// its segments are durable.
-  func writing(_ manifest: CheckpointManifest) -> [DiskOperation] {
+  func writeOperations(_ manifest: CheckpointManifest) -> [DiskOperation] {
     let bytes = encryption.seal(manifest.encoded(), for: CheckpointManifest.file)
     return [
-      .syncFolder(MemberDirectory.checkpoints),
-      .create(CheckpointManifest.fileNew, size: bytes.count),
-      .write(CheckpointManifest.fileNew, offset: 0, bytes),
-      .sync(CheckpointManifest.fileNew),
-      .rename(CheckpointManifest.fileNew, to: CheckpointManifest.file),
-      .syncFolder(MemberDirectory.checkpoints),
+      .syncDirectory(MemberDirectory.checkpoints),
+      .create(CheckpointManifest.temporaryFile, size: bytes.count),
+      .write(CheckpointManifest.temporaryFile, offset: 0, bytes),
+      .sync(CheckpointManifest.temporaryFile),
+      .rename(CheckpointManifest.temporaryFile, to: CheckpointManifest.file),
+      .syncDirectory(MemberDirectory.checkpoints),
     ]
   }
 
   /// Returns entries as the log stores them. Only commands hold anything of a client's.
-  func sealed(_ entries: [Entry]) -> [Entry] {
+  func encrypted(_ entries: [Entry]) -> [Entry] {
     guard encryption.current != nil else { return entries }
     return entries.map { entry in
       guard entry.kind == .command else { return entry }
-      let payload = encryption.seal(entry.payload, for: wal.folder, part: " \(entry.id)")
+      let payload = encryption.seal(entry.payload, for: wal.directory, part: " \(entry.id)")
       return Entry(id: entry.id, kind: entry.kind, payload: payload)
     }
   }
 
-  /// Reads an entry that `sealed` has returned.
-  func opened(_ entry: Entry) throws(MemberError) -> Entry {
+  /// Reads an entry that `encrypted` has returned.
+  func decrypted(_ entry: Entry) throws(MemberError) -> Entry {
     guard Encryption.keyName(of: entry.payload) != nil else { return entry }
-    let payload = try encryption.open(entry.payload, of: wal.folder, part: " \(entry.id)")
+    let payload = try encryption.open(entry.payload, of: wal.directory, part: " \(entry.id)")
     return Entry(id: entry.id, kind: entry.kind, payload: payload)
   }
 }

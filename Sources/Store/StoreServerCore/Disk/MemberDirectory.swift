@@ -37,13 +37,13 @@ public struct MemberIdentity: Equatable, Sendable {
 /// - `member.new`: the same while the directory is made; what else is there means nothing then.
 /// - `applied`: how far the last process was, where it ended in order (`AppliedMark`); the shell's.
 /// - `peers`: where the other members are, as far as this one knows; the shell's too.
-/// - `promises`: how far the other members' disks were (`PromiseLedger`).
+/// - `promises`: how far the other members' disks were (`PeerWatermarks`).
 /// - `log-end`: how far the log is durable (`LogEnd`).
 /// - `wal-id`: present if `wal` is a link into `--wal-dir` (the shell's `WALDirectory`).
 /// - `wal/`: the log. `checkpoint/`: the manifest and the segments that it names.
 enum MemberDirectory {
   static let identity: FilePath = "member"
-  static let identityNew: FilePath = "member.new"
+  static let temporaryIdentity: FilePath = "member.new"
   static let checkpoints: FilePath = "checkpoint"
 
   fileprivate static let magic: Bytes = "KEELMEM\n"
@@ -61,11 +61,11 @@ enum MemberDirectory {
     _ configuration: MemberConfiguration, _ disk: any Disk
   ) throws(MemberError) -> Content {
     var names: [String] = []
-    var parts: [FilePath] = []
+    var dataFiles: [FilePath] = []
     do throws(DiskError) {
       names = try disk.list(nil)
-      for folder in [configuration.wal.folder, checkpoints] {
-        parts += try disk.list(folder).map { FilePath("\(folder.text)/\($0)") }
+      for directory in [configuration.wal.directory, checkpoints] {
+        dataFiles += try disk.list(directory).map { FilePath("\(directory.text)/\($0)") }
       }
     } catch {
       throw .disk(error)
@@ -79,10 +79,10 @@ enum MemberDirectory {
       }
       return .member
     }
-    if let remains = parts.first, !names.contains(identityNew.text) {
+    if let remains = dataFiles.first, !names.contains(temporaryIdentity.text) {
       throw .identityLost(remains: remains)
     }
-    return .new(leftovers: parts)
+    return .new(leftovers: dataFiles)
   }
 
   static func identity(on disk: any Disk) throws(MemberError) -> MemberIdentity? {
@@ -118,17 +118,19 @@ enum MemberDirectory {
   }
 
   /// What makes the directory: its name comes last.
-  static func creation(
+  static func creationOperations(
     _ configuration: MemberConfiguration, leftovers: [FilePath], contents: [DiskOperation]
   ) -> [DiskOperation] {
     let bytes = MemberIdentity(cluster: configuration.clusterID, member: configuration.id).encoded
     let start: [DiskOperation] = [
-      .create(identityNew, size: bytes.count),
-      .write(identityNew, offset: 0, bytes),
-      .sync(identityNew),
-      .syncFolder(nil),
+      .create(temporaryIdentity, size: bytes.count),
+      .write(temporaryIdentity, offset: 0, bytes),
+      .sync(temporaryIdentity),
+      .syncDirectory(nil),
     ]
-    return start + leftovers.map { .remove($0) } + [.makeFolder(checkpoints), .syncFolder(nil)]
-      + contents + [.rename(identityNew, to: identity), .syncFolder(nil)]
+    return start + leftovers.map { .remove($0) } + [
+      .makeDirectory(checkpoints), .syncDirectory(nil),
+    ]
+      + contents + [.rename(temporaryIdentity, to: identity), .syncDirectory(nil)]
   }
 }

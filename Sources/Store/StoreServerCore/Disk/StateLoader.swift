@@ -4,7 +4,7 @@ import Raft
 import WAL
 
 /// The contents of a data directory: the state of its newest checkpoint, and the log behind that.
-struct StoredState: ~Copyable {
+struct StoredMemberState: ~Copyable {
   let checkpoint: StoredCheckpoint
   var keySpace: KeySpace
   var log: WriteAheadLog
@@ -12,7 +12,7 @@ struct StoredState: ~Copyable {
   /// The entries behind the checkpoint, decrypted.
   let entries: [Entry]
   /// The position at which an incomplete last batch was discarded.
-  let torn: WALPosition?
+  let tornPosition: WALPosition?
 }
 
 /// Reads a data directory, and mends what a crash has left in it. Every call blocks.
@@ -28,7 +28,7 @@ struct StateLoader {
   private var staleSegments: [SegmentID] = []
   private var isManifestStale = false
 
-  private static let draft: FilePath = "checkpoint/segment.new"
+  private static let temporarySegment: FilePath = "checkpoint/segment.new"
 
   init(
     _ configuration: MemberConfiguration, _ disk: any Disk,
@@ -37,47 +37,52 @@ struct StateLoader {
     (self.configuration, self.disk, self.map) = (configuration, disk, map)
   }
 
-  consuming func load(mark: AppliedMark? = nil) throws(MemberError) -> StoredState {
+  consuming func load(mark: AppliedMark? = nil) throws(MemberError) -> StoredMemberState {
     var manifest = try loadManifest()
     let keySpace = try loadKeySpace(manifest.state)
     let logEnd = LogEnd.read(from: disk)
-    manifest.floor = max(manifest.floor, logEnd ?? floor(for: mark, after: manifest))
-    try removeStrays(keySpace.segments)
-    let recovery = try recoverLog(behind: manifest)
+    manifest.durableFloor = max(
+      manifest.durableFloor, logEnd ?? durableFloor(for: mark, after: manifest))
+    try removeUnusedFiles(keySpace.segments)
+    let recovery = try recoverLog(after: manifest)
     var (log, entries) = (recovery.log, [Entry]())
-    for entry in recovery.entries { entries.append(try configuration.opened(entry)) }
+    for entry in recovery.entries { entries.append(try configuration.decrypted(entry)) }
     let isLogStale = recovery.entries.contains {
       $0.kind == .command && !configuration.encryption.isCurrent($0.payload)
     }
     if isManifestStale || isLogStale || !staleSegments.isEmpty {
       try rewriteSegments(of: keySpace)
-      try perform(log.replacement(behind: manifest.snapshot.last, configuration.sealed(entries)))
-      log = try recoverLog(behind: manifest).log
-      manifest.floor = log.durable
-      try perform(configuration.writing(manifest))
+      try perform(log.replacement(after: manifest.snapshot.last, configuration.encrypted(entries)))
+      log = try recoverLog(after: manifest).log
+      manifest.durableFloor = log.durable
+      try perform(configuration.writeOperations(manifest))
     }
     try perform((logEnd == nil ? LogEnd.reset : []) + [LogEnd.update(to: log.durable)])
     // A checkpoint copied from a peer can have a later term than the log. In the earlier term this
     // member would confirm the checkpoint's index to a stale leader.
     let term = manifest.snapshot.last.term
     let hardState = recovery.hardState.term < term ? HardState(term: term) : recovery.hardState
-    manifest.floor = .zero
-    return StoredState(
+    manifest.durableFloor = .zero
+    return StoredMemberState(
       checkpoint: StoredCheckpoint(
         snapshot: manifest.snapshot, manifest: manifest.encoded(), segments: keySpace.segments),
-      keySpace: keySpace, log: log, hardState: hardState, entries: entries, torn: recovery.torn)
+      keySpace: keySpace, log: log, hardState: hardState, entries: entries,
+      tornPosition: recovery.tornPosition)
   }
 
   /// Substitutes for a missing `LogEnd`: an unreadable last batch counts as durable if the log
   /// lacks an entry that this member has applied.
-  func floor(for mark: AppliedMark?, after manifest: CheckpointManifest) -> WALPosition {
+  func durableFloor(for mark: AppliedMark?, after manifest: CheckpointManifest) -> WALPosition {
     guard let mark else { return .zero }
     let last = manifest.snapshot.last
-    let log = WALInspection(configuration.wal, on: disk, checkpoint: last, floor: manifest.floor)
-    guard let torn = log.torn, mark.applied.index > (log.entries.last?.index ?? last.index) else {
+    let log = WALInspection(
+      configuration.wal, on: disk, checkpoint: last, durableFloor: manifest.durableFloor)
+    guard let tornPosition = log.tornPosition,
+      mark.applied.index > (log.entries.last?.index ?? last.index)
+    else {
       return .zero
     }
-    return WALPosition(generation: torn.generation, offset: torn.offset + 1)
+    return WALPosition(generation: tornPosition.generation, offset: tornPosition.offset + 1)
   }
 
   mutating func loadManifest() throws(MemberError) -> CheckpointManifest {
@@ -97,7 +102,7 @@ struct StateLoader {
 
   mutating func loadKeySpace(_ manifest: Bytes) throws(MemberError) -> KeySpace {
     do {
-      var restoration = try KeySpaceRestoration(
+      var restoration = try KeySpaceRestorer(
         manifest: manifest, configuration: configuration.keySpace)
       while let id = restoration.next {
         let file = CheckpointManifest.file(id)
@@ -122,10 +127,11 @@ struct StateLoader {
     }
   }
 
-  private func recoverLog(behind manifest: CheckpointManifest) throws(MemberError) -> WALRecovery {
+  private func recoverLog(after manifest: CheckpointManifest) throws(MemberError) -> WALRecovery {
     do throws(WALError) {
       return try WriteAheadLog.recover(
-        configuration.wal, from: disk, checkpoint: manifest.snapshot.last, floor: manifest.floor)
+        configuration.wal, from: disk, checkpoint: manifest.snapshot.last,
+        durableFloor: manifest.durableFloor)
     } catch {
       if case .disk(let error) = error { throw .disk(error) }
       throw .log(error)
@@ -141,8 +147,8 @@ struct StateLoader {
 
   /// Writes a segment's file atomically.
   func replaceSegment(_ id: SegmentID, with bytes: Bytes) throws(MemberError) {
-    let writes = configuration.writing(bytes, as: id, to: Self.draft).joined()
-    try perform(writes + [.rename(Self.draft, to: CheckpointManifest.file(id))])
+    let writes = configuration.writeOperations(bytes, as: id, to: Self.temporarySegment).joined()
+    try perform(writes + [.rename(Self.temporarySegment, to: CheckpointManifest.file(id))])
   }
 
   /// Returns a segment's content, or nil if its file is missing, unreadable or damaged.
@@ -155,14 +161,15 @@ struct StateLoader {
     return bytes
   }
 
-  func removeStrays(_ segments: [SegmentID]) throws(MemberError) {
-    let folder = MemberDirectory.checkpoints
+  func removeUnusedFiles(_ segments: [SegmentID]) throws(MemberError) {
+    let directory = MemberDirectory.checkpoints
     let needed = Set(segments.map { CheckpointManifest.file($0) } + [CheckpointManifest.file])
     do throws(DiskError) {
-      let strays = try disk.list(folder).map { FilePath("\(folder.text)/\($0)") }
+      let unused = try disk.list(directory).map { FilePath("\(directory.text)/\($0)") }
         .filter { !needed.contains($0) }
       // Also without strays: the process before may have ended because a sync of names failed.
-      try disk.perform(strays.map { .remove($0) } + [.syncFolder(folder), .syncFolder(nil)])
+      try disk.perform(
+        unused.map { .remove($0) } + [.syncDirectory(directory), .syncDirectory(nil)])
     } catch {
       throw .disk(error)
     }

@@ -15,28 +15,28 @@ struct StoredCheckpoint {
 /// How far the next checkpoint is. Files are written piece by piece, one submission at a time, so
 /// that the log's writes never wait long behind them; the manifest comes last.
 struct CheckpointState {
-  struct Writing {
+  struct InProgress {
     let stored: StoredCheckpoint
     let manifest: CheckpointManifest
     /// Segments that no file holds yet, the next one first.
     var missing: Deque<SegmentID>
     /// The rest of the segment that is being written.
-    var pieces = Deque<[DiskOperation]>()
+    var pendingWrites = Deque<[DiskOperation]>()
     var isSubmitted = false
     var isManifestSubmitted = false
   }
 
   /// The newest one whose manifest is durable.
   var stored: StoredCheckpoint
-  var writing: Writing?
+  var inProgress: InProgress?
   /// `log.flushedBytes` when the newest one was begun.
-  var logBytesBefore: UInt64 = 0
+  var logBytesAtStart: UInt64 = 0
   /// A peer needs a newer one than the newest: a compaction rewrote what that one names.
-  var isWanted = false
+  var isRequested = false
   /// Segment files on disk.
   var files: Set<SegmentID>
   /// The segment that a peer asked for last: it asks for many pieces of it.
-  var served: (id: SegmentID, bytes: Bytes)?
+  var servedSegment: (id: SegmentID, bytes: Bytes)?
   /// Ticks for which segments stay as they are, for a peer is fetching them.
   var servingTicks = 0
 }
@@ -44,92 +44,94 @@ struct CheckpointState {
 extension StoreMember {
   /// Begins a checkpoint where the log has grown enough, or writes its next piece.
   mutating func advanceCheckpoint() {
-    if checkpoint.writing == nil {
-      let grown = log.flushedBytes - checkpoint.logBytesBefore
-      let isGrown =
-        grown >= configuration.limits.checkpointLogBytes
+    if checkpoint.inProgress == nil {
+      let newLogBytes = log.flushedBytes - checkpoint.logBytesAtStart
+      let isDue =
+        newLogBytes >= configuration.limits.checkpointLogBytes
         && applied.index > checkpoint.stored.snapshot.last.index
-      guard isGrown || checkpoint.isWanted, snapshots.receiving?.isInstalling != true else {
+      guard isDue || checkpoint.isRequested, snapshots.receiving?.isInstalling != true else {
         return
       }
-      beginCheckpoint()
+      startCheckpoint()
     }
     submitCheckpointStep()
   }
 
-  private mutating func beginCheckpoint() {
-    checkpoint.logBytesBefore = log.flushedBytes
-    checkpoint.isWanted = false
+  private mutating func startCheckpoint() {
+    checkpoint.logBytesAtStart = log.flushedBytes
+    checkpoint.isRequested = false
     let snapshot = raft.snapshotMetadata(at: applied.index)
     let content = keySpace.checkpoint()
     let manifest = CheckpointManifest(
-      snapshot: snapshot, floor: .zero, state: content.manifest)
+      snapshot: snapshot, durableFloor: .zero, state: content.manifest)
     var missing = Deque<SegmentID>()
     for segment in content.segments where !checkpoint.files.contains(segment) {
       missing.append(segment)
     }
-    checkpoint.writing = CheckpointState.Writing(
+    checkpoint.inProgress = CheckpointState.InProgress(
       stored: StoredCheckpoint(
         snapshot: snapshot, manifest: manifest.encoded(), segments: content.segments),
       manifest: manifest, missing: missing)
   }
 
   private mutating func submitCheckpointStep() {
-    guard var writing = checkpoint.writing, !writing.isSubmitted else { return }
-    writing.isSubmitted = true
-    if let piece = writing.pieces.popFirst() {
-      submit(piece, .checkpoint)
-    } else if let segment = writing.missing.popFirst() {
+    guard var inProgress = checkpoint.inProgress, !inProgress.isSubmitted else { return }
+    inProgress.isSubmitted = true
+    if let operations = inProgress.pendingWrites.popFirst() {
+      submit(operations, .checkpoint)
+    } else if let segment = inProgress.missing.popFirst() {
       guard let bytes = keySpace.segment(segment) else {
         guard keySpace.damagedSegment == nil else { return }
         // A compaction rewrote it meanwhile: what was written of this checkpoint is for the next.
-        checkpoint.writing = nil
-        beginCheckpoint()
+        checkpoint.inProgress = nil
+        startCheckpoint()
         submitCheckpointStep()
         return
       }
       checkpoint.files.insert(segment)
-      for piece in configuration.writing(bytes, as: segment) { writing.pieces.append(piece) }
-      if let piece = writing.pieces.popFirst() { submit(piece, .checkpoint) }
+      for operations in configuration.writeOperations(bytes, as: segment) {
+        inProgress.pendingWrites.append(operations)
+      }
+      if let operations = inProgress.pendingWrites.popFirst() { submit(operations, .checkpoint) }
     } else {
-      var manifest = writing.manifest
-      manifest.floor = log.durable
-      writing.isManifestSubmitted = true
-      submit(configuration.writing(manifest), .checkpoint)
+      var manifest = inProgress.manifest
+      manifest.durableFloor = log.durable
+      inProgress.isManifestSubmitted = true
+      submit(configuration.writeOperations(manifest), .checkpoint)
     }
-    checkpoint.writing = writing
+    checkpoint.inProgress = inProgress
   }
 
   /// A piece of the checkpoint is durable; behind the manifest, what it replaces goes.
-  mutating func checkpointWritten() {
-    guard var writing = checkpoint.writing else {
+  mutating func handleCheckpointWrite() {
+    guard var inProgress = checkpoint.inProgress else {
       preconditionFailure("no checkpoint is being written")
     }
-    guard writing.isManifestSubmitted else {
-      writing.isSubmitted = false
-      checkpoint.writing = writing
+    guard inProgress.isManifestSubmitted else {
+      inProgress.isSubmitted = false
+      checkpoint.inProgress = inProgress
       return
     }
-    checkpoint.writing = nil
-    let index = writing.stored.snapshot.last.index
+    checkpoint.inProgress = nil
+    let index = inProgress.stored.snapshot.last.index
     if snapshots.receiving == nil { snapshots.collected.removeAll() }
-    adopt(writing.stored)
-    advance(.compacted(through: index))
-    let bytes = writing.stored.segments.reduce(0) { $0 + $1.length }
+    adoptCheckpoint(inProgress.stored)
+    stepRaft(.compacted(through: index))
+    let bytes = inProgress.stored.segments.reduce(0) { $0 + $1.length }
     effects.append(
-      .report(.checkpointed(index, bytes: bytes + UInt64(writing.manifest.state.count))))
+      .report(.checkpointed(index, bytes: bytes + UInt64(inProgress.manifest.state.count))))
   }
 
   /// The newest durable checkpoint is this one: the log before it and other files may go.
-  mutating func adopt(_ stored: StoredCheckpoint) {
+  mutating func adoptCheckpoint(_ stored: StoredCheckpoint) {
     checkpoint.stored = stored
-    checkpoint.served = nil
+    checkpoint.servedSegment = nil
     // A transfer under way counts on what it has written.
     let needed = Set(stored.segments).union(snapshots.collected.keys)
     var operations: [DiskOperation] = checkpoint.files.subtracting(needed).sorted().map {
       .remove(CheckpointManifest.file($0))
     }
-    if !operations.isEmpty { operations.append(.syncFolder(MemberDirectory.checkpoints)) }
+    if !operations.isEmpty { operations.append(.syncDirectory(MemberDirectory.checkpoints)) }
     checkpoint.files = needed
     operations += log.release(through: stored.snapshot.last.index)
     if !operations.isEmpty { submit(operations, .housekeeping) }

@@ -23,17 +23,17 @@ extension StoreMember {
       try create(configuration, leftovers, disk, salt: random.next())
     }
     let stored = try StateLoader(configuration, disk, map: map).load(mark: mark)
-    let past = OwnPast(
+    let progress = RecoveredProgress(
       mark: mark, checkpoint: stored.checkpoint.snapshot.last, entries: stored.entries)
     let raft = RaftNode(
       configuration: raftSettings(configuration, seed: random.next()),
       recovered: RecoveredState(
         hardState: stored.hardState, snapshot: stored.checkpoint.snapshot,
-        entries: stored.entries, committed: past.committed))
+        entries: stored.entries, committed: progress.committed))
     var member = StoreMember(
-      configuration, raft, stored, past, PromiseLedger(on: disk), time: time, random: random)
+      configuration, raft, stored, progress, PeerWatermarks(on: disk), time: time, random: random)
     member.hashCheck.invalidate(before: member.applied.index)
-    member.findPeers()
+    member.recomputePeers()
     return member
   }
 
@@ -43,42 +43,45 @@ extension StoreMember {
     var settings = RaftConfiguration(
       id: configuration.id, electionTicks: configuration.electionTicks, seed: seed)
     settings.logTailBytesMax = configuration.logTailBytesMax
-    settings.logLackedBytesMax = configuration.logLackedBytesMax
+    settings.logCatchUpBytesMax = configuration.logCatchUpBytesMax
     settings.plantedBug = configuration.raftBug
     return settings
   }
 
   private init(
     _ configuration: MemberConfiguration, _ raft: RaftNode,
-    _ stored: consuming StoredState, _ past: OwnPast, _ ledger: PromiseLedger, time: Moment,
+    _ stored: consuming StoredMemberState, _ progress: RecoveredProgress,
+    _ watermarks: PeerWatermarks, time: Moment,
     random: PRNG
   ) {
     var random = random
     self.configuration = configuration
     self.raft = raft
     log = stored.log
-    tornLogPosition = stored.torn
+    tornLogPosition = stored.tornPosition
     checkpoint = CheckpointState(
       stored: stored.checkpoint, files: Set(stored.checkpoint.segments))
     applied = stored.checkpoint.snapshot.last
-    catchUp = CatchUp(ownIndex: past.whole)
-    if configuration.wal.plantedBug.is(.answersBehind) { catchUp.end() }
-    membership = Membership(
-      configuration: stored.checkpoint.snapshot.configuration, known: configuration.firstRoster)
-    introduction = Introduction(
-      isNewborn: raft.term == .zero && raft.lastIndex == .zero
-        && configuration.firstRoster.members.count > 1)
+    catchUp = CatchUp(previousAppliedIndex: progress.lastApplied)
+    if configuration.wal.plantedBug.is(.servesBeforeCatchUp) { catchUp.complete() }
+    membership = MembershipState(
+      configuration: stored.checkpoint.snapshot.configuration,
+      memberList: configuration.initialMemberList)
+    bootstrapCheck = BootstrapCheck(
+      hasEmptyLog: raft.term == .zero && raft.lastIndex == .zero
+        && configuration.initialMemberList.members.count > 1)
     stalls = StallDetector(
       timeoutTicks: max(
         configuration.electionTicks, 1_000 / Int(max(1, configuration.heartbeat.milliseconds))))
     appliedAt = time.instant
     now = time
     // Numbers of another life never come near: 2^32 of them take longer than any process lives.
-    pending = PendingWrites(firstNumber: (random.next() >> 32) << 32)
-    forwards = ForwardLedger(life: random.next())
-    let found = DiskPosition(term: raft.term, index: raft.lastIndex)
-    promises = Promises(
-      found: Promise(start: random.next(), position: found), durableTerm: raft.term, ledger: ledger,
+    pendingWrites = PendingWrites(firstNumber: (random.next() >> 32) << 32)
+    forwards = ForwardTracker(incarnation: random.next())
+    let startupPosition = DiskPosition(term: raft.term, index: raft.lastIndex)
+    rollbackDetector = RollbackDetector(
+      startup: DiskWatermark(incarnation: random.next(), position: startupPosition),
+      durableTerm: raft.term, peerWatermarks: watermarks,
       nextWrite: time.instant)
     self.random = random
     autoCompaction = AutoCompaction(configuration.limits.autoCompaction, at: time.instant)
@@ -92,18 +95,19 @@ extension StoreMember {
     let (_, logOperations) = WriteAheadLog.create(configuration.wal, salt: salt)
     let content = KeySpace(configuration: configuration.keySpace).checkpoint()
     // One that joins votes in no configuration until the leader's log brings it one.
-    let roster = configuration.firstRoster
+    let memberList = configuration.initialMemberList
     let manifest = CheckpointManifest(
       snapshot: SnapshotMetadata(
         last: .zero,
-        configuration: ClusterConfiguration(voters: roster.version == 0 ? roster.voters : [])),
-      floor: .zero, state: content.manifest)
+        configuration: ClusterConfiguration(
+          voters: memberList.version == 0 ? memberList.voters : [])),
+      durableFloor: .zero, state: content.manifest)
     precondition(content.segments.isEmpty, "a new state has no history")
     do throws(DiskError) {
       try disk.perform(
-        MemberDirectory.creation(
+        MemberDirectory.creationOperations(
           configuration, leftovers: leftovers,
-          contents: LogEnd.reset + logOperations + configuration.writing(manifest)))
+          contents: LogEnd.reset + logOperations + configuration.writeOperations(manifest)))
     } catch {
       throw .disk(error)
     }
@@ -111,11 +115,11 @@ extension StoreMember {
 }
 
 /// How much a member had when its last process ended, as far as its disk tells.
-struct OwnPast {
+struct RecoveredProgress {
   /// Entries up to here are committed.
   let committed: LogIndex
   /// This member had no more than that when it stopped; nil where it may have had more.
-  let whole: LogIndex?
+  let lastApplied: LogIndex?
 
   /// `entries`: the log behind the checkpoint.
   init(mark: AppliedMark?, checkpoint: EntryID, entries: [Entry]) {
@@ -123,17 +127,17 @@ struct OwnPast {
     guard let mark, mark.applied.index >= checkpoint.index else {
       // Nothing tells of entries behind the checkpoint, if there are any.
       committed = checkpoint.index
-      whole = last == checkpoint ? checkpoint.index : nil
+      lastApplied = last == checkpoint ? checkpoint.index : nil
       return
     }
     // Equal identities mean equal logs up to there (Raft §5.3), so all of it is committed. Without
     // the entry, the log lost what was applied before it was durable here.
     guard mark.applied == checkpoint || entries.contains(where: { $0.id == mark.applied }) else {
       committed = checkpoint.index
-      whole = nil
+      lastApplied = nil
       return
     }
     committed = mark.applied.index
-    whole = committed
+    lastApplied = committed
   }
 }

@@ -47,12 +47,12 @@ enum GatewayBase64 {
     let (input, values) = (source.span, table.span)
     var output = bytes.mutableSpan
     var (group, pendingDigits, padding, written) = (0, 0, 0, 0)
-    for place in input.indices {
-      let value = values[Int(input[place])]
+    for index in input.indices {
+      let value = values[Int(input[index])]
       guard value < 64, padding == 0 else {
-        if input[place] == UInt8(ascii: "=") {
+        if input[index] == UInt8(ascii: "=") {
           padding += 1
-        } else if input[place] != 0x0A, input[place] != 0x0D {
+        } else if input[index] != 0x0A, input[index] != 0x0D {
           return nil
         }
         continue

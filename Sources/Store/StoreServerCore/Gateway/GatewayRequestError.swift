@@ -24,14 +24,15 @@ public struct GatewayRequestError: Error, Equatable, Sendable {
 
   /// The status for the client. It contains no value from the request, which may be a password.
   public var status: EtcdStatus {
-    let place = field.map { " in field \"\($0)\"" } ?? ""
-    return EtcdStatus(code: 3, text: "invalid JSON request at byte \(offset)\(place): \(problem)")
+    let location = field.map { " in field \"\($0)\"" } ?? ""
+    return EtcdStatus(
+      code: 3, text: "invalid JSON request at byte \(offset)\(location): \(problem)")
   }
 
   private var problem: String {
     switch reason {
     case .unexpectedEnd: "unexpected end of input"
-    case .expected(let what): "expected \(what)"
+    case .expected(let description): "expected \(description)"
     case .invalidString: "the string has a control character, a bad escape or invalid UTF-8"
     case .invalidBase64: "expected base64; keys and values must be base64-encoded"
     case .integerOutOfRange: "the integer is out of range"

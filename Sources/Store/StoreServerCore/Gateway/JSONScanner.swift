@@ -20,8 +20,8 @@ struct JSONScanner {
   func failure(_ reason: Failure.Reason) -> Failure { Failure(reason: reason, offset: offset) }
 
   @inline(never)
-  func expected(_ what: String) -> Failure {
-    failure(offset < text.count ? .expected(what) : .unexpectedEnd)
+  func expected(_ description: String) -> Failure {
+    failure(offset < text.count ? .expected(description) : .unexpectedEnd)
   }
 
   // MARK: - Punctuation
@@ -132,7 +132,7 @@ struct JSONScanner {
   /// The parts of a number's text, as ranges of the input.
   private struct Number {
     let isNegative: Bool
-    let whole: Range<Int>
+    let integerPart: Range<Int>
     var fraction = 0..<0
     var exponent = 0
   }
@@ -151,10 +151,11 @@ struct JSONScanner {
       magnitude = sum
       return !overflows && !carries
     }
-    var digitsBeforePoint = number.whole.count + number.exponent
-    for place in number.whole.lowerBound..<max(number.whole.upperBound, number.fraction.upperBound)
-    where place != number.whole.upperBound {
-      let digit = text[place] - UInt8(ascii: "0")
+    var digitsBeforePoint = number.integerPart.count + number.exponent
+    for index in number.integerPart
+      .lowerBound..<max(number.integerPart.upperBound, number.fraction.upperBound)
+    where index != number.integerPart.upperBound {
+      let digit = text[index] - UInt8(ascii: "0")
       if digitsBeforePoint > 0 {
         guard shift(in: digit) else { throw failure(.integerOutOfRange) }
         digitsBeforePoint -= 1
@@ -171,9 +172,10 @@ struct JSONScanner {
 
   private mutating func readNumber() -> Number? {
     let isNegative = acceptAdjacent("-")
-    guard let whole = readDigits(), whole.count == 1 || text[whole.lowerBound] != UInt8(ascii: "0")
+    guard let integerPart = readDigits(),
+      integerPart.count == 1 || text[integerPart.lowerBound] != UInt8(ascii: "0")
     else { return nil }
-    var number = Number(isNegative: isNegative, whole: whole)
+    var number = Number(isNegative: isNegative, integerPart: integerPart)
     if acceptAdjacent(".") {
       guard let fraction = readDigits() else { return nil }
       number.fraction = fraction

@@ -41,7 +41,7 @@ public struct CheckpointRepair {
     /// The last one is being fetched.
     var missing: [SegmentID] = []
     var buffer = ByteBuffer()
-    var chunksDue = 0
+    var expectedChunks = 0
     var idleTicks = 0
 
     var file: Bytes { missing.last.map { Bytes($0.fileName) } ?? Bytes() }
@@ -55,7 +55,7 @@ public struct CheckpointRepair {
     do {
       let manifest = try loader.loadManifest()
       local = Files(
-        manifest: manifest, segments: try KeySpaceRestoration.segments(of: manifest.state))
+        manifest: manifest, segments: try KeySpaceRestorer.segments(of: manifest.state))
     } catch {
       local = nil
     }
@@ -86,7 +86,7 @@ public struct CheckpointRepair {
   }
 
   private mutating func fetch() {
-    transfer.chunksDue = configuration.limits.snapshotChunksInFlight
+    transfer.expectedChunks = configuration.limits.snapshotChunksInFlight
     let index = outdated.remove(source) == nil ? transfer.sourceIndex : LogIndex(.max)
     send(
       .fetch(snapshot: index, file: transfer.file, offset: UInt64(transfer.buffer.count)),
@@ -97,7 +97,7 @@ public struct CheckpointRepair {
     guard let frame = try? PeerFrame(decoding: bytes) else { return }
     if case .fetch(_, let file, let offset) = frame { return serve(file, from: offset, to: peer) }
     guard peer == source else { return }
-    if case .gone = frame {
+    if case .snapshotExpired = frame {
       transfer = Transfer()
       return fetch()
     }
@@ -106,10 +106,10 @@ public struct CheckpointRepair {
       total <= SnapshotTransfer.manifestBytesMax
     else { return }
     transfer.buffer.write(chunk)
-    (transfer.idleTicks, transfer.chunksDue) = (0, transfer.chunksDue - 1)
+    (transfer.idleTicks, transfer.expectedChunks) = (0, transfer.expectedChunks - 1)
     if transfer.buffer.count >= total {
       try received(file: transfer.buffer.take())
-    } else if transfer.chunksDue <= 0 {
+    } else if transfer.expectedChunks <= 0 {
       fetch()
     }
   }
@@ -128,7 +128,7 @@ public struct CheckpointRepair {
 
   /// An unusable file is dropped, and the timeout then selects the next peer.
   private mutating func received(file bytes: Bytes) throws(MemberError) {
-    try loader.perform([.makeFolder(MemberDirectory.checkpoints)])
+    try loader.perform([.makeDirectory(MemberDirectory.checkpoints)])
     if let id = transfer.missing.last {
       guard id.matches(bytes) else { return }
       try loader.replaceSegment(id, with: bytes)
@@ -144,8 +144,8 @@ public struct CheckpointRepair {
     }
     guard var manifest = transfer.target else { return }
     guard transfer.missing.isEmpty else { return fetch() }
-    manifest.floor = local?.manifest.floor ?? .zero
-    try loader.perform([.syncFolder(nil)] + configuration.writing(manifest))
+    manifest.durableFloor = local?.manifest.durableFloor ?? .zero
+    try loader.perform([.syncDirectory(nil)] + configuration.writeOperations(manifest))
     isFinished = true
   }
 
@@ -155,14 +155,16 @@ public struct CheckpointRepair {
     if let local, intact.union(remote.segments).isSuperset(of: local.segments) { return local }
     let last = remote.manifest.snapshot.last
     guard last.index > .zero else { return nil }
-    let log = WALInspection(configuration.wal, on: disk, checkpoint: last, floor: .zero)
+    let log = WALInspection(configuration.wal, on: disk, checkpoint: last, durableFloor: .zero)
     switch log.error {
     case nil: break
     case .corrupt(_, _, .gap)?, .corrupt(_, _, .missingSegment)?: return nil
     case let error?: throw .log(error)
     }
-    guard let own = local?.manifest.snapshot.last, own.index > last.index else { return remote }
-    return log.entries.contains { $0.id == own } ? remote : nil
+    guard let localLast = local?.manifest.snapshot.last, localLast.index > last.index else {
+      return remote
+    }
+    return log.entries.contains { $0.id == localLast } ? remote : nil
   }
 
   private mutating func missing(of segments: [SegmentID]) -> [SegmentID] {

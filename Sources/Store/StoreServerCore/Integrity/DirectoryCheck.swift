@@ -23,19 +23,20 @@ public struct DirectoryCheck: Sendable {
     var loader = StateLoader(configuration, disk, map: map)
     let manifest = attempt { () throws(MemberError) in try loader.loadManifest() }
     if let manifest { checkSegments(of: manifest, loader) }
-    let floor =
-      LogEnd.read(from: disk) ?? manifest.map { loader.floor(for: mark, after: $0) } ?? .zero
+    let durableFloor =
+      LogEnd.read(from: disk) ?? manifest.map { loader.durableFloor(for: mark, after: $0) } ?? .zero
     // Without a manifest, a checkpoint after all entries still lets the checksums be verified.
     let last = manifest?.snapshot.last ?? EntryID(term: .zero, index: LogIndex(1 << 62))
     let log = WALInspection(
-      configuration.wal, on: disk, checkpoint: last, floor: max(floor, manifest?.floor ?? .zero))
-    (entryCount, hasTornWrite) = (log.entries.count, log.torn != nil)
+      configuration.wal, on: disk, checkpoint: last,
+      durableFloor: max(durableFloor, manifest?.durableFloor ?? .zero))
+    (entryCount, hasTornWrite) = (log.entries.count, log.tornPosition != nil)
     if let error = log.error { errors.append(.log(error)) }
     guard let manifest, errors.isEmpty else { return }
     state = attempt { () throws(MemberError) in
       var keySpace = try loader.loadKeySpace(manifest.state)
       for entry in log.entries {
-        try StoreMember.replay(configuration.opened(entry), on: &keySpace)
+        try StoreMember.replay(configuration.decrypted(entry), on: &keySpace)
       }
       return (keySpace.revision, keySpace.keyCount)
     }
@@ -43,7 +44,7 @@ public struct DirectoryCheck: Sendable {
 
   private mutating func checkSegments(of manifest: CheckpointManifest, _ loader: StateLoader) {
     do throws(KVFormatError) {
-      for id in try KeySpaceRestoration.segments(of: manifest.state) {
+      for id in try KeySpaceRestorer.segments(of: manifest.state) {
         segmentCount += 1
         _ = attempt { () throws(MemberError) in try loader.verifiedSegment(id) }
       }

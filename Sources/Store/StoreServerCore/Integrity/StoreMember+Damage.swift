@@ -34,7 +34,7 @@ extension StoreMember {
   /// Stops the member, unless the file has been released since it was listed.
   mutating func fileFailedVerification(_ path: FilePath) {
     // A snapshot transfer may overwrite segment files. The next pass checks them again.
-    if snapshots.receiving != nil, path.folder == MemberDirectory.checkpoints { return }
+    if snapshots.receiving != nil, path.directory == MemberDirectory.checkpoints { return }
     if storedFiles.contains(where: { $0.path == path }) { stop(.damaged(path)) }
   }
 
@@ -55,16 +55,17 @@ extension StoreMember {
     if keySpace.isApplying, keySpace.damagedSegment == nil {
       var outcomes = AppliedOutcomes()
       keySpace.continueApplying(
-        answering: NodeID(0), header: header, deletedKeysMax: .max, into: &outcomes)
+        respondingTo: NodeID(0), header: header, deletedKeysMax: .max, into: &outcomes)
     }
     let loader = StateLoader(configuration, disk)
     let base = checkpoint.stored.snapshot.last
-    let entries = configuration.sealed(raft.entries(from: base.index.next, through: raft.lastIndex))
+    let entries = configuration.encrypted(
+      raft.entries(from: base.index.next, through: raft.lastIndex))
     let directories: [DiskOperation] = [
-      .makeFolder(configuration.wal.folder), .makeFolder(MemberDirectory.checkpoints),
-      .syncFolder(nil),
+      .makeDirectory(configuration.wal.directory), .makeDirectory(MemberDirectory.checkpoints),
+      .syncDirectory(nil),
     ]
-    try loader.perform(directories + log.replacement(behind: base, entries))
+    try loader.perform(directories + log.replacement(after: base, entries))
     // State that was computed from damaged data must not be saved.
     guard keySpace.damagedSegment == nil else { return }
     let content = keySpace.checkpoint()
@@ -72,9 +73,9 @@ extension StoreMember {
       if let bytes = keySpace.segment(id) { try loader.replaceSegment(id, with: bytes) }
     }
     let manifest = CheckpointManifest(
-      snapshot: raft.snapshotMetadata(at: applied.index), floor: log.durable,
+      snapshot: raft.snapshotMetadata(at: applied.index), durableFloor: log.durable,
       state: content.manifest)
-    try loader.perform(configuration.writing(manifest))
+    try loader.perform(configuration.writeOperations(manifest))
   }
 
   // MARK: - Alarms
@@ -83,7 +84,7 @@ extension StoreMember {
   ///
   /// The alarm is not replicated, because a replicated one makes every member reject writes.
   mutating func raiseAlarm(forDamaged peer: NodeID) {
-    guard membership.known[peer] != nil, !damagedPeers.contains(peer) else { return }
+    guard membership.memberList[peer] != nil, !damagedPeers.contains(peer) else { return }
     damagedPeers.append(peer)
     effects.append(.report(.peerDamaged(peer)))
   }
@@ -93,7 +94,7 @@ extension StoreMember {
   }
 
   var peerAlarms: [AlarmMember] {
-    damagedPeers.filter { membership.known[$0] != nil }.map {
+    damagedPeers.filter { membership.memberList[$0] != nil }.map {
       AlarmMember(memberID: $0.value, alarm: .corrupt)
     }
   }

@@ -18,7 +18,7 @@ struct HashPoint: Equatable {
 struct HashCheck {
   struct Round {
     let point: HashPoint
-    let began: Instant
+    let startedAt: Instant
     /// Set once the local hash is known, because the time needed depends on the size of the data.
     var deadline: Instant?
     var hashes: [NodeID: UInt64] = [:]
@@ -27,7 +27,7 @@ struct HashCheck {
   struct Computation {
     let point: HashPoint
     var requesters: [NodeID]
-    var reading: HashReading
+    var reading: IncrementalHash
   }
 
   var round: Round?
@@ -58,20 +58,20 @@ extension StoreMember {
 
   /// Starts a round when it is due, repeats unanswered requests, and ends a round that timed out.
   mutating func tickHashCheck() {
-    guard catchUp.isOver, !keySpace.isApplying else { return }
+    guard catchUp.isComplete, !keySpace.isApplying else { return }
     guard hashCheck.round != nil || hashCheck.due.map({ $0 <= now.instant }) ?? true else { return }
     let peers = raft.configuration.voters.filter {
-      $0 != configuration.id && record(of: $0)?.comparesHashes == true
+      $0 != configuration.id && publishedRecord(of: $0)?.comparesHashes == true
     }
     if hashCheck.round == nil {
       // After a restore, the voters have yet to publish whether they compare hashes.
       let isExpected = raft.configuration.voters.contains {
-        $0 != configuration.id && record(of: $0) == nil
+        $0 != configuration.id && publishedRecord(of: $0) == nil
       }
       guard !peers.isEmpty || isExpected else { return endHashRound(isConfirmed: false) }
       let point = HashPoint(
         index: applied.index, revision: revision, compactRevision: compactRevision)
-      hashCheck.round = HashCheck.Round(point: point, began: now.instant)
+      hashCheck.round = HashCheck.Round(point: point, startedAt: now.instant)
       receiveHashRequest(point, from: configuration.id)
     }
     guard let round = hashCheck.round else { return }
@@ -103,7 +103,7 @@ extension StoreMember {
       if !hashCheck.computations[running].requesters.contains(member) {
         hashCheck.computations[running].requesters.append(member)
       }
-    } else if let reading = keySpace.beginHashKV(through: point.revision) {
+    } else if let reading = keySpace.startHashKV(through: point.revision) {
       hashCheck.computations.removeAll { $0.requesters == [member] }
       hashCheck.computations.append(
         HashCheck.Computation(point: point, requesters: [member], reading: reading))
@@ -113,7 +113,7 @@ extension StoreMember {
   /// Hashes the next slice of the data.
   mutating func continueHashCheck() {
     guard !hashCheck.computations.isEmpty else { return }
-    hashCheck.computations[0].reading.advance(bytesMax: configuration.limits.readBytesPerTurn / 2)
+    hashCheck.computations[0].reading.advance(bytesMax: configuration.limits.readBytesPerStep / 2)
     guard hashCheck.computations[0].reading.isFinished else { return }
     let done = hashCheck.computations.removeFirst()
     let hash = UInt64(done.reading.value)
@@ -130,7 +130,7 @@ extension StoreMember {
     guard var round = hashCheck.round, round.point == point else { return }
     round.hashes[member] = hash
     if member == configuration.id {
-      round.deadline = requestDeadline + (now.instant - round.began) * 3
+      round.deadline = requestDeadline + (now.instant - round.startedAt) * 3
     }
     hashCheck.round = round
     guard let local = round.hashes[configuration.id] else { return }
@@ -147,7 +147,7 @@ extension StoreMember {
       // No majority shows which data is right, so writes stop until an operator decides.
       var alarm = AlarmRequest()
       (alarm.action, alarm.alarm) = (.activate, .corrupt)
-      if !keySpace.hasAlarm(.corrupt) { propose(.memberAlarm, alarm.encoded, nil, for: .own) }
+      if !keySpace.hasAlarm(.corrupt) { propose(.memberAlarm, alarm.encoded, nil, for: .system) }
       endHashRound(isConfirmed: false)
     }
   }

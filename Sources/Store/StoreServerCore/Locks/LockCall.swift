@@ -37,7 +37,7 @@ struct LockCall {
   /// A candidate's value; nil for a lock.
   var value: Bytes?
   /// The create revision of the contender's key, once it is known.
-  var created: Int64?
+  var createRevision: Int64?
   /// The client is gone, and a write of this call is still pending.
   var isAbandoned = false
 
@@ -55,5 +55,5 @@ extension EtcdStatus {
 
   /// The status as these services report it. etcd uses the code Unknown for every error.
   /// Unavailable is kept, so that clients try another member.
-  var ofLockService: EtcdStatus { code == 14 ? self : EtcdStatus(code: 2, text: text) }
+  var forLockService: EtcdStatus { code == 14 ? self : EtcdStatus(code: 2, text: text) }
 }

@@ -31,19 +31,19 @@ struct LockQueue {
 
   /// Deletes a contender's key, unless it holds the lock by now. The client may have repeated its
   /// call with the same lease at another member, and have been granted the lock there.
-  func leaving(_ key: Bytes, created: Int64) -> TxnRequest {
+  func leaving(_ key: Bytes, createRevision: Int64) -> TxnRequest {
     let isOldest = Compare(
       result: .greater, target: .create, key: prefix, rangeEnd: KeyRanges.end(ofPrefix: prefix),
-      targetUnion: .createRevision(created - 1))
-    let delete = RequestOp(request: .txn(Self.deleting(key, created: created)))
+      targetUnion: .createRevision(createRevision - 1))
+    let delete = RequestOp(request: .txn(Self.deleting(key, createRevision: createRevision)))
     return TxnRequest(compare: [isOldest], failure: [delete])
   }
 
   /// Reads the newest of the keys that are older than this revision.
-  func predecessor(of created: Int64) -> RangeRequest {
+  func predecessor(of createRevision: Int64) -> RangeRequest {
     var request = RangeRequest(prefix: prefix)
     (request.sortTarget, request.sortOrder, request.limit) = (.create, .descend, 1)
-    (request.maxCreateRevision, request.keysOnly) = (created - 1, true)
+    (request.maxCreateRevision, request.keysOnly) = (createRevision - 1, true)
     return request
   }
 
@@ -55,9 +55,9 @@ struct LockQueue {
     return request
   }
 
-  static func deleting(_ key: Bytes, created: Int64?) -> TxnRequest {
+  static func deleting(_ key: Bytes, createRevision: Int64?) -> TxnRequest {
     TxnRequest(
-      compare: created.map { [isCreated(key, at: $0)] } ?? [],
+      compare: createRevision.map { [isCreated(key, at: $0)] } ?? [],
       success: [RequestOp(request: .deleteRange(DeleteRangeRequest(key: key)))])
   }
 

@@ -7,7 +7,7 @@ import WAL
 /// The Lock and Election services. They use ordinary transactions, reads and watches with the
 /// caller's identity, so permissions apply and members of older versions need no new command.
 extension StoreMember {
-  mutating func takeLockCall(
+  mutating func handleLockCall(
     _ origin: RequestOrigin, _ method: Method, _ identity: ClientIdentity?, _ body: Bytes
   ) throws(KVError) {
     var call = LockCall(method: method, identity: identity)
@@ -19,7 +19,7 @@ extension StoreMember {
       if method == .campaign { call.value = Bytes(request.value.array) }
     } else if method == .unlock {
       let request: UnlockRequest = try RequestCheck.decode(body)
-      write = LockQueue.deleting(request.key, created: nil)
+      write = LockQueue.deleting(request.key, createRevision: nil)
     } else if method == .proclaim || method == .resign {
       // A ResignRequest is a ProclaimRequest without the value.
       let request: ProclaimRequest = try RequestCheck.decode(body)
@@ -29,7 +29,7 @@ extension StoreMember {
       write =
         method == .proclaim
         ? LockQueue.proclaiming(request.value, as: leader)
-        : LockQueue.deleting(leader.key, created: leader.rev)
+        : LockQueue.deleting(leader.key, createRevision: leader.rev)
     } else {
       let request: LeaderRequest = try RequestCheck.decode(body)
       call.queue = LockQueue(name: Bytes(request.name.array))
@@ -38,7 +38,7 @@ extension StoreMember {
     continueLockCall(origin) { (member, call) throws(KVError) in
       if let write { return try member.propose(write, in: .writing, for: origin) }
       guard method == .lock || method == .campaign else {
-        return member.queue(.lockQueue, origin, identity)
+        return member.enqueueRead(.lockQueue, origin, identity)
       }
       try call.lease == 0 ? member.grantLease(for: origin) : member.join(call, for: origin)
     }
@@ -97,15 +97,15 @@ extension StoreMember {
         // The responses of Unlock, Proclaim and Resign have only a header.
         return member.finishLockCall(origin, with: UnlockResponse(header: result.header))
       }
-      var created = result.header?.revision
+      var createRevision = result.header?.revision
       if case .range(let existing)? = result.responses.first?.response {
-        created = existing.kvs.first?.createRevision
+        createRevision = existing.kvs.first?.createRevision
       }
-      member.lockCalls[origin]?.created = created
+      member.lockCalls[origin]?.createRevision = createRevision
       if call.isAbandoned { return member.leave(origin) }
       member.lockCalls[origin]?.phase = .checking
       // The applied state includes this call's own write, so it is current enough.
-      member.queue(.lockQueue, origin, call.identity, isSerializable: true)
+      member.enqueueRead(.lockQueue, origin, call.identity, isSerializable: true)
     }
   }
 
@@ -114,13 +114,16 @@ extension StoreMember {
   /// Reads the queue for a call whose read has come to its turn.
   mutating func checkLockQueue(for origin: RequestOrigin) {
     continueLockCall(origin) { (member, call) throws(KVError) in
-      guard let created = call.created else { return try member.readLeader(call, for: origin) }
-      guard try member.read(RangeRequest(key: call.key), for: call)?.createRevision == created
+      guard let createRevision = call.createRevision else {
+        return try member.readLeader(call, for: origin)
+      }
+      guard
+        try member.read(RangeRequest(key: call.key), for: call)?.createRevision == createRevision
       else {
         return member.failLockCall(
           origin, call.method == .lock ? .sessionExpired : .notElectionLeader)
       }
-      if let predecessor = try member.read(call.queue.predecessor(of: created), for: call) {
+      if let predecessor = try member.read(call.queue.predecessor(of: createRevision), for: call) {
         member.lockCalls[origin]?.phase = .waiting
         let watch = WatchCreateRequest(key: predecessor.key, filters: [.noput])
         return member.watch(watch, for: origin, as: call.identity)
@@ -129,7 +132,8 @@ extension StoreMember {
       guard call.method == .campaign else {
         return member.finishLockCall(origin, with: LockResponse(header: header, key: call.key))
       }
-      let leader = LeaderKey(name: call.queue.name, key: call.key, rev: created, lease: call.lease)
+      let leader = LeaderKey(
+        name: call.queue.name, key: call.key, rev: createRevision, lease: call.lease)
       member.finishLockCall(origin, with: CampaignResponse(header: header, leader: leader))
     }
   }
@@ -154,7 +158,7 @@ extension StoreMember {
         return member.finishLockCall(origin, with: response)
       }
       // Linearizable, because this member may not have applied the end of the caller's lease.
-      member.queue(.lockQueue, origin, call.identity)
+      member.enqueueRead(.lockQueue, origin, call.identity)
     }
   }
 
@@ -164,12 +168,12 @@ extension StoreMember {
     lockCalls[origin] = nil
     let start = reply.buffer.count
     response.encode(into: &reply.buffer)
-    reply.items.append(.answer(origin, bytes: start..<reply.buffer.count))
+    reply.items.append(.response(origin, bytes: start..<reply.buffer.count))
   }
 
   mutating func failLockCall(_ origin: RequestOrigin, _ status: EtcdStatus) {
     guard lockCalls[origin] != nil else { return }
-    reply.items.append(.end(origin, status.ofLockService))
+    reply.items.append(.end(origin, status.forLockService))
     leave(origin)
   }
 
@@ -185,10 +189,10 @@ extension StoreMember {
     guard let call = lockCalls.removeValue(forKey: origin) else { return }
     closeWatches(origin)
     if call.ownsLease {
-      propose(.leaseRevoke, LeaseRevokeRequest(id: call.lease).encoded, call.identity, for: .own)
-    } else if let created = call.created {
-      let request = call.queue.leaving(call.key, created: created)
-      propose(.transaction, request.encoded, call.identity, for: .own)
+      propose(.leaseRevoke, LeaseRevokeRequest(id: call.lease).encoded, call.identity, for: .system)
+    } else if let createRevision = call.createRevision {
+      let request = call.queue.leaving(call.key, createRevision: createRevision)
+      propose(.transaction, request.encoded, call.identity, for: .system)
     }
   }
 }

@@ -11,7 +11,7 @@ extension StoreMember {
       guard let leader else { return failLockCall(origin, .noElectionLeader) }
       return finishLockCall(origin, with: LeaderResponse(header: header, kv: leader))
     }
-    announce(leader, at: keySpace.revision, to: origin)
+    sendLeader(leader, at: keySpace.revision, to: origin)
     watch(WatchCreateRequest(prefix: call.queue.prefix), for: origin, as: call.identity)
   }
 
@@ -35,12 +35,13 @@ extension StoreMember {
         next = try read(call.queue.leader(at: skipped), for: call)
       }
       leader = next?.key
-      announce(next, at: max(skipped, pair.modRevision), to: origin)
+      sendLeader(next, at: max(skipped, pair.modRevision), to: origin)
     }
   }
 
-  private mutating func announce(_ leader: KeyValue?, at revision: Int64, to origin: RequestOrigin)
-  {
+  private mutating func sendLeader(
+    _ leader: KeyValue?, at revision: Int64, to origin: RequestOrigin
+  ) {
     lockCalls[origin]?.phase = .observing(
       leader: leader.map { Bytes($0.key.array) }, revision: revision)
     guard let leader else { return }

@@ -17,7 +17,7 @@ public struct MemberURL: Hashable, Comparable, Sendable, CustomStringConvertible
   public init(parsing text: String) throws(MemberURLError) {
     let trimmed = text.drop { $0 == " " }
     guard let scheme = Self.schemes.first(where: { trimmed.hasPrefix($0.prefix) }) else {
-      throw MemberURLError(text: String(trimmed), fault: .scheme)
+      throw MemberURLError(text: String(trimmed), reason: .scheme)
     }
     var authority = trimmed.dropFirst(scheme.prefix.count)
     while authority.last == " " { authority = authority.dropLast() }
@@ -27,23 +27,23 @@ public struct MemberURL: Hashable, Comparable, Sendable, CustomStringConvertible
       // As in etcd, `unix://localhost:2379` is the file `localhost:2379` in the working directory.
       guard let file = authority.split(byte: "/").last, authority.utf8.last != UInt8(ascii: "/"),
         !authority.utf8.contains(0)
-      else { throw MemberURLError(text: String(trimmed), fault: .socketPath) }
+      else { throw MemberURLError(text: String(trimmed), reason: .socketPath) }
       (host, port, socketPath) = (String(file.prefix { $0 != ":" }), 0, String(authority))
       return
     }
     if authority.contains(byte: "/") {
-      throw MemberURLError(text: String(trimmed), fault: .path)
+      throw MemberURLError(text: String(trimmed), reason: .path)
     }
     guard let colon = authority.lastIndex(of: ":"), colon != authority.startIndex,
       let port = UInt16(authority[authority.index(after: colon)...])
     else {
-      throw MemberURLError(text: String(trimmed), fault: .hostAndPort)
+      throw MemberURLError(text: String(trimmed), reason: .hostAndPort)
     }
     var host = authority[..<colon]
     if host.hasPrefix("["), host.hasSuffix("]") {
       host = host.dropFirst().dropLast()
     } else if host.contains(":") {
-      throw MemberURLError(text: String(trimmed), fault: .hostAndPort)
+      throw MemberURLError(text: String(trimmed), reason: .hostAndPort)
     }
     self.host = String(host)
     self.port = port
@@ -75,10 +75,10 @@ public struct MemberURL: Hashable, Comparable, Sendable, CustomStringConvertible
 
 /// The reason why a string is not a valid `MemberURL`.
 public struct MemberURLError: Error, Equatable, Sendable {
-  public enum Fault: Hashable, Sendable {
+  public enum Reason: Hashable, Sendable {
     case scheme, hostAndPort, path, socketPath
   }
 
   public let text: String
-  public let fault: Fault
+  public let reason: Reason
 }

@@ -6,21 +6,23 @@ import Raft
 
 /// The calls that change members: MemberAdd, MemberRemove, MemberUpdate, MemberPromote, MoveLeader.
 extension StoreMember {
-  mutating func takeMemberChange(
+  mutating func handleMemberChange(
     _ origin: RequestOrigin, _ method: Method, _ identity: ClientIdentity?, _ body: Bytes
   ) throws(KVError) {
     try keySpace.authorize(.administrator, identity)
-    let change = try change(askedBy: method, body)
+    let change = try decodeChange(requestedBy: method, body)
     let needsURLs = change.action == .add || change.action == .update
     if needsURLs, !MemberURL.areValid(change.member.peerURLs) {
       return reply.items.append(.end(origin, .invalidMemberURLs))
     }
-    guard isUnderstood(change) else { return reply.items.append(.end(origin, .notCapable)) }
+    guard isSupportedByAllMembers(change) else {
+      return reply.items.append(.end(origin, .notCapable))
+    }
     propose(.memberChange, change.encoded, identity, for: .memberChange(origin, change))
   }
 
-  private mutating func change(
-    askedBy method: Method, _ body: Bytes
+  private mutating func decodeChange(
+    requestedBy method: Method, _ body: Bytes
   ) throws(KVError) -> MemberChange {
     var member = Member()
     if method == .memberAdd {
@@ -41,31 +43,34 @@ extension StoreMember {
 
   /// Whether every member that has to read the change knows its format. One that is being removed
   /// need not, unless it leads: its disk may have been lost before the upgrade.
-  func isUnderstood(_ change: MemberChange) -> Bool {
-    let needed = change.action == .replace ? Promises.format : Command.Kind.memberChange.format
+  func isSupportedByAllMembers(_ change: MemberChange) -> Bool {
+    let needed =
+      change.action == .replace ? RollbackDetector.format : KVCommand.Kind.memberChange.format
     let isLeaving = change.action == .remove || change.action == .replace
-    return listedRoster.members.map { NodeID($0.id) }.allSatisfy { id in
+    return reportedMemberList.members.map { NodeID($0.id) }.allSatisfy { id in
       (isLeaving && id == change.id && id != raft.leader) || format(of: id) >= needed
     }
   }
 
   /// Returns the command, with this leader's verdict if it changes members; nil for one that must
   /// not enter the log.
-  func vetted(_ command: Command) -> Command? {
+  func validated(_ command: KVCommand) -> KVCommand? {
     guard command.kind == .memberChange else {
-      return command.kind.format == 1 || isUnderstood(command.kind) ? command : nil
+      return command.kind.format == 1 || isSupportedByAllMembers(command.kind) ? command : nil
     }
     guard var change = try? MemberChange(decoding: command.body) else { return nil }
     // A member was started with an older program since the origin looked.
-    guard isUnderstood(change) else { return nil }
-    let (vetting, asked) = (vetting, change)
-    change.verdict = Result { () throws(MemberRefusal) in try vetting.roster(after: asked) }
-    var vetted = command
-    vetted.body = change.encoded
-    return vetted
+    guard isSupportedByAllMembers(change) else { return nil }
+    let (validator, requested) = (validator, change)
+    change.decision = Result { () throws(MemberChangeError) in
+      try validator.memberList(after: requested)
+    }
+    var validated = command
+    validated.body = change.encoded
+    return validated
   }
 
-  mutating func takeMoveLeader(
+  mutating func handleMoveLeader(
     _ origin: RequestOrigin, _ identity: ClientIdentity?, _ body: Bytes
   ) throws(KVError) {
     try keySpace.authorize(.administrator, identity)
@@ -74,35 +79,36 @@ extension StoreMember {
     guard raft.configuration.voters.contains(target) else {
       return reply.items.append(.end(origin, .badLeaderTransferee))
     }
-    advance(.transferLeadership(to: target))
-    wait(for: .leader(target), toAnswer: origin)
+    stepRaft(.transferLeadership(to: target))
+    wait(for: .leader(target), respondingTo: origin)
   }
 
   // MARK: - Answers
 
-  mutating func wait(for goal: AwaitedChange.Goal, toAnswer origin: RequestOrigin) {
+  mutating func wait(for goal: PendingMembershipChange.Goal, respondingTo origin: RequestOrigin) {
     let deadline = requestDeadline
-    membership.awaited.append(AwaitedChange(origin: origin, goal: goal, deadline: deadline))
+    membership.pendingChanges.append(
+      PendingMembershipChange(origin: origin, goal: goal, deadline: deadline))
   }
 
-  mutating func answerAwaitedChanges() {
-    let all = membership.awaited
-    membership.awaited = []
-    for awaited in all {
-      if isReached(awaited.goal) {
+  mutating func respondToPendingChanges() {
+    let all = membership.pendingChanges
+    membership.pendingChanges = []
+    for pendingChange in all {
+      if isReached(pendingChange.goal) {
         let start = reply.buffer.count
-        reply.buffer.write(response(to: awaited.goal))
-        reply.items.append(.answer(awaited.origin, bytes: start..<reply.buffer.count))
-      } else if awaited.deadline <= now.instant {
-        reply.items.append(.end(awaited.origin, .timedOut))
+        reply.buffer.write(response(to: pendingChange.goal))
+        reply.items.append(.response(pendingChange.origin, bytes: start..<reply.buffer.count))
+      } else if pendingChange.deadline <= now.instant {
+        reply.items.append(.end(pendingChange.origin, .timedOut))
       } else {
-        membership.awaited.append(awaited)
+        membership.pendingChanges.append(pendingChange)
       }
     }
   }
 
   /// Whoever was answered may switch a removed member off, and count on a promoted one's vote.
-  private func isReached(_ goal: AwaitedChange.Goal) -> Bool {
+  private func isReached(_ goal: PendingMembershipChange.Goal) -> Bool {
     let applied = membership.configuration
     switch goal {
     case .leader(let id): return raft.leader == id
@@ -111,13 +117,13 @@ extension StoreMember {
       case .add, .update: return true
       case .promote: return applied.voters.contains(change.id) && !applied.isJoint
       case .remove, .replace:
-        let isOwnEnd = change.id == configuration.id && membership.isDismissed
-        return isOwnEnd || !applied.members.contains(change.id)
+        let isOwnRemoval = change.id == configuration.id && membership.isRemoved
+        return isOwnRemoval || !applied.members.contains(change.id)
       }
     }
   }
 
-  private func response(to goal: AwaitedChange.Goal) -> Bytes {
+  private func response(to goal: PendingMembershipChange.Goal) -> Bytes {
     // etcd's answer to MoveLeader is empty, without even a header.
     guard case .change(let change) = goal else { return MoveLeaderResponse().encoded }
     let list = memberListResponse
@@ -134,6 +140,6 @@ extension StoreMember {
   var memberListResponse: MemberListResponse {
     var header = header
     header.revision = 0
-    return MemberListResponse(header: header, members: listedRoster.members)
+    return MemberListResponse(header: header, members: reportedMemberList.members)
   }
 }

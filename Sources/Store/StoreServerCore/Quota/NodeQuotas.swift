@@ -31,7 +31,7 @@ extension StoreMember {
   /// Charges the next proposal to its client, if that is a node. Returns the error for a node that
   /// is over its quota.
   mutating func chargeNode(
-    _ identity: ClientIdentity, for kind: Command.Kind, _ body: Bytes
+    _ identity: ClientIdentity, for kind: KVCommand.Kind, _ body: Bytes
   ) throws(KVError) -> EtcdStatus? {
     guard keySpace.hasRole(identity, among: [CertificateRoles.node]) else { return nil }
     let name = identity.commonName
@@ -51,13 +51,13 @@ extension StoreMember {
   private func charge(
     _ grant: LeaseGrantRequest, to account: inout NodeQuotas.Account
   ) -> EtcdStatus? {
-    account.leases.removeAll { !pending.contains($0.request) && !keySpace.hasLease($0.id) }
+    account.leases.removeAll { !pendingWrites.contains($0.request) && !keySpace.hasLease($0.id) }
     guard account.leases.count < NodeQuotas.leasesMax else {
       return EtcdStatus(
         code: 8, text: "node quota exceeded: a node may hold at most \(NodeQuotas.leasesMax) leases"
       )
     }
-    account.leases.append((pending.nextNumber, grant.id))
+    account.leases.append((pendingWrites.nextNumber, grant.id))
     return nil
   }
 
@@ -76,7 +76,7 @@ extension StoreMember {
     let mayExceed = (account.measured + account.written + usage).exceeds(limit)
     if account.measuredAt == nil || account.recent.exceeds(fraction) || (mayExceed && isStale) {
       account.measured = keySpace.usage(ofNode: name, withHistory: withHistory, limit: limit)
-      account.writes.removeAll { !pending.contains($0.request) }
+      account.writes.removeAll { !pendingWrites.contains($0.request) }
       account.written = account.writes.reduce(SpaceUsage()) { $0 + $1.usage }
       (account.measuredAt, account.recent) = (now.instant, SpaceUsage())
     }
@@ -90,7 +90,7 @@ extension StoreMember {
           + "\(limit.records) \(rest)"
       )
     }
-    account.writes.append((pending.nextNumber, usage))
+    account.writes.append((pendingWrites.nextNumber, usage))
     (account.written, account.recent) = (account.written + usage, account.recent + usage)
     return nil
   }

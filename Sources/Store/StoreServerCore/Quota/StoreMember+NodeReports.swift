@@ -8,8 +8,8 @@ extension StoreMember {
   /// Its role covers all of `/nodes/`, because it writes every node's desired keys and deletes the
   /// reports of removed nodes. The check runs before the proposal, so members of different versions
   /// still apply the log alike.
-  func refuseForgedReport(
-    _ identity: ClientIdentity?, _ kind: Command.Kind, _ body: Bytes
+  func rejectForgedReport(
+    _ identity: ClientIdentity?, _ kind: KVCommand.Kind, _ body: Bytes
   ) throws(KVError) {
     guard let identity, kind == .put || kind == .transaction,
       keySpace.hasRole(identity, among: ["controller-manager"]),

@@ -28,10 +28,10 @@ extension StoreMember {
   /// Proposes a write that needs space. As in etcd, a write that would exceed the quota never
   /// reaches the log, and the alarm is active by the time that the client gets the error.
   mutating func proposePut(
-    _ kind: Command.Kind, _ body: Bytes, _ identity: ClientIdentity?,
+    _ kind: KVCommand.Kind, _ body: Bytes, _ identity: ClientIdentity?,
     for client: PendingWrites.Client
   ) throws(KVError) {
-    try refuseForgedReport(identity, kind, body)
+    try rejectForgedReport(identity, kind, body)
     let fits = keySpace.sizeBytes + UInt64(body.count) < configuration.limits.quotaBytes
     guard fits || mayUseReserve(identity) else {
       guard isNearQuota, !keySpace.hasAlarm(.nospace), let leader = raft.leader else {
@@ -41,24 +41,24 @@ extension StoreMember {
         .memberAlarm, Self.noSpace(.activate, leader.value), nil, for: .overQuota(client))
     }
     if let identity, let status = try chargeNode(identity, for: kind, body) {
-      return end(client, status)
+      return endCall(client, status)
     }
     propose(kind, body, identity, for: client)
   }
 
   /// Raises the alarm at the quota and clears it once there is space again. Called by the leader.
   mutating func updateNoSpaceAlarm() {
-    guard !own.isPending(.alarm, pending) else { return }
+    guard !systemProposals.isPending(.alarm, pendingWrites) else { return }
     if keySpace.hasAlarm(.nospace) {
       // An alarm that names no member may be an administrator's, and stays until it is disarmed.
-      let members = membership.known
+      let members = membership.memberList
       let alarm = keySpace.alarms.first {
         $0.alarm == .nospace && members[NodeID($0.memberID)] != nil
       }
       guard let alarm, !isNearQuota else { return }
-      proposeOwn(.alarm, .memberAlarm, Self.noSpace(.deactivate, alarm.memberID))
+      proposeSystemWrite(.alarm, .memberAlarm, Self.noSpace(.deactivate, alarm.memberID))
     } else if isOverQuota {
-      proposeOwn(.alarm, .memberAlarm, Self.noSpace(.activate, configuration.id.value))
+      proposeSystemWrite(.alarm, .memberAlarm, Self.noSpace(.activate, configuration.id.value))
     }
   }
 
@@ -66,14 +66,14 @@ extension StoreMember {
   ///
   /// Members of every release refuse puts while the alarm is active. Clearing and raising it within
   /// one batch has the same result on all of them, and no client can observe it.
-  func usingReserve(_ commands: [Command]) -> [Command] {
+  func usingReserve(_ commands: [KVCommand]) -> [KVCommand] {
     guard keySpace.hasAlarm(.nospace) else { return commands }
     let exempt = commands.filter { mayUseReserve($0.identity) }
     guard exempt.contains(where: { $0.kind != .leaseRenew }) else { return commands }
     let alarms = keySpace.alarms.filter { $0.alarm == .nospace }.prefix(Self.suspendedAlarmsMax)
-    func change(_ action: AlarmRequest.AlarmAction) -> [Command] {
+    func change(_ action: AlarmRequest.AlarmAction) -> [KVCommand] {
       alarms.map {
-        Command(
+        KVCommand(
           kind: .memberAlarm, origin: NodeID(0), request: 0, identity: nil,
           body: Self.noSpace(action, $0.memberID))
       }

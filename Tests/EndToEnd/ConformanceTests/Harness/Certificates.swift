@@ -5,17 +5,17 @@ import Linux
 final class Certificates: Sendable {
   enum Authority: String, Sendable { case client, peer }
 
-  private let folder: ScratchFolder
+  private let directory: ScratchDirectory
 
   /// Makes one authority per port, server certificates for the members n1, n2 and n3 under the
   /// names `member-n1` and `peer-n1`, and client certificates: `users` are CN and O.
   init(users: [(name: String, organization: String)] = [("root", "root")]) async throws {
-    folder = try ScratchFolder()
+    directory = try ScratchDirectory()
     for authority in [Authority.client, .peer] {
       try await openssl([
         "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
         "-days", "2", "-subj", "/CN=\(authority.rawValue)-ca",
-        "-keyout", "\(folder.path)/\(authority.rawValue)-ca.key",
+        "-keyout", "\(directory.path)/\(authority.rawValue)-ca.key",
         "-out", self.authority(authority),
       ])
     }
@@ -29,24 +29,24 @@ final class Certificates: Sendable {
   }
 
   func authority(_ authority: Authority) -> String {
-    "\(folder.path)/\(authority.rawValue)-ca.crt"
+    "\(directory.path)/\(authority.rawValue)-ca.crt"
   }
 
-  func certificate(_ name: String) -> String { "\(folder.path)/\(name).crt" }
-  func key(_ name: String) -> String { "\(folder.path)/\(name).key" }
+  func certificate(_ name: String) -> String { "\(directory.path)/\(name).crt" }
+  func key(_ name: String) -> String { "\(directory.path)/\(name).key" }
 
   private func issue(_ name: String, subject: String, by authority: Authority) async throws {
-    let request = "\(folder.path)/\(name).csr"
+    let request = "\(directory.path)/\(name).csr"
     try await openssl([
       "req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
       "-subj", subject, "-keyout", key(name), "-out", request,
     ])
-    let extensions = try folder.write(
+    let extensions = try directory.write(
       "\(name).ext",
       "subjectAltName=DNS:localhost,IP:127.0.0.1\nextendedKeyUsage=serverAuth,clientAuth\n")
     try await openssl([
       "x509", "-req", "-in", request, "-CA", self.authority(authority),
-      "-CAkey", "\(folder.path)/\(authority.rawValue)-ca.key", "-CAcreateserial", "-days", "2",
+      "-CAkey", "\(directory.path)/\(authority.rawValue)-ca.key", "-CAcreateserial", "-days", "2",
       "-extfile", extensions, "-out", certificate(name),
     ])
   }
@@ -54,7 +54,7 @@ final class Certificates: Sendable {
   private func openssl(_ arguments: [String]) async throws {
     let outcome = try await Program.openssl.get().run(arguments)
     guard outcome.status == 0 else {
-      throw Overdue(what: "openssl \(arguments)", seconds: 0, detail: outcome.errors)
+      throw ConditionTimeout(what: "openssl \(arguments)", seconds: 0, detail: outcome.errors)
     }
   }
 }

@@ -12,7 +12,7 @@ struct MissingProgram: Error, CustomStringConvertible {
 }
 
 /// A condition did not come true in its time.
-struct Overdue: Error, CustomStringConvertible {
+struct ConditionTimeout: Error, CustomStringConvertible {
   let what: String
   let seconds: Double
   let detail: String
@@ -59,12 +59,13 @@ struct Program: Sendable {
       environment: self.environment + environment)
   }
 
-  /// Starts it, its output going to files in `folder`.
+  /// Starts it, its output going to files in `directory`.
   func start(
-    _ arguments: [String], in folder: ScratchFolder, input: String = "", named name: String? = nil
+    _ arguments: [String], in directory: ScratchDirectory, input: String = "",
+    named name: String? = nil
   ) throws -> RunningProgram {
     let label = name ?? "run\(Self.runs.add(1, ordering: .relaxed).newValue)"
-    let paths = ["in", "out", "err"].map { "\(folder.path)/\(label).\($0)" }
+    let paths = ["in", "out", "err"].map { "\(directory.path)/\(label).\($0)" }
     try Files.replace(paths[0], with: Bytes(input))
     let reader = try Files.open(paths[0], [.read])
     let output = try Files.open(paths[1], [.write, .create, .append], mode: 0o600)
@@ -86,11 +87,11 @@ struct Program: Sendable {
   /// Runs it to its end.
   func run(
     _ arguments: [String], input: String = "", within limit: Duration = .seconds(30)
-  ) async throws -> Outcome {
-    let folder = try ScratchFolder()
-    let running = try start(arguments, in: folder, input: input)
-    let status = try await running.end(within: limit)
-    return Outcome(
+  ) async throws -> ProgramResult {
+    let directory = try ScratchDirectory()
+    let running = try start(arguments, in: directory, input: input)
+    let status = try await running.waitForExit(within: limit)
+    return ProgramResult(
       status: status.shellCode, output: try running.output(), errors: try running.errors())
   }
 
@@ -98,7 +99,7 @@ struct Program: Sendable {
 }
 
 /// What a program that ended has said.
-struct Outcome: Equatable, Sendable, CustomStringConvertible {
+struct ProgramResult: Equatable, Sendable, CustomStringConvertible {
   /// The exit code, or 128 and the signal.
   let status: Int32
   let output: String
@@ -112,7 +113,7 @@ final class RunningProgram: Sendable {
   let process: Process
   let outputPath: String
   let errorPath: String
-  private let ended = Mutex<ProcessExit?>(nil)
+  private let exitStatus = Mutex<ProcessExit?>(nil)
 
   init(process: Process, outputPath: String, errorPath: String) {
     self.process = process
@@ -125,7 +126,7 @@ final class RunningProgram: Sendable {
 
   /// How it ended; nil while it runs.
   func poll() throws -> ProcessExit? {
-    try ended.withLock { known in
+    try exitStatus.withLock { known in
       if known == nil { known = try process.poll() }
       return known
     }
@@ -137,7 +138,7 @@ final class RunningProgram: Sendable {
   }
 
   /// Waits for its end; kills it when that is overdue.
-  func end(within limit: Duration) async throws -> ProcessExit {
+  func waitForExit(within limit: Duration) async throws -> ProcessExit {
     do {
       return try await eventually("\(outputPath) ends", within: limit) { try self.poll() }
     } catch {
@@ -149,7 +150,7 @@ final class RunningProgram: Sendable {
   /// Kills it, whatever it started, and reaps it.
   func kill() async throws {
     if try poll() == nil { try Process.signalGroup(process.pid, .kill) }
-    _ = try await end(within: .seconds(10))
+    _ = try await waitForExit(within: .seconds(10))
   }
 }
 
@@ -165,7 +166,7 @@ func eventually<Value>(
   while true {
     if let value = try await condition() { return value }
     guard clock.now < deadline else {
-      throw Overdue(what: what, seconds: limit / .seconds(1), detail: detail())
+      throw ConditionTimeout(what: what, seconds: limit / .seconds(1), detail: detail())
     }
     // Many conditions start a program, which takes CPU time from what they wait for.
     let waited = limit - (deadline - clock.now)
@@ -174,13 +175,13 @@ func eventually<Value>(
 }
 
 /// A folder of its own for one test, removed with it.
-final class ScratchFolder: Sendable {
+final class ScratchDirectory: Sendable {
   let path: String
 
   init() throws {
     let root = Machine.environmentValue("TMPDIR") ?? "/tmp"
     path = "\(root)/keelson-test-\(String(Machine.randomWord(), radix: 16))"
-    try Files.makeFolder(path)
+    try Files.makeDirectory(path)
   }
 
   deinit {

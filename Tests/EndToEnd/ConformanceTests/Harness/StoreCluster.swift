@@ -13,7 +13,7 @@ actor StoreCluster {
     let dataDirectory: String
   }
 
-  nonisolated let folder: ScratchFolder
+  nonisolated let directory: ScratchDirectory
   nonisolated let members: [Member]
   nonisolated let certificates: Certificates?
   private let server: Server
@@ -26,7 +26,7 @@ actor StoreCluster {
     members count: Int, server: Server = .keelson, certificates: Certificates? = nil,
     ports chosen: [UInt16]? = nil, flags: [String] = []
   ) throws {
-    folder = try ScratchFolder()
+    directory = try ScratchDirectory()
     self.server = server
     self.certificates = certificates
     extraFlags = flags
@@ -36,7 +36,7 @@ actor StoreCluster {
       members.append(
         Member(
           name: "n\(index + 1)", clientPort: ports[2 * index], peerPort: ports[2 * index + 1],
-          dataDirectory: "\(folder.path)/n\(index + 1)"))
+          dataDirectory: "\(directory.path)/n\(index + 1)"))
     }
     self.members = members
   }
@@ -113,9 +113,9 @@ actor StoreCluster {
     }
     if let wrapper {
       running[index] = try wrapper.with([program.path] + program.leading).start(
-        flags, in: folder, named: members[index].name)
+        flags, in: directory, named: members[index].name)
     } else {
-      running[index] = try program.start(flags, in: folder, named: members[index].name)
+      running[index] = try program.start(flags, in: directory, named: members[index].name)
     }
   }
 
@@ -126,7 +126,8 @@ actor StoreCluster {
       "member \(members[index].name) serves", within: limit, detail: { self.log(of: index) }
     ) {
       if let exit = try self.running[index]?.poll() {
-        throw Overdue(what: "member ended: \(exit)", seconds: 0, detail: self.log(of: index))
+        throw ConditionTimeout(
+          what: "member ended: \(exit)", seconds: 0, detail: self.log(of: index))
       }
       return try await etcdctl.run(["endpoint", "health"]).status == 0 ? true : nil
     }
@@ -144,9 +145,9 @@ actor StoreCluster {
   }
 
   /// Waits for a member's own end.
-  func awaitEnd(of index: Int, within limit: Duration = .seconds(10)) async throws -> ProcessExit {
+  func awaitExit(of index: Int, within limit: Duration = .seconds(10)) async throws -> ProcessExit {
     guard let program = running[index] else { preconditionFailure("the member does not run") }
-    let exit = try await program.end(within: limit)
+    let exit = try await program.waitForExit(within: limit)
     running[index] = nil
     return exit
   }
@@ -162,7 +163,7 @@ actor StoreCluster {
   /// The end of what a member wrote on standard error.
   func log(of index: Int) -> String {
     do {
-      let path = "\(folder.path)/\(members[index].name).err"
+      let path = "\(directory.path)/\(members[index].name).err"
       return String(try Files.read(path).text.suffix(4_000))
     } catch {
       return "no log: \(error)"

@@ -16,7 +16,7 @@ struct Step: Sendable, CustomStringConvertible {
 
 /// What etcdctl said to each step, without what differs from run to run.
 struct Transcript: Sendable {
-  private(set) var answers: [(step: Step, answer: String)] = []
+  private(set) var outputs: [(step: Step, answer: String)] = []
   private var lease = "none"
 
   mutating func run(_ steps: [Step], with etcdctl: Program) async throws {
@@ -26,12 +26,12 @@ struct Transcript: Sendable {
       if let id = outcome.output.firstMatch(of: /lease ([0-9a-f]{12,16}) granted/) {
         lease = String(id.1)
       }
-      var answer = "status \(outcome.status)\n" + normalized(outcome.output)
+      var transcript = "status \(outcome.status)\n" + normalized(outcome.output)
       // Before it, etcdctl logs how often it tried.
       for line in outcome.errors.split(separator: "\n") where line.hasPrefix("Error:") {
-        answer += normalized(String(line)) + "\n"
+        transcript += normalized(String(line)) + "\n"
       }
-      answers.append((step, answer))
+      outputs.append((step, transcript))
     }
   }
 

@@ -60,11 +60,11 @@ final class Writers: Sendable {
   }
 
   /// Keys that were acknowledged and that this program does not find.
-  func lost(to etcdctl: Program) async throws -> [String] {
+  func lostKeys(to etcdctl: Program) async throws -> [String] {
     let found = try await etcdctl.run(
       ["get", "written/", "--prefix", "--keys-only", "--consistency", "s"])
     guard found.status == 0 else {
-      throw Overdue(what: "the keys are read", seconds: 0, detail: "\(found)")
+      throw ConditionTimeout(what: "the keys are read", seconds: 0, detail: "\(found)")
     }
     let keys = Set(found.output.split(separator: "\n").map(String.init))
     return acknowledged.filter { !keys.contains($0) }

@@ -8,35 +8,38 @@ extension Conformance {
     @Test(.timeLimit(.minutes(5))) func `takes the cluster in and keeps what it has`() async throws
     {
       let kubectl = try await KubectlVersion.newest().program
-      let scratch = try ScratchFolder()
+      let scratch = try ScratchDirectory()
       let file = "\(scratch.path)/config"
       let user = kubectl.with([], environment: ["KUBECONFIG=\(file)"])
-      func ask(_ arguments: String...) async throws -> String {
+      func runKubectl(_ arguments: String...) async throws -> String {
         let outcome = try await user.run(arguments)
         #expect(outcome.status == 0, "\(arguments): \(outcome)")
         return outcome.output
       }
-      _ = try await ask("config", "set-cluster", "other", "--server=https://192.0.2.1:6443")
-      _ = try await ask("config", "set-credentials", "me", "--token=t")
-      _ = try await ask(
+      _ = try await runKubectl("config", "set-cluster", "other", "--server=https://192.0.2.1:6443")
+      _ = try await runKubectl("config", "set-credentials", "me", "--token=t")
+      _ = try await runKubectl(
         "config", "set-context", "other", "--cluster=other", "--user=me", "--namespace=x")
-      _ = try await ask("config", "use-context", "other")
+      _ = try await runKubectl("config", "use-context", "other")
       try Files.setMode(file, 0o640)
       try await UpCluster.with { keelson, _ in
         keelson.with([], environment: ["KUBECONFIG=\(file)"])
       } _: { cluster in
         let up = ["up", "--members", "1", "--nodes", "1", "--merge-kubeconfig"]
         try await cluster.expectSuccess(up)
-        #expect(try await ask("config", "get-contexts", "-o", "name") == "keelson\nother\n")
-        #expect(try await ask("config", "current-context") == "keelson\n")
-        #expect(try await ask("get", "namespace", "default", "-o", "name") == "namespace/default\n")
+        #expect(try await runKubectl("config", "get-contexts", "-o", "name") == "keelson\nother\n")
+        #expect(try await runKubectl("config", "current-context") == "keelson\n")
+        #expect(
+          try await runKubectl("get", "namespace", "default", "-o", "name") == "namespace/default\n"
+        )
         let other = ##"jsonpath={.contexts[?(@.name=="other")].context.namespace}"##
-        #expect(try await ask("config", "view", "-o", other) == "x")
+        #expect(try await runKubectl("config", "view", "-o", other) == "x")
         #expect(try Files.status(file).mode & 0o777 == 0o640)
-        _ = try await ask("config", "set-context", "--current", "--namespace=shop")
+        _ = try await runKubectl("config", "set-context", "--current", "--namespace=shop")
         try await cluster.expectSuccess(up)
         #expect(
-          try await ask("config", "view", "--minify", "-o", "jsonpath={..namespace}") == "shop")
+          try await runKubectl("config", "view", "--minify", "-o", "jsonpath={..namespace}")
+            == "shop")
         // Once more changes nothing.
         let before = try Files.read(file)
         try await cluster.expectSuccess(up)
@@ -45,10 +48,10 @@ extension Conformance {
           keelson.with([], environment: ["KUBECONFIG=\(file)"])
         } _: { second in
           try await second.expectSuccess(up)
-          #expect(try await ask("config", "current-context") == "keelson2\n")
+          #expect(try await runKubectl("config", "current-context") == "keelson2\n")
           // This would fail if both contexts led to one cluster.
           for context in ["keelson", "keelson2"] {
-            _ = try await ask("--context", context, "create", "namespace", "once")
+            _ = try await runKubectl("--context", context, "create", "namespace", "once")
           }
         }
       }
@@ -58,7 +61,7 @@ extension Conformance {
     func `that cannot be read is left alone, before anything starts`()
       async throws
     {
-      let scratch = try ScratchFolder()
+      let scratch = try ScratchDirectory()
       let file = try scratch.write("config", "kind: Pod\n")
       try await UpCluster.with { keelson, _ in
         keelson.with([], environment: ["KUBECONFIG=\(file)"])

@@ -44,7 +44,7 @@ struct KubectlScript: Sendable {
   let name: String
   private let lines: [(number: Int, text: String)]
 
-  struct Unreadable: Error, CustomStringConvertible {
+  struct ParseError: Error, CustomStringConvertible {
     let description: String
   }
 
@@ -53,12 +53,12 @@ struct KubectlScript: Sendable {
     var joined: [(Int, String)] = []
     var continued: (Int, String)?
     for (number, line) in text.components(separatedBy: "\n").enumerated() {
-      let whole = (continued?.1 ?? "") + line
+      let fullLine = (continued?.1 ?? "") + line
       let start = continued?.0 ?? number + 1
-      if whole.hasSuffix("\\") && !whole.hasPrefix("~") {
-        continued = (start, String(whole.dropLast()))
+      if fullLine.hasSuffix("\\") && !fullLine.hasPrefix("~") {
+        continued = (start, String(fullLine.dropLast()))
       } else {
-        joined.append((start, whole))
+        joined.append((start, fullLine))
         continued = nil
       }
     }
@@ -83,21 +83,21 @@ struct KubectlScript: Sendable {
         steps.append(step)
         continue
       }
-      guard !steps.isEmpty else { throw Unreadable(description: "\(name):\(number): no command") }
+      guard !steps.isEmpty else { throw ParseError(description: "\(name):\(number): no command") }
       guard range.contains(version) else { continue }
       try Self.add(line, to: &steps[steps.count - 1], at: "\(name):\(number)")
     }
     return steps.filter { $0.versions.contains(version) }
   }
 
-  private static func add(_ line: String, to step: inout Step, at place: String) throws {
+  private static func add(_ line: String, to step: inout Step, at location: String) throws {
     if line == "..." {
       step.output.append(.anything)
     } else if line.hasPrefix("< ") || line == "<" {
       step.input += line.dropFirst(2) + "\n"
     } else if line.hasPrefix("= ") {
       guard let status = Int32(line.dropFirst(2)) else {
-        throw Unreadable(description: "\(place): no exit code")
+        throw ParseError(description: "\(location): no exit code")
       }
       step.status = status
     } else if line.hasPrefix("~ ") {
@@ -123,7 +123,7 @@ struct KubectlScript: Sendable {
     let rest = String(line[line.index(after: end)...].drop { $0 == " " })
     func minor(_ text: Substring) throws -> Int {
       guard let minor = Int(text.dropFirst(2)) else {
-        throw Unreadable(description: "line \(number): no version: \(text)")
+        throw ParseError(description: "line \(number): no version: \(text)")
       }
       return minor
     }

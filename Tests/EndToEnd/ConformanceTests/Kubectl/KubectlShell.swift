@@ -9,7 +9,7 @@ struct KubectlShell: Sendable {
   /// Only this shell cordons it.
   private let node: String
   private let bash: Program
-  private let scratch: ScratchFolder
+  private let scratch: ScratchDirectory
 
   /// `await PATTERN FILE`: until a line of a file that something else writes matches, at most 30 s.
   private static let functions = """
@@ -27,23 +27,23 @@ struct KubectlShell: Sendable {
     }
     """
 
-  /// `folder`: the cluster's; its kubeconfig is copied.
-  init(_ version: KubectlVersion, node: String = "n2", of folder: String) async throws {
+  /// `directory`: the cluster's; its kubeconfig is copied.
+  init(_ version: KubectlVersion, node: String = "n2", of directory: String) async throws {
     self.version = version
     self.node = node
     namespace = "v\(version.major)-\(version.minor)"
-    scratch = try ScratchFolder()
-    try Files.makeFolder("\(scratch.path)/bin")
+    scratch = try ScratchDirectory()
+    try Files.makeDirectory("\(scratch.path)/bin")
     try Files.makeLink("\(scratch.path)/bin/kubectl", to: version.program.path)
     try Files.makeLink("\(scratch.path)/bin/keelson", to: try Program.keelson.get().path)
     _ = try scratch.write("functions", Self.functions)
-    let kubeconfig = try Files.read("\(folder)/kubeconfig").text
+    let kubeconfig = try Files.read("\(directory)/kubeconfig").text
     let path = Machine.environmentValue("PATH") ?? "/usr/bin:/bin"
     bash = try Program.bash.get().with(
       ["-c"],
       environment: [
         "PATH=\(scratch.path)/bin:\(path)", "HOME=\(scratch.path)",
-        "KUBECONFIG=\(try scratch.write("config", kubeconfig))", "KEELSON_DIR=\(folder)",
+        "KUBECONFIG=\(try scratch.write("config", kubeconfig))", "KEELSON_DIR=\(directory)",
         "NO_COLOR=1",
         // By default, kubectl spends a fifth of a short run on garbage collection.
         "GOGC=800",
@@ -51,11 +51,11 @@ struct KubectlShell: Sendable {
     let context = "kubectl config set-context --current --namespace=\(namespace)"
     let outcome = try await bash.run(["cd \(scratch.path) && \(context)"])
     guard outcome.status == 0 else {
-      throw Overdue(what: context, seconds: 0, detail: outcome.description)
+      throw ConditionTimeout(what: context, seconds: 0, detail: outcome.description)
     }
   }
 
-  func run(_ command: String, input: String = "") async throws -> Outcome {
+  func run(_ command: String, input: String = "") async throws -> ProgramResult {
     // Lines of their own: an `&` of the command leaves them in the foreground.
     let script = "cd \(scratch.path) || exit\n. ./functions\n\(command)"
     return try await bash.run([script], input: input, within: .seconds(90))
@@ -87,16 +87,16 @@ struct KubectlShell: Sendable {
 
 extension KubectlScript.Step {
   /// Nil where the outcome is as it must be.
-  func difference(from outcome: Outcome) -> String? {
-    let isRight =
+  func difference(from outcome: ProgramResult) -> String? {
+    let matches =
       outcome.status == status && output.match(lines(outcome.output))
       && errors.map { $0.match(lines(outcome.errors)) } != false
-    guard !isRight else { return nil }
-    let wanted = errors.map { "\nand on standard error:\n\($0.text)" } ?? ""
+    guard !matches else { return nil }
+    let expectedErrors = errors.map { "\nand on standard error:\n\($0.text)" } ?? ""
     return """
       $ \(command)
       expected exit code \(status) and:
-      \(output.text)\(wanted)
+      \(output.text)\(expectedErrors)
       got \(outcome)
       """
   }

@@ -9,7 +9,7 @@ extension Conformance {
     @Test(.timeLimit(.minutes(20))) func `drives the cluster as it drives Kubernetes`()
       async throws
     {
-      let versions = try await KubectlVersion.tried()
+      let versions = try await KubectlVersion.versionsToTest()
       print("kubectl versions: \(versions.map(\.description).joined(separator: " "))")
       let all = try KubectlScript.all()
       let scripts = all.filter { !$0.isLast }
@@ -50,9 +50,9 @@ extension KubectlScript {
 
   /// In the order of their names.
   static func all() throws -> [KubectlScript] {
-    let folder = "\(Repository.fixtures)/kubectl"
-    return try Files.list(folder).filter { $0.hasSuffix(".txt") }.sorted().map { name in
-      KubectlScript(name: name, text: try Files.read("\(folder)/\(name)").text)
+    let directory = "\(Repository.fixtures)/kubectl"
+    return try Files.list(directory).filter { $0.hasSuffix(".txt") }.sorted().map { name in
+      KubectlScript(name: name, text: try Files.read("\(directory)/\(name)").text)
     }
   }
 }

@@ -52,7 +52,7 @@ extension Conformance {
       try await UpCluster.with { cluster in
         try await cluster.expectSuccess(["up", "--members", "1"])
         let shell = try await KubectlShell(try .newest(), of: cluster.path)
-        let applied = try await cluster.administer(["apply", "-f", "-"], input: Self.pods)
+        let applied = try await cluster.runObjectCommand(["apply", "-f", "-"], input: Self.pods)
         #expect(applied.status == 0, "\(applied)")
         try await eventually("the pods have written", within: .seconds(30)) { () -> Bool? in
           for (pod, last) in [("two -c a", "three\n"), ("large", "100000\n"), ("two -c b", "b\n")] {
@@ -141,12 +141,12 @@ extension Conformance {
             == "Error from server (BadRequest): a container name must be specified for pod two, "
             + "choose one of: [a b]\n", "\(raw)")
         // An agent that is away: the API server says whom it could not reach.
-        let supervisor = try #require(try cluster.named()["supervise"])
+        let supervisor = try #require(try cluster.processesByName()["supervise"])
         try Process(pid: supervisor.pid).signal(.stop)
-        let agent = try #require(try cluster.named()["n1"])
+        let agent = try #require(try cluster.processesByName()["n1"])
         try Process(pid: agent.pid).signal(.kill)
         try await eventually("the agent is gone") {
-          try agent.isAlive(boot: HostIdentity.boot()) ? nil : true
+          try agent.isAlive(boot: HostIdentity.bootID()) ? nil : true
         }
         let away = try await shell.run("kubectl -n default logs two -c a")
         #expect(away.status == 1, "\(away)")

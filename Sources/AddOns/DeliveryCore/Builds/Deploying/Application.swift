@@ -66,7 +66,7 @@ public struct Application: Sendable {
     ]
     guard let port else { return container }
     return container.merging([
-      "ports": [["name": "http", "containerPort": .whole(Int64(port))]],
+      "ports": [["name": "http", "containerPort": .integer(Int64(port))]],
       "readinessProbe": ["tcpSocket": ["port": "http"], "periodSeconds": 1],
     ])
   }

@@ -43,8 +43,8 @@ public struct IgnoreRules: Sendable {
   }
 
   /// Tells whether an ignored folder has to be searched all the same.
-  public func mayHaveExceptions(below folder: String) -> Bool {
-    exceptionStems.contains { $0.hasPrefix(bytes: folder + "/") || folder.hasPrefix($0) }
+  public func mayHaveExceptions(below directory: String) -> Bool {
+    exceptionStems.contains { $0.hasPrefix(bytes: directory + "/") || directory.hasPrefix($0) }
   }
 
   /// Translates a pattern into a regular expression.

@@ -15,7 +15,7 @@ struct PipelineJobs {
       "REVISION": pipeline.head, "KNOWN": known ?? "", "TRIES": String(tries),
       "POLL_SECONDS": String(pipeline.pollSeconds),
     ]
-    var job = job("watch", [git("watch", script: Scripts.watch, variables)])
+    var job = job("watch", [git("watch", script: PipelineScripts.watch, variables)])
     job.timeoutSeconds = nil
     job.labels = [Self.watcherLabel: .string(pipeline.name)]
     return job
@@ -24,18 +24,20 @@ struct PipelineJobs {
   func build(_ release: Release) -> StepJob {
     let build = pipeline.spec.at("build")
     let builder = toolbox.builder(
-      of: pipeline.recipe, folder: build["context"]?.string ?? ".", namespace: pipeline.namespace)
-    let fetcher = git("fetch", script: Scripts.fetch, ["REVISION": revision(of: release)])
+      of: pipeline.buildSpec, directory: build["context"]?.string ?? ".",
+      namespace: pipeline.namespace)
+    let fetcher = git("fetch", script: PipelineScripts.fetch, ["REVISION": revision(of: release)])
     return job("build", [fetcher, builder.merging(["resources": build.at("resources")])])
   }
 
   /// A test runs in the built image, or in an image of its own and then in the source's folder.
   func test(_ test: JSONValue, of release: Release) -> StepJob {
     let built = JSONValue.text(release.status.image)
-    let fetcher = git("fetch", script: Scripts.fetchForTest, ["REVISION": revision(of: release)])
+    let fetcher = git(
+      "fetch", script: PipelineScripts.fetchForTest, ["REVISION": revision(of: release)])
     let runner = test.merging([
       "name": "test", "image": test["image"] ?? built, "servePort": .null,
-      "workingDir": test.at("image").isNull ? .null : .string(StepJob.sourceFolder),
+      "workingDir": test.at("image").isNull ? .null : .string(StepJob.sourceDirectory),
       "volumeMounts": [StepJob.Volume.work.mount],
     ])
     guard let port = test["servePort"] else { return job("test", [fetcher, runner]) }
@@ -52,15 +54,15 @@ struct PipelineJobs {
       "TAGS": "\(release.name) \(release.status.commit?.id.prefix(12) ?? "")",
     ]
     let tagger = toolbox.container(
-      "deliver", script: Scripts.deliver, variables: variables, volumes: [.registry])
+      "deliver", script: PipelineScripts.deliver, variables: variables, volumes: [.registry])
     return job("deliver", [tagger])
   }
 
   func notify(of release: Release) -> StepJob {
     let notify = pipeline.spec.at("notify")
-    var variables = ["NOTICE": release.notice.text()]
+    var variables = ["NOTICE": release.webhookBody.text()]
     variables["url"] = notify["url"]?.string
-    var poster = toolbox.container("notify", script: Scripts.notify, variables: variables)
+    var poster = toolbox.container("notify", script: PipelineScripts.notify, variables: variables)
     if let secret = notify["secretName"] {
       poster = poster.merging(["envFrom": [["secretRef": ["name": secret]]]])
     }

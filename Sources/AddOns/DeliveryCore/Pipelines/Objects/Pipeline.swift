@@ -57,17 +57,17 @@ public struct Pipeline: Sendable {
   public var pollSeconds: Int64 { spec.at("source", "pollSeconds").int64 ?? 0 }
 
   /// The image has the tag `candidate` until it has passed the tests.
-  var recipe: BuildRecipe {
+  var buildSpec: BuildSpec {
     let build = spec.at("build")
-    var recipe = BuildRecipe(repository: name)
-    recipe.tag = "candidate"
-    recipe.dockerfile = build["dockerfile"]?.string ?? recipe.dockerfile
-    recipe.ignoresCache = build["noCache"] == true
-    recipe.target = build["target"]?.string
+    var buildSpec = BuildSpec(repository: name)
+    buildSpec.tag = "candidate"
+    buildSpec.dockerfile = build["dockerfile"]?.string ?? buildSpec.dockerfile
+    buildSpec.ignoresCache = build["noCache"] == true
+    buildSpec.target = build["target"]?.string
     for argument in build["args"]?.object?.members ?? [] {
-      recipe.arguments[argument.name] = argument.value.string
+      buildSpec.arguments[argument.name] = argument.value.string
     }
-    return recipe
+    return buildSpec
   }
 
   /// Picks this pipeline's releases from those of its namespace, the oldest first.
@@ -82,7 +82,7 @@ public struct Pipeline: Sendable {
     let next = "\(name)-\(lastNumber(of: releases) + 1)"
     return .create(
       Release.collection.address(of: next, in: namespace),
-      object.ownership.merging([
+      object.ownerMetadata.merging([
         "spec": ["pipeline": .string(name), "revision": .text(revision)]
       ]))
   }
@@ -95,7 +95,7 @@ public struct Pipeline: Sendable {
 
 extension JSONValue {
   /// These fields make another object go with this one.
-  var ownership: JSONValue { ["metadata": ["ownerReferences": asOwner]] }
+  var ownerMetadata: JSONValue { ["metadata": ["ownerReferences": asOwner]] }
 
   /// Names a Job of this object. A part of the UID tells it from that of a deleted namesake.
   func jobName(for step: String) -> String {

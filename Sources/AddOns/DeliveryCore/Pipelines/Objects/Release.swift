@@ -36,7 +36,7 @@ public struct Release: Sendable {
   }
 
   /// The body of the webhook. Chat services show its `text`.
-  var notice: JSONValue {
+  var webhookBody: JSONValue {
     status.json.merging([
       "version": 1, "text": .string(report), "namespace": .text(address.namespace),
       "pipeline": .string(pipelineName), "release": .string(name), "notification": .null,
@@ -45,6 +45,6 @@ public struct Release: Sendable {
 
   /// Returns the write that stores `status`, unless the object has it already.
   var statusWrites: [APIWrite] {
-    status.json == object.at("status") ? [] : [.status(address, status.json, seen: object)]
+    status.json == object.at("status") ? [] : [.status(address, status.json, observed: object)]
   }
 }

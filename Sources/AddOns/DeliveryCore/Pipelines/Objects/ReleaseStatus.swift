@@ -22,7 +22,7 @@ public struct ReleaseStatus: Hashable, Sendable {
   public var phase: ReleasePhase
   public var message: String?
   public var stages: [StageRecord]
-  var commit: Commit?
+  var commit: GitCommit?
   /// The reference by digest.
   var image: String?
   /// The end of the log of the step that has failed.
@@ -36,7 +36,7 @@ public struct ReleaseStatus: Hashable, Sendable {
     phase = ReleasePhase(json.at("phase")) ?? .pending
     message = json["message"]?.string
     stages = json.at("stages").elements.map(StageRecord.init)
-    commit = Commit(json.at("commit"))
+    commit = GitCommit(json.at("commit"))
     image = json["image"]?.string
     lastLines = json["lastLines"]?.string
     isImageSet = json["imageSet"] == true

@@ -7,14 +7,14 @@ import Objects
 
 /// The queries and Jobs that one Rollout's gates need now, and the outcomes that have come.
 struct GateChecks {
-  /// The outcomes, named as in `Attempt.openRuns`.
+  /// The outcomes, named as in `RolloutAttempt.pendingRuns`.
   private(set) var measurements: [String: Measurement] = [:]
-  private(set) var questions: [APIQuery] = []
+  private(set) var queries: [APIQuery] = []
   /// The writes for each Job, by its path.
   private(set) var plans: [String: [APIWrite]] = [:]
   private let rollout: JSONValue
   /// These are the Rollout's Jobs that no gate has asked for so far.
-  private var spareJobs: [JSONValue]
+  private var unclaimedJobs: [JSONValue]
 
   /// A gate's Job has this label, with the name of its attempt.
   static let attemptLabel = "keelson.dev/rollout-attempt"
@@ -23,22 +23,22 @@ struct GateChecks {
   /// Together with the usual interval, a silent monitor takes a canary back within 10 s.
   private static let queryTimeout = Duration.seconds(4)
 
-  init(for pair: RolloutPair, in cache: ObjectCache, replies: Replies, now: WallTime) {
+  init(for pair: RolloutPair, in cache: ControllerCache, replies: RolloutResponses, now: WallTime) {
     rollout = pair.rollout
-    spareJobs = cache.objects(of: .gateJobs, controlledBy: pair.rollout)
-    defer { removeSpareJobs(during: pair.progress?.attempt) }
+    unclaimedJobs = cache.objects(of: .gateJobs, controlledBy: pair.rollout)
+    defer { removeUnclaimedJobs(during: pair.progress?.attempt) }
     guard let progress = pair.progress, let attempt = progress.attempt, let workload = pair.workload
     else { return }
     let names = Placeholders(
       canary: workload.name(of: attempt.candidate), stable: workload.name(of: progress.stable),
       namespace: rollout.namespace)
-    for (name, run) in attempt.openRuns where run.due <= now {
+    for (name, run) in attempt.pendingRuns where run.due <= now {
       switch run.gate.check {
       case .query(let query, let condition):
         let path = Self.queryPath + PercentEncoding.encoded(names.fill(query))
-        let question = APIQuery(key: rollout.uid + name, path: path, timeout: Self.queryTimeout)
-        questions.append(question)
-        measurements[name] = replies.answers[question].map(condition.judge)
+        let apiQuery = APIQuery(key: rollout.uid + name, path: path, timeout: Self.queryTimeout)
+        queries.append(apiQuery)
+        measurements[name] = replies.responses[apiQuery].map(condition.evaluate)
       case .job(let spec):
         let job = job(names.fill(within: spec), of: attempt, within: workload.progressDeadline)
         measurements[name] = measure(name, by: job, replies: replies)
@@ -46,9 +46,11 @@ struct GateChecks {
     }
   }
 
-  private func job(_ spec: JSONValue, of attempt: Attempt, within limit: Duration) -> JSONValue {
+  private func job(_ spec: JSONValue, of attempt: RolloutAttempt, within limit: Duration)
+    -> JSONValue
+  {
     let defaults: JSONValue = [
-      "backoffLimit": 0, "activeDeadlineSeconds": .whole(limit.milliseconds / 1000),
+      "backoffLimit": 0, "activeDeadlineSeconds": .integer(limit.milliseconds / 1000),
       "template": ["spec": ["restartPolicy": "Never"]],
     ]
     return [
@@ -61,18 +63,18 @@ struct GateChecks {
   }
 
   /// Starts the Job unless it exists, and returns its outcome once it has one.
-  private mutating func measure(_ measurement: String, by job: JSONValue, replies: Replies)
+  private mutating func measure(_ measurement: String, by job: JSONValue, replies: RolloutResponses)
     -> Measurement?
   {
     // A Job's name has at most 63 characters, and the uid keeps shortened names apart.
     let stem = rollout.name.prefix(36).prefix { $0 != "." }
     let name = "\(stem)-\(rollout.uid.prefix(4))\(measurement)"
-    if let index = spareJobs.firstIndex(where: { $0.name == name }) {
-      return Self.outcome(of: spareJobs.remove(at: index))
+    if let index = unclaimedJobs.firstIndex(where: { $0.name == name }) {
+      return Self.outcome(of: unclaimedJobs.remove(at: index))
     }
     let address = FollowedCollection.gateJobs.address(of: name, in: rollout.namespace)
     plans[address.path] = [.create(address, job)]
-    return replies.refusals[address.path].map { .bad("the API server rejected the Job: \($0)") }
+    return replies.rejections[address.path].map { .bad("the API server rejected the Job: \($0)") }
   }
 
   private static func outcome(of job: JSONValue) -> Measurement? {
@@ -84,8 +86,8 @@ struct GateChecks {
   }
 
   /// A Job that has ended stays for its log until the next attempt.
-  private mutating func removeSpareJobs(during attempt: Attempt?) {
-    for job in spareJobs where !job.isBeingDeleted {
+  private mutating func removeUnclaimedJobs(during attempt: RolloutAttempt?) {
+    for job in unclaimedJobs where !job.isBeingDeleted {
       let label = job.label(Self.attemptLabel)
       guard Self.outcome(of: job) == nil || attempt != nil && label != attempt?.name else {
         continue

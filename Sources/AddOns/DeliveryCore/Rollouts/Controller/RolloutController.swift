@@ -16,11 +16,11 @@ public import ReconcilerKit
 /// may select the pods of several rollouts.
 public struct RolloutController: Controller, Sendable {
   public let collections = FollowedCollection.ofRollouts
-  private var replies: [WorkKey: Replies] = [:]
+  private var replies: [WorkKey: RolloutResponses] = [:]
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in cache: ObjectCache) -> [WorkKey] {
+  public func keys(old: StoredObject?, new: StoredObject?, in cache: ControllerCache) -> [WorkKey] {
     guard let key = (new ?? old)?.objectKey else { return [] }
     func pairKey(_ name: String) -> WorkKey {
       .object(FollowedCollection.deployments.key(of: name, in: key.namespace))
@@ -28,20 +28,21 @@ public struct RolloutController: Controller, Sendable {
     let versions = [old, new].compactMap(\.self)
     if key.kind == .service {
       let rollouts = cache.view.objects(FollowedCollection.rollouts.storeKind, in: key.namespace)
-      return [.object(key)] + rollouts.filter(RolloutPair.isUnderWay).map { pairKey($0.meta.name) }
-        + versions.flatMap { RolloutPair.names(behind: $0, in: cache) }.map(pairKey)
+      return [.object(key)]
+        + rollouts.filter(RolloutPair.isInProgress).map { pairKey($0.meta.name) }
+        + versions.flatMap { RolloutPair.deploymentNames(selectedBy: $0, in: cache) }.map(pairKey)
     }
     let isDependent = key.kind == .replicaSet || key.kind == .job
     let names = isDependent ? versions.compactMap(\.meta.controller?.name) : [key.name]
     // The labels of a removed ReplicaSet are no longer in the cache.
     let sets =
-      names.flatMap { RolloutPair.sets(ofDeployment: $0, in: key.namespace, cache) }
+      names.flatMap { RolloutPair.replicaSets(ofDeployment: $0, in: key.namespace, cache) }
       + versions.filter { _ in key.kind == .replicaSet || key.kind == .deployment }
     return names.map(pairKey)
       + RolloutPair.services(selecting: sets, in: cache).map { .key($0.key) }
   }
 
-  public mutating func reconcile(_ key: WorkKey, in cache: ObjectCache, now: WallTime)
+  public mutating func reconcile(_ key: WorkKey, in cache: ControllerCache, now: WallTime)
     -> ControllerStep
   {
     guard case .key(.object(let object)) = key else { return ControllerStep() }
@@ -52,12 +53,12 @@ public struct RolloutController: Controller, Sendable {
       step = reconcile(pairAt: object, in: cache, now: now)
     }
     step.plans = step.plans.filter { !$0.value.isEmpty }
-    replies[key] = replies[key]?.kept(for: step)
-    step.questions.removeAll { replies[key]?.answers[$0] != nil }
+    replies[key] = replies[key]?.retained(for: step)
+    step.queries.removeAll { replies[key]?.responses[$0] != nil }
     return step
   }
 
-  private func reconcile(pairAt key: ObjectKey, in cache: ObjectCache, now: WallTime)
+  private func reconcile(pairAt key: ObjectKey, in cache: ControllerCache, now: WallTime)
     -> ControllerStep
   {
     var step = ControllerStep()
@@ -65,72 +66,75 @@ public struct RolloutController: Controller, Sendable {
     let deploymentPath = FollowedCollection.deployments.address(of: key.name, in: key.namespace)
       .path
     if let deployment = cache.object(of: .deployments, named: key.name, in: key.namespace) {
-      step.plans[rolloutPath] = RolloutPair.pairing(of: deployment, in: cache)
+      step.plans[rolloutPath] = RolloutPair.attachWrites(of: deployment, in: cache)
     }
     guard let pair = RolloutPair(named: key.name, in: key.namespace, cache) else { return step }
-    let replies = replies[.object(key)] ?? Replies()
+    let replies = replies[.object(key)] ?? RolloutResponses()
     let weights = ServiceWeights(for: pair, in: cache)
-    let services = weights.awaited[pair.rollout.uid] ?? []
-    let obstacle = weights.obstacles[pair.rollout.uid]
+    let services = weights.pendingServices[pair.rollout.uid] ?? []
+    let blocker = weights.blockers[pair.rollout.uid]
     // With the generation in its subject, a corrected spec inherits no rejection and no backoff.
     let spec = "\(deploymentPath)#\(pair.rollout.generation)"
     step.plans[spec] = pair.deploymentUpdate
-    if services.isEmpty, obstacle == nil { step.plans[deploymentPath] = pair.steering }
+    if services.isEmpty, blocker == nil { step.plans[deploymentPath] = pair.replicaOverrideWrites }
     let checks = GateChecks(for: pair, in: cache, replies: replies, now: now)
     step.plans.merge(checks.plans, uniquingKeysWith: +)
-    step.questions = checks.questions
+    step.queries = checks.queries
 
-    let refusals =
-      [replies.refusals[spec], replies.refusals[deploymentPath]]
-      + services.map { self.replies[.object($0)]?.refusals.values.first }
+    let rejections =
+      [replies.rejections[spec], replies.rejections[deploymentPath]]
+      + services.map { self.replies[.object($0)]?.rejections.values.first }
     // A rejected write to a Service changes no object, so nothing else would queue this key.
     if !services.isEmpty { step.wake(at: now.adding(seconds: 1)) }
     let update = StatusUpdate(
       of: pair, measurements: checks.measurements,
-      obstacle: pair.obstacle ?? obstacle ?? refusals.compactMap(\.self).first, now: now)
+      blocker: pair.blocker ?? blocker ?? rejections.compactMap(\.self).first, now: now)
     step.plans[rolloutPath + "/status"] = update.writes
     for time in update.deadlines { step.wake(at: time) }
     return step
   }
 
-  public mutating func take(
+  public mutating func handle(
     _ response: Result<Bytes, APIFailure>, to query: APIQuery, of key: WorkKey
   ) {
-    replies[key, default: Replies()].answers[query] = response
+    replies[key, default: RolloutResponses()].responses[query] = response
   }
 
   public mutating func planEnded(for subject: String, of key: WorkKey, failure: APIFailure?) {
     // An apply with an unknown field gets status 500 and no reason. Other failures are transient.
     let isMisspelled = failure?.description.contains("failed to create typed patch") == true
     if let failure, isMisspelled || [400, 403, 422].contains(failure.status) {
-      replies[key, default: Replies()].refusals[subject] = failure.description
+      replies[key, default: RolloutResponses()].rejections[subject] = failure.description
     } else {
-      replies[key]?.refusals[subject] = nil
+      replies[key]?.rejections[subject] = nil
     }
   }
 
   /// Returns the writes that undo all that the controller has done to the user's objects. A
   /// rollout under way then ends as a rolling update, unless it was being rolled back.
-  public static func withdrawal(from cache: ObjectCache) -> [APIWrite] {
+  public static func cleanupWrites(from cache: ControllerCache) -> [APIWrite] {
     var writes = cache.objects(of: .rollouts)
-      .compactMap { RolloutPair(named: $0.name, in: $0.namespace, cache) }.flatMap(\.templateReturn)
-    writes += cache.objects(of: .deployments).flatMap { RolloutPair.parting(of: $0, in: cache) }
+      .compactMap { RolloutPair(named: $0.name, in: $0.namespace, cache) }.flatMap(
+        \.templateRevertWrites)
+    writes += cache.objects(of: .deployments).flatMap {
+      RolloutPair.detachWrites(of: $0, in: cache)
+    }
     writes += cache.objects(of: .gateJobs).compactMap(ObjectAddress.init).map(APIWrite.delete)
     return writes + cache.objects(of: .services).flatMap(ServiceWeights.removal)
   }
 }
 
 /// The API's responses that no object records. After a restart they are requested again.
-struct Replies {
-  var answers: [APIQuery: Result<Bytes, APIFailure>] = [:]
+struct RolloutResponses {
+  var responses: [APIQuery: Result<Bytes, APIFailure>] = [:]
   /// The reason why a plan was rejected, by its subject.
-  var refusals: [String: String] = [:]
+  var rejections: [String: String] = [:]
 
   /// Returns the responses that the step still needs, or nil if there are none.
-  func kept(for step: ControllerStep) -> Replies? {
-    let kept = Replies(
-      answers: answers.filter { step.questions.contains($0.key) },
-      refusals: refusals.filter { step.plans[$0.key] != nil })
-    return kept.answers.isEmpty && kept.refusals.isEmpty ? nil : kept
+  func retained(for step: ControllerStep) -> RolloutResponses? {
+    let retained = RolloutResponses(
+      responses: responses.filter { step.queries.contains($0.key) },
+      rejections: rejections.filter { step.plans[$0.key] != nil })
+    return retained.responses.isEmpty && retained.rejections.isEmpty ? nil : retained
   }
 }

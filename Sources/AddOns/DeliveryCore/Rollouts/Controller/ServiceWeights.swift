@@ -11,25 +11,27 @@ struct ServiceWeights {
   /// The writes for each Service that is not as wanted, by its path.
   private(set) var plans: [String: [APIWrite]] = [:]
   /// These Rollouts, by uid, must not start or stop pods before the given Services have changed.
-  private(set) var awaited: [String: [ObjectKey]] = [:]
+  private(set) var pendingServices: [String: [ObjectKey]] = [:]
   /// These Rollouts, by uid, cannot continue for the given reason.
-  private(set) var obstacles: [String: String] = [:]
+  private(set) var blockers: [String: String] = [:]
 
-  init(of services: [StoredObject], in cache: ObjectCache) {
+  init(of services: [StoredObject], in cache: ControllerCache) {
     for service in services {
       let value = JSONValue.object(service.json)
-      let pairs = RolloutPair.names(behind: service, in: cache).compactMap {
+      let pairs = RolloutPair.deploymentNames(selectedBy: service, in: cache).compactMap {
         RolloutPair(named: $0, in: service.meta.namespace, cache)
       }
-      weigh(value, for: pairs.filter { $0.needsWeights && $0.workload?.isBehind(value) == true })
+      updateWeights(
+        value, for: pairs.filter { $0.needsWeights && $0.workload?.isSelected(value) == true })
     }
   }
 
   /// Weighs the Services that select the pods of one rollout.
-  init(for pair: RolloutPair, in cache: ObjectCache) {
+  init(for pair: RolloutPair, in cache: ControllerCache) {
     let sets =
       pair.needsWeights
-      ? RolloutPair.sets(ofDeployment: pair.rollout.name, in: pair.rollout.namespace, cache) : []
+      ? RolloutPair.replicaSets(ofDeployment: pair.rollout.name, in: pair.rollout.namespace, cache)
+      : []
     self.init(of: RolloutPair.services(selecting: sets, in: cache), in: cache)
     if pair.needsWeights { checkPreview(of: pair, in: cache) }
   }
@@ -42,35 +44,35 @@ struct ServiceWeights {
   }
 
   /// With a misspelled name the real preview would lead to the stable version, and pass any gate.
-  private mutating func checkPreview(of pair: RolloutPair, in cache: ObjectCache) {
+  private mutating func checkPreview(of pair: RolloutPair, in cache: ControllerCache) {
     guard let name = pair.progress?.attempt?.strategy.previewService else { return }
     let service = cache.object(of: .services, named: name, in: pair.rollout.namespace)
-    guard pair.workload?.isBehind(service ?? .null) == false else { return }
-    obstacles[pair.rollout.uid] =
+    guard pair.workload?.isSelected(service ?? .null) == false else { return }
+    blockers[pair.rollout.uid] =
       "Service \(name) does not exist or does not select the pods; "
       + "create it, or abort the rollout and fix the strategy"
   }
 
-  private mutating func weigh(_ service: JSONValue, for pairs: [RolloutPair]) {
-    let present = service.annotation(TrafficWeights.annotation)
-    if let present, TrafficWeights(present)?.label != RolloutTarget.hashLabel {
+  private mutating func updateWeights(_ service: JSONValue, for pairs: [RolloutPair]) {
+    let current = service.annotation(TrafficWeights.annotation)
+    if let current, TrafficWeights(current)?.label != RolloutTarget.hashLabel {
       for pair in pairs where pair.progress?.attempt != nil {
-        obstacles[pair.rollout.uid] =
+        blockers[pair.rollout.uid] =
           "Service \(service.name) has manually set traffic weights; "
           + "remove the annotation \(TrafficWeights.annotation)"
       }
       return
     }
-    var wanted = TrafficWeights(label: RolloutTarget.hashLabel, byGroup: [:])
+    var desired = TrafficWeights(label: RolloutTarget.hashLabel, byGroup: [:])
     for pair in pairs {
       guard let progress = pair.progress, let workload = pair.workload else { continue }
-      wanted.byGroup.merge(progress.weights(at: service.name, in: workload), uniquingKeysWith: max)
+      desired.byGroup.merge(progress.weights(at: service.name, in: workload), uniquingKeysWith: max)
     }
-    let text = pairs.isEmpty ? nil : wanted.description
+    let text = pairs.isEmpty ? nil : desired.description
     for write in FollowedCollection.services.annotate(service, TrafficWeights.annotation, text) {
       plans[write.path] = [write]
       let key = FollowedCollection.services.key(of: service.name, in: service.namespace)
-      for pair in pairs { awaited[pair.rollout.uid, default: []].append(key) }
+      for pair in pairs { pendingServices[pair.rollout.uid, default: []].append(key) }
     }
   }
 }

@@ -6,37 +6,40 @@ import Objects
 /// The next status of one Rollout.
 struct StatusUpdate {
   private let pair: RolloutPair
-  private let obstacle: String?
+  private let blocker: String?
   private let now: WallTime
-  private var progress: Progress?
+  private var progress: RolloutProgress?
   private var request: RolloutRequest?
 
-  init(of pair: RolloutPair, measurements: [String: Measurement], obstacle: String?, now: WallTime)
-  {
+  init(of pair: RolloutPair, measurements: [String: Measurement], blocker: String?, now: WallTime) {
     self.pair = pair
-    self.obstacle = obstacle
+    self.blocker = blocker
     self.now = now
     request = pair.rollout["status"]?["request"]?.string.flatMap(RolloutRequest.init)
     guard let workload = pair.workload, var next = Self.resumed(pair.progress, in: workload) else {
       request = nil
       return
     }
-    next.attempt?.take(measurements, at: now)
+    next.attempt?.record(measurements, at: now)
     next.advance(workload, now: now)
     // An undo has to know which template it leaves.
-    if request != .undo || workload.target == next.wanted, let granted = request.take() {
-      next.grant(granted, in: workload, now: now)
+    if request != .undo || workload.target == next.desiredVersion,
+      let pendingRequest = request.take()
+    {
+      next.apply(pendingRequest, in: workload, now: now)
       next.advance(workload, now: now)
     }
     progress = next
   }
 
   /// Starts again if the stable version is gone, as after a time without the add-on.
-  private static func resumed(_ stored: Progress?, in workload: RolloutTarget) -> Progress? {
+  private static func resumed(_ stored: RolloutProgress?, in workload: RolloutTarget)
+    -> RolloutProgress?
+  {
     guard let target = workload.target else { return stored }
     guard var stored, let stable = workload[stored.stable],
-      stable.replicas > 0 || target == stable.hash || target == stored.withdrawn
-    else { return workload.incumbent.map { Progress(stable: $0) } }
+      stable.replicas > 0 || target == stable.hash || target == stored.rolledBack
+    else { return workload.mostAvailableVersion.map { RolloutProgress(stable: $0) } }
     stored.previous = stored.previous.flatMap { workload[$0]?.hash }
     return stored
   }
@@ -53,19 +56,19 @@ struct StatusUpdate {
     let (old, new, summary) = (pair.rollout["status"], status, summary)
     guard old != new else { return [] }
     let address = FollowedCollection.rollouts.address(like: pair.rollout)
-    let write = APIWrite.status(address, new, seen: pair.rollout)
+    let write = APIWrite.status(address, new, observed: pair.rollout)
     guard old?["message"] != new["message"], progress != pair.progress || summary.phase == .degraded
     else { return [write] }
-    let isTakenBack = summary.message == progress?.failure
+    let isRolledBack = summary.message == progress?.failure
     let event = APIWrite.event(
       about: pair.isGenerated ? pair.deployment ?? .null : pair.rollout,
-      reason: isTakenBack ? "RolloutAborted" : "Rollout" + summary.phase.rawValue,
-      message: summary.message, isWarning: isTakenBack || summary.phase == .degraded, at: now)
+      reason: isRolledBack ? "RolloutAborted" : "Rollout" + summary.phase.rawValue,
+      message: summary.message, isWarning: isRolledBack || summary.phase == .degraded, at: now)
     return [write, event]
   }
 
   private var summary: RolloutSummary {
-    if let obstacle { return RolloutSummary(.degraded, obstacle) }
+    if let blocker { return RolloutSummary(.degraded, blocker) }
     return pair.workload.flatMap { progress?.summary(in: $0) }
       ?? RolloutSummary(.progressing, "waiting for the first ReplicaSet")
   }
@@ -81,13 +84,13 @@ struct StatusUpdate {
       status[count] = pair.deployment?["status"]?[count] ?? 0
     }
     // Until a new template has reached the sets, the phase still tells of the one before.
-    let isCurrent = obstacle != nil || pair.workload?.target != nil
+    let isCurrent = blocker != nil || pair.workload?.target != nil
     let generations = [
       ("observedGeneration", pair.rollout.generation),
       ("workloadObservedGeneration", pair.deployment?.generation ?? 0),
     ]
     for (field, generation) in generations {
-      status[field] = isCurrent ? .whole(generation) : pair.rollout["status"]?[field]
+      status[field] = isCurrent ? .integer(generation) : pair.rollout["status"]?[field]
     }
     return JSONValue.null.merging(.object(status)).merging(progress?.json ?? [:])
   }

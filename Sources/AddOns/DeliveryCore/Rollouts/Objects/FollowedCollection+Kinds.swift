@@ -4,8 +4,8 @@ import Objects
 
 extension ObjectAddress {
   /// Deployments wait for orders while this object exists.
-  public static let steeringSwitch = Self(
-    "v1", "ConfigMap", namespace: SteeringOrder.switchNamespace, name: SteeringOrder.switchName)
+  public static let replicaOverrideSwitch = Self(
+    "v1", "ConfigMap", namespace: ReplicaOverride.switchNamespace, name: ReplicaOverride.switchName)
 }
 
 /// The collections that rollouts are made of.

@@ -7,11 +7,11 @@ import ReconcilerKit
 /// Finds the Services of a rollout, and the rollouts of a Service.
 extension RolloutPair {
   /// Returns whether a Rollout is trying a new version.
-  static func isUnderWay(_ rollout: StoredObject) -> Bool {
-    rollout.json["status"].flatMap(Progress.init(status:))?.attempt != nil
+  static func isInProgress(_ rollout: StoredObject) -> Bool {
+    rollout.json["status"].flatMap(RolloutProgress.init(status:))?.attempt != nil
   }
 
-  static func sets(ofDeployment name: String, in namespace: String, _ cache: ObjectCache)
+  static func replicaSets(ofDeployment name: String, in namespace: String, _ cache: ControllerCache)
     -> [StoredObject]
   {
     guard let deployment = cache.view[ObjectKey(.deployment, namespace: namespace, name: name)]
@@ -22,7 +22,8 @@ extension RolloutPair {
   }
 
   /// Returns the Services that select the pods of any of these workloads, each once.
-  static func services(selecting workloads: [StoredObject], in cache: ObjectCache) -> [StoredObject]
+  static func services(selecting workloads: [StoredObject], in cache: ControllerCache)
+    -> [StoredObject]
   {
     var seen: Set<StoreKey> = []
     return workloads.flatMap { workload in
@@ -32,7 +33,9 @@ extension RolloutPair {
   }
 
   /// Returns the names of the Deployments that have a ReplicaSet whose pods the Service selects.
-  static func names(behind service: StoredObject, in cache: ObjectCache) -> [String] {
+  static func deploymentNames(selectedBy service: StoredObject, in cache: ControllerCache)
+    -> [String]
+  {
     // A Deployment gives a ReplicaSet the labels of its pods.
     let sets = cache.view.objects(
       .replicaSet, in: service.meta.namespace, matching: service.selector)

@@ -11,7 +11,7 @@ struct RolloutPair {
   let rollout: JSONValue
   let deployment: JSONValue?
   /// The progress as it is stored. Effects follow only from this, so none runs ahead of a crash.
-  let progress: Progress?
+  let progress: RolloutProgress?
   /// This is nil while there is no Deployment that the Rollout can steer.
   private(set) var workload: RolloutTarget?
 
@@ -19,14 +19,14 @@ struct RolloutPair {
   private static let generationAnnotation = "keelson.dev/rollout-generation"
 
   /// Returns nil unless the Rollout exists and is not being deleted.
-  init?(named name: String, in namespace: String, _ cache: ObjectCache) {
+  init?(named name: String, in namespace: String, _ cache: ControllerCache) {
     guard let rollout = cache.object(of: .rollouts, named: name, in: namespace),
       !rollout.isBeingDeleted
     else { return nil }
     self.rollout = rollout
     deployment = cache.object(of: .deployments, named: name, in: namespace)
-    progress = rollout["status"].flatMap(Progress.init(status:))
-    guard let deployment, obstacle == nil else { return }
+    progress = rollout["status"].flatMap(RolloutProgress.init(status:))
+    guard let deployment, blocker == nil else { return }
     workload = RolloutTarget(
       deployment, sets: cache.objects(of: .replicaSets, controlledBy: deployment))
     if isDeploymentStale { workload?.target = nil }
@@ -36,10 +36,10 @@ struct RolloutPair {
   var isGenerated: Bool { deployment.map { rollout.controllerUID == $0.uid } ?? false }
 
   /// Whether several versions have pods or may get some, so that Services need weights.
-  var needsWeights: Bool { workload.flatMap { progress?.isSettled(in: $0) } == false }
+  var needsWeights: Bool { workload.flatMap { progress?.isSteady(in: $0) } == false }
 
   /// Says why the two cannot work together.
-  var obstacle: String? {
+  var blocker: String? {
     if isGenerated {
       guard AppsV1.Deployment(value: deployment).spec.strategy.type == "Recreate" else {
         return nil
@@ -48,7 +48,7 @@ struct RolloutPair {
     }
     guard rollout["spec"]?["template"]?.object != nil else {
       return "spec.template is missing; to use an existing Deployment, delete this Rollout and "
-        + "annotate the Deployment with \(SteeringOrder.strategyAnnotation)"
+        + "annotate the Deployment with \(ReplicaOverride.strategyAnnotation)"
     }
     guard let deployment, deployment.controllerUID != rollout.uid else { return nil }
     return "a Deployment with this name already exists; "
@@ -62,9 +62,9 @@ struct RolloutPair {
   // MARK: - Keeping the two together
 
   /// Gives an annotated Deployment its Rollout, and frees one that has lost the annotation.
-  static func pairing(of deployment: JSONValue, in cache: ObjectCache) -> [APIWrite] {
-    guard deployment.annotation(SteeringOrder.strategyAnnotation) != nil else {
-      return parting(of: deployment, in: cache)
+  static func attachWrites(of deployment: JSONValue, in cache: ControllerCache) -> [APIWrite] {
+    guard deployment.annotation(ReplicaOverride.strategyAnnotation) != nil else {
+      return detachWrites(of: deployment, in: cache)
     }
     guard rollout(of: deployment, in: cache) == nil, !deployment.isBeingDeleted,
       deployment.controllerUID == nil || deployment.annotation(generationAnnotation) == nil
@@ -80,22 +80,23 @@ struct RolloutPair {
   }
 
   /// Removes the Deployment's order, and the Rollout that was made for it.
-  static func parting(of deployment: JSONValue, in cache: ObjectCache) -> [APIWrite] {
-    let writes = FollowedCollection.deployments.annotate(deployment, SteeringOrder.annotation, nil)
+  static func detachWrites(of deployment: JSONValue, in cache: ControllerCache) -> [APIWrite] {
+    let writes = FollowedCollection.deployments.annotate(
+      deployment, ReplicaOverride.annotation, nil)
     guard rollout(of: deployment, in: cache)?.controllerUID == deployment.uid else { return writes }
     return [.delete(FollowedCollection.rollouts.address(like: deployment))] + writes
   }
 
-  private static func rollout(of deployment: JSONValue, in cache: ObjectCache) -> JSONValue? {
+  private static func rollout(of deployment: JSONValue, in cache: ControllerCache) -> JSONValue? {
     cache.object(of: .rollouts, named: deployment.name, in: deployment.namespace)
   }
 
   /// Brings the spec of a user's Rollout into its Deployment.
   var deploymentUpdate: [APIWrite] {
-    guard obstacle == nil, isDeploymentStale, let spec = rollout["spec"] else { return [] }
+    guard blocker == nil, isDeploymentStale, let spec = rollout["spec"] else { return [] }
     let annotations: JSONValue = [
       Self.generationAnnotation: .string(String(rollout.generation)),
-      SteeringOrder.strategyAnnotation: .string(spec["strategy"]?.text() ?? ""),
+      ReplicaOverride.strategyAnnotation: .string(spec["strategy"]?.text() ?? ""),
     ]
     let fields: JSONValue = [
       "metadata": ["ownerReferences": rollout.asOwner, "annotations": annotations],
@@ -106,9 +107,10 @@ struct RolloutPair {
   }
 
   /// Replaces a withdrawn template: first in the Rollout if that has one, then in the Deployment.
-  var templateReturn: [APIWrite] {
-    guard let progress, let deployment, let target = workload?.target, target == progress.withdrawn,
-      let template = workload?[progress.wanted]?.template
+  var templateRevertWrites: [APIWrite] {
+    guard let progress, let deployment, let target = workload?.target,
+      target == progress.rolledBack,
+      let template = workload?[progress.desiredVersion]?.template
     else { return [] }
     return [
       FollowedCollection.rollouts.setTemplate(of: rollout, to: template),
@@ -117,21 +119,21 @@ struct RolloutPair {
   }
 
   /// Tells the Deployment's controller the sizes, or puts back the template of a withdrawn version.
-  var steering: [APIWrite] {
+  var replicaOverrideWrites: [APIWrite] {
     guard let progress, let deployment, let workload else { return [] }
     // Whoever waits in `kubectl rollout status` has to see the failure before the template returns.
-    if progress.failure == nil || workload.showsFailure, let write = templateReturn.first {
+    if progress.failure == nil || workload.showsFailure, let write = templateRevertWrites.first {
       return [write]
     }
-    var order = SteeringOrder(
+    var replicaOverride = ReplicaOverride(
       percents: progress.percents, message: progress.summary(in: workload).message,
-      rejected: progress.failure == nil ? nil : progress.withdrawn)
-    var isNeeded = !progress.isSettled(in: workload)
+      rejected: progress.failure == nil ? nil : progress.rolledBack)
+    var isNeeded = !progress.isSteady(in: workload)
     if !isNeeded, case .failure = workload.strategy {
       guard let target = workload.target else { return [] }
-      (order.rejected, isNeeded) = (target, target != progress.stable)
+      (replicaOverride.rejected, isNeeded) = (target, target != progress.stable)
     }
     return FollowedCollection.deployments.annotate(
-      deployment, SteeringOrder.annotation, isNeeded ? order.text : nil)
+      deployment, ReplicaOverride.annotation, isNeeded ? replicaOverride.text : nil)
   }
 }

@@ -31,18 +31,18 @@ struct RolloutTarget {
   subscript(hash: String) -> ReplicaSet? { sets.first { $0.hash == hash } }
 
   /// The version that serves most, and so is the stable one of a Deployment without a history.
-  var incumbent: String? {
+  var mostAvailableVersion: String? {
     sets.filter { $0.replicas > 0 }.max { $0.available < $1.available }?.hash ?? target
   }
 
   func name(of hash: String) -> String { self[hash]?.name ?? hash }
 
   func isAvailable(_ hash: String, atPercent percent: Int) -> Bool {
-    self[hash]?.available ?? 0 >= SteeringOrder.pods(atPercent: Int64(percent), of: replicas)
+    self[hash]?.available ?? 0 >= ReplicaOverride.pods(atPercent: Int64(percent), of: replicas)
   }
 
   /// Returns whether the Service selects the pods of a version.
-  func isBehind(_ service: JSONValue) -> Bool {
+  func isSelected(_ service: JSONValue) -> Bool {
     let selector = CoreV1.Service(value: service).spec.selector.entries
     return !selector.isEmpty
       && sets.contains { set in
@@ -62,7 +62,7 @@ extension RolloutTarget {
     let fields = AppsV1.Deployment(value: deployment)
     do {
       strategy = .success(
-        try Strategy(deployment.annotation(SteeringOrder.strategyAnnotation) ?? ""))
+        try Strategy(deployment.annotation(ReplicaOverride.strategyAnnotation) ?? ""))
     } catch {
       strategy = .failure(error)
     }

@@ -22,7 +22,7 @@ struct GateRun: Hashable {
     gates.map { GateRun(gate: $0, due: now.adding($0.initialDelay)) }
   }
 
-  mutating func take(_ measurement: Measurement, at now: WallTime) {
+  mutating func record(_ measurement: Measurement, at now: WallTime) {
     switch measurement {
     case .good(let text): (passes, lastResult) = (passes + 1, text)
     case .bad(let text): (failures, lastResult) = (failures + 1, text)

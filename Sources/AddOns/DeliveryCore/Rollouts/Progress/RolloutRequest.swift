@@ -11,8 +11,8 @@ public enum RolloutRequest: String, Sendable {
   case retry
 
   /// Returns the reason why the request would have no effect on this Rollout, or nil.
-  public func objection(to rollout: JSONValue) -> String? {
-    let progress = rollout["status"].flatMap(Progress.init(status:))
+  public func rejectionReason(to rollout: JSONValue) -> String? {
+    let progress = rollout["status"].flatMap(RolloutProgress.init(status:))
     if let attempt = progress?.attempt {
       if self == .retry { return "a rollout is in progress" }
       guard self == .promote, !attempt.isAtPause else { return nil }

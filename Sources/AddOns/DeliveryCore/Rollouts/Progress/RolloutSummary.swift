@@ -15,11 +15,11 @@ public struct RolloutSummary: Hashable, Sendable {
   }
 
   /// Clients of other versions match this suffix of the status message, so it must not change.
-  fileprivate static let promotion = "for keelson rollout promote"
+  fileprivate static let promotionSuffix = "for keelson rollout promote"
 
   /// Tells whether a summary's message is that of a pause which only a person ends.
-  public static func asksForPromotion(_ message: String?) -> Bool {
-    message?.hasSuffix(promotion) == true
+  public static func needsPromotion(_ message: String?) -> Bool {
+    message?.hasSuffix(promotionSuffix) == true
   }
 
   init(_ phase: Phase, _ message: String) {
@@ -39,11 +39,11 @@ public struct RolloutSummary: Hashable, Sendable {
   }
 }
 
-extension Progress {
+extension RolloutProgress {
   func summary(in workload: RolloutTarget) -> RolloutSummary {
     if let attempt { return attempt.summary(in: workload) }
     let name = workload.name(of: stable)
-    if withdrawn != nil { return .init(.progressing, failure ?? "rolling back to \(name)") }
+    if rolledBack != nil { return .init(.progressing, failure ?? "rolling back to \(name)") }
     if case .failure(let error) = workload.strategy {
       return .init(.degraded, "the rollout configuration is invalid: \(error)")
     }
@@ -62,21 +62,21 @@ extension Progress {
   }
 }
 
-extension Attempt {
+extension RolloutAttempt {
   fileprivate func summary(in workload: RolloutTarget) -> RolloutSummary {
-    let place = "step \(index + 1) of \(strategy.steps.count)"
-    let head = "\(place): \(workload.name(of: candidate)) has \(weight)% of traffic; waiting"
+    let position = "step \(index + 1) of \(strategy.steps.count)"
+    let head = "\(position): \(workload.name(of: candidate)) has \(weight)% of traffic; waiting"
     if workload.isPaused { return .init(.paused, "\(head) while spec.paused is set") }
     guard let stepStartTime else {
       return .init(.progressing, "\(head) for its pods to become available")
     }
     switch step {
-    case .pause(nil): return .init(.paused, "\(head) \(RolloutSummary.promotion)")
+    case .pause(nil): return .init(.paused, "\(head) \(RolloutSummary.promotionSuffix)")
     case .pause(let time?):
       return .init(.paused, "\(head) until \(stepStartTime.adding(time).rfc3339)")
-    case .weight, .analysis, .verdict:
-      let open = (stepRuns + backgroundRuns).filter { !$0.hasPassed }.map(\.gate.name)
-      return .init(.progressing, "\(head) for gate \(open.joined(separator: ", "))")
+    case .weight, .analysis, .awaitBackgroundGates:
+      let pendingGates = (stepRuns + backgroundRuns).filter { !$0.hasPassed }.map(\.gate.name)
+      return .init(.progressing, "\(head) for gate \(pendingGates.joined(separator: ", "))")
     }
   }
 }

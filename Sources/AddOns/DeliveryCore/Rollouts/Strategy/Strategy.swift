@@ -25,7 +25,7 @@ struct Strategy: Hashable {
     case pause(Duration?)
     case analysis([Gate])
     /// The background's gates must have passed, however short the steps before were.
-    case verdict
+    case awaitBackgroundGates
   }
 
   /// A bare word stands for a strategy that waits for a person once.
@@ -69,7 +69,7 @@ struct Strategy: Hashable {
     guard analysis.isPresent else { return }
     background = try Gate.all(in: analysis, beside: ["startingStep"])
     backgroundStart = try analysis["startingStep"].ifPresent?.integer(in: 0...steps.count) ?? 0
-    steps.append(.verdict)
+    steps.append(.awaitBackgroundGates)
   }
 
   private static func step(_ field: JSONField) throws(JSONFieldError) -> Step {

@@ -29,10 +29,10 @@ struct SuccessCondition: Hashable {
   }
 
   /// Judges the answer to an instant query of Prometheus' API. Only numbers can pass.
-  func judge(_ answer: Result<Bytes, APIFailure>) -> Measurement {
+  func evaluate(_ response: Result<Bytes, APIFailure>) -> Measurement {
     let data: JSONValue?
     do {
-      data = try JSONValue(answer: answer.get(), status: 200)["data"]
+      data = try JSONValue(response: response.get(), status: 200)["data"]
     } catch {
       if error.status == 404 {
         return .bad("monitoring is not enabled; run: keelson addon enable monitoring")
@@ -46,11 +46,13 @@ struct SuccessCondition: Hashable {
     guard let first = values.first else {
       return .bad("the query returned no data; check its labels and the gate's initialDelay")
     }
-    guard let offender = values.first(where: { !holds(for: $0) }) else { return .good(first) }
-    return .bad("the query returned \(offender), expected \(comparison.rawValue) \(bound)")
+    guard let violation = values.first(where: { !isSatisfied(for: $0) }) else {
+      return .good(first)
+    }
+    return .bad("the query returned \(violation), expected \(comparison.rawValue) \(bound)")
   }
 
-  private func holds(for text: String) -> Bool {
+  private func isSatisfied(for text: String) -> Bool {
     guard let value = Double(text), !value.isNaN else { return false }
     return switch comparison {
     case .below: value < bound

@@ -5,7 +5,7 @@ import KubeClientCore
 /// Rewrites a service in `LongSyntax` as `docker compose config` prints it: with typed values, and
 /// with the defaults filled in.
 enum CanonicalSyntax {
-  private typealias Conversion = @Sendable (Field) throws -> JSONValue
+  private typealias Conversion = @Sendable (ComposeField) throws -> JSONValue
 
   /// The conversions for paths that are separated by spaces. `*` is each member or element.
   private static let conversions: [(paths: String, convert: Conversion)] = [
@@ -15,7 +15,7 @@ enum CanonicalSyntax {
     ),
     ("command entrypoint", { .array(try $0.words().map(JSONValue.string)) }),
     ("init privileged read_only stdin_open tty", { .bool(try $0.boolean()) }),
-    ("scale deploy.replicas healthcheck.retries ports.*.target", { .whole(try $0.integer()) }),
+    ("scale deploy.replicas healthcheck.retries ports.*.target", { .integer(try $0.integer()) }),
     (
       "mem_limit mem_reservation memswap_limit shm_size deploy.resources.*.memory volumes.*.tmpfs.size",
       { .string(String(try $0.bytes())) }
@@ -45,7 +45,7 @@ enum CanonicalSyntax {
     ),
   ]
 
-  static func service(_ service: Service) -> Field {
+  static func service(_ service: Service) -> ComposeField {
     var field = service.field
     for implied in service.namespaces.dependencies
     where implied.field.json.string == "service:\(implied.service)" {
@@ -61,13 +61,15 @@ enum CanonicalSyntax {
   }
 
   /// An invalid value stays as it is, and is reported where it is read.
-  private static func apply(_ convert: Conversion, to field: Field, at path: ArraySlice<Substring>)
-    -> Field
+  private static func apply(
+    _ convert: Conversion, to field: ComposeField, at path: ArraySlice<Substring>
+  )
+    -> ComposeField
   {
     guard let name = path.first else {
       return field.isNull ? field : (try? field.with(convert(field))) ?? field
     }
-    func child(_ field: Field) -> Field {
+    func child(_ field: ComposeField) -> ComposeField {
       name == "*" || name == field.name ? apply(convert, to: field, at: path.dropFirst()) : field
     }
     switch field.content {
@@ -77,10 +79,10 @@ enum CanonicalSyntax {
     }
   }
 
-  private static func duration(_ field: Field) throws -> JSONValue {
+  private static func duration(_ field: ComposeField) throws -> JSONValue {
     .string(try field.duration().goText)
   }
-  private static func filling(_ field: Field, with defaults: JSONValue) -> JSONValue {
+  private static func filling(_ field: ComposeField, with defaults: JSONValue) -> JSONValue {
     defaults.merging(field.json)
   }
 }

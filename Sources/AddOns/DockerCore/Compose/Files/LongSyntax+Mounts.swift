@@ -2,11 +2,11 @@ import Base
 import JSON
 
 extension LongSyntax {
-  func mount(_ written: Field) throws(Finding) -> Field {
+  func mount(_ written: ComposeField) throws(ComposeFinding) -> ComposeField {
     var mount = written.isMapping ? written : try Self.mount(short: written)
     if try mount["type"]?.text() == "bind" { try mount.edit("source", path) }
     let target = try mount.required("target")
-    mount["target"] = target.with(.string(FilePath.resolve(try target.text(), in: "/")))
+    mount["target"] = target.with(.string(ComposePath.resolve(try target.text(), in: "/")))
     return mount
   }
 
@@ -14,11 +14,11 @@ extension LongSyntax {
   static func isPath(_ source: String) -> Bool { source.first.map { "./~".contains($0) } ?? false }
 
   /// Reads `[SOURCE:]TARGET[:OPTIONS]`.
-  private static func mount(short written: Field) throws(Finding) -> Field {
+  private static func mount(short written: ComposeField) throws(ComposeFinding) -> ComposeField {
     let text = try written.text()
     let parts = text.split(byte: ":", omittingEmptySubsequences: false).map(String.init)
     if parts.count > 2, parts[0].count == 1, !isPath(parts[0]), parts[2].hasPrefix(bytes: "/") {
-      throw driveRefusal(written)
+      throw driveLetterError(written)
     }
     guard parts.count <= 3, !parts.contains("") else {
       throw written.expected("[SOURCE:]TARGET[:OPTIONS]")
@@ -39,7 +39,7 @@ extension LongSyntax {
       // These matter only on macOS.
       case "rw", "cached", "delegated", "consistent": break
       default:
-        throw written.refusal("unknown mount option `\(option)`; expected an option such as ro")
+        throw written.error("unknown mount option `\(option)`; expected an option such as ro")
       }
     }
     if !bind.members.isEmpty { mount["bind"] = bind }
@@ -47,7 +47,7 @@ extension LongSyntax {
   }
 
   /// Reads `SOURCE[:TARGET][:PERMISSIONS]`.
-  static func device(_ written: Field) throws(Finding) -> Field {
+  static func device(_ written: ComposeField) throws(ComposeFinding) -> ComposeField {
     if written.isMapping { return written }
     var parts = try written.text().split(byte: ":").map(String.init)
     let permissions = parts.count > 1 && parts.last?.first != "/" ? parts.removeLast() : "rwm"

@@ -7,7 +7,7 @@ extension LongSyntax {
   private static let rangePortsMax = 2000
 
   /// Reads `[[ADDRESS:]PUBLISHED:]TARGET[/PROTOCOL]`, and returns an entry for each target port.
-  static func ports(_ written: Field) throws(Finding) -> [Field] {
+  static func ports(_ written: ComposeField) throws(ComposeFinding) -> [ComposeField] {
     if written.isMapping { return [written] }
     let (numbers, transport) = try written.text().cut(at: "/")
     var parts = numbers.split(byte: ":", omittingEmptySubsequences: false).map(String.init)
@@ -19,7 +19,7 @@ extension LongSyntax {
     }
     let address = parts.joined(separator: ":").filter { !"[]".contains($0) }
     return targets.enumerated().map { offset, target in
-      var port = written.with(["target": .whole(target), "protocol": .string(transport ?? "tcp")])
+      var port = written.with(["target": .integer(target), "protocol": .string(transport ?? "tcp")])
       if let published {
         let text = targets.count == 1 ? outer : String(published.lowerBound + offset)
         port["published"] = written.with(.string(text))
@@ -29,12 +29,14 @@ extension LongSyntax {
     }
   }
 
-  static func portRange(_ text: String, in field: Field) throws(Finding) -> ClosedRange<Int> {
+  static func portRange(_ text: String, in field: ComposeField) throws(ComposeFinding)
+    -> ClosedRange<Int>
+  {
     let (start, end) = text.cut(at: "-")
     guard let first = UInt16(start), let last = UInt16(end ?? start), 0 < first, first <= last
     else { throw field.expected("ports from 1 to 65535, as in 8080:80") }
     guard last - first < rangePortsMax else {
-      throw field.refusal(
+      throw field.error(
         "a port range can have at most \(rangePortsMax) ports; "
           + "use a smaller range or `network_mode: host`")
     }

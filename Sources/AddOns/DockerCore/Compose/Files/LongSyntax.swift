@@ -6,23 +6,25 @@ import JSON
 /// Merging and reading then need not know the short forms. A second rewrite changes nothing.
 struct LongSyntax {
   /// Relative paths start here.
-  let folder: String
+  let directory: String
   let home: String?
 
   static let sections = ["services", "networks", "volumes", "secrets", "configs"]
 
-  func document(_ written: Field) throws(Finding) -> Field {
+  func document(_ written: ComposeField) throws(ComposeFinding) -> ComposeField {
     let keys = try written.mapping().filter { !$0.name.hasPrefix("x-") }
     var document = written.with(content: .mapping(keys))
-    let marks = Self.sections + ["version", "include", "name"]
-    if !keys.contains(where: { marks.contains($0.name) }) { document = try Self.upgraded(document) }
+    let topLevelKeys = Self.sections + ["version", "include", "name"]
+    if !keys.contains(where: { topLevelKeys.contains($0.name) }) {
+      document = try Self.upgraded(document)
+    }
     document["version"] = nil
     for section in Self.sections {
-      try document.edit(section) { all throws(Finding) in
-        let entries = try all.mapping().map { entry throws(Finding) in
-          let whole = entry.with(content: .mapping(try entry.mapping()))
+      try document.edit(section) { all throws(ComposeFinding) in
+        let entries = try all.mapping().map { entry throws(ComposeFinding) in
+          let mapping = entry.with(content: .mapping(try entry.mapping()))
           if entry.replaces, entry.isNull { return entry }
-          return section == "services" ? try service(whole) : try resource(whole)
+          return section == "services" ? try service(mapping) : try resource(mapping)
         }
         return all.with(content: .mapping(entries))
       }
@@ -31,7 +33,7 @@ struct LongSyntax {
   }
 
   /// Format 1 has its services at the top, declares no volumes, and names some keys differently.
-  private static func upgraded(_ old: Field) throws(Finding) -> Field {
+  private static func upgraded(_ old: ComposeField) throws(ComposeFinding) -> ComposeField {
     var (document, services, volumes) = (old.with([:]), old, old.with([:]))
     for var service in old.members where service.isMapping {
       service["network_mode"] = service["net"] ?? service["network_mode"]
@@ -61,7 +63,7 @@ struct LongSyntax {
     return document
   }
 
-  private func resource(_ written: Field) throws(Finding) -> Field {
+  private func resource(_ written: ComposeField) throws(ComposeFinding) -> ComposeField {
     var resource = written
     try resource.edit("file", path)
     try resource.edit("labels", Self.assignments)
@@ -72,7 +74,7 @@ struct LongSyntax {
     return resource
   }
 
-  private func service(_ written: Field) throws(Finding) -> Field {
+  private func service(_ written: ComposeField) throws(ComposeFinding) -> ComposeField {
     var service = written
     for key in ["environment", "labels", "annotations", "sysctls"] {
       try service.edit(key, Self.assignments)
@@ -87,14 +89,14 @@ struct LongSyntax {
     for key in [
       "ports", "volumes", "env_file", "secrets", "configs", "dns", "dns_search", "tmpfs", "devices",
     ] {
-      try service.edit(key) { list throws(Finding) in
+      try service.edit(key) { list throws(ComposeFinding) in
         list.with(content: .list(Array(try list.list().map(elements).joined())))
       }
     }
     return service
   }
 
-  private func elements(_ written: Field) throws(Finding) -> [Field] {
+  private func elements(_ written: ComposeField) throws(ComposeFinding) -> [ComposeField] {
     switch written.name {
     case "ports": return try Self.ports(written)
     case "volumes": return [try mount(written)]
@@ -108,7 +110,7 @@ struct LongSyntax {
     }
   }
 
-  private func build(_ written: Field) throws(Finding) -> Field {
+  private func build(_ written: ComposeField) throws(ComposeFinding) -> ComposeField {
     var build = Self.wrapped(written, in: "context")
     try build.edit("args", Self.assignments)
     if let context = try build["context"]?.text(), !context.contains(":") {
@@ -117,31 +119,31 @@ struct LongSyntax {
     return build
   }
 
-  func path(_ written: Field) throws(Finding) -> Field {
+  func path(_ written: ComposeField) throws(ComposeFinding) -> ComposeField {
     var path = try written.text()
-    if path.dropFirst().hasPrefix(":\\") { throw Self.driveRefusal(written) }
+    if path.dropFirst().hasPrefix(":\\") { throw Self.driveLetterError(written) }
     // Files from Windows say `.\site`. Elsewhere a backslash may be part of a name.
     if [".\\", "..\\", "~\\"].contains(where: { path.hasPrefix($0) }) {
       path = path.replacing(bytes: "\\", with: "/")
     }
     if path == "~" || path.hasPrefix("~/") {
-      guard let home else { throw written.refusal("cannot expand ~ because HOME is not set") }
+      guard let home else { throw written.error("cannot expand ~ because HOME is not set") }
       path = home + path.dropFirst()
     }
-    return written.with(.string(FilePath.resolve(path, in: folder)))
+    return written.with(.string(ComposePath.resolve(path, in: directory)))
   }
 
-  static func driveRefusal(_ written: Field) -> Finding {
-    written.refusal("Windows drive letters are not supported; use a path such as ./data")
+  static func driveLetterError(_ written: ComposeField) -> ComposeFinding {
+    written.error("Windows drive letters are not supported; use a path such as ./data")
   }
 
   /// Makes a single value the only member of a mapping.
-  static func wrapped(_ written: Field, in key: String) -> Field {
+  static func wrapped(_ written: ComposeField, in key: String) -> ComposeField {
     written.isMapping ? written : written.with([key: written.json])
   }
 
   /// Turns a list of `KEY=VALUE` into a mapping.
-  private static func assignments(_ written: Field) throws(Finding) -> Field {
+  private static func assignments(_ written: ComposeField) throws(ComposeFinding) -> ComposeField {
     if written.isMapping { return written }
     var mapping = written.with([:])
     for entry in try written.list() {
@@ -152,14 +154,14 @@ struct LongSyntax {
     return mapping
   }
 
-  private static func names(_ written: Field) throws(Finding) -> Field {
+  private static func names(_ written: ComposeField) throws(ComposeFinding) -> ComposeField {
     if written.isMapping { return written }
     var mapping = written.with([:])
     for entry in try written.list() { mapping[try entry.text()] = entry.with([:]) }
     return mapping
   }
 
-  private static func hosts(_ written: Field) throws(Finding) -> Field {
+  private static func hosts(_ written: ComposeField) throws(ComposeFinding) -> ComposeField {
     if written.isMapping { return written }
     var mapping = written.with([:])
     for entry in try written.list() {

@@ -7,8 +7,11 @@ extension ProjectLoader {
   private static let parsedMax = 2000
 
   /// Merges the files in order. Their relative paths are resolved against `base`.
-  mutating func merge(_ paths: [String], base: String, depth: Int) throws(Finding) -> Field {
-    var merged = Field([:], name: "top level") { _ in "\(shown(paths.first ?? base)):1" }
+  mutating func merge(_ paths: [String], base: String, depth: Int) throws(ComposeFinding)
+    -> ComposeField
+  {
+    var merged = ComposeField([:], name: "top level") { _ in "\(displayPath(paths.first ?? base)):1"
+    }
     for path in paths {
       let written = try document(at: path, base: base)
       var layer = written
@@ -29,24 +32,29 @@ extension ProjectLoader {
   }
 
   /// A no-break space looks like a space, and often causes an error only in the next line.
-  private static func finding(for error: YAMLError, in text: Bytes, file: String) -> Finding {
+  private static func finding(for error: YAMLError, in text: Bytes, file: String) -> ComposeFinding
+  {
     let lines = text.text.split(byte: "\n", omittingEmptySubsequences: false)
-    let place = [error.position.line, error.position.line - 1].first { number in
+    let lineNumber = [error.position.line, error.position.line - 1].first { number in
       guard lines.indices.contains(number - 1) else { return false }
       let line = ":" + lines[number - 1].replacing(bytes: " ", with: "")
       return line.contains(bytes: ":\u{A0}") || line.hasPrefix(bytes: ":-\u{A0}")
     }
-    guard let place else { return Finding(at: "\(file):\(error.position.line)", error.reason.text) }
-    return Finding(
-      at: "\(file):\(place)",
+    guard let lineNumber else {
+      return ComposeFinding(at: "\(file):\(error.position.line)", error.reason.text)
+    }
+    return ComposeFinding(
+      at: "\(file):\(lineNumber)",
       "unexpected character U+00A0 (no-break space); replace it with an ASCII space")
   }
 
-  mutating func parse(_ path: String, for field: Field? = nil) throws(Finding) -> Field {
-    let (text, file) = (try bytes(ofRequired: path, for: field), shown(path))
+  mutating func parse(_ path: String, for field: ComposeField? = nil) throws(ComposeFinding)
+    -> ComposeField
+  {
+    let (text, file) = (try bytes(ofRequired: path, for: field), displayPath(path))
     parsedCount += 1
     guard parsedCount <= Self.parsedMax else {
-      throw Finding(at: file, "a project can read at most \(Self.parsedMax) files")
+      throw ComposeFinding(at: file, "a project can read at most \(Self.parsedMax) files")
     }
     var options = YAMLOptions(depthMax: 32, bytesMax: 4 << 20, valuesMax: 200_000)
     options.dialect = .compose
@@ -56,47 +64,51 @@ extension ProjectLoader {
     } catch {
       throw Self.finding(for: error, in: text, file: file)
     }
-    guard let document = documents.first else { return Field([:], name: "top level") { _ in file } }
+    guard let document = documents.first else {
+      return ComposeField([:], name: "top level") { _ in file }
+    }
     if documents.count > 1 {
       let line = documents[1].positions.position(of: "").line
-      throw Finding(
+      throw ComposeFinding(
         at: "\(file):\(line)",
         "multiple YAML documents are not supported; use one file per document")
     }
     for key in document.duplicateKeys {
       let message = "\(key.name): overrides the duplicate key on line \(key.first.line)"
       variables.warnings.append(
-        Finding(at: "\(file):\(key.position.line)", message, isRefusal: false))
+        ComposeFinding(at: "\(file):\(key.position.line)", message, isError: false))
     }
-    return Field(document.value, name: "top level") {
+    return ComposeField(document.value, name: "top level") {
       "\(file):\(document.positions.position(of: $0).line)"
     }
   }
 
-  private mutating func document(at path: String, base: String, for field: Field? = nil)
-    throws(Finding) -> Field
+  private mutating func document(at path: String, base: String, for field: ComposeField? = nil)
+    throws(ComposeFinding) -> ComposeField
   {
     let written = try parse(path, for: field)
-    let syntax = LongSyntax(folder: base, home: variables.values["HOME"])
+    let syntax = LongSyntax(directory: base, home: variables.values["HOME"])
     return try syntax.document(variables.interpolate(written))
   }
 
-  private mutating func extended(_ service: Field, in own: Field, base: String, depth: Int)
-    throws(Finding) -> Field
+  private mutating func extended(
+    _ service: ComposeField, in own: ComposeField, base: String, depth: Int
+  )
+    throws(ComposeFinding) -> ComposeField
   {
     guard let written = service["extends"] else { return service }
     guard depth < Self.depthMax else {
-      throw written.refusal("circular `extends` reference between services")
+      throw written.error("circular `extends` reference between services")
     }
     var (source, base) = (own, base)
     if let file = written["file"] {
-      let path = FilePath.resolve(try file.text(), in: base)
-      base = FilePath.folder(of: path)
+      let path = ComposePath.resolve(try file.text(), in: base)
+      base = ComposePath.directory(of: path)
       source = try document(at: path, base: base, for: file)
     }
     let name = try LongSyntax.wrapped(written, in: "service").required("service").text()
     guard let parent = source["services"]?[name] else {
-      throw written.refusal("no such service: \(name)")
+      throw written.error("no such service: \(name)")
     }
     var merged = try extended(parent, in: source, base: base, depth: depth + 1).merging(service)
     merged["extends"] = nil
@@ -104,33 +116,36 @@ extension ProjectLoader {
   }
 
   /// An included file is a project of its own, with its own directory and `.env`.
-  private mutating func included(_ written: Field, base: String, depth: Int) throws(Finding)
-    -> Field
+  private mutating func included(_ written: ComposeField, base: String, depth: Int)
+    throws(ComposeFinding)
+    -> ComposeField
   {
     guard depth < Self.depthMax else {
-      throw written.refusal("circular `include` reference between files")
+      throw written.error("circular `include` reference between files")
     }
     let entry = LongSyntax.wrapped(written, in: "path")
-    func paths(_ key: String) throws(Finding) -> [String] {
-      try entry[key]?.texts().map { FilePath.resolve($0, in: base) } ?? []
+    func paths(_ key: String) throws(ComposeFinding) -> [String] {
+      try entry[key]?.texts().map { ComposePath.resolve($0, in: base) } ?? []
     }
-    guard let first = try paths("path").first else { throw entry.refusal("`path` is missing") }
+    guard let first = try paths("path").first else { throw entry.error("`path` is missing") }
     _ = try bytes(ofRequired: first, for: entry)
-    let ownBase = try paths("project_directory").first ?? FilePath.folder(of: first)
+    let ownBase = try paths("project_directory").first ?? ComposePath.directory(of: first)
     let outer = variables.values
     defer { variables.values = outer }
-    try takeVariables(from: paths("env_file"), orIn: ownBase)
+    try loadVariables(from: paths("env_file"), orIn: ownBase)
     return try merge(paths("path"), base: ownBase, depth: depth + 1)
   }
 
   /// Fills in what the service takes from its `env_file`s, the caller's variables and its folder.
-  private mutating func completed(_ written: Field, base: String) throws(Finding) -> Field {
+  private mutating func completed(_ written: ComposeField, base: String) throws(ComposeFinding)
+    -> ComposeField
+  {
     var service = written
     var environment = service.with([:])
     for entry in try service["env_file"]?.list() ?? [] {
       let path = try entry.required("path").text()
       if try entry["required"]?.boolean() == false, try bytes(of: path) == nil { continue }
-      var file = try EnvironmentFile(bytes(ofRequired: path, for: entry), name: shown(path))
+      var file = try DotEnvFile(bytes(ofRequired: path, for: entry), name: displayPath(path))
       let entries = try file.entries(outer: &variables, isRaw: entry["format"]?.text() == "raw")
       for (key, value) in entries.sorted(by: <) { environment[key] = entry.with(.string(value)) }
     }
@@ -146,7 +161,7 @@ extension ProjectLoader {
   }
 
   /// Gives each key without a value that of the caller's variable.
-  private func inheriting(_ mapping: Field) -> Field {
+  private func inheriting(_ mapping: ComposeField) -> ComposeField {
     let members = mapping.members.map { member in
       guard member.isNull, let value = variables.values[member.name] else { return member }
       return member.with(.string(value))

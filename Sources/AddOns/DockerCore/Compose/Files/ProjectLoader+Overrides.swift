@@ -5,26 +5,26 @@ public import JSON
 extension ProjectLoader {
   /// Returns the document with settings merged into the services that `selects` accepts.
   public func overriding(
-    _ document: Field, with settings: JSONValue, where selects: (Field) -> Bool
-  ) throws(Finding) -> Field {
+    _ document: ComposeField, with settings: JSONValue, where selects: (ComposeField) -> Bool
+  ) throws(ComposeFinding) -> ComposeField {
     let members = (document["services"]?.members ?? []).filter(selects).map {
       JSONObject.Member(name: $0.name, value: settings)
     }
-    let written = Field(["services": .object(JSONObject(members))], name: "flags") { _ in
+    let written = ComposeField(["services": .object(JSONObject(members))], name: "flags") { _ in
       "the command line"
     }
     return document.merging(
-      try LongSyntax(folder: folder, home: variables.values["HOME"]).document(written))
+      try LongSyntax(directory: directory, home: variables.values["HOME"]).document(written))
   }
 }
 
-extension Field {
+extension ComposeField {
   /// Adds a copy of a service for `compose run`, which runs once and has none of its host names.
   public mutating func addOneOff(named name: String, of service: String, keepsPorts: Bool)
-    throws(Finding)
+    throws(ComposeFinding)
   {
     guard var copy = self["services"]?[service] else {
-      throw (self["services"] ?? self).refusal("no such service: \(service)")
+      throw (self["services"] ?? self).error("no such service: \(service)")
     }
     for key in ["container_name", "restart", "profiles"] + (keepsPorts ? [] : ["ports"]) {
       copy[key] = nil
@@ -37,8 +37,8 @@ extension Field {
   }
 
   /// Removes the mounts of Docker's socket, and returns a warning for each.
-  public mutating func removeDockerSocket() throws(Finding) -> [Finding] {
-    var warnings: [Finding] = []
+  public mutating func removeDockerSocket() throws(ComposeFinding) -> [ComposeFinding] {
+    var warnings: [ComposeFinding] = []
     for service in self["services"]?.members ?? [] {
       guard let volumes = service["volumes"] else { continue }
       let parts = Dictionary(grouping: try volumes.list()) {

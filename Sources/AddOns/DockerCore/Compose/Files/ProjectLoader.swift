@@ -14,33 +14,33 @@ public struct ProjectLoader {
   public var name: String?
   public var profiles: [String] = []
   /// The project's relative paths start here, instead of in its first file's folder.
-  public var projectFolder: String?
+  public var projectDirectory: String?
 
-  let folder: String
+  let directory: String
   var variables: Variables
   var parsedCount = 0
   private let read: (String) throws -> Bytes?
 
-  public static let usualNames = [
+  public static let defaultNames = [
     "compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml",
   ]
 
-  /// `folder` is the working directory. `read` gets absolute paths, and returns nil if there is no
+  /// `directory` is the working directory. `read` gets absolute paths, and returns nil if there is no
   /// such file.
   public init(
-    folder: String, environment: [String: String], read: @escaping (String) throws -> Bytes?
+    directory: String, environment: [String: String], read: @escaping (String) throws -> Bytes?
   ) {
-    self.folder = folder
+    self.directory = directory
     self.read = read
     variables = Variables(values: environment)
   }
 
-  public var warnings: [Finding] { variables.warnings.distinct(by: \.message) }
+  public var warnings: [ComposeFinding] { variables.warnings.distinct(by: \.message) }
 
   /// The variables of the process and of `.env`, once a file is loaded.
   public var environment: [String: String] { variables.values }
 
-  public mutating func load() throws(Finding) -> Field {
+  public mutating func load() throws(ComposeFinding) -> ComposeField {
     let (name, paths, base) = try locate()
     var document = try merge(paths, base: base, depth: 0)
     document["name"] = document.with(.string(name))
@@ -48,15 +48,16 @@ public struct ProjectLoader {
   }
 
   /// Returns the project's name as written, which needs no variables to be set.
-  public mutating func projectName() throws(Finding) -> String {
+  public mutating func projectName() throws(ComposeFinding) -> String {
     if let name { return name }
     return try locate().name
   }
 
   /// Returns the services and volumes that the files declare. As with Docker, a project name
   /// without a file selects the whole project, and the result is nil.
-  public mutating func declarations() throws(Finding) -> Declarations? {
-    if name != nil, files.isEmpty, projectFolder == nil, variables.values["COMPOSE_FILE"] == nil {
+  public mutating func declarations() throws(ComposeFinding) -> Declarations? {
+    if name != nil, files.isEmpty, projectDirectory == nil, variables.values["COMPOSE_FILE"] == nil
+    {
       return nil
     }
     do {
@@ -64,16 +65,18 @@ public struct ProjectLoader {
       return try Declarations(document, profiles: profiles)
     } catch {
       // A project can be removed although a required variable or an env_file is missing.
-      var documents: [Field] = []
+      var documents: [ComposeField] = []
       for path in try locate().paths { documents.append(try parse(path)) }
       return Declarations(unresolved: documents)
     }
   }
 
-  private mutating func locate() throws(Finding) -> (name: String, paths: [String], base: String) {
+  private mutating func locate() throws(ComposeFinding) -> (
+    name: String, paths: [String], base: String
+  ) {
     let paths = try findFiles()
-    let base = projectFolder.map(absolute) ?? FilePath.folder(of: paths[0])
-    try takeVariables(from: environmentFiles.map(absolute), orIn: base)
+    let base = projectDirectory.map(absolute) ?? ComposePath.directory(of: paths[0])
+    try loadVariables(from: environmentFiles.map(absolute), orIn: base)
     if profiles.isEmpty { profiles = setting("COMPOSE_PROFILES", separator: ",") }
     let written = try name(in: paths)
     let chosen = name ?? setting("COMPOSE_PROJECT_NAME", separator: " ").first ?? written
@@ -83,12 +86,12 @@ public struct ProjectLoader {
   }
 
   /// Reads the secrets and configs that the project's services use, except external ones.
-  public func contents(of project: Project) throws(Finding) -> [FileObject: Bytes] {
+  public func contents(of project: Project) throws(ComposeFinding) -> [FileObject: Bytes] {
     var contents: [FileObject: Bytes] = [:]
     for file in project.services.flatMap(\.files) where !file.isExternal {
       let bytes = try content(of: file.definition)
       guard bytes.count <= 1 << 20 else {
-        throw file.definition.refusal(
+        throw file.definition.error(
           "this secret or config is larger than 1 MiB; use a bind mount instead")
       }
       contents[file.object] = bytes
@@ -96,48 +99,48 @@ public struct ProjectLoader {
     return contents
   }
 
-  private func content(of definition: Field) throws(Finding) -> Bytes {
+  private func content(of definition: ComposeField) throws(ComposeFinding) -> Bytes {
     if let text = try definition["content"]?.text() { return Bytes(text) }
     guard let variable = try definition["environment"]?.text() else {
       let file = try definition.required("file")
       return try bytes(ofRequired: file.text(), for: file)
     }
     guard let value = variables.values[variable] else {
-      throw definition.refusal("environment variable \(variable) is not set")
+      throw definition.error("environment variable \(variable) is not set")
     }
     return Bytes(value)
   }
 
-  private mutating func findFiles() throws(Finding) -> [String] {
+  private mutating func findFiles() throws(ComposeFinding) -> [String] {
     if !files.isEmpty { return files.map(absolute) }
-    var place = projectFolder.map(absolute) ?? folder
-    try takeVariables(from: environmentFiles.map(absolute), orIn: place)
+    var searchPath = projectDirectory.map(absolute) ?? directory
+    try loadVariables(from: environmentFiles.map(absolute), orIn: searchPath)
     let listed = setting("COMPOSE_FILE", separator: ":")
     if !listed.isEmpty { return listed.map(absolute) }
     while true {
-      if let main = try first(of: Self.usualNames, in: place) {
-        let overrides = Self.usualNames.map { $0.replacing(bytes: ".", with: ".override.") }
-        return [main, try first(of: overrides, in: place)].compactMap(\.self)
+      if let main = try first(of: Self.defaultNames, in: searchPath) {
+        let overrides = Self.defaultNames.map { $0.replacing(bytes: ".", with: ".override.") }
+        return [main, try first(of: overrides, in: searchPath)].compactMap(\.self)
       }
-      guard place != "/" else {
-        throw Finding(
-          at: folder,
+      guard searchPath != "/" else {
+        throw ComposeFinding(
+          at: directory,
           "no compose.yaml or docker-compose.yml found in this directory or its parents; "
             + "specify a file with -f")
       }
-      place = FilePath.folder(of: place)
+      searchPath = ComposePath.directory(of: searchPath)
     }
   }
 
-  private func first(of names: [String], in place: String) throws(Finding) -> String? {
+  private func first(of names: [String], in searchPath: String) throws(ComposeFinding) -> String? {
     for name in names {
-      let path = FilePath.resolve(name, in: place)
+      let path = ComposePath.resolve(name, in: searchPath)
       if try bytes(of: path) != nil { return path }
     }
     return nil
   }
 
-  private mutating func name(in paths: [String]) throws(Finding) -> String? {
+  private mutating func name(in paths: [String]) throws(ComposeFinding) -> String? {
     for path in paths.reversed() {
       if let name = try parse(path)["name"] { return try variables.interpolate(name).text() }
     }
@@ -145,11 +148,12 @@ public struct ProjectLoader {
   }
 
   /// Adds the variables of the files, or else of the folder's `.env`. Those that are set stay.
-  mutating func takeVariables(from paths: [String], orIn place: String) throws(Finding) {
+  mutating func loadVariables(from paths: [String], orIn searchPath: String) throws(ComposeFinding)
+  {
     let outer = variables.values
-    let usual = try first(of: [".env"], in: place).map { [$0] } ?? []
-    for path in paths.isEmpty ? usual : paths {
-      var file = try EnvironmentFile(bytes(ofRequired: path), name: shown(path))
+    let defaults = try first(of: [".env"], in: searchPath).map { [$0] } ?? []
+    for path in paths.isEmpty ? defaults : paths {
+      var file = try DotEnvFile(bytes(ofRequired: path), name: displayPath(path))
       for (key, value) in try file.entries(outer: &variables) {
         variables.values[key] = outer[key] ?? value
       }
@@ -160,22 +164,24 @@ public struct ProjectLoader {
     variables.values[variable, default: ""].split(separator: separator).map(String.init)
   }
 
-  private func absolute(_ path: String) -> String { FilePath.resolve(path, in: folder) }
+  private func absolute(_ path: String) -> String { ComposePath.resolve(path, in: directory) }
 
-  func shown(_ path: String) -> String { String(path.trimmingPrefix(folder + "/")) }
+  func displayPath(_ path: String) -> String { String(path.trimmingPrefix(directory + "/")) }
 
-  func bytes(of path: String) throws(Finding) -> Bytes? {
+  func bytes(of path: String) throws(ComposeFinding) -> Bytes? {
     do {
       return try read(path)
     } catch {
-      throw Finding(at: shown(path), "cannot read the file: \(error)")
+      throw ComposeFinding(at: displayPath(path), "cannot read the file: \(error)")
     }
   }
 
   /// A missing file is blamed on the field that names it.
-  func bytes(ofRequired path: String, for field: Field? = nil) throws(Finding) -> Bytes {
+  func bytes(ofRequired path: String, for field: ComposeField? = nil) throws(ComposeFinding)
+    -> Bytes
+  {
     if let bytes = try bytes(of: path) { return bytes }
-    throw field?.refusal("no such file: \(shown(path))")
-      ?? Finding(at: shown(path), "no such file")
+    throw field?.error("no such file: \(displayPath(path))")
+      ?? ComposeFinding(at: displayPath(path), "no such file")
   }
 }

@@ -5,18 +5,18 @@ import JSON
 struct Variables {
   var values: [String: String]
   /// These tell of variables that were used and not set.
-  var warnings: [Finding] = []
+  var warnings: [ComposeFinding] = []
 
   private static let depthMax = 32
   /// Variables that are made of each other could otherwise double in length on every line.
   private static let bytesMax = 1 << 20
 
   /// Interpolates all values within the field. Keys stay as they are.
-  mutating func interpolate(_ field: Field) throws(Finding) -> Field {
+  mutating func interpolate(_ field: ComposeField) throws(ComposeFinding) -> ComposeField {
     switch field.content {
     case .scalar(let value):
       guard let text = value.string else { return field }
-      return field.with(.string(try expand(text[...], at: field.place)))
+      return field.with(.string(try expand(text[...], at: field.location)))
     case .list(var children), .mapping(var children):
       for index in children.indices { children[index] = try interpolate(children[index]) }
       return field.with(content: field.isMapping ? .mapping(children) : .list(children))
@@ -24,7 +24,7 @@ struct Variables {
   }
 
   /// Returns the field whose interpolation gives this one.
-  static func escaping(_ field: Field) -> Field {
+  static func escaping(_ field: ComposeField) -> ComposeField {
     switch field.content {
     case .scalar(let value):
       value.string.map { field.with(.string($0.replacing(bytes: "$", with: "$$"))) } ?? field
@@ -33,7 +33,8 @@ struct Variables {
     }
   }
 
-  mutating func expand(_ text: Substring, at place: String, depth: Int = 0) throws(Finding)
+  mutating func expand(_ text: Substring, at location: String, depth: Int = 0)
+    throws(ComposeFinding)
     -> String
   {
     var (result, rest) = ("", text)
@@ -41,31 +42,33 @@ struct Variables {
       if character != "$" {
         result.append(character)
       } else if rest.first == "{" {
-        result += try evaluate(Self.takeBraces(&rest, at: place), at: place, depth: depth + 1)
-      } else if let name = Self.takeName(&rest) {
-        result += value(of: name, at: place)
+        result += try evaluate(Self.readBraces(&rest, at: location), at: location, depth: depth + 1)
+      } else if let name = Self.readName(&rest) {
+        result += value(of: name, at: location)
       } else {
         if rest.first == "$" { rest.removeFirst() }
         result.append("$")
       }
       guard result.utf8.count <= Self.bytesMax else {
-        throw Finding(at: place, "the value is larger than 1 MiB after variable expansion")
+        throw ComposeFinding(
+          at: location, "the value is larger than 1 MiB after variable expansion")
       }
     }
     return result
   }
 
-  private mutating func evaluate(_ expression: Substring, at place: String, depth: Int)
-    throws(Finding) -> String
+  private mutating func evaluate(_ expression: Substring, at location: String, depth: Int)
+    throws(ComposeFinding) -> String
   {
     guard depth <= Self.depthMax else {
-      throw Finding(at: place, "variables can be nested at most \(Self.depthMax) levels deep")
+      throw ComposeFinding(
+        at: location, "variables can be nested at most \(Self.depthMax) levels deep")
     }
-    let malformed = Finding(
-      at: place, "invalid variable expression ${\(expression)}; write $$ for a literal $")
+    let malformed = ComposeFinding(
+      at: location, "invalid variable expression ${\(expression)}; write $$ for a literal $")
     var rest = expression
-    guard let name = Self.takeName(&rest) else { throw malformed }
-    if rest.isEmpty { return value(of: name, at: place) }
+    guard let name = Self.readName(&rest) else { throw malformed }
+    if rest.isEmpty { return value(of: name, at: location) }
     var found = values[name]
     if rest.first == ":" {
       rest.removeFirst()
@@ -73,30 +76,31 @@ struct Variables {
     }
     switch (rest.popFirst(), found) {
     case ("-", let value?), ("?", let value?): return value
-    case ("-", nil), ("+", .some): return try expand(rest, at: place, depth: depth)
+    case ("-", nil), ("+", .some): return try expand(rest, at: location, depth: depth)
     case ("+", nil): return ""
     case ("?", nil):
-      throw Finding(
-        at: place, "required variable \(name) is not set" + (rest.isEmpty ? "" : ": \(rest)"))
+      throw ComposeFinding(
+        at: location, "required variable \(name) is not set" + (rest.isEmpty ? "" : ": \(rest)"))
     default: throw malformed
     }
   }
 
-  private mutating func value(of name: String, at place: String) -> String {
+  private mutating func value(of name: String, at location: String) -> String {
     if let value = values[name] { return value }
     warnings.append(
-      Finding(at: place, "$\(name) is not set; using an empty string", isRefusal: false))
+      ComposeFinding(at: location, "$\(name) is not set; using an empty string", isError: false))
     return ""
   }
 
-  private static func takeName(_ rest: inout Substring) -> String? {
+  private static func readName(_ rest: inout Substring) -> String? {
     let name = rest.prefix { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") }
     guard name.first?.isNumber == false else { return nil }
     rest = rest[name.endIndex...]
     return String(name)
   }
 
-  private static func takeBraces(_ rest: inout Substring, at place: String) throws(Finding)
+  private static func readBraces(_ rest: inout Substring, at location: String)
+    throws(ComposeFinding)
     -> Substring
   {
     var open = 0
@@ -107,6 +111,6 @@ struct Variables {
       defer { rest = rest[index...].dropFirst() }
       return rest[..<index].dropFirst()
     }
-    throw Finding(at: place, "missing } after ${; write $$ for a literal $")
+    throw ComposeFinding(at: location, "missing } after ${; write $$ for a literal $")
   }
 }

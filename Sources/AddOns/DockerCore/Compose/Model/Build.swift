@@ -19,9 +19,9 @@ public struct Build: Hashable, Sendable {
     case variable(String)
   }
 
-  public var dockerfilePath: String { FilePath.resolve(dockerfile, in: context) }
+  public var dockerfilePath: String { ComposePath.resolve(dockerfile, in: context) }
 
-  init(_ field: Field, in document: Field) throws(Finding) {
+  init(_ field: ComposeField, in document: ComposeField) throws(ComposeFinding) {
     context = try field.required("context").text()
     guard context.hasPrefix(bytes: "/") else {
       throw field.unsupported(
@@ -39,7 +39,7 @@ public struct Build: Hashable, Sendable {
         try definition?["file"]?.text(), try definition?["environment"]?.text()
       )
       guard let source = file.map(SecretSource.file) ?? variable.map(SecretSource.variable) else {
-        throw entry.refusal(
+        throw entry.error(
           "declare \(name) in the top-level `secrets`, with `file` or `environment`")
       }
       secrets[try entry["target"]?.text() ?? name] = source

@@ -6,7 +6,7 @@ public struct Declarations: Sendable {
   /// External volumes are not included.
   private(set) var volumes: [String] = []
 
-  public init(_ document: Field, profiles: [String]) throws(Finding) {
+  public init(_ document: ComposeField, profiles: [String]) throws(ComposeFinding) {
     var active: [String] = []
     var isMountedByActive: [String: Bool] = [:]
     for service in document["services"]?.members ?? [] {
@@ -27,7 +27,7 @@ public struct Declarations: Sendable {
 
   /// Reads files that could not be interpolated or merged. A volume with any setting is left out,
   /// because it may be external or have another name.
-  init(unresolved documents: [Field]) {
+  init(unresolved documents: [ComposeField]) {
     services = documents.flatMap { ($0["services"] ?? $0).members }.map(\.name)
     let all = documents.flatMap { $0["volumes"]?.members ?? [] }
     let uncertain = Set(all.filter { !$0.members.isEmpty }.map(\.name))
@@ -35,9 +35,9 @@ public struct Declarations: Sendable {
   }
 }
 
-extension Field {
+extension ComposeField {
   /// Whether this service has no profile, or one of `profiles`.
-  func isActive(in profiles: [String]) throws(Finding) -> Bool {
+  func isActive(in profiles: [String]) throws(ComposeFinding) -> Bool {
     let own = try self["profiles"]?.texts() ?? []
     return own.isEmpty || (own + ["*"]).contains(where: profiles.contains)
   }

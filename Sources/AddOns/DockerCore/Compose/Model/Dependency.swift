@@ -1,7 +1,7 @@
 /// Says that a service starts only after another one.
 public struct Dependency: Sendable {
   public let service: String
-  let field: Field
+  let field: ComposeField
   public var condition = Condition.started
   /// A dependency that is not required may be absent or fail.
   public var isRequired = true
@@ -17,7 +17,7 @@ public struct Dependency: Sendable {
   }
 
   /// Reads a service's `depends_on`, `links` and `volumes_from`.
-  static func all(of service: Field) throws(Finding) -> [Dependency] {
+  static func all(of service: ComposeField) throws(ComposeFinding) -> [Dependency] {
     var all: [Dependency] = []
     for entry in service["depends_on"]?.members ?? [] {
       var dependency = Dependency(service: entry.name, field: entry)

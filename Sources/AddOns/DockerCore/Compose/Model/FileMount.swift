@@ -4,18 +4,18 @@ public struct FileMount: Sendable {
   public let target: String
   public let isExternal: Bool
   /// This is its entry under `secrets` or `configs` at the top of the file.
-  public let definition: Field
+  public let definition: ComposeField
   let mode: Int
 
-  init(_ field: Field, in document: Field) throws(Finding) {
+  init(_ field: ComposeField, in document: ComposeField) throws(ComposeFinding) {
     let source = try field.required("source").text()
     guard let definition = document[field.name]?[source] else {
-      throw field.refusal("\(source) is undefined; declare it in the top-level `\(field.name)`")
+      throw field.error("\(source) is undefined; declare it in the top-level `\(field.name)`")
     }
     self.definition = definition
     let isSecret = field.name == "secrets"
     object = FileObject(isSecret: isSecret, name: try definition["name"]?.text() ?? source)
-    target = FilePath.resolve(
+    target = ComposePath.resolve(
       try field["target"]?.text() ?? source, in: isSecret ? "/run/secrets" : "/")
     isExternal = try definition["external"]?.boolean() ?? false
     // The file cannot be given to another owner, who must still be able to read it.

@@ -17,23 +17,23 @@ public struct Mount: Sendable {
   var seededReplicas = 0
 
   public enum Source: Hashable, Sendable {
-    case volume(Volume)
+    case volume(ComposeVolume)
     case host(path: String, mustExist: Bool)
     case memory(bytesMax: Int?)
     /// Each pod has an empty folder of its own.
     case scratch
   }
 
-  public var volume: Volume? {
+  public var volume: ComposeVolume? {
     if case .volume(let volume) = source { volume } else { nil }
   }
 }
 
 /// Storage that outlives a container. It becomes a PersistentVolumeClaim.
-public struct Volume: Hashable, Sendable {
+public struct ComposeVolume: Hashable, Sendable {
   /// The name as written.
   let name: String
-  let place: String
+  let location: String
   public var isExternal = false
   /// The service of an anonymous volume. `down` deletes the volume with it.
   var owner: String?
@@ -44,9 +44,9 @@ public struct Volume: Hashable, Sendable {
 
   public var claimName: String { ObjectName.label(name) }
 
-  static func anonymous(at target: String, of service: Service) -> Volume {
-    Volume(
-      name: "\(service.name)-\(ObjectName.digest(target))", place: service.field.place,
+  static func anonymous(at target: String, of service: Service) -> ComposeVolume {
+    ComposeVolume(
+      name: "\(service.name)-\(ObjectName.digest(target))", location: service.field.location,
       owner: service.objectName)
   }
 }
@@ -61,7 +61,8 @@ extension Service {
 }
 
 extension Mount {
-  init(_ field: Field, of service: Service, in document: Field) throws(Finding) {
+  init(_ field: ComposeField, of service: Service, in document: ComposeField) throws(ComposeFinding)
+  {
     target = try field.required("target").text()
     isReadOnly = try field["read_only"]?.boolean() ?? false
     subpath = try field["volume"]?["subpath"]?.text()
@@ -76,7 +77,7 @@ extension Mount {
     case ("tmpfs", _): source = .memory(bytesMax: try field["tmpfs"]?["size"]?.bytes())
     case ("volume", let name?):
       guard let definition = document["volumes"]?[name] else {
-        throw field.refusal(
+        throw field.error(
           "volume \(name) is undefined; declare it in the top-level `volumes`, "
             + "or write ./\(name) for a bind mount")
       }
@@ -88,14 +89,14 @@ extension Mount {
   }
 
   /// Reads `PATH[:OPTIONS]`.
-  init(tmpfs field: Field) throws(Finding) {
+  init(tmpfs field: ComposeField) throws(ComposeFinding) {
     let (path, options) = try field.text().cut(at: ":")
     self.init(source: try Self.memory(options: options ?? "", in: field), target: path)
     isReadOnly = (options ?? "").split(byte: ",").last { $0 == "ro" || $0 == "rw" } == "ro"
   }
 
   /// A warning that names the options of a `tmpfs` entry that have no effect.
-  static func warning(tmpfs field: Field) throws(Finding) -> Finding? {
+  static func warning(tmpfs field: ComposeField) throws(ComposeFinding) -> ComposeFinding? {
     let ignored = (try field.text().cut(at: ":").tail ?? "").split(byte: ",").filter {
       !$0.hasPrefix("size=") && !["ro", "rw", "exec", "suid", "dev", "mode=1777"].contains($0)
     }
@@ -105,12 +106,14 @@ extension Mount {
     )
   }
 
-  private static func memory(options: String, in field: Field) throws(Finding) -> Source {
+  private static func memory(options: String, in field: ComposeField) throws(ComposeFinding)
+    -> Source
+  {
     let size = options.split(byte: ",").first { $0.hasPrefix("size=") }?.cut(at: "=").tail
     return .memory(bytesMax: try size.map { field.with(.string($0)) }?.bytes())
   }
 
-  private static func source(_ definition: Field) throws(Finding) -> Source {
+  private static func source(_ definition: ComposeField) throws(ComposeFinding) -> Source {
     let advice =
       "mount the storage on the host and use a bind mount, "
       + "or create a PersistentVolumeClaim and declare the volume as external"
@@ -126,7 +129,7 @@ extension Mount {
       return .host(path: path, mustExist: true)
     }
     let name = try definition["name"]?.text() ?? definition.name
-    var volume = Volume(name: name, place: definition.place)
+    var volume = ComposeVolume(name: name, location: definition.location)
     volume.isExternal = try definition["external"]?.boolean() ?? false
     volume.labels = try definition["labels"]?.dictionary() ?? [:]
     return .volume(volume)

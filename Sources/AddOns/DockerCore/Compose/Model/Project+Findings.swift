@@ -3,8 +3,8 @@ import JSON
 
 extension Project {
   /// These name every key that is unknown, refused or without effect.
-  public var findings: [Finding] {
-    var all = Vocabulary.project.findings(in: document)
+  public var findings: [ComposeFinding] {
+    var all = ComposeSchema.project.findings(in: document)
     all += ["volumes", "networks", "secrets", "configs"].flatMap(nameCollisions)
     for network in document["networks"]?.members ?? [] {
       if let ipam = network["ipam"] {
@@ -20,22 +20,22 @@ extension Project {
       all.append(driver.warning("has no effect: all pods use the cluster network"))
     }
     for service in services {
-      all += Vocabulary.service.findings(in: service.field)
+      all += ComposeSchema.service.findings(in: service.field)
       all += service.findings + nameFindings(of: service)
     }
     return all.distinct(by: \.self)
   }
 
   /// These name what a stack on several nodes can have, and a project on one host cannot.
-  public var swarmOnlyFindings: [Finding] {
+  public var swarmOnlyFindings: [ComposeFinding] {
     let keys = ["mode", "placement", "update_config", "rollback_config", "endpoint_mode", "labels"]
-    var all: [Finding] = []
-    var taken: [Port] = []
+    var all: [ComposeFinding] = []
+    var publishedPorts: [ComposePort] = []
     var addresses: Set<IPAddress> = []
     for service in services {
       for (field, address) in service.addresses?.own ?? [] where service.replicas > 0 {
         guard service.replicas > 1 || !addresses.insert(address).inserted else { continue }
-        all.append(field.refusal("\(address) is used by more than one service or replica"))
+        all.append(field.error("\(address) is used by more than one service or replica"))
       }
       let fields = keys.compactMap { service.field["deploy"]?[$0] }
       all += fields.filter { $0.json != "replicated" }.map {
@@ -44,18 +44,18 @@ extension Project {
       guard let field = service.field["ports"], service.replicas > 0 else { continue }
       for port in service.ports {
         guard let number = port.published else { continue }
-        if service.replicas > 1 || taken.contains(where: port.collides) {
+        if service.replicas > 1 || publishedPorts.contains(where: port.collides) {
           all.append(
-            field.refusal("host port \(number) is published by more than one service or replica"))
+            field.error("host port \(number) is published by more than one service or replica"))
         }
       }
-      taken += service.ports
+      publishedPorts += service.ports
     }
     return all.distinct(by: \.self)
   }
 
   /// These name what `up` does, and manifests alone do not.
-  public var manifestFindings: [Finding] {
+  public var manifestFindings: [ComposeFinding] {
     services.flatMap { service in
       let field = service.field
       let hasGateway = service.settings.hosts.contains { $0.address == "host-gateway" }
@@ -72,7 +72,7 @@ extension Project {
   }
 
   /// Refuses the entries of a section that are distinct in Docker, but would be one object.
-  private func nameCollisions(in section: String) -> [Finding] {
+  private func nameCollisions(in section: String) -> [ComposeFinding] {
     var seen: [String: (key: String, dockerName: String)] = [:]
     return (document[section]?.members ?? []).compactMap { entry in
       // Such a volume is a bind mount or a tmpfs, and has no claim.
@@ -85,12 +85,12 @@ extension Project {
       guard let other = seen.updateValue((entry.name, dockerName), forKey: label),
         !other.dockerName.hasBytes(of: dockerName)
       else { return nil }
-      return entry.refusal(
+      return entry.error(
         "conflicts with \(other.key): both have the Kubernetes name \(label); rename one")
     }
   }
 
-  private func nameFindings(of service: Service) -> [Finding] {
+  private func nameFindings(of service: Service) -> [ComposeFinding] {
     hostNames(of: service).compactMap { name in
       let advice = "use the hostname \(service.objectName) instead"
       guard ObjectName.service(forHost: name) != nil else {

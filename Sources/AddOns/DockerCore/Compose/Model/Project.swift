@@ -11,32 +11,34 @@ public struct Project: Sendable {
   public var givenName: String
   /// A service comes after those that it depends on.
   public var services: [Service] = []
-  public let document: Field
+  public let document: ComposeField
 
   private static let servicesMax = 500
 
-  /// Selects the `wanted` services, or else those with no profile or one of the given profiles.
+  /// Selects the `requested` services, or else those with no profile or one of the given profiles.
   /// Their dependencies are selected too.
-  public init(_ document: Field, profiles: [String] = [], wanted: [String] = []) throws(Finding) {
+  public init(_ document: ComposeField, profiles: [String] = [], requested: [String] = [])
+    throws(ComposeFinding)
+  {
     self.document = document
     writtenName = try document.required("name").text()
     name = ObjectName.label(writtenName)
     givenName = writtenName.lowercased()
     let all = document["services"]?.members ?? []
     guard all.count <= Self.servicesMax else {
-      throw document.refusal("a project can have at most \(Self.servicesMax) services")
+      throw document.error("a project can have at most \(Self.servicesMax) services")
     }
-    for field in all where wanted.isEmpty {
+    for field in all where requested.isEmpty {
       guard try field.isActive(in: profiles) else { continue }
       try add(field.name, namedBy: field)
     }
-    for name in wanted { try add(name, namedBy: document["services"] ?? document) }
+    for name in requested { try add(name, namedBy: document["services"] ?? document) }
   }
 
   /// Reads a document that comes from no file. Findings name `source` as their place.
-  public init(json: JSONValue, source: String) throws(Finding) {
-    let written = Field(json, name: "the project") { _ in source }
-    try self.init(LongSyntax(folder: "/", home: nil).document(written))
+  public init(json: JSONValue, source: String) throws(ComposeFinding) {
+    let written = ComposeField(json, name: "the project") { _ in source }
+    try self.init(LongSyntax(directory: "/", home: nil).document(written))
   }
 
   /// This is one compose file that says the same of these services as all the files together.
@@ -62,16 +64,16 @@ public struct Project: Sendable {
     return services.filter { outstanding.isDisjoint(with: $0.dependencies.map(\.service)) }
   }
 
-  private mutating func add(_ name: String, namedBy reference: Field, path: [String] = [])
-    throws(Finding)
+  private mutating func add(_ name: String, namedBy reference: ComposeField, path: [String] = [])
+    throws(ComposeFinding)
   {
     guard service(named: name) == nil else { return }
     guard let field = document["services"]?[name] else {
-      throw reference.refusal("no such service: \(name)")
+      throw reference.error("no such service: \(name)")
     }
     let chain = path + [name]
     guard !path.contains(name) else {
-      throw reference.refusal("dependency cycle between services: \(chain.joined(separator: ", "))")
+      throw reference.error("dependency cycle between services: \(chain.joined(separator: ", "))")
     }
     var added = try Service(field, in: document)
     for dependency in added.dependencies {
@@ -80,9 +82,9 @@ public struct Project: Sendable {
       try add(dependency.service, namedBy: dependency.field, path: chain)
     }
     added.mounts = (added.mounts + (try inheritedMounts(of: added))).distinct(by: \.target)
-    if let twin = services.first(where: { $0.objectName == added.objectName }) {
-      throw field.refusal(
-        "conflicts with service \(twin.name): both names convert to the Kubernetes name "
+    if let conflicting = services.first(where: { $0.objectName == added.objectName }) {
+      throw field.error(
+        "conflicts with service \(conflicting.name): both names convert to the Kubernetes name "
           + "\(added.objectName); rename one of the services"
       )
     }
@@ -90,11 +92,11 @@ public struct Project: Sendable {
   }
 
   /// Returns the mounts of the services that `volumes_from` names.
-  func inheritedMounts(of borrower: Service) throws(Finding) -> [Mount] {
+  func inheritedMounts(of consumer: Service) throws(ComposeFinding) -> [Mount] {
     var mounts: [Mount] = []
-    for entry in try borrower.field["volumes_from"]?.texts() ?? [] {
-      let (lender, mode) = entry.trimmingPrefix("service:").cut(at: ":")
-      for var mount in service(named: lender)?.mounts ?? [] {
+    for entry in try consumer.field["volumes_from"]?.texts() ?? [] {
+      let (sourceName, mode) = entry.trimmingPrefix("service:").cut(at: ":")
+      for var mount in service(named: sourceName)?.mounts ?? [] {
         if mode == "ro" { mount.isReadOnly = true }
         mounts.append(mount)
       }

@@ -6,24 +6,24 @@ import Objects
 /// One service of a project: what runs, how often, and what it is given.
 public struct Service: Sendable {
   /// This is the service as it is written, with its lines.
-  public let field: Field
+  public let field: ComposeField
   /// A service that is built may have none until then.
   public var image: String?
   public let build: Build?
   public var replicas: Int
   /// This is nil where the file says nothing.
   public var restart: Restart?
-  public var ports: [Port]
-  public var exposed: [Port] = []
+  public var ports: [ComposePort]
+  public var exposed: [ComposePort] = []
   public var mounts: [Mount] = []
   public var files: [FileMount] = []
   public let dependencies: [Dependency]
-  public var healthCheck: HealthCheck?
+  public var healthCheck: ComposeHealthCheck?
 
   let entrypoint: [String]?
   let command: [String]?
   let environment: [String: String]
-  let settings: PodSettings
+  let settings: ServicePodSettings
   let namespaces: SharedNamespaces
   var addresses: StaticAddresses?
   public var runtimeClass: String? { settings.pod["runtimeClassName"]?.string }
@@ -36,7 +36,7 @@ public struct Service: Sendable {
   var networks: [Network] = []
   var aliases: [String] = []
   var labels: [String: String] = [:]
-  var findings: [Finding] = []
+  var findings: [ComposeFinding] = []
 
   public enum Restart: Hashable, Sendable {
     case never, always
@@ -70,11 +70,11 @@ public struct Service: Sendable {
   }
 
   /// The keys that work only if all services run on one node.
-  public var singleNodeFields: [Field] {
+  public var singleNodeFields: [ComposeField] {
     namespaces.dependencies.map(\.field) + (addresses?.own.map(\.field) ?? [])
   }
 
-  /// Whether the namespace must have the label `Mark.sharing`.
+  /// Whether the namespace must have the label `ComposeMetadata.sharing`.
   var needsSharing: Bool { !namespaces.owners.isEmpty || addresses?.annotations.isEmpty == false }
 
   /// A failed run is repeated this often, or without end if this is nil.
@@ -86,24 +86,25 @@ public struct Service: Sendable {
     }
   }
 
-  init(_ field: Field, in document: Field) throws(Finding) {
+  init(_ field: ComposeField, in document: ComposeField) throws(ComposeFinding) {
     self.field = field
     image = try field["image"]?.text()
-    build = try field["build"].map { field throws(Finding) in try Build(field, in: document) }
+    build = try field["build"].map { field throws(ComposeFinding) in try Build(field, in: document)
+    }
     guard image?.isEmpty == false || build != nil else {
-      throw Vocabulary.service.findings(in: field).first(where: \.isRefusal)
-        ?? field.refusal("a service needs `image` or `build`")
+      throw ComposeSchema.service.findings(in: field).first(where: \.isError)
+        ?? field.error("a service needs `image` or `build`")
     }
     replicas = try (field["scale"] ?? field["deploy"]?["replicas"])?.integer(in: 0...10_000) ?? 1
     restart = try Self.restart(of: field)
-    ports = try field["ports"]?.list().map(Port.init).distinct(by: \.self) ?? []
+    ports = try field["ports"]?.list().map(ComposePort.init).distinct(by: \.self) ?? []
     namespaces = try SharedNamespaces(of: field, in: document)
     dependencies = try Dependency.all(of: field) + namespaces.dependencies
-    healthCheck = try HealthCheck(of: field)
+    healthCheck = try ComposeHealthCheck(of: field)
     entrypoint = try field["entrypoint"]?.words()
     command = try field["command"]?.words()
     environment = try field["environment"]?.dictionary() ?? [:]
-    settings = try PodSettings(field, hostNamespaces: namespaces.ofHost)
+    settings = try ServicePodSettings(field, hostNamespaces: namespaces.ofHost)
     findings = settings.findings + namespaces.findings
     try readNetworks(in: document)
     if original != nil { aliases = [] }
@@ -121,7 +122,7 @@ public struct Service: Sendable {
     return entries.compactMap { $0["source"]?.string ?? $0.string }
   }
 
-  private static func restart(of service: Field) throws(Finding) -> Restart? {
+  private static func restart(of service: ComposeField) throws(ComposeFinding) -> Restart? {
     let policy = service["deploy"]?["restart_policy"]
     guard let field = policy?["condition"] ?? service["restart"] else { return nil }
     switch try field.text().cut(at: ":") {
@@ -135,16 +136,16 @@ public struct Service: Sendable {
     }
   }
 
-  private mutating func readNetworks(in document: Field) throws(Finding) {
+  private mutating func readNetworks(in document: ComposeField) throws(ComposeFinding) {
     for entry in try field["expose"]?.list() ?? [] {
-      exposed += try LongSyntax.ports(entry).map(Port.init)
+      exposed += try LongSyntax.ports(entry).map(ComposePort.init)
     }
     for key in ["container_name", "hostname"] { aliases += try field[key]?.texts() ?? [] }
     let listed = field["networks"]?.members ?? []
     for entry in listed.isEmpty ? field.with(["default": [:]]).members : listed {
       let definition = document["networks"]?[entry.name]
       guard definition != nil || entry.name == "default" else {
-        throw entry.refusal("undefined network; declare it in the top-level `networks`")
+        throw entry.error("undefined network; declare it in the top-level `networks`")
       }
       var network = Network(name: entry.name)
       network.isInternal = try definition?["internal"]?.boolean() ?? false
@@ -172,7 +173,7 @@ public struct Service: Sendable {
     }
   }
 
-  private mutating func readMounts(in document: Field) throws(Finding) {
+  private mutating func readMounts(in document: ComposeField) throws(ComposeFinding) {
     for entry in try field["volumes"]?.list() ?? [] {
       let mount = try Mount(entry, of: self, in: document)
       if case .host(let path, _) = mount.source, path.hasSuffix("/docker.sock") {
@@ -208,7 +209,7 @@ public struct Service: Sendable {
     }
   }
 
-  private mutating func readLabels() throws(Finding) {
+  private mutating func readLabels() throws(ComposeFinding) {
     for label in ["labels", "annotations"].flatMap({ field[$0]?.members ?? [] }) {
       if ObjectName.isAnnotationKey(label.name) {
         labels[label.name] = label.isNull ? "" : try label.text()

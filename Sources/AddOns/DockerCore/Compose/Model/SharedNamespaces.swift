@@ -12,13 +12,13 @@ struct SharedNamespaces {
   /// Whether another service joins a namespace of this one.
   private(set) var isJoined = false
   private(set) var dependencies: [Dependency] = []
-  private(set) var findings: [Finding] = []
+  private(set) var findings: [ComposeFinding] = []
 
   private static let ownModes = ["", "bridge", "default", "none", "private", "shareable"]
 
-  init(of service: Field, in document: Field) throws(Finding) {
+  init(of service: ComposeField, in document: ComposeField) throws(ComposeFinding) {
     let services = document["services"]?.members ?? []
-    func target(of field: Field?) -> Field? {
+    func target(of field: ComposeField?) -> ComposeField? {
       field?.json.string.flatMap { mode in services.first { Self.refers(mode, to: $0) } }
     }
     for kind in Kind.allCases {
@@ -43,7 +43,7 @@ struct SharedNamespaces {
     }
   }
 
-  private static func refers(_ mode: String, to service: Field) -> Bool {
+  private static func refers(_ mode: String, to service: ComposeField) -> Bool {
     mode == "service:\(service.name)"
       || mode == "container:\(service["container_name"]?.json.string ?? service.name)"
   }

@@ -6,16 +6,16 @@ import Objects
 /// gives the pod an additional interface for each such subnet.
 struct StaticAddresses {
   /// The service's own static addresses.
-  private(set) var own: [(field: Field, address: IPAddress)] = []
+  private(set) var own: [(field: ComposeField, address: IPAddress)] = []
   /// The names of the services that have a static address on these networks.
   private(set) var hosts: [(name: String, address: String)] = []
-  private(set) var findings: [Finding] = []
+  private(set) var findings: [ComposeFinding] = []
   private var requests: [String] = []
   private var reserved: [String] = []
 
   private static let keys = ["ipv4_address", "ipv6_address"]
 
-  init(of service: Field, on networks: [String], in document: Field) {
+  init(of service: ComposeField, on networks: [String], in document: ComposeField) {
     // A container of `compose run` must not take the address of its service.
     let services = (document["services"]?.members ?? []).filter { $0[Service.oneOffKey] == nil }
     for network in networks {
@@ -24,7 +24,7 @@ struct StaticAddresses {
         guard let attachment = member["networks"]?[network] else { continue }
         let isOwn = member.name == service.name
         for field in Self.keys.compactMap({ attachment[$0] }) where field.json != "" {
-          do throws(Finding) {
+          do throws(ComposeFinding) {
             let (address, subnet) = try Self.read(field, on: document["networks"]?[network])
             subnets[subnet] = isOwn ? address : subnets[subnet] ?? subnet.first
             if isOwn { own.append((field, address)) }
@@ -47,7 +47,7 @@ struct StaticAddresses {
     ]
   }
 
-  private static func read(_ field: Field, on network: Field?) throws(Finding)
+  private static func read(_ field: ComposeField, on network: ComposeField?) throws(ComposeFinding)
     -> (IPAddress, IPRange)
   {
     guard try network?["external"]?.boolean() != true,
@@ -62,13 +62,15 @@ struct StaticAddresses {
       $0["subnet"]?.string.flatMap { IPRange($0) }
     }
     guard let subnet = subnets.first(where: { $0.contains(address) && $0.first != address }) else {
-      throw field.refusal("\(address) is not a host address in a `subnet` of the network's `ipam`")
+      throw field.error("\(address) is not a host address in a `subnet` of the network's `ipam`")
     }
     return (address, subnet)
   }
 
   /// Returns the names that are valid in `hostAliases`.
-  private static func names(of service: Field, _ attachment: Field) throws(Finding) -> [String] {
+  private static func names(of service: ComposeField, _ attachment: ComposeField)
+    throws(ComposeFinding) -> [String]
+  {
     var names = [service.name]
     for field in [service["container_name"], attachment["aliases"]] {
       names += try field?.texts() ?? []

@@ -1,7 +1,7 @@
 public import JSON
 import KubeClientCore
 
-// An absent value is written as null, and `filled` leaves it out.
+// An absent value is written as null, and `omittingEmpty` leaves it out.
 extension JSONValue {
   public static func flag(_ isSet: Bool?) -> JSONValue { isSet == true ? true : .null }
 
@@ -19,7 +19,9 @@ extension JSONValue {
   }
 
   /// Joins two objects with different keys, without the members that are null or empty collections.
-  public static func filled(_ object: JSONValue, and more: JSONObject = JSONObject()) -> JSONValue {
+  public static func omittingEmpty(_ object: JSONValue, and more: JSONObject = JSONObject())
+    -> JSONValue
+  {
     let empty: [JSONValue] = [.null, [], [:]]
     let members = (object.object?.members ?? []) + more.members
     return .object(JSONObject(members.filter { !empty.contains($0.value) }))
@@ -42,5 +44,7 @@ extension JSONValue {
   }
 
   /// The object name of the service that this object is removed with.
-  var owningService: String? { label(Mark.service) ?? label(Mark.placeholder) }
+  var owningService: String? {
+    label(ComposeMetadata.service) ?? label(ComposeMetadata.placeholder)
+  }
 }

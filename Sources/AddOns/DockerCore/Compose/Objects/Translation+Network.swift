@@ -12,7 +12,7 @@ extension Translation {
     }
     var selector = labels(of: service)
     if let owner = service.namespaces.owners[.network] {
-      selector[Mark.service] = ObjectName.label(owner)
+      selector[ComposeMetadata.service] = ObjectName.label(owner)
     }
     let spec: JSONValue = [
       "clusterIP": "None", "publishNotReadyAddresses": true,
@@ -25,12 +25,12 @@ extension Translation {
   }
 
   /// Returns the Services for Docker's container names, `PROJECT-SERVICE-1` and so on.
-  func containerServices(of service: Service, except taken: Set<String>) -> [JSONValue] {
+  func containerServices(of service: Service, except usedNames: Set<String>) -> [JSONValue] {
     guard service.original == nil, service.field["container_name"] == nil else { return [] }
     let general = nameServices(of: service)[0]
     return (0..<min(service.replicas, 32)).compactMap { index -> JSONValue? in
       let host = "\(project.name)-\(service.name)-\(index + 1)"
-      guard let name = ObjectName.service(forHost: host), !taken.contains(name) else {
+      guard let name = ObjectName.service(forHost: host), !usedNames.contains(name) else {
         return .none
       }
       let selector: JSONValue = indexLabel(of: service).map { [$0: .text(index)] } ?? [:]
@@ -43,7 +43,7 @@ extension Translation {
     let ports = service.ports.filter { $0.published == nil }.map { port -> JSONValue in
       [
         "name": .string("\(port.transport.lowercased())-\(port.target)"),
-        "port": .whole(port.target), "protocol": .string(port.transport),
+        "port": .integer(port.target), "protocol": .string(port.transport),
       ]
     }
     if ports.isEmpty { return .none }
@@ -62,17 +62,17 @@ extension Translation {
       if !namespaces.isNull { peer["namespaceSelector"] = namespaces }
       return .object(peer)
     }
-    let own = members(Mark.network(network.name))
+    let own = members(ComposeMetadata.network(network.name))
     guard network.isExternal, let name = network.sharedName else { return [own] }
     // A network without a name of its own is called PROJECT_NETWORK.
     let words = name.split(byte: "_")
     let ofProjects = words.indices.dropFirst().map { index in
       let project = ObjectName.label(words[..<index].joined(separator: "_"))
       return members(
-        Mark.network(words[index...].joined(separator: "_")),
+        ComposeMetadata.network(words[index...].joined(separator: "_")),
         in: ["matchLabels": ["kubernetes.io/metadata.name": .string(project)]])
     }
-    return [own, members(Mark.sharedNetwork(name), in: [:])] + ofProjects
+    return [own, members(ComposeMetadata.sharedNetwork(name), in: [:])] + ofProjects
   }
 
   /// Returns the policy that admits only pods of the service's networks, and anybody to its
@@ -80,20 +80,20 @@ extension Translation {
   public func policy(of service: Service) -> JSONValue {
     let peers = service.networks.flatMap(peers)
     let published = service.ports.filter { !$0.isOnLoopback }.map { port -> JSONValue in
-      ["port": .whole(port.target), "protocol": .string(port.transport)]
+      ["port": .integer(port.target), "protocol": .string(port.transport)]
     }
     var ingress: [JSONValue] = peers.isEmpty ? [] : [["from": .array(peers)]]
     if !published.isEmpty { ingress.append(["ports": .array(published)]) }
-    let isShutIn = service.networks.allSatisfy { $0.isInternal && !$0.isExternal }
+    let isIsolated = service.networks.allSatisfy { $0.isInternal && !$0.isExternal }
     let nameServer: JSONValue = [
       "namespaceSelector": ["matchLabels": ["kubernetes.io/metadata.name": "kube-system"]],
       "podSelector": ["matchLabels": ["k8s-app": "kube-dns"]],
     ]
     let egress: JSONValue = [["to": .array(peers + [nameServer])]]
-    let spec = JSONValue.filled([
+    let spec = JSONValue.omittingEmpty([
       "podSelector": ["matchLabels": .dictionary(labels(of: service))],
-      "policyTypes": .texts(isShutIn ? ["Ingress", "Egress"] : ["Ingress"]),
-      "ingress": .array(ingress), "egress": isShutIn && !peers.isEmpty ? egress : .null,
+      "policyTypes": .texts(isIsolated ? ["Ingress", "Egress"] : ["Ingress"]),
+      "ingress": .array(ingress), "egress": isIsolated && !peers.isEmpty ? egress : .null,
     ])
     return object(
       "networking.k8s.io/v1", "NetworkPolicy", named: service.objectName,

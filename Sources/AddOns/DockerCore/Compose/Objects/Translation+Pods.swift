@@ -7,17 +7,17 @@ extension Translation {
   public func podTemplate(of service: Service) -> JSONValue {
     var labels = labels(of: service)
     for network in service.networks {
-      labels[Mark.network(network.name)] = ""
-      if let name = network.sharedName { labels[Mark.sharedNetwork(name)] = "" }
+      labels[ComposeMetadata.network(network.name)] = ""
+      if let name = network.sharedName { labels[ComposeMetadata.sharedNetwork(name)] = "" }
     }
     var annotations = service.labels.merging(service.settings.annotations) { $1 }
     annotations.merge(service.namespaces.annotations(of: service.objectName)) { $1 }
     annotations.merge(service.addresses?.annotations ?? [:]) { $1 }
     let contents = service.files.compactMap { files[$0.object].map(Base64.encode) }
     if !contents.isEmpty {
-      annotations[Mark.files] = ObjectName.digest(contents.joined(separator: " "))
+      annotations[ComposeMetadata.files] = ObjectName.digest(contents.joined(separator: " "))
     }
-    let storage = PodVolumes(service)
+    let storage = ServicePodVolumes(service)
     let spec: JSONValue = [
       "containers": [container(of: service, mounts: storage.mounts)],
       "volumes": .array(storage.volumes), "hostAliases": hostAliases(of: service),
@@ -28,12 +28,14 @@ extension Translation {
       "automountServiceAccountToken": false,
     ]
     return [
-      "metadata": .filled(["labels": .dictionary(labels), "annotations": .dictionary(annotations)]),
-      "spec": .filled(spec, and: service.settings.pod),
+      "metadata": .omittingEmpty([
+        "labels": .dictionary(labels), "annotations": .dictionary(annotations),
+      ]),
+      "spec": .omittingEmpty(spec, and: service.settings.pod),
     ]
   }
 
-  var nodeSelector: JSONValue { .filled(["kubernetes.io/hostname": .text(node?.name)]) }
+  var nodeSelector: JSONValue { .omittingEmpty(["kubernetes.io/hostname": .text(node?.name)]) }
 
   public func image(of service: Service) -> String {
     service.image ?? "\(project.name)-\(service.objectName)"
@@ -52,7 +54,7 @@ extension Translation {
       "ports": containerPorts(of: service), "volumeMounts": .array(mounts),
       "readinessProbe": service.healthCheck.map(probe) ?? .null,
     ]
-    return .filled(fields, and: service.settings.container)
+    return .omittingEmpty(fields, and: service.settings.container)
   }
 
   /// Returns the label that numbers the service's pods, if they are numbered.
@@ -63,7 +65,7 @@ extension Translation {
     return service.isIndexed ? "apps.kubernetes.io/pod-index" : nil
   }
 
-  /// Returns the workload with the settings that `exec`, `run` and `stop` need. They are not part
+  /// Returns the workload with the settings that `exec`, `run` and `stopRecord` need. They are not part
   /// of its version, so that they do not replace the containers of an earlier release.
   public func controllableWorkload(of service: Service, filesName: String) -> JSONValue {
     let workload = workload(of: service)
@@ -80,7 +82,9 @@ extension Translation {
       template = template.merging(["metadata": ["annotations": annotations]])
     }
     return workload.merging([
-      "metadata": ["annotations": [Mark.configuration: .string(service.configurationDigest)]],
+      "metadata": [
+        "annotations": [ComposeMetadata.configuration: .string(service.configurationDigest)]
+      ],
       "spec": ["template": template],
     ])
   }
@@ -89,7 +93,7 @@ extension Translation {
     let variables = JSONValue.namedValues(service.environment.mapValues(Self.literal))
     guard service.isIndexed, let label = indexLabel(of: service) else { return variables }
     let index: JSONValue = [
-      "name": .string(PodVolumes.indexVariable),
+      "name": .string(ServicePodVolumes.indexVariable),
       "valueFrom": ["fieldRef": ["fieldPath": .string("metadata.labels['\(label)']")]],
     ]
     return .array(variables.elements + [index])
@@ -102,23 +106,24 @@ extension Translation {
   }
 
   private func containerPorts(of service: Service) -> JSONValue {
-    let further = service.exposed.filter { port in
+    let additional = service.exposed.filter { port in
       !service.ports.contains { ($0.target, $0.transport) == (port.target, port.transport) }
     }
-    let ports = (service.ports + further.distinct(by: \.self)).map { port in
-      JSONValue.filled([
-        "containerPort": .whole(port.target), "protocol": .string(port.transport),
-        "hostPort": port.published.map(JSONValue.whole) ?? .null, "hostIP": .text(port.hostAddress),
+    let ports = (service.ports + additional.distinct(by: \.self)).map { port in
+      JSONValue.omittingEmpty([
+        "containerPort": .integer(port.target), "protocol": .string(port.transport),
+        "hostPort": port.published.map(JSONValue.integer) ?? .null,
+        "hostIP": .text(port.hostAddress),
       ])
     }
     return .array(ports)
   }
 
   /// Docker does not restart an unhealthy container, so the check is no liveness probe.
-  private func probe(_ check: HealthCheck) -> JSONValue {
+  private func probe(_ check: ComposeHealthCheck) -> JSONValue {
     [
-      "exec": ["command": .texts(check.command)], "periodSeconds": .whole(check.intervalSeconds),
-      "timeoutSeconds": .whole(check.timeoutSeconds), "failureThreshold": .whole(check.retries),
+      "exec": ["command": .texts(check.command)], "periodSeconds": .integer(check.intervalSeconds),
+      "timeoutSeconds": .integer(check.timeoutSeconds), "failureThreshold": .integer(check.retries),
     ]
   }
 

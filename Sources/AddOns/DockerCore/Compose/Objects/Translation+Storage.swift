@@ -4,19 +4,19 @@ import KubeClientCore
 import Objects
 
 extension Translation {
-  var volumes: [Volume] {
+  var volumes: [ComposeVolume] {
     project.services.flatMap(\.mounts).compactMap(\.volume).distinct(by: \.claimName)
   }
 
   public var claims: [JSONValue] {
     volumes.filter { !$0.isExternal }.map { volume in
       var labels = projectLabels
-      labels[Mark.anonymous] = volume.owner
+      labels[ComposeMetadata.anonymous] = volume.owner
       var annotations = volume.labels.merging(nameAnnotations(volume.name)) { $1 }
-      if volume.hasReplicaDirectories { annotations[Mark.replicaDirectories] = "true" }
-      if hasUnlimitedVolumes { annotations[VolumeOrder.unlimitedAnnotation] = "true" }
+      if volume.hasReplicaDirectories { annotations[ComposeMetadata.replicaDirectories] = "true" }
+      if hasUnlimitedVolumes { annotations[DesiredVolumeState.unlimitedAnnotation] = "true" }
       let fields: JSONValue = [
-        "metadata": .filled(["annotations": .dictionary(annotations)]),
+        "metadata": .omittingEmpty(["annotations": .dictionary(annotations)]),
         "spec": [
           "accessModes": ["ReadWriteOnce"],
           "resources": ["requests": ["storage": .string(volumeSize)]],
@@ -62,7 +62,7 @@ extension Translation {
       volume.hasReplicaDirectories = false
       seeder.mounts.append(Mount(source: .volume(volume), target: root))
     }
-    let storage = PodVolumes(seeder)
+    let storage = ServicePodVolumes(seeder)
     let container: JSONValue = [
       "name": "seed", "image": .string(image(of: service)), "imagePullPolicy": "IfNotPresent",
       "command": .texts(["sh", "-c", script, "seed"] + pairs),

@@ -28,7 +28,7 @@ public struct Translation: Sendable {
 
   public var namespaceObject: JSONValue {
     var labels = projectLabels
-    if project.services.contains(where: \.needsSharing) { labels[Mark.sharing] = "true" }
+    if project.services.contains(where: \.needsSharing) { labels[ComposeMetadata.sharing] = "true" }
     return ObjectAddress("v1", "Namespace", name: namespace)
       .object(["metadata": ["labels": .dictionary(labels)]])
   }
@@ -38,14 +38,14 @@ public struct Translation: Sendable {
     let network = project.services.flatMap {
       nameServices(of: $0) + [portService(of: $0)].compactMap(\.self) + [policy(of: $0)]
     }
-    let taken = Set(network.map(\.name))
+    let usedNames = Set(network.map(\.name))
     return fileObjects + network
-      + project.services.flatMap { containerServices(of: $0, except: taken) }
+      + project.services.flatMap { containerServices(of: $0, except: usedNames) }
   }
 
   /// These labels select the service's pods.
   public func labels(of service: Service) -> [String: String] {
-    [Mark.project: project.name, Mark.service: service.objectName]
+    [ComposeMetadata.project: project.name, ComposeMetadata.service: service.objectName]
   }
 
   /// Returns the service's Deployment, StatefulSet or Job.
@@ -55,37 +55,39 @@ public struct Translation: Sendable {
     let spec = isJob ? jobSpec(of: service, template) : serverSpec(of: service, template)
     // A Deployment is scaled without replacing its pods, and a Job cannot be changed at all.
     let version = ObjectName.digest((isJob ? spec : template).text())
-    let marked: JSONValue = ["labels": [Mark.version: .string(version)]]
+    let versionLabel: JSONValue = ["labels": [ComposeMetadata.version: .string(version)]]
     let kind = isJob ? "Job" : service.isIndexed ? "StatefulSet" : "Deployment"
     let workload = object(
       isJob ? "batch/v1" : "apps/v1", kind, named: service.objectName,
       labels: labels(of: service),
       ["metadata": ["annotations": .dictionary(annotations(of: service))], "spec": spec])
     return JSONMergePatch.apply(
-      ["metadata": marked, "spec": ["template": ["metadata": marked]]], to: workload)
+      ["metadata": versionLabel, "spec": ["template": ["metadata": versionLabel]]], to: workload)
   }
 
-  /// Records what `start` and `stop` need, so that they work without the Compose file.
+  /// Records what `start` and `stopRecord` need, so that they work without the Compose file.
   private func annotations(of service: Service) -> [String: String] {
     var annotations = nameAnnotations(service.name).merging(service.imageReport?.annotations ?? [:])
     { $1 }
     let conditions = service.dependencies.filter(\.isRequired).map {
       (ObjectName.label($0.service), $0.condition.rawValue)
     }
-    annotations[Mark.dependencies] = JSONValue.dictionary(
+    annotations[ComposeMetadata.dependencies] = JSONValue.dictionary(
       Dictionary(conditions) { first, _ in first }
     ).text()
-    annotations[Mark.healthSeconds] = service.healthCheck.map { String($0.deadlineSeconds) }
-    annotations[Mark.restarts] = service.restart == .always ? "true" : nil
+    annotations[ComposeMetadata.healthSeconds] = service.healthCheck.map {
+      String($0.deadlineSeconds)
+    }
+    annotations[ComposeMetadata.restarts] = service.restart == .always ? "true" : nil
     let causes = service.dependencies.filter(\.restarts).map { ObjectName.label($0.service) }
-    if !causes.isEmpty { annotations[Mark.restartsWith] = causes.joined(separator: " ") }
-    annotations[Mark.oneOff] = service.original
+    if !causes.isEmpty { annotations[ComposeMetadata.restartsWith] = causes.joined(separator: " ") }
+    annotations[ComposeMetadata.oneOff] = service.original
     return annotations
   }
 
   private func serverSpec(of service: Service, _ template: JSONValue) -> JSONValue {
     let spec: JSONValue = [
-      "replicas": .whole(service.replicas),
+      "replicas": .integer(service.replicas),
       "selector": ["matchLabels": .dictionary(labels(of: service))],
       // The old container must let go of its ports and its data first.
       "strategy": ["type": "Recreate"], "template": template,
@@ -103,22 +105,22 @@ public struct Translation: Sendable {
       "spec": ["restartPolicy": service.retries == nil ? "OnFailure" : "Never"]
     ]
     let spec: JSONValue = [
-      "parallelism": .whole(service.replicas), "completions": .whole(service.replicas),
-      "backoffLimit": .whole(service.retries ?? Int(Int32.max)),
+      "parallelism": .integer(service.replicas), "completions": .integer(service.replicas),
+      "backoffLimit": .integer(service.retries ?? Int(Int32.max)),
       "template": JSONMergePatch.apply(restarts, to: template),
     ]
     guard service.replicas > 1 else { return spec }
     // One replica's failure must not end the others.
     return spec.merging([
-      "completionMode": "Indexed", "backoffLimit": .whole(Int32.max),
-      "backoffLimitPerIndex": .whole(service.retries),
+      "completionMode": "Indexed", "backoffLimit": .integer(Int32.max),
+      "backoffLimitPerIndex": .integer(service.retries),
     ])
   }
 
-  var projectLabels: [String: String] { [Mark.project: project.name] }
+  var projectLabels: [String: String] { [ComposeMetadata.project: project.name] }
 
   func nameAnnotations(_ name: String) -> [String: String] {
-    [Mark.projectName: project.givenName, Mark.name: name]
+    [ComposeMetadata.projectName: project.givenName, ComposeMetadata.name: name]
   }
 
   func object(

@@ -21,7 +21,8 @@ public struct BuiltImages: Sendable {
 
   public func object(in project: String) -> JSONValue {
     Self.address(in: project).object([
-      "metadata": ["labels": [Mark.project: .string(project)]], "data": .object(references),
+      "metadata": ["labels": [ComposeMetadata.project: .string(project)]],
+      "data": .object(references),
     ])
   }
 

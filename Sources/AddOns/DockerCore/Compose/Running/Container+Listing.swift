@@ -27,7 +27,7 @@ extension Container {
     let fixed = spec.at("ports").elements.compactMap {
       port($0, at: $0["hostIP"]?.string ?? "0.0.0.0", outer: "hostPort", inner: "containerPort")
     }
-    let chosen = services.filter { $0.label(Mark.service) == service }.flatMap {
+    let chosen = services.filter { $0.label(ComposeMetadata.service) == service }.flatMap {
       $0.at("spec", "ports").elements
     }
     .compactMap { port($0, at: hostAddress, outer: "nodePort", inner: "port") }
@@ -39,7 +39,7 @@ extension Container {
     switch state {
     case .waiting, .stuck: "created"
     case .running: "running"
-    case .exited: isFinished || isHeld ? "exited" : "restarting"
+    case .exited: isFinished || isSuspended ? "exited" : "restarting"
     }
   }
 
@@ -64,17 +64,18 @@ extension Container {
     let ports = ports(services)
     let publishers: [JSONValue] = ports.map {
       [
-        "URL": .string($0.address), "TargetPort": .whole($0.target),
-        "PublishedPort": .whole($0.published), "Protocol": .string($0.transport),
+        "URL": .string($0.address), "TargetPort": .integer($0.target),
+        "PublishedPort": .integer($0.published), "Protocol": .string($0.transport),
       ]
     }
     return [
       "ID": .string(pod), "Name": .string(pod), "Names": .string(pod),
       "Service": .string(workload.name),
-      "Project": .text(workload.object.annotation(Mark.projectName) ?? workload.address.namespace),
+      "Project": .text(
+        workload.object.annotation(ComposeMetadata.projectName) ?? workload.address.namespace),
       "Image": .string(image), "State": .string(stateName), "Status": .string(statusText),
       "Health": .string(health(in: workload, at: now)),
-      "ExitCode": .whole(exitCode ?? 0), "Restarts": .whole(restarts),
+      "ExitCode": .integer(exitCode ?? 0), "Restarts": .integer(restarts),
       "Publishers": .array(publishers),
       "Ports": .string(ports.map(\.description).joined(separator: ", ")),
     ]

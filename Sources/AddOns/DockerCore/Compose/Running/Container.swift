@@ -12,10 +12,10 @@ public struct Container: Hashable, Sendable {
   public let restarts: Int
   /// The pod has ended, and its container will not be started again.
   public let isFinished: Bool
-  public let isLeaving: Bool
+  public let isTerminating: Bool
   let version: String?
   /// Whether the pod has `ContainerControl.stopAnnotation`.
-  public let isHeld: Bool
+  public let isSuspended: Bool
   /// Whether the container has failed repeatedly, and the node is waiting to restart it.
   let isBackingOff: Bool
   let deletionCost: Int?
@@ -32,7 +32,7 @@ public struct Container: Hashable, Sendable {
     case exited(code: Int)
   }
 
-  private static let hopeless: Set = [
+  private static let permanentReasons: Set = [
     "ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName",
     "CreateContainerConfigError",
   ]
@@ -40,15 +40,15 @@ public struct Container: Hashable, Sendable {
   public init(pod object: JSONValue) {
     let status = object["status"] ?? [:]
     pod = object["metadata"]?["name"]?.string ?? ""
-    service = object.label(Mark.service) ?? ""
+    service = object.label(ComposeMetadata.service) ?? ""
     node = object["spec"]?["nodeName"]?.string ?? ""
-    version = object.label(Mark.version)
-    isLeaving = object["metadata"]?["deletionTimestamp"]?.string != nil
+    version = object.label(ComposeMetadata.version)
+    isTerminating = object["metadata"]?["deletionTimestamp"]?.string != nil
     isFinished = ["Succeeded", "Failed"].contains(status["phase"]?.string)
     restarts = Int(status["containerStatuses"]?[0]?["restartCount"]?.int64 ?? 0)
     state = Self.state(status)
-    isHeld = object.annotation(ContainerControl.stopAnnotation) != nil
-    deletionCost = object.annotation(Mark.deletionCost).flatMap { Int($0) }
+    isSuspended = object.annotation(ContainerControl.stopAnnotation) != nil
+    deletionCost = object.annotation(ComposeMetadata.deletionCost).flatMap { Int($0) }
     let own = status["containerStatuses"]?[0] ?? [:]
     (isBackingOff, imageID) = (
       own.at("state", "waiting", "reason") == "CrashLoopBackOff", own["imageID"]?.string ?? ""
@@ -70,10 +70,10 @@ public struct Container: Hashable, Sendable {
     let unscheduled = status["conditions"]?.array?.first { $0["reason"] == "Unschedulable" }
     let cause = now?["waiting"] ?? unscheduled ?? [:]
     let reason = explanation(cause)
-    let isHopeless =
-      hopeless.contains(cause["reason"]?.string ?? "")
+    let isPermanent =
+      permanentReasons.contains(cause["reason"]?.string ?? "")
       || reason.contains(bytes: "the private subnet")
-    return isHopeless ? .stuck(reason: reason) : .waiting(reason: reason)
+    return isPermanent ? .stuck(reason: reason) : .waiting(reason: reason)
   }
 
   private static func explanation(_ cause: JSONValue) -> String {
@@ -107,7 +107,7 @@ public struct Container: Hashable, Sendable {
   public var statusText: String {
     switch state {
     case .waiting(let reason), .stuck(let reason): "waiting: \(reason)"
-    case .running where isLeaving: "stopping"
+    case .running where isTerminating: "stopping"
     case .running where spec["readinessProbe"]?.object == nil: "running"
     case .running(let isReady): isReady ? "running (healthy)" : "running (not healthy)"
     case .exited(let code): "exited (\(code))"

@@ -42,7 +42,9 @@ public struct Goal: Sendable {
   /// The time for which the health check may fail.
   public var healthTimeout: Duration? {
     guard condition == .healthy, hasCheck else { return nil }
-    return workload.annotation(Mark.healthSeconds).flatMap { Int32($0) }.map { .seconds($0) }
+    return workload.annotation(ComposeMetadata.healthSeconds).flatMap { Int32($0) }.map {
+      .seconds($0)
+    }
   }
 
   /// The number of failed checks that make a container unhealthy, and the least time for them.
@@ -56,7 +58,7 @@ public struct Goal: Sendable {
     }
   }
 
-  public var word: String {
+  public var stateName: String {
     switch condition {
     case .started: "started"
     case .healthy: hasCheck ? "healthy" : "running"
@@ -66,18 +68,19 @@ public struct Goal: Sendable {
 
   public func progress(_ containers: [Container]) -> Progress {
     let own = containers.filter {
-      $0.service == service && $0.version == workload.label(Mark.version) && !$0.isLeaving
+      $0.service == service && $0.version == workload.label(ComposeMetadata.version)
+        && !$0.isTerminating
     }
     if replicas == 0 { return .reached("scaled to 0") }
     let met = own.filter(meets)
     if met.count >= replicas {
       let exited = condition == .healthy ? met.count(where: \.isFinished) : 0
-      if exited == 0 { return .reached(word) }
+      if exited == 0 { return .reached(stateName) }
       return .reached(
         exited == met.count ? "exited (0)" : "exited (0) in \(exited) of \(met.count) replicas")
     }
-    let behind = own.filter { !meets($0) }
-    for container in behind {
+    let unmet = own.filter { !meets($0) }
+    for container in unmet {
       if case .stuck(let reason) = container.state { return .failed(reason) }
       let cannotBecomeHealthy =
         container.isBackingOff || container.isFinished && container.exitCode == 0
@@ -85,16 +88,18 @@ public struct Goal: Sendable {
     }
     let retries =
       workload.at("spec", "backoffLimitPerIndex").int64 ?? workload.at("spec", "backoffLimit").int64
-    let ended = behind.filter(\.isFinished)
-    if let last = ended.last, ended.count > retries ?? .max { return .failed(last.statusText) }
-    return behind.first.map { .waiting($0.statusText) } ?? .missingPod
+    let finished = unmet.filter(\.isFinished)
+    if let last = finished.last, finished.count > retries ?? .max {
+      return .failed(last.statusText)
+    }
+    return unmet.first.map { .waiting($0.statusText) } ?? .missingPod
   }
 
   private func meets(_ container: Container) -> Bool {
     switch condition {
     // A Deployment keeps the pods that a node shutdown has ended.
     case .started:
-      container.hasRun && !container.isHeld
+      container.hasRun && !container.isSuspended
         && !(container.isFinished && workload["spec"]?["replicas"] != nil)
     case .completed: container.exitCode == 0
     case .healthy:

@@ -20,7 +20,7 @@ public struct ImageReport: Sendable {
     // A host process has no image.
     let isProcess = status["imageID"] == "" && !status.at("state", "terminated").isNull
     guard let paths = isProcess ? [] : entries[true] else { return nil }
-    volumes = Set(paths.map { FilePath.resolve($0, in: "/") }).sorted().filter { path in
+    volumes = Set(paths.map { ComposePath.resolve($0, in: "/") }).sorted().filter { path in
       path.split(byte: "/").first.map { !["dev", "proc", "sys"].contains($0) } ?? false
     }
     (healthCheck, id) = (
@@ -30,15 +30,19 @@ public struct ImageReport: Sendable {
 
   /// Reads the report that was recorded in a workload.
   init?(workload: JSONValue) {
-    guard let paths = JSONValue(annotation: workload.annotation(Mark.imageVolumes)).array else {
+    guard let paths = JSONValue(annotation: workload.annotation(ComposeMetadata.imageVolumes)).array
+    else {
       return nil
     }
     volumes = paths.compactMap(\.string)
-    healthCheck = JSONValue(annotation: workload.annotation(Mark.imageHealthCheck))
+    healthCheck = JSONValue(annotation: workload.annotation(ComposeMetadata.imageHealthCheck))
   }
 
   var annotations: [String: String] {
-    [Mark.imageVolumes: JSONValue.texts(volumes).text(), Mark.imageHealthCheck: healthCheck.text()]
+    [
+      ComposeMetadata.imageVolumes: JSONValue.texts(volumes).text(),
+      ComposeMetadata.imageHealthCheck: healthCheck.text(),
+    ]
   }
 }
 

@@ -10,14 +10,14 @@ import Objects
 /// runs the image, and its node reports the paths in the pod's status.
 public struct ImageVolumes: Sendable {
   public private(set) var translation: Translation
-  public private(set) var warnings: [Finding] = []
-  private let inventory: Inventory
+  public private(set) var warnings: [ComposeFinding] = []
+  private let inventory: ProjectInventory
   private let recreates: Bool
 
   /// A StatefulSet's name and a hash must fit into one label value.
   private static let indexedNameBytesMax = 52
 
-  public init(_ translation: Translation, in inventory: Inventory, recreates: Bool) {
+  public init(_ translation: Translation, in inventory: ProjectInventory, recreates: Bool) {
     self.translation = translation
     self.inventory = inventory
     self.recreates = recreates
@@ -25,7 +25,7 @@ public struct ImageVolumes: Sendable {
     where !recreates && [nil, .onFailure(retries: nil)].contains(service.restart) {
       let existing = workload(of: service)
       let isGuessed =
-        existing["spec"]?["replicas"] != nil && existing.annotation(Mark.restarts) == nil
+        existing["spec"]?["replicas"] != nil && existing.annotation(ComposeMetadata.restarts) == nil
         && runningPod(of: service) != nil
       self.translation.project.services[index].keepsDeployment = isGuessed
     }
@@ -33,7 +33,7 @@ public struct ImageVolumes: Sendable {
 
   /// One service for each image that must be inspected. The image of a container that keeps running
   /// cannot have changed.
-  public func servicesToInspect() throws(Finding) -> [Service] {
+  public func servicesToInspect() throws(ComposeFinding) -> [Service] {
     var services: [Service] = []
     for service in translation.project.services where service.replicas > 0 {
       if let report = ImageReport(workload: workload(of: service)),
@@ -48,7 +48,7 @@ public struct ImageVolumes: Sendable {
 
   /// Returns the pod that inspects the service's image.
   public func inspectionPod(for service: Service, pulls: Bool = false) -> JSONValue {
-    let container = JSONValue.filled([
+    let container = JSONValue.omittingEmpty([
       "env": .namedValues([ContainerControl.inspectVariable: "2"]),
       "imagePullPolicy": pulls ? "Always" : .null,
     ])
@@ -58,7 +58,7 @@ public struct ImageVolumes: Sendable {
   }
 
   /// Adds the mounts to the services. `inspected` has the reports by image.
-  public mutating func mount(_ inspected: [String: ImageReport]) throws(Finding) {
+  public mutating func mount(_ inspected: [String: ImageReport]) throws(ComposeFinding) {
     for (index, service) in translation.project.services.enumerated() {
       let recorded = ImageReport(workload: workload(of: service))
       var report = inspected[service.image ?? ""] ?? recorded
@@ -71,13 +71,14 @@ public struct ImageVolumes: Sendable {
       }
       if let message = sharingProblem(of: mounted) {
         guard keepsRunning(service), inventory.replicas(of: service) > 1 else {
-          throw service.field.refusal(message)
+          throw service.field.error(message)
         }
         warnings.append(service.field.warning(message))
         continue
       }
-      let kept = service.mounts.filter { $0.source != .scratch }.map(\.target)
-      let added = mounted.mounts.map(\.target).filter { !kept.contains($0) }.joined(separator: ", ")
+      let existingTargets = service.mounts.filter { $0.source != .scratch }.map(\.target)
+      let added = mounted.mounts.map(\.target).filter { !existingTargets.contains($0) }.joined(
+        separator: ", ")
       if !added.isEmpty, recorded == nil, !recreates, !keepsRunning(mounted),
         let pod = runningPod(of: service)
       {
@@ -86,7 +87,7 @@ public struct ImageVolumes: Sendable {
           "the data in \(added) exists only in the running container; save it with `kubectl cp -n "
           + "\(translation.namespace) \(pod):PATH DIR`, "
           + "then run `keelson compose up --force-recreate` to add a new volume"
-        guard keepsRunning(service) else { throw service.field.refusal(message) }
+        guard keepsRunning(service) else { throw service.field.error(message) }
         warnings.append(service.field.warning(message))
         continue
       }
@@ -106,9 +107,9 @@ public struct ImageVolumes: Sendable {
     }
   }
 
-  private mutating func checkPodNames(of service: Service) throws(Finding) {
+  private mutating func checkPodNames(of service: Service) throws(ComposeFinding) {
     guard service.objectName.utf8.count <= Self.indexedNameBytesMax else {
-      throw service.field.refusal(
+      throw service.field.error(
         "the service name is too long; use at most \(Self.indexedNameBytesMax) characters "
           + "for a service that has multiple replicas and anonymous volumes")
     }
@@ -120,10 +121,13 @@ public struct ImageVolumes: Sendable {
   }
 
   /// `report` is nil if the image's settings are unknown.
-  private func mounting(_ report: ImageReport?, in service: Service) throws(Finding) -> Service {
+  private func mounting(_ report: ImageReport?, in service: Service) throws(ComposeFinding)
+    -> Service
+  {
     var mounted = service
     mounted.imageReport = report
-    mounted.healthCheck = try HealthCheck(of: service.field, image: report?.healthCheck ?? .null)
+    mounted.healthCheck = try ComposeHealthCheck(
+      of: service.field, image: report?.healthCheck ?? .null)
     mounted.mounts.removeAll { $0.source == .scratch }
     let scratch = service.mounts.filter { $0.source == .scratch }
     for mount in try translation.project.inheritedMounts(of: service)
@@ -135,7 +139,7 @@ public struct ImageVolumes: Sendable {
       mounted.mounts.append(mount)
     }
     for path in report?.volumes ?? [] where !mounted.covers(path) {
-      let volume = Volume.anonymous(at: path, of: service)
+      let volume = ComposeVolume.anonymous(at: path, of: service)
       mounted.mounts.insert(Mount(source: .volume(volume), target: path, copiesImage: true), at: 0)
     }
     for (index, mount) in mounted.mounts.enumerated() {
@@ -143,7 +147,7 @@ public struct ImageVolumes: Sendable {
       // A claim from an older release, or from a manifest, has its data at the root.
       let claim = inventory.objects[inventory.claim(of: volume)]
       volume.hasReplicaDirectories =
-        claim.map { $0.annotation(Mark.replicaDirectories) != nil } ?? true
+        claim.map { $0.annotation(ComposeMetadata.replicaDirectories) != nil } ?? true
       mounted.mounts[index].source = .volume(volume)
     }
     return mounted
@@ -155,14 +159,14 @@ public struct ImageVolumes: Sendable {
 
   private func keepsRunning(_ service: Service) -> Bool {
     !recreates && runningPod(of: service) != nil
-      && workload(of: service).annotation(Mark.outdated) == nil
-      && workload(of: service).label(Mark.version)
-        == translation.workload(of: service).label(Mark.version)
+      && workload(of: service).annotation(ComposeMetadata.outdated) == nil
+      && workload(of: service).label(ComposeMetadata.version)
+        == translation.workload(of: service).label(ComposeMetadata.version)
   }
 
   private func runningPod(of service: Service) -> String? {
     inventory.objects.compactMap { address, found -> String? in
-      guard address.kind == "Pod", found.label(Mark.service) == service.objectName,
+      guard address.kind == "Pod", found.label(ComposeMetadata.service) == service.objectName,
         !found.isBeingDeleted, case .running = Container(pod: found).state
       else { return nil }
       return address.name
@@ -174,7 +178,7 @@ extension Service {
   /// Returns true if a mount contains the path. A new volume there would hide that mount's data.
   fileprivate func covers(_ path: String) -> Bool {
     (mounts.map(\.target) + files.map(\.target)).contains {
-      (path + "/").hasPrefix(bytes: FilePath.resolve($0, in: "/") + "/")
+      (path + "/").hasPrefix(bytes: ComposePath.resolve($0, in: "/") + "/")
     }
   }
 }

@@ -7,10 +7,12 @@ public import KubeClientCore
 public struct RemovalPlan: Sendable {
   public private(set) var removals: [ObjectAddress]
   /// Messages about the objects that are kept.
-  public private(set) var notes: [String] = []
+  public private(set) var messages: [String] = []
 
   /// Plans the removal of single services, given by their object names. Named volumes stay.
-  public init(services: [String], in inventory: Inventory, withAnonymousVolumes: Bool = false) {
+  public init(
+    services: [String], in inventory: ProjectInventory, withAnonymousVolumes: Bool = false
+  ) {
     let others = inventory.workloads.filter { !services.contains($0.address.name) }
     let used = Set(
       others.flatMap { $0.object.at("spec", "template").mountedObjects(in: inventory.project) })
@@ -22,7 +24,7 @@ public struct RemovalPlan: Sendable {
 
   /// Plans the removal of the declared objects, or of the whole project if `declared` is nil.
   public init(
-    _ declared: Declarations?, in inventory: Inventory, withVolumes: Bool, withOrphans: Bool
+    _ declared: Declarations?, in inventory: ProjectInventory, withVolumes: Bool, withOrphans: Bool
   ) {
     let oneOffs = inventory.workloads.filter(\.isOneOff)
     let services =
@@ -31,19 +33,20 @@ public struct RemovalPlan: Sendable {
       : declared.map { declared in
         declared.services
           + oneOffs.filter {
-            !$0.isActive || declared.services.contains($0.object.annotation(Mark.oneOff) ?? "")
+            !$0.isActive
+              || declared.services.contains($0.object.annotation(ComposeMetadata.oneOff) ?? "")
           }.map(\.name)
       }
     let orphans = inventory.owned { address, found in
-      Inventory.workloadKinds.contains(address.kind) && !found.isNamed(in: services)
+      ProjectInventory.workloadKinds.contains(address.kind) && !found.isNamed(in: services)
     }
-    notes = orphans.map {
+    messages = orphans.map {
       "kept \($0): not in the Compose file or not in an active profile; "
         + "remove it with --remove-orphans"
     }
     let labels = services.map { Set($0.map(ObjectName.label)).subtracting(orphans.map(\.name)) }
     let otherPods = inventory.objects.filter {
-      $0.key.kind == "Pod" && $0.value.label(Mark.project) != inventory.project
+      $0.key.kind == "Pod" && $0.value.label(ComposeMetadata.project) != inventory.project
         && !Container(pod: $0.value).isFinished
     }
     let templates = orphans.compactMap { inventory.objects[$0]?.at("spec", "template") }
@@ -54,14 +57,14 @@ public struct RemovalPlan: Sendable {
         return labels?.contains(service) ?? true
       }
       if address == BuiltImages.address(in: inventory.project) { return orphans.isEmpty }
-      return address.kind != Inventory.claimKind
+      return address.kind != ProjectInventory.claimKind
         || withVolumes && found.isNamed(in: declared?.volumes)
     }
     removals = selected.filter { !used.contains($0) }
-    let kept = inventory.owned { address, _ in
-      withVolumes && address.kind == Inventory.claimKind && !removals.contains(address)
+    let retained = inventory.owned { address, _ in
+      withVolumes && address.kind == ProjectInventory.claimKind && !removals.contains(address)
     }
-    notes += kept.map {
+    messages += retained.map {
       "kept \($0): "
         + (selected.contains($0)
           ? "still in use" : "not in the Compose file or not in an active profile")
@@ -73,19 +76,21 @@ extension JSONValue {
   /// Returns true if the object was created for one of the names, or if `names` is nil.
   fileprivate func isNamed(in names: [String]?) -> Bool {
     guard let names else { return true }
-    if let written = annotation(Mark.name) { return names.contains(exactly: written) }
+    if let written = annotation(ComposeMetadata.name) { return names.contains(exactly: written) }
     return names.contains { ObjectName.label($0) == name }
   }
 
   /// The service of an anonymous volume's claim. Older releases recorded it only in the name.
   fileprivate var anonymousVolumeOwner: String? {
-    label(Mark.anonymous).map { $0.isEmpty ? String(name.split(atLast: "-")?.before ?? "") : $0 }
+    label(ComposeMetadata.anonymous).map {
+      $0.isEmpty ? String(name.split(atLast: "-")?.before ?? "") : $0
+    }
   }
 
   /// Returns the claims, Secrets and ConfigMaps that this pod or pod template mounts.
   fileprivate func mountedObjects(in namespace: String) -> [ObjectAddress] {
     let sources = [
-      (Inventory.claimKind, "persistentVolumeClaim", "claimName"),
+      (ProjectInventory.claimKind, "persistentVolumeClaim", "claimName"),
       ("Secret", "secret", "secretName"), ("ConfigMap", "configMap", "name"),
     ]
     return at("spec", "volumes").elements.flatMap { volume in

@@ -18,8 +18,9 @@ extension ServiceWorkload {
   /// Returns the name of the files, or nil if Docker would recreate the containers.
   public func filesName(keptFor service: Service, in translation: Translation) -> String? {
     let image = object.at("spec", "template", "spec", "containers")[0]?["image"]?.string
-    guard image == translation.image(of: service), object.annotation(Mark.outdated) == nil,
-      object.annotation(Mark.configuration) == service.configurationDigest
+    guard image == translation.image(of: service),
+      object.annotation(ComposeMetadata.outdated) == nil,
+      object.annotation(ComposeMetadata.configuration) == service.configurationDigest
         || update(to: translation.workload(of: service)) != nil
     else { return nil }
     return filesName
@@ -32,7 +33,7 @@ extension ServiceWorkload {
     return containers.filter { $0.deletionCost == nil }.map {
       .patch(
         ObjectAddress("v1", "Pod", namespace: address.namespace, name: $0.pod),
-        ["metadata": ["annotations": [Mark.deletionCost: cost]]])
+        ["metadata": ["annotations": [ComposeMetadata.deletionCost: cost]]])
     }
   }
 
@@ -50,7 +51,9 @@ extension ServiceWorkload {
   /// That pod, if there are files to keep.
   public var placeholder: JSONValue? {
     guard let filesName else { return .none }
-    let labels = [Mark.project: object.namespace, Mark.placeholder: address.name]
+    let labels = [
+      ComposeMetadata.project: object.namespace, ComposeMetadata.placeholder: address.name,
+    ]
     // The pod must stay on the node, even if that is cordoned or unreachable.
     let placement: JSONValue = [
       "nodeName": object.at("spec", "template", "spec", "nodeSelector", "kubernetes.io/hostname"),
@@ -69,18 +72,18 @@ extension ServiceWorkload {
   /// That pod with a copy of the workload, which stands for the stopped service once the workload
   /// is deleted. Only the workload records which configuration the files belong to.
   public var placeholderWithCopy: JSONValue? {
-    let copy = manifest.merging(stopping(after: containers + stoppedContainers).body)
+    let copy = manifest.merging(stopWrite(after: containers + stoppedContainers).body)
     return placeholder?.merging([
-      "metadata": ["annotations": [Mark.savedWorkload: .string(copy.text())]]
+      "metadata": ["annotations": [ComposeMetadata.savedWorkload: .string(copy.text())]]
     ])
   }
 }
 
 extension JSONValue {
-  /// Returns true if this pod keeps the same files on the same node as the placeholder `wanted`.
-  public func isPlaceholder(like wanted: JSONValue) -> Bool {
+  /// Returns true if this pod keeps the same files on the same node as the placeholder `desired`.
+  public func isPlaceholder(like desired: JSONValue) -> Bool {
     let key = ContainerControl.reserveFilesAnnotation
-    return !isBeingDeleted && annotation(key) == wanted.annotation(key)
-      && at("spec", "nodeName") == wanted.at("spec", "nodeName")
+    return !isBeingDeleted && annotation(key) == desired.annotation(key)
+      && at("spec", "nodeName") == desired.at("spec", "nodeName")
   }
 }

@@ -14,11 +14,12 @@ public struct ServiceWorkload: Sendable {
   let isDeleted: Bool
 
   /// The service's name as written.
-  public var name: String { object.annotation(Mark.name) ?? address.name }
+  public var name: String { object.annotation(ComposeMetadata.name) ?? address.name }
   public var isJob: Bool { address.kind == "Job" }
-  public var isOneOff: Bool { object.annotation(Mark.oneOff) != nil }
+  public var isOneOff: Bool { object.annotation(ComposeMetadata.oneOff) != nil }
   public var isStopped: Bool {
-    !stop.isNull && (object.at("spec", "replicas") == 0 || object.at("spec", "suspend") == true)
+    !stopRecord.isNull
+      && (object.at("spec", "replicas") == 0 || object.at("spec", "suspend") == true)
   }
   /// Whether a container runs or is going to.
   public var isActive: Bool {
@@ -33,7 +34,7 @@ public struct ServiceWorkload: Sendable {
   }
 
   public var replicas: Int {
-    let spec = isStopped ? stop : object.at("spec")
+    let spec = isStopped ? stopRecord : object.at("spec")
     return Int(spec["replicas"]?.int64 ?? spec["completions"]?.int64 ?? 0)
   }
 
@@ -43,16 +44,18 @@ public struct ServiceWorkload: Sendable {
 
   /// The conditions that the service waits for, by the object names of the other services.
   public var dependencies: [String: Dependency.Condition] {
-    (JSONValue(annotation: object.annotation(Mark.dependencies)).object?.strings ?? [:])
+    (JSONValue(annotation: object.annotation(ComposeMetadata.dependencies)).object?.strings ?? [:])
       .compactMapValues(Dependency.Condition.init)
   }
 
-  private var stop: JSONValue { JSONValue(annotation: object.annotation(Mark.stopped)) }
+  private var stopRecord: JSONValue {
+    JSONValue(annotation: object.annotation(ComposeMetadata.stopped))
+  }
 
   /// The containers whose pods were deleted when the service was stopped.
   public var stoppedContainers: [Container] {
     guard isStopped else { return [] }
-    return (stop["exits"]?.object?.members ?? []).filter { exit in
+    return (stopRecord["exits"]?.object?.members ?? []).filter { exit in
       !containers.contains { $0.pod == exit.name }
     }.map {
       let status: JSONValue = ["state": ["terminated": ["exitCode": $0.value]]]
@@ -65,11 +68,11 @@ public struct ServiceWorkload: Sendable {
   }
 
   /// Throws if stopping a container might delete the data in a `VOLUME` of its image.
-  public func checkVolumes() throws(Finding) {
+  public func checkVolumes() throws(ComposeFinding) {
     guard ImageReport(workload: object) == nil, containers.contains(where: \.isRunning) else {
       return
     }
-    throw Finding(
+    throw ComposeFinding(
       at: name,
       "the container may keep the data of the image's VOLUME paths outside of any volume; "
         + "run `keelson compose up -d` to check")
@@ -82,9 +85,9 @@ public struct ServiceWorkload: Sendable {
   }
 
   /// Throws if `start` and `up` leave a replica exited.
-  public func checkReplicas() throws(Finding) {
+  public func checkReplicas() throws(ComposeFinding) {
     guard hasExitedReplica else { return }
-    throw Finding(
+    throw ComposeFinding(
       at: name,
       "an exited replica cannot start while the others run; "
         + "run `keelson compose restart \(name)` to restart all replicas")
@@ -97,20 +100,20 @@ public struct ServiceWorkload: Sendable {
   }
 
   /// Returns the write that removes the pods, and records how their containers exited.
-  public func stopping(after exited: [Container]) -> APIWrite {
+  public func stopWrite(after exited: [Container]) -> APIWrite {
     let exits = exited.compactMap { each in
-      each.exitCode.map { JSONObject.Member(name: each.pod, value: .whole($0)) }
+      each.exitCode.map { JSONObject.Member(name: each.pod, value: .integer($0)) }
     }
-    let record: JSONValue = ["replicas": .whole(replicas), "exits": .object(JSONObject(exits))]
+    let record: JSONValue = ["replicas": .integer(replicas), "exits": .object(JSONObject(exits))]
     return .patch(
       address,
       [
-        "metadata": ["annotations": [Mark.stopped: .string(record.text())]],
+        "metadata": ["annotations": [ComposeMetadata.stopped: .string(record.text())]],
         "spec": isJob ? ["suspend": true] : ["replicas": 0],
       ])
   }
 
-  /// Whether `starting` creates the workload, which must be deleted first. A Job runs only once.
+  /// Whether `startWrite` creates the workload, which must be deleted first. A Job runs only once.
   public var startsByReplacement: Bool { isJob || isDeleted || isStuck }
 
   /// Whether no container runs, because one has failed to start or its pod is missing. The node or
@@ -121,7 +124,7 @@ public struct ServiceWorkload: Sendable {
   }
 
   /// The write that starts an inactive or stuck service.
-  public var starting: APIWrite {
+  public var startWrite: APIWrite {
     let generated: JSONValue = [
       "labels": [
         "controller-uid": .null, "batch.kubernetes.io/controller-uid": .null,
@@ -129,10 +132,10 @@ public struct ServiceWorkload: Sendable {
       ]
     ]
     let changes: JSONValue = [
-      "metadata": ["annotations": [Mark.stopped: .null]],
+      "metadata": ["annotations": [ComposeMetadata.stopped: .null]],
       "spec": isJob
         ? ["suspend": .null, "selector": .null, "template": ["metadata": generated]]
-        : ["replicas": .whole(replicas)],
+        : ["replicas": .integer(replicas)],
     ]
     return startsByReplacement
       ? .create(address, manifest.merging(changes)) : .patch(address, changes)
@@ -149,31 +152,33 @@ public struct ServiceWorkload: Sendable {
     ])
   }
 
-  /// Returns the patch that leads to `wanted` and keeps the pods, or nil if they must be replaced.
-  public func update(to wanted: JSONValue) -> APIWrite? {
+  /// Returns the patch that leads to `desired` and keeps the pods, or nil if they must be replaced.
+  public func update(to desired: JSONValue) -> APIWrite? {
     let (old, new) = (
       object.at("spec", "template", "spec", "containers")[0],
-      wanted.at("spec", "template", "spec", "containers")[0]
+      desired.at("spec", "template", "spec", "containers")[0]
     )
-    guard wanted.label(Mark.version) == object.label(Mark.version), old?["image"] == new?["image"]
+    guard desired.label(ComposeMetadata.version) == object.label(ComposeMetadata.version),
+      old?["image"] == new?["image"]
     else { return nil }
-    var annotations = wanted.at("metadata", "annotations").object ?? JSONObject()
-    annotations[Mark.stopped] = JSONValue.null
-    annotations[Mark.restartsWith] = annotations[Mark.restartsWith] ?? JSONValue.null
+    var annotations = desired.at("metadata", "annotations").object ?? JSONObject()
+    annotations[ComposeMetadata.stopped] = JSONValue.null
+    annotations[ComposeMetadata.restartsWith] =
+      annotations[ComposeMetadata.restartsWith] ?? JSONValue.null
     return .patch(
       address,
       [
         "metadata": ["annotations": .object(annotations)],
-        "spec": isJob ? [:] : ["replicas": wanted.at("spec", "replicas")],
+        "spec": isJob ? [:] : ["replicas": desired.at("spec", "replicas")],
       ])
   }
 
   /// Returns the write that makes the next `up` replace containers that run another image.
-  public func noting(pulled id: String) -> APIWrite? {
+  public func outdatedWrite(pulled id: String) -> APIWrite? {
     guard containers.contains(where: { !$0.imageID.isEmpty && $0.imageID != id }) else {
       return nil
     }
-    return .patch(address, ["metadata": ["annotations": [Mark.outdated: "true"]]])
+    return .patch(address, ["metadata": ["annotations": [ComposeMetadata.outdated: "true"]]])
   }
 
   /// Returns the workloads that must restart, because a command has restarted or replaced one of
@@ -182,7 +187,7 @@ public struct ServiceWorkload: Sendable {
     -> [Self]
   {
     func runs(_ workload: Self) -> [String] {
-      workload.containers.filter { ($0.isRunning || includingExited) && !$0.isLeaving }.map {
+      workload.containers.filter { ($0.isRunning || includingExited) && !$0.isTerminating }.map {
         "\($0.pod) \($0.restarts)"
       }
     }
@@ -198,7 +203,7 @@ public struct ServiceWorkload: Sendable {
         return false
       }
       let isNew = !wasKilled && !current.isEmpty && earlier.isDisjoint(with: current)
-      let causes = workload.object.annotation(Mark.restartsWith)?.split(byte: " ") ?? []
+      let causes = workload.object.annotation(ComposeMetadata.restartsWith)?.split(byte: " ") ?? []
       guard isNew || !restarted.isDisjoint(with: causes) else { return false }
       restarted.insert(workload.address.name[...])
       return !isNew
@@ -220,7 +225,7 @@ public struct ServiceWorkload: Sendable {
   }
 }
 
-extension Inventory {
+extension ProjectInventory {
   /// The project's workloads, by name.
   public var workloads: [ServiceWorkload] {
     let pods = objects.filter { $0.key.kind == "Pod" }.map { Container(pod: $0.value) }

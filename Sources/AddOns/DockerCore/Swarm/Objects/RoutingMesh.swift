@@ -25,10 +25,11 @@ public struct RoutingMesh {
   }
 
   /// These writes bring the published ports to nodes that have joined, and off those that left.
-  public var repairs: [APIWrite] {
+  public var repairWrites: [APIWrite] {
     state.networkServices.compactMap { service in
-      let present = service[at: "spec.externalIPs"]
-      guard service.objectLabels[SwarmMark.managed] != nil, !present.isNull, present != addresses,
+      let current = service[at: "spec.externalIPs"]
+      guard service.objectLabels[SwarmMetadata.managed] != nil, !current.isNull,
+        current != addresses,
         !state.nodes.isEmpty
       else { return nil }
       return ObjectAddress(of: service).map { .patch($0, ["spec": ["externalIPs": addresses]]) }
@@ -36,7 +37,8 @@ public struct RoutingMesh {
   }
 
   /// Returns the Services for the ports, whose pods have these labels.
-  func services(for ports: [Port], of spec: ServiceSpec, labels: JSONValue) throws(SwarmError)
+  func services(for ports: [ComposePort], of spec: SwarmServiceSpec, labels: JSONValue)
+    throws(SwarmError)
     -> [JSONValue]
   {
     for port in ports { try checkIsFree(port, for: spec) }
@@ -55,16 +57,16 @@ public struct RoutingMesh {
     }
   }
 
-  private func checkIsFree(_ port: Port, for spec: ServiceSpec) throws(SwarmError) {
+  private func checkIsFree(_ port: ComposePort, for spec: SwarmServiceSpec) throws(SwarmError) {
     guard let number = port.published else { return }
     if Self.reserved[port.transport]?.contains(number) == true {
       throw .portInUse(number, by: "a system service on the nodes")
     }
     for other in state.networkServices where !spec.owns(other) {
-      let taken = PublishedPort.all(of: other).filter {
+      let usedPorts = PublishedPort.all(of: other).filter {
         $0.transport == port.transport.lowercased()
       }
-      guard taken.contains(where: { $0.number == number }) else { continue }
+      guard usedPorts.contains(where: { $0.number == number }) else { continue }
       let owner = state.services.first { $0.spec.owns(other) }?.name
       throw .portInUse(
         number, by: "service '\(owner ?? "\(other.namespace)/\(other.name)")'")
@@ -72,13 +74,13 @@ public struct RoutingMesh {
   }
 }
 
-extension Port {
+extension ComposePort {
   /// Returns the entry of a Service that leads from `number` to this port's target.
   func serviceEntry(at number: Int, isNodePort: Bool = false) -> JSONValue {
-    .filled([
+    .omittingEmpty([
       "name": .string("\(transport.lowercased())-\(number)"), "protocol": .string(transport),
-      "port": .whole(number), "targetPort": .whole(target),
-      "nodePort": isNodePort && published != nil ? .whole(number) : .null,
+      "port": .integer(number), "targetPort": .integer(target),
+      "nodePort": isNodePort && published != nil ? .integer(number) : .null,
     ])
   }
 }

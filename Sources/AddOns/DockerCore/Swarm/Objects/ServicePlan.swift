@@ -4,7 +4,7 @@ public import KubeClientCore
 /// The objects that make a service what its spec asks: those of `Translation`, with Swarm's
 /// placement, rolling updates and routing mesh laid over them.
 public struct ServicePlan: Sendable {
-  public private(set) var spec: ServiceSpec
+  public private(set) var spec: SwarmServiceSpec
   public let existing: SwarmService?
   public let isRollback: Bool
   public private(set) var translation: Translation
@@ -20,24 +20,24 @@ public struct ServicePlan: Sendable {
   /// An update has failed if no further task gets ready for so long, beside its own delays.
   private static let progressSeconds = 300
 
-  public init(_ wanted: ServiceSpec, in state: SwarmState, isRollback: Bool = false) throws {
-    try state.checkNames(of: wanted)
-    spec = wanted
+  public init(_ desired: SwarmServiceSpec, in state: SwarmState, isRollback: Bool = false) throws {
+    try state.checkNames(of: desired)
+    spec = desired
     self.isRollback = isRollback
-    existing = state.services.first { wanted.owns($0.object) || $0.name == wanted.name }
+    existing = state.services.first { desired.owns($0.object) || $0.name == desired.name }
     if let old = existing?.spec {
-      guard old.stack == wanted.stack, old.key == wanted.key else {
+      guard old.stack == desired.stack, old.key == desired.key else {
         throw SwarmError.exists(noun: "service", name: old.name)
       }
-      guard old.isGlobal == wanted.isGlobal else { throw SwarmError.modeChange(service: old.name) }
-      if wanted.replicas.isNull, !old.isGlobal { spec.replicas = old.replicas }
+      guard old.isGlobal == desired.isGlobal else { throw SwarmError.modeChange(service: old.name) }
+      if desired.replicas.isNull, !old.isGlobal { spec.replicas = old.replicas }
       // A stack file knows nothing of `--force`, and must not replace the tasks once more.
-      if !isRollback { spec.forcedCount = max(wanted.forcedCount, old.forcedCount) }
+      if !isRollback { spec.forcedCount = max(desired.forcedCount, old.forcedCount) }
     }
     supportingObjects = try spec.chooseCopies(in: state)
     translation = Translation(try spec.project())
     deploy = try DeploySettings(translation.project.services[0])
-    if !spec.isGlobal { spec.replicas = .whole(service.replicas) }
+    if !spec.isGlobal { spec.replicas = .integer(service.replicas) }
     // Tasks can wait for a node, but new volumes are filled before the command ends.
     if existing == nil, service.replicas > 0, !translation.claims.isEmpty,
       !deploy.placement.isPossible(among: state.nodes)
@@ -59,10 +59,10 @@ public struct ServicePlan: Sendable {
 
   private mutating func planNetwork(in state: SwarmState) throws(SwarmError) {
     let mesh = try RoutingMesh(state).services(
-      for: service.ports.filter { !$0.isOfHost }, of: spec,
+      for: service.ports.filter { !$0.isHostMode }, of: spec,
       labels: .dictionary(translation.labels(of: service)))
     let objects = nameServices + mesh + [translation.policy(of: service)]
-    supportingObjects += objects.map(\.managed)
+    supportingObjects += objects.map(\.withManagedLabel)
     for old in state.networkServices + state.supportingObjects {
       guard let address = ObjectAddress(of: old) else { continue }
       let new = objects.first { ObjectAddress(of: $0) == address }
@@ -93,7 +93,7 @@ public struct ServicePlan: Sendable {
     let policy = isRollback ? deploy.rollback : deploy.update
     let labels = JSONValue.dictionary(translation.labels(of: service))
     var fields: JSONValue = [
-      "selector": ["matchLabels": labels], "minReadySeconds": .whole(policy.readySeconds),
+      "selector": ["matchLabels": labels], "minReadySeconds": .integer(policy.readySeconds),
     ]
     fields[at: "template"] = template(selector: ["matchLabels": labels], nodes: nodes)
     fields[at: spec.isGlobal ? "updateStrategy" : "strategy"] = policy.strategy
@@ -101,12 +101,12 @@ public struct ServicePlan: Sendable {
     if !spec.isGlobal {
       let delays = policy.readySeconds + (service.healthCheck?.startPeriodSeconds ?? 0)
       fields[at: "replicas"] = spec.replicas
-      fields[at: "progressDeadlineSeconds"] = .whole(delays + Self.progressSeconds)
+      fields[at: "progressDeadlineSeconds"] = .integer(delays + Self.progressSeconds)
       if spec.rollsBackOnFailure {
         metadata[at: "annotations"] = ["keelson.dev/revert-on-failure": "true"]
       }
     }
-    workload = spec.workload.object(["metadata": metadata, "spec": fields]).managed
+    workload = spec.workload.object(["metadata": metadata, "spec": fields]).withManagedLabel
     // Deploying the same file twice must not lose the way back.
     let previous = existing?.spec == spec ? existing?.previous : existing?.spec
     workload.record = [
@@ -117,12 +117,12 @@ public struct ServicePlan: Sendable {
 
   private func template(selector: JSONValue, nodes: [SwarmNode]) -> JSONValue {
     var unpublished = service
-    unpublished.ports = service.ports.filter(\.isOfHost)
-    var template = translation.podTemplate(of: unpublished).managed
+    unpublished.ports = service.ports.filter(\.isHostMode)
+    var template = translation.podTemplate(of: unpublished).withManagedLabel
     deploy.placement.apply(to: &template[at: "spec"], selector: selector, nodes: nodes)
     template[at: "spec.containers"] = .array(template[at: "spec.containers"].elements.map(adapted))
     let version = ObjectName.digest("\(spec.forcedCount) \(template.goJSON)")
-    template[at: "metadata.annotations"][key: SwarmMark.version] = .string(version)
+    template[at: "metadata.annotations"][key: SwarmMetadata.version] = .string(version)
     return template
   }
 
@@ -135,47 +135,47 @@ public struct ServicePlan: Sendable {
     }
     guard let check = service.healthCheck else { return adapted }
     adapted[at: "livenessProbe"] = container[at: "readinessProbe"]
-    adapted[at: "livenessProbe.initialDelaySeconds"] = .whole(
+    adapted[at: "livenessProbe.initialDelaySeconds"] = .integer(
       check.startPeriodSeconds + check.intervalSeconds)
     return adapted
   }
 }
 
-extension ServiceSpec {
+extension SwarmServiceSpec {
   /// Keeps the copies of secrets and configs that the spec names and that still exist. Returns new
   /// ones for the rest.
   fileprivate mutating func chooseCopies(in state: SwarmState) throws(SwarmError) -> [JSONValue] {
-    let present = state.supportingObjects.filter { $0.namespace == namespace }.map(
+    let existingNames = state.supportingObjects.filter { $0.namespace == namespace }.map(
       \.name)
-    var made: [JSONValue] = []
+    var created: [JSONValue] = []
     var chosen: JSONValue = [:]
     for kind in SwarmFile.Kind.allCases {
       for name in files(kind) {
         var copyName = copies[at: kind.section][key: name].plainText
-        if !present.contains(copyName) {
+        if !existingNames.contains(copyName) {
           guard let original = state.files.first(where: { $0.kind == kind && $0.name == name })
           else { throw .notFound(noun: kind.rawValue, name: name) }
           let copy = original.copy(in: namespace)
-          made.append(copy)
+          created.append(copy)
           copyName = copy.name
         }
         chosen[at: kind.section][key: name] = .string(copyName)
       }
     }
     copies = chosen
-    return made
+    return created
   }
 }
 
-extension Port {
+extension ComposePort {
   /// Such a port is open only where a task runs, and bypasses the routing mesh.
-  fileprivate var isOfHost: Bool { mode == "host" && published != nil }
+  fileprivate var isHostMode: Bool { mode == "host" && published != nil }
 }
 
 extension JSONValue {
   fileprivate var isHeadless: Bool { self[at: "spec.clusterIP"] == "None" }
 
-  fileprivate var managed: JSONValue {
-    JSONMergePatch.apply(["metadata": ["labels": [SwarmMark.managed: ""]]], to: self)
+  fileprivate var withManagedLabel: JSONValue {
+    JSONMergePatch.apply(["metadata": ["labels": [SwarmMetadata.managed: ""]]], to: self)
   }
 }

@@ -14,7 +14,7 @@ public struct SwarmState: Sendable {
   public init() {}
 
   /// Plans several services, so that each sees the ports and names of those before it.
-  public func plans(for specs: [ServiceSpec]) throws -> [ServicePlan] {
+  public func plans(for specs: [SwarmServiceSpec]) throws -> [ServicePlan] {
     var state = self
     return try specs.map { spec in
       let plan = try ServicePlan(spec, in: state)
@@ -25,7 +25,7 @@ public struct SwarmState: Sendable {
   }
 
   /// Throws if a new stack, volume or network would map to the same object as another one.
-  func checkNames(of spec: ServiceSpec) throws(SwarmError) {
+  func checkNames(of spec: SwarmServiceSpec) throws(SwarmError) {
     var known = services.map(\.spec).filter { $0.namespace == spec.namespace }.flatMap(
       \.sharedNames)
     for new in spec.sharedNames where !known.contains(where: { $0 == new }) {
@@ -40,7 +40,7 @@ public struct SwarmState: Sendable {
   }
 
   /// Frees the ports and names of a service that is about to be removed.
-  public mutating func forget(_ spec: ServiceSpec) {
+  public mutating func forget(_ spec: SwarmServiceSpec) {
     services.removeAll { $0.name == spec.name }
     networkServices.removeAll(where: spec.owns)
   }
@@ -57,7 +57,7 @@ public struct SwarmState: Sendable {
 
   /// Returns the objects of a service. The workload is last, so that an interrupted removal can be
   /// repeated.
-  public func parts(of spec: ServiceSpec) -> [ObjectAddress] {
+  public func parts(of spec: SwarmServiceSpec) -> [ObjectAddress] {
     (networkServices + supportingObjects).filter(spec.owns).compactMap(ObjectAddress.init(of:)) + [
       spec.workload
     ]
@@ -69,7 +69,9 @@ public struct SwarmState: Sendable {
     guard users.isEmpty else {
       throw .inUse(noun: file.kind.rawValue, name: file.name, services: users.map(\.name))
     }
-    let copies = supportingObjects.filter { $0.objectLabels[SwarmMark.copyOf] == file.address.name }
+    let copies = supportingObjects.filter {
+      $0.objectLabels[SwarmMetadata.copyOf] == file.address.name
+    }
     return copies.compactMap(ObjectAddress.init(of:)).filter { $0.kind == file.address.kind } + [
       file.address
     ]

@@ -26,8 +26,8 @@ extension JSONValue {
   var dockerResources: JSONValue {
     let (cores, memory) = (Quantity(json: self["cpu"]), Quantity(json: self["memory"]))
     return [
-      "NanoCPUs": .whole(Int(cores?.nanoValue ?? 0)),
-      "MemoryBytes": .whole(Int(memory?.value ?? 0)),
+      "NanoCPUs": .integer(Int(cores?.nanoValue ?? 0)),
+      "MemoryBytes": .integer(Int(memory?.value ?? 0)),
     ]
   }
 }

@@ -7,14 +7,16 @@ public struct Convergence: Sendable {
   public let lines: [String]
 
   public enum Outcome: Hashable, Sendable {
-    case underWay, converged
+    case inProgress, converged
     /// The cluster has taken the update back.
     case reverted
     case failing(task: String, reason: String)
   }
 
   public init(of service: SwarmService, pods: [JSONValue]) {
-    let tasks = SwarmTask.all(of: service, among: pods).filter { !$0.hasEnded && !$0.isLeaving }
+    let tasks = SwarmTask.all(of: service, among: pods).filter {
+      !$0.hasTerminated && !$0.isTerminating
+    }
     let current = tasks.filter { $0.version == SwarmService.version(of: service.object) }
     let readyCount = current.count(where: \.isReady)
     lines =
@@ -25,8 +27,8 @@ public struct Convergence: Sendable {
     } else if let task = current.first(where: { $0.failure != nil }), let reason = task.failure {
       outcome = .failing(task: task.name, reason: reason)
     } else {
-      let isWhole = readyCount == service.desiredCount && tasks.count == readyCount
-      outcome = service.isRolledOut && isWhole ? .converged : .underWay
+      let isComplete = readyCount == service.desiredCount && tasks.count == readyCount
+      outcome = service.isRolledOut && isComplete ? .converged : .inProgress
     }
   }
 }

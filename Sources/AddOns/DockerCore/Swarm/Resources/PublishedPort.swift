@@ -30,7 +30,8 @@ struct PublishedPort: CustomStringConvertible {
 
   var inspection: JSONValue {
     [
-      "Protocol": .string(transport), "TargetPort": .whole(target), "PublishedPort": .whole(number),
+      "Protocol": .string(transport), "TargetPort": .integer(target),
+      "PublishedPort": .integer(number),
       "PublishMode": "ingress",
     ]
   }

@@ -5,9 +5,9 @@ public import KubeClientCore
 /// A secret or a config.
 ///
 /// All of Swarm's services share these, but a pod mounts only from its own namespace. So the
-/// original lies in `SwarmMark.home`, and pods mount an immutable copy of one version of it. That
+/// original lies in `SwarmMetadata.defaultNamespace`, and pods mount an immutable copy of one version of it. That
 /// also lets old tasks keep the old content during an update, and a rollback bring it back.
-public struct SwarmFile: Resource {
+public struct SwarmFile: SwarmResource {
   public let kind: Kind
   public private(set) var object: JSONValue
 
@@ -36,9 +36,9 @@ public struct SwarmFile: Resource {
     }
     self.kind = kind
     object = ObjectAddress(
-      "v1", kind.objectKind, namespace: SwarmMark.home, name: ObjectName.label(name)
+      "v1", kind.objectKind, namespace: SwarmMetadata.defaultNamespace, name: ObjectName.label(name)
     )
-    .object(["metadata": ["labels": [SwarmMark.original: ""]]])
+    .object(["metadata": ["labels": [SwarmMetadata.original: ""]]])
     object[at: kind.contentPath] = .string(Base64.encode(content))
     let pairs = labels.map { $0.cut(at: "=") }.map { ($0.head, $0.tail ?? "") }
     object.record = ["name": .string(name), "labels": .dictionary(Dictionary(pairs) { $1 })]
@@ -46,10 +46,11 @@ public struct SwarmFile: Resource {
 
   public var name: String { object.record[at: "name"].string ?? object.name }
   public var labels: [String: String] { object.record[at: "labels"].entries }
-  public var stack: String? { labels[SwarmMark.stack] }
+  public var stack: String? { labels[SwarmMetadata.stack] }
 
   public var address: ObjectAddress {
-    ObjectAddress("v1", kind.objectKind, namespace: SwarmMark.home, name: object.name)
+    ObjectAddress(
+      "v1", kind.objectKind, namespace: SwarmMetadata.defaultNamespace, name: object.name)
   }
 
   /// The copy is named by the original's revision, since a digest would help to guess a secret.
@@ -59,7 +60,7 @@ public struct SwarmFile: Resource {
       "v1", kind.objectKind, namespace: namespace, name: ObjectName.label(name)
     )
     .object(["immutable": true])
-    copy[at: "metadata.labels"] = [SwarmMark.copyOf: .string(object.name)]
+    copy[at: "metadata.labels"] = [SwarmMetadata.copyOf: .string(object.name)]
     copy[at: kind.contentPath] = object[at: kind.contentPath]
     return copy
   }

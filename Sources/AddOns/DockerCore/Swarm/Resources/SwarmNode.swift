@@ -3,7 +3,7 @@ public import JSON
 public import KubeClientCore
 
 /// A Node as a member of a swarm.
-public struct SwarmNode: Resource {
+public struct SwarmNode: SwarmResource {
   public let object: JSONValue
   let isManager: Bool
 
@@ -32,11 +32,13 @@ public struct SwarmNode: Resource {
   var role: String { isManager ? "manager" : "worker" }
 
   public var labels: [String: String] {
-    object.objectLabels.filter { !$0.key.contains("kubernetes.io/") && $0.key != SwarmMark.drained }
+    object.objectLabels.filter {
+      !$0.key.contains("kubernetes.io/") && $0.key != SwarmMetadata.drained
+    }
   }
 
   var availability: Availability {
-    if object.objectLabels[SwarmMark.drained] != nil { return .drain }
+    if object.objectLabels[SwarmMetadata.drained] != nil { return .drain }
     return object[at: "spec.unschedulable"] == true ? .pause : .active
   }
 
@@ -46,7 +48,7 @@ public struct SwarmNode: Resource {
       $0[at: "type"].plainText.hasSuffix("IP")
     }
     return own.map { $0[at: "address"].plainText }
-      + [labels[SwarmMark.meshAddress]].compactMap(\.self)
+      + [labels[SwarmMetadata.meshAddress]].compactMap(\.self)
   }
 
   /// Returns the write of `node update`. Added labels are `KEY=VALUE`, and removed ones are keys.
@@ -61,7 +63,7 @@ public struct SwarmNode: Resource {
     }
     var patch: JSONValue = [:]
     if let availability {
-      changes[SwarmMark.drained] = .some(availability == .drain ? "" : .null)
+      changes[SwarmMetadata.drained] = .some(availability == .drain ? "" : .null)
       patch[at: "spec.unschedulable"] = .bool(availability != .active)
     }
     patch[at: "metadata.labels"] = .object(changes)

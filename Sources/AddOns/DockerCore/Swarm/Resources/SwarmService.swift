@@ -2,11 +2,11 @@ public import Base
 public import JSON
 import KubeClientCore
 
-/// A Deployment or DaemonSet that was made of a `ServiceSpec`, which its record holds.
-public struct SwarmService: Resource {
+/// A Deployment or DaemonSet that was made of a `SwarmServiceSpec`, which its record holds.
+public struct SwarmService: SwarmResource {
   public let object: JSONValue
-  public private(set) var spec: ServiceSpec
-  public private(set) var previous: ServiceSpec?
+  public private(set) var spec: SwarmServiceSpec
+  public private(set) var previous: SwarmServiceSpec?
   let ports: [PublishedPort]
   /// The cluster has put the template before the last update back.
   let isReverted: Bool
@@ -14,12 +14,12 @@ public struct SwarmService: Resource {
   /// The published ports are looked up in `networkServices`, which are Kubernetes' Services.
   public init(_ workload: JSONValue, networkServices: [JSONValue] = []) throws(SwarmError) {
     let record = workload.record
-    guard let written = ServiceSpec(record: record[at: "spec"]) else {
+    guard let written = SwarmServiceSpec(record: record[at: "spec"]) else {
       throw .unreadableRecord(workload: "\(workload.namespace)/\(workload.name)")
     }
     object = workload
     ports = networkServices.filter(written.owns).flatMap(PublishedPort.all(of:))
-    (spec, previous) = (written, ServiceSpec(record: record[at: "previous"]))
+    (spec, previous) = (written, SwarmServiceSpec(record: record[at: "previous"]))
     isReverted = Self.version(of: workload) != record[at: "template"].plainText
     if isReverted, let previous { (spec, self.previous) = (previous, written) }
     // kubectl or an autoscaler may have changed the number.
@@ -27,7 +27,7 @@ public struct SwarmService: Resource {
   }
 
   static func version(of workload: JSONValue) -> String {
-    workload[at: "spec.template.metadata.annotations"][key: SwarmMark.version].plainText
+    workload[at: "spec.template.metadata.annotations"][key: SwarmMetadata.version].plainText
   }
 
   public var name: String { spec.name }

@@ -3,7 +3,7 @@ public import JSON
 public import KubeClientCore
 
 /// A pod of a service.
-public struct SwarmTask: Resource {
+public struct SwarmTask: SwarmResource {
   public let object: JSONValue
   public let name: String
   public let labels: [String: String]
@@ -30,14 +30,16 @@ public struct SwarmTask: Resource {
     ObjectAddress("v1", "Pod", namespace: object.namespace, name: object.name)
   }
 
-  var version: String { object[at: "metadata.annotations"][key: SwarmMark.version].plainText }
-  var hasEnded: Bool { ["Failed", "Succeeded"].contains(object[at: "status.phase"].plainText) }
-  var isLeaving: Bool { !object[at: "metadata.deletionTimestamp"].isNull }
+  var version: String { object[at: "metadata.annotations"][key: SwarmMetadata.version].plainText }
+  var hasTerminated: Bool {
+    ["Failed", "Succeeded"].contains(object[at: "status.phase"].plainText)
+  }
+  var isTerminating: Bool { !object[at: "metadata.deletionTimestamp"].isNull }
   var isReady: Bool { object.condition("Ready")[at: "status"] == "True" }
 
   /// This says why the container could not start or has ended, until it is ready again.
   var failure: String? {
-    if isReady || isLeaving { return nil }
+    if isReady || isTerminating { return nil }
     let ends = [container[at: "state.terminated"], container[at: "lastState.terminated"]]
     if let end = ends.first(where: { !$0.isNull }) {
       let code = end[at: "exitCode"].integer
@@ -56,14 +58,14 @@ public struct SwarmTask: Resource {
   }
 
   private var container: JSONValue { object[at: "status.containerStatuses"][0] ?? .null }
-  private var desiredState: String { isLeaving || hasEnded ? "Shutdown" : "Running" }
+  private var desiredState: String { isTerminating || hasTerminated ? "Shutdown" : "Running" }
 
   private var state: (name: String, since: JSONValue) {
     let started = container[at: "state.running.startedAt"]
-    if !started.isNull { return (isReady || isLeaving ? "Running" : "Starting", started) }
+    if !started.isNull { return (isReady || isTerminating ? "Running" : "Starting", started) }
     if node.isEmpty { return ("Pending", createdAt) }
     let changed = object.condition("Ready")[at: "lastTransitionTime"]
-    let name = failure != nil ? "Failed" : isLeaving || hasEnded ? "Shutdown" : "Preparing"
+    let name = failure != nil ? "Failed" : isTerminating || hasTerminated ? "Shutdown" : "Preparing"
     return (name, changed.isNull ? createdAt : changed)
   }
 

@@ -34,8 +34,8 @@ enum CollectionSyntax {
 
   /// As with Docker, a port or a mount is named by its target, and an absent entry is no error.
   func remove(_ value: String, from collection: inout JSONValue) {
-    func drop(where isMeant: (JSONValue) -> Bool) {
-      collection = .array(collection.elements.filter { !isMeant($0) })
+    func drop(where matches: (JSONValue) -> Bool) {
+      collection = .array(collection.elements.filter { !matches($0) })
     }
     switch self {
     case .assignments, .networks: collection[key: value.cut(at: "=").head] = .null

@@ -2,24 +2,24 @@ import JSON
 
 /// The settings of a service that matter only on several nodes.
 struct DeploySettings {
-  let placement: Placement
+  let placement: SwarmPlacement
   let update: UpdatePolicy
   let rollback: UpdatePolicy
   /// A virtual IP carries only ports that are named, so the file has to ask for one.
   let hasVirtualIP: Bool
-  private(set) var findings: [Finding] = []
+  private(set) var findings: [ComposeFinding] = []
 
   private static let jobAdvice =
     "Swarm services always restart; use `kubectl create job` for one-off tasks"
 
-  init(_ service: Service) throws(Finding) {
+  init(_ service: Service) throws(ComposeFinding) {
     let deploy = service.field["deploy"]
     guard service.image != nil else {
-      throw service.field.refusal(
+      throw service.field.error(
         "`image` is required, because stacks do not build images; "
           + "push the image to a registry and set `image`")
     }
-    placement = try Placement(deploy?["placement"])
+    placement = try SwarmPlacement(deploy?["placement"])
     update = try UpdatePolicy(deploy?["update_config"])
     rollback = try UpdatePolicy(deploy?["rollback_config"] ?? deploy?["update_config"])
     let endpointMode = try deploy?["endpoint_mode"]?.choice(of: "vip", "dnsrr")
@@ -42,11 +42,11 @@ struct DeploySettings {
     }
   }
 
-  private func checkMode(_ mode: Field, of service: Service) throws(Finding) {
+  private func checkMode(_ mode: ComposeField, of service: Service) throws(ComposeFinding) {
     if try mode.text().hasSuffix("-job") { throw mode.unsupported(Self.jobAdvice) }
     guard try mode.choice(of: "replicated", "global") == "global" else { return }
     if let replicas = service.field["deploy"]?["replicas"] {
-      throw replicas.refusal("can only be used with replicated mode, but this service is global")
+      throw replicas.error("can only be used with replicated mode, but this service is global")
     }
     if let mount = service.mounts.first(where: { $0.volume != nil }) {
       throw mode.unsupported(
@@ -54,7 +54,7 @@ struct DeploySettings {
     }
   }
 
-  private mutating func checkRestarts(_ policy: Field?) throws(Finding) {
+  private mutating func checkRestarts(_ policy: ComposeField?) throws(ComposeFinding) {
     if let condition = policy?["condition"] {
       switch try condition.choice(of: "any", "on-failure", "none") {
       case "none": throw condition.unsupported(Self.jobAdvice)
@@ -71,8 +71,8 @@ struct DeploySettings {
   }
 }
 
-extension Field {
-  func choice(of words: String...) throws(Finding) -> String {
+extension ComposeField {
+  func choice(of words: String...) throws(ComposeFinding) -> String {
     guard words.contains(try text()) else { throw expected(words.joined(separator: " or ")) }
     return try text()
   }

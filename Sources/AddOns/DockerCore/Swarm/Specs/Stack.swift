@@ -5,10 +5,10 @@ import KubeClientCore
 /// The services, secrets and configs that a stack file asks for.
 public struct Stack: Sendable {
   public let name: String
-  public private(set) var specs: [ServiceSpec] = []
+  public private(set) var specs: [SwarmServiceSpec] = []
   /// These are the secrets and configs that are not external.
   public private(set) var files: [SwarmFile] = []
-  public private(set) var findings: [Finding]
+  public private(set) var findings: [ComposeFinding]
 
   /// Swarm ignores these keys of a service too.
   private static let ignoredKeys = [
@@ -21,7 +21,9 @@ public struct Stack: Sendable {
     _ name: String, project: Project, contents: [FileObject: Bytes], resolvesImages: Bool = true
   ) throws {
     try name.checkAsName(of: "stack")
-    guard project.name != SwarmMark.home else { throw SwarmError.foreignNamespace(project.name) }
+    guard project.name != SwarmMetadata.defaultNamespace else {
+      throw SwarmError.foreignNamespace(project.name)
+    }
     self.name = name
     findings = project.findings
     for service in project.services {
@@ -29,7 +31,7 @@ public struct Stack: Sendable {
       findings += service.singleNodeFields.map {
         $0.unsupported("the services of a stack can run on different nodes; use `keelson compose`")
       }
-      var spec = ServiceSpec(stack: name, key: service.name, settings: service.field.json)
+      var spec = SwarmServiceSpec(stack: name, key: service.name, settings: service.field.json)
       for key in Self.ignoredKeys + ["profiles", "env_file"] { spec.settings[key: key] = .null }
       findings += Self.ignoredKeys.compactMap {
         service.field[$0]?.warning("has no effect in a stack")
@@ -44,7 +46,7 @@ public struct Stack: Sendable {
       specs.append(spec)
     }
     files = files.distinct { [$0.kind.rawValue, $0.name] }
-    if specs.isEmpty { throw project.document.refusal("a stack must define at least one service") }
+    if specs.isEmpty { throw project.document.error("a stack must define at least one service") }
   }
 
   /// Returns the service's entries with the names that the whole swarm knows, and notes the files.
@@ -56,7 +58,7 @@ public struct Stack: Sendable {
       let prefix = mount.isExternal ? "" : name + "_"
       let source = try mount.definition["name"]?.text() ?? prefix + mount.definition.name
       if !mount.isExternal, let content = contents[mount.object] {
-        let labels = ["\(SwarmMark.stack)=\(name)"]
+        let labels = ["\(SwarmMetadata.stack)=\(name)"]
         files.append(try SwarmFile(kind, name: source, labels: labels, content: content))
       }
       return JSONMergePatch.apply(

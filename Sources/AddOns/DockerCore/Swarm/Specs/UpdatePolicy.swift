@@ -8,14 +8,14 @@ struct UpdatePolicy {
   private let startsFirst: Bool
   /// A new task must be ready for so long before the next one is replaced.
   let readySeconds: Int
-  private(set) var findings: [Finding]
+  private(set) var findings: [ComposeFinding]
 
-  private static let vocabulary = Vocabulary(
-    honoured: "parallelism delay monitor order failure_action",
+  private static let schema = ComposeSchema(
+    supported: "parallelism delay monitor order failure_action",
     ignored: ["max_failure_ratio": "any failed task blocks the update"])
 
-  init(_ field: Field?) throws(Finding) {
-    findings = field.map(Self.vocabulary.findings(in:)) ?? []
+  init(_ field: ComposeField?) throws(ComposeFinding) {
+    findings = field.map(Self.schema.findings(in:)) ?? []
     parallelism = try field?["parallelism"]?.integer() ?? 1
     startsFirst = try field?["order"]?.choice(of: "stop-first", "start-first") == "start-first"
     // Without a check even a task that crashes at once is ready for a moment.
@@ -30,7 +30,7 @@ struct UpdatePolicy {
   }
 
   var strategy: JSONValue {
-    let batch: JSONValue = parallelism == 0 ? "100%" : .whole(parallelism)
+    let batch: JSONValue = parallelism == 0 ? "100%" : .integer(parallelism)
     let (surge, unavailable): (JSONValue, JSONValue) = startsFirst ? (batch, 0) : (0, batch)
     return [
       "type": "RollingUpdate", "rollingUpdate": ["maxSurge": surge, "maxUnavailable": unavailable],

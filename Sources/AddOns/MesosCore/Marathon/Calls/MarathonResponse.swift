@@ -6,7 +6,7 @@ public import KubeClientCore
 /// The response to a request, and the writes that must succeed before it is sent.
 public struct MarathonResponse: Sendable {
   /// These are made as dry runs first, so that an app whose objects are refused is never stored.
-  public internal(set) var trials: [APIWrite] = []
+  public internal(set) var dryRuns: [APIWrite] = []
   public internal(set) var writes: [APIWrite] = []
   public internal(set) var status: StatusCode
   public internal(set) var fields: HeaderFields = ["content-type": "application/json"]

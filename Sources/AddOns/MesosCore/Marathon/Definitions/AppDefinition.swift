@@ -19,17 +19,17 @@ struct AppDefinition: Equatable {
   ]
 
   /// Reads canonical JSON in today's form. `path` is its place in the request, for errors.
-  init(_ id: PathID, _ fields: JSONValue, at path: String = "") throws(Refusal) {
+  init(_ id: PathID, _ fields: JSONValue, at path: String = "") throws(MarathonError) {
     self.id = id
     json = Self.defaults.replacing(fields).replacing(["id": .text(id)]).canonical
-    let app = Field(json, at: path)
-    instances = app["instances"].whole(0...MarathonLimits.instancesMax) ?? 0
+    let app = MarathonField(json, at: path)
+    instances = app["instances"].integer(0...MarathonLimits.instancesMax) ?? 0
     dependencies = app["dependencies"].dependencies(of: id)
     task = TaskTemplate(app)
     minimumHealthCapacity = app["upgradeStrategy"]["minimumHealthCapacity"].real(upTo: 1) ?? 1
     maximumOverCapacity = app["upgradeStrategy"]["maximumOverCapacity"].real(upTo: 1) ?? 1
     if hasClaims, instances > 1 {
-      app["instances"].refuse(
+      app["instances"].reject(
         "must be 0 or 1 with a persistent volume; use a StatefulSet for more instances")
     }
     app.allow("id", "backoffSeconds", "backoffFactor", "maxLaunchDelaySeconds", "residency")
@@ -52,21 +52,21 @@ struct AppDefinition: Equatable {
     let surge = max(Int(Double(instances) * maximumOverCapacity), unavailable == 0 ? 1 : 0)
     return [
       "type": "RollingUpdate",
-      "rollingUpdate": ["maxUnavailable": .whole(unavailable), "maxSurge": .whole(surge)],
+      "rollingUpdate": ["maxUnavailable": .integer(unavailable), "maxSurge": .integer(surge)],
     ]
   }
 
   private var hasClaims: Bool { task.volumes.contains { $0.claimMebibytes != nil } }
 }
 
-extension Field {
+extension MarathonField {
   /// Reads an array of ids, each of which may be relative to `base`.
   func dependencies(of base: PathID) -> [String] {
     if elements.count > MarathonLimits.dependenciesMax {
-      refuse("must have at most \(MarathonLimits.dependenciesMax) IDs; depend on a group instead")
+      reject("must have at most \(MarathonLimits.dependenciesMax) IDs; depend on a group instead")
     }
     for element in elements where PathID(element.required.text ?? "", in: base) == nil {
-      element.refuse(PathID.rule)
+      element.reject(PathID.rule)
     }
     return texts
   }

@@ -11,11 +11,11 @@ struct Artifact: Equatable {
     (".gz", "gunzip -f"),
   ]
 
-  init(_ artifact: Field) {
+  init(_ artifact: MarathonField) {
     artifact.allow("cache")
     let uri = artifact["uri"].required.text ?? ""
     if !["http://", "https://", "ftp://"].contains(where: uri.hasPrefix) {
-      artifact["uri"].refuse(
+      artifact["uri"].reject(
         "must be an http, https or ftp URL; use a volume for a file on the node, "
           + "and pullConfig for registry credentials")
     }
@@ -23,11 +23,11 @@ struct Artifact: Equatable {
     let name = artifact["destPath"].text ?? String(lastSegment)
     let file = Self.quoted("./" + name)
     let unpacker =
-      artifact["extract"].truth == false ? nil : Self.unpackers.first { name.hasSuffix($0.0) }?.1
-    let treatment = artifact["executable"].truth == true ? "chmod +x" : unpacker
+      artifact["extract"].boolean == false ? nil : Self.unpackers.first { name.hasSuffix($0.0) }?.1
+    let postCommand = artifact["executable"].boolean == true ? "chmod +x" : unpacker
     commands =
       ["mkdir -p \"$(dirname \(file))\"", "wget -O \(file) \(Self.quoted(uri))"]
-      + (treatment.map { ["\($0) \(file)"] } ?? [])
+      + (postCommand.map { ["\($0) \(file)"] } ?? [])
   }
 
   private static func quoted(_ word: String) -> String {

@@ -8,26 +8,27 @@ struct Checks: Equatable {
   private(set) var graceSeconds: Int?
   private(set) var hasReadinessCheck = false
 
-  init(_ app: Field, ports: [Port]) {
+  init(_ app: MarathonField, ports: [MarathonPort]) {
     let (health, readiness) = (app["healthChecks"].elements, app["readinessChecks"].elements)
     if let check = health.first { read(health: check, ports: ports) }
     if let check = readiness.first { read(readiness: check, ports: ports) }
     for further in health.dropFirst() + readiness.dropFirst() {
-      further.refuse(
+      further.reject(
         "is not supported: an app can have one health check and one readiness check; "
           + "combine the checks in one COMMAND check")
     }
   }
 
-  private mutating func read(health check: Field, ports: [Port]) {
+  private mutating func read(health check: MarathonField, ports: [MarathonPort]) {
     let grace = check["gracePeriodSeconds"].seconds ?? 300
     let interval = max(check["intervalSeconds"].seconds ?? 60, 1)
-    let failures = check["maxConsecutiveFailures"].whole(0...1_000_000) ?? 3
+    let failures = check["maxConsecutiveFailures"].integer(0...1_000_000) ?? 3
     let action = Self.action(of: check, ports: ports)
-      .replacing(["timeoutSeconds": .whole(check["timeoutSeconds"].seconds ?? 20)])
+      .replacing(["timeoutSeconds": .integer(check["timeoutSeconds"].seconds ?? 20)])
     func probe(every seconds: Int, failures: Int) -> JSONValue {
       action.replacing([
-        "periodSeconds": .whole(seconds), "failureThreshold": .whole(min(failures, Int(Int32.max))),
+        "periodSeconds": .integer(seconds),
+        "failureThreshold": .integer(min(failures, Int(Int32.max))),
       ])
     }
     // The grace period ends with the first success, which is just what a startup probe does.
@@ -35,14 +36,14 @@ struct Checks: Equatable {
     graceSeconds = grace
     probes = [
       "startupProbe": startup.replacing([
-        "initialDelaySeconds": .whole(check["delaySeconds"].seconds)
+        "initialDelaySeconds": .integer(check["delaySeconds"].seconds)
       ]),
       "readinessProbe": probe(every: interval, failures: 1),
       "livenessProbe": failures == 0 ? .null : probe(every: interval, failures: failures),
     ]
   }
 
-  private static func action(of check: Field, ports: [Port]) -> JSONValue {
+  private static func action(of check: MarathonField, ports: [MarathonPort]) -> JSONValue {
     check.allow("path", "port", "portIndex", "ignoreHttp1xx")
     check["ipProtocol"].choice("IPv4")
     let kind =
@@ -53,33 +54,33 @@ struct Checks: Equatable {
       let script = check["command"]["value"].required.text
       return ["exec": ["command": ["/bin/sh", "-c", .text(script?.unexpanded)]]]
     }
-    let index = check["portIndex"].whole(0...MarathonLimits.portsMax) ?? 0
-    let port = check["port"].whole(1...65_535) ?? ports.dropFirst(index).first?.container
-    if port == nil { check["portIndex"].refuse("must be the index of one of the app's ports") }
-    if kind.hasSuffix("TCP") { return ["tcpSocket": ["port": .whole(port)]] }
+    let index = check["portIndex"].integer(0...MarathonLimits.portsMax) ?? 0
+    let port = check["port"].integer(1...65_535) ?? ports.dropFirst(index).first?.container
+    if port == nil { check["portIndex"].reject("must be the index of one of the app's ports") }
+    if kind.hasSuffix("TCP") { return ["tcpSocket": ["port": .integer(port)]] }
     return request(of: check, port: port, isSecure: kind.hasSuffix("HTTPS"))
   }
 
-  private mutating func read(readiness check: Field, ports: [Port]) {
+  private mutating func read(readiness check: MarathonField, ports: [MarathonPort]) {
     check.allow("name", "preserveLastResponse")
-    for status in check["httpStatusCodesForReady"].elements { _ = status.whole(200...399) }
+    for status in check["httpStatusCodesForReady"].elements { _ = status.integer(200...399) }
     let name = check["portName"].text ?? "http-api"
     let port = ports.first { $0.name == name }?.container
-    if port == nil { check["portName"].refuse("must be the name of one of the app's ports") }
+    if port == nil { check["portName"].reject("must be the name of one of the app's ports") }
     let isSecure = check["protocol"].choice("HTTP", "HTTPS") == "HTTPS"
     let probe = Self.request(of: check, port: port, isSecure: isSecure).replacing([
-      "periodSeconds": .whole(check["intervalSeconds"].seconds ?? 30),
-      "timeoutSeconds": .whole(check["timeoutSeconds"].seconds ?? 10),
+      "periodSeconds": .integer(check["intervalSeconds"].seconds ?? 30),
+      "timeoutSeconds": .integer(check["timeoutSeconds"].seconds ?? 10),
     ])
     hasReadinessCheck = true
     probes = probes.replacing(["readinessProbe": probe])
   }
 
-  private static func request(of check: Field, port: Int?, isSecure: Bool) -> JSONValue {
+  private static func request(of check: MarathonField, port: Int?, isSecure: Bool) -> JSONValue {
     let path = check["path"].text ?? "/"
     return [
       "httpGet": [
-        "path": .string(path), "port": .whole(port), "scheme": isSecure ? "HTTPS" : "HTTP",
+        "path": .string(path), "port": .integer(port), "scheme": isSecure ? "HTTPS" : "HTTP",
       ]
     ]
   }

@@ -6,10 +6,10 @@ import KubeClientCore
 struct TaskTemplate: Equatable {
   /// An app without an image runs in the add-on's default one.
   let image: String?
-  let ports: [Port]
+  let ports: [MarathonPort]
   let checks: Checks
-  let placement: Placement
-  let volumes: [Volume]
+  let placement: MarathonPlacement
+  let volumes: [MarathonVolume]
   let artifacts: [Artifact]
   /// Each variable has its `value` or its `valueFrom` here.
   private(set) var variables: [String: JSONValue] = [:]
@@ -17,19 +17,19 @@ struct TaskTemplate: Equatable {
   private(set) var containerFields: JSONValue = [:]
   private(set) var podFields: JSONValue = [:]
 
-  init(_ app: Field) {
+  init(_ app: MarathonField) {
     let docker = app["container"]["docker"]
     image = docker.isGiven ? docker["image"].required.text : nil
-    ports = Port.all(of: app)
+    ports = MarathonPort.all(of: app)
     checks = Checks(app, ports: ports)
-    placement = Placement(app["constraints"])
-    volumes = Volume.all(of: app)
+    placement = MarathonPlacement(app["constraints"])
+    volumes = MarathonVolume.all(of: app)
     artifacts = app["fetch"].elements.map(Artifact.init)
     readCommand(app)
     readResources(app)
     readVariables(app)
     readDocker(docker, of: app)
-    readEnding(app)
+    readTermination(app)
     // Every task is on the pod network, whichever mode it asks for.
     app.allow("ipAddress")
     docker["network"].choice("BRIDGE", "HOST", "USER")
@@ -39,31 +39,31 @@ struct TaskTemplate: Equatable {
     }
   }
 
-  private mutating func readCommand(_ app: Field) {
+  private mutating func readCommand(_ app: MarathonField) {
     let (script, arguments) = (app["cmd"].text ?? "", app["args"].texts.map(\.unexpanded))
     if !script.isEmpty {
-      if !arguments.isEmpty { app["args"].refuse("must not be set together with cmd") }
+      if !arguments.isEmpty { app["args"].reject("must not be set together with cmd") }
       setInContainer(["command": ["/bin/sh", "-c", .string(script.unexpanded)]])
     } else if !arguments.isEmpty {
       setInContainer([image == nil ? "command" : "args": .texts(arguments)])
     } else if image == nil {
-      app["cmd"].refuse("is required unless the app has args or an image")
+      app["cmd"].reject("is required unless the app has args or an image")
     }
     app["container"]["type"].choice("DOCKER", "MESOS")
-    if image == nil { setInContainer(["workingDir": .string(Volume.sandbox)]) }
-    if app["tty"].truth == true { setInContainer(["tty": true, "stdin": true]) }
+    if image == nil { setInContainer(["workingDir": .string(MarathonVolume.sandbox)]) }
+    if app["tty"].boolean == true { setInContainer(["tty": true, "stdin": true]) }
     readUser(app["user"])
   }
 
-  private mutating func readUser(_ field: Field) {
+  private mutating func readUser(_ field: MarathonField) {
     guard let name = field.text, !name.isEmpty else { return }
     guard let number = ["root": 0, "nobody": 65_534][name] ?? Int(name) else {
-      return field.refuse("must be root, nobody or a numeric user ID")
+      return field.reject("must be root, nobody or a numeric user ID")
     }
-    setInContainer(["securityContext": ["runAsUser": .whole(number)]])
+    setInContainer(["securityContext": ["runAsUser": .integer(number)]])
   }
 
-  private mutating func readResources(_ app: Field) {
+  private mutating func readResources(_ app: MarathonField) {
     func amount(_ name: String, times factor: Double = 1, unit: String) -> JSONValue {
       let value = app[name].real(upTo: 100_000_000) ?? 0
       define("MARATHON_APP_RESOURCE_\(name.uppercased())", "\(value)")
@@ -79,7 +79,7 @@ struct TaskTemplate: Equatable {
     ])
   }
 
-  private mutating func readVariables(_ app: Field) {
+  private mutating func readVariables(_ app: MarathonField) {
     for (index, port) in ports.enumerated() {
       let names = [
         "PORT\(index)", "PORT_\(port.container)", port.name.map { "PORT_\($0.variableName)" },
@@ -88,7 +88,7 @@ struct TaskTemplate: Equatable {
     }
     define("PORT", ports.first.map { "\($0.container)" })
     define("PORTS", ports.map { "\($0.container)" }.joined(separator: ","))
-    define("MESOS_SANDBOX", Volume.sandbox)
+    define("MESOS_SANDBOX", MarathonVolume.sandbox)
     define("MARATHON_APP_DOCKER_IMAGE", image)
     let labels = app["labels"].members
     define("MARATHON_APP_LABELS", labels.map(\.name.variableName).joined(separator: " "))
@@ -105,10 +105,10 @@ struct TaskTemplate: Equatable {
     }
   }
 
-  private mutating func readDocker(_ docker: Field, of app: Field) {
-    let pullsAlways = docker["forcePullImage"].truth == true
+  private mutating func readDocker(_ docker: MarathonField, of app: MarathonField) {
+    let pullsAlways = docker["forcePullImage"].boolean == true
     setInContainer(["imagePullPolicy": pullsAlways ? "Always" : "IfNotPresent"])
-    if docker["privileged"].truth == true {
+    if docker["privileged"].boolean == true {
       setInContainer(["securityContext": ["privileged": true]])
     }
     if let secret = app.secretName(docker["pullConfig"]["secret"]) {
@@ -127,7 +127,7 @@ struct TaskTemplate: Equatable {
       case "workdir": setInContainer(["workingDir": .string(value)])
       case "user": readUser(parameter["value"])
       case "label": break
-      default: parameter.refuse("is not supported: pods have no equivalent of Docker's --\(key)")
+      default: parameter.reject("is not supported: pods have no equivalent of Docker's --\(key)")
       }
     }
     for (change, names) in capabilities.sorted(by: { $0.key < $1.key }) {
@@ -137,9 +137,9 @@ struct TaskTemplate: Equatable {
     setInPod(["hostAliases": .array(aliases.map { ["ip": .string($0), "hostnames": .texts($1)] })])
   }
 
-  private mutating func readEnding(_ app: Field) {
+  private mutating func readTermination(_ app: MarathonField) {
     setInPod([
-      "terminationGracePeriodSeconds": .whole(app["taskKillGracePeriodSeconds"].seconds ?? 3)
+      "terminationGracePeriodSeconds": .integer(app["taskKillGracePeriodSeconds"].seconds ?? 3)
     ])
     let strategy = app["unreachableStrategy"]
     guard strategy.isGiven else { return }
@@ -150,7 +150,7 @@ struct TaskTemplate: Equatable {
     }
     let toleration: JSONValue = [
       "key": "node.kubernetes.io/unreachable", "operator": "Exists", "effect": "NoExecute",
-      "tolerationSeconds": .whole(seconds),
+      "tolerationSeconds": .integer(seconds),
     ]
     setInPod(["tolerations": [toleration]])
   }

@@ -7,7 +7,7 @@ extension Deployment {
   var address: ObjectAddress { FollowedCollection.history.address(of: id) }
 
   /// This write fails if another deployment has taken the number meanwhile.
-  var creation: APIWrite {
+  var createWrite: APIWrite {
     let apps = apps.sorted { $0.key < $1.key }.map { id, app -> JSONValue in
       [
         "id": .text(id), "definition": app?.definition.json ?? .null,
@@ -26,24 +26,24 @@ extension Deployment {
     return .create(address, ["spec": spec.canonical])
   }
 
-  var status: JSONValue { ["phase": .string(phase.rawValue), "stepsDone": .whole(stepsDone)] }
+  var status: JSONValue { ["phase": .string(phase.rawValue), "stepsDone": .integer(stepsDone)] }
 
-  /// Reads a stored object, and throws if it is none that `creation` makes.
-  init(object: JSONValue) throws(Refusal) {
-    func need<Value>(_ value: Value?, _ path: String) throws(Refusal) -> Value {
+  /// Reads a stored object, and throws if it is none that `createWrite` makes.
+  init(object: JSONValue) throws(MarathonError) {
+    func require<Value>(_ value: Value?, _ path: String) throws(MarathonError) -> Value {
       guard let value else { throw .invalid(path, "is missing or invalid") }
       return value
     }
-    func pathID(_ value: JSONValue?) throws(Refusal) -> PathID {
-      try need(value?.string.flatMap { PathID($0) }, "an app or group ID in /spec")
+    func pathID(_ value: JSONValue?) throws(MarathonError) -> PathID {
+      try require(value?.string.flatMap { PathID($0) }, "an app or group ID in /spec")
     }
     let spec = object["spec"] ?? [:]
     self.init(
-      number: Int(try need(UInt32(object.name.cut(at: "-").after), "/metadata/name")),
-      version: try need(spec["version"]?.time, "/spec/version"))
+      number: Int(try require(UInt32(object.name.cut(at: "-").after), "/metadata/name")),
+      version: try require(spec["version"]?.time, "/spec/version"))
     for entry in spec.list("apps") {
       let id = try pathID(entry["id"])
-      let app = try entry["definition"].map { fields throws(Refusal) in
+      let app = try entry["definition"].map { fields throws(MarathonError) in
         App(
           definition: try AppDefinition(id, fields), version: version,
           taskVersion: entry["taskVersion"]?.time ?? version)
@@ -54,10 +54,10 @@ extension Deployment {
       let group = entry["dependencies"]?.array.map { Group(dependencies: $0.compactMap(\.string)) }
       groups[try pathID(entry["id"])] = .some(group)
     }
-    steps = try spec.list("steps").map { step throws(Refusal) in
-      try step.list("actions").map { action throws(Refusal) in
+    steps = try spec.list("steps").map { step throws(MarathonError) in
+      try step.list("actions").map { action throws(MarathonError) in
         let kind = action["action"]?.string.flatMap(Action.Kind.init)
-        return Action(kind: try need(kind, "/spec/steps"), app: try pathID(action["app"]))
+        return Action(kind: try require(kind, "/spec/steps"), app: try pathID(action["app"]))
       }
     }
     cancels = spec.list("cancels").compactMap(\.string)

@@ -58,7 +58,7 @@ struct Deployment: Equatable {
       "id": .string(id), "version": .time(version), "affectedApps": .texts(apps.keys.sorted()),
       "affectedPods": [], "steps": .array(stepsJSON),
       "currentActions": .array(currentActions.map(\.json)),
-      "currentStep": .whole(min(stepsDone + 1, steps.count)), "totalSteps": .whole(steps.count),
+      "currentStep": .integer(min(stepsDone + 1, steps.count)), "totalSteps": .integer(steps.count),
     ]
   }
 
@@ -70,7 +70,7 @@ struct Deployment: Equatable {
 
 extension Deployment {
   /// Plans a draft: removed apps stop first, and each other one follows those that it depends on.
-  init(number: Int, of draft: Draft) throws(Refusal) {
+  init(number: Int, of draft: Draft) throws(MarathonError) {
     self.init(number: number, version: draft.version)
     apps = Self.changes(from: draft.original.apps, to: draft.tree.apps)
     groups = Self.changes(from: draft.original.groups, to: draft.tree.groups)

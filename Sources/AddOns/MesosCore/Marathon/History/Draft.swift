@@ -14,41 +14,41 @@ struct Draft {
     self.original = original
     self.version = version
     tree = original
-    ports = ServicePorts(taken: original.apps.flatMap { $1.definition.task.ports.map(\.service) })
+    ports = ServicePorts(used: original.apps.flatMap { $1.definition.task.ports.map(\.service) })
   }
 
   // MARK: - Apps
 
   /// Creates or changes an app. A partial update keeps the fields that it does not name.
   mutating func putApp(_ id: PathID, _ fields: JSONValue, isPartial: Bool, at path: String = "")
-    throws(Refusal)
+    throws(MarathonError)
   {
     let old = original.apps[id]
-    let whole = AppUpdate(fields).applied(to: isPartial ? old?.definition : nil)
-    let numbered = ports.assign(in: whole, old: old?.definition.task.ports ?? [])
+    let merged = AppUpdate(fields).applied(to: isPartial ? old?.definition : nil)
+    let numbered = ports.assign(in: merged, old: old?.definition.task.ports ?? [])
     let definition = try AppDefinition(id, numbered, at: path)
     var app = App(definition: definition, version: version, taskVersion: version)
     if let old, old.definition.task == definition.task { app.taskVersion = old.taskVersion }
-    try place(app)
+    try insert(app)
   }
 
-  mutating func scale(_ id: PathID, to instances: Int) throws(Refusal) {
-    try putApp(id, ["instances": .whole(instances)], isPartial: true)
+  mutating func scale(_ id: PathID, to instances: Int) throws(MarathonError) {
+    try putApp(id, ["instances": .integer(instances)], isPartial: true)
   }
 
-  mutating func restart(_ id: PathID) throws(Refusal) {
-    try place(App(definition: tree.app(id).definition, version: version, taskVersion: version))
+  mutating func restart(_ id: PathID) throws(MarathonError) {
+    try insert(App(definition: tree.app(id).definition, version: version, taskVersion: version))
   }
 
   /// Puts an app into the tree. An earlier version keeps those of its tasks that still run.
-  mutating func place(_ app: App) throws(Refusal) {
+  mutating func insert(_ app: App) throws(MarathonError) {
     if tree.groups[app.id] != nil {
       guard app.id != .root, tree.apps(within: app.id).isEmpty else {
-        throw Refusal(.conflict, "A group with id [\(app.id)] already exists.")
+        throw MarathonError(.conflict, "A group with id [\(app.id)] already exists.")
       }
       remove(app.id)
     }
-    try makeGroup(app.id.parent)
+    try createGroup(app.id.parent)
     var app = app
     app.version = original.apps[app.id]?.version ?? version
     if app != original.apps[app.id] { app.version = version }
@@ -68,7 +68,7 @@ struct Draft {
   // MARK: - Groups
 
   /// Creates or changes a group. Each list that the request has replaces the group's own.
-  mutating func putGroup(_ id: PathID, _ group: Field) throws(Refusal) {
+  mutating func putGroup(_ id: PathID, _ group: MarathonField) throws(MarathonError) {
     group.allow("id", "version")
     group["pods"].unsupported("create pods with kubectl")
     group["enforceRole"].unsupported("use a ResourceQuota")
@@ -76,7 +76,7 @@ struct Draft {
     let apps = try Self.members(group["apps"], of: id)
     let groups = try Self.members(group["groups"], of: id)
     try group.finish()
-    try makeGroup(id)
+    try createGroup(id)
     if group["dependencies"].isGiven { tree.groups[id]?.dependencies = dependencies }
     if group["apps"].isGiven, original.groups[id] != nil {
       tree.apps = tree.apps.filter { !id.contains($0.key) || $0.key.parent != id }
@@ -92,18 +92,18 @@ struct Draft {
   }
 
   /// Reads the ids in an array of apps or groups, which must be unique and inside `group`.
-  static func members(_ list: Field, of group: PathID) throws(Refusal) -> [(
-    id: PathID, field: Field
+  static func members(_ list: MarathonField, of group: PathID) throws(MarathonError) -> [(
+    id: PathID, field: MarathonField
   )] {
     var seen: Set<PathID> = []
-    return try list.elements.map { member throws(Refusal) in
+    return try list.elements.map { member throws(MarathonError) in
       let id = try id(of: member, within: group)
       guard seen.insert(id).inserted else { throw .invalid(member.path + "/id", "must be unique") }
       return (id, member)
     }
   }
 
-  static func id(of member: Field, within group: PathID) throws(Refusal) -> PathID {
+  static func id(of member: MarathonField, within group: PathID) throws(MarathonError) -> PathID {
     let path = member.path + "/id"
     guard let text = member.value["id"]?.string else { throw .invalid(path, "is required") }
     guard let id = PathID(text, in: group) else { throw .invalid(path, PathID.rule) }
@@ -114,24 +114,26 @@ struct Draft {
   }
 
   /// Brings the chosen apps and groups back to what they were in an earlier tree.
-  mutating func restore(from earlier: Tree, where isChosen: (PathID) -> Bool) throws(Refusal) {
-    tree.apps = tree.apps.filter { !isChosen($0.key) }
-    for id in tree.groups.keys where isChosen(id) && earlier.groups[id] == nil {
+  mutating func restore(from earlier: Tree, where isSelected: (PathID) -> Bool)
+    throws(MarathonError)
+  {
+    tree.apps = tree.apps.filter { !isSelected($0.key) }
+    for id in tree.groups.keys where isSelected(id) && earlier.groups[id] == nil {
       if tree.apps(within: id).isEmpty { remove(id) }
     }
-    for id in earlier.groups.keys.filter(isChosen).sorted() {
-      try makeGroup(id)
+    for id in earlier.groups.keys.filter(isSelected).sorted() {
+      try createGroup(id)
       tree.groups[id] = earlier.groups[id]
     }
-    for app in earlier.apps(within: .root) where isChosen(app.id) { try place(app) }
+    for app in earlier.apps(within: .root) where isSelected(app.id) { try insert(app) }
   }
 
-  private mutating func makeGroup(_ id: PathID) throws(Refusal) {
+  private mutating func createGroup(_ id: PathID) throws(MarathonError) {
     guard tree.groups[id] == nil else { return }
     guard tree.apps[id] == nil else {
-      throw Refusal(.conflict, "An app with id [\(id)] already exists.")
+      throw MarathonError(.conflict, "An app with id [\(id)] already exists.")
     }
-    try makeGroup(id.parent)
+    try createGroup(id.parent)
     guard tree.groups.count <= MarathonLimits.groupsMax else {
       throw .invalid("/id", "exceeds the limit of \(MarathonLimits.groupsMax) groups")
     }

@@ -28,12 +28,12 @@ struct Tree: Equatable {
   var apps: [PathID: App] = [:]
   var groups: [PathID: Group] = [.root: Group()]
 
-  func app(_ id: PathID) throws(Refusal) -> App {
+  func app(_ id: PathID) throws(MarathonError) -> App {
     guard let app = apps[id] else { throw .unknown("App", id) }
     return app
   }
 
-  func requireGroup(_ id: PathID) throws(Refusal) {
+  func requireGroup(_ id: PathID) throws(MarathonError) {
     guard groups[id] != nil else { throw .unknown("Group", id) }
   }
 
@@ -43,11 +43,11 @@ struct Tree: Equatable {
   }
 
   /// Gives each app a rank above those of all apps that it depends on. Refuses a cycle.
-  func ranks() throws(Refusal) -> [PathID: Int] {
+  func ranks() throws(MarathonError) -> [PathID: Int] {
     var ranks: [PathID: Int] = [:]
     var trail: [PathID] = []
     // A group has the highest rank among its apps.
-    func visit(_ id: PathID) throws(Refusal) -> Int {
+    func visit(_ id: PathID) throws(MarathonError) -> Int {
       if let rank = ranks[id] { return rank }
       if let start = trail.firstIndex(of: id) {
         let cycle = (trail[start...] + [id]).map(\.description).joined(separator: " -> ")

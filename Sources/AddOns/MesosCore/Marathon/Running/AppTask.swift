@@ -33,12 +33,12 @@ struct AppTask {
   var state: State { pod.isBeingDeleted ? .killing : startedAt == nil ? .staging : .running }
 
   var version: WallTime {
-    let label = pod["metadata"]?["labels"]?[Workload.Mark.version]?.string
+    let label = pod["metadata"]?["labels"]?[AppWorkload.MetadataKey.version]?.string
     return WallTime(milliseconds: label.flatMap { Int64($0) } ?? 0)
   }
 
   var ports: [Int] {
-    (pod.annotation(Workload.Mark.ports) ?? "").split(byte: ",").compactMap { Int($0) }
+    (pod.annotation(AppWorkload.MetadataKey.ports) ?? "").split(byte: ",").compactMap { Int($0) }
   }
 
   /// Returns nil without a health check, and while its failures do not count yet.
@@ -75,7 +75,7 @@ struct AppTask {
   }
 
   /// This says what the scheduler or the agent waits for.
-  var obstacle: String? {
+  var waitingReason: String? {
     (waiting["message"] ?? pod.condition("PodScheduled")["message"])?.string
   }
 

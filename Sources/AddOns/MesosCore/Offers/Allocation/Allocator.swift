@@ -12,7 +12,7 @@ struct Allocator {
     /// This is the sum of its tasks and open offers.
     var allocated = Resources.zero
     /// It has declined so much of these nodes, and is asked again only if there is more.
-    var refused: [String: Resources] = [:]
+    var declined: [String: Resources] = [:]
     /// It has let its last offer expire. Such frameworks come last, since two of them with low
     /// shares would otherwise pass the pool to and fro for ever.
     var isIdle = false
@@ -21,8 +21,8 @@ struct Allocator {
   /// Returns the framework that gets the offer, or nil if it is too small or all have refused it.
   mutating func allocate(_ free: Resources, on node: String) -> String? {
     guard free.covers(OfferLimits.offerMin) else { return nil }
-    let willing = candidates.indices.filter { candidates[$0].refused[node]?.covers(free) != true }
-    guard let first = willing.min(by: { rank(candidates[$0]) < rank(candidates[$1]) }) else {
+    let eligible = candidates.indices.filter { candidates[$0].declined[node]?.covers(free) != true }
+    guard let first = eligible.min(by: { rank(candidates[$0]) < rank(candidates[$1]) }) else {
       return nil
     }
     candidates[first].allocated += free

@@ -4,7 +4,7 @@ import KubeClientCore
 /// Makes the objects of one framework: its record, and the pods of its offers and tasks.
 struct Manifests {
   let framework: String
-  let cluster: ClusterObjects
+  let cluster: OfferObjects
   /// A task that names no image runs in this one.
   let defaultImage: String
 
@@ -23,7 +23,7 @@ struct Manifests {
     ]
     let spec: JSONValue = [
       "containers": [container], "hostNetwork": true, "terminationGracePeriodSeconds": 1,
-      "activeDeadlineSeconds": .whole(OfferLimits.reservationSeconds),
+      "activeDeadlineSeconds": .integer(OfferLimits.reservationSeconds),
       "priorityClassName": .string(OfferNames.offerPriorityClass),
     ]
     return .create(
@@ -45,7 +45,7 @@ struct Manifests {
     ]
     let spec: JSONValue = [
       "containers": [container], "priorityClassName": .string(OfferNames.taskPriorityClass),
-      "terminationGracePeriodSeconds": .whole(program.graceSeconds),
+      "terminationGracePeriodSeconds": .integer(program.graceSeconds),
     ]
     return .create(
       FollowedCollection.pods.address(of: task.podName, in: OfferNames.taskNamespace),

@@ -6,7 +6,7 @@ import Objects
 /// A pod as the add-on sees it: a reservation, a task or an ordinary one.
 struct ObservedPod {
   let meta: ObjectMeta
-  let facts: PodFacts
+  let info: PodSummary
   private let status: JSONValue
 
   private static let launchFailures: Set<String> = [
@@ -16,7 +16,7 @@ struct ObservedPod {
 
   init(_ pod: JSONObject) {
     meta = ObjectMeta(of: pod)
-    facts = PodFacts(pod)
+    info = PodSummary(pod)
     status = pod["status"] ?? .null
   }
 
@@ -27,24 +27,24 @@ struct ObservedPod {
   }
 
   var address: ObjectAddress { FollowedCollection.pods.address(of: meta.name, in: meta.namespace) }
-  var requests: Resources { Resources(facts.demands.requests) }
-  var isBound: Bool { !facts.node.isEmpty }
+  var requests: Resources { Resources(info.requirements.requests) }
+  var isBound: Bool { !info.node.isEmpty }
   /// Whether this is an ordinary pod that waits for the scheduler.
-  var isWaiting: Bool { framework == nil && !isBound && !facts.isGated }
+  var isWaiting: Bool { framework == nil && !isBound && !info.isGated }
 
   /// The time from which a new pod is scheduled after this one. Creation times are whole seconds,
   /// and the scheduler orders the pods of one second by name.
   var endOfCreationSecond: WallTime? { meta.creationTime?.adding(seconds: 1) }
 
   /// The scheduler has found no room for the pod, and gives this reason.
-  var refusal: String? {
+  var unschedulableReason: String? {
     status["conditions"]?.array?.first { $0["reason"] == "Unschedulable" }?["message"]?.string
   }
 
   var taskStatus: TaskStatus {
     let container = status["containerStatuses"]?[0]?["state"] ?? .null
-    if facts.hasEnded { return endStatus(exit: container["terminated"] ?? .null) }
-    if facts.phase == .running {
+    if info.isTerminal { return terminalStatus(exit: container["terminated"] ?? .null) }
+    if info.phase == .running {
       return TaskStatus(state: .running, address: status["podIP"]?.string)
     }
     guard let waiting = container["waiting"],
@@ -55,11 +55,11 @@ struct ObservedPod {
     return TaskStatus(state: .failed, reason: .launchFailed, message: message)
   }
 
-  private func endStatus(exit: JSONValue) -> TaskStatus {
+  private func terminalStatus(exit: JSONValue) -> TaskStatus {
     if meta.isBeingDeleted { return TaskStatus(state: .killed) }
     let code = exit["exitCode"]?.int64.map { "Command exited with status \($0)" }
     return TaskStatus(
-      state: facts.phase == .succeeded ? .finished : .failed,
+      state: info.phase == .succeeded ? .finished : .failed,
       reason: exit["reason"] == "OOMKilled" ? .memoryLimit : nil,
       message: status["message"]?.string ?? exit["message"]?.string ?? code)
   }

@@ -16,65 +16,65 @@ extension Framework {
       offers.removeAll { $0.stage == .reserving }
     case .kill(let task):
       if tasks[task.id] == nil { reconcile(task) }
-      tasks[task.id]?.isKillWanted = true
+      tasks[task.id]?.isKillRequested = true
     case .acknowledge(let task, let uuid):
       tasks[task]?.acknowledge(uuid)
-      if tasks[task]?.isOver == true { tasks[task] = nil }
+      if tasks[task]?.isComplete == true { tasks[task] = nil }
     case .reconcile(let named):
-      let asked = named.isEmpty ? tasks.keys.sorted().map { TaskReference(id: $0) } : named
-      for task in asked { reconcile(task) }
+      let requested = named.isEmpty ? tasks.keys.sorted().map { TaskReference(id: $0) } : named
+      for task in requested { reconcile(task) }
     case .request: break
     }
   }
 
   /// Keeps the resources from this framework for at least a second, so that others get a turn.
-  mutating func refuse(_ offer: Offer, seconds: Int64, now: WallTime) {
+  mutating func decline(_ offer: Offer, seconds: Int64, now: WallTime) {
     filters[offer.node] = (offer.resources, now.adding(seconds: max(seconds, 1)))
   }
 
   private mutating func accept(
-    _ ids: [String], launching wanted: [TaskInfo], refuseSeconds: Int64, now: WallTime
+    _ ids: [String], launching requested: [TaskInfo], refuseSeconds: Int64, now: WallTime
   ) {
     let named = Set(ids)
-    let isTaken = { (offer: Offer) in
+    let isAccepted = { (offer: Offer) in
       named.contains(offer.id) && offer.stage == .open && now < offer.expiry
     }
-    let taken = offers.filter(isTaken)
-    offers.removeAll(where: isTaken)
-    let launched = launch(wanted, on: taken.count == ids.count ? taken : [], now: now)
+    let accepted = offers.filter(isAccepted)
+    offers.removeAll(where: isAccepted)
+    let launched = launch(requested, on: accepted.count == ids.count ? accepted : [], now: now)
     guard let node = launched.first?.node else {
-      for offer in taken { refuse(offer, seconds: refuseSeconds, now: now) }
+      for offer in accepted { decline(offer, seconds: refuseSeconds, now: now) }
       return
     }
-    for var offer in taken {
+    for var offer in accepted {
       offer.stage = .accepted(tasks: launched.map(\.id))
       offers.append(offer)
     }
-    let unused = launched.map(\.resources).reduce(taken.map(\.resources).reduce(.zero, +), -)
+    let unused = launched.map(\.resources).reduce(accepted.map(\.resources).reduce(.zero, +), -)
     filters[node] = (unused, now.adding(seconds: refuseSeconds))
   }
 
   /// Returns the tasks that the offers have room for, and tells the framework of each other one.
-  private mutating func launch(_ wanted: [TaskInfo], on taken: [Offer], now: WallTime)
+  private mutating func launch(_ requested: [TaskInfo], on accepted: [Offer], now: WallTime)
     -> [MesosTask]
   {
-    guard let node = taken.first?.node, taken.allSatisfy({ $0.node == node }) else {
+    guard let node = accepted.first?.node, accepted.allSatisfy({ $0.node == node }) else {
       let status = TaskStatus(
         state: .lost, reason: .invalidOffers,
         message: "all offers must still be valid and belong to the same agent")
-      events += wanted.map { .update(task: $0.reference.id, status, node: $0.reference.node) }
+      events += requested.map { .update(task: $0.reference.id, status, node: $0.reference.node) }
       return []
     }
-    var left = taken.map(\.resources).reduce(.zero, +)
+    var remaining = accepted.map(\.resources).reduce(.zero, +)
     var launched: [MesosTask] = []
-    for info in wanted {
+    for info in requested {
       do {
-        let spec = try admitted(info, within: left, on: node)
+        let spec = try validate(info, within: remaining, on: node)
         let task = MesosTask(
           info.reference.id, launching: spec, on: node, now: now, random: &random)
         tasks[task.id] = task
         launched.append(task)
-        left -= task.resources
+        remaining -= task.resources
       } catch {
         let status = TaskStatus(state: .error, reason: .invalidTask, message: error.message)
         events.append(.update(task: info.reference.id, status, node: node))
@@ -83,7 +83,7 @@ extension Framework {
     return launched
   }
 
-  private func admitted(_ task: TaskInfo, within left: Resources, on node: String)
+  private func validate(_ task: TaskInfo, within remaining: Resources, on node: String)
     throws(CallError) -> TaskSpec
   {
     let spec = try task.spec.get()
@@ -93,9 +93,10 @@ extension Framework {
     guard task.reference.node ?? node == node else {
       throw CallError("the task's agent_id must be \(node), the agent of the accepted offer")
     }
-    guard left.covers(spec.resources) else {
+    guard remaining.covers(spec.resources) else {
       throw CallError(
-        "the task requests more resources (\(spec.resources)) than remain in the offer (\(left))")
+        "the task requests more resources (\(spec.resources)) than remain in the offer (\(remaining))"
+      )
     }
     guard tasks.count < OfferLimits.tasksMax else {
       throw CallError(

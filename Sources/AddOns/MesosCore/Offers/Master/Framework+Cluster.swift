@@ -4,7 +4,7 @@ import Objects
 
 /// A framework follows its objects in the cluster, and names the writes that they still need.
 extension Framework {
-  mutating func observe(_ cluster: ClusterObjects, now: WallTime) {
+  mutating func observe(_ cluster: OfferObjects, now: WallTime) {
     if cluster.records[id] != nil { isRecorded = true }
     filters = filters.filter { now < $0.value.expiry }
     for (id, task) in tasks { tasks[id]?.observe(cluster.taskPods[task.podName], now: now) }
@@ -16,30 +16,32 @@ extension Framework {
   }
 
   /// Returns the offer in its next stage, or nil if it has ended.
-  private mutating func advanced(_ offer: Offer, in cluster: ClusterObjects, now: WallTime)
+  private mutating func advanced(_ offer: Offer, in cluster: OfferObjects, now: WallTime)
     -> Offer?
   {
     let pod = cluster.reservations[offer.id]
-    let isBroken = pod.map { $0.facts.hasEnded || $0.meta.isBeingDeleted || $0.refusal != nil }
-    let stands = now < offer.expiry && cluster.openNodes[offer.node] != nil && isBroken != true
+    let isBroken = pod.map {
+      $0.info.isTerminal || $0.meta.isBeingDeleted || $0.unschedulableReason != nil
+    }
+    let isValid = now < offer.expiry && cluster.openNodes[offer.node] != nil && isBroken != true
     switch offer.stage {
-    case .reserving where stands:
+    case .reserving where isValid:
       var next = offer
       if pod?.isBound == true { next.stage = .open }
       return next
     case .reserving: break
-    case .open where stands && pod != nil: return offer
+    case .open where isValid && pod != nil: return offer
     case .open:
       events.append(.rescind(offer: offer.id))
       if now >= offer.expiry { isIdle = true }
     case .accepted(let ids): return ids.contains { tasks[$0]?.launch != nil } ? offer : nil
     }
-    refuse(offer, seconds: 1, now: now)
+    decline(offer, seconds: 1, now: now)
     return nil
   }
 
   /// Returns the writes that a restart would lose, by the name of their object.
-  func unsavedWrites(_ manifests: Manifests) -> [String: APIWrite] {
+  func pendingWrites(_ manifests: Manifests) -> [String: APIWrite] {
     var writes: [String: APIWrite] = [:]
     if manifests.cluster.records[id] != info { writes[id] = manifests.record(of: info) }
     for task in tasks.values {
@@ -54,12 +56,12 @@ extension Framework {
 
   /// Learns that the API has made a task's pod or has refused it, for instance by a quota. The pod
   /// is never made again, even if it is deleted before a decision has seen it.
-  mutating func launchEnded(ofPod name: String, refusal: String?) {
+  mutating func launchFinished(ofPod name: String, rejection: String?) {
     guard let task = tasks.values.first(where: { $0.podName == name && $0.launch != nil }) else {
       return
     }
     tasks[task.id]?.launch = nil
-    guard let refusal else { return }
-    tasks[task.id]?.status = TaskStatus(state: .error, reason: .invalidTask, message: refusal)
+    guard let rejection else { return }
+    tasks[task.id]?.status = TaskStatus(state: .error, reason: .invalidTask, message: rejection)
   }
 }

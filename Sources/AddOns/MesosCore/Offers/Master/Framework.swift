@@ -5,7 +5,7 @@ import Objects
 struct Framework {
   let id: String
   var info: FrameworkInfo
-  var link: Link
+  var connection: Connection
   var random: PRNG
   /// Its record has been seen in the cluster.
   var isRecorded = false
@@ -19,7 +19,7 @@ struct Framework {
   /// These events are sent at the end of the next decision.
   var events: [SchedulerEvent] = []
 
-  enum Link {
+  enum Connection {
     case connected(Subscription)
     case disconnected(teardownTime: WallTime)
   }
@@ -31,7 +31,7 @@ struct Framework {
   }
 
   var subscription: Subscription? {
-    guard case .connected(let subscription) = link else { return nil }
+    guard case .connected(let subscription) = connection else { return nil }
     return subscription
   }
 
@@ -39,17 +39,17 @@ struct Framework {
   var candidate: Allocator.Candidate? {
     guard subscription != nil, isRecorded, !isSuppressed else { return nil }
     let used = tasks.values.filter { !$0.status.isTerminal }.map(\.resources)
-    let offered = offers.filter(\.isUnanswered).map(\.resources)
+    let offered = offers.filter(\.isOutstanding).map(\.resources)
     return Allocator.Candidate(
       id: id, allocated: (used + offered).reduce(.zero, +),
-      refused: filters.mapValues(\.resources), isIdle: isIdle)
+      declined: filters.mapValues(\.resources), isIdle: isIdle)
   }
 
   /// Something is due at each of these times, even if nothing else happens.
   var dueTimes: [WallTime] {
     var times = offers.map(\.expiry) + filters.values.map(\.expiry)
     times += tasks.values.filter { $0.status.state == .staging }.map(\.placementDeadline)
-    switch link {
+    switch connection {
     case .disconnected(let teardownTime): return times + [teardownTime]
     case .connected(let subscription):
       return times + [subscription.heartbeatTime] + tasks.values.compactMap(\.update?.sendTime)
@@ -59,14 +59,14 @@ struct Framework {
   /// Begins a new stream, which inherits only the updates that were not acknowledged.
   mutating func connect(_ subscription: Subscription, now: WallTime) {
     disconnect(now: now)
-    link = .connected(subscription)
+    connection = .connected(subscription)
     events = [.subscribed]
     for id in tasks.keys.sorted() { tasks[id]?.update?.sendTime = now }
   }
 
   mutating func disconnect(now: WallTime) {
-    link = .disconnected(teardownTime: now.adding(seconds: info.failoverSeconds))
-    offers.removeAll(where: \.isUnanswered)
+    connection = .disconnected(teardownTime: now.adding(seconds: info.failoverSeconds))
+    offers.removeAll(where: \.isOutstanding)
     filters = [:]
     isIdle = false
   }
@@ -79,7 +79,7 @@ struct Framework {
     }
     guard !events.isEmpty || subscription.heartbeatTime <= now else { return [] }
     subscription.heartbeatTime = now.adding(seconds: OfferLimits.heartbeatSeconds)
-    link = .connected(subscription)
+    connection = .connected(subscription)
     defer { events = [] }
     // A client that reads by lines, as `mesoshttp` does, sees a record only when the next begins.
     return events + [.heartbeat]

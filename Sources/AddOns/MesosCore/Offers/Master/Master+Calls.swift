@@ -24,11 +24,11 @@ extension Master {
       case .teardown(let id):
         effects.append(.endStream(try stream(of: id, named: streamID, for: user)))
         frameworks[id] = nil
-        unanswered.append((call, id, deadline))
+        pendingCalls.append((call, id, deadline))
       case .act(let action, let id):
         _ = try stream(of: id, named: streamID, for: user)
         frameworks[id]?.perform(action, now: now)
-        unanswered.append((call, id, deadline))
+        pendingCalls.append((call, id, deadline))
       }
     } catch {
       effects.append(.respond(call, status: error.status, message: error.message))
@@ -37,7 +37,7 @@ extension Master {
 
   /// Learns that a caller has left. A decision must follow.
   public mutating func closed(_ call: CallID, now: WallTime) {
-    unanswered.removeAll { $0.call == call }
+    pendingCalls.removeAll { $0.call == call }
     guard let id = frameworks.first(where: { $1.subscription?.call == call })?.key else { return }
     frameworks[id]?.disconnect(now: now)
   }
@@ -56,7 +56,7 @@ extension Master {
     }
     let id = random.name(after: info.name)
     frameworks[id] = Framework(
-      id: id, info: info, link: .disconnected(teardownTime: now), random: random.fork())
+      id: id, info: info, connection: .disconnected(teardownTime: now), random: random.fork())
     return id
   }
 

@@ -16,7 +16,7 @@ public struct Master: Controller {
   public let collections: [FollowedCollection] = [.namespaces, .nodes, .pods, .records]
   var frameworks: [String: Framework] = [:]
   /// These calls are answered once the cluster holds what they have asked for.
-  var unanswered: [(call: CallID, framework: String, deadline: WallTime)] = []
+  var pendingCalls: [(call: CallID, framework: String, deadline: WallTime)] = []
   var effects: [Effect] = []
   var random: PRNG
   /// Calls are refused until the frameworks and tasks have been read.
@@ -42,18 +42,18 @@ public struct Master: Controller {
     return effects
   }
 
-  public mutating func reconcile(_ key: WorkKey, in cache: ObjectCache, now: WallTime)
+  public mutating func reconcile(_ key: WorkKey, in cache: ControllerCache, now: WallTime)
     -> ControllerStep
   {
-    let cluster = ClusterObjects(cache)
+    let cluster = OfferObjects(cache)
     if !hasRecovered { recover(from: cluster, now: now) }
     for id in frameworks.keys.sorted() { advance(id, in: cluster, now: now) }
-    let retryTimes = makeOffers(in: cluster, now: now)
-    answerCalls(in: cluster, now: now)
+    let retryTimes = createOffers(in: cluster, now: now)
+    respondToCalls(in: cluster, now: now)
 
     var step = ControllerStep()
     step.plans = writes(in: cluster).mapValues { [$0] }
-    let times = frameworks.values.flatMap(\.dueTimes) + unanswered.map(\.deadline) + retryTimes
+    let times = frameworks.values.flatMap(\.dueTimes) + pendingCalls.map(\.deadline) + retryTimes
     for time in times where time > now { step.wake(at: time) }
     return step
   }
@@ -62,32 +62,32 @@ public struct Master: Controller {
     // Any other failure may pass, so the write is tried again.
     guard failure == nil || [400, 403, 413, 422].contains(failure?.status) else { return }
     for id in frameworks.keys.sorted() {
-      frameworks[id]?.launchEnded(ofPod: subject, refusal: failure?.description)
+      frameworks[id]?.launchFinished(ofPod: subject, rejection: failure?.description)
     }
   }
 
-  private mutating func recover(from cluster: ClusterObjects, now: WallTime) {
+  private mutating func recover(from cluster: OfferObjects, now: WallTime) {
     hasRecovered = true
     for (id, info) in cluster.records.sorted(by: { $0.key < $1.key }) {
       let end = now.adding(seconds: max(info.failoverSeconds, OfferLimits.recoverySeconds))
       frameworks[id] = Framework(
-        id: id, info: info, link: .disconnected(teardownTime: end), random: random.fork())
+        id: id, info: info, connection: .disconnected(teardownTime: end), random: random.fork())
     }
     for pod in cluster.pods(in: OfferNames.taskNamespace) {
       guard let id = pod.framework, let task = MesosTask(recovering: pod, now: now) else {
         continue
       }
       // An ID may have been used again while the pod of its first task was still there.
-      let isLeftOver = pod.facts.hasEnded || pod.meta.isBeingDeleted
+      let isLeftOver = pod.info.isTerminal || pod.meta.isBeingDeleted
       if isLeftOver, frameworks[id]?.tasks[task.id] != nil { continue }
       frameworks[id]?.tasks[task.id] = task
     }
   }
 
   /// Brings one framework up to date and sends its events, or drops it if it is over.
-  private mutating func advance(_ id: String, in cluster: ClusterObjects, now: WallTime) {
+  private mutating func advance(_ id: String, in cluster: OfferObjects, now: WallTime) {
     guard var framework = frameworks.removeValue(forKey: id) else { return }
-    if case .disconnected(let teardownTime) = framework.link, teardownTime <= now { return }
+    if case .disconnected(let teardownTime) = framework.connection, teardownTime <= now { return }
     let stream = framework.subscription?.call
     if framework.isRecorded, cluster.records[id] == nil {
       if let stream { fail(stream, of: id, Self.removed, now: now) }
@@ -100,13 +100,13 @@ public struct Master: Controller {
   }
 
   /// Offers the free resources. Returns the times at which new pods stop blocking offers.
-  private mutating func makeOffers(in cluster: ClusterObjects, now: WallTime) -> [WallTime] {
+  private mutating func createOffers(in cluster: OfferObjects, now: WallTime) -> [WallTime] {
     let all = Array(frameworks.values)
     var allocator = Allocator(pool: cluster.pool, candidates: all.compactMap(\.candidate))
     guard !allocator.candidates.isEmpty else { return [] }
-    let pods = cluster.pods().filter { !$0.facts.hasEnded }
-    for room in NodeRoom.offerable(in: cluster, pods: pods, beside: all, now: now) {
-      let (node, resources) = (room.node, room.free.offerable)
+    let pods = cluster.pods().filter { !$0.info.isTerminal }
+    for capacity in FreeNodeCapacity.offerable(in: cluster, pods: pods, beside: all, now: now) {
+      let (node, resources) = (capacity.node, capacity.free.offerable)
       guard let id = allocator.allocate(resources, on: node.name) else { continue }
       let offer = Offer(
         id: random.name(after: "offer"), node: node.name, nodeLabels: node.labels,
@@ -116,37 +116,37 @@ public struct Master: Controller {
     return pods.filter(\.isWaiting).compactMap(\.endOfCreationSecond)
   }
 
-  private mutating func answerCalls(in cluster: ClusterObjects, now: WallTime) {
-    let calls = unanswered
-    unanswered = []
+  private mutating func respondToCalls(in cluster: OfferObjects, now: WallTime) {
+    let calls = pendingCalls
+    pendingCalls = []
     for (call, id, deadline) in calls {
-      let unsaved = frameworks[id]?.unsavedWrites(manifests(of: id, in: cluster))
+      let unsaved = frameworks[id]?.pendingWrites(manifests(of: id, in: cluster))
       if unsaved?.isEmpty ?? (cluster.records[id] == nil) {
         effects.append(.respond(call, status: 202, message: ""))
       } else if deadline <= now {
         let message = "timed out saving the requested change; send RECONCILE to check the result"
         effects.append(.respond(call, status: 503, message: message))
       } else {
-        unanswered.append((call, id, deadline))
+        pendingCalls.append((call, id, deadline))
       }
     }
   }
 
   /// Returns, by name, the writes that make missing objects and delete those that nobody has.
-  private func writes(in cluster: ClusterObjects) -> [String: APIWrite] {
+  private func writes(in cluster: OfferObjects) -> [String: APIWrite] {
     var writes: [String: APIWrite] = [:]
-    var wanted: Set<String> = []
+    var desired: Set<String> = []
     for (id, framework) in frameworks {
       let manifests = manifests(of: id, in: cluster)
-      for (name, write) in framework.unsavedWrites(manifests) { writes[name] = write }
+      for (name, write) in framework.pendingWrites(manifests) { writes[name] = write }
       for offer in framework.offers
       where offer.stage == .reserving && cluster.reservations[offer.id] == nil {
         writes[offer.id] = manifests.reservation(for: offer)
       }
-      wanted.formUnion(framework.offers.map(\.id) + framework.tasks.values.map(\.podName))
+      desired.formUnion(framework.offers.map(\.id) + framework.tasks.values.map(\.podName))
     }
     for (name, pod) in [cluster.reservations, cluster.taskPods].joined()
-    where !wanted.contains(name) && !pod.meta.isBeingDeleted {
+    where !desired.contains(name) && !pod.meta.isBeingDeleted {
       writes[name] = .delete(pod.address)
     }
     for id in cluster.records.keys where frameworks[id] == nil {
@@ -155,7 +155,7 @@ public struct Master: Controller {
     return writes
   }
 
-  private func manifests(of id: String, in cluster: ClusterObjects) -> Manifests {
+  private func manifests(of id: String, in cluster: OfferObjects) -> Manifests {
     Manifests(framework: id, cluster: cluster, defaultImage: defaultImage)
   }
 }

@@ -12,7 +12,7 @@ struct MesosTask {
   let placementDeadline: WallTime
   /// The pod is still to be made from this.
   var launch: TaskSpec?
-  var isKillWanted = false
+  var isKillRequested = false
   var status = TaskStatus(state: .staging)
   /// No further update is sent while this one is not acknowledged.
   var update: Update?
@@ -24,7 +24,7 @@ struct MesosTask {
     var sendTime: WallTime
   }
 
-  var isOver: Bool { status.isTerminal && acknowledged == status.state }
+  var isComplete: Bool { status.isTerminal && acknowledged == status.state }
 
   /// Updates the task from the current state of its pod. A terminal status is final.
   mutating func observe(_ pod: ObservedPod?, now: WallTime) {
@@ -33,24 +33,25 @@ struct MesosTask {
       launch = nil
       status = pod.taskStatus
     } else if launch == nil {
-      return end(
-        TaskStatus(state: isKillWanted ? .killed : .lost, message: "the task's pod was deleted"))
+      return terminate(
+        TaskStatus(state: isKillRequested ? .killed : .lost, message: "the task's pod was deleted"))
     }
     if pod?.isBound != true, now >= placementDeadline {
-      end(
+      terminate(
         TaskStatus(
-          state: .lost, message: pod?.refusal ?? "the task's pod was not scheduled in time"))
+          state: .lost,
+          message: pod?.unschedulableReason ?? "the task's pod was not scheduled in time"))
     }
   }
 
-  private mutating func end(_ last: TaskStatus) {
+  private mutating func terminate(_ last: TaskStatus) {
     status = last
     launch = nil
   }
 
   /// Tells whether the pod has to go now. One that could not start must not start later.
   func mustStop(_ pod: ObservedPod) -> Bool {
-    (isKillWanted || status.isTerminal) && !pod.facts.hasEnded && !pod.meta.isBeingDeleted
+    (isKillRequested || status.isTerminal) && !pod.info.isTerminal && !pod.meta.isBeingDeleted
   }
 
   /// Returns the update that is to be sent now, for the first time or again.
@@ -84,11 +85,11 @@ extension MesosTask {
   /// Fails for a pod that is not a task's.
   init?(recovering pod: ObservedPod, now: WallTime) {
     guard let id = pod.meta.annotations[OfferNames.taskAnnotation],
-      let node = pod.facts.demands.pinnedNode
+      let node = pod.info.requirements.pinnedNode
     else { return nil }
     self.init(
       id: id, podName: pod.meta.name, node: node, resources: pod.requests,
       placementDeadline: now.adding(seconds: OfferLimits.placementSeconds),
-      isKillWanted: pod.meta.isBeingDeleted)
+      isKillRequested: pod.meta.isBeingDeleted)
   }
 }

@@ -21,5 +21,5 @@ struct Offer {
     case accepted(tasks: [String])
   }
 
-  var isUnanswered: Bool { stage == .reserving || stage == .open }
+  var isOutstanding: Bool { stage == .reserving || stage == .open }
 }

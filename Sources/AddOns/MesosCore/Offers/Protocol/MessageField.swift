@@ -13,7 +13,7 @@ extension MessageField {
 
   private static let emptyValues: [JSONValue] = [.null, false, "", [], [:], ["value": ""]]
 
-  func error(_ complaint: String) -> CallError { CallError("\(path) \(complaint)") }
+  func error(_ message: String) -> CallError { CallError("\(path) \(message)") }
 
   func name() throws(CallError) -> String {
     guard let text = value.string, (1...OfferLimits.nameBytesMax).contains(text.utf8.count) else {

@@ -16,8 +16,8 @@ extension Resources: CustomStringConvertible {
         if entry["scalar"]["value"].value.int64 == 0 { continue }
         throw entry.error("requests \(name), but only cpus, mem and disk are offered")
       }
-      let asked = try entry["scalar"]["value"].number() * Double(scalar.unit)
-      let sum = asked.rounded() + Double(self[keyPath: scalar.amount])
+      let requested = try entry["scalar"]["value"].number() * Double(scalar.unit)
+      let sum = requested.rounded() + Double(self[keyPath: scalar.amount])
       guard sum <= Double(OfferLimits.amountMax) else { throw entry.error("is too large") }
       self[keyPath: scalar.amount] = Int64(sum)
     }

@@ -15,7 +15,7 @@ enum SchedulerEvent {
   func json(for framework: String, at now: WallTime) -> JSONValue {
     switch self {
     case .subscribed:
-      let interval = JSONValue.whole(OfferLimits.heartbeatSeconds)
+      let interval = JSONValue.integer(OfferLimits.heartbeatSeconds)
       return [
         "type": "SUBSCRIBED",
         "subscribed": ["framework_id": .id(framework), "heartbeat_interval_seconds": interval],

@@ -20,8 +20,8 @@ struct EmailMessage: Sendable {
     "from", "to", "date", "message-id", "mime-version", "content-type", "content-transfer-encoding",
   ]
 
-  init(_ field: JSONField, mistakes: inout [JSONFieldError]) throws(JSONFieldError) {
-    mistakes += field.ignored(beside: Self.fields)
+  init(_ field: JSONField, errors: inout [JSONFieldError]) throws(JSONFieldError) {
+    errors += field.ignored(beside: Self.fields)
     guard let server = URL(scraping: "http://" + field["smarthost"].text), server.port != nil else {
       throw field["smarthost"].error("expected HOST:PORT, such as smtp.example.com:587")
     }
@@ -36,21 +36,21 @@ struct EmailMessage: Sendable {
     for header in field["headers"].elements {
       let name = header["key"].text.lowercased()
       guard Self.isWord(name), !Self.ownHeaders.contains(name) else {
-        mistakes.append(header["key"].error("cannot be set").causing("The header is ignored"))
+        errors.append(header["key"].error("cannot be set").withConsequence("The header is ignored"))
         continue
       }
       headers[name] = MessageText(
-        header["value"], default: name == "subject" ? MessageText.title : "", mistakes: &mistakes)
+        header["value"], default: name == "subject" ? MessageText.title : "", errors: &errors)
     }
     parts = [
-      ("plain", MessageText(field["text"], default: MessageText.details, mistakes: &mistakes))
+      ("plain", MessageText(field["text"], default: MessageText.details, errors: &errors))
     ]
     if !field["html"].text.isEmpty {
       parts.append(
         (
           "html",
           MessageText(
-            field["html"], default: "<pre>\(MessageText.details)</pre>", mistakes: &mistakes)
+            field["html"], default: "<pre>\(MessageText.details)</pre>", errors: &errors)
         ))
     }
   }

@@ -28,7 +28,7 @@ public struct Integration: Sendable {
   }
 
   /// The result of sending one notification.
-  public enum Answer: Sendable, Equatable {
+  public enum DeliveryResult: Sendable, Equatable {
     case status(Int)
     /// The server has failed, and has specified a delay in `Retry-After`.
     case delayed(status: Int, by: Duration)
@@ -38,16 +38,16 @@ public struct Integration: Sendable {
     case failure(reason: String)
   }
 
-  /// Throws if the entry cannot be used. Lesser problems are added to `mistakes`.
+  /// Throws if the entry cannot be used. Lesser problems are added to `errors`.
   init(
     _ field: JSONField, kind: Kind, origin: Origin, receiver name: String, index: Int,
-    mistakes: inout [JSONFieldError]
+    errors: inout [JSONFieldError]
   ) throws(JSONFieldError) {
     switch kind {
-    case .slack: format = .slack(try SlackMessage(field, mistakes: &mistakes))
-    case .email: format = .email(try EmailMessage(field, mistakes: &mistakes))
+    case .slack: format = .slack(try SlackMessage(field, errors: &errors))
+    case .email: format = .email(try EmailMessage(field, errors: &errors))
     case .webhook:
-      mistakes += field.ignored(beside: [
+      errors += field.ignored(beside: [
         "url", "urlSecret", "sendResolved", "maxAlerts", "httpConfig",
       ])
       let url = field["url"].text
@@ -62,7 +62,7 @@ public struct Integration: Sendable {
       "authorization", "basicAuth", "bearerTokenSecret", "tlsConfig", "followRedirects", "proxyURL",
       "proxyUrl",
     ]
-    if let mistake = field["httpConfig"].unsupported(beside: options).first { throw mistake }
+    if let fieldError = field["httpConfig"].unsupported(beside: options).first { throw fieldError }
     self.origin = origin
     configuration = field.value
     receiver = "\(origin)/\(name)"
@@ -82,7 +82,9 @@ public struct Integration: Sendable {
   }
 
   /// Interprets an HTTP response. Slack's Web API reports errors with the status 200.
-  public func answer(status: Int, body: JSONValue?, retryAfter: Duration? = nil) -> Answer {
+  public func deliveryResult(status: Int, body: JSONValue?, retryAfter: Duration? = nil)
+    -> DeliveryResult
+  {
     if let retryAfter, status == 429 || status >= 500 {
       return .delayed(status: status, by: retryAfter)
     }

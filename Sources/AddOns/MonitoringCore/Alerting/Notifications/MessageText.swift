@@ -21,12 +21,12 @@ struct MessageText: Sendable {
 
   init(default fallback: String) { self.fallback = fallback }
 
-  init(_ field: JSONField, default fallback: String = "", mistakes: inout [JSONFieldError]) {
+  init(_ field: JSONField, default fallback: String = "", errors: inout [JSONFieldError]) {
     self.fallback = fallback
     do {
       if field.isPresent { template = try field.parsed { try Template($0) } }
     } catch {
-      mistakes.append(error.causing("The default text is used"))
+      errors.append(error.withConsequence("The default text is used"))
     }
   }
 

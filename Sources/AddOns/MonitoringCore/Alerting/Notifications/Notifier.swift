@@ -12,7 +12,7 @@ struct Notifier: Sendable {
   /// An Alertmanager takes an alert for resolved unless it hears of it every few minutes.
   private static let alertmanagerRepeatMilliseconds: Int64 = 60_000
   /// These statuses refuse the message itself, so that no later attempt could do better.
-  private static let finalStatuses = [400, 413, 422]
+  private static let permanentStatuses = [400, 413, 422]
 
   init(outboxes: [String: Outbox], externalURL: String) {
     self.externalURL = externalURL
@@ -73,25 +73,25 @@ struct Notifier: Sendable {
   }
 
   /// Takes the end of a post. Of several failures in a row only the first is complained of.
-  mutating func finish(_ integration: Integration, _ answer: Integration.Answer, now: Int64)
-    -> Complaint?
+  mutating func finish(_ integration: Integration, _ result: Integration.DeliveryResult, now: Int64)
+    -> AlertingWarning?
   {
-    func complaint(_ text: String) -> Complaint {
-      Complaint(
+    func warning(_ text: String) -> AlertingWarning {
+      AlertingWarning(
         origin: integration.origin, reason: .notificationFailed,
         message: "\(integration.path): \(text)")
     }
-    func drop(_ reason: String) -> Complaint {
+    func drop(_ reason: String) -> AlertingWarning {
       outboxes[integration.key]?.advance(rejection: reason)
-      return complaint("\(reason); the notification was dropped")
+      return warning("\(reason); the notification was dropped")
     }
     let reason: String
     var retryAfter: Duration?
-    switch answer {
+    switch result {
     case .status(200..<300), .delivered:
       outboxes[integration.key]?.advance()
       return nil
-    case .status(let status) where Self.finalStatuses.contains(status):
+    case .status(let status) where Self.permanentStatuses.contains(status):
       return drop("the webhook returned HTTP status \(status)")
     case .rejected(let reason): return drop(reason)
     case .delayed(let status, let delay):
@@ -100,6 +100,6 @@ struct Notifier: Sendable {
     case .failure(let text): reason = text
     }
     let isFirst = outboxes[integration.key]?.fail(reason, retryAfter: retryAfter, now: now) == true
-    return isFirst ? complaint("\(reason); the notification will be retried") : nil
+    return isFirst ? warning("\(reason); the notification will be retried") : nil
   }
 }

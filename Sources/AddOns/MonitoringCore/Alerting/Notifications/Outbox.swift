@@ -21,7 +21,7 @@ struct Outbox: Sendable {
   struct Group {
     var alerts: [Labels: Alert] = [:]
     var repeatMilliseconds: Int64?
-    var toldAt: Int64 = 0
+    var notifiedAt: Int64 = 0
   }
 
   /// A full outbox takes no more news. Once it has room, it tells how things are then.
@@ -41,27 +41,27 @@ struct Outbox: Sendable {
   /// Queues a message for each group that differs from what was told, or is to be repeated.
   /// Returns whether anything has changed that a restart must know.
   mutating func update(
-    to present: [Labels: Group], for integration: Integration, externalURL: String, now: Int64
+    to current: [Labels: Group], for integration: Integration, externalURL: String, now: Int64
   ) -> Bool {
     // An integration that is down would only collect repetitions.
     let mayRepeat = messages.isEmpty
     var hasChanged = false
-    for labels in Set(groups.keys).union(present.keys).sorted() where queuedBytes < Self.bytesMax {
+    for labels in Set(groups.keys).union(current.keys).sorted() where queuedBytes < Self.bytesMax {
       let old = groups[labels] ?? Group()
-      var new = present[labels] ?? Group()
-      let ended = old.alerts.filter { new.alerts[$0.key] == nil }
-      let resolved = integration.sendsResolved ? ended.valuesByKey : []
-      let hasNews = !resolved.isEmpty || new.alerts.keys.contains { old.alerts[$0] == nil }
-      let isRepeated = mayRepeat && now - old.toldAt >= new.repeatMilliseconds ?? .max
-      new.toldAt = old.toldAt
-      if hasNews || isRepeated {
-        let news = Notification(
+      var new = current[labels] ?? Group()
+      let cleared = old.alerts.filter { new.alerts[$0.key] == nil }
+      let resolved = integration.sendsResolved ? cleared.valuesByKey : []
+      let hasUpdate = !resolved.isEmpty || new.alerts.keys.contains { old.alerts[$0] == nil }
+      let isRepeated = mayRepeat && now - old.notifiedAt >= new.repeatMilliseconds ?? .max
+      new.notifiedAt = old.notifiedAt
+      if hasUpdate || isRepeated {
+        let notification = Notification(
           groupLabels: labels, firing: new.alerts.valuesByKey, resolved: resolved, time: now)
-        queue(news.body(for: integration, externalURL: externalURL))
-        new.toldAt = now
+        queue(notification.body(for: integration, externalURL: externalURL))
+        new.notifiedAt = now
       }
       groups[labels] = new.alerts.isEmpty ? nil : new
-      if hasNews || isRepeated || !ended.isEmpty { hasChanged = true }
+      if hasUpdate || isRepeated || !cleared.isEmpty { hasChanged = true }
     }
     return hasChanged
   }

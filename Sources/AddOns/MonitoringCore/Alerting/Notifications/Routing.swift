@@ -5,19 +5,19 @@ import PromQL
 struct Routing: Sendable {
   let origin: Origin
   private var receivers: [String: [Integration]] = [:]
-  private var root: Route?
+  private var root: AlertRoute?
 
-  /// Reads what works, and adds the rest to `mistakes`.
-  init(_ object: JSONValue, mistakes: inout [JSONFieldError]) {
+  /// Reads what works, and adds the rest to `errors`.
+  init(_ object: JSONValue, errors: inout [JSONFieldError]) {
     origin = Origin(object)
     let spec = JSONField(object["spec"], path: "spec")
-    mistakes += spec.ignored(beside: ["route", "receivers"])
-    for receiver in spec["receivers"].elements { add(receiver, mistakes: &mistakes) }
+    errors += spec.ignored(beside: ["route", "receivers"])
+    for receiver in spec["receivers"].elements { add(receiver, errors: &errors) }
     do {
-      root = try Route(
-        spec["route"], below: nil, receivers: Set(receivers.keys), mistakes: &mistakes)
+      root = try AlertRoute(
+        spec["route"], below: nil, receivers: Set(receivers.keys), errors: &errors)
     } catch {
-      mistakes.append(error.causing("This AlertmanagerConfig sends no notifications"))
+      errors.append(error.withConsequence("This AlertmanagerConfig sends no notifications"))
     }
   }
 
@@ -26,34 +26,34 @@ struct Routing: Sendable {
 
   /// Lists where an alert goes. A namespace hears of the alerts about it, and of its own rules.
   func destinations(of labels: Labels, from rule: Origin) -> [(
-    integration: Integration, route: Route
+    integration: Integration, route: AlertRoute
   )] {
     let audience = [labels["namespace"], rule.namespace]
     guard let root, origin.isPrivileged || audience.contains(origin.namespace) else { return [] }
-    return root.ends(for: labels).flatMap { route in
+    return root.matchingRoutes(for: labels).flatMap { route in
       receivers[route.receiver, default: []].map { ($0, route) }
     }
   }
 
-  private mutating func add(_ receiver: JSONField, mistakes: inout [JSONFieldError]) {
+  private mutating func add(_ receiver: JSONField, errors: inout [JSONFieldError]) {
     let name = receiver["name"].text
     var integrations: [Integration] = []
-    mistakes += receiver.ignored(beside: ["name"] + Integration.Kind.allCases.map(\.rawValue))
+    errors += receiver.ignored(beside: ["name"] + Integration.Kind.allCases.map(\.rawValue))
     for kind in Integration.Kind.allCases {
       for (index, field) in receiver[kind.rawValue].elements.enumerated() {
         do {
           integrations.append(
             try Integration(
-              field, kind: kind, origin: origin, receiver: name, index: index, mistakes: &mistakes))
+              field, kind: kind, origin: origin, receiver: name, index: index, errors: &errors))
         } catch {
-          mistakes.append(
-            error.causing("This \(kind == .webhook ? "webhook" : "entry") is ignored"))
+          errors.append(
+            error.withConsequence("This \(kind == .webhook ? "webhook" : "entry") is ignored"))
         }
       }
     }
     if receivers.updateValue(integrations, forKey: name) != nil {
-      let mistake = receiver["name"].error("each receiver must have a unique name")
-      mistakes.append(mistake.causing("The earlier receiver with this name is ignored"))
+      let fieldError = receiver["name"].error("each receiver must have a unique name")
+      errors.append(fieldError.withConsequence("The earlier receiver with this name is ignored"))
     }
   }
 }

@@ -8,7 +8,7 @@ public struct SMTPSession: Sendable {
     case send(String)
     /// Make the TLS handshake, and then send this text.
     case startTLS(thenSend: String)
-    case finish(Integration.Answer)
+    case finish(Integration.DeliveryResult)
   }
 
   public let encryption: Encryption

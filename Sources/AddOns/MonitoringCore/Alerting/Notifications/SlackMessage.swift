@@ -21,25 +21,25 @@ struct SlackMessage: Sendable {
     "color": #"{{ if eq .Status "firing" }}danger{{ else }}good{{ end }}"#,
   ]
 
-  init(_ field: JSONField, mistakes: inout [JSONFieldError]) throws(JSONFieldError) {
+  init(_ field: JSONField, errors: inout [JSONFieldError]) throws(JSONFieldError) {
     guard field["apiURL"]["name"].isPresent else {
       throw field["apiURL"].error(
         "expected {name: SECRET, key: KEY} of a Secret with the Slack URL")
     }
     let names = Self.envelope.keys.sorted() + Self.attachment.keys.sorted()
-    mistakes += field.ignored(
+    errors += field.ignored(
       beside: ["apiURL", "sendResolved", "httpConfig", "fields", "shortFields", "linkNames"] + names
     )
     for name in names {
       texts[name] = MessageText(
-        field[name], default: Self.defaults[name] ?? "", mistakes: &mistakes)
+        field[name], default: Self.defaults[name] ?? "", errors: &errors)
     }
     for entry in field["fields"].elements {
       let isShort = entry["short"].value.bool ?? field["shortFields"].value.bool ?? false
       fields.append(
         (
-          MessageText(entry["title"], mistakes: &mistakes),
-          MessageText(entry["value"], mistakes: &mistakes), isShort
+          MessageText(entry["title"], errors: &errors),
+          MessageText(entry["value"], errors: &errors), isShort
         ))
     }
     linksNames = field["linkNames"].value == true

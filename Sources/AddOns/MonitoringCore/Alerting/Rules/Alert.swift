@@ -14,7 +14,7 @@ struct Alert: Equatable, Sendable {
   var activeSince: Int64
   var firingSince: Int64?
   /// The alert fires until then, although its expression does not hold.
-  var keptUntil: Int64?
+  var keepFiringUntil: Int64?
 
   var isFiring: Bool { firingSince != nil }
   var stateName: String { isFiring ? "firing" : "pending" }
@@ -25,7 +25,9 @@ struct Alert: Equatable, Sendable {
   }
 
   /// Returns a rule's alerts after an evaluation at which `found` held, sorted by their labels.
-  static func advance(_ known: [Alert], found: [Alert], by rule: Rule.Compiled, at time: Int64)
+  static func advance(
+    _ known: [Alert], found: [Alert], by rule: MonitoringRule.Compiled, at time: Int64
+  )
     -> [Alert]
   {
     var missing = Dictionary(known.map { ($0.labels, $0) }) { first, _ in first }
@@ -40,8 +42,8 @@ struct Alert: Equatable, Sendable {
       alerts.append(alert)
     }
     for var alert in missing.values where alert.isFiring {
-      let end = alert.keptUntil ?? time + rule.keepFiringMilliseconds
-      alert.keptUntil = end
+      let end = alert.keepFiringUntil ?? time + rule.keepFiringMilliseconds
+      alert.keepFiringUntil = end
       if time < end { alerts.append(alert) }
     }
     return alerts.sorted { $0.labels < $1.labels }

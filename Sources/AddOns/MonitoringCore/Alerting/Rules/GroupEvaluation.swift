@@ -26,40 +26,43 @@ public struct GroupEvaluation: Sendable {
     var source = OverlaidSource(stored: stored, time: queryTime)
     var state = GroupState(evaluatedAt: time)
     for rule in group.rules {
-      var own = before.rules[rule.key] ?? RuleState()
+      var ruleState = before.rules[rule.key] ?? RuleState()
       do {
-        let values = try evaluate(rule, alerts: &own.alerts, over: source)
-        source.end(own.series)
+        let values = try evaluate(rule, alerts: &ruleState.alerts, over: source)
+        source.markStale(ruleState.series)
         for (labels, value) in values { source.set(labels, to: value) }
-        (own.series, own.failure) = (values.map(\.labels), nil)
+        (ruleState.series, ruleState.failure) = (values.map(\.labels), nil)
       } catch {
-        own.failure = "\(error)"
+        ruleState.failure = "\(error)"
       }
-      state.rules[rule.key] = own
+      state.rules[rule.key] = ruleState
     }
-    for (key, removed) in before.rules where state.rules[key] == nil { source.end(removed.series) }
+    for (key, removed) in before.rules where state.rules[key] == nil {
+      source.markStale(removed.series)
+    }
     return Outcome(groupKey: group.key, state: state, samples: source.samples)
   }
 
-  private func evaluate(_ rule: Rule, alerts: inout [Alert], over source: OverlaidSource) throws
+  private func evaluate(_ rule: MonitoringRule, alerts: inout [Alert], over source: OverlaidSource)
+    throws
     -> [(labels: Labels, value: Double)]
   {
     let compiled = try rule.compiled.get()
     let vector = try vector(of: compiled.query, over: source)
-    let most = rule.isAlerting ? Self.alertsMax : Self.recordedSeriesMax
-    let limit = group.limit > 0 ? min(group.limit, most) : most
+    let maximum = rule.isAlerting ? Self.alertsMax : Self.recordedSeriesMax
+    let limit = group.limit > 0 ? min(group.limit, maximum) : maximum
     guard vector.count <= limit else { throw RuleFailure.tooMany(vector.count, limit: limit) }
-    var room = Room()
+    var budget = ByteBudget()
     guard rule.isAlerting else {
       let added = rule.labels.overridden(by: [Labels.metricName: rule.name])
       let values = vector.map { ($0.labels.overridden(by: added), $0.samples[0].value) }
-      for (labels, _) in values { try room.take(labels.byteCount) }
+      for (labels, _) in values { try budget.consume(labels.byteCount) }
       try Self.checkDistinct(values.map(\.0))
       return values
     }
     let query = querier(over: source)
     let found = try vector.map {
-      try alert(named: rule.name, compiled, for: $0, query: query, room: &room)
+      try alert(named: rule.name, compiled, for: $0, query: query, budget: &budget)
     }
     try Self.checkDistinct(found.map(\.labels))
     alerts = Alert.advance(alerts, found: found, by: compiled, at: time)
@@ -67,10 +70,10 @@ public struct GroupEvaluation: Sendable {
   }
 
   private func alert(
-    named name: String, _ rule: Rule.Compiled, for series: TimeSeries,
-    query: @escaping Template.Querier, room: inout Room
+    named name: String, _ rule: MonitoringRule.Compiled, for series: TimeSeries,
+    query: @escaping Template.Querier, budget: inout ByteBudget
   ) throws -> Alert {
-    try room.take(series.labels.byteCount + name.utf8.count + rule.link.utf8.count)
+    try budget.consume(series.labels.byteCount + name.utf8.count + rule.link.utf8.count)
     let value = series.samples[0].value
     func expand(_ templates: [(name: String, template: Template)], over base: Labels) throws
       -> Labels
@@ -78,7 +81,7 @@ public struct GroupEvaluation: Sendable {
       try templates.reduce(into: base) { labels, label in
         let text = label.template.expand(
           labels: series.labels, value: value, externalURL: externalURL, query: query)
-        try room.take(label.name.utf8.count + text.utf8.count)
+        try budget.consume(label.name.utf8.count + text.utf8.count)
         labels[label.name] = text
       }
     }
@@ -91,10 +94,10 @@ public struct GroupEvaluation: Sendable {
 
   /// The templates of one rule share a number of queries, since they may ask within loops.
   private func querier(over source: OverlaidSource) -> Template.Querier {
-    var asked = 0
+    var queryCount = 0
     return { text in
-      asked += 1
-      guard asked <= RuleFailure.queriesMax else { throw RuleFailure.tooManyQueries }
+      queryCount += 1
+      guard queryCount <= RuleFailure.queriesMax else { throw RuleFailure.tooManyQueries }
       return try vector(of: Query(text), over: source)
     }
   }
@@ -114,10 +117,10 @@ public struct GroupEvaluation: Sendable {
 }
 
 /// Counts down the bytes that the labels, annotations and links of one rule's results may have.
-private struct Room {
+private struct ByteBudget {
   private var bytesLeft = RuleFailure.mebibytesMax << 20
 
-  mutating func take(_ bytes: Int) throws(RuleFailure) {
+  mutating func consume(_ bytes: Int) throws(RuleFailure) {
     bytesLeft -= bytes
     guard bytesLeft >= 0 else { throw .tooLarge }
   }

@@ -22,7 +22,7 @@ struct OverlaidSource: SeriesSource {
   }
 
   /// Marks series as stale, unless a rule gives them a value, be it before or afterwards.
-  mutating func end(_ series: [Labels]) {
+  mutating func markStale(_ series: [Labels]) {
     for labels in series where fresh[labels[Labels.metricName]]?[labels] == nil {
       set(labels, to: Sample.staleMarker)
     }

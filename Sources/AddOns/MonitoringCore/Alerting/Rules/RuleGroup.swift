@@ -9,7 +9,7 @@ struct RuleGroup: Sendable {
   let offsetMilliseconds: Int64
   /// A rule that gives more series or alerts than this fails. Zero sets no limit of the group's.
   let limit: Int
-  private(set) var rules: [Rule] = []
+  private(set) var rules: [MonitoringRule] = []
 
   private static let fields = ["name", "interval", "labels", "limit", "query_offset", "rules"]
 
@@ -17,32 +17,32 @@ struct RuleGroup: Sendable {
 
   /// Reads a PrometheusRule. A wrong interval does not end a group, since that would resolve its
   /// alerts.
-  static func groups(in object: JSONValue, mistakes: inout [JSONFieldError]) -> [RuleGroup] {
+  static func groups(in object: JSONValue, errors: inout [JSONFieldError]) -> [RuleGroup] {
     var groups: [RuleGroup] = []
     var names: Set = [""]
     for field in JSONField(object["spec"], path: "spec")["groups"].elements {
       if names.insert(field["name"].text).inserted {
-        groups.append(RuleGroup(field, origin: Origin(object), mistakes: &mistakes))
+        groups.append(RuleGroup(field, origin: Origin(object), errors: &errors))
       } else {
-        let mistake = field["name"].error("each group must have a unique name")
-        mistakes.append(mistake.causing("This group is not evaluated"))
+        let fieldError = field["name"].error("each group must have a unique name")
+        errors.append(fieldError.withConsequence("This group is not evaluated"))
       }
     }
     return groups
   }
 
-  private init(_ group: JSONField, origin: Origin, mistakes: inout [JSONFieldError]) {
-    mistakes += group.ignored(beside: Self.fields)
+  private init(_ group: JSONField, origin: Origin, errors: inout [JSONFieldError]) {
+    errors += group.ignored(beside: Self.fields)
     self.origin = origin
     name = group["name"].text
     intervalMilliseconds =
-      group["interval"].milliseconds(atLeast: 1000, mistakes: &mistakes) ?? 30_000
-    offsetMilliseconds = group["query_offset"].milliseconds(mistakes: &mistakes) ?? 0
+      group["interval"].milliseconds(atLeast: 1000, errors: &errors) ?? 30_000
+    offsetMilliseconds = group["query_offset"].milliseconds(errors: &errors) ?? 0
     limit = Int(group["limit"].value.int64 ?? 0)
     var counts: [String: Int] = [:]
     for field in group["rules"].elements {
-      mistakes += field.ignored(beside: Rule.fields)
-      var rule = Rule(field, in: group)
+      errors += field.ignored(beside: MonitoringRule.fields)
+      var rule = MonitoringRule(field, in: group)
       let earlier = counts[rule.key] ?? 0
       counts[rule.key] = earlier + 1
       rule.key += String(earlier)

@@ -24,7 +24,7 @@ struct ScheduledGroup: Sendable {
   }
 
   /// Evaluations lie whole intervals apart even if the timer is late, which keeps `for` exact.
-  mutating func begin(now: Int64, externalURL: String) -> GroupEvaluation? {
+  mutating func startEvaluation(now: Int64, externalURL: String) -> GroupEvaluation? {
     let interval = group.intervalMilliseconds
     let isClockSetBack = next - now > interval
     if isClockSetBack { next = now }
@@ -35,7 +35,7 @@ struct ScheduledGroup: Sendable {
   }
 
   /// Takes an evaluation's result, and returns a complaint for each rule that has begun to fail.
-  mutating func finish(with result: GroupState, now: Int64) -> [Complaint] {
+  mutating func finish(with result: GroupState, now: Int64) -> [AlertingWarning] {
     elapsedMilliseconds = now - (runningSince ?? now)
     (state, runningSince) = (result, nil)
     defer { failing = Set(result.rules.filter { $0.value.failure != nil }.keys) }
@@ -43,7 +43,7 @@ struct ScheduledGroup: Sendable {
       guard let failure = result.rules[rule.key]?.failure, !failing.contains(rule.key) else {
         return nil
       }
-      return Complaint(
+      return AlertingWarning(
         origin: group.origin, reason: .ruleFailed, message: "rule \(rule.name) failed: \(failure)")
     }
   }

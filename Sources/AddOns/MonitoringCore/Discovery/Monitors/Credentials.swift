@@ -10,7 +10,7 @@ struct Credentials {
   private var references: [Purpose: Reference] = [:]
 
   private enum Purpose {
-    case username, password, token, authority, certificate, key, url
+    case username, password, token, ca, certificate, key, url
   }
 
   /// One key of a Secret or a ConfigMap.
@@ -46,15 +46,15 @@ struct Credentials {
     references[.password] = reference(json["basicAuth"]?["password"] ?? json["authPassword"])
     references[.token] =
       reference(json["authorization"]?["credentials"]) ?? reference(json["bearerTokenSecret"])
-    references[.authority] = either(json["tlsConfig"]?["ca"])
+    references[.ca] = either(json["tlsConfig"]?["ca"])
     references[.certificate] = either(json["tlsConfig"]?["cert"])
     references[.key] = reference(json["tlsConfig"]?["keySecret"])
   }
 
-  /// These collections must be listed before `complete`.
+  /// These collections must be listed before `apply`.
   var paths: Set<String> { Set(references.values.map(\.path)) }
 
-  func complete(_ settings: inout ScrapeSettings) throws(Objection) {
+  func apply(_ settings: inout ScrapeSettings) throws(DiscoveryError) {
     settings.authorization = try authorization()
     let serverName = endpoint.text("tlsConfig", "serverName")
     if !serverName.isEmpty { settings.tls.serverName = serverName }
@@ -63,23 +63,25 @@ struct Credentials {
     guard inHeader.utf8.allSatisfy({ (0x20..<0x7F).contains($0) }) else {
       let isNameValid = serverName.utf8.allSatisfy { (0x20..<0x7F).contains($0) }
       let field = isNameValid ? "the authorization token" : "tlsConfig.serverName"
-      throw Objection(
+      throw DiscoveryError(
         "\(field) contains a line break or another invalid character; use only printable ASCII")
     }
-    if let authority = try value(.authority) { settings.tls.trust = .pem(authority) }
-    if endpoint["tlsConfig"]?["insecureSkipVerify"]?.bool == true { settings.tls.trust = .anybody }
+    if let ca = try value(.ca) { settings.tls.trust = .pem(ca) }
+    if endpoint["tlsConfig"]?["insecureSkipVerify"]?.bool == true {
+      settings.tls.trust = .skipVerification
+    }
     switch (try value(.certificate), try value(.key)) {
     case (let certificate?, let key?):
       settings.tls.identity = .pem(Bytes(joining: [certificate, "\n", key]))
     case (nil, nil): break
-    default: throw Objection("tlsConfig.cert and tlsConfig.keySecret must be set together")
+    default: throw DiscoveryError("tlsConfig.cert and tlsConfig.keySecret must be set together")
     }
   }
 
-  func password() throws(Objection) -> String? { try line(.password) }
-  func url() throws(Objection) -> String? { try line(.url) }
+  func password() throws(DiscoveryError) -> String? { try line(.password) }
+  func url() throws(DiscoveryError) -> String? { try line(.url) }
 
-  private func authorization() throws(Objection) -> String? {
+  private func authorization() throws(DiscoveryError) -> String? {
     if let username = try line(.username) {
       let password = try line(.password) ?? ""
       return "Basic " + Base64.encode(Bytes(username + ":" + password))
@@ -89,20 +91,21 @@ struct Credentials {
   }
 
   /// A Secret that was made from a file mostly ends with a line break that nobody meant.
-  private func line(_ purpose: Purpose) throws(Objection) -> String? {
+  private func line(_ purpose: Purpose) throws(DiscoveryError) -> String? {
     guard var text = try value(purpose)?.text else { return nil }
     while text.last?.isNewline == true { text.removeLast() }
     return text
   }
 
-  private func value(_ purpose: Purpose) throws(Objection) -> Bytes? {
+  private func value(_ purpose: Purpose) throws(DiscoveryError) -> Bytes? {
     guard let reference = references[purpose] else { return nil }
     guard let object = objects.objects(at: reference.path)?.first else {
-      throw Objection(
+      throw DiscoveryError(
         "\(reference.kind) \(reference.name) not found in namespace \(reference.namespace)")
     }
     guard let text = object.json["data"]?[reference.key]?.string else {
-      throw Objection("key \"\(reference.key)\" not found in \(reference.kind) \(reference.name)")
+      throw DiscoveryError(
+        "key \"\(reference.key)\" not found in \(reference.kind) \(reference.name)")
     }
     return reference.kind == "Secret" ? Base64.decode(text) : Bytes(text)
   }

@@ -6,36 +6,38 @@ import PromQL
 /// prometheus-operator would give them.
 struct MonitorEndpoint {
   let monitor: ClusterObject
-  let role: Role
+  let role: DiscoveryRole
   let json: JSONValue
   private let index: Int
-  private let usualInterval: Duration
+  private let defaultInterval: Duration
 
-  static func all(of monitor: ClusterObject, role: Role, interval: Duration) -> [MonitorEndpoint] {
+  static func all(of monitor: ClusterObject, role: DiscoveryRole, interval: Duration)
+    -> [MonitorEndpoint]
+  {
     monitor.spec.list(listName(role)).enumerated().map {
-      MonitorEndpoint(monitor: monitor, role: role, json: $1, index: $0, usualInterval: interval)
+      MonitorEndpoint(monitor: monitor, role: role, json: $1, index: $0, defaultInterval: interval)
     }
   }
 
-  private static func listName(_ role: Role) -> String {
+  private static func listName(_ role: DiscoveryRole) -> String {
     role == .pod ? "podMetricsEndpoints" : "endpoints"
   }
 
   /// This is the endpoint's place in the monitor, such as `spec.endpoints[0]`.
   var field: String { "spec.\(Self.listName(role))[\(index)]" }
 
-  func targets(among candidates: Candidates, credentials: Credentials)
-    throws(Objection) -> [ScrapeTarget]
+  func targets(among candidates: ScrapeCandidates, credentials: Credentials)
+    throws(DiscoveryError) -> [ScrapeTarget]
   {
     var template = try template()
-    try credentials.complete(&template.settings)
+    try credentials.apply(&template.settings)
     let all = try selected(from: candidates.objects(role)).flatMap { candidates.of($0, as: role) }
     let chosen = all.filter(hasPort)
     guard all.isEmpty || !chosen.isEmpty else {
-      throw Objection(
+      throw DiscoveryError(
         "port \"\(portName)\" not found in any \(role.kind) that matches the selector")
     }
-    let targets = try chosen.map { candidate throws(Objection) in
+    let targets = try chosen.map { candidate throws(DiscoveryError) in
       try template.target(for: candidate, labels: labels(of: candidate))
     }
     return targets.compactMap(\.self)
@@ -43,12 +45,12 @@ struct MonitorEndpoint {
 
   // MARK: - Selection
 
-  private func selected(from objects: [ClusterObject]) throws(Objection) -> [ClusterObject] {
+  private func selected(from objects: [ClusterObject]) throws(DiscoveryError) -> [ClusterObject] {
     let selector: LabelSelector
     do {
       selector = try LabelSelector(json: monitor.spec["selector"])
     } catch {
-      throw Objection("spec.selector: \(error)")
+      throw DiscoveryError("spec.selector: \(error)")
     }
     let isEverywhere = monitor.spec["namespaceSelector"]?["any"]?.bool == true
     let named = monitor.spec.list("namespaceSelector", "matchNames").compactMap(\.string)
@@ -63,12 +65,12 @@ struct MonitorEndpoint {
     ["port", "portNumber", "targetPort"].map { json.text($0) }.first { !$0.isEmpty } ?? ""
   }
 
-  private func hasPort(_ candidate: Candidate) -> Bool {
+  private func hasPort(_ candidate: ScrapeCandidate) -> Bool {
     if role == .service, !json.text("port").isEmpty { return candidate.servicePortName == portName }
     return ["", candidate.port, candidate.containerPort.text("name")].contains(portName)
   }
 
-  private func labels(of candidate: Candidate) -> Labels {
+  private func labels(of candidate: ScrapeCandidate) -> Labels {
     var labels: Labels = [
       "namespace": candidate.namespace, "service": candidate.service?.name ?? "",
       "pod": candidate.pod?.name ?? "", "container": candidate.container.text("name"),
@@ -91,7 +93,7 @@ struct MonitorEndpoint {
 
   // MARK: - Settings
 
-  private func template() throws(Objection) -> TargetTemplate {
+  private func template() throws(DiscoveryError) -> TargetTemplate {
     var template = TargetTemplate(
       pool: "\(role.rawValue)Monitor/\(monitor.key)/\(index)", settings: try settings(),
       scheme: json.text("scheme"), path: json.text("path"))
@@ -102,12 +104,12 @@ struct MonitorEndpoint {
     return template
   }
 
-  private func settings() throws(Objection) -> ScrapeSettings {
+  private func settings() throws(DiscoveryError) -> ScrapeSettings {
     let intervals = ScrapeSettings.intervals
     let interval = try Duration.parse(json.text("interval"), of: "interval", in: intervals)
     let timeout = try Duration.parse(
       json.text("scrapeTimeout"), of: "scrapeTimeout", in: .milliseconds(1)...intervals.upperBound)
-    var settings = ScrapeSettings(interval: interval ?? usualInterval)
+    var settings = ScrapeSettings(interval: interval ?? defaultInterval)
     settings.timeout = timeout ?? settings.timeout
     settings.honorsLabels = json["honorLabels"]?.bool ?? false
     settings.honorsTimestamps = json["honorTimestamps"]?.bool ?? true

@@ -2,22 +2,22 @@ import JSON
 
 extension Relabeling {
   /// Reads `relabelings` or `metricRelabelings` of a monitor's endpoint.
-  static func list(_ name: String, in endpoint: JSONValue) throws(Objection) -> [Relabeling] {
-    try endpoint.list(name).enumerated().map { index, step throws(Objection) in
+  static func list(_ name: String, in endpoint: JSONValue) throws(DiscoveryError) -> [Relabeling] {
+    try endpoint.list(name).enumerated().map { index, step throws(DiscoveryError) in
       try Relabeling(step, at: "\(name)[\(index)]")
     }
   }
 
-  private init(_ json: JSONValue, at field: String) throws(Objection) {
+  private init(_ json: JSONValue, at field: String) throws(DiscoveryError) {
     let (name, regex) = (json.text("action").lowercased(), json.text("regex"))
     guard let action = name.isEmpty ? .replace : Action(rawValue: name) else {
       let known = Action.allCases.map(\.rawValue).joined(separator: ", ")
-      throw Objection("\(field).action is \(name): expected one of \(known)")
+      throw DiscoveryError("\(field).action is \(name): expected one of \(known)")
     }
     do {
       try self.init(action, regex: regex.isEmpty ? "(.*)" : regex)
     } catch {
-      throw Objection("\(field).regex: \(error)")
+      throw DiscoveryError("\(field).regex: \(error)")
     }
     sourceLabels = json.list("sourceLabels").compactMap(\.string)
     separator = json["separator"]?.string ?? separator
@@ -25,7 +25,7 @@ extension Relabeling {
     targetLabel = json.text("targetLabel")
     let isTemplate = action == .replace && targetLabel.contains("$")
     guard !action.needsTargetLabel || targetLabel.isLabelName || isTemplate else {
-      throw Objection("\(field).targetLabel: expected a name of letters, digits and _")
+      throw DiscoveryError("\(field).targetLabel: expected a name of letters, digits and _")
     }
   }
 }

@@ -12,18 +12,18 @@ extension StateMetrics {
     begin(node, kind: "node", identity: [("node", node.name)])
     let system = node.status["nodeInfo"] ?? .null
     let address = node.status.list("addresses").first { $0.text("type") == "InternalIP" }
-    let facts: Pairs = [
+    let infoLabels: Pairs = [
       ("kernel_version", system.text("kernelVersion")), ("os_image", system.text("osImage")),
       ("kubelet_version", system.text("kubeletVersion")),
       ("container_runtime_version", system.text("containerRuntimeVersion")),
       ("pod_cidr", node.spec.text("podCIDR")), ("internal_ip", address?.text("address") ?? ""),
     ]
-    add("info", facts)
+    add("info", infoLabels)
     let rolePrefix = "node-role.kubernetes.io/"
     for label in node.labels.keys.sorted() where label.hasPrefix(rolePrefix) {
       add("role", [("role", String(label.dropFirst(rolePrefix.count)))])
     }
-    add("spec_unschedulable", holds: node.spec["unschedulable"]?.bool == true)
+    add("spec_unschedulable", isTrue: node.spec["unschedulable"]?.bool == true)
     for taint in node.spec.list("taints") {
       add("spec_taint", ["key", "value", "effect"].map { ($0, taint.text($0)) })
     }

@@ -8,20 +8,20 @@ extension StateMetrics {
     begin(
       pod, kind: "pod", identity: [("namespace", pod.namespace), ("pod", pod.name), ("uid", uid)])
     let node = ("node", pod.spec.text("nodeName"))
-    let facts: Pairs = [
+    let infoLabels: Pairs = [
       node, ("pod_ip", pod.status.text("podIP")), ("host_ip", pod.status.text("hostIP")),
       ("created_by_kind", pod.controller.text("kind")),
       ("created_by_name", pod.controller.text("name")),
       ("priority_class", pod.spec.text("priorityClassName")),
       ("host_network", "\(pod.spec["hostNetwork"]?.bool ?? false)"),
     ]
-    add("info", facts)
+    add("info", infoLabels)
     addOwners(of: pod)
     add("start_time", time: pod.status.text("startTime"))
     add("status_phase", label: ("phase", pod.status.text("phase")), among: Self.phases)
     for (name, type) in [("status_ready", "Ready"), ("status_scheduled", "PodScheduled")] {
       guard let status = pod.condition(type) else { continue }
-      add(name, label: ("condition", status), among: Self.truths)
+      add(name, label: ("condition", status), among: Self.conditionStatuses)
     }
     if pod.condition("PodScheduled") == "false" { add("status_unschedulable") }
     if let reason = pod.status["reason"]?.string { add("status_reason", [("reason", reason)]) }
@@ -36,10 +36,10 @@ extension StateMetrics {
   private mutating func add(containerStatus status: JSONValue) {
     let container = [("container", status.text("name"))]
     add("container_info", container + [("image", status.text("image"))])
-    add("container_status_ready", container, holds: status["ready"]?.bool == true)
+    add("container_status_ready", container, isTrue: status["ready"]?.bool == true)
     add("container_status_restarts_total", container, count: status["restartCount"])
     for state in ["waiting", "running", "terminated"] {
-      add("container_status_\(state)", container, holds: status["state"]?[state]?.object != nil)
+      add("container_status_\(state)", container, isTrue: status["state"]?[state]?.object != nil)
     }
     let reasons = [
       ("waiting", status.text("state", "waiting", "reason")),

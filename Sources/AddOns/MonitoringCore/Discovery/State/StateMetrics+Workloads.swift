@@ -6,24 +6,24 @@ extension StateMetrics {
     let collection: ClusterObjects.Collection
     let kind: String
     /// This series tells `spec.replicas`.
-    var wantedReplicas: String?
+    var desiredReplicas: String?
     /// Each entry is the name of a series behind `status_`, and the field that it tells.
     let counts: KeyValuePairs<String, String>
   }
 
   private static let workloads = [
     Workload(
-      collection: .deployments, kind: "deployment", wantedReplicas: "spec_replicas",
+      collection: .deployments, kind: "deployment", desiredReplicas: "spec_replicas",
       counts: [
         "replicas": "replicas", "replicas_ready": "readyReplicas",
         "replicas_available": "availableReplicas", "replicas_unavailable": "unavailableReplicas",
         "replicas_updated": "updatedReplicas", "observed_generation": "observedGeneration",
       ]),
     Workload(
-      collection: .replicaSets, kind: "replicaset", wantedReplicas: "spec_replicas",
+      collection: .replicaSets, kind: "replicaset", desiredReplicas: "spec_replicas",
       counts: ["replicas": "replicas", "ready_replicas": "readyReplicas"]),
     Workload(
-      collection: .statefulSets, kind: "statefulset", wantedReplicas: "replicas",
+      collection: .statefulSets, kind: "statefulset", desiredReplicas: "replicas",
       counts: [
         "replicas": "replicas", "replicas_ready": "readyReplicas",
         "replicas_available": "availableReplicas", "replicas_updated": "updatedReplicas",
@@ -55,7 +55,7 @@ extension StateMetrics {
     begin(
       object, kind: workload.kind,
       identity: [("namespace", object.namespace), (label, object.name)])
-    if let name = workload.wantedReplicas { add(name, count: object.spec["replicas"]) }
+    if let name = workload.desiredReplicas { add(name, count: object.spec["replicas"]) }
     for (name, field) in workload.counts { add("status_" + name, count: object.status[field]) }
     if workload.collection == .jobs { return addOutcome(ofJob: object) }
     add("metadata_generation", count: object.json["metadata"]?["generation"])
@@ -75,7 +75,7 @@ extension StateMetrics {
     add("status_completion_time", time: job.status.text("completionTime"))
     for type in ["Complete", "Failed"] {
       guard let status = job.condition(type) else { continue }
-      add(type.lowercased(), label: ("condition", status), among: Self.truths)
+      add(type.lowercased(), label: ("condition", status), among: Self.conditionStatuses)
     }
   }
 
@@ -84,7 +84,7 @@ extension StateMetrics {
     begin(cronJob, kind: "cronjob")
     let policy = ("concurrency_policy", spec.text("concurrencyPolicy"))
     add("info", [("schedule", spec.text("schedule")), policy])
-    add("spec_suspend", holds: spec["suspend"]?.bool == true)
+    add("spec_suspend", isTrue: spec["suspend"]?.bool == true)
     add("status_active", value: Double(status.list("active").count))
     add("status_last_schedule_time", time: status.text("lastScheduleTime"))
     add("status_last_successful_time", time: status.text("lastSuccessfulTime"))

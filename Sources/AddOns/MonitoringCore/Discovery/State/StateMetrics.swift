@@ -47,8 +47,8 @@ public struct StateMetrics {
     page.write("} \(value)\n")
   }
 
-  mutating func add(_ name: String, _ labels: Pairs = [], holds: Bool) {
-    add(name, labels, value: holds ? 1 : 0)
+  mutating func add(_ name: String, _ labels: Pairs = [], isTrue: Bool) {
+    add(name, labels, value: isTrue ? 1 : 0)
   }
 
   /// The API leaves a count of zero out.
@@ -67,7 +67,7 @@ public struct StateMetrics {
     among choices: [String]
   ) {
     for choice in choices {
-      add(name, labels + [(label.name, choice)], holds: choice == label.value)
+      add(name, labels + [(label.name, choice)], isTrue: choice == label.value)
     }
   }
 
@@ -91,13 +91,13 @@ public struct StateMetrics {
     }
   }
 
-  static let truths = ["true", "false", "unknown"]
+  static let conditionStatuses = ["true", "false", "unknown"]
 
   mutating func addConditions(of object: ClusterObject) {
     for condition in object.status.list("conditions") {
       add(
         "status_condition", [("condition", condition.text("type"))],
-        label: ("status", condition.text("status").lowercased()), among: Self.truths)
+        label: ("status", condition.text("status").lowercased()), among: Self.conditionStatuses)
     }
   }
 

@@ -12,13 +12,15 @@ struct SeriesText {
     var reader = SeriesText(rest: text)
     guard let metric = reader.name(of: \.isOfMetricName) else { throw .metricName }
     var pairs = [(Labels.metricName, metric)]
-    guard reader.take("{") else { return Labels(pairs) }
-    while !reader.take("}") {
-      guard let name = reader.name(of: \.isOfLabelName), reader.take("=") else { throw .labelName }
+    guard reader.consume("{") else { return Labels(pairs) }
+    while !reader.consume("}") {
+      guard let name = reader.name(of: \.isOfLabelName), reader.consume("=") else {
+        throw .labelName
+      }
       guard !pairs.contains(where: { $0.0 == name }) else { throw .repeatedLabel }
       guard pairs.count <= labelsMax else { throw .tooLong }
       pairs.append((name, try reader.value()))
-      guard reader.take(",") || reader.rest.first == UInt8(ascii: "}") else { throw .labelsEnd }
+      guard reader.consume(",") || reader.rest.first == UInt8(ascii: "}") else { throw .labelsEnd }
     }
     return Labels(pairs)
   }
@@ -30,7 +32,7 @@ struct SeriesText {
   }
 
   private mutating func value() throws(SyntaxProblem) -> String {
-    guard take("\"") else { throw .labelValue }
+    guard consume("\"") else { throw .labelValue }
     var end = rest.startIndex
     while end < rest.endIndex, rest[end] != .quote { end += rest[end] == .backslash ? 2 : 1 }
     guard end < rest.endIndex, let value = String(escaped: rest[..<end]) else { throw .labelValue }
@@ -39,9 +41,9 @@ struct SeriesText {
   }
 
   /// Skips blanks, and then the sign if it is there.
-  private mutating func take(_ sign: Unicode.Scalar) -> Bool {
+  private mutating func consume(_ character: Unicode.Scalar) -> Bool {
     rest = rest.drop(while: \.isBlank)
-    guard rest.first == UInt8(ascii: sign) else { return false }
+    guard rest.first == UInt8(ascii: character) else { return false }
     rest.removeFirst()
     return true
   }

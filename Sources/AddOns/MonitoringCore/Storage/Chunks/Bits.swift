@@ -23,16 +23,16 @@ struct Bits {
 }
 
 /// Packs bits into bytes.
-struct BitWriter {
+struct ChunkBitWriter {
   private var words: [UInt64] = []
   /// These bits do not fill a word yet.
   private var rest = Bits()
 
   mutating func write(_ bits: Bits) {
-    let room = 64 - rest.count
-    guard bits.count >= room else { return rest = rest + bits }
+    let freeBits = 64 - rest.count
+    guard bits.count >= freeBits else { return rest = rest + bits }
     words.append(rest.value | bits.value << rest.count)
-    rest = Bits(value: bits.value >> room, count: bits.count - room)
+    rest = Bits(value: bits.value >> freeBits, count: bits.count - freeBits)
   }
 
   /// Appends all bits to the buffer, and fills the last byte with zeros.
@@ -44,8 +44,8 @@ struct BitWriter {
   }
 }
 
-/// Reads what a `BitWriter` has packed.
-struct BitReader {
+/// Reads what a `ChunkBitWriter` has packed.
+struct ChunkBitReader {
   private let bytes: Bytes
   private var offset = 0
   /// These bits are taken from the bytes, and not yet read.

@@ -11,9 +11,9 @@ struct Chunk {
   private var count = 0
   private var firstTime: Int64 = 0
   private var lastTime: Int64 = 0
-  private var endedRuns: [Run] = []
+  private var closedRuns: [Run] = []
   private var run = Run()
-  private var values = BitWriter()
+  private var values = ChunkBitWriter()
 
   private struct Run {
     var step: Int64 = 0
@@ -39,7 +39,7 @@ struct Chunk {
 
   private mutating func addStep(_ step: Int64) {
     if step != run.step {
-      if run.count > 0 { endedRuns.append(run) }
+      if run.count > 0 { closedRuns.append(run) }
       run = Run(step: step)
     }
     run.count += 1
@@ -49,8 +49,8 @@ struct Chunk {
   func write(to buffer: inout ByteBuffer) {
     guard count > 0 else { return }
     var body = ByteBuffer()
-    body.write(number: endedRuns.count + 1)
-    for run in endedRuns + [run] {
+    body.write(number: closedRuns.count + 1)
+    for run in closedRuns + [run] {
       body.write(number: run.step)
       body.write(number: run.count)
     }
@@ -71,7 +71,7 @@ struct Chunk {
       var body = FieldReader(try reader.prefixed())
       guard times.overlaps(first...last) else { continue }
       let runs = [Run(step: first, count: 1)] + (try readRuns(from: &body))
-      var values = BitReader(body.rest)
+      var values = ChunkBitReader(body.rest)
       var codec = ValueCodec()
       var time: Int64 = 0
       for run in runs {

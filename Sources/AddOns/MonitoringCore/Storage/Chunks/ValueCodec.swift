@@ -34,7 +34,7 @@ struct ValueCodec {
     return (head, .belowHighest(of: error))
   }
 
-  mutating func decode(from reader: inout BitReader) throws(FormatError) -> Double {
+  mutating func decode(from reader: inout ChunkBitReader) throws(FormatError) -> Double {
     guard try reader.read(1) == 1 else { return unit.value(of: last) }
     let symbol = try reader.readGamma()
     if symbol == Self.newUnit {
@@ -77,7 +77,7 @@ struct ValueCodec {
   }
 }
 
-extension BitWriter {
+extension ChunkBitWriter {
   mutating func write(_ code: ValueCodec.Code) {
     write(code.head)
     write(code.tail)

@@ -12,7 +12,7 @@ import PromQL
 struct LogBatch {
   var newSeries: [Labels] = []
   private var runs: [Run] = []
-  private var values = BitWriter()
+  private var values = ChunkBitWriter()
 
   private struct Run {
     var time: Int64 = 0
@@ -35,7 +35,7 @@ struct LogBatch {
 
   func write(to log: inout ByteBuffer) {
     var (fields, checked) = (ByteBuffer(), ByteBuffer())
-    fields.write(prefixed: LabelIndex(newSeries).encoded)
+    fields.write(prefixed: SeriesLabelIndex(newSeries).encoded)
     fields.write(number: runs.count)
     for (previous, run) in zip([Run()] + runs, runs) {
       fields.write(difference: run.time - previous.time)
@@ -50,10 +50,10 @@ struct LogBatch {
   /// Reads the next batch of a log into the head that has taken all batches before it.
   static func replay(from log: inout FieldReader, into head: inout Head) throws(FormatError) {
     var reader = try FieldReader(checking: try log.prefixed())
-    let index = try LabelIndex(decoding: try reader.prefixed())
+    let index = try SeriesLabelIndex(decoding: try reader.prefixed())
     for labels in index.labels(of: Array(0..<index.count)) { _ = head.add(labels) }
     let runs = try readRuns(from: &reader, rowCount: head.count)
-    var values = BitReader(reader.rest)
+    var values = ChunkBitReader(reader.rest)
     for run in runs {
       for row in run.firstRow..<run.endRow {
         var codec = head.codec(of: row)

@@ -8,28 +8,28 @@ struct BlockReader {
 
   /// Returns nil if the bytes cannot be read or decoded.
   func decode<Value>(
-    _ range: Range<Int>, of block: Block, _ decode: (Bytes) throws(FormatError) -> Value
+    _ range: Range<Int>, of block: SeriesBlock, _ decode: (Bytes) throws(FormatError) -> Value
   ) -> Value? {
     guard let bytes = bytes(range, of: block) else { return nil }
     do {
       return try decode(bytes)
     } catch {
-      note(StorageError(error, in: block.path, at: range.lowerBound), in: block)
+      recordFailure(StorageError(error, in: block.path, at: range.lowerBound), in: block)
       return nil
     }
   }
 
-  private func bytes(_ range: Range<Int>, of block: Block) -> Bytes? {
+  private func bytes(_ range: Range<Int>, of block: SeriesBlock) -> Bytes? {
     do {
       return try read(block.path, range.clamped(to: 0..<block.byteCount))
     } catch {
       // A block may reach the end of its time while a query runs.
-      if error != .notFound(block.path) { note(.disk(error), in: block) }
+      if error != .notFound(block.path) { recordFailure(.disk(error), in: block) }
       return nil
     }
   }
 
-  private func note(_ failure: StorageError, in block: Block) {
+  private func recordFailure(_ failure: StorageError, in block: SeriesBlock) {
     failures.with { $0[block.number] = $0[block.number] ?? failure }
   }
 }

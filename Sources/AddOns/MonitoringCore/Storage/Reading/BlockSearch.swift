@@ -29,7 +29,7 @@ struct BlockSearch {
   }
 
   /// Returns each accepted series with the place of its chunks in the file.
-  mutating func series(in block: Block) -> [(labels: Labels, bytes: Range<Int>)] {
+  mutating func series(in block: SeriesBlock) -> [(labels: Labels, bytes: Range<Int>)] {
     let reader = reader
     return metrics(in: block).flatMap { metric in
       reader.decode(metric.table, of: block) { bytes throws(FormatError) in
@@ -38,7 +38,7 @@ struct BlockSearch {
     }
   }
 
-  private mutating func metrics(in block: Block) -> [Metric] {
+  private mutating func metrics(in block: SeriesBlock) -> [Metric] {
     let (reader, start) = (reader, FileHeader.byteCount)
     guard let header = reader.decode(0..<start, of: block, FileHeader.init(decoding:)) else {
       return []
@@ -58,10 +58,10 @@ struct BlockSearch {
   }
 
   private mutating func accepts(_ name: Bytes) -> Bool {
-    if let verdict = acceptsName[name] { return verdict }
-    let verdict = matchers.allSatisfy { $0.name != Labels.metricName || $0.accepts(name.text) }
-    acceptsName[name] = verdict
-    return verdict
+    if let isAccepted = acceptsName[name] { return isAccepted }
+    let isAccepted = matchers.allSatisfy { $0.name != Labels.metricName || $0.accepts(name.text) }
+    acceptsName[name] = isAccepted
+    return isAccepted
   }
 
   private mutating func series(of metric: Metric, table bytes: Bytes)
@@ -69,20 +69,20 @@ struct BlockSearch {
   {
     var table = try FieldReader(checking: bytes)
     let selection = try selection(from: try table.prefixed(), of: metric.name)
-    var place = metric.table
-    let places = try table.list { table throws(FormatError) in
-      place = place.upperBound..<place.upperBound + (try table.number())
-      return place
+    var range = metric.table
+    let ranges = try table.list { table throws(FormatError) in
+      range = range.upperBound..<range.upperBound + (try table.number())
+      return range
     }
-    guard selection.rows.allSatisfy(places.indices.contains) else { throw .damaged }
-    return zip(selection.labels, selection.rows).map { ($0, places[$1]) }
+    guard selection.rows.allSatisfy(ranges.indices.contains) else { throw .damaged }
+    return zip(selection.labels, selection.rows).map { ($0, ranges[$1]) }
   }
 
   private mutating func selection(from encoded: Bytes, of name: Bytes)
     throws(FormatError) -> Selection
   {
     if let last = lastSelections[name], last.index == encoded { return last }
-    let index = try LabelIndex(decoding: encoded)
+    let index = try SeriesLabelIndex(decoding: encoded)
     let rows = index.rows(matching: matchers)
     let selection = Selection(index: encoded, rows: rows, labels: index.labels(of: rows))
     lastSelections[name] = selection

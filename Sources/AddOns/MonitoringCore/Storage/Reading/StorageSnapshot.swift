@@ -5,7 +5,7 @@ public import PromQL
 ///
 /// A query leaves out the parts of blocks that it cannot read, and `failures` then names them.
 public struct StorageSnapshot: SeriesSource, Sendable {
-  private let blocks: [Block]
+  private let blocks: [SeriesBlock]
   private let heads: [Head]
   private let reader: BlockReader
 
@@ -18,7 +18,7 @@ public struct StorageSnapshot: SeriesSource, Sendable {
     case head(Int, row: Int)
   }
 
-  init(blocks: [Block], heads: [Head], read: @escaping Read) {
+  init(blocks: [SeriesBlock], heads: [Head], read: @escaping Read) {
     self.blocks = blocks
     self.heads = heads
     reader = BlockReader(read: read)
@@ -62,12 +62,12 @@ public struct StorageSnapshot: SeriesSource, Sendable {
     matching matchers: [LabelMatcher], in times: ClosedRange<Int64>, _ visit: (Labels, Part) -> Void
   ) {
     var search = BlockSearch(matchers, reader: reader)
-    for (place, block) in blocks.enumerated() where block.times.overlaps(times) {
-      for (labels, bytes) in search.series(in: block) { visit(labels, .block(place, bytes: bytes)) }
+    for (index, block) in blocks.enumerated() where block.times.overlaps(times) {
+      for (labels, bytes) in search.series(in: block) { visit(labels, .block(index, bytes: bytes)) }
     }
-    for (place, head) in heads.enumerated() where head.times?.overlaps(times) == true {
+    for (index, head) in heads.enumerated() where head.times?.overlaps(times) == true {
       for row in head.index.rows(matching: matchers) {
-        visit(head[row].labels, .head(place, row: row))
+        visit(head[row].labels, .head(index, row: row))
       }
     }
   }
@@ -76,10 +76,10 @@ public struct StorageSnapshot: SeriesSource, Sendable {
     throws(FormatError)
   {
     switch part {
-    case .head(let place, let row):
-      try Chunk.read(heads[place][row].chunks, in: times, into: &samples)
-    case .block(let place, let range):
-      reader.decode(range, of: blocks[place]) { bytes throws(FormatError) in
+    case .head(let index, let row):
+      try Chunk.read(heads[index][row].chunks, in: times, into: &samples)
+    case .block(let index, let range):
+      reader.decode(range, of: blocks[index]) { bytes throws(FormatError) in
         try Chunk.read(try FieldReader(checking: bytes).rest, in: times, into: &samples)
       }
     }

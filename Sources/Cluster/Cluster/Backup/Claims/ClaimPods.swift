@@ -14,13 +14,15 @@ struct ClaimPods {
 
   private var access: ObjectAccess { ObjectAccess(client: store.client) }
 
-  static func title(of pod: StoredObject) -> String { "\(pod.meta.namespace)/\(pod.meta.name)" }
+  static func displayName(of pod: StoredObject) -> String {
+    "\(pod.meta.namespace)/\(pod.meta.name)"
+  }
 
   func list() async throws -> [StoredObject] {
     var pods: [StoredObject] = []
     for namespace in Set(claims.map(\.namespace)).sorted() {
       pods += try await access.list(.pod, in: namespace).objects.filter { pod in
-        pod.pod?.hasEnded == false && Self.node(of: pod) != nil
+        pod.pod?.isTerminal == false && Self.node(of: pod) != nil
           && Self.claims(of: pod).contains(where: claims.contains)
       }
     }
@@ -33,7 +35,7 @@ struct ClaimPods {
 
   /// Deletes the pods, and waits until their nodes have stopped them. The volumes must be blocked.
   /// Nobody waits for the pods on `lostNodes`.
-  func stop(lostNodes: Set<String>, loop: EventLoop, steps: Steps) async throws {
+  func stop(lostNodes: Set<String>, loop: EventLoop, steps: StepPrinter) async throws {
     var deadline = Machine.now()
     var deleted: Set<String> = []
     while case let pods = try await list(), let first = pods.first {
@@ -41,18 +43,18 @@ struct ClaimPods {
         // A pod that names its node is not scheduled, so the block does not keep it from starting.
         guard deleted.count <= 3 * pods.count + 10, pod.meta.controller != nil else {
           throw CommandError(
-            "new pods such as \(Self.title(of: pod)) are using the volume",
+            "new pods such as \(Self.displayName(of: pod)) are using the volume",
             advice: "scale their workload to 0, then run the command again")
         }
         let isLost = Self.node(of: pod).map(lostNodes.contains) == true
         try await access.delete(pod: pod, graceSeconds: isLost ? 0 : nil)
-        steps.done("pod", "deleting \(Self.title(of: pod))")
+        steps.done("pod", "deleting \(Self.displayName(of: pod))")
         let grace = pod.json["spec"]?["terminationGracePeriodSeconds"]?.int64 ?? 30
         deadline = max(deadline, Machine.now() + .seconds(min(max(grace, 0), 86_400) + 60))
       }
       guard Machine.now() < deadline else {
         throw CommandError(
-          "the pod \(Self.title(of: first)) has not stopped",
+          "the pod \(Self.displayName(of: first)) has not stopped",
           advice: "see 'keelson why pod/\(first.meta.name) -n \(first.meta.namespace)'")
       }
       try await loop.sleep(for: .milliseconds(200))

@@ -31,7 +31,7 @@ struct ClaimRestore {
   }
 
   func run(
-    from archive: BackupArchive, in directory: ClusterDirectory, loop: EventLoop, steps: Steps
+    from archive: BackupArchive, in directory: ClusterDirectory, loop: EventLoop, steps: StepPrinter
   )
     async throws
   {
@@ -41,7 +41,7 @@ struct ClaimRestore {
       throw CommandError("cannot restore volumes: \(archive.name) is from a different cluster")
     }
     let saved = try claims.reduce(into: [:]) { $0[$1] = try volume(of: $1, in: archive) }
-    let access = StoreAccess(plan: plan, folder: directory, loop: loop)
+    let access = StoreAccess(plan: plan, directory: directory, loop: loop)
     let store = HostStore(try access.client())
     try await store.closing {
       let transfer = try await ClaimTransfer(
@@ -60,7 +60,7 @@ struct ClaimRestore {
       }
       try await transfer.run(uploads) { saved[$0.claim]?.name ?? $0.volume.name }
     }
-    steps.heading("Restored in \(seconds(steps.elapsed)) s.")
+    steps.heading("Restored in \(formatSeconds(steps.elapsed)) s.")
   }
 
   /// Released volumes can have had the same claim.

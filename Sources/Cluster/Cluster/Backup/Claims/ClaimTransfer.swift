@@ -24,14 +24,17 @@ struct ClaimTransfer {
   let items: [Item]
   private let access: StoreAccess
   private let store: HostStore
-  private let steps: Steps
+  private let steps: StepPrinter
   private let id = Hex.encode(SecureRandom.bytes(8))
 
   private var objects: ObjectAccess { ObjectAccess(client: store.client) }
   private var pods: ClaimPods { ClaimPods(claims: items.map(\.claim), store: store) }
 
   /// Without `node`, each claim stays on its node.
-  init(_ claims: [ClaimName], to node: String?, access: StoreAccess, store: HostStore, steps: Steps)
+  init(
+    _ claims: [ClaimName], to node: String?, access: StoreAccess, store: HostStore,
+    steps: StepPrinter
+  )
     async throws
   {
     var items: [Item] = []
@@ -78,7 +81,7 @@ struct ClaimTransfer {
   func agent(of node: String) async throws -> AgentVolumeClient {
     do {
       let object = try await objects.object(ObjectKey(.node, name: node))
-      let agent = try AgentVolumeClient(object, plan: access.plan, directory: access.folder)
+      let agent = try AgentVolumeClient(object, plan: access.plan, directory: access.directory)
       // A node that is not connected may belong to the original of this restored cluster.
       guard try await store.hasHeartbeat(node) else { throw CommandError("it is not connected") }
       try agent.checkHealth()
@@ -96,7 +99,7 @@ struct ClaimTransfer {
   func checkPods() async throws -> [String] {
     let users = try await pods.list()
     for pod in users {
-      let title = ClaimPods.title(of: pod)
+      let title = ClaimPods.displayName(of: pod)
       guard pod.meta.controller != nil else {
         throw CommandError(
           "the pod \(title) uses the volume, and has no controller that would replace it",
@@ -109,7 +112,9 @@ struct ClaimTransfer {
       }
       let claims = ClaimPods.claims(of: pod)
       guard let item = items.first(where: { claims.contains($0.claim) }) else { continue }
-      if item.source != item.target, let reason = try await mismatch(of: pod, on: item.target) {
+      if item.source != item.target,
+        let reason = try await schedulingConflict(of: pod, on: item.target)
+      {
         throw CommandError(
           "the pod \(title) could not start on \(item.target): \(reason)",
           advice: "fix that, choose another node, or scale the workload to 0 first")
@@ -123,17 +128,19 @@ struct ClaimTransfer {
           advice: "name that PVC too")
       }
     }
-    return users.map(ClaimPods.title)
+    return users.map(ClaimPods.displayName)
   }
 
   /// Returns why the scheduler would never choose the node. Free resources can still change.
-  private func mismatch(of pod: StoredObject, on name: String) async throws -> String? {
+  private func schedulingConflict(of pod: StoredObject, on name: String) async throws -> String? {
     guard let node = try await objects.object(ObjectKey(.node, name: name)),
-      let demands = pod.pod?.demands
+      let requirements = pod.pod?.requirements
     else { return nil }
     if node.json["spec"]?["unschedulable"] == true { return "the node is cordoned" }
-    if !demands.selects(node.meta) { return "its node selector or node affinity excludes the node" }
-    return demands.untolerated(node.node?.taints ?? []) { $0 != .preferNoSchedule }
+    if !requirements.selects(node.meta) {
+      return "its node selector or node affinity excludes the node"
+    }
+    return requirements.firstUntolerated(node.node?.taints ?? []) { $0 != .preferNoSchedule }
       .map { "it does not tolerate the taint \($0.key)" }
   }
 
@@ -187,7 +194,7 @@ struct ClaimTransfer {
       for (item, data) in installed { try await switchOver(item, to: data) }
     } catch {
       if !mayBeMixed, (try? await unblock(onlyOwn: true)) != nil { throw error }
-      complain("Warning: pods that use these PVCs may stay Pending until this command succeeds")
+      printError("Warning: pods that use these PVCs may stay Pending until this command succeeds")
       throw error
     }
     for item in items where item.source != item.target && existing[item.claim] == nil {
@@ -201,7 +208,7 @@ struct ClaimTransfer {
     for item in items {
       do {
         try await update(item) { volume in
-          if let node = volume.node, !onlyOwn || volume.transfer == id { volume.place(on: node) }
+          if let node = volume.node, !onlyOwn || volume.transfer == id { volume.assign(to: node) }
         }
       } catch {
         failure = error
@@ -235,7 +242,7 @@ struct ClaimTransfer {
     }
     guard let pod = try await pods.list().first else { return }
     throw CommandError(
-      "the pod \(ClaimPods.title(of: pod)) has started to use the volume",
+      "the pod \(ClaimPods.displayName(of: pod)) has started to use the volume",
       advice: "scale its workload to 0, then run the command again")
   }
 
@@ -245,7 +252,8 @@ struct ClaimTransfer {
     ).run(objects)
     steps.done("volume", "\(item.claim) is ready on \(item.target)")
     if let reason = data.unlimitedReason, item.volume.unlimitedReason == nil {
-      complain("Warning: the size of the volume of \(item.claim) is no longer enforced: \(reason)")
+      printError(
+        "Warning: the size of the volume of \(item.claim) is no longer enforced: \(reason)")
     }
   }
 
@@ -253,7 +261,7 @@ struct ClaimTransfer {
     do {
       try await agent(of: item.source).send("discard", volume: item.volume.name, [:])
     } catch {
-      complain(
+      printError(
         "Warning: the old data of \(item.claim) stays in volumes/\(item.volume.name) on "
           + "\(item.source): \((error as? CommandError)?.message ?? "\(error)")")
     }

@@ -17,7 +17,9 @@ extension Command {
       guard !claims.isEmpty else { throw BadFlag("expected a PVC, as NAMESPACE/NAME") }
       guard let node = values.givenText("node") else { throw BadFlag("--node is required") }
       try plan.requireControlPlane()
-      let (access, steps) = (StoreAccess(plan: plan, folder: directory, loop: loop), Steps())
+      let (access, steps) = (
+        StoreAccess(plan: plan, directory: directory, loop: loop), StepPrinter()
+      )
       let store = HostStore(try access.client())
       func transfer(of claims: [ClaimName]) async throws -> ClaimTransfer {
         try await ClaimTransfer(claims, to: node, access: access, store: store, steps: steps)
@@ -48,7 +50,7 @@ extension ClaimTransfer {
       if existing[item.claim] == nil {
         _ = try await agent(of: item.source)
       } else {
-        complain(
+        printError(
           "Warning: the data of \(item.claim) is not on \(item.source), so the PVC gets the data "
             + "that \(item.target) already has")
       }

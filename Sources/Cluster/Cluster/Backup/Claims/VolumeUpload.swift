@@ -14,7 +14,7 @@ final class VolumeUpload {
   private var sentBytes = 0
   private var progress: BackupProgress
 
-  init(of volume: ProvisionedVolume, to agent: AgentVolumeClient, steps: Steps) throws {
+  init(of volume: ProvisionedVolume, to agent: AgentVolumeClient, steps: StepPrinter) throws {
     (self.volume, self.agent) = (volume, agent)
     progress = BackupProgress("sending", steps: steps)
     // An empty part shows whether the node accepts volumes, before any pod is stopped.

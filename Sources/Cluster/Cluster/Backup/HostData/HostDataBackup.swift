@@ -9,7 +9,7 @@ import Linux
 struct HostDataBackup {
   let plan: ClusterPlan
   let directory: ClusterDirectory
-  let steps: Steps?
+  let steps: StepPrinter?
 
   /// An open file, and its path relative to the directory.
   private final class File {
@@ -84,7 +84,7 @@ struct HostDataBackup {
       switch try Files.status("\(root)/\(name)", followLinks: false).kind {
       case .file: names.append(name)
       // The subdirectories of the history belong to earlier stores.
-      case .folder where data != .history:
+      case .directory where data != .history:
         pending += try Files.list("\(root)/\(name)").map { "\(name)/\($0)" }
       default: continue
       }

@@ -7,12 +7,13 @@ import Linux
 /// the cluster is restored even without it.
 struct HostDataRestore {
   private let archive: BackupArchive
-  private let steps: Steps
+  private let steps: StepPrinter
   private var targets: [HostData: String] = [:]
 
-  private static let draftSuffix = ".restoring"
+  private static let stagingSuffix = ".restoring"
 
-  init(archive: BackupArchive, plan: ClusterPlan, directory: ClusterDirectory, steps: Steps) throws
+  init(archive: BackupArchive, plan: ClusterPlan, directory: ClusterDirectory, steps: StepPrinter)
+    throws
   {
     (self.archive, self.steps) = (archive, steps)
     for data in archive.hostData {
@@ -28,27 +29,27 @@ struct HostDataRestore {
     do {
       try extract()
       for (data, path) in targets.sorted(by: { $0.value < $1.value }) {
-        try Files.syncFileSystem(of: path + Self.draftSuffix)
-        try Files.rename(path + Self.draftSuffix, to: path)
-        try Files.syncFolder(Files.folder(of: path))
+        try Files.syncFileSystem(of: path + Self.stagingSuffix)
+        try Files.rename(path + Self.stagingSuffix, to: path)
+        try Files.syncDirectory(Files.directory(of: path))
         steps.done("data", "restored \(data)")
       }
     } catch {
       for (data, path) in targets where (try? Files.list(path))?.isEmpty != false {
-        try? Files.removeTree(path + Self.draftSuffix)
-        complain("Warning: the restore continues without \(data): \(error)")
+        try? Files.removeTree(path + Self.stagingSuffix)
+        printError("Warning: the restore continues without \(data): \(error)")
       }
     }
   }
 
   private func extract() throws {
-    for path in targets.values { try Files.removeTree(path + Self.draftSuffix) }
+    for path in targets.values { try Files.removeTree(path + Self.stagingSuffix) }
     var file: FileDescriptor?
     try archive.read(prefix: HostData.prefix) { event in
       switch event {
       case .begin(let entry):
-        guard let path = draftPath(of: entry) else { return }
-        try Files.makeFolders(Files.folder(of: path))
+        guard let path = stagingPath(of: entry) else { return }
+        try Files.makeDirectories(Files.directory(of: path))
         file = try Files.open(path, [.write, .create, .exclusive])
       case .contents(let bytes):
         guard let path = file?.procPath else { return }
@@ -59,10 +60,10 @@ struct HostDataRestore {
     }
   }
 
-  private func draftPath(of entry: String) -> String? {
+  private func stagingPath(of entry: String) -> String? {
     guard let data = HostData(entry: entry), let path = targets[data],
       let name = entry.removingPrefix(data.entryPrefix)
     else { return nil }
-    return "\(path)\(Self.draftSuffix)/\(name)"
+    return "\(path)\(Self.stagingSuffix)/\(name)"
   }
 }

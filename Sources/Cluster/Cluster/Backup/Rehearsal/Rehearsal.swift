@@ -9,7 +9,7 @@ struct Rehearsal {
   let archive: BackupArchive
   let directory: ClusterDirectory
   let loop: EventLoop
-  let steps: Steps
+  let steps: StepPrinter
 
   func run() async throws -> RehearsalResult {
     let manifest = archive.manifest
@@ -29,7 +29,7 @@ struct Rehearsal {
     let volumes = try RehearsalVolumes(archive: archive, steps: steps).check()
     let claims = objects.claims.filter { !volumes.contains($0.key) }.values.sorted()
     steps.heading("A restore on a new host would lack:")
-    for item in missing(from: source, claims: claims) { say("  - " + item) }
+    for item in missing(from: source, claims: claims) { printOutput("  - " + item) }
     let lacking = OmittedVolumes(claims: claims).map { ", without \($0.text)" } ?? ""
     return RehearsalResult(
       .passed,
@@ -58,6 +58,6 @@ struct Rehearsal {
       kibibytes << 10 < required
     else { return nil }
     return
-      "\(mebibytes(required)) of memory are required, but \(mebibytes(kibibytes << 10)) are available"
+      "\(formatMebibytes(required)) of memory are required, but \(formatMebibytes(kibibytes << 10)) are available"
   }
 }

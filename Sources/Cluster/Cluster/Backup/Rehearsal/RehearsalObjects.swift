@@ -24,7 +24,7 @@ struct RehearsalObjects {
       throw CommandError("cluster.json in the backup has no API server")
     }
     self.server = server
-    probe = try ReadinessProbe(plan: plan, folder: directory, loop: loop, bodyBytesMax: 1 << 30)
+    probe = try ReadinessProbe(plan: plan, directory: directory, loop: loop, bodyBytesMax: 1 << 30)
   }
 
   mutating func readAll() async throws {

@@ -22,7 +22,7 @@ enum RehearsalProcess {
 
   /// Blocks until the rehearsal has ended.
   static func run(_ source: BackupSource, printsSteps: Bool) throws -> RehearsalResult {
-    guard let unshare = Process.find("unshare", path: ProgramRun.searchPath) else {
+    guard let unshare = Process.find("unshare", path: SubprocessRun.searchPath) else {
       return RehearsalResult(.skipped, "unshare was not found; install the util-linux package")
     }
     let secret = try Files.seal(source.passphrase?.contents ?? Bytes(), named: "passphrase")
@@ -40,7 +40,7 @@ enum RehearsalProcess {
     ]
     child.environment =
       Machine.environment.filter { !$0.hasPrefix("KEELSON_") && !$0.hasPrefix("PATH=") } + [
-        "PATH=" + ProgramRun.searchPath
+        "PATH=" + SubprocessRun.searchPath
       ]
     child.deathSignal = .kill
     let process = try Process.spawn(child)
@@ -62,10 +62,10 @@ enum RehearsalProcess {
     .ofCluster("keelson backups __rehearse", operands: "NAME")
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
-      onLoop { loop in
+      runOnEventLoop { loop in
         let result: RehearsalResult
         do {
-          let (secret, steps) = (try Files.read(passphrase), Steps())
+          let (secret, steps) = (try Files.read(passphrase), StepPrinter())
           let backup = try BackupArchive(
             path: archive, name: values.operands.first,
             passphrase: secret.isEmpty ? nil : BackupPassphrase(contents: secret), steps: steps)
@@ -75,7 +75,7 @@ enum RehearsalProcess {
         } catch {
           result = RehearsalResult(.failed, "\(error)")
         }
-        complain(result.json.text())
+        printError(result.json.text())
         return 0
       }
     }

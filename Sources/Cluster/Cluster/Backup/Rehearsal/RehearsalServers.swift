@@ -20,7 +20,7 @@ final class RehearsalServers {
       let old = membership.host
       membership.host = Host(name: old.name, address: old.address, roles: [.store, .controlPlane])
       (membership.host.uid, membership.servers) = (old.uid, HostList())
-      plan.place(membership)
+      plan.setMembership(membership)
     }
     (plan.members, plan.apiServers) = (
       Array(plan.members.prefix(1)), Array(plan.apiServers.prefix(1))
@@ -42,7 +42,7 @@ final class RehearsalServers {
   func start() async throws {
     let (archive, loop, steps) = (rehearsal.archive, rehearsal.loop, rehearsal.steps)
     try configureLoopback()
-    try directory.make()
+    try directory.create()
     for (name, contents) in archive.clusterFiles
     where name.hasPrefix(bytes: "pki/") || name == "certificate-roles.json" {
       try Files.update("\(directory.path)/\(name)", to: contents)
@@ -51,15 +51,15 @@ final class RehearsalServers {
     let store = RestoredStore(archive: archive, plan: plan, directory: directory, steps: steps)
     try store.prepare(currentRevision: nil)
     try store.replace()
-    _ = try await HostUpkeep(plan: plan, folder: directory, loop: loop).run()
-    let table = try ClusterFiles(folder: directory).write(program: "/proc/self/exe")
+    _ = try await HostCertificateSync(plan: plan, directory: directory, loop: loop).run()
+    let table = try ClusterFiles(directory: directory).write(program: "/proc/self/exe")
     for row in plan.members.compactMap({ table[$0.name] }) {
-      let member = HostStore(try StoreAccess(plan: plan, folder: directory, loop: loop).client())
+      let member = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
       try await member.closing { try await start(row) { (try? await member.records()) != nil } }
     }
     for server in plan.apiServers {
       guard let row = table[server.name] else { continue }
-      let probe = try ReadinessProbe(plan: plan, folder: directory, loop: loop)
+      let probe = try ReadinessProbe(plan: plan, directory: directory, loop: loop)
       try await start(row) { await probe.state(of: server) == .ready }
     }
   }
@@ -95,7 +95,7 @@ final class RehearsalServers {
       let lastLine = (try? Files.read(path))?.text.split(byte: "\n").last ?? ""
       return CommandError("\(row.name) \(state): \(lastLine)")
     }
-    _ = try await rehearsal.loop.awaiting(within: .seconds(300), every: .milliseconds(100)) {
+    _ = try await rehearsal.loop.pollUntil(within: .seconds(300), every: .milliseconds(100)) {
       failure("did not become ready")
     } _: { () -> Bool? in
       if let exit = try process.poll() {

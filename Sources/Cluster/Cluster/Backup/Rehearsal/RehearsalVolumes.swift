@@ -7,7 +7,7 @@ import NodeAgent
 /// The check that tar can read every volume that a backup lists. It extracts nothing.
 struct RehearsalVolumes {
   let archive: BackupArchive
-  let steps: Steps
+  let steps: StepPrinter
 
   /// Returns the names of the volumes.
   func check() throws -> Set<String> {
@@ -43,7 +43,7 @@ private final class TarListing {
   private static let errorsFile = RehearsalProcess.directory + "/logs/tar.log"
 
   init(_ volumes: [VolumeIndex.Volume]) throws {
-    guard let tar = Process.find("tar", path: ProgramRun.searchPath) else {
+    guard let tar = Process.find("tar", path: SubprocessRun.searchPath) else {
       throw CommandError("tar was not found", advice: "install the tar package")
     }
     let pipe = try Pipe()

@@ -13,7 +13,7 @@ struct ClusterRestore {
   let values: FlagValues
   let directory: ClusterDirectory
   let loop: EventLoop
-  let steps: Steps
+  let steps: StepPrinter
   /// Whether volumes are restored afterward, which requires a node on this host.
   var requiresNode = false
 
@@ -21,24 +21,24 @@ struct ClusterRestore {
   func run() async throws -> RestoreTarget {
     do {
       return try await restore()
-    } catch let refusal as RestoreRefusal {
+    } catch let rejection as RestoreRejection {
       throw CommandError(
-        "cannot restore \(archive.name): \(refusal.message)", advice: refusal.advice)
+        "cannot restore \(archive.name): \(rejection.message)", advice: rejection.advice)
     }
   }
 
   private func restore() async throws -> RestoreTarget {
-    let first = try start(isStoreOnly: false)
-    try first.preflight()
-    let lock = try first.takeLock()
-    let present = try presentPlan()
+    let initialStart = try makeClusterStart(isStoreOnly: false)
+    try initialStart.preflight()
+    let lock = try initialStart.acquireLock()
+    let existing = try existingPlan()
     var observed = RestoreObservation(manifest: archive.manifest, now: Machine.wallTime())
-    (observed.presentCluster, observed.journal) = (present?.token, try directory.restoreJournal())
-    guard present == nil || present?.token == archive.manifest.cluster else {
-      throw RestoreRefusal.otherCluster
+    (observed.existingCluster, observed.journal) = (existing?.token, try directory.restoreJournal())
+    guard existing == nil || existing?.token == archive.manifest.cluster else {
+      throw RestoreRejection.otherCluster
     }
     let target = try RestoreTarget(
-      archive, present: present, isNewHost: observed.isNewHost, values: values,
+      archive, existing: existing, isNewHost: observed.isNewHost, values: values,
       directory: directory)
     if requiresNode, target.plan.nodes.isEmpty { throw VolumeRestore.noNode }
     let store = RestoredStore(
@@ -51,31 +51,31 @@ struct ClusterRestore {
     observed.availableBytes = try Files.space(directory.path + "/store").availableBytes
     (observed.isConfirmed, observed.isForced) = (values.boolean("yes"), values.boolean("force"))
     observed.mayLoseEncryption =
-      target.source.members.isEmpty && present?.members.isEmpty != false && !store.isEncrypted
+      target.source.members.isEmpty && existing?.members.isEmpty != false && !store.isEncrypted
       && !values.boolean("allow-unencrypted")
     let planned = try RestorePlan.steps(for: observed)
     try preflight.checkFlagFiles()
-    if present == nil { try preflight.checkHost() }
+    if existing == nil { try preflight.checkHost() }
     if observed.isNewHost, planned.contains(.installFiles) {
       try preflight.checkAddresses(isForced: observed.isForced)
     }
-    for warning in target.warnings { complain("Warning: \(warning)") }
+    for warning in target.warnings { printError("Warning: \(warning)") }
     for step in planned {
-      try await perform(step, target: target, store: store, present: present, lock: lock)
+      try await perform(step, target: target, store: store, existing: existing, lock: lock)
     }
     return target
   }
 
   private func perform(
-    _ step: RestoreStep, target: RestoreTarget, store: RestoredStore, present: ClusterPlan?,
+    _ step: RestoreStep, target: RestoreTarget, store: RestoredStore, existing: ClusterPlan?,
     lock: borrowing FileDescriptor
   ) async throws {
-    let start = try start(isStoreOnly: target.plan.isStoreOnly)
+    let start = try makeClusterStart(isStoreOnly: target.plan.isStoreOnly)
     switch step {
     case .confirm: try confirm()
-    case .prepareStore: try store.prepare(currentRevision: await revision(of: present))
+    case .prepareStore: try store.prepare(currentRevision: await revision(of: existing))
     case .stopCluster:
-      try present.map { ClusterStop(plan: $0, folder: directory, steps: steps) }?.run()
+      try existing.map { ClusterStop(plan: $0, directory: directory, steps: steps) }?.run()
     case .writeJournal(let journal):
       try Files.update(directory.restoreJournalFile, to: Bytes(journal.json.text() + "\n"))
     case .installFiles:
@@ -95,21 +95,22 @@ struct ClusterRestore {
       await ClusterBackup(plan: plan, directory: directory, loop: loop).recordManual(archive)
     case .removeJournal:
       try Files.remove(directory.restoreJournalFile)
-      try Files.syncFolder(directory.run)
+      try Files.syncDirectory(directory.run)
     }
   }
 
-  private func start(isStoreOnly: Bool) throws -> ClusterStart {
+  private func makeClusterStart(isStoreOnly: Bool) throws -> ClusterStart {
     var flags = FlagSet(command: "")
     ClusterOptions.declareMembers(in: &flags)
     ClusterOptions.declareQuota(in: &flags)
     let options: ClusterOptions = isStoreOnly ? try .ofStore(flags.parse([])) : try .none()
-    var start = ClusterStart(folder: directory, loop: loop, options: options, steps: steps)
-    start.isRestoring = true
-    return start
+    var makeClusterStart = ClusterStart(
+      directory: directory, loop: loop, options: options, steps: steps)
+    makeClusterStart.isRestoring = true
+    return makeClusterStart
   }
 
-  private func presentPlan() throws -> ClusterPlan? {
+  private func existingPlan() throws -> ClusterPlan? {
     do {
       return try ClusterPlan.read(directory)
     } catch let failure as CommandError {
@@ -120,10 +121,10 @@ struct ClusterRestore {
   }
 
   /// Returns the revision of this host's running member, if there is one.
-  private func revision(of present: ClusterPlan?) async -> Int64? {
-    guard let present, !present.members.isEmpty,
-      let client = try? StoreAccess(plan: present, folder: directory, loop: loop)
-        .client(present.members.map(\.clientURL), timeout: .seconds(1))
+  private func revision(of existing: ClusterPlan?) async -> Int64? {
+    guard let existing, !existing.members.isEmpty,
+      let client = try? StoreAccess(plan: existing, directory: directory, loop: loop)
+        .client(existing.members.map(\.clientURL), timeout: .seconds(1))
     else { return nil }
     let revision = try? await client.status().header?.revision
     await client.close()

@@ -16,26 +16,26 @@ struct HostListRestore {
   let hosts: RestoredHosts
   let start: ClusterStart
 
-  private var directory: ClusterDirectory { start.folder }
+  private var directory: ClusterDirectory { start.directory }
 
   func run() async throws {
     try await start.prepareCertificates(plan, isNew: false)
     try await startMember()
-    let access = StoreAccess(plan: plan, folder: directory, loop: start.loop)
+    let access = StoreAccess(plan: plan, directory: directory, loop: start.loop)
     let store = HostStore(try access.client())
     try await store.closing {
       try await updateHosts(in: store)
       try await deleteOrphanedPods(in: store)
-      try await updateAuthorities(in: store)
+      try await updateCAs(in: store)
     }
-    let processes = try ClusterProcesses(folder: directory)
-    _ = try processes.end([try processes.supervisor()].compactMap(\.self), grace: .seconds(5))
-    _ = try processes.end(
+    let processes = try ClusterProcesses(directory: directory)
+    _ = try processes.terminate([try processes.supervisor()].compactMap(\.self), grace: .seconds(5))
+    _ = try processes.terminate(
       try plan.members.compactMap { try processes.process($0.name) }, grace: .seconds(10))
   }
 
   private func startMember() async throws {
-    let files = ClusterFiles(folder: directory)
+    let files = ClusterFiles(directory: directory)
     var table = try files.write()
     table.rows.removeAll { $0.name != plan.members.first?.name }
     for (row, member) in zip(table.rows.indices, plan.members) {
@@ -49,7 +49,7 @@ struct HostListRestore {
     }
     try directory.withFilesLocked { try files.write(table, of: plan) }
     try await start.startSupervisor(plan)
-    let readiness = ClusterReadiness(plan: plan, folder: directory, loop: start.loop)
+    let readiness = ClusterReadiness(plan: plan, directory: directory, loop: start.loop)
     for member in plan.members { try await readiness.awaitProcess(member.name) }
   }
 
@@ -64,7 +64,7 @@ struct HostListRestore {
     let removed = stored.hosts.filter { hosts.history.removed.contains($0.uid) }.map(\.name)
     start.steps.done(
       "hosts",
-      "\(hosts.own.name) runs the only store member"
+      "\(hosts.localHost.name) runs the only store member"
         + (removed.isEmpty ? "" : "; removed the old hosts \(removed.joined(separator: ", "))"))
   }
 
@@ -82,15 +82,15 @@ struct HostListRestore {
   }
 
   /// Keeps a CA rotation that happened after the backup, because the other hosts have followed it.
-  private func updateAuthorities(in store: HostStore) async throws {
-    let (stored, revision) = try await store.authorities()
+  private func updateCAs(in store: HostStore) async throws {
+    let (stored, revision) = try await store.sharedCAs()
     var restored = stored
-    if let own = try SharedAuthorities.kept(in: directory), own.generation > stored.generation {
-      restored = own
+    if let localCAs = try SharedCAs.load(in: directory), localCAs.generation > stored.generation {
+      restored = localCAs
       start.steps.done("CAs", "kept this host's CAs, which are newer than the backup")
     }
-    restored.generation = RestorePlan.authoritiesGeneration(
+    restored.generation = RestorePlan.caGeneration(
       after: restored.generation, at: Machine.wallTime())
-    _ = try await store.replace(authoritiesOf: revision, with: restored)
+    _ = try await store.replace(casAtRevision: revision, with: restored)
   }
 }

@@ -11,7 +11,7 @@ struct MemberData {
   static let previousPrefix = "before-restore"
 
   /// The subdirectory in which a restore builds the new data.
-  var draft: String { "\(path)/\(Self.previousPrefix).draft" }
+  var stagingDirectory: String { "\(path)/\(Self.previousPrefix).draft" }
 
   /// Whether an entry of a data directory is part of the member's current data.
   static func isCurrent(_ name: String) -> Bool {
@@ -32,15 +32,15 @@ struct MemberData {
     try Self.moveAside(Files.exists(path) ? Files.list(path).filter(Self.isCurrent) : [], in: path)
   }
 
-  func installDraft() throws {
-    try Self.move(Files.list(draft), from: draft, to: path)
-    try Files.removeFolder(draft)
+  func installStagedData() throws {
+    try Self.move(Files.list(stagingDirectory), from: stagingDirectory, to: path)
+    try Files.removeDirectory(stagingDirectory)
   }
 
   static func moveAside(_ names: [String], in directory: String) throws -> String? {
     guard !names.isEmpty else { return nil }
     let previous = "\(directory)/\(previousPrefix)-\(Machine.wallTime().milliseconds)"
-    try Files.makeFolders(previous)
+    try Files.makeDirectories(previous)
     try move(names, from: directory, to: previous)
     return previous
   }
@@ -48,8 +48,8 @@ struct MemberData {
   private static func move(_ names: [String], from source: String, to target: String) throws {
     do throws(Errno) {
       for name in names { try Files.rename("\(source)/\(name)", to: "\(target)/\(name)") }
-      try Files.syncFolder(target)
-      try Files.syncFolder(source)
+      try Files.syncDirectory(target)
+      try Files.syncDirectory(source)
     } catch {
       throw CommandError("cannot move the files in \(source) to \(target): \(error)")
     }

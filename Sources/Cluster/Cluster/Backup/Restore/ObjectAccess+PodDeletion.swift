@@ -12,7 +12,7 @@ extension ObjectAccess {
     {
       var context = ObjectAccess.context()
       let transaction = try registry.transaction(
-        for: Step([.delete(current, DeleteOptions(graceSeconds: graceSeconds))]), in: view,
+        for: Step([.delete(current, DeleteOptions(gracePeriodSeconds: graceSeconds))]), in: view,
         context: &context)
       if try await commit(transaction) { break }
     }

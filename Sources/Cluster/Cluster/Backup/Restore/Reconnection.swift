@@ -14,7 +14,7 @@ struct Reconnection {
   let directory: ClusterDirectory
   let loop: EventLoop
 
-  private var client: BootstrapClient { BootstrapClient(folder: directory, loop: loop) }
+  private var client: BootstrapClient { BootstrapClient(directory: directory, loop: loop) }
 
   /// Implements `keelson up --server`. Pods keep running unless the host's member or its overlay is
   /// outdated. The start gets the server's API virtual IP.
@@ -22,10 +22,10 @@ struct Reconnection {
     guard values.isGiven("server") else { return }
     let server = String(values.text("server").trimmingPrefix("https://").prefix { $0 != ":" })
     var plan = try ClusterPlan.existing(in: directory)
-    let own = try plan.requireMembership().host
-    let lock = try start.takeLock()
+    let localHost = try plan.requireMembership().host
+    let lock = try start.acquireLock()
     let address = try await client.address(of: server)
-    guard address != own.address else {
+    guard address != localHost.address else {
       throw CommandError("--server \(server) is this host", advice: "omit the flag")
     }
     let response = try await fetchServers(from: address, plan)
@@ -37,18 +37,18 @@ struct Reconnection {
     start.steps.done("cluster", "verified the control plane host \(address) against the CA")
     for step in ReconnectionPlan.steps(member: try await member(of: plan, start: start)) {
       switch step {
-      case .stopHost: try ClusterStop(plan: plan, folder: directory, steps: start.steps).run()
+      case .stopHost: try ClusterStop(plan: plan, directory: directory, steps: start.steps).run()
       case .fetchServers: try await fetchServers(from: address, plan)
       case .moveMemberDataAside:
-        let data = MemberData(path: directory.data(of: ClusterPlan.Member(of: own).name))
+        let data = MemberData(path: directory.data(of: ClusterPlan.Member(of: localHost).name))
         if let previous = try data.moveAside() { start.steps.done("previous data", previous) }
       case .restartComponents:
         guard try restartHostAgent() else { continue }
-        let replaced = try await ProcessReplacement(plan: plan, folder: directory, loop: loop)
-          .followServers()
+        let replaced = try await ProcessReplacement(plan: plan, directory: directory, loop: loop)
+          .updateServerLists()
         start.steps.done("processes", "\(replaced.count) restarted with the new server addresses")
       case .checkServers:
-        let servers = try ClusterPlan.existing(in: directory).others(with: .controlPlane)
+        let servers = try ClusterPlan.existing(in: directory).otherServers(with: .controlPlane)
         guard servers.contains(where: { $0.address == address }) else {
           throw CommandError(.oldServersRunning)
         }
@@ -63,7 +63,7 @@ struct Reconnection {
   func followAPIAddress(logger: Logger) async throws -> Duration? {
     let plan = try ClusterPlan.existing(in: directory)
     // With a single CA, a node's serving certificate could pass for that of a control plane host.
-    guard plan.roles == .node, !plan.hasOneAuthority, let membership = plan.membership,
+    guard plan.roles == .node, !plan.hasSingleCA, let membership = plan.membership,
       let virtual = membership.apiAddress
     else { return nil }
     if !Files.exists(directory.session(of: membership.host.name)),
@@ -78,12 +78,12 @@ struct Reconnection {
   }
 
   /// The interfaces of running pods have the MTU of the old overlay, so the host is stopped.
-  private func adoptOverlay(in response: JSONValue, steps: Steps) throws {
+  private func adoptOverlay(in response: JSONValue, steps: StepPrinter) throws {
     var plan = try ClusterPlan.existing(in: directory)
     guard let overlay = response["overlay"]?.string.flatMap(OverlayMode.init(rawValue:)),
       overlay != plan.network.overlay
     else { return }
-    let stop = ClusterStop(plan: plan, folder: directory, steps: steps)
+    let stop = ClusterStop(plan: plan, directory: directory, steps: steps)
     plan.network.overlay = overlay
     if let problem = plan.routingProblems.first { throw problem }
     try stop.run()
@@ -99,7 +99,7 @@ struct Reconnection {
     -> JSONValue
   {
     do {
-      return try await client.renew(plan.withOnlyServer(at: address), replacesAuthorities: true)
+      return try await client.renew(plan.withOnlyServer(at: address), replacesCAs: true)
         .response
     } catch let failure as CommandError where failure.message.hasPrefix(bytes: "cannot connect") {
       throw CommandError(
@@ -114,18 +114,18 @@ struct Reconnection {
     guard !plan.members.isEmpty, !plan.otherEndpoints.isEmpty else { return nil }
     let host = try plan.requireMembership().host
     try await start.prepareCertificates(plan, isNew: false)
-    let access = StoreAccess(plan: plan, folder: directory, loop: loop)
+    let access = StoreAccess(plan: plan, directory: directory, loop: loop)
     let store = HostStore(try access.client(plan.otherEndpoints))
     return try await store.closing { try await store.members(for: host) }
   }
 
   /// The host agent's watch retries the old addresses forever. Returns false if the host is down.
   func restartHostAgent() throws -> Bool {
-    let processes = try ClusterProcesses(folder: directory)
-    if let agent = try processes.process(Membership.keeper) {
-      try processes.dismiss(agent, named: Membership.keeper)
+    let processes = try ClusterProcesses(directory: directory)
+    if let agent = try processes.process(HostMembership.hostAgentName) {
+      try processes.requestRestart(agent, named: HostMembership.hostAgentName)
       // The old process must not write the server list afterward.
-      if agent.pid != Machine.processID { _ = try processes.end([agent], grace: .seconds(5)) }
+      if agent.pid != Machine.processID { _ = try processes.terminate([agent], grace: .seconds(5)) }
     }
     return try processes.isSupervised()
   }

@@ -47,9 +47,9 @@ extension Command {
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
-      onLoop { loop in
+      runOnEventLoop { loop in
         guard values.operands.count == 1 else { throw BadFlag("expected one backup file") }
-        let steps = Steps()
+        let steps = StepPrinter()
         let directory = try ClusterDirectory(clusterPath(values))
         let claims = try ClaimRestore(values)
         let source = try BackupSource.open(values.operands[0], values: values, steps: steps)
@@ -77,8 +77,8 @@ extension Command {
           try await VolumeRestore(plan: plan, directory: directory, loop: loop, steps: steps)
             .run(volumes, from: archive)
         }
-        steps.heading("Restored in \(seconds(steps.elapsed)) s.")
-        for line in target?.nextSteps(archive, in: directory) ?? [] { say(line) }
+        steps.heading("Restored in \(formatSeconds(steps.elapsed)) s.")
+        for line in target?.nextSteps(archive, in: directory) ?? [] { printOutput(line) }
         return 0
       }
     }
@@ -101,8 +101,10 @@ extension RestoreTarget {
       lines += outdated.map { "  keelson addon enable \($0.name)" }
     }
     guard let hosts else { return lines }
-    let others = hosts.history.includingMissing(HostList()).hosts.filter { $0.uid != hosts.own.uid }
-    let command = "  keelson up --server \(hosts.own.address)"
+    let others = hosts.history.includingMissing(HostList()).hosts.filter {
+      $0.uid != hosts.localHost.uid
+    }
+    let command = "  keelson up --server \(hosts.localHost.address)"
     let servers = others.filter(\.roles.isServer).map(\.name)
     if servers.isEmpty {
       lines += ["To add control plane hosts:", "  keelson token create --roles all"]

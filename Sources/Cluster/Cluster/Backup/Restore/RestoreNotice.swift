@@ -25,10 +25,10 @@ struct RestoreNotice {
     // Earlier releases stop in any case if the address is in the field `address`.
     let body: JSONValue = ["restoredHost": .string("\(membership.host.address)")]
     let conflicts = try await replaced.addresses.concurrentMap { [directory, loop] address in
-      let client = BootstrapClient(folder: directory, loop: loop)
+      let client = BootstrapClient(directory: directory, loop: loop)
       // These hosts are expected to be off.
       guard let response = try? await client.notify(address, body, plan) else {
-        return try await client.hasOtherAuthorities(at: address, plan)
+        return try await client.hasDifferentCAs(at: address, plan)
       }
       return response["isOtherCluster"]?.bool != false
     }
@@ -46,8 +46,9 @@ struct RestoreNotice {
     else { return false }
     // A host that is rejoining gets its data only after the store has listed its member.
     let hasData = plan.members.contains { MemberData(path: directory.data(of: $0.name)).exists }
-    let response = try await BootstrapClient(folder: directory, loop: loop)
-      .ask(.registration, ["checksMember": .bool(hasData)], plan.withOnlyServer(at: address))
+    let response = try await BootstrapClient(directory: directory, loop: loop)
+      .callAnyServer(
+        .registration, ["checksMember": .bool(hasData)], plan.withOnlyServer(at: address))
     let isReplaced = response["isReplaced"]?.bool == true || response["isRemoved"]?.bool == true
     guard isReplaced || response["hasMember"]?.bool == false else { return false }
     let restore = RestoreConflict.restoreTime(
@@ -55,7 +56,7 @@ struct RestoreNotice {
     let hasServed = try await ServingCheck(directory: directory, loop: loop).hasServed(
       since: restore, on: address)
     // With a single CA, a node's serving certificate could pass for that of a control plane host.
-    if hasServed || plan.hasOneAuthority {
+    if hasServed || plan.hasSingleCA {
       try directory.updateRestoreConflict { $0.observeOther(at: address, now: Machine.wallTime()) }
       return true
     }

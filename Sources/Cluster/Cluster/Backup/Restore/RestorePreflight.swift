@@ -18,15 +18,15 @@ struct RestorePreflight {
 
   func checkHost() throws {
     guard target.hosts != nil else { return try checkPorts() }
-    let preflight = HostPreflight(plan: target.plan, folder: directory)
+    let preflight = HostPreflight(plan: target.plan, directory: directory)
     try preflight.run(towards: nil)
     // After the loss of a site, these nodes no longer exist.
-    let distant = try target.oldHosts.filter {
+    let routedNodes = try target.oldHosts.filter {
       try !$0.roles.isServer && !preflight.routerProblems($0.address).isEmpty
     }
-    guard !distant.isEmpty else { return }
-    complain(
-      "Warning: pods on this host cannot reach pods on \(distant.map(\.name).joined(separator: ", "))"
+    guard !routedNodes.isEmpty else { return }
+    printError(
+      "Warning: pods on this host cannot reach pods on \(routedNodes.map(\.name).joined(separator: ", "))"
         + ", because a router is between them; move each of these nodes to this subnet, restore with "
         + "--overlay, or run "
         + "'keelson hosts remove NAME' if it is lost")
@@ -56,29 +56,29 @@ struct RestorePreflight {
     guard let membership = target.plan.membership else { return }
     let pool = try BalancerFlags.addresses(target.plan.controllerFlags[BalancerFlags.pool] ?? "")
     let balancers = (0..<(isForced ? 0 : 1 << 16)).lazy
-      .compactMap { membership.hostNetwork.part($0, prefixLength: 32)?.first }
+      .compactMap { membership.hostNetwork.subnet($0, prefixLength: 32)?.first }
       .filter { pool.overlaps(IPRange(only: .v4($0))) }.prefix(Self.probedAddressesMax).map(\.self)
     let servers = balancers.isEmpty ? [] : target.oldHosts.filter(\.roles.isServer).map(\.address)
     let used = try AddressConflictDetector.used(
       among: Set(Array(balancers) + servers + [membership.apiAddress].compactMap(\.self)),
       onLinkOf: membership.host.address)
     if let address = membership.apiAddress, used.contains(address) {
-      throw RestoreRefusal.apiAddressInUse(address)
+      throw RestoreRejection.apiAddressInUse(address)
     }
     // Worker nodes keep their load balancer IPs after the loss of all servers.
     if servers.contains(where: used.contains), let address = balancers.first(where: used.contains) {
-      throw RestoreRefusal.balancerAddressInUse(address)
+      throw RestoreRejection.balancerAddressInUse(address)
     }
   }
 
   /// Connects to the servers that the restore replaces. Nothing is sent.
   func respondingHosts(isNewHost: Bool) async throws -> [String] {
     var responding: Set<String> = []
-    for host in target.oldHosts where host.address != target.hosts?.own.address {
+    for host in target.oldHosts where host.address != target.hosts?.localHost.address {
       let port: UInt16? =
         host.roles.contains(.store)
         ? ClusterPlan.Member(of: host).peerPort
-        : isNewHost && host.roles.isServer ? Membership.apiPort : nil
+        : isNewHost && host.roles.isServer ? HostMembership.apiPort : nil
       if let port, try await acceptsConnections(host.address, port: port) {
         responding.insert("\(host.name) (\(host.address))")
       }

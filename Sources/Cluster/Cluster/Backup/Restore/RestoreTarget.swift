@@ -17,17 +17,17 @@ struct RestoreTarget {
   private(set) var oldHosts: [Host] = []
   private(set) var warnings: [String] = []
 
-  /// `present` is the plan in the cluster directory, which must belong to the same cluster.
+  /// `existing` is the plan in the cluster directory, which must belong to the same cluster.
   init(
-    _ archive: BackupArchive, present: ClusterPlan?, isNewHost: Bool, values: FlagValues,
+    _ archive: BackupArchive, existing: ClusterPlan?, isNewHost: Bool, values: FlagValues,
     directory: ClusterDirectory
   ) throws {
     source = try Self.plan(in: archive)
-    plan = present ?? source
+    plan = existing ?? source
     guard (plan.membership == nil) == (source.membership == nil) else {
-      throw RestoreRefusal.otherKind(isMultiHost: plan.membership != nil)
+      throw RestoreRejection.otherKind(isMultiHost: plan.membership != nil)
     }
-    if present == nil { plan.sharesFolder = try !directory.foreignPaths().isEmpty }
+    if existing == nil { plan.sharesDirectory = try !directory.foreignPaths().isEmpty }
     guard let membership = plan.membership else {
       if let flag = ["name", "address", "roles", "api-address", "overlay"].first(
         where: values.isGiven)
@@ -37,28 +37,28 @@ struct RestoreTarget {
       return
     }
     var history = Self.history(in: archive, of: source)
-    if present != nil {
+    if existing != nil {
       let older = history
       history = try HostHistory(in: directory)
       history.addUnknown(membership.servers.hosts + [membership.host], backup: older)
     }
-    let host = try Self.host(values, after: membership.host, isPresent: present != nil)
+    let host = try Self.host(values, after: membership.host, isExistingHost: existing != nil)
     let hosts =
-      present == nil
+      existing == nil
       ? try RestoredHosts(new: host, history: history, podRange: plan.nodeSettings.clusterRange)
       : try RestoredHosts(existing: host, history: history, removesServers: isNewHost)
     self.hosts = hosts
     oldHosts = history.includingMissing(HostList()).hosts.filter { $0.uid != host.uid }
-    var placed = try HostPreflight.membership(of: hosts.own, in: plan)
-    placed.take(api: membership.api)
-    try chooseAPIAddress(&placed, values, isNewHost: isNewHost)
-    plan.place(placed)
+    var newMembership = try HostPreflight.membership(of: hosts.localHost, in: plan)
+    newMembership.update(api: membership.api)
+    try chooseAPIAddress(&newMembership, values, isNewHost: isNewHost)
+    plan.setMembership(newMembership)
     if values.isGiven("overlay") {
       guard isNewHost else { throw BadFlag("--overlay applies only to a restore on a new host") }
       plan.network.overlay = try ProxyFlags(values: values).overlay()
       try plan.checkRoutingFamilies()
     }
-    if present == nil, host.name != membership.host.name {
+    if existing == nil, host.name != membership.host.name {
       plan.nodeSettings.inheritAgentFlags(overriddenBy: [])
     }
   }
@@ -96,8 +96,8 @@ struct RestoreTarget {
     return history
   }
 
-  /// `previous` is this host if `isPresent` is set, and otherwise the host that wrote the backup.
-  private static func host(_ values: FlagValues, after previous: Host, isPresent: Bool) throws
+  /// `previous` is this host if `isExistingHost` is set, and otherwise the host that wrote the backup.
+  private static func host(_ values: FlagValues, after previous: Host, isExistingHost: Bool) throws
     -> Host
   {
     let required: HostRoles = [.store, .controlPlane]
@@ -105,11 +105,13 @@ struct RestoreTarget {
     guard roles.isSuperset(of: required) else {
       throw BadFlag("--roles: must include both \"store\" and \"control-plane\" for a restore")
     }
-    guard isPresent else {
+    guard isExistingHost else {
       var flags = FlagSet(command: "")
       flags.declareHost(roles: "\(roles)")
-      let given = ["name", "address"].filter(values.isGiven).map { "--\($0)=\(values.text($0))" }
-      var host = try HostPreflight.host(try flags.parse(given), towards: nil)
+      let hostFlags = ["name", "address"].filter(values.isGiven).map {
+        "--\($0)=\(values.text($0))"
+      }
+      var host = try HostPreflight.host(try flags.parse(hostFlags), towards: nil)
       host.uid = Hex.encode(SecureRandom.bytes(Host.uidLength / 2))
       return host
     }
@@ -120,12 +122,12 @@ struct RestoreTarget {
     if address == previous.address, roles == previous.roles { return previous }
     var host = Host(name: previous.name, address: address, roles: roles)
     (host.uid, host.podRangeIndex) = (previous.uid, previous.podRangeIndex)
-    if let objection = host.objection { throw BadFlag("--address: \(objection)") }
+    if let validationError = host.validationError { throw BadFlag("--address: \(validationError)") }
     return host
   }
 
   private mutating func chooseAPIAddress(
-    _ membership: inout Membership, _ values: FlagValues, isNewHost: Bool
+    _ membership: inout HostMembership, _ values: FlagValues, isNewHost: Bool
   ) throws {
     if values.isGiven("api-address") {
       guard isNewHost else {

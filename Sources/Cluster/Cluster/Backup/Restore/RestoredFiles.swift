@@ -12,7 +12,7 @@ struct RestoredFiles {
   let archive: BackupArchive
   let target: RestoreTarget
   let directory: ClusterDirectory
-  let steps: Steps
+  let steps: StepPrinter
 
   static let encryptionKey = "pki/store-encryption.key"
 
@@ -46,7 +46,7 @@ struct RestoredFiles {
         ($0.restored, $0.replacedBy) = (Machine.wallTime(), nil)
       }
       try hosts.history.save(in: directory)
-      try Membership.keep(HostList(), in: directory)
+      try HostMembership.saveServers(HostList(), in: directory)
     }
     try Files.replace(directory.clusterFile, with: target.plan.encoded)
     steps.done("keys and settings", "restored to \(directory.path)")

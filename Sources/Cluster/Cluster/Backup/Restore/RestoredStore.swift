@@ -9,12 +9,12 @@ struct RestoredStore {
   let archive: BackupArchive
   let plan: ClusterPlan
   let directory: ClusterDirectory
-  let steps: Steps
+  let steps: StepPrinter
 
-  private var presentKey: String { "\(directory.path)/\(RestoredFiles.encryptionKey)" }
+  private var existingKeyPath: String { "\(directory.path)/\(RestoredFiles.encryptionKey)" }
 
   var isEncrypted: Bool {
-    Files.exists(presentKey) || archive.clusterFiles[RestoredFiles.encryptionKey] != nil
+    Files.exists(existingKeyPath) || archive.clusterFiles[RestoredFiles.encryptionKey] != nil
   }
 
   /// The space for the extracted snapshot and for each member's data, with a margin.
@@ -28,7 +28,7 @@ struct RestoredStore {
     let temporaryKey = directory.run + "/restore.key"
     // If it cannot be removed, the next restore replaces it.
     defer { try? Files.removeTree(temporaryKey) }
-    var keyFile = Files.exists(presentKey) ? presentKey : nil
+    var keyFile = Files.exists(existingKeyPath) ? existingKeyPath : nil
     if keyFile == nil, let key = archive.clusterFiles[RestoredFiles.encryptionKey] {
       try Files.update(temporaryKey, to: key)
       keyFile = temporaryKey
@@ -41,7 +41,7 @@ struct RestoredStore {
         snapshot: status.revision, created: archive.manifest.created, current: currentRevision,
         now: Machine.wallTime())
       for member in plan.members {
-        try Files.removeTree(data(of: member).draft)
+        try Files.removeTree(data(of: member).stagingDirectory)
         let flags = flags(of: member, increase: increase, keyFile: keyFile)
         _ = try BackupRestore(BackupRestore.flags.parse(flags)).run(from: snapshot)
         steps.done(
@@ -50,7 +50,7 @@ struct RestoredStore {
             + "continuing at \(status.revision + increase)" + (isEncrypted ? ", encrypted" : ""))
       }
     } catch {
-      for member in plan.members { try? Files.removeTree(data(of: member).draft) }
+      for member in plan.members { try? Files.removeTree(data(of: member).stagingDirectory) }
       let reason = "\(error)".replacing(bytes: file.procPath, with: "the store snapshot")
       throw CommandError("cannot restore \(archive.name): \(reason)")
     }
@@ -60,7 +60,7 @@ struct RestoredStore {
   func replace() throws {
     for member in plan.members {
       if let previous = try data(of: member).moveAside() { steps.done("previous data", previous) }
-      try data(of: member).installDraft()
+      try data(of: member).installStagedData()
     }
   }
 
@@ -72,7 +72,7 @@ struct RestoredStore {
     let address = plan.membership?.host.address ?? .loopback
     let peers = plan.members.map { "\($0.name)=\($0.peerURL(at: address))" }
     return [
-      "--data-dir", data(of: member).draft, "--name", member.name,
+      "--data-dir", data(of: member).stagingDirectory, "--name", member.name,
       "--initial-advertise-peer-urls", member.peerURL(at: address),
       "--initial-cluster", peers.joined(separator: ","), "--initial-cluster-token", plan.token,
       "--bump-revision", "\(increase)",

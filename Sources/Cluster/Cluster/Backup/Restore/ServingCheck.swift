@@ -23,7 +23,7 @@ struct ServingCheck {
     let plan = try ClusterPlan.existing(in: directory)
     // This host may be the only one that has just started.
     let endpoint = HealthEndpoint(directory: directory, loop: loop)
-    let reports = try await plan.others(with: .store).filter { $0.address != restored }
+    let reports = try await plan.otherServers(with: .store).filter { $0.address != restored }
       .concurrentMap {
         await endpoint.observe($0, plan: plan).report
       }
@@ -33,13 +33,14 @@ struct ServingCheck {
   }
 
   private func uptime() throws -> Int64 {
-    try ClusterProcesses(folder: directory).supervisor().map(HostHealth.age) ?? 0
+    try ClusterProcesses(directory: directory).supervisor().map(HostHealth.age) ?? 0
   }
 
   private func observe(_ plan: ClusterPlan, uptime: Int64, restore: WallTime?) async throws {
     // After a restore on a host of the cluster, that host's member has the restored data.
-    let own = plan.members.isEmpty ? nil : plan.members.map(\.clientURL)
-    let store = HostStore(try StoreAccess(plan: plan, folder: directory, loop: loop).client(own))
+    let localEndpoints = plan.members.isEmpty ? nil : plan.members.map(\.clientURL)
+    let store = HostStore(
+      try StoreAccess(plan: plan, directory: directory, loop: loop).client(localEndpoints))
     // The reads fail without a quorum.
     let isServing = try? await store.closing {
       for host in try await store.records().hostList.hosts where host.roles.contains(.node) {

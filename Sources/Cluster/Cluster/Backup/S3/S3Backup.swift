@@ -40,7 +40,7 @@ struct S3Backup {
     try lock.lock()
     defer { extendLifetime(lock) }
     try Files.removeTree(staging)
-    try Files.makeFolders(staging)
+    try Files.makeDirectories(staging)
     // The next upload removes the file if this fails.
     defer { try? Files.removeTree(staging) }
     var backup = backup
@@ -54,7 +54,7 @@ struct S3Backup {
   }
 
   /// Downloads the backup. A prefix selects the newest backup below it.
-  func download(steps: Steps) throws -> BackupSource {
+  func download(steps: StepPrinter) throws -> BackupSource {
     let source = location.isPrefix ? try newest() : location
     let parent = Machine.environmentValue("TMPDIR").flatMap { $0.isEmpty ? nil : $0 } ?? "/var/tmp"
     let file = try Self.temporaryFile(in: parent)
@@ -94,7 +94,7 @@ struct S3Backup {
     var found = location
     found.key = newest.key
     if backups.count > 1, WallTime(backupName: newest.key) == nil {
-      complain(
+      printError(
         "Warning: \(found) has no time in its name, and was chosen by the time of its upload; "
           + "if it is a copy of an older backup, name another object")
     }

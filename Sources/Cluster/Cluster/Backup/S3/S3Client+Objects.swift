@@ -12,11 +12,11 @@ extension S3Client {
   private static let partsMax: UInt64 = 10_000
 
   /// Uploads a file, and then reads the object to verify it. An object that differs is deleted.
-  func upload(_ path: String, to location: S3Location, steps: Steps?) throws {
-    let expected = try explaining("upload \(location)") {
+  func upload(_ path: String, to location: S3Location, steps: StepPrinter?) throws {
+    let expected = try withErrorContext("upload \(location)") {
       try put(path, at: location, steps: steps)
     }
-    let actual = try explaining("verify \(location) after the upload") {
+    let actual = try withErrorContext("verify \(location) after the upload") {
       let digest = Digest(.sha256)
       var progress = BackupProgress("verifying upload", steps: steps)
       try read(location) { part in
@@ -36,9 +36,10 @@ extension S3Client {
   }
 
   /// Writes the object to a file that is on the disk of `directory`.
-  func download(_ location: S3Location, to path: String, in directory: String, steps: Steps?) throws
+  func download(_ location: S3Location, to path: String, in directory: String, steps: StepPrinter?)
+    throws
   {
-    try explaining("download \(location)") {
+    try withErrorContext("download \(location)") {
       let file = try Files.open(path, [.write, .create, .truncate])
       var progress = BackupProgress("downloading", steps: steps)
       try read(location) { part in
@@ -57,7 +58,7 @@ extension S3Client {
     var objects: [S3Listing.Object] = []
     var tokens: Set<String> = []
     while true {
-      let body = try explaining("list \(prefix)") {
+      let body = try withErrorContext("list \(prefix)") {
         try send(S3Request("GET", bucket, query: query)).body
       }
       guard let page = S3Listing(body), page.next.map({ tokens.insert($0).inserted }) != false
@@ -73,11 +74,11 @@ extension S3Client {
   }
 
   func delete(_ location: S3Location) throws {
-    _ = try explaining("delete \(location)") { try send(S3Request("DELETE", location)) }
+    _ = try withErrorContext("delete \(location)") { try send(S3Request("DELETE", location)) }
   }
 
   /// Returns the SHA-256 hash of the uploaded data.
-  private func put(_ path: String, at location: S3Location, steps: Steps?) throws -> Bytes {
+  private func put(_ path: String, at location: S3Location, steps: StepPrinter?) throws -> Bytes {
     let file = try Files.open(path, .read)
     let size = try file.status().size
     let partBytes = Int(max(Self.partBytesMin, size / Self.partsMax + 1))
@@ -122,11 +123,11 @@ extension S3Client {
 
   private func abort(_ id: String, of location: S3Location) {
     do {
-      _ = try explaining("abort the upload of \(location)") {
+      _ = try withErrorContext("abort the upload of \(location)") {
         try send(S3Request("DELETE", location, query: ["uploadId": id]))
       }
     } catch {
-      complain("Warning: the uploaded parts remain in the bucket: \(error)")
+      printError("Warning: the uploaded parts remain in the bucket: \(error)")
     }
   }
 }

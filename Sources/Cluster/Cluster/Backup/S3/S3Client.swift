@@ -15,7 +15,7 @@ struct S3Client {
   private let access: S3Access
   private let connections: RegistryConnections
   private let proxies = HTTPProxies(environment: Machine.environmentValue)
-  private let authority: MemoryFile?
+  private let caFile: MemoryFile?
   private let hasResponded = Guarded(false)
 
   /// An error response of the server.
@@ -51,9 +51,9 @@ struct S3Client {
 
   init(_ access: S3Access) throws {
     self.access = access
-    authority = try access.certificateAuthority.map(MemoryFile.init)
+    caFile = try access.certificateAuthority.map(MemoryFile.init)
     connections = RegistryConnections(
-      trustedFile: authority.map { $0.descriptor.procPath }, timeout: Self.timeout)
+      trustedFile: caFile.map { $0.descriptor.procPath }, timeout: Self.timeout)
   }
 
   /// Returns the response's header fields and body.
@@ -82,10 +82,10 @@ struct S3Client {
         }
         tag = response.fields["etag"]
         // A server may ignore the range.
-        var repeated = response.status.rawValue == 206 ? 0 : offset
+        var bytesToSkip = response.status.rawValue == 206 ? 0 : offset
         while let part = try response.connection.read() {
-          let new = part.dropFirst(min(repeated, part.count))
-          repeated -= part.count - new.count
+          let new = part.dropFirst(min(bytesToSkip, part.count))
+          bytesToSkip -= part.count - new.count
           try write(new)
           offset += new.count
         }
@@ -108,7 +108,7 @@ struct S3Client {
           failures < Self.firstContactAttemptsMax || hasResponded.with({ $0 })
         else { throw error }
         if failures == Self.firstContactAttemptsMax {
-          complain("Warning: requests to \(access.endpoint) are failing; retrying for 5 minutes")
+          printError("Warning: requests to \(access.endpoint) are failing; retrying for 5 minutes")
         }
         let requested = (error as? Rejection)?.retryAfter ?? .zero
         guard requested <= Self.retryPeriod else { throw error }
@@ -119,7 +119,7 @@ struct S3Client {
   }
 
   /// Runs `body`, and converts its errors to a message that names the operation and the fix.
-  func explaining<Value>(_ operation: String, _ body: () throws -> Value) throws -> Value {
+  func withErrorContext<Value>(_ operation: String, _ body: () throws -> Value) throws -> Value {
     let subject = "cannot \(operation) (endpoint \(access.endpoint))"
     do {
       return try body()
@@ -189,7 +189,7 @@ struct S3Client {
   private static func isTemporary(_ error: any Error) -> Bool {
     switch error as? HTTPClientError {
     case .rejectedByProxy(let status): return (502...504).contains(status.rawValue)
-    case .cutShort, .timedOut, .unreachable: return true
+    case .truncated, .timedOut, .unreachable: return true
     default: return (error as? Rejection)?.isTemporary ?? false
     }
   }

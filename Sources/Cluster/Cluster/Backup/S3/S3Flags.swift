@@ -55,10 +55,10 @@ enum S3Flags {
     guard isRegion(region) else {
       throw BadFlag("--s3-region: expected a region name, such as us-east-1")
     }
-    let given =
+    let endpointText =
       values.givenText("s3-endpoint") ?? variable("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL")
     var access = S3Access(
-      endpoint: try endpoint(given ?? "s3.\(region).amazonaws.com"), region: region,
+      endpoint: try endpoint(endpointText ?? "s3.\(region).amazonaws.com"), region: region,
       accessKeyID: id, secretAccessKey: secret)
     access.sessionToken = token
     access.isVirtualHosted = values.boolean("s3-virtual-hosted")
@@ -71,8 +71,10 @@ enum S3Flags {
   }
 
   /// Without a scheme, the endpoint uses HTTPS.
-  private static func endpoint(_ given: String) throws -> String {
-    guard let url = try? URL(given.contains(bytes: "://") ? given : "https://" + given),
+  private static func endpoint(_ endpointText: String) throws -> String {
+    guard
+      let url = try? URL(
+        endpointText.contains(bytes: "://") ? endpointText : "https://" + endpointText),
       ["http", "https"].contains(url.scheme), ["", "/"].contains(url.path), url.query == nil
     else {
       throw BadFlag("--s3-endpoint: expected a URL without a path, such as https://HOST:9000")

@@ -17,7 +17,7 @@ struct BackupDirectory {
     self.series = series
     try MountTable.requireMounted(path, for: "use the backup directory")
     do throws(Errno) {
-      try Files.makeFolders(path)
+      try Files.makeDirectories(path)
       for name in try Files.list(path)
       where name.hasPrefix(bytes: series.prefix)
         && name.hasSuffix(bytes: BackupWriter.partialSuffix)
@@ -66,15 +66,15 @@ extension ClusterDirectory {
 
   /// Decides whether a purge keeps the backups, and prints the result. `isForced` keeps them in any
   /// case. Otherwise, a user at a terminal is asked.
-  func keepsBackupsInPurge(isForced: Bool, steps: Steps) -> Bool {
+  func keepsBackupsInPurge(isForced: Bool, steps: StepPrinter) -> Bool {
     guard let names = try? Files.list(backups), !names.isEmpty else { return false }
-    var isKept = isForced
-    if !isKept, StandardStream.input.isTerminal, StandardStream.output.isTerminal {
-      say("Also delete the backups in \(backups)? [y/N] ", terminator: "")
-      isKept = !["y", "yes"].contains(readLine()?.lowercased())
+    var keepsBackups = isForced
+    if !keepsBackups, StandardStream.input.isTerminal, StandardStream.output.isTerminal {
+      printOutput("Also delete the backups in \(backups)? [y/N] ", terminator: "")
+      keepsBackups = !["y", "yes"].contains(readLine()?.lowercased())
     }
-    steps.done(isKept ? "backups kept" : "backups deleted", backups)
-    return isKept
+    steps.done(keepsBackups ? "backups kept" : "backups deleted", backups)
+    return keepsBackups
   }
 }
 

@@ -18,9 +18,9 @@ struct BackupList {
       let record = backup.savedSchedule().record
       if let last = record.lastSuccess { last.omittedVolumes?.warn(about: last.location) }
       if let failure = record.lastFailure, !backup.isRunning {
-        complain("Warning: the last backup failed at \(failure.time.rfc3339): \(failure.message)")
+        printError("Warning: the last backup failed at \(failure.time.rfc3339): \(failure.message)")
       }
-      let access = StoreAccess(plan: plan, folder: directory, loop: loop)
+      let access = StoreAccess(plan: plan, directory: directory, loop: loop)
       let settings = try await StoredBackupSettings(from: access).settings
       if let path = settings.directory { try add(directory: path) }
       if let s3 = settings.s3 { try add(s3.location, access: s3.access) }
@@ -38,12 +38,12 @@ struct BackupList {
   }
 
   func show() {
-    guard !entries.isEmpty else { return isComplete ? complain("No backups found.") : () }
+    guard !entries.isEmpty else { return isComplete ? printError("No backups found.") : () }
     let rows = entries.map {
       let created = WallTime.created(backupName: $0.location, modified: $0.modified)
-      return [created.rfc3339, mebibytes(min($0.sizeBytes, 1 << 56)), $0.location]
+      return [created.rfc3339, formatMebibytes(min($0.sizeBytes, 1 << 56)), $0.location]
     }.sorted { ($0[0], $0[2]) < ($1[0], $1[2]) }
-    say(TextTable.kubectl.text([["CREATED", "SIZE", "LOCATION"]] + rows), terminator: "")
+    printOutput(TextTable.kubectl.text([["CREATED", "SIZE", "LOCATION"]] + rows), terminator: "")
   }
 
   private mutating func add(directory: String) throws {

@@ -10,7 +10,8 @@ extension BackupReserve {
     // Some network file systems report no size.
     guard disk.totalBytes > 0, disk.availableBytes < reserve + UInt64(count) else { return }
     throw CommandError(
-      "not enough disk space in \(path): \(mebibytes(disk.availableBytes)) is free, and "
-        + "\(mebibytes(reserve)) must stay free", advice: "free disk space, or use another disk")
+      "not enough disk space in \(path): \(formatMebibytes(disk.availableBytes)) is free, and "
+        + "\(formatMebibytes(reserve)) must stay free",
+      advice: "free disk space, or use another disk")
   }
 }

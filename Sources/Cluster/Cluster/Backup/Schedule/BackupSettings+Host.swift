@@ -4,7 +4,7 @@ import CommandKit
 extension BackupSettings {
   var format: BackupSeries.Format { passphrase == nil ? .archive : .encryptedArchive }
 
-  static func warnAboutPause() { complain("Warning: \(pauseMessage); \(pauseFix)") }
+  static func warnAboutPause() { printError("Warning: \(pauseMessage); \(pauseFix)") }
 
   /// Returns the settings that apply on this host. A backup must not reveal an encrypted store.
   func effective(in directory: ClusterDirectory) throws -> BackupSettings {
@@ -19,9 +19,9 @@ extension BackupSettings {
   func requireEncryptionOfStore(_ access: StoreAccess) async throws {
     guard passphrase == nil, access.plan.members.isEmpty else { return }
     let (plan, endpoint) = (
-      access.plan, HealthEndpoint(directory: access.folder, loop: access.loop)
+      access.plan, HealthEndpoint(directory: access.directory, loop: access.loop)
     )
-    let hosts = try await plan.others(with: .store).concurrentMap {
+    let hosts = try await plan.otherServers(with: .store).concurrentMap {
       await endpoint.observe($0, plan: plan)
     }
     let reports = hosts.compactMap(\.report)

@@ -145,12 +145,12 @@ struct BackupSettingsFlags {
   }
 
   /// Returns nil for the default directory.
-  private func backupDirectory(_ given: String) throws -> String? {
-    guard given.hasPrefix(bytes: "/") else {
+  private func backupDirectory(_ text: String) throws -> String? {
+    guard text.hasPrefix(bytes: "/") else {
       throw BadFlag("--directory: must be an absolute path")
     }
-    let path = "/" + given.split(byte: "/").joined(separator: "/")
-    let resolved = try resolvedFolder(path)
+    let path = "/" + text.split(byte: "/").joined(separator: "/")
+    let resolved = try resolvedDirectory(path)
     if resolved == directory.backups { return nil }
     guard !(resolved + "/").hasPrefix(bytes: directory.path + "/") else {
       throw BadFlag(
@@ -158,12 +158,12 @@ struct BackupSettingsFlags {
     }
     try MountTable.requireMounted(path, for: "use the backup directory")
     do throws(Errno) {
-      try Files.makeFolders(path)
+      try Files.makeDirectories(path)
     } catch {
       throw CommandError("cannot create the backup directory \(path): \(error)")
     }
     if try Files.status(path).device == Files.status(directory.path).device {
-      complain(
+      printError(
         "Warning: \(path) is on the same file system as the cluster, so the backups are lost with "
           + "it; if this is a network share, mount it first")
     }
@@ -178,7 +178,7 @@ struct BackupSettingsFlags {
     let access = try S3Flags.access(values)
     _ = try S3Client(access).list(location)
     if access.sessionToken != nil {
-      complain(
+      printError(
         "Warning: uploads will fail when AWS_SESSION_TOKEN expires, usually within hours; "
           + "use permanent credentials")
     }

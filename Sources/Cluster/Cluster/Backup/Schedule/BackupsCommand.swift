@@ -20,7 +20,7 @@ extension Command {
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
-      onLoop { loop in
+      runOnEventLoop { loop in
         var list = BackupList()
         defer { list.show() }
         guard let operand = values.operands.first else {
@@ -45,7 +45,7 @@ extension Command {
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { values, plan, directory, loop in
       try plan.requireControlPlane()
-      let access = StoreAccess(plan: plan, folder: directory, loop: loop)
+      let access = StoreAccess(plan: plan, directory: directory, loop: loop)
       var stored = try await StoredBackupSettings(from: access)
       let old = stored.settings
       try BackupSettingsFlags(values: values, directory: directory).apply(to: &stored.settings)
@@ -53,14 +53,15 @@ extension Command {
         try await stored.save(to: access)
         try Files.replace("\(directory.run)/\(BackupTimer.triggerName)", with: Bytes())
       }
-      say(try BackupSettingsFlags.summary(stored.settings, directory: directory), terminator: "")
+      printOutput(
+        try BackupSettingsFlags.summary(stored.settings, directory: directory), terminator: "")
       if stored.settings.isPaused { BackupSettings.warnAboutPause() }
       if stored.settings.s3 != nil, stored.settings.passphrase == nil {
         let risk =
           try directory.storeKey() == nil
           ? "are not encrypted, and contain the cluster's keys and Secrets;"
           : "cannot be restored without the store encryption key; keep a copy elsewhere, or"
-        complain("Warning: the backups in S3 \(risk) use --passphrase-file")
+        printError("Warning: the backups in S3 \(risk) use --passphrase-file")
       }
       return 0
     }
@@ -73,15 +74,17 @@ extension Command {
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { _, plan, directory, loop in
       try plan.requireControlPlane()
-      let backup = ScheduledBackup(plan: plan, directory: directory, loop: loop, steps: Steps())
+      let backup = ScheduledBackup(
+        plan: plan, directory: directory, loop: loop, steps: StepPrinter())
       if let success = try await backup.run(isForced: true) {
-        say("\nSaved \(success.location) (\(mebibytes(UInt64(clamping: success.sizeBytes)))).")
+        printOutput(
+          "\nSaved \(success.location) (\(formatMebibytes(UInt64(clamping: success.sizeBytes)))).")
         let record = backup.savedSchedule().record
         if record.isPaused { BackupSettings.warnAboutPause() }
         success.omittedVolumes?.warn(about: "the backup")
         if record.lastRehearsal?.outcome == .failed { try record.lastRehearsal?.requirePassed() }
         for reason in success.omittedData {
-          complain("Warning: the backup does not contain \(reason)")
+          printError("Warning: the backup does not contain \(reason)")
         }
         if success.omittedVolumes?.failure != nil || !success.omittedData.isEmpty { return 1 }
       }

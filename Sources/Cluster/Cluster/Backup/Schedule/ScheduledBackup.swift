@@ -14,9 +14,9 @@ struct ScheduledBackup {
   let directory: ClusterDirectory
   let loop: EventLoop
   /// Prints the progress, if set.
-  var steps: Steps?
+  var steps: StepPrinter?
 
-  private var access: StoreAccess { StoreAccess(plan: plan, folder: directory, loop: loop) }
+  private var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
   private var stateFile: String { directory.run + "/backup-schedule.json" }
   private var lockFile: String { directory.run + "/backup.lock" }
   private var series: BackupSeries { plan.backupSeries(.scheduled) }
@@ -34,19 +34,19 @@ struct ScheduledBackup {
       try lock.lock()
     }
     var schedule = savedSchedule()
-    var turn = StoredBackupTurn(access: access)
+    var lastRun = StoredBackupRun(access: access)
     do {
-      let success = try await attempt(&schedule, &turn, isForced: isForced)
+      let success = try await attempt(&schedule, &lastRun, isForced: isForced)
       try save(schedule)
       // Another host may reach the nodes that this one could not.
-      await turn.finish(hasSucceeded: success?.omittedVolumes?.failure == nil)
+      await lastRun.finish(hasSucceeded: success?.omittedVolumes?.failure == nil)
       await publish(schedule.record)
       return success
     } catch {
       schedule.fail("\(error)", now: Machine.wallTime())
       // The disk may be full. The error that is thrown matters more.
       try? save(schedule)
-      await turn.finish(hasSucceeded: false)
+      await lastRun.finish(hasSucceeded: false)
       await publish(schedule.record)
       throw error
     }
@@ -80,17 +80,21 @@ struct ScheduledBackup {
   }
 
   private func attempt(
-    _ schedule: inout BackupSchedule, _ turn: inout StoredBackupTurn, isForced: Bool
+    _ schedule: inout BackupSchedule, _ lastRun: inout StoredBackupRun, isForced: Bool
   ) async throws -> BackupRecord.Success? {
     guard let stored = try await readSettings(isForced: isForced) else { return nil }
     let (settings, now) = (try stored.settings.effective(in: directory), Machine.wallTime())
     schedule.observeKeys(try keysDigest())
-    let takesTurns = settings.includesVolumes && !plan.others(with: .controlPlane).isEmpty
-    if takesTurns { await turn.read() }
-    let decided = schedule.decide(settings, revision: stored.revision, now: now, after: turn.last)
-    let action = isForced ? .backUp : decided
+    let coordinatesWithOtherHosts =
+      settings.includesVolumes && !plan.otherServers(with: .controlPlane).isEmpty
+    if coordinatesWithOtherHosts { await lastRun.read() }
+    let scheduledAction = schedule.decide(
+      settings, revision: stored.revision, now: now, after: lastRun.last)
+    let action = isForced ? .backUp : scheduledAction
     if action == .wait { return nil }
-    if takesTurns, action == .backUp, await !turn.begin(at: now), !isForced { return nil }
+    if coordinatesWithOtherHosts, action == .backUp, await !lastRun.begin(at: now), !isForced {
+      return nil
+    }
     schedule.begin(settingsRevision: stored.revision, now: now)
     try save(schedule)
     try await settings.requireEncryptionOfStore(access)
@@ -171,7 +175,7 @@ struct ScheduledBackup {
         try client.delete(prefix.appending(name))
       }
     } catch let error as CommandError {
-      complain(
+      printError(
         "Warning: the backup was uploaded, but expired ones remain: \(error.message); if the "
           + "bucket deletes them, run 'keelson backups config --s3-prune=false'")
     }
@@ -189,7 +193,7 @@ struct ScheduledBackup {
   }
 
   private func keysDigest() throws -> String {
-    let authorities = try plan.domains.map { try Files.read(directory.certificate($0.authority)) }
+    let authorities = try plan.domains.map { try Files.read(directory.certificate($0.caName)) }
     let keys = Bytes(joining: authorities + [try directory.storeKey() ?? Bytes()])
     return Hex.encode(Digest.hash(keys, .sha256))
   }

@@ -11,7 +11,7 @@ import Transport
 
 /// A client that copies volumes from and to one node agent, with the API server's kubelet client
 /// certificate. Every call blocks, so a slow disk slows the transfer down.
-struct AgentVolumeClient: VolumeSource {
+struct AgentVolumeClient: VolumeBackupSource {
   private let loop: EventLoop
   private let client: HTTPClient
   private let server: HTTPClient.Server
@@ -36,7 +36,7 @@ struct AgentVolumeClient: VolumeSource {
     let tls = TLSSettings.client(
       TLSCredentials(
         certificateFile: directory.certificate(leaf), privateKeyFile: directory.key(leaf)),
-      trustedFile: plan.trusted(.agents, in: directory), protocols: ["http/1.1"])
+      trustedFile: plan.caBundlePath(.agents, in: directory), protocols: ["http/1.1"])
     loop = try EventLoop()
     client = HTTPClient(loop: loop, settings: ChannelSettings(tls: try TLSContext(tls)))
     server = HTTPClient.Server(Endpoint(host: "\(address)", port: port), named: node.meta.name)

@@ -44,7 +44,7 @@ struct ProvisionedVolume {
   }
 
   /// Assigns the volume to a node, and ends a block.
-  mutating func place(on target: String) {
+  mutating func assign(to target: String) {
     guard node != target || transfer != nil else { return }
     json.edit("metadata") {
       $0.edit("annotations") { $0[VolumeBackup.nodeAnnotation] = .string(target) }

@@ -16,7 +16,7 @@ struct VolumeBackup {
   let plan: ClusterPlan
   let directory: ClusterDirectory
   let loop: EventLoop
-  let steps: Steps?
+  let steps: StepPrinter?
   /// Whether this host is stopped, so that its own volumes are read without a node agent.
   let isStopped: Bool
 
@@ -29,7 +29,7 @@ struct VolumeBackup {
   func write(to writer: BackupWriter, endpoints: [String]) async throws -> VolumeIndex {
     try plan.requireControlPlane()
     let store = HostStore(
-      try StoreAccess(plan: plan, folder: directory, loop: loop).client(endpoints))
+      try StoreAccess(plan: plan, directory: directory, loop: loop).client(endpoints))
     let access = ObjectAccess(client: store.client)
     var connected: [String: StoredObject] = [:]
     let objects = try await store.closing {
@@ -41,8 +41,10 @@ struct VolumeBackup {
     }
     var index = VolumeIndex()
     let volumes = objects.compactMap { volume($0, failures: &index.failures) }
-    for (name, own) in Dictionary(grouping: volumes, by: \.node).sorted(by: { $0.key < $1.key }) {
-      try copy(own, from: connected[name], to: writer, &index)
+    for (name, nodeVolumes) in Dictionary(grouping: volumes, by: \.node).sorted(by: {
+      $0.key < $1.key
+    }) {
+      try copy(nodeVolumes, from: connected[name], to: writer, &index)
     }
     for object in objects where object.meta.annotations[OmittedVolumes.annotation] == "true" {
       index.failures[object.meta.name] = nil
@@ -86,7 +88,7 @@ struct VolumeBackup {
     }
   }
 
-  private func source(named name: String, _ node: StoredObject?) throws -> any VolumeSource {
+  private func source(named name: String, _ node: StoredObject?) throws -> any VolumeBackupSource {
     if isStopped, plan.nodes.contains(name) { return NodeDirectory(directory.node(name)) }
     guard let node else { throw CommandError("the node is not connected to the cluster") }
     let agent = try AgentVolumeClient(node, plan: plan, directory: directory)
@@ -96,7 +98,7 @@ struct VolumeBackup {
 
   /// Returns the volumes in the new entry.
   private func download(
-    _ volume: String, from agent: any VolumeSource, to writer: BackupWriter, part: Int
+    _ volume: String, from agent: any VolumeBackupSource, to writer: BackupWriter, part: Int
   ) throws -> [String] {
     var path: String? = Self.path(ofPart: part)
     let names = try agent.download(volume) { bytes in
@@ -149,7 +151,7 @@ struct VolumeBackup {
 }
 
 extension OmittedVolumes {
-  func warn(about backup: String) { complain("Warning: \(message(about: backup)); \(fix)") }
+  func warn(about backup: String) { printError("Warning: \(message(about: backup)); \(fix)") }
 }
 
 extension ClusterBackup {

@@ -14,7 +14,7 @@ struct VolumeRelocation {
   let volume: String
   let node: String
   let data: NodeDirectory.RestoredVolume
-  let steps: Steps
+  let steps: StepPrinter
   /// The `ClaimTransfer` that has blocked the volume, and that must still own it.
   var transfer: String?
 
@@ -26,11 +26,11 @@ struct VolumeRelocation {
         return
       }
       for pod in try await access.list(.pod, in: namespace).objects {
-        if try await isStranded(pod, name, access) { try await delete(pod, access) }
+        if try await usesOldLocation(pod, name, access) { try await delete(pod, access) }
       }
       return
     }
-    complain(
+    printError(
       "Warning: the PersistentVolume \(volume) does not exist; to use its data in \(data.path), "
         + "see \"Volumes without a claim\" in 'keelson help storage'")
   }
@@ -39,7 +39,7 @@ struct VolumeRelocation {
   private func update(_ object: StoredObject, _ access: ObjectAccess) async throws -> Bool {
     var volume = ProvisionedVolume(object)
     if let transfer { try volume.requireBlocked(by: transfer) }
-    volume.place(on: node)
+    volume.assign(to: node)
     volume.json.edit("metadata") {
       $0.edit("annotations") { annotations in
         annotations[VolumeBackup.unlimitedAnnotation] = data.unlimitedReason.map(JSONValue.string)
@@ -51,11 +51,11 @@ struct VolumeRelocation {
 
   /// Whether the pod uses the claim on another node, or at another path. The path that a node has
   /// received for a pod never changes.
-  private func isStranded(_ pod: StoredObject, _ claim: String, _ access: ObjectAccess)
+  private func usesOldLocation(_ pod: StoredObject, _ claim: String, _ access: ObjectAccess)
     async throws -> Bool
   {
     guard let assigned = pod.json["spec"]?["nodeName"]?.string, !assigned.isEmpty,
-      pod.pod?.hasEnded != true, pod.pod?.claims.contains(claim) == true
+      pod.pod?.isTerminal != true, pod.pod?.claims.contains(claim) == true
     else { return false }
     guard assigned == node else { return true }
     let key = Bytes(joining: [NodeKeys(node: node).desiredPods, Bytes(pod.meta.uid)])
@@ -68,7 +68,7 @@ struct VolumeRelocation {
   private func delete(_ pod: StoredObject, _ access: ObjectAccess) async throws {
     let name = "\(pod.meta.namespace)/\(pod.meta.name)"
     guard pod.meta.controller != nil else {
-      return complain(
+      return printError(
         "Warning: the pod \(name) uses the volume's old location and has no controller; "
           + "delete it with 'kubectl delete --force', and create it again")
     }

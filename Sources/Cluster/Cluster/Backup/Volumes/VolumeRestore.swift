@@ -13,9 +13,9 @@ struct VolumeRestore {
   let plan: ClusterPlan
   let directory: ClusterDirectory
   let loop: EventLoop
-  let steps: Steps
+  let steps: StepPrinter
 
-  private var access: StoreAccess { StoreAccess(plan: plan, folder: directory, loop: loop) }
+  private var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
   private var staging: String { directory.run + "/restored-volumes" }
 
   /// A volume, and the node of this host that gets it.
@@ -39,7 +39,7 @@ struct VolumeRestore {
     let entry = archive.entries.first { $0.path == VolumeBackup.indexPath }
     guard values.boolean("volumes") || values.boolean("volumes-only") else {
       if entry != nil {
-        complain(
+        printError(
           "Warning: the backup's volumes are not restored without --volumes; "
             + "to restore them later, use --volumes-only")
       }
@@ -55,7 +55,7 @@ struct VolumeRestore {
     if let omitted = archive.omittedVolumes {
       let source =
         omitted.failure == nil ? "separately" : "from an earlier backup with --volumes-only"
-      complain("Warning: \(omitted.message(about: "the backup")); restore that data \(source)")
+      printError("Warning: \(omitted.message(about: "the backup")); restore that data \(source)")
     }
     return index
   }
@@ -68,7 +68,7 @@ struct VolumeRestore {
     let lock = try Files.open(staging + ".lock", [.write, .create])
     try lock.lock()
     defer { extendLifetime(lock) }
-    let placements = try await place(index)
+    let placements = try await planPlacements(index)
     let missing = try placements.filter { try node($0.node).existingVolume($0.volume.name) == nil }
     try Mounts.removeTree(staging)
     // The next run removes the files if this fails.
@@ -85,7 +85,7 @@ struct VolumeRestore {
   private func node(_ name: String) -> NodeDirectory { NodeDirectory(directory.node(name)) }
 
   /// Omits the volumes whose node is running on another host, because its data is newer.
-  private func place(_ index: VolumeIndex) async throws -> [Placement] {
+  private func planPlacements(_ index: VolumeIndex) async throws -> [Placement] {
     let store = HostStore(try access.client())
     let objects = ObjectAccess(client: store.client)
     let (volumes, nodes) = try await store.closing {
@@ -107,19 +107,19 @@ struct VolumeRestore {
         steps.done("volume", "skipped \(volume.claim), because its node \(owner) is running")
         return nil
       }
-      guard let own = plan.nodes.first else { throw Self.noNode }
-      return (volume, own)
+      guard let localNode = plan.nodes.first else { throw Self.noNode }
+      return (volume, localNode)
     }
   }
 
   private func extract(_ parts: Set<Int>, from archive: BackupArchive) throws {
     if parts.isEmpty { return }
-    let wanted = Set(parts.map(VolumeBackup.path(ofPart:)))
-    try Files.makeFolders("\(staging)/\(BackupFormat.volumesPrefix.dropLast())")
+    let selectedPaths = Set(parts.map(VolumeBackup.path(ofPart:)))
+    try Files.makeDirectories("\(staging)/\(BackupFormat.volumesPrefix.dropLast())")
     var file: FileDescriptor?
     try archive.read(prefix: BackupFormat.volumesPrefix) { event in
       switch event {
-      case .begin(let path) where wanted.contains(path):
+      case .begin(let path) where selectedPaths.contains(path):
         file = try Files.open("\(staging)/\(path)", [.write, .create, .exclusive])
       case .contents(let bytes):
         guard file != nil else { return }
@@ -153,7 +153,7 @@ struct VolumeRestore {
     }
     steps.done("volume", "restored \(volume.claim) on \(name)")
     if let reason = data.unlimitedReason, volume.unlimitedReason == nil {
-      complain(
+      printError(
         "Warning: the size of the volume of \(volume.claim) is no longer enforced: \(reason)")
     }
     return data

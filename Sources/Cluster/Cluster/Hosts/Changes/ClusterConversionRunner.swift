@@ -14,14 +14,16 @@ import StoreServer
 struct ClusterConversionRunner {
   private let start: ClusterStart
   private let old: ClusterPlan
-  private var folder: ClusterDirectory { start.folder }
+  private var directory: ClusterDirectory { start.directory }
 
   private static let fixedFlags = ["pki", "static-pods", "runtime", "cluster-cidr", "dual-stack"]
 
   init(start: ClusterStart) throws {
     self.start = start
-    old = try ClusterPlan.existing(in: start.folder)
-    if old.membership != nil { try planned(try SetupPlan(start.folder).requireNoCluster) }
+    old = try ClusterPlan.existing(in: start.directory)
+    if old.membership != nil {
+      try withCommandErrors(try SetupPlan(start.directory).requireNoCluster)
+    }
   }
 
   /// Returns the plan of the running multi-host cluster.
@@ -38,23 +40,23 @@ struct ClusterConversionRunner {
     }
     let plan = try old.asFirstHost(host, values)
     if let problem = plan.routingProblems.first { throw problem }
-    try HostPreflight(plan: plan, folder: folder).run(towards: nil, changing: old)
+    try HostPreflight(plan: plan, directory: directory).run(towards: nil, changing: old)
     try await plan.requireUnusedAPIAddress(loop: start.loop)
-    let stop = ClusterStop(plan: old, folder: folder, steps: start.steps)
+    let stop = ClusterStop(plan: old, directory: directory, steps: start.steps)
     for step in steps {
       switch step {
       case .stopAllButStore: try stop.stopAllButStore()
       case .copyStore: try await copyStore(to: plan, stop)
-      case .shareAuthorities: try plan.shareAuthorities(in: folder)
+      case .createSharedCAs: try plan.createSharedCAs(in: directory)
       case .savePlan: try save(plan)
       case .start: _ = try await start.run(holding: try lock.duplicate())
       case .deleteNodes(let names): try await deleteNodes(names, in: plan)
       case .deleteOldMembers:
-        for member in old.members { try Files.removeTree(folder.data(of: member.name)) }
+        for member in old.members { try Files.removeTree(directory.data(of: member.name)) }
       }
     }
     HostChangeRunner(start: start).reportAddOns(of: plan)
-    return try ClusterPlan.existing(in: folder)
+    return try ClusterPlan.existing(in: directory)
   }
 
   private func observe(_ host: Host, _ values: FlagValues) async throws
@@ -62,7 +64,7 @@ struct ClusterConversionRunner {
   {
     var observed = ClusterConversion.Observed(host: host, nodes: old.nodes)
     observed.fixedFlags = Self.fixedFlags.filter(values.isGiven)
-    observed.isRunning = try ClusterProcesses(folder: folder).isSupervised()
+    observed.isRunning = try ClusterProcesses(directory: directory).isSupervised()
     guard observed.isRunning else { return observed }
     let store = try store(of: old)
     try await store.closing {
@@ -75,11 +77,11 @@ struct ClusterConversionRunner {
   }
 
   private func store(of plan: ClusterPlan, _ endpoints: [String]? = nil) throws -> HostStore {
-    HostStore(try StoreAccess(plan: plan, folder: folder, loop: start.loop).client(endpoints))
+    HostStore(try StoreAccess(plan: plan, directory: directory, loop: start.loop).client(endpoints))
   }
 
   private func copyStore(to plan: ClusterPlan, _ stop: ClusterStop) async throws {
-    let keyFile = folder.key("store-encryption")
+    let keyFile = directory.key("store-encryption")
     let isEncrypted = Files.exists(keyFile)
     let store = try store(of: old, [old.endpoints[0]])
     let snapshot = try await store.closing {
@@ -90,12 +92,12 @@ struct ClusterConversionRunner {
     let url = member.peerURL(at: try plan.requireMembership().host.address)
     let flags =
       [
-        "--data-dir", folder.data(of: member.name), "--name", member.name,
+        "--data-dir", directory.data(of: member.name), "--name", member.name,
         "--initial-advertise-peer-urls", url, "--initial-cluster", "\(member.name)=\(url)",
         "--initial-cluster-token", plan.token,
       ] + (isEncrypted ? ["--encryption-key-file", keyFile] : [])
     // An interrupted conversion may have left an older copy.
-    try Files.removeTree(folder.data(of: member.name))
+    try Files.removeTree(directory.data(of: member.name))
     let outcome = try BackupRestore(BackupRestore.flags.parse(flags)).run(from: snapshot)
     start.steps.done("member \(member.name)", "\(outcome.keys) keys copied")
   }
@@ -114,12 +116,12 @@ struct ClusterConversionRunner {
 
   /// The snapshot of an encrypted store must not reach the disk.
   private func snapshot(of client: StoreClient, inMemory: Bool) async throws -> BackupFile {
-    let (stream, path) = (client.backup(), folder.run + "/conversion.db")
+    let (stream, path) = (client.backup(), directory.run + "/conversion.db")
     var contents = ByteBuffer()
     let file = try Files.open(path, [.read, .write, .create, .truncate], mode: 0o600)
     try Files.remove(path)
-    while let piece = try await stream.next() {
-      if inMemory { contents.write(piece) } else { try file.write(piece) }
+    while let chunk = try await stream.next() {
+      if inMemory { contents.write(chunk) } else { try file.write(chunk) }
     }
     let source =
       inMemory ? try Files.seal(contents.take(), named: "snapshot") : try file.duplicate()
@@ -129,10 +131,10 @@ struct ClusterConversionRunner {
   }
 
   private func save(_ plan: ClusterPlan) throws {
-    for row in try ClusterCommands(old, folder: folder).table.rows where row.isPod {
-      try Files.removeTree("\(folder.node(old.nodes[0]))/manifests/\(row.name).yaml")
+    for row in try ClusterCommands(old, directory: directory).table.rows where row.isPod {
+      try Files.removeTree("\(directory.node(old.nodes[0]))/manifests/\(row.name).yaml")
     }
-    try Files.replace(folder.clusterFile, with: plan.encoded)
+    try Files.replace(directory.clusterFile, with: plan.encoded)
   }
 
   /// Their directories stay, because they may hold released volumes.

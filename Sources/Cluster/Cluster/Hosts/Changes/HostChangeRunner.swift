@@ -16,12 +16,12 @@ import StoreClient
 struct HostChangeRunner {
   let start: ClusterStart
 
-  private var folder: ClusterDirectory { start.folder }
+  private var directory: ClusterDirectory { start.directory }
   private var loop: EventLoop { start.loop }
 
   func run() async throws {
     var request = HostChange.Request(address: start.change.address, roles: start.change.roles)
-    guard let plan = try ClusterPlan.read(folder), let membership = plan.membership else {
+    guard let plan = try ClusterPlan.read(directory), let membership = plan.membership else {
       guard request != HostChange.Request() || start.change.apiAddress != nil else { return }
       throw CommandError(
         "--address, --api-address and --roles require a host of a multi-host cluster",
@@ -39,27 +39,28 @@ struct HostChangeRunner {
     }
   }
 
-  private func observe(_ plan: ClusterPlan, _ membership: Membership) throws -> HostChange.Observed
+  private func observe(_ plan: ClusterPlan, _ membership: HostMembership) throws
+    -> HostChange.Observed
   {
     var kernel = try NetlinkSocket(.route)
-    let likely =
+    let preferredAddress =
       membership.servers.hosts.lazy.filter { $0.name != membership.host.name }.first
-      .flatMap { kernel.route(to: .v4($0.address))?.source?.ipv4 } ?? kernel.outwardAddress()
+      .flatMap { kernel.route(to: .v4($0.address))?.source?.ipv4 } ?? kernel.defaultSourceAddress()
     let all = try kernel.addresses(.v4).compactMap(\.address.ipv4).filter {
       !$0.isLoopback && $0.bits >> 16 != 0xA9FE || $0 == membership.host.address
     }
     var observed = HostChange.Observed(
       host: membership.host,
-      hosts: try HostHistory(in: folder)
+      hosts: try HostHistory(in: directory)
         .includingMissing(membership.servers),
-      addresses: all.filter { $0 == likely } + all.filter { $0 != likely })
+      addresses: all.filter { $0 == preferredAddress } + all.filter { $0 != preferredAddress })
     observed.reserved = plan.reservedAddresses
     observed.hasMemberData = plan.members.contains {
-      MemberData(path: folder.data(of: $0.name)).exists
+      MemberData(path: directory.data(of: $0.name)).exists
     }
-    observed.addOns = AddOnHost.enabled(plan, in: folder).map(\.host.addOn.name)
+    observed.addOns = AddOnHost.enabled(plan, in: directory).map(\.host.addOn.name)
     for role in [HostRoles.store, .controlPlane]
-    where Files.exists(Self.lastFile(of: role, membership.host, in: folder)) {
+    where Files.exists(Self.lastFile(of: role, membership.host, in: directory)) {
       observed.rolesWithFiles.insert(role)
     }
     return observed
@@ -76,10 +77,11 @@ struct HostChangeRunner {
       case .update(let host): record = try await update(to: host, plan)
       case .stopComponents(let host):
         try await stopComponents(of: plan, for: try changed(plan, to: host))
-      case .stopNode: try ClusterStop(plan: plan, folder: folder, steps: start.steps).stopNode()
+      case .stopNode:
+        try ClusterStop(plan: plan, directory: directory, steps: start.steps).stopNode()
       case .save(var host):
         host.generation = max(host.generation, record?.generation ?? 0)
-        try Files.replace(folder.clusterFile, with: try changed(plan, to: host).encoded)
+        try Files.replace(directory.clusterFile, with: try changed(plan, to: host).encoded)
         try report(host, after: plan, isRegistered: record != nil)
       case .deleteFiles(let roles): try deleteFiles(of: roles)
       }
@@ -88,26 +90,26 @@ struct HostChangeRunner {
 
   private func changed(_ plan: ClusterPlan, to host: Host) throws -> ClusterPlan {
     var membership = try HostPreflight.membership(of: host, in: plan)
-    membership.take(api: plan.membership?.api)
+    membership.update(api: plan.membership?.api)
     if let address = start.change.apiAddress { membership.apiAddress = address }
     membership.servers = plan.membership?.servers ?? HostList()
     var changed = plan
-    changed.place(membership)
+    changed.setMembership(membership)
     return changed
   }
 
   private func preflight(_ new: ClusterPlan, from old: ClusterPlan) async throws {
-    let preflight = HostPreflight(plan: new, folder: folder)
+    let preflight = HostPreflight(plan: new, directory: directory)
     // While all hosts move to another subnet, some of them are listed with their old addresses.
-    let peers = start.forcesNewCluster ? [] : new.others(with: .controlPlane).map(\.address)
+    let peers = start.forcesNewCluster ? [] : new.otherServers(with: .controlPlane).map(\.address)
     let peer = try peers.first { try preflight.routerProblems($0).isEmpty } ?? peers.first
     try preflight.run(towards: peer, changing: old)
-    guard let membership = new.membership, let address = HeldAddress(membership)?.address,
+    guard let membership = new.membership, let address = APIVirtualIP(membership)?.address,
       address != old.membership?.apiAddress
     else { return }
     try BalancerFlags.checkPool(of: new)
     // Another control plane host may have the new address already.
-    let probe = APIAddressProbe(plan: new, directory: folder, loop: loop)
+    let probe = APIAddressProbe(plan: new, directory: directory, loop: loop)
     guard await probe.status(of: "/livez", at: address, timeout: .seconds(2)) == nil,
       try !AddressConflictDetector.used(among: [address], onLinkOf: membership.host.address).isEmpty
     else { return }
@@ -124,9 +126,9 @@ struct HostChangeRunner {
       start.steps.done("", "on every other host, run: keelson up --server \(host.address)")
     }
     if host.address != old.membership?.host.address { reportAddOns(of: old) }
-    let members = old.others(with: .store).count + (host.roles.contains(.store) ? 1 : 0)
+    let members = old.otherServers(with: .store).count + (host.roles.contains(.store) ? 1 : 0)
     if host.roles.contains(.store) != old.roles.contains(.store), members.isMultiple(of: 2) {
-      complain(
+      printError(
         "Warning: the store now has \(members) members, which tolerate no more failures than "
           + "\(members - 1) would")
     }
@@ -134,8 +136,8 @@ struct HostChangeRunner {
 
   /// The objects of an add-on may contain the host's address.
   func reportAddOns(of plan: ClusterPlan) {
-    for (host, _) in AddOnHost.enabled(plan, in: folder) {
-      complain(
+    for (host, _) in AddOnHost.enabled(plan, in: directory) {
+      printError(
         "Warning: to update the add-on \(host.addOn.name) with this host's address, run "
           + "'keelson addon enable \(host.addOn.name)'")
     }
@@ -146,7 +148,7 @@ struct HostChangeRunner {
   private func requestUpdate(to host: Host, _ plan: ClusterPlan) async throws -> Host {
     let response: JSONValue
     do {
-      response = try await BootstrapClient(folder: folder, loop: loop)
+      response = try await BootstrapClient(directory: directory, loop: loop)
         .change(to: host, token: start.change.token, plan)
     } catch let error as CommandError {
       guard error.message.contains(bytes: "cannot connect"), start.change.roles == nil else {
@@ -155,13 +157,13 @@ struct HostChangeRunner {
       throw CommandError(
         error.message,
         advice: "if the control plane hosts have a firewall, run 'keelson token create' on one of "
-          + "them to open port \(Membership.keeperPort) to new addresses, then try again")
+          + "them to open port \(HostMembership.hostAgentPort) to new addresses, then try again")
     }
     guard let record = Host(response["host"]) else {
       throw CommandError("cannot change this host: the control plane host sent an invalid response")
     }
     if let key = response["clusterKey"]?.string {
-      try Files.update(folder.clusterKey, to: Bytes(key))
+      try Files.update(directory.clusterKey, to: Bytes(key))
     }
     return record
   }
@@ -169,16 +171,17 @@ struct HostChangeRunner {
   private func update(to host: Host, _ plan: ClusterPlan) async throws -> Host {
     // This host's own member exits when it is removed.
     let endpoints = plan.otherEndpoints.isEmpty ? nil : plan.otherEndpoints
-    let store = HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client(endpoints))
+    let store = HostStore(
+      try StoreAccess(plan: plan, directory: directory, loop: loop).client(endpoints))
     return try await store.closing {
-      try await store.change(to: host, in: plan, historyIn: folder, loop: loop)
+      try await store.change(to: host, in: plan, historyIn: directory, loop: loop)
     }
   }
 
   /// Deletes or labels the Node of a server whose roles have changed. Its components are running.
   func updateNode(of plan: ClusterPlan) async throws {
     guard let host = plan.membership?.host, host.generation > 0, host.roles.isServer else { return }
-    let store = HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
+    let store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
     try await store.closing {
       if !host.roles.contains(.node) {
         try await store.commit([.deleteNode(name: host.name)])
@@ -193,56 +196,61 @@ struct HostChangeRunner {
 
   /// The supervisor keeps running, because systemd would stop all pods if it exited.
   private func stopComponents(of old: ClusterPlan, for new: ClusterPlan) async throws {
-    let (files, processes) = (ClusterFiles(folder: folder), try ClusterProcesses(folder: folder))
-    let lock = try await ProcessReplacement(plan: old, folder: folder, loop: loop).takeLock()
-    let present = try ClusterCommands(old, folder: folder).table
-    var kept = try ClusterCommands(new, folder: folder).table
+    let (files, processes) = (
+      ClusterFiles(directory: directory), try ClusterProcesses(directory: directory)
+    )
+    let lock = try await ProcessReplacement(plan: old, directory: directory, loop: loop)
+      .acquireLock()
+    let currentTable = try ClusterCommands(old, directory: directory).table
+    var retainedTable = try ClusterCommands(new, directory: directory).table
     // The host agent reads the address and the roles only when it starts.
-    kept.rows = try kept.rows.filter { row in
-      try row.isPod && present[row.name] != nil
-        || row.name != Membership.keeper
-          && RunningCommand(processes.process(row.name))?.hasFlags(of: row) == true
+    retainedTable.rows = try retainedTable.rows.filter { row in
+      try row.isPod && currentTable[row.name] != nil
+        || row.name != HostMembership.hostAgentName
+          && RunningCommand(processes.process(row.name))?.hasSameFlags(of: row) == true
     }
-    try folder.withFilesLocked { try files.write(kept, of: new) }
+    try directory.withFilesLocked { try files.write(retainedTable, of: new) }
     // The supervisor forgets the missing rows when it restarts.
     if let supervisor = try processes.supervisor() { try processes.signal(supervisor, .hangUp) }
-    let stopped = present.rows.filter { kept[$0.name] == nil }
+    let stopped = currentTable.rows.filter { retainedTable[$0.name] == nil }
     for row in stopped where row.isPod {
-      try Files.removeTree("\(folder.node(old.nodes[0]))/manifests/\(row.name).yaml")
+      try Files.removeTree("\(directory.node(old.nodes[0]))/manifests/\(row.name).yaml")
     }
     while case let running = try stopped.filter({ !$0.isPod })
       .compactMap({ try processes.process($0.name) }), !running.isEmpty
     {
-      _ = try processes.end(running, grace: .seconds(15))
+      _ = try processes.terminate(running, grace: .seconds(15))
     }
-    try old.membership.flatMap(HeldAddress.init)?.release()
+    try old.membership.flatMap(APIVirtualIP.init)?.release()
     try PodRoutes(old)?.remove()
     try lock.unlock()
   }
 
   private func deleteFiles(of roles: HostRoles) throws {
-    let plan = try ClusterPlan.existing(in: folder)
+    let plan = try ClusterPlan.existing(in: directory)
     var membership = try plan.requireMembership()
     let host = membership.host
     membership.host.roles.formUnion(roles)
     var former = plan
-    former.place(membership)
-    let needed = Set(Leaf.all(of: plan, in: folder).map(\.name))
-    var paths = Leaf.all(of: former, in: folder).map(\.name).filter { !needed.contains($0) }
-      .flatMap { [folder.key($0), folder.certificate($0)] }
-    if roles.contains(.controlPlane) {
-      paths += SharedAuthorities.keyNames.map(folder.key)
-      paths += [folder.kubeconfig, Self.lastFile(of: .controlPlane, host, in: folder)]
+    former.setMembership(membership)
+    let needed = Set(LeafCertificateSpec.all(of: plan, in: directory).map(\.name))
+    var paths = LeafCertificateSpec.all(of: former, in: directory).map(\.name).filter {
+      !needed.contains($0)
     }
-    if roles.contains(.store) { paths.append(Self.lastFile(of: .store, host, in: folder)) }
-    try folder.withFilesLocked { for path in paths { try Files.removeTree(path) } }
+    .flatMap { [directory.key($0), directory.certificate($0)] }
+    if roles.contains(.controlPlane) {
+      paths += SharedCAs.keyNames.map(directory.key)
+      paths += [directory.kubeconfig, Self.lastFile(of: .controlPlane, host, in: directory)]
+    }
+    if roles.contains(.store) { paths.append(Self.lastFile(of: .store, host, in: directory)) }
+    try directory.withFilesLocked { for path in paths { try Files.removeTree(path) } }
     start.steps.done("files", "deleted the keys and data of the roles \(roles)")
   }
 
   /// Returns the file of a role that is deleted last, so that the next start finishes the deletion.
-  private static func lastFile(of role: HostRoles, _ host: Host, in folder: ClusterDirectory)
+  private static func lastFile(of role: HostRoles, _ host: Host, in directory: ClusterDirectory)
     -> String
   {
-    role == .store ? folder.data(of: ClusterPlan.Member(of: host).name) : folder.clusterKey
+    role == .store ? directory.data(of: ClusterPlan.Member(of: host).name) : directory.clusterKey
   }
 }

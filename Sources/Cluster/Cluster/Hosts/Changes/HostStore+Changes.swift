@@ -9,44 +9,44 @@ import Objects
 import StoreClient
 
 extension HostStore {
-  /// Gives a host's store member and record the address and roles of `wanted`, and returns the
+  /// Gives a host's store member and record the address and roles of `desired`, and returns the
   /// record. The caller has authorized the change. It can be repeated after an interruption.
   func change(
-    to wanted: Host, in plan: ClusterPlan, historyIn folder: ClusterDirectory, loop: EventLoop
+    to desired: Host, in plan: ClusterPlan, historyIn directory: ClusterDirectory, loop: EventLoop
   ) async throws -> Host {
     func decide(_ records: ClusterRecords) throws -> Host {
-      try records.allHosts(historyIn: folder)
-        .record(changedTo: wanted, reserved: plan.reservedAddresses)
+      try records.allHosts(historyIn: directory)
+        .record(changedTo: desired, reserved: plan.reservedAddresses)
     }
     let records = try await records()
     _ = try decide(records)
-    guard let current = records.hostList[wanted.name] else {
-      throw HostChangeError.notRegistered(wanted.name)
+    guard let current = records.hostList[desired.name] else {
+      throw HostChangeError.notRegistered(desired.name)
     }
-    let dropped = current.roles.subtracting(wanted.roles)
+    let dropped = current.roles.subtracting(desired.roles)
     // A newer generation means that the host has made the change before a restore.
-    if dropped.contains(.node), wanted.generation <= current.generation {
-      try await checkUnused(node: wanted.name)
+    if dropped.contains(.node), desired.generation <= current.generation {
+      try await checkUnused(node: desired.name)
     }
-    if wanted.roles.subtracting(current.roles).contains(.store),
-      wanted.generation <= current.generation
+    if desired.roles.subtracting(current.roles).contains(.store),
+      desired.generation <= current.generation
     {
-      try await requireAllMembers(StoreAccess(plan: plan, folder: folder, loop: loop))
+      try await requireAllMembers(StoreAccess(plan: plan, directory: directory, loop: loop))
     }
-    if current.roles.contains(.store) { try await changeMember(of: current, to: wanted) }
+    if current.roles.contains(.store) { try await changeMember(of: current, to: desired) }
     if dropped.contains(.controlPlane) {
       try await ControlPlaneLabel(loop: loop)
-        .remove(fromNode: wanted.name, ObjectAccess(client: client))
+        .remove(fromNode: desired.name, ObjectAccess(client: client))
     }
     return try await update(decide)
   }
 
   /// The store itself refuses a change that would lose quorum.
-  private func changeMember(of current: Host, to wanted: Host) async throws {
+  private func changeMember(of current: Host, to desired: Host) async throws {
     guard let member = try await members(for: current).entry else { return }
-    let url = ClusterPlan.Member(of: wanted).peerURL(at: wanted.address)
+    let url = ClusterPlan.Member(of: desired).peerURL(at: desired.address)
     do throws(StoreError) {
-      if !wanted.roles.contains(.store) {
+      if !desired.roles.contains(.store) {
         _ = try await client.memberRemove(id: member.id)
       } else if member.peerURLs != [url] {
         _ = try await client.memberUpdate(id: member.id, peerURLs: [url])
@@ -88,7 +88,7 @@ extension HostStore {
   /// Lists the pods that `kubectl drain --ignore-daemonsets` would evict.
   func pods(onNode node: String) async throws -> [String] {
     try await ObjectAccess(client: client).list(.pod, in: nil).objects.filter {
-      $0.pod?.node == node && $0.pod?.hasEnded == false && $0.meta.controller?.kind != "DaemonSet"
+      $0.pod?.node == node && $0.pod?.isTerminal == false && $0.meta.controller?.kind != "DaemonSet"
         && $0.meta.annotations["kubernetes.io/config.mirror"] == nil
     }.map { "\($0.meta.namespace)/\($0.meta.name)" }
   }
@@ -97,9 +97,9 @@ extension HostStore {
 extension ClusterPlan {
   var reservedAddresses: ReservedAddresses {
     let names = (membership?.apiNames ?? []).map { IPv4Address($0) }
-    let own = membership?.host.address
+    let hostAddress = membership?.host.address
     // A user may have listed a control plane host's own address in --tls-san.
-    let api = (names + [membership?.apiAddress]).compactMap(\.self).filter { $0 != own }
+    let api = (names + [membership?.apiAddress]).compactMap(\.self).filter { $0 != hostAddress }
     return ReservedAddresses(
       api.map { IPv4Range($0, prefixLength: 32) }
         + [nodeSettings.clusterRange, NetworkSettings().serviceRange])

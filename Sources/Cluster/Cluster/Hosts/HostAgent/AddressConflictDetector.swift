@@ -28,10 +28,10 @@ final class AddressConflictDetector: EventSource {
 
   /// Returns the addresses that other hosts have. Blocks for two seconds, which outlasts a move of
   /// an address between two hosts.
-  static func used(among addresses: Set<IPv4Address>, onLinkOf own: IPv4Address) throws
+  static func used(among addresses: Set<IPv4Address>, onLinkOf hostAddress: IPv4Address) throws
     -> Set<IPv4Address>
   {
-    guard !addresses.isEmpty, case let link = try NetworkLink.with(own),
+    guard !addresses.isEmpty, case let link = try NetworkLink.with(hostAddress),
       link.hardwareAddress.count == 6
     else { return [] }
     let loop = try EventLoop()
@@ -49,12 +49,15 @@ final class AddressConflictDetector: EventSource {
   func probe() {
     let (broadcast, request) = ([UInt8](repeating: 255, count: 6), [UInt8]([0, 1]))
     let zeros = [UInt8](repeating: 0, count: 10)
-    let own = link.hardwareAddress
+    let senderAddress = link.hardwareAddress
     for address in addresses {
       let target = SocketHost.v4(address.bits).octets
       // The next tick sends another probe.
       try? socket.send(
-        Bytes(Array([broadcast, own, Self.header, request, own, zeros, target].joined())))
+        Bytes(
+          Array(
+            [broadcast, senderAddress, Self.header, request, senderAddress, zeros, target].joined())
+        ))
     }
   }
 
@@ -80,6 +83,6 @@ extension NetworkLink {
     guard let entry = try kernel.addresses(.v4).first(where: { $0.address == .v4(address) }) else {
       throw .addressUnavailable
     }
-    return try kernel.answer(to: NetworkLink.find(index: entry.linkIndex), NetworkLink.init)
+    return try kernel.reply(to: NetworkLink.find(index: entry.linkIndex), NetworkLink.init)
   }
 }

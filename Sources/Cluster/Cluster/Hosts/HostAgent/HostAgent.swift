@@ -17,26 +17,26 @@ import StoreClient
 /// The second step goes by the files alone, so it works without the store too.
 actor HostAgent: LoopActor {
   nonisolated let loop: EventLoop
-  private let folder: ClusterDirectory
+  private let directory: ClusterDirectory
   private let logger: Logger
-  private let updatePeers: MovingAddress.PeerUpdate?
+  private let updatePeers: VirtualIPElector.PeerUpdate?
   /// Within these times of the wall clock the certificates need no look.
-  private var certificateRest: Range<WallTime>?
+  private var certificateIdlePeriod: Range<WallTime>?
   private var isStoppingHost = false
   private var latestRecords: ClusterRecords?
   private var rotationHosts = RotationPlan.Hosts()
   /// The time before which the cluster settings are not tried again.
   private var nextSettingsAttempt = Machine.now()
-  private var lastComplaints: [Job: String] = [:]
+  private var lastErrors: [Job: String] = [:]
   private var standby = StandbyDecision()
   /// These jobs have had news since they last began.
-  private var woken: Set<Job> = []
+  private var triggeredJobs: Set<Job> = []
   private var sleepers: [Job: (continuation: CheckedContinuation<Void, Never>, timer: LoopTimer?)] =
     [:]
 
   /// The concurrent jobs. Each raw value completes the log message "failed to ...".
   private enum Job: String, CaseIterable {
-    case following = "watch the store"
+    case storeWatch = "watch the store"
     case joinTokens = "watch the join tokens"
     case apiAddress = "follow the API virtual IP to a restored control plane"
     case nodeLabel = "add the control-plane label to this host's Node"
@@ -54,18 +54,18 @@ actor HostAgent: LoopActor {
 
   /// Timers do not count a suspension and do not follow a clock that is set, so the clock is read
   /// this often.
-  private static let glanceInterval = Duration.seconds(10)
+  private static let pollInterval = Duration.seconds(10)
   /// Somebody may have removed a file.
-  private static let restMax = Duration.seconds(3600)
+  private static let idlePeriodMax = Duration.seconds(3600)
   private static let retryDelay = Duration.seconds(2)
   /// A job that has failed for this long is reported as a problem.
   private static let failureDurationMin = Duration.seconds(60)
 
   init(
-    folder: ClusterDirectory, loop: EventLoop, logger: Logger,
-    updatePeers: MovingAddress.PeerUpdate?
+    directory: ClusterDirectory, loop: EventLoop, logger: Logger,
+    updatePeers: VirtualIPElector.PeerUpdate?
   ) {
-    self.folder = folder
+    self.directory = directory
     self.loop = loop
     self.logger = logger
     self.updatePeers = updatePeers
@@ -74,23 +74,23 @@ actor HostAgent: LoopActor {
   /// Works until the process ends.
   func run() async {
     await withDiscardingTaskGroup { group in
-      for job in Job.allCases { group.addTask { await self.keepDoing(job) } }
+      for job in Job.allCases { group.addTask { await self.runJob(job) } }
     }
   }
 
   /// A failure that lasts is logged once.
-  private func keepDoing(_ job: Job) async {
+  private func runJob(_ job: Job) async {
     var failingSince: Instant?
     while true {
-      let hasNews = woken.remove(job) != nil || lastComplaints[job] != nil
-      var pause: Duration?
+      let isTriggered = triggeredJobs.remove(job) != nil || lastErrors[job] != nil
+      var delay: Duration?
       do {
-        pause = try await perform(job, hasNews: hasNews)
-        (lastComplaints[job], failingSince) = (nil, nil)
+        delay = try await perform(job, isTriggered: isTriggered)
+        (lastErrors[job], failingSince) = (nil, nil)
         ProcessProblems.set([], of: job.rawValue)
       } catch {
         let reason = (error as? CommandError)?.message ?? "\(error)"
-        if lastComplaints.updateValue(reason, forKey: job) != reason {
+        if lastErrors.updateValue(reason, forKey: job) != reason {
           logger.warn("failed to \(job.rawValue)", ["error": reason])
         }
         let since = failingSince ?? loop.now
@@ -98,38 +98,40 @@ actor HostAgent: LoopActor {
           let advice = (error as? CommandError)?.advice ?? ""
           let problem = Problem(
             .other, "cannot \(job.rawValue): \(reason)",
-            fix: advice.isEmpty ? "see \(folder.log(of: Membership.keeper))" : advice)
+            fix: advice.isEmpty ? "see \(directory.log(of: HostMembership.hostAgentName))" : advice)
           ProcessProblems.set([problem], of: job.rawValue)
         }
-        (pause, failingSince) = (Self.retryDelay, since)
+        (delay, failingSince) = (Self.retryDelay, since)
       }
-      if !woken.contains(job) { await sleep(job, for: pause) }
+      if !triggeredJobs.contains(job) { await sleep(job, for: delay) }
     }
   }
 
   /// Returns after how long the job is to be done again; nil waits for news.
-  private func perform(_ job: Job, hasNews: Bool) async throws -> Duration? {
+  private func perform(_ job: Job, isTriggered: Bool) async throws -> Duration? {
     switch job {
-    case .following:
-      try await follow()
+    case .storeWatch:
+      try await watchStore()
       return .zero
     case .joinTokens: return try await watchJoinTokens()
     case .apiAddress:
-      return try await Reconnection(directory: folder, loop: loop).followAPIAddress(logger: logger)
-    case .nodeLabel: return try await ControlPlaneLabel(loop: loop).maintain(in: folder)
-    case .certificates: return try await renewCertificates(hasNews: hasNews)
+      return try await Reconnection(directory: directory, loop: loop).followAPIAddress(
+        logger: logger)
+    case .nodeLabel: return try await ControlPlaneLabel(loop: loop).maintain(in: directory)
+    case .certificates: return try await renewCertificates(isTriggered: isTriggered)
     case .settings: return try await applySettings()
     case .removal: return try await checkRemoval()
-    case .restoreNotice: return try await RestoreNotice(directory: folder, loop: loop).send()
-    case .servingCheck: return try await ServingCheck(directory: folder, loop: loop).record()
+    case .restoreNotice: return try await RestoreNotice(directory: directory, loop: loop).send()
+    case .servingCheck: return try await ServingCheck(directory: directory, loop: loop).record()
     case .standbyMonitor:
       var decision = standby
       defer { standby = decision }
-      return try await StandbyMonitor(directory: folder, loop: loop, logger: logger).run(&decision)
+      return try await StandbyMonitor(directory: directory, loop: loop, logger: logger).run(
+        &decision)
     case .processes:
-      let plan = try ClusterPlan.existing(in: folder)
-      for name in try await ProcessReplacement(plan: plan, folder: folder, loop: loop)
-        .followServers()
+      let plan = try ClusterPlan.existing(in: directory)
+      for name in try await ProcessReplacement(plan: plan, directory: directory, loop: loop)
+        .updateServerLists()
       {
         logger.info(
           "restarted process with the current store and API server addresses", ["process": name])
@@ -138,15 +140,15 @@ actor HostAgent: LoopActor {
     }
   }
 
-  private func sleep(_ job: Job, for pause: Duration?) async {
+  private func sleep(_ job: Job, for delay: Duration?) async {
     await withCheckedContinuation { continuation in
-      let timer = pause.map { loop.schedule(after: $0) { self.assumeIsolated { $0.resume(job) } } }
+      let timer = delay.map { loop.schedule(after: $0) { self.assumeIsolated { $0.resume(job) } } }
       sleepers[job] = (continuation, timer)
     }
   }
 
   private func wake(_ job: Job) {
-    woken.insert(job)
+    triggeredJobs.insert(job)
     if let timer = sleepers[job]?.timer { loop.cancel(timer) }
     resume(job)
   }
@@ -158,11 +160,11 @@ actor HostAgent: LoopActor {
   // MARK: - The store
 
   /// Returns when the store's members have changed, which takes a new client.
-  private func follow() async throws {
-    let plan = try ClusterPlan.existing(in: folder)
-    let store = HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
+  private func watchStore() async throws {
+    let plan = try ClusterPlan.existing(in: directory)
+    let store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
     do {
-      try await follow(store.client, from: try await store.records(), plan)
+      try await watchStore(store.client, from: try await store.records(), plan)
     } catch {
       await store.client.close()
       throw error
@@ -170,21 +172,21 @@ actor HostAgent: LoopActor {
     await store.client.close()
   }
 
-  private func follow(_ client: StoreClient, from first: ClusterRecords, _ plan: ClusterPlan)
+  private func watchStore(_ client: StoreClient, from first: ClusterRecords, _ plan: ClusterPlan)
     async throws
   {
     var records = first
-    var saved = Saved()
+    var saved = SavedState()
     try await apply(records, from: HostStore(client), of: plan, &saved)
-    if let own = try ProcessIdentity.current() {
-      try Files.update(folder.keeperSession, to: own.line)
+    if let identity = try ProcessIdentity.current() {
+      try Files.update(directory.hostAgentSession, to: identity.line)
     }
     var request = WatchCreateRequest(
       prefix: ClusterRecords.prefix, startRevision: records.revision + 1)
     // A watch that is told where it stands goes on behind a compaction.
     request.progressNotify = true
     var batches = client.watch(request).makeAsyncIterator()
-    while try ClusterPlan.existing(in: folder).endpoints == plan.endpoints,
+    while try ClusterPlan.existing(in: directory).endpoints == plan.endpoints,
       let batch = try await batches.next(isolation: self)
     {
       records.apply(batch.events)
@@ -194,20 +196,20 @@ actor HostAgent: LoopActor {
 
   /// Keeps `JoinTokenExpiry` up to date on a control plane host.
   private func watchJoinTokens() async throws -> Duration? {
-    let plan = try ClusterPlan.existing(in: folder)
+    let plan = try ClusterPlan.existing(in: directory)
     guard plan.roles.contains(.controlPlane) else { return nil }
-    let store = HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
+    let store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
     do {
       let prefix = Bytes(HostStore.tokensPrefix)
       let revision = try await store.client.range(RangeRequest(prefix: prefix)).header?.revision
       var request = WatchCreateRequest(prefix: prefix, startRevision: (revision ?? 0) + 1)
       request.progressNotify = true
       var batches = store.client.watch(request).makeAsyncIterator()
-      try await JoinTokenExpiry(folder).update(from: store)
-      while try ClusterPlan.existing(in: folder).endpoints == plan.endpoints,
+      try await JoinTokenExpiry(directory).update(from: store)
+      while try ClusterPlan.existing(in: directory).endpoints == plan.endpoints,
         let batch = try await batches.next(isolation: self)
       {
-        if !batch.events.isEmpty { try await JoinTokenExpiry(folder).update(from: store) }
+        if !batch.events.isEmpty { try await JoinTokenExpiry(directory).update(from: store) }
       }
     } catch {
       await store.client.close()
@@ -218,43 +220,44 @@ actor HostAgent: LoopActor {
   }
 
   /// What the current watch has written to the host's files.
-  private struct Saved {
+  private struct SavedState {
     var servers: HostList?
-    var authorities: SharedAuthorities?
+    var authorities: SharedCAs?
   }
 
   /// Performs the steps of `HostAgentPlan`.
   private func apply(
-    _ records: ClusterRecords, from store: HostStore, of plan: ClusterPlan, _ saved: inout Saved
+    _ records: ClusterRecords, from store: HostStore, of plan: ClusterPlan,
+    _ saved: inout SavedState
   ) async throws {
     let membership = try plan.requireMembership()
     var observed = HostAgentPlan(
-      host: membership.host, servers: membership.servers, history: try HostHistory(in: folder),
+      host: membership.host, servers: membership.servers, history: try HostHistory(in: directory),
       records: records.hosts)
-    observed.hasNewAuthorities = records.authorities != saved.authorities
+    observed.hasNewCAs = records.authorities != saved.authorities
     observed.savedServers = saved.servers
-    let own = try SharedAuthorities.kept(in: folder)
-    if let own, let stored = records.authorities {
-      observed.hasLaterAuthorities = own.generation > stored.generation
+    let localCAs = try SharedCAs.load(in: directory)
+    if let localCAs, let stored = records.authorities {
+      observed.hasNewerLocalCAs = localCAs.generation > stored.generation
     }
     for step in observed.steps {
       switch step {
       case .saveHistory(let history): try save(history, of: plan)
       case .register(let step):
         do {
-          let registration = HostRegistration(plan: plan, folder: folder, loop: loop)
+          let registration = HostRegistration(plan: plan, directory: directory, loop: loop)
           let change = try await registration.perform(step, records, store)
           logger.warn(change)
         } catch let rejected as HostRegistration.Rejected {
           try stopHost(because: rejected.message)
         }
-      case .saveAuthorities:
-        try records.authorities?.keep(in: folder)
+      case .saveCAs:
+        try records.authorities?.save(in: directory)
         saved.authorities = records.authorities
         wake(.certificates)
-      case .uploadAuthorities: if let own { try await store.upload(own) }
+      case .uploadCAs: if let localCAs { try await store.upload(localCAs) }
       case .saveServers(let servers):
-        try save(servers, own: membership.host)
+        try save(servers, localHost: membership.host)
         saved.servers = servers
       case .publishRecords: try publish(records, of: plan)
       case .repeatRemoval(let writes):
@@ -272,8 +275,8 @@ actor HostAgent: LoopActor {
 
   private func save(_ history: HostHistory, of plan: ClusterPlan) throws {
     do {
-      try history.save(in: folder)
-      try HostDenyLists(plan: plan, folder: folder).write()
+      try history.save(in: directory)
+      try HostDenyLists(plan: plan, directory: directory).write()
     } catch let failure as CommandError {
       logger.warn(
         "failed to save the cluster's host list and the revoked certificates",
@@ -281,9 +284,9 @@ actor HostAgent: LoopActor {
     }
   }
 
-  private func save(_ servers: HostList, own: Host) throws {
-    try Membership.keep(servers, in: folder)
-    updatePeers?(servers.hosts(with: .controlPlane, beside: own.name).map(\.address))
+  private func save(_ servers: HostList, localHost: Host) throws {
+    try HostMembership.saveServers(servers, in: directory)
+    updatePeers?(servers.hosts(with: .controlPlane, excluding: localHost.name).map(\.address))
     wake(.processes)
     // The kubeconfig lists the API servers.
     wake(.certificates)
@@ -293,7 +296,7 @@ actor HostAgent: LoopActor {
     latestRecords = records
     wake(.settings)
     guard plan.roles.contains(.controlPlane) else { return }
-    let hosts = try records.rotationHosts(of: plan, in: folder)
+    let hosts = try records.rotationHosts(of: plan, in: directory)
     if hosts.pending.isEmpty != rotationHosts.pending.isEmpty { wake(.certificates) }
     rotationHosts = hosts
   }
@@ -302,57 +305,60 @@ actor HostAgent: LoopActor {
     guard let latestRecords else { return nil }
     // The host's own report wakes this job, so a failed attempt would repeat without a pause.
     if Machine.now() < nextSettingsAttempt { return nextSettingsAttempt - Machine.now() }
-    let update = try HostSettingsUpdate(folder: folder, loop: loop, logger: logger)
+    let update = try HostSettingsUpdate(directory: directory, loop: loop, logger: logger)
     if try await update.run(latestRecords) == .waiting {
       nextSettingsAttempt = Machine.now() + .seconds(5)
     }
     // A user may remove an override at any time.
-    return Self.glanceInterval
+    return Self.pollInterval
   }
 
   /// A host that was unreachable during its removal can no longer read the store.
   private func checkRemoval() async throws -> Duration {
-    let plan = try ClusterPlan.existing(in: folder)
-    if try await HostRegistration(plan: plan, folder: folder, loop: loop).isRemoved() {
+    let plan = try ClusterPlan.existing(in: directory)
+    if try await HostRegistration(plan: plan, directory: directory, loop: loop).isRemoved() {
       try stopHost(because: "this host was removed from its cluster")
-      try HostShutdown(directory: folder, logger: logger)
+      try HostShutdown(directory: directory, logger: logger)
         .recordRemoval(of: try plan.requireMembership().host)
     }
-    return Self.glanceInterval
+    return Self.pollInterval
   }
 
   private func stopHost(because reason: String) throws {
     guard !isStoppingHost else { return }
-    try HostShutdown(directory: folder, logger: logger).start(because: reason)
+    try HostShutdown(directory: directory, logger: logger).start(because: reason)
     isStoppingHost = true
   }
 
   // MARK: - Certificates
 
-  private func renewCertificates(hasNews: Bool) async throws -> Duration {
+  private func renewCertificates(isTriggered: Bool) async throws -> Duration {
     let now = Machine.wallTime()
-    var rest = certificateRest ?? now..<now
-    if hasNews || !rest.contains(now) {
-      let latest = WallTime(milliseconds: now.milliseconds + Self.restMax.milliseconds)
-      rest = now..<max(now, min(try await upkeep(at: now), latest))
-      certificateRest = rest
+    var idlePeriod = certificateIdlePeriod ?? now..<now
+    if isTriggered || !idlePeriod.contains(now) {
+      let latest = WallTime(milliseconds: now.milliseconds + Self.idlePeriodMax.milliseconds)
+      idlePeriod = now..<max(now, min(try await syncCertificates(at: now), latest))
+      certificateIdlePeriod = idlePeriod
     }
     return min(
-      Self.glanceInterval, .milliseconds(max(100, rest.upperBound.milliseconds - now.milliseconds)))
+      Self.pollInterval,
+      .milliseconds(max(100, idlePeriod.upperBound.milliseconds - now.milliseconds)))
   }
 
   /// Returns when something is due next.
-  private func upkeep(at now: WallTime) async throws -> WallTime {
-    let plan = try ClusterPlan.existing(in: folder)
-    let upkeep = HostUpkeep(plan: plan, folder: folder, loop: loop)
-    let outcome = try await upkeep.run()
-    if outcome.made > 0 { logger.info("certificates renewed", ["count": outcome.made]) }
+  private func syncCertificates(at now: WallTime) async throws -> WallTime {
+    let plan = try ClusterPlan.existing(in: directory)
+    let syncCertificates = HostCertificateSync(plan: plan, directory: directory, loop: loop)
+    let outcome = try await syncCertificates.run()
+    if outcome.issuedCount > 0 {
+      logger.info("certificates renewed", ["count": outcome.issuedCount])
+    }
     wake(.settings)
     guard plan.roles.contains(.controlPlane) else { return outcome.nextDue }
-    let nextStep = try upkeep.nextStep(hosts: rotationHosts)
+    let nextStep = try syncCertificates.nextRotationTime(hosts: rotationHosts)
     guard nextStep <= Machine.wallTime() else { return min(outcome.nextDue, nextStep) }
-    for (domain, step) in try await upkeep.rotate([]).steps {
-      logger.info(step.result, ["ca": domain.authority])
+    for (domain, step) in try await syncCertificates.rotate([]).steps {
+      logger.info(step.resultDescription, ["ca": domain.caName])
     }
     return now
   }

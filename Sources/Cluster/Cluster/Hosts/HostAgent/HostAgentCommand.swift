@@ -6,7 +6,7 @@ import EventLoop
 import Linux
 
 extension Command {
-  public static let keeper = Command(
+  public static let hostAgent = Command(
     "keeper", summary: "Run the host agent (started by init and join)."
   ) {
     .ofCluster("keelson keeper")
@@ -16,30 +16,30 @@ extension Command {
         try serve(try ClusterDirectory(clusterPath(values)))
         return 0
       } catch {
-        complain("keeper: \((error as? CommandError)?.message ?? "\(error)")")
+        printError("keeper: \((error as? CommandError)?.message ?? "\(error)")")
         return 1
       }
     }
   }
 
-  private static func serve(_ folder: ClusterDirectory) throws {
+  private static func serve(_ directory: ClusterDirectory) throws {
     let (loop, logger) = (try EventLoop(), Logger("keeper"))
     // Before any other thread runs: it must not take the signals.
     let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in loop.stop() }
     try loop.respondToLivenessProbes()
     Signal.pipe.ignore()
-    let plan = try ClusterPlan.existing(in: folder)
+    let plan = try ClusterPlan.existing(in: directory)
     var port: BootstrapPort?
     if try plan.requireMembership().host.roles.contains(.controlPlane) {
       port = try BootstrapPort(
-        BootstrapServer(folder: folder, loop: loop, logger: logger), plan: plan, loop: loop)
+        BootstrapServer(directory: directory, loop: loop, logger: logger), plan: plan, loop: loop)
     } else {
-      port = HealthEndpoint(directory: folder, loop: loop).listen(plan, logger: logger)
+      port = HealthEndpoint(directory: directory, loop: loop).listen(plan, logger: logger)
     }
-    let keeper = HostAgent(
-      folder: folder, loop: loop, logger: logger,
-      updatePeers: try MovingAddress.start(plan, folder: folder, logger: logger))
-    Task(executorPreference: loop) { await keeper.run() }
+    let agent = HostAgent(
+      directory: directory, loop: loop, logger: logger,
+      updatePeers: try VirtualIPElector.start(plan, directory: directory, logger: logger))
+    Task(executorPreference: loop) { await agent.run() }
     logger.info("host agent started", ["roles": plan.roles])
     loop.run()
     signals.close()

@@ -13,22 +13,22 @@ struct HostAgentStatus {
   init?(_ plan: ClusterPlan, processes: ClusterProcesses, records: ClusterRecords?) throws {
     guard let membership = plan.membership else { return nil }
     let host = membership.host
-    let held = try HeldAddress(membership).flatMap { try $0.isHere ? $0.address : nil }
-    var standing = "store not reachable"
+    let virtualIP = try APIVirtualIP(membership).flatMap { try $0.isAssigned ? $0.address : nil }
+    var summary = "store not reachable"
     if let records {
       let isRemoved = records.hosts.removed.contains(host.uid)
-      standing = "one of \(records.hostList.hosts.count) hosts"
+      summary = "one of \(records.hostList.hosts.count) hosts"
       if records.hostList[host.name]?.uid != host.uid {
         registration = isRemoved ? .removed : .missing
-        standing = isRemoved ? "removed: run keelson reset" : "not registered: run keelson up"
+        summary = isRemoved ? "removed: run keelson reset" : "not registered: run keelson up"
       }
     }
-    process = try processes.process(Membership.keeper)
-    holdsAPIAddress = held != nil
+    process = try processes.process(HostMembership.hostAgentName)
+    holdsAPIAddress = virtualIP != nil
     state =
-      "\(host.name) at \(host.address), \(standing)"
-      + (held.map { ", holds the API virtual IP \($0)" } ?? "")
+      "\(host.name) at \(host.address), \(summary)"
+      + (virtualIP.map { ", holds the API virtual IP \($0)" } ?? "")
   }
 
-  var row: [String] { ClusterStatus.row(Membership.keeper, process, state) }
+  var row: [String] { ClusterStatus.row(HostMembership.hostAgentName, process, state) }
 }

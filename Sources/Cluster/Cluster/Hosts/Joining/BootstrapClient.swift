@@ -10,11 +10,11 @@ import Transport
 
 /// Calls the registrars of a cluster for this host.
 struct BootstrapClient {
-  let folder: ClusterDirectory
+  let directory: ClusterDirectory
   let loop: EventLoop
 
   /// A registrar whose certificate a token's pin vouches for.
-  struct Pinned {
+  struct PinnedServer {
     let address: IPv4Address
     fileprivate let tls: TLSContext
   }
@@ -28,11 +28,11 @@ struct BootstrapClient {
 
   /// Fetches the CA without believing anybody, and takes it only if the token pins it. Nothing
   /// secret is sent before that.
-  func discover(at name: String, for token: JoinToken) async throws -> Pinned {
-    let answer = try await send(.discover, [:], to: name, try Self.unverifiedTLS())
-    let offered = try Certificate.all(inPEM: Bytes(answer["authorities"]?.string ?? ""))
-    guard let authority = offered.first(where: { token.pins(fingerprint: $0.fingerprint) }),
-      let address = answer["address"]?.string.flatMap({ IPv4Address($0) })
+  func discover(at name: String, for token: JoinToken) async throws -> PinnedServer {
+    let response = try await send(.discover, [:], to: name, try Self.unverifiedTLS())
+    let offered = try Certificate.all(inPEM: Bytes(response["authorities"]?.string ?? ""))
+    guard let pinnedCA = offered.first(where: { token.matchesPin(fingerprint: $0.fingerprint) }),
+      let address = response["address"]?.string.flatMap({ IPv4Address($0) })
     else {
       throw CommandError(
         "the join token does not match the CA of the cluster at \(name); the token was not sent",
@@ -40,17 +40,17 @@ struct BootstrapClient {
           "check the address, or run 'keelson token create' on a control plane host for a new token"
       )
     }
-    let (now, there) = (Machine.wallTime(), answer["time"]?.int64 ?? 0)
+    let (now, serverTime) = (Machine.wallTime(), response["time"]?.int64 ?? 0)
     let skew = Self.clockSkewMax.milliseconds
-    guard (now.milliseconds - skew...now.milliseconds + skew).contains(there) else {
+    guard (now.milliseconds - skew...now.milliseconds + skew).contains(serverTime) else {
       throw CommandError(
         "this host's clock (\(now.rfc3339)) differs from the clock of \(name) by more "
           + "than five minutes",
         advice: "synchronize the clocks, for example with 'apt-get install -y systemd-timesyncd'")
     }
-    let file = folder.run + "/pinned-ca.crt"
-    try Files.update(file, to: try authority.pem())
-    return Pinned(
+    let file = directory.run + "/pinned-ca.crt"
+    try Files.update(file, to: try pinnedCA.pem())
+    return PinnedServer(
       address: address, tls: try TLSContext(.client(trustedFile: file, protocols: ["http/1.1"])))
   }
 
@@ -64,48 +64,48 @@ struct BootstrapClient {
   }
 
   /// Makes the call `settings`, or with a key the call `join`.
-  func apply(
-    as host: Host, by token: JoinToken, key: PrivateKey?, at registrar: Pinned
+  func requestJoin(
+    as host: Host, by token: JoinToken, key: PrivateKey?, at server: PinnedServer
   ) async throws -> JSONValue {
     let body: JSONValue = [
       "host": host.json, "token": .string("\(token)"), "version": .string(ProductVersion.text),
-      "publicKey": try key.map(Self.publicHalf) ?? .null,
-      "hostSecret": key == nil ? .null : .string(try Files.read(folder.joinSecret).text),
+      "publicKey": try key.map(Self.publicKeyJSON) ?? .null,
+      "hostSecret": key == nil ? .null : .string(try Files.read(directory.joinSecret).text),
     ]
     return try await send(
-      key == nil ? .settings : .join, body, to: "\(registrar.address)", registrar.tls)
+      key == nil ? .settings : .join, body, to: "\(server.address)", server.tls)
   }
 
   // MARK: - With the host's certificate
 
   /// Replaces all of the host's certificates and their key, and returns their number.
   func renew(_ plan: ClusterPlan) async throws -> Int {
-    try await renew(plan, replacesAuthorities: false).count
+    try await renew(plan, replacesCAs: false).count
   }
 
   /// Returns the number of new certificates, and the response.
-  func renew(_ plan: ClusterPlan, replacesAuthorities: Bool) async throws -> (
+  func renew(_ plan: ClusterPlan, replacesCAs: Bool) async throws -> (
     count: Int, response: JSONValue
   ) {
     let key = try PrivateKey.generate()
     let host = try plan.requireMembership().host
-    let credentials = try await ask(
-      .renew, ["publicKey": try Self.publicHalf(key), "host": host.json], plan)
-    if replacesAuthorities {
-      try SharedAuthorities(credentials["authorities"])?.keep(in: folder, replacesNewer: true)
+    let credentials = try await callAnyServer(
+      .renew, ["publicKey": try Self.publicKeyJSON(key), "host": host.json], plan)
+    if replacesCAs {
+      try SharedCAs(credentials["authorities"])?.save(in: directory, replacesNewer: true)
     }
-    return (try keep(credentials, for: key, of: plan), credentials)
+    return (try save(credentials, for: key, of: plan), credentials)
   }
 
   /// Returns the versions of the control hosts that answer.
   func versions(_ plan: ClusterPlan) async throws -> [String] {
     let tls = try TLSContext(
-      .client(trustedFile: plan.trusted(.storeNodes, in: folder), protocols: ["http/1.1"]))
+      .client(trustedFile: plan.caBundlePath(.storeNodes, in: directory), protocols: ["http/1.1"]))
     var versions: [String] = []
-    for registrar in plan.others(with: .controlPlane) {
+    for server in plan.otherServers(with: .controlPlane) {
       do {
-        let answer = try await send(.discover, [:], to: "\(registrar.address)", tls)
-        versions.append(answer["version"]?.string ?? "")
+        let response = try await send(.discover, [:], to: "\(server.address)", tls)
+        versions.append(response["version"]?.string ?? "")
       } catch is CommandError {
         // A host that is off serves nobody.
         continue
@@ -115,7 +115,7 @@ struct BootstrapClient {
   }
 
   func leave(_ plan: ClusterPlan) async throws {
-    _ = try await ask(.leave, [:], plan)
+    _ = try await callAnyServer(.leave, [:], plan)
   }
 
   /// Has this host's record changed, and returns the response. Other roles require a token.
@@ -124,31 +124,31 @@ struct BootstrapClient {
       "host": host.json, "token": token.map { .string("\($0)") } ?? .null,
       "version": .string(ProductVersion.text),
     ]
-    return try await ask(.change, body, plan)
+    return try await callAnyServer(.change, body, plan)
   }
 
   /// Returns false if no bootstrap server responds.
   func isRemoved(_ plan: ClusterPlan) async -> Bool {
-    (try? await ask(.registration, [:], plan))?["isRemoved"]?.bool == true
+    (try? await callAnyServer(.registration, [:], plan))?["isRemoved"]?.bool == true
   }
 
   /// Saves a `join` or `renew` response, and returns the number of certificates.
-  func keep(_ credentials: JSONValue, for key: PrivateKey, of plan: ClusterPlan) throws -> Int {
-    guard let authorities = SharedAuthorities(credentials["authorities"]),
+  func save(_ credentials: JSONValue, for key: PrivateKey, of plan: ClusterPlan) throws -> Int {
+    guard let sharedCAs = SharedCAs(credentials["authorities"]),
       let servers = HostList(credentials["servers"])
     else {
       throw CommandError(
         "cannot get this host's certificates: the control plane host sent an invalid response")
     }
-    try authorities.keep(in: folder)
-    try Membership.keep(servers, in: folder)
-    let leaves = Leaf.all(of: plan, in: folder).compactMap { leaf in
+    try sharedCAs.save(in: directory)
+    try HostMembership.saveServers(servers, in: directory)
+    let leaves = LeafCertificateSpec.all(of: plan, in: directory).compactMap { leaf in
       credentials["leaves"]?[leaf.name]?.string.map { (name: leaf.name, pem: Bytes($0)) }
     }
-    try folder.withFilesLocked {
+    try directory.withFilesLocked {
       for leaf in leaves {
         let pair = CertifiedKey(certificate: try Certificate(pem: leaf.pem), key: key)
-        try PKIDirectory(cluster: folder).write(pair, as: leaf.name)
+        try PKIDirectory(cluster: directory).write(pair, as: leaf.name)
       }
     }
     return leaves.count
@@ -163,15 +163,16 @@ struct BootstrapClient {
 
   /// Returns true if a control plane host of this cluster has none of this host's CAs, so that the
   /// two cannot authenticate each other. The response is not verified.
-  func hasOtherAuthorities(at address: IPv4Address, _ plan: ClusterPlan) async throws -> Bool {
+  func hasDifferentCAs(at address: IPv4Address, _ plan: ClusterPlan) async throws -> Bool {
     guard
       let response = try? await send(
         .discover, [:], to: "\(address)", try Self.unverifiedTLS(), connectTimeout: .seconds(1)),
       response["cluster"]?.string == plan.token,
       let offered = try? Certificate.all(inPEM: Bytes(response["authorities"]?.string ?? ""))
     else { return false }
-    let own = try Certificate.all(inPEM: Files.read(plan.trusted(.storeNodes, in: folder)))
-    return Set(offered.map(\.fingerprint)).isDisjoint(with: own.map(\.fingerprint))
+    let trustedCAs = try Certificate.all(
+      inPEM: Files.read(plan.caBundlePath(.storeNodes, in: directory)))
+    return Set(offered.map(\.fingerprint)).isDisjoint(with: trustedCAs.map(\.fingerprint))
   }
 
   private static func unverifiedTLS() throws -> TLSContext {
@@ -181,11 +182,13 @@ struct BootstrapClient {
   }
 
   private func hostTLS(_ plan: ClusterPlan, verifiesServer: Bool = true) throws -> TLSContext {
-    try PKIDirectory(cluster: folder).finishReplacement(of: Leaf.hostFile)
-    let own = TLSCredentials(
-      certificateFile: folder.certificate(Leaf.hostFile), privateKeyFile: folder.key(Leaf.hostFile))
+    try PKIDirectory(cluster: directory).finishReplacement(of: LeafCertificateSpec.hostFile)
+    let credentials = TLSCredentials(
+      certificateFile: directory.certificate(LeafCertificateSpec.hostFile),
+      privateKeyFile: directory.key(LeafCertificateSpec.hostFile))
     var settings = TLSSettings.client(
-      own, trustedFile: plan.trusted(.storeNodes, in: folder), protocols: ["http/1.1"])
+      credentials, trustedFile: plan.caBundlePath(.storeNodes, in: directory),
+      protocols: ["http/1.1"])
     if !verifiesServer { settings.verification = .none }
     do {
       return try TLSContext(settings)
@@ -197,13 +200,14 @@ struct BootstrapClient {
   }
 
   /// Tries each bootstrap server until one responds.
-  func ask(_ call: BootstrapCall, _ body: JSONValue, _ plan: ClusterPlan) async throws -> JSONValue
+  func callAnyServer(_ call: BootstrapCall, _ body: JSONValue, _ plan: ClusterPlan) async throws
+    -> JSONValue
   {
     let tls = try hostTLS(plan)
     var failures: [String] = []
-    for registrar in plan.others(with: .controlPlane).shuffled() {
+    for server in plan.otherServers(with: .controlPlane).shuffled() {
       do {
-        return try await send(call, body, to: "\(registrar.address)", tls)
+        return try await send(call, body, to: "\(server.address)", tls)
       } catch let failure as CommandError {
         failures.append(failure.message)
       }
@@ -215,7 +219,7 @@ struct BootstrapClient {
     _ call: BootstrapCall, _ body: JSONValue, to host: String, _ tls: TLSContext,
     connectTimeout: Duration? = nil
   ) async throws -> JSONValue {
-    let place = "\(host):\(Membership.keeperPort)"
+    let endpoint = "\(host):\(HostMembership.hostAgentPort)"
     // Looking a name up blocks.
     let workers = SocketHost(host) == nil ? try WorkerPool(threads: 1) : nil
     var settings = ChannelSettings(tls: tls, workers: workers)
@@ -225,33 +229,34 @@ struct BootstrapClient {
     let response: HTTPResponse
     do {
       response = try await HTTPClient(loop: loop, settings: settings).send(
-        "POST", URL("https://" + place + call.path), body: Bytes(body.text()), timeout: Self.timeout
+        "POST", URL("https://" + endpoint + call.path), body: Bytes(body.text()),
+        timeout: Self.timeout
       )
     } catch {
       throw CommandError(
-        "cannot connect to the control plane host at \(place): \(error)",
+        "cannot connect to the control plane host at \(endpoint): \(error)",
         advice:
           "check that the address is a control plane host and that the port is open; "
           + "run 'keelson status' on that host"
       )
     }
-    let answer = try? JSONValue(parsing: response.body)
-    if response.status == .notFound, answer?["error"] == "this port serves only keelson join" {
+    let json = try? JSONValue(parsing: response.body)
+    if response.status == .notFound, json?["error"] == "this port serves only keelson join" {
       throw CommandError(
         "the control plane host \(host) does not support the request \(call.path): "
           + "upgrade that host first")
     }
-    guard response.status == .ok, let answer else {
+    guard response.status == .ok, let json else {
       throw CommandError(
         "the request to the control plane host \(host) failed: "
-          + (answer?["error"]?.string ?? "HTTP status \(response.status.rawValue)"),
+          + (json?["error"]?.string ?? "HTTP status \(response.status.rawValue)"),
         advice: response.status == .notFound ? "check that the address is a control plane host" : ""
       )
     }
-    return answer
+    return json
   }
 
-  private static func publicHalf(_ key: PrivateKey) throws -> JSONValue {
+  private static func publicKeyJSON(_ key: PrivateKey) throws -> JSONValue {
     .string(try PublicKey(of: key).pem().text)
   }
 }

@@ -10,7 +10,7 @@ import Transport
 /// Serves a `BootstrapServer` over HTTPS. A client needs no certificate, and one that has ended
 /// counts too.
 final class BootstrapPort: HTTPServerDelegate {
-  private let registrar: BootstrapServer
+  private let bootstrapServer: BootstrapServer
   private let loop: EventLoop
   private var server: HTTPServer?
   private var openRequests = 0
@@ -18,24 +18,26 @@ final class BootstrapPort: HTTPServerDelegate {
   private static let openRequestsMax = 64
   private static let bodyBytesMax = 16 << 10
 
-  init(_ registrar: BootstrapServer, plan: ClusterPlan, loop: EventLoop) throws {
-    self.registrar = registrar
+  init(_ bootstrapServer: BootstrapServer, plan: ClusterPlan, loop: EventLoop) throws {
+    self.bootstrapServer = bootstrapServer
     self.loop = loop
-    let folder = registrar.folder
+    let directory = bootstrapServer.directory
     let leaf = HealthEndpoint.certificate(of: try plan.requireMembership().host).name
     var settings = TLSSettings.server(
-      TLSCredentials(certificateFile: folder.certificate(leaf), privateKeyFile: folder.key(leaf)),
-      trustedFile: plan.trusted(.storeNodes, in: folder), protocols: ["http/1.1"])
+      TLSCredentials(
+        certificateFile: directory.certificate(leaf), privateKeyFile: directory.key(leaf)),
+      trustedFile: plan.caBundlePath(.storeNodes, in: directory), protocols: ["http/1.1"])
     settings.verification = .ifGiven
     settings.ignoresDates = true
     // Each call checks the host list, and a removed host has to learn of its removal here.
     settings.ignoresDenyList = true
     var limits = HTTPServerLimits()
     limits.bodyBytesMax = Self.bodyBytesMax
-    let server = HTTPServer(loop: loop, delegate: self, logger: registrar.logger, limits: limits)
+    let server = HTTPServer(
+      loop: loop, delegate: self, logger: bootstrapServer.logger, limits: limits)
     self.server = server
     try server.listen(
-      on: SocketAddress(.anyV4, port: Membership.keeperPort),
+      on: SocketAddress(.anyV4, port: HostMembership.hostAgentPort),
       settings: ChannelSettings(tls: try TLSContext(settings)))
   }
 
@@ -46,16 +48,17 @@ final class BootstrapPort: HTTPServerDelegate {
     }
     openRequests += 1
     let port = LoopBound(self, on: loop)
-    Task(executorPreference: loop) { [registrar, loop] in
-      let (status, answer) = await registrar.answer(request)
-      loop.submit { port.value.respond(status, answer, on: stream) }
+    Task(executorPreference: loop) { [bootstrapServer, loop] in
+      let (status, responseBody) = await bootstrapServer.respond(request)
+      loop.submit { port.value.respond(status, responseBody, on: stream) }
     }
   }
 
-  private func respond(_ status: StatusCode, _ answer: JSONValue, on stream: HTTPStreamID) {
+  private func respond(_ status: StatusCode, _ responseBody: JSONValue, on stream: HTTPStreamID) {
     openRequests -= 1
     server?.respond(
-      status, ["content-type": "application/json"], body: Bytes(answer.text() + "\n"), on: stream)
+      status, ["content-type": "application/json"], body: Bytes(responseBody.text() + "\n"),
+      on: stream)
   }
 
   func requestClosed(on stream: HTTPStreamID) {
@@ -67,7 +70,7 @@ final class BootstrapPort: HTTPServerDelegate {
   func callOpened(_ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer)
     -> CallAdmission
   {
-    .refuse(GRPCStatus(.unimplemented, "this port serves only keelson join"))
+    .reject(GRPCStatus(.unimplemented, "this port serves only keelson join"))
   }
 
   func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {}

@@ -43,19 +43,19 @@ enum BootstrapCall: String {
 ///
 /// A host sends only a public key. What its certificates say follows from its record in the store.
 struct BootstrapServer: Sendable {
-  let folder: ClusterDirectory
+  let directory: ClusterDirectory
   let loop: EventLoop
   let logger: Logger
   /// If false, the server only reports this host's health.
   var acceptsJoins = true
 
-  fileprivate struct Refusal: Error {
+  fileprivate struct Rejection: Error {
     let message: String
   }
 
-  func answer(_ request: HTTPRequest) async -> (StatusCode, JSONValue) {
+  func respond(_ request: HTTPRequest) async -> (StatusCode, JSONValue) {
     if request.path == HealthEndpoint.path {
-      return await HealthEndpoint(directory: folder, loop: loop).respond(to: request)
+      return await HealthEndpoint(directory: directory, loop: loop).respond(to: request)
     }
     guard acceptsJoins || request.path == Bytes(BootstrapCall.restored.path) else {
       return (.notFound, ["error": "this is not a control plane host"])
@@ -65,45 +65,47 @@ struct BootstrapServer: Sendable {
       let body = try? JSONValue(parsing: request.body)
     else { return (.notFound, ["error": "this port serves only keelson join"]) }
     do {
-      return (.ok, try await answer(call, body, from: request.peer))
+      return (.ok, try await handle(call, body, from: request.peer))
     } catch {
-      let refusal =
-        (error as? Refusal)?.message ?? (error as? HostList.Refusal)?.message
+      let rejection =
+        (error as? Rejection)?.message ?? (error as? HostList.Rejection)?.message
         ?? (error as? HostChangeError)?.description
-      let reason = refusal ?? (error as? CommandError)?.message ?? "\(error)"
+      let reason = rejection ?? (error as? CommandError)?.message ?? "\(error)"
       logger.warn(
         "bootstrap request failed",
         ["call": call.rawValue, "peer": request.peer.host, "error": reason])
-      return (refusal == nil ? .serviceUnavailable : .forbidden, ["error": .string(reason)])
+      return (rejection == nil ? .serviceUnavailable : .forbidden, ["error": .string(reason)])
     }
   }
 
-  private func answer(
+  private func handle(
     _ call: BootstrapCall, _ body: JSONValue, from client: HTTPPeer
   ) async throws -> JSONValue {
     let peer = client.identity
-    let plan = try ClusterPlan.existing(in: folder)
+    let plan = try ClusterPlan.existing(in: directory)
     let membership = try plan.requireMembership()
-    let store = HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
+    let store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
     return try await store.closing {
       switch call {
       case .discover:
         return [
-          "authorities": .string(try Files.read(plan.trusted(.storeNodes, in: folder)).text),
+          "authorities": .string(
+            try Files.read(plan.caBundlePath(.storeNodes, in: directory)).text),
           "address": .string("\(membership.host.address)"),
           "version": .string(ProductVersion.text), "cluster": .string(plan.token),
           "time": .number(JSONNumber(Machine.wallTime().milliseconds)),
         ]
       case .settings:
-        _ = try await applicant(body, store)
+        _ = try await authorizeJoin(body, store)
         var offered = plan
-        offered.setValues(try await store.records().settings?.opened(in: folder).values ?? [:])
+        offered.setValues(
+          try await store.records().settings?.decrypted(in: directory).values ?? [:])
         return ["settings": offered.settings, "api": membership.api]
       case .join: return try await join(body, plan, store)
       case .renew: return try await renew(body, from: peer, plan, store)
       case .leave:
-        guard let end = peer?.notAfter, Machine.wallTime() < end else {
-          throw Refusal(message: "this request requires an unexpired host certificate")
+        guard let expiry = peer?.notAfter, Machine.wallTime() < expiry else {
+          throw Rejection(message: "this request requires an unexpired host certificate")
         }
         let host = try await registeredHost(of: peer, store)
         try await store.records().hostList.checkRemoval(of: host.name)
@@ -114,13 +116,15 @@ struct BootstrapServer: Sendable {
       case .registration: return try await registration(body, of: try HostCertificate(peer), store)
       case .restored:
         guard try !isRemoved(try HostCertificate(peer)) else { return ["isOtherCluster": false] }
-        let notice = RestoreNotice(directory: folder, loop: loop)
+        let notice = RestoreNotice(directory: directory, loop: loop)
         return ["isOtherCluster": .bool(try await notice.receive(body, logger: logger))]
       case .lockSettings:
         let host = try await registeredHost(of: peer, store)
-        return ["settings": try await store.lockSettings(for: host, keyIn: folder)?.json ?? .null]
+        return [
+          "settings": try await store.lockSettings(for: host, keyIn: directory)?.json ?? .null
+        ]
       case .report:
-        guard let report = HostAgentReport(body) else { throw Refusal(message: "invalid report") }
+        guard let report = HostAgentReport(body) else { throw Rejection(message: "invalid report") }
         try await store.save(report, of: try await registeredHost(of: peer, store))
         return [:]
       }
@@ -131,28 +135,28 @@ struct BootstrapServer: Sendable {
     -> Host
   {
     let records = try await store.records()
-    let hosts = try HostHistory(in: folder, adding: records).excludingRemoved(records.hostList)
+    let hosts = try HostHistory(in: directory, adding: records).excludingRemoved(records.hostList)
     return try HostCertificate(peer).host(in: hosts)
   }
 
   private func isRemoved(_ peer: HostCertificate) throws -> Bool {
-    try !HostHistory(in: folder).removed.isDisjoint(with: peer.uids)
+    try !HostHistory(in: directory).removed.isDisjoint(with: peer.uids)
   }
 
   private func registration(_ body: JSONValue, of peer: HostCertificate, _ store: HostStore)
     async throws -> JSONValue
   {
-    let seconds = try RestoreConflict(in: folder).restoreAge(at: Machine.wallTime())
+    let seconds = try RestoreConflict(in: directory).restoreAge(at: Machine.wallTime())
     let age: JSONValue = seconds.map { .number(JSONNumber($0)) } ?? .null
     if try isRemoved(peer) {
       // A removed host stops permanently, but the original of a restored cluster must not.
-      let isReplaced = peer.uids.contains(where: try ReplacedServers(in: folder).contains(uid:))
+      let isReplaced = peer.uids.contains(where: try ReplacedServers(in: directory).contains(uid:))
       return [
         "isRemoved": .bool(!isReplaced), "isReplaced": .bool(isReplaced), "restoreAgeSeconds": age,
       ]
     }
     guard body["checksMember"]?.bool == true else { return ["isRemoved": false] }
-    let host = try peer.host(in: try await store.records().allHosts(historyIn: folder))
+    let host = try peer.host(in: try await store.records().allHosts(historyIn: directory))
     return [
       "isRemoved": false, "hasMember": .bool(try await store.members(for: host).entry != nil),
       "restoreAgeSeconds": age,
@@ -163,47 +167,50 @@ struct BootstrapServer: Sendable {
     _ body: JSONValue, from client: HTTPPeer, _ plan: ClusterPlan, _ store: HostStore
   ) async throws -> JSONValue {
     let current = try await registeredHost(of: client.identity, store)
-    guard let wanted = Host(body["host"]), (wanted.name, wanted.uid) == (current.name, current.uid)
-    else { throw Refusal(message: "a host can change only its own record") }
+    guard let desired = Host(body["host"]),
+      (desired.name, desired.uid) == (current.name, current.uid)
+    else { throw Rejection(message: "a host can change only its own record") }
     let hasToken = body["token"]?.string != nil
     if hasToken {
-      guard try await applicant(body, store).1.replaced == nil else {
-        throw Refusal(message: "a token that replaces a host cannot change roles")
+      guard try await authorizeJoin(body, store).1.replaced == nil else {
+        throw Rejection(message: "a token that replaces a host cannot change roles")
       }
-    } else if wanted.roles != current.roles {
+    } else if desired.roles != current.roles {
       // A restore may have undone the demotion of a host.
-      guard wanted.roles == .node, wanted.generation > current.generation else {
-        throw HostChangeError.tokenRequired(wanted.roles)
+      guard desired.roles == .node, desired.generation > current.generation else {
+        throw HostChangeError.tokenRequired(desired.roles)
       }
     }
     // A node gets a serving certificate for its address, so it must prove that it has the address.
-    if !current.roles.isServer, wanted.address != current.address,
-      client.host != wanted.address.description
+    if !current.roles.isServer, desired.address != current.address,
+      client.host != desired.address.description
     {
-      throw Refusal(
-        message: "the request came from \(client.host), not from \(wanted.address): make the new "
+      throw Rejection(
+        message: "the request came from \(client.host), not from \(desired.address): make the new "
           + "address the source address for traffic to the control plane hosts")
     }
-    let host = try await store.change(to: wanted, in: plan, historyIn: folder, loop: loop)
+    let host = try await store.change(to: desired, in: plan, historyIn: directory, loop: loop)
     logger.info("host changed", ["host": host.name, "address": host.address, "roles": host.roles])
     guard hasToken, host.roles.contains(.controlPlane) else { return ["host": host.json] }
-    return ["host": host.json, "clusterKey": .string(try Files.read(folder.clusterKey).text)]
+    return ["host": host.json, "clusterKey": .string(try Files.read(directory.clusterKey).text)]
   }
 
   /// Returns the requesting host and its token's grant, if the token and the version are accepted.
-  private func applicant(_ body: JSONValue, _ store: HostStore) async throws -> (Host, JoinGrant) {
+  private func authorizeJoin(_ body: JSONValue, _ store: HostStore) async throws -> (
+    Host, JoinGrant
+  ) {
     guard let host = Host(body["host"]), let token = body["token"]?.string.flatMap(JoinToken.init),
       let grant = try await store.grants()[token.id]
-    else { throw Refusal(message: JoinGrant.unknown) }
-    let objection =
-      grant.objection(to: host.roles, digest: token.secretDigest, at: Machine.wallTime())
-      ?? VersionSkew.objection(
+    else { throw Rejection(message: JoinGrant.unknownTokenMessage) }
+    let validationError =
+      grant.rejectionReason(to: host.roles, digest: token.secretDigest, at: Machine.wallTime())
+      ?? VersionSkew.violation(
         to: body["version"]?.string ?? "", roles: host.roles, controlPlane: ProductVersion.text)
-    if let objection { throw Refusal(message: objection) }
-    if try ClusterPlan.existing(in: folder).network.bgp.isEnabled,
-      let objection = VersionSkew.objectionToBGP(version: body["version"]?.string ?? "")
+    if let validationError { throw Rejection(message: validationError) }
+    if try ClusterPlan.existing(in: directory).network.bgp.isEnabled,
+      let validationError = VersionSkew.bgpViolation(version: body["version"]?.string ?? "")
     {
-      throw Refusal(message: objection)
+      throw Rejection(message: validationError)
     }
     return (host, grant)
   }
@@ -211,37 +218,40 @@ struct BootstrapServer: Sendable {
   private func join(
     _ body: JSONValue, _ plan: ClusterPlan, _ store: HostStore
   ) async throws -> JSONValue {
-    let (applicant, grant) = try await applicant(body, store)
+    let (joiningHost, grant) = try await authorizeJoin(body, store)
     let key = try Self.publicKey(in: body)
     // A node gets a serving certificate for its name.
     guard
-      plan.membership?.apiNames.contains(where: { $0.lowercased() == applicant.name }) != true
-        || applicant.roles.contains(.controlPlane)
+      plan.membership?.apiNames.contains(where: { $0.lowercased() == joiningHost.name }) != true
+        || joiningHost.roles.contains(.controlPlane)
     else {
-      throw Refusal(
-        message: "\(applicant.name) is a DNS name of the API server: use a different --name")
+      throw Rejection(
+        message: "\(joiningHost.name) is a DNS name of the API server: use a different --name")
     }
     let secret = body["hostSecret"]?.string.map { Bytes($0) } ?? SecureRandom.bytes(32)
-    var request = JoinRequest(applicant: applicant, podRange: plan.nodeSettings.clusterRange)
+    var request = JoinRequest(joiningHost: joiningHost, podRange: plan.nodeSettings.clusterRange)
     (request.apiAddress, request.replaced) = (plan.membership?.apiAddress, grant.replaced)
-    request.hasNode = try await store.hasNode(applicant.name)
+    request.hasNode = try await store.hasNode(joiningHost.name)
     let host = try await store.update { records in
-      try request.record(in: records.hostList, history: HostHistory(in: folder, adding: records)) {
+      try request.record(in: records.hostList, history: HostHistory(in: directory, adding: records))
+      {
         Hex.encode(Digest.hash(Bytes(joining: [Bytes($0 + "/"), secret]), .sha256))
       }
     }
     let records = try await store.records()
-    var answer = try credentials(of: host, for: key, plan, records.hostList, records.authorities)
-    answer["host"] = host.json
-    answer["clusterSettings"] = try records.settings?.opened(in: folder).limited(to: host.roles)
-      .json
+    var response = try credentials(of: host, for: key, plan, records.hostList, records.authorities)
+    response["host"] = host.json
+    response["clusterSettings"] = try records.settings?.decrypted(in: directory).limited(
+      to: host.roles
+    )
+    .json
     if host.roles.contains(.controlPlane) {
-      answer["clusterKey"] = .string(try Files.read(folder.clusterKey).text)
+      response["clusterKey"] = .string(try Files.read(directory.clusterKey).text)
     }
     logger.info(
       "accepted a host's request to join",
       ["host": host.name, "address": host.address, "roles": host.roles])
-    return .object(answer)
+    return .object(response)
   }
 
   private func renew(
@@ -254,22 +264,24 @@ struct BootstrapServer: Sendable {
     } catch {
       let servers = plan.membership?.servers ?? HostList()
       guard
-        let host = try HostCertificate(peer).server(in: servers, history: HostHistory(in: folder))
+        let host = try HostCertificate(peer).server(
+          in: servers, history: HostHistory(in: directory))
       else { throw error }
-      return .object(try credentials(of: host, for: key, plan, servers, try .kept(in: folder)))
+      return .object(try credentials(of: host, for: key, plan, servers, try .load(in: directory)))
     }
-    let hostList = try HostHistory(in: folder, adding: records).excludingRemoved(records.hostList)
+    let hostList = try HostHistory(in: directory, adding: records).excludingRemoved(
+      records.hostList)
     switch try HostCertificate(peer).renewal(
       claiming: Host(body["host"]), in: hostList, podRange: plan.nodeSettings.clusterRange,
       apiAddress: plan.membership?.apiAddress)
     {
     case .register(let node):
-      try await store.registerAgain(node, historyIn: folder)
+      try await store.registerAgain(node, historyIn: directory)
       logger.info("host registered again", ["host": node.name, "address": node.address])
       return .object(try credentials(of: node, for: key, plan, hostList, records.authorities))
     case .issue(let host):
       if host.roles == .node, try await !store.hasNode(host.name) {
-        throw Refusal(
+        throw Rejection(
           message: "the Node \(host.name) was deleted: run 'keelson reset', then join again")
       }
       return .object(try credentials(of: host, for: key, plan, hostList, records.authorities))
@@ -279,31 +291,33 @@ struct BootstrapServer: Sendable {
   /// Signs a host's certificates, and adds what else it needs to reach the servers. A control host
   /// signs for itself.
   private func credentials(
-    of host: Host, for key: PublicKey, _ own: ClusterPlan, _ hostList: HostList,
-    _ authorities: SharedAuthorities?
+    of host: Host, for key: PublicKey, _ localPlan: ClusterPlan, _ hostList: HostList,
+    _ sharedCAs: SharedCAs?
   ) throws -> JSONObject {
-    guard let authorities else {
+    guard let sharedCAs else {
       throw CommandError("the cluster's CA certificates are missing from the store")
     }
-    let signers = try authorities.signers(key: try .ofControlHost(in: folder))
-    var plan = own
-    var membership = Membership(host: host, hostNetwork: IPv4Range(host.address, prefixLength: 32))
-    membership.take(api: own.membership?.api)
-    plan.place(membership)
+    let signers = try sharedCAs.signers(key: try .ofControlPlaneHost(in: directory))
+    var plan = localPlan
+    var membership = HostMembership(
+      host: host, hostNetwork: IPv4Range(host.address, prefixLength: 32))
+    membership.update(api: localPlan.membership?.api)
+    plan.setMembership(membership)
     var leaves = JSONObject()
-    for leaf in Leaf.all(of: plan, in: folder) where !host.roles.contains(.controlPlane) {
+    for leaf in LeafCertificateSpec.all(of: plan, in: directory)
+    where !host.roles.contains(.controlPlane) {
       let profile = leaf.profile(
-        at: Machine.wallTime(), validity: plan.certificateTerms.leafValidity)
+        at: Machine.wallTime(), validity: plan.certificateValidity.leafValidity)
       leaves[leaf.name] = try signers[leaf.domain].map {
         .string(try $0.issue(profile, for: key).pem().text)
       }
     }
     var credentials = JSONObject()
     credentials["leaves"] = .object(leaves)
-    credentials["authorities"] = authorities.json
+    credentials["authorities"] = sharedCAs.json
     credentials["servers"] = hostList.servers.json
     credentials["api"] = membership.api
-    credentials["overlay"] = .string(own.network.overlay.rawValue)
+    credentials["overlay"] = .string(localPlan.network.overlay.rawValue)
     return credentials
   }
 
@@ -311,7 +325,7 @@ struct BootstrapServer: Sendable {
     do {
       return try PublicKey(pem: Bytes(body["publicKey"]?.string ?? ""))
     } catch {
-      throw Refusal(message: "the publicKey in the request is invalid: \(error)")
+      throw Rejection(message: "the publicKey in the request is invalid: \(error)")
     }
   }
 }
@@ -319,9 +333,11 @@ struct BootstrapServer: Sendable {
 extension HostCertificate {
   fileprivate init(_ peer: CertificateIdentity?) throws {
     guard let peer else {
-      throw BootstrapServer.Refusal(message: "this request requires a host certificate")
+      throw BootstrapServer.Rejection(message: "this request requires a host certificate")
     }
-    let uids = peer.organizations.compactMap { $0.removingPrefix(Leaf.group(ofUID: "")) }
+    let uids = peer.organizations.compactMap {
+      $0.removingPrefix(LeafCertificateSpec.group(ofUID: ""))
+    }
     self.init(name: peer.commonName, uids: uids.map { String($0) })
   }
 }

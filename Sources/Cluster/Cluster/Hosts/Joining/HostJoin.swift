@@ -8,22 +8,22 @@ import StoreClient
 /// The steps of `StartPlan` by which a host's servers become part of a multi-host cluster.
 struct HostJoin {
   let plan: ClusterPlan
-  let folder: ClusterDirectory
+  let directory: ClusterDirectory
   let loop: EventLoop
-  let steps: Steps
+  let steps: StepPrinter
 
-  private var access: StoreAccess { StoreAccess(plan: plan, folder: folder, loop: loop) }
+  private var access: StoreAccess { StoreAccess(plan: plan, directory: directory, loop: loop) }
 
   /// Throws if this host was removed, and registers it again if the store has lost its record. If
   /// the cluster does not respond at once, the host agent does both later.
   func checkRegistration() async throws {
     let store = HostStore(
       try access.client(plan.roles.isServer ? plan.otherEndpoints : nil, timeout: .seconds(2)))
-    let registration = HostRegistration(plan: plan, folder: folder, loop: loop)
+    let registration = HostRegistration(plan: plan, directory: directory, loop: loop)
     do {
       try await store.closing {
         let records = try await store.records()
-        if let step = try planned({ try registration.observe(records).stepAtStart() }) {
+        if let step = try withCommandErrors({ try registration.observe(records).stepAtStart() }) {
           steps.done("cluster", try await registration.perform(step, records, store))
         }
         try await requireListedMember(in: store, servers: records.hostList.servers)
@@ -39,12 +39,12 @@ struct HostJoin {
   }
 
   private func requireListedMember(in store: HostStore, servers: HostList) async throws {
-    guard let member = plan.members.first, MemberData(path: folder.data(of: member.name)).exists
+    guard let member = plan.members.first, MemberData(path: directory.data(of: member.name)).exists
     else { return }
     let host = try plan.requireMembership().host
     let members = try await store.members(for: host)
-    try planned {
-      try members.requireListed(servers: servers.hosts(with: .controlPlane, beside: host.name))
+    try withCommandErrors {
+      try members.requireListed(servers: servers.hosts(with: .controlPlane, excluding: host.name))
     }
   }
 
@@ -52,12 +52,12 @@ struct HostJoin {
     let host = try plan.requireMembership().host
     let name = ClusterPlan.Member(of: host).name
     let store = HostStore(try access.client(plan.otherEndpoints, timeout: .seconds(10)))
-    var last = ""
+    var lastError = ""
     try await store.closing {
       // The store takes one new member at a time, and another host may be joining.
-      _ = try await loop.awaiting(within: .seconds(20), every: .milliseconds(250)) {
+      _ = try await loop.pollUntil(within: .seconds(20), every: .milliseconds(250)) {
         CommandError(
-          "cannot add \(name) as a store (etcd) member: \(last)",
+          "cannot add \(name) as a store (etcd) member: \(lastError)",
           advice: "start or remove failed hosts (see 'keelson hosts'), "
             + "then run 'keelson up' on this host to continue")
       } _: { () -> Bool? in
@@ -71,7 +71,7 @@ struct HostJoin {
           }
           return true
         } catch {
-          last = "\(error)"
+          lastError = "\(error)"
           return nil
         }
       }
@@ -79,9 +79,9 @@ struct HostJoin {
     steps.done("store", "added member \(name)")
   }
 
-  func uploadAuthorities() async throws {
-    guard let authorities = try SharedAuthorities.kept(in: folder) else { return }
-    try await withStore { _ = try await $0.replace(authoritiesOf: 0, with: authorities) }
+  func uploadCAs() async throws {
+    guard let authorities = try SharedCAs.load(in: directory) else { return }
+    try await withStore { _ = try await $0.replace(casAtRevision: 0, with: authorities) }
   }
 
   func labelNode() async throws {
@@ -95,13 +95,15 @@ struct HostJoin {
     let host = try plan.requireMembership().host
     try await withStore { store in
       _ = try await store.update { records in
-        try planned { try RegistrationPlan.announcement(of: host, in: records.hostList) }
+        try withCommandErrors { try RegistrationPlan.announcement(of: host, in: records.hostList) }
       }
     }
   }
 
   func saveServers() async throws {
-    try await withStore { try Membership.keep(try await $0.records().hostList.servers, in: folder) }
+    try await withStore {
+      try HostMembership.saveServers(try await $0.records().hostList.servers, in: directory)
+    }
     steps.done("announced", "the other hosts can now use the servers on this host")
   }
 

@@ -12,7 +12,7 @@ import NodeNetworkCore
 /// missing is named at once.
 struct HostPreflight {
   let plan: ClusterPlan
-  let folder: ClusterDirectory
+  let directory: ClusterDirectory
 
   /// Reads `--name`, `--address` and `--roles`. Without `--address` the host has the one from which
   /// it reaches `peer`, or else the outside.
@@ -20,10 +20,10 @@ struct HostPreflight {
     throws -> Host
   {
     var kernel = try NetlinkSocket(.route)
-    let given = try values.address("address")
+    let flagAddress = try values.address("address")
     guard
-      let address = given ?? peer.map({ kernel.route(to: .v4($0))?.source?.ipv4 })
-        ?? kernel.outwardAddress()
+      let address = flagAddress ?? peer.map({ kernel.route(to: .v4($0))?.source?.ipv4 })
+        ?? kernel.defaultSourceAddress()
     else {
       throw CommandError(
         "cannot detect this host's address: there is no default route", advice: "specify --address")
@@ -32,42 +32,43 @@ struct HostPreflight {
       values.isGiven("name")
       ? values.text("name") : try defaultName ?? Machine.hostName().lowercased()
     let host = Host(name: name, address: address, roles: try values.roles())
-    if let objection = host.objection {
-      throw CommandError(objection, advice: "use a different --name or --address")
+    if let validationError = host.validationError {
+      throw CommandError(validationError, advice: "use a different --name or --address")
     }
     return host
   }
 
   /// Finds the networks in which the host has its addresses. A node of a cluster with both families
   /// takes its IPv6 address from the same device, or else from any.
-  static func membership(of host: Host, in plan: ClusterPlan) throws -> Membership {
+  static func membership(of host: Host, in plan: ClusterPlan) throws -> HostMembership {
     let address = host.address
     var kernel = try NetlinkSocket(.route)
     let all = try kernel.addresses(.v4)
     guard let entry = all.first(where: { $0.address == .v4(address) }) else {
-      let own = all.filter { !$0.address.isLoopback }.map { "\($0.address)" }
+      let hostAddresses = all.filter { !$0.address.isLoopback }.map { "\($0.address)" }
       throw CommandError(
         "this host does not have the address \(address)",
         advice:
-          "set --address to one of: \(own.joined(separator: ", ")); for a public address behind NAT, "
+          "set --address to one of: \(hostAddresses.joined(separator: ", ")); for a public address behind NAT, "
           + "use --external-address")
     }
-    var membership = Membership(
+    var membership = HostMembership(
       host: host, hostNetwork: IPv4Range(address, prefixLength: entry.prefixLength))
-    if let earlier = plan.membership, earlier.host.address == address {
-      membership.externalAddress = earlier.externalAddress
+    if let previous = plan.membership, previous.host.address == address {
+      membership.externalAddress = previous.externalAddress
     }
     guard plan.network.ipv6 != nil, host.roles.contains(.node) else { return membership }
-    let lasting = try kernel.addresses(.v6).filter {
-      $0.address.family == .v6 && $0.address.isUnicast && !$0.isFleeting
+    let permanent = try kernel.addresses(.v6).filter {
+      $0.address.family == .v6 && $0.address.isUnicast && !$0.isTemporaryOrDeprecated
     }
-    guard let second = lasting.first(where: { $0.linkIndex == entry.linkIndex }) ?? lasting.first
+    guard
+      let ipv6Entry = permanent.first(where: { $0.linkIndex == entry.linkIndex }) ?? permanent.first
     else {
       throw CommandError(
         "the cluster is dual-stack, but this host has no permanent IPv6 address",
         advice: "add an IPv6 address to the interface that has \(address)")
     }
-    membership.ipv6 = .init(address: second.address, network: second.network)
+    membership.ipv6 = .init(address: ipv6Entry.address, network: ipv6Entry.network)
     return membership
   }
 
@@ -75,16 +76,16 @@ struct HostPreflight {
   func run(towards peer: IPv4Address?, changing running: ClusterPlan? = nil) throws {
     let membership = try plan.requireMembership()
     // The host agent of a host without a control plane serves its health on the bootstrap port.
-    let own: [UInt16] =
+    let ownPorts: [UInt16] =
       (running.map(Self.ports) ?? []).map(\.port)
-      + (running?.membership == nil ? [] : [Membership.keeperPort])
-    let lacks =
-      try (running?.nodes.isEmpty == false ? routerProblems(peer) : ofNode(peer))
-      + ofControlPlane(membership) + ofPorts(except: own)
-    guard lacks.isEmpty else {
+      + (running?.membership == nil ? [] : [HostMembership.hostAgentPort])
+    let failures =
+      try (running?.nodes.isEmpty == false ? routerProblems(peer) : nodeFailures(peer))
+      + controlPlaneFailures(membership) + portFailures(except: ownPorts)
+    guard failures.isEmpty else {
       throw CommandError(
         "preflight checks failed for this host (roles: \(plan.roles)):"
-          + lacks.map { "\n  - " + $0 }.joined(),
+          + failures.map { "\n  - " + $0 }.joined(),
         advice: "fix these problems, then run the command again")
     }
   }
@@ -94,12 +95,12 @@ struct HostPreflight {
     var problems: [CommandError] = []
     let runtime = OCIRuntime.isInstalled("crun") ? "crun" : "runc"
     let missing = [(runtime, runtime), ("nft", "nftables")].filter {
-      Process.find($0.0, path: ProgramRun.searchPath) == nil
+      Process.find($0.0, path: SubprocessRun.searchPath) == nil
     }
-    if let obstacle = NodeDirectory(folder.path).obstacleToContainers() {
+    if let blocker = NodeDirectory(directory.path).containerSupportError() {
       problems.append(
         missing.isEmpty
-          ? CommandError(obstacle.message)
+          ? CommandError(blocker.message)
           : CommandError(
             "\(missing.map(\.0).joined(separator: " and ")) not found",
             advice: "run apt-get install -y " + missing.map(\.1).joined(separator: " ")))
@@ -109,73 +110,75 @@ struct HostPreflight {
     }
     problems += plan.routingProblems
     // The bridge of a running cluster is a network of the host, so it would count as an overlap.
-    if try plan.activeNetwork(in: folder)?.stands() != true,
-      let objection = try plan.overlapOnThisHost()
+    if try plan.activeNetwork(in: directory)?.exists() != true,
+      let validationError = try plan.overlapOnThisHost()
     {
       let command = plan.membership == nil ? "up" : "init"
       problems.append(
         CommandError(
-          objection,
+          validationError,
           advice: "remove that network, or run 'keelson \(command)' with a different --cluster-cidr"
         ))
     }
     return problems
   }
 
-  private func ofNode(_ peer: IPv4Address?) throws -> [String] {
+  private func nodeFailures(_ peer: IPv4Address?) throws -> [String] {
     guard plan.roles.contains(.node), plan.nodeSettings.runtime == .containers else { return [] }
-    var lacks = try nodeProblems().map { $0.message + ($0.advice.isEmpty ? "" : ": " + $0.advice) }
+    var failures = try nodeProblems().map {
+      $0.message + ($0.advice.isEmpty ? "" : ": " + $0.advice)
+    }
     var kernel = try NetlinkSocket(.route)
     if try kernel.link(named: BridgeLayout.name) != nil {
-      lacks.append("a single-host cluster is using this host's network: run 'keelson down'")
+      failures.append("a single-host cluster is using this host's network: run 'keelson down'")
     }
-    return try lacks + routerProblems(peer)
+    return try failures + routerProblems(peer)
   }
 
   func routerProblems(_ peer: IPv4Address?) throws -> [String] {
     guard plan.roles.contains(.node), plan.nodeSettings.runtime == .containers else { return [] }
     var kernel = try NetlinkSocket(.route)
-    var lacks: [String] = []
+    var failures: [String] = []
     let needsSameSubnet = plan.network.overlay == .hostRoutes && !plan.network.bgp.isEnabled
     if let peer, needsSameSubnet, kernel.route(to: .v4(peer))?.gateway != nil {
-      lacks.append(
+      failures.append(
         "there is a router between this host and \(peer): "
           + "run 'keelson settings set --overlay vxlan' on a control plane host")
     }
-    return lacks
+    return failures
   }
 
-  private func ofControlPlane(_ membership: Membership) -> [String] {
+  private func controlPlaneFailures(_ membership: HostMembership) -> [String] {
     guard plan.roles.contains(.controlPlane) else { return [] }
-    var lacks: [String] = []
+    var failures: [String] = []
     if plan.hasStaticPods, !plan.roles.contains(.node) {
-      lacks.append("the control plane runs as static pods: add the node role to --roles")
+      failures.append("the control plane runs as static pods: add the node role to --roles")
     }
-    guard let address = membership.apiAddress else { return lacks }
-    if Machine.userID != 0 { lacks.append("assigning the API virtual IP requires root") }
+    guard let address = membership.apiAddress else { return failures }
+    if Machine.userID != 0 { failures.append("assigning the API virtual IP requires root") }
     let network = membership.hostNetwork
     let broadcast = network.first.bits | UInt32.max >> UInt32(network.prefixLength)
     let isReserved =
       network.prefixLength < 31 && [network.first.bits, broadcast].contains(address.bits)
     if !network.contains(address) || address == membership.host.address || isReserved {
-      lacks.append(
+      failures.append(
         "--api-address \(address) must be an unused address in this host's subnet "
           + "\(membership.hostNetwork)")
     }
-    return lacks
+    return failures
   }
 
   private static func ports(of plan: ClusterPlan) -> [(process: String, port: UInt16)] {
     var ports = plan.listeners
     if plan.roles.contains(.controlPlane), plan.membership != nil {
-      ports.append((Membership.keeper, Membership.keeperPort))
+      ports.append((HostMembership.hostAgentName, HostMembership.hostAgentPort))
     }
-    if plan.roles.contains(.node) { ports.append(("the node agent", Membership.agentPort)) }
+    if plan.roles.contains(.node) { ports.append(("the node agent", HostMembership.agentPort)) }
     return ports
   }
 
-  private func ofPorts(except own: [UInt16]) -> [String] {
-    let added = Self.ports(of: plan).filter { !own.contains($0.port) }
+  private func portFailures(except ownPorts: [UInt16]) -> [String] {
+    let added = Self.ports(of: plan).filter { !ownPorts.contains($0.port) }
     return added.filter { !Socket.isFree($0.port, at: .anyV4) }.map {
       "port \($0.port), required by \($0.process), is in use: "
         + "check with 'ss -ltnp sport = :\($0.port)'"
@@ -201,7 +204,7 @@ extension FlagSet {
 extension FlagValues {
   func roles() throws(BadFlag) -> HostRoles {
     guard let roles = HostRoles(text("roles")) else {
-      throw BadFlag("--roles: " + HostRoles.expectation)
+      throw BadFlag("--roles: " + HostRoles.invalidValueMessage)
     }
     return roles
   }

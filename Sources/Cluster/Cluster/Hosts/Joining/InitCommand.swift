@@ -14,35 +14,37 @@ extension Command {
     .ofInit
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
-      onLoop { loop in
-        let folder = try ClusterDirectory(clusterPath(values))
-        let steps = Steps()
-        let start = ClusterStart(folder: folder, loop: loop, options: try .none(), steps: steps)
+      runOnEventLoop { loop in
+        let directory = try ClusterDirectory(clusterPath(values))
+        let steps = StepPrinter()
+        let start = ClusterStart(
+          directory: directory, loop: loop, options: try .none(), steps: steps)
         let plan: ClusterPlan
         if values.boolean("convert") {
           let conversion = try ClusterConversionRunner(start: start)
           try start.preflight()
-          plan = try await conversion.run(values, holding: try start.takeLock())
+          plan = try await conversion.run(values, holding: try start.acquireLock())
         } else {
           plan = try await createCluster(values, start)
         }
-        try await IngressOption(values)?.fulfil(
-          in: StoreAccess(plan: plan, folder: folder, loop: loop), steps: steps)
-        let tokens = Tokens(plan: plan, folder: folder, loop: loop)
+        try await IngressOption(values)?.apply(
+          in: StoreAccess(plan: plan, directory: directory, loop: loop), steps: steps)
+        let tokens = JoinTokenIssuer(plan: plan, directory: directory, loop: loop)
         if try values.roles() == .store {
-          steps.heading("Store ready in \(seconds(steps.elapsed)) s.")
-          say("This host also has the role control-plane, which admits hosts and holds the CAs.")
-          say(
+          steps.heading("Store ready in \(formatSeconds(steps.elapsed)) s.")
+          printOutput(
+            "This host also has the role control-plane, which admits hosts and holds the CAs.")
+          printOutput(
             "To add a member (three in all are recommended), run this on its host within 2 hours:")
-          say("  " + (try await tokens.joinCommand(roles: .store)))
+          printOutput("  " + (try await tokens.joinCommand(roles: .store)))
           return 0
         }
-        steps.heading("Cluster ready in \(seconds(steps.elapsed)) s. To use kubectl:")
-        say("  export KUBECONFIG=\(folder.kubeconfig.shellWord)")
-        say("\nTo add a worker node, run this on it within 24 hours:")
-        say("  " + (try await tokens.joinCommand(roles: .node)))
-        say("To add a control plane host (three are recommended), run this within 2 hours:")
-        say("  " + (try await tokens.joinCommand(roles: .all)))
+        steps.heading("Cluster ready in \(formatSeconds(steps.elapsed)) s. To use kubectl:")
+        printOutput("  export KUBECONFIG=\(directory.kubeconfig.shellWord)")
+        printOutput("\nTo add a worker node, run this on it within 24 hours:")
+        printOutput("  " + (try await tokens.joinCommand(roles: .node)))
+        printOutput("To add a control plane host (three are recommended), run this within 2 hours:")
+        printOutput("  " + (try await tokens.joinCommand(roles: .all)))
         return 0
       }
     }
@@ -68,29 +70,29 @@ extension FlagSet {
 extension SetupPlan {
   init(_ directory: ClusterDirectory) throws {
     self.init(directory: directory.path)
-    let present = try ClusterPlan.read(directory)
-    (hasCluster, presentName) = (present != nil, present?.membership?.host.name)
+    let existing = try ClusterPlan.read(directory)
+    (hasCluster, existingHostName) = (existing != nil, existing?.membership?.host.name)
     hasJoinSecret = Files.exists(directory.joinSecret)
   }
 }
 
 private func createCluster(_ values: FlagValues, _ start: ClusterStart) async throws -> ClusterPlan
 {
-  let folder = start.folder
+  let directory = start.directory
   var plan = try firstPlan(values)
   try start.preflight()
-  let lock = try start.takeLock()
-  let steps = try planned(try SetupPlan(folder).initSteps)
-  try HostPreflight(plan: plan, folder: folder).run(towards: nil)
+  let lock = try start.acquireLock()
+  let steps = try withCommandErrors(try SetupPlan(directory).initSteps)
+  try HostPreflight(plan: plan, directory: directory).run(towards: nil)
   try await plan.requireUnusedAPIAddress(loop: start.loop)
-  plan.sharesFolder = try !folder.foreignPaths().isEmpty
+  plan.sharesDirectory = try !directory.foreignPaths().isEmpty
   for step in steps {
     switch step {
     case .deleteJoinFiles:
-      try folder.deleteKeys()
-      for path in [folder.serversFile, folder.joinSecret] { try Files.removeTree(path) }
-    case .createAuthorities: try plan.shareAuthorities(in: folder)
-    case .savePlan: try Files.replace(folder.clusterFile, with: plan.encoded)
+      try directory.deleteKeys()
+      for path in [directory.serversFile, directory.joinSecret] { try Files.removeTree(path) }
+    case .createCAs: try plan.createSharedCAs(in: directory)
+    case .savePlan: try Files.replace(directory.clusterFile, with: plan.encoded)
     }
   }
   return try await start.run(holding: lock)
@@ -124,14 +126,15 @@ extension ClusterPlan {
     membership.apiAddress = try values.address("api-address")
     membership.apiNames = options.apiNames ?? []
     membership.externalAddress = options.externalAddress
-    plan.place(membership)
+    plan.setMembership(membership)
     try BalancerFlags.checkPool(of: plan)
     try plan.checkRoutingFamilies()
     return plan
   }
 
   func requireUnusedAPIAddress(loop: EventLoop) async throws {
-    guard let address = membership?.apiAddress, try await isAnswered(at: address, loop: loop) else {
+    guard let address = membership?.apiAddress, try await isAddressInUse(at: address, loop: loop)
+    else {
       return
     }
     throw CommandError(
@@ -139,21 +142,25 @@ extension ClusterPlan {
   }
 
   /// Creates the missing CAs, and encrypts the private keys of all with a new cluster key.
-  func shareAuthorities(in folder: ClusterDirectory) throws {
-    _ = try CertificateUpkeep(
-      plan: self, folder: folder, foundsAuthorities: true, scope: .authorities
+  func createSharedCAs(in directory: ClusterDirectory) throws {
+    _ = try CertificateSync(
+      plan: self, directory: directory, createsMissingCAs: true, scope: .authorities
     ).run()
     try Files.update(
-      folder.clusterKey, to: Bytes(Hex.encode(SecureRandom.bytes(SymmetricKey.byteCount)) + "\n"))
-    try SharedAuthorities(of: self, in: folder, key: try .ofControlHost(in: folder), generation: 1)
-      .keep(in: folder)
+      directory.clusterKey, to: Bytes(Hex.encode(SecureRandom.bytes(SymmetricKey.byteCount)) + "\n")
+    )
+    try SharedCAs(
+      of: self, in: directory, key: try .ofControlPlaneHost(in: directory), generation: 1
+    )
+    .save(in: directory)
   }
 }
 
 /// A host on the link accepts or refuses a connection at once. Nothing is sent on it.
-private func isAnswered(at address: IPv4Address, loop: EventLoop) async throws -> Bool {
+private func isAddressInUse(at address: IPv4Address, loop: EventLoop) async throws -> Bool {
   do {
-    let socket = try Socket.connect(to: SocketAddress(.v4(address.bits), port: Membership.apiPort))
+    let socket = try Socket.connect(
+      to: SocketAddress(.v4(address.bits), port: HostMembership.apiPort))
     try await loop.sleep(for: .milliseconds(200))
     try socket.pendingError()
     _ = try socket.peerAddress()

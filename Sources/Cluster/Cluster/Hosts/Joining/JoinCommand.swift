@@ -21,15 +21,15 @@ extension Command {
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
-      onLoop { loop in
-        let joining = try Joining(values, loop: loop)
+      runOnEventLoop { loop in
+        let joining = try JoinOperation(values, loop: loop)
         let plan = try await joining.run()
         joining.steps.heading(
-          "Joined the cluster in \(seconds(joining.steps.elapsed)) s with the roles "
+          "Joined the cluster in \(formatSeconds(joining.steps.elapsed)) s with the roles "
             + "\(plan.roles).")
-        let members = plan.others(with: .store).count + 1
+        let members = plan.otherServers(with: .store).count + 1
         if plan.roles.contains(.store), members.isMultiple(of: 2) {
-          say(
+          printOutput(
             "The store has \(members) members, which tolerate no more failures than "
               + "\(members - 1) would. Add one more host with the store role."
           )
@@ -41,11 +41,11 @@ extension Command {
 }
 
 /// One run of `keelson join`. The host is registered only after its preflight checks have passed.
-private struct Joining {
-  let steps = Steps()
+private struct JoinOperation {
+  let steps = StepPrinter()
   private let values: FlagValues
   private let loop: EventLoop
-  private let folder: ClusterDirectory
+  private let directory: ClusterDirectory
   private let address: String
   private let token: JoinToken
   private let agentFlags: [String]
@@ -69,42 +69,42 @@ private struct Joining {
     self.values = values
     self.loop = loop
     self.token = token
-    folder = try ClusterDirectory(clusterPath(values))
+    directory = try ClusterDirectory(clusterPath(values))
     // Users of kubeadm and k3s give the API server's port or its URL.
-    let place = values.operands[0].trimmingPrefix("https://")
-    address = String(place.prefix { $0 != ":" && $0 != "/" })
+    let target = values.operands[0].trimmingPrefix("https://")
+    address = String(target.prefix { $0 != ":" && $0 != "/" })
   }
 
   func run() async throws -> ClusterPlan {
-    let start = ClusterStart(folder: folder, loop: loop, options: try .none(), steps: steps)
+    let start = ClusterStart(directory: directory, loop: loop, options: try .none(), steps: steps)
     try start.preflight()
-    let lock = try start.takeLock()
-    let joinSteps = try planned(try SetupPlan(folder).joinSteps)
-    let client = BootstrapClient(folder: folder, loop: loop)
-    let registrar = try await client.discover(at: address, for: token)
-    steps.done("cluster", "verified the CA of \(registrar.address) against the token")
-    let applicant = try HostPreflight.host(values, towards: registrar.address)
-    let offer = try await client.apply(as: applicant, by: token, key: nil, at: registrar)
-    try HostPreflight(plan: try plan(offer, for: applicant), folder: folder).run(
-      towards: registrar.address)
+    let lock = try start.acquireLock()
+    let joinSteps = try withCommandErrors(try SetupPlan(directory).joinSteps)
+    let client = BootstrapClient(directory: directory, loop: loop)
+    let server = try await client.discover(at: address, for: token)
+    steps.done("cluster", "verified the CA of \(server.address) against the token")
+    let joiningHost = try HostPreflight.host(values, towards: server.address)
+    let offer = try await client.requestJoin(as: joiningHost, by: token, key: nil, at: server)
+    try HostPreflight(plan: try plan(offer, for: joiningHost), directory: directory).run(
+      towards: server.address)
     steps.done("host", "preflight checks passed")
 
     let key = try PrivateKey.generate()
-    var (plan, response) = (try plan(offer, for: applicant), JSONValue.null)
+    var (plan, response) = (try plan(offer, for: joiningHost), JSONValue.null)
     for step in joinSteps {
       switch step {
       case .createSecret:
-        try Files.update(folder.joinSecret, to: Bytes(Hex.encode(SecureRandom.bytes(32))))
+        try Files.update(directory.joinSecret, to: Bytes(Hex.encode(SecureRandom.bytes(32))))
       case .requestAdmission:
-        response = try await client.apply(as: applicant, by: token, key: key, at: registrar)
+        response = try await client.requestJoin(as: joiningHost, by: token, key: key, at: server)
         plan = try admittedPlan(offer, response)
-      case .deleteKeys: try folder.deleteKeys()
+      case .deleteKeys: try directory.deleteKeys()
       case .saveResponse: try save(response, key: key, in: &plan)
-      case .savePlan: try Files.replace(folder.clusterFile, with: plan.encoded)
-      case .deleteSecret: try Files.removeTree(folder.joinSecret)
+      case .savePlan: try Files.replace(directory.clusterFile, with: plan.encoded)
+      case .deleteSecret: try Files.removeTree(directory.joinSecret)
       }
     }
-    let name = applicant.name
+    let name = joiningHost.name
     steps.done(
       "admitted", plan.nodes.isEmpty ? name : "\(name), pods \(plan.podRanges(ofNode: 0).commaList)"
     )
@@ -119,17 +119,17 @@ private struct Joining {
     }
     var plan = try plan(offer, for: host)
     plan.membership?.servers = HostList(response["servers"]) ?? HostList()
-    plan.sharesFolder = try !folder.foreignPaths().isEmpty
+    plan.sharesDirectory = try !directory.foreignPaths().isEmpty
     return plan
   }
 
   private func save(_ response: JSONValue, key: PrivateKey, in plan: inout ClusterPlan) throws {
     if let clusterKey = response["clusterKey"]?.string {
-      try Files.update(folder.clusterKey, to: Bytes(clusterKey))
+      try Files.update(directory.clusterKey, to: Bytes(clusterKey))
     }
-    _ = try BootstrapClient(folder: folder, loop: loop).keep(response, for: key, of: plan)
+    _ = try BootstrapClient(directory: directory, loop: loop).save(response, for: key, of: plan)
     if let settings = ClusterSettings(response["clusterSettings"]) {
-      try HostSettings(folder: folder).adopt(settings, in: &plan)
+      try HostSettings(directory: directory).adopt(settings, in: &plan)
     }
   }
 
@@ -137,9 +137,9 @@ private struct Joining {
     var plan = try ClusterPlan(settings: offer["settings"] ?? .null)
     plan.nodeSettings.inheritAgentFlags(overriddenBy: agentFlags)
     var membership = try HostPreflight.membership(of: host, in: plan)
-    membership.take(api: offer["api"])
+    membership.update(api: offer["api"])
     membership.externalAddress = try values.externalAddress()
-    plan.place(membership)
+    plan.setMembership(membership)
     if let adds = try values.addsFirewallRules() { plan.network.addsFirewallRules = adds }
     return plan
   }

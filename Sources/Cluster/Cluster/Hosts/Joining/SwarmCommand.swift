@@ -44,9 +44,9 @@ extension Command {
       guard [["worker"], ["manager"]].contains(values.operands) else {
         throw BadFlag("expected worker or manager")
       }
-      let tokens = Tokens(plan: plan, folder: directory, loop: loop)
+      let tokens = JoinTokenIssuer(plan: plan, directory: directory, loop: loop)
       let line = try await tokens.joinCommand(roles: values.operands == ["worker"] ? .node : .all)
-      say(values.boolean("quiet") ? "\(try JoinToken(in: line))" : line)
+      printOutput(values.boolean("quiet") ? "\(try JoinToken(in: line))" : line)
       return 0
     }
   }
@@ -60,11 +60,11 @@ extension Command {
   }
 
   private static func hostArguments(_ values: FlagValues) -> [String] {
-    let given = [
+    let flags = [
       ("dir", values.givenText("dir")), ("name", values.givenText("name")),
       ("address", values.givenText("advertise-addr").map(withoutPort)),
     ]
-    return given.compactMap { flag, value in value.map { "--\(flag)=\($0)" } }
+    return flags.compactMap { flag, value in value.map { "--\(flag)=\($0)" } }
   }
 
   /// Removes Docker's standard port, which scripts often include.

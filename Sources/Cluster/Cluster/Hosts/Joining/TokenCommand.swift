@@ -31,22 +31,22 @@ extension Command {
         + "once, and --roles defaults to that host's roles")
     return flags
   } run: { flags, arguments in
-    runOnCluster(flags, arguments) { values, plan, folder, loop in
+    runOnCluster(flags, arguments) { values, plan, directory, loop in
       let time = values.isGiven("ttl") ? values.duration("ttl") : nil
       guard time.map((.seconds(1)...Duration.seconds(8760 * 3600)).contains) != false else {
         throw BadFlag("--ttl: must be between 1s and 8760h")
       }
-      let tokens = Tokens(plan: plan, folder: folder, loop: loop)
+      let tokens = JoinTokenIssuer(plan: plan, directory: directory, loop: loop)
       let name = values.givenText("replace")
       var roles = try values.roles()
       if let name {
-        if let host = try await tokens.store().records().allHosts(historyIn: folder)[name] {
+        if let host = try await tokens.store().records().allHosts(historyIn: directory)[name] {
           if !values.isGiven("roles") { roles = host.roles }
         } else {
-          complain("Warning: the cluster has no host named \"\(name)\"; see 'keelson hosts'")
+          printError("Warning: the cluster has no host named \"\(name)\"; see 'keelson hosts'")
         }
       }
-      say(try await tokens.joinCommand(roles: roles, lasting: time, replacing: name))
+      printOutput(try await tokens.joinCommand(roles: roles, ttl: time, replacing: name))
       return 0
     }
   }
@@ -56,11 +56,12 @@ extension Command {
   ) {
     .ofCluster("keelson token list")
   } run: { flags, arguments in
-    runOnCluster(flags, arguments) { _, plan, folder, loop in
-      let grants = try await Tokens(plan: plan, folder: folder, loop: loop).store().grants()
-      let rows = grants.filter { $1.end > Machine.wallTime() }.sorted { $0.key < $1.key }
-        .map { [$0, "\($1.roles)", $1.end.rfc3339] }
-      say(TextTable.kubectl.text([["ID", "ROLES", "ENDS"]] + rows), terminator: "")
+    runOnCluster(flags, arguments) { _, plan, directory, loop in
+      let grants = try await JoinTokenIssuer(plan: plan, directory: directory, loop: loop).store()
+        .grants()
+      let rows = grants.filter { $1.expiry > Machine.wallTime() }.sorted { $0.key < $1.key }
+        .map { [$0, "\($1.roles)", $1.expiry.rfc3339] }
+      printOutput(TextTable.kubectl.text([["ID", "ROLES", "ENDS"]] + rows), terminator: "")
       return 0
     }
   }
@@ -70,18 +71,18 @@ extension Command {
   ) {
     .ofCluster("keelson token delete", operands: "ID|TOKEN...")
   } run: { flags, arguments in
-    runOnCluster(flags, arguments) { values, plan, folder, loop in
+    runOnCluster(flags, arguments) { values, plan, directory, loop in
       guard !values.operands.isEmpty else {
         throw BadFlag("expected one or more token IDs; run 'keelson token list' to see them")
       }
-      let store = try Tokens(plan: plan, folder: folder, loop: loop).store()
+      let store = try JoinTokenIssuer(plan: plan, directory: directory, loop: loop).store()
       for id in values.operands.map({ String($0.prefix { $0 != "." }) }) {
         guard try await store.removeGrant(id: id) else {
           throw CommandError(
             "join token \"\(id)\" not found",
             advice: "run 'keelson token list' to see the token IDs")
         }
-        say("token \(id) deleted")
+        printOutput("token \(id) deleted")
       }
       return 0
     }
@@ -89,38 +90,40 @@ extension Command {
 }
 
 /// The tokens of a cluster, as one of its control hosts makes them.
-struct Tokens {
+struct JoinTokenIssuer {
   let plan: ClusterPlan
-  let folder: ClusterDirectory
+  let directory: ClusterDirectory
   let loop: EventLoop
 
   func store() throws -> HostStore {
     _ = try plan.requireMembership()
     try plan.requireControlPlane()
-    return HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
+    return HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
   }
 
   /// Makes a token, and returns the line by which a host joins with it.
-  func joinCommand(roles: HostRoles, lasting wished: Duration? = nil, replacing name: String? = nil)
+  func joinCommand(
+    roles: HostRoles, ttl requestedTTL: Duration? = nil, replacing name: String? = nil
+  )
     async throws -> String
   {
-    let time = wished ?? .seconds((roles.isServer ? 2 : 24) * 3600)
+    let time = requestedTTL ?? .seconds((roles.isServer ? 2 : 24) * 3600)
     let (store, membership) = (try store(), try plan.requireMembership())
-    let authority = try Certificate(pem: try Files.read(plan.trusted(.storeNodes, in: folder)))
+    let ca = try Certificate(pem: try Files.read(plan.caBundlePath(.storeNodes, in: directory)))
     let token = JoinToken(
-      random: SecureRandom.bytes(JoinToken.randomByteCount), fingerprint: authority.fingerprint)
+      random: SecureRandom.bytes(JoinToken.randomByteCount), fingerprint: ca.fingerprint)
     let end = WallTime(milliseconds: Machine.wallTime().milliseconds + time.milliseconds)
     try await store.closing {
-      var grant = JoinGrant(digest: token.secretDigest, roles: roles, end: end)
+      var grant = JoinGrant(digest: token.secretDigest, roles: roles, expiry: end)
       if let name {
         grant.replaced = .init(
-          name: name, uid: try await store.records().allHosts(historyIn: folder)[name]?.uid)
+          name: name, uid: try await store.records().allHosts(historyIn: directory)[name]?.uid)
       }
       try await store.add(grant, id: token.id, seconds: time.components.seconds + 1)
-      try await JoinTokenExpiry(folder).update(from: store)
+      try await JoinTokenExpiry(directory).update(from: store)
     }
     // The token may be used before the cluster supervisor has opened the port.
-    HostFirewall(plan: plan, directory: folder).synchronize(steps: nil)
+    HostFirewall(plan: plan, directory: directory).synchronize(steps: nil)
     let flag = roles == .node ? "" : " --roles \(roles == .all ? "all" : roles.description)"
     return "keelson join \(membership.host.address) \(token)" + flag
       + (name.map { " --name \($0.shellWord)" } ?? "")

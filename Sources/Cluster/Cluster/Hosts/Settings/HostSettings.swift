@@ -81,9 +81,9 @@ extension ClusterPlan {
 
 /// This host's values of the cluster settings, in its plan and its files.
 struct HostSettings {
-  let folder: ClusterDirectory
+  let directory: ClusterDirectory
 
-  private var appliedFile: String { folder.pki + "/applied-settings.json" }
+  private var appliedFile: String { directory.pki + "/applied-settings.json" }
 
   func values(in plan: ClusterPlan) throws -> [String: String] {
     try plan.settingValues.merging(files().mapValues(SettingKey.value(ofFile:))) { $1 }
@@ -92,7 +92,7 @@ struct HostSettings {
   /// Returns the contents of the files that exist.
   func files() throws -> [String: Bytes] {
     try SettingKey.files.keys.reduce(into: [:]) { files, name in
-      let path = "\(folder.path)/\(name)"
+      let path = "\(directory.path)/\(name)"
       if Files.exists(path) { files[name] = try Files.read(path) }
     }
   }
@@ -109,7 +109,7 @@ struct HostSettings {
   /// Writes the files among `keys`, and deletes those that have no contents.
   func writeFiles(_ keys: some Sequence<String>, contents: [String: Bytes]) throws {
     for name in keys where SettingKey.files[name] != nil {
-      let path = "\(folder.path)/\(name)"
+      let path = "\(directory.path)/\(name)"
       if let bytes = contents[name] {
         try Files.update(path, to: bytes)
       } else {

@@ -10,16 +10,16 @@ import Linux
 struct HostSettingsUpdate {
   private let plan: ClusterPlan
   private let host: Host
-  private let folder: ClusterDirectory
+  private let directory: ClusterDirectory
   private let loop: EventLoop
   private let logger: Logger
 
-  private var local: HostSettings { HostSettings(folder: folder) }
+  private var local: HostSettings { HostSettings(directory: directory) }
 
-  init(folder: ClusterDirectory, loop: EventLoop, logger: Logger) throws {
-    plan = try ClusterPlan.existing(in: folder)
+  init(directory: ClusterDirectory, loop: EventLoop, logger: Logger) throws {
+    plan = try ClusterPlan.existing(in: directory)
     host = try plan.requireMembership().host
-    (self.folder, self.loop, self.logger) = (folder, loop, logger)
+    (self.directory, self.loop, self.logger) = (directory, loop, logger)
   }
 
   /// Returns the state that an attempt to apply the settings has ended in, if one was made.
@@ -29,9 +29,10 @@ struct HostSettingsUpdate {
     var report = stored ?? HostAgentReport(version: "")
     report.version = ProductVersion.text
     report.hasHostCertificates = try hasHostCertificates()
-    let upkeep = HostUpkeep(plan: plan, folder: folder, loop: loop)
-    report.authoritiesGeneration =
-      try records.authorities.flatMap { try upkeep.hasApplied($0) ? $0.generation : nil } ?? 0
+    let certificateSync = HostCertificateSync(plan: plan, directory: directory, loop: loop)
+    report.caGeneration =
+      try records.authorities.flatMap { try certificateSync.hasApplied($0) ? $0.generation : nil }
+      ?? 0
     var attempt: HostAgentReport.State?
     if records.settings != nil {
       let (applied, values) = (try local.applied(), try local.values(in: plan))
@@ -53,20 +54,24 @@ struct HostSettingsUpdate {
   }
 
   private func hasHostCertificates() throws -> Bool {
-    try Leaf.all(of: plan, in: folder, withAddOns: false).filter(\.isRevocable).allSatisfy {
-      try PKIDirectory(cluster: folder).certificates($0.name).first?
-        .covers(hostName: Leaf.hostName(ofUID: host.uid)) == true
-    }
+    try LeafCertificateSpec.all(of: plan, in: directory, withAddOns: false).filter(\.isRevocable)
+      .allSatisfy {
+        try PKIDirectory(cluster: directory).certificates($0.name).first?
+          .covers(hostName: LeafCertificateSpec.hostName(ofUID: host.uid)) == true
+      }
   }
 
   /// Returns nil if it is not this host's turn.
   private func apply(updating report: inout HostAgentReport) async throws -> HostAgentReport.State?
   {
-    let upLock = try ClusterStart(folder: folder, loop: loop, options: try .none(), steps: Steps())
-      .takeLock()
-    guard try ClusterPlan.existing(in: folder) == plan, var settings = try await lockSettings()
+    let upLock = try ClusterStart(
+      directory: directory, loop: loop, options: try .none(), steps: StepPrinter()
+    )
+    .acquireLock()
+    guard try ClusterPlan.existing(in: directory) == plan, var settings = try await lockSettings()
     else { return nil }
-    let lock = try await ProcessReplacement(plan: plan, folder: folder, loop: loop).takeLock()
+    let lock = try await ProcessReplacement(plan: plan, directory: directory, loop: loop)
+      .acquireLock()
     let (applied, values) = (try local.applied(), try local.values(in: plan))
     let (changes, overrides) = settings.compare(with: values, inherited: applied.inherited)
     (report.settingsID, report.overrides, report.reason) = (settings.id, overrides, "")
@@ -74,7 +79,7 @@ struct HostSettingsUpdate {
     do {
       report.state = .waiting
       if changes[SettingKey.quota] != nil, !plan.members.isEmpty {
-        try await Upgrade(plan: plan, folder: folder, loop: loop).checkMembers()
+        try await Upgrade(plan: plan, directory: directory, loop: loop).checkMembers()
       }
       report.state = .failed
       try await perform(applied.steps(to: settings, local: values), settings)
@@ -103,14 +108,14 @@ struct HostSettingsUpdate {
           try changed.checkSettings()
           keys = Array(changes.keys)
           try local.writeFiles(keys, contents: settings.files.compactMapValues(Base64.decode))
-          try Files.update(folder.clusterFile, to: changed.encoded)
+          try Files.update(directory.clusterFile, to: changed.encoded)
         case .restartComponents: try await restartComponents(of: changed)
         }
       }
     } catch {
       guard !keys.isEmpty else { throw error }
       try local.writeFiles(keys, contents: previousFiles)
-      try Files.update(folder.clusterFile, to: plan.encoded)
+      try Files.update(directory.clusterFile, to: plan.encoded)
       do {
         try await restartComponents(of: plan)
       } catch {
@@ -121,25 +126,26 @@ struct HostSettingsUpdate {
   }
 
   private func restartComponents(of plan: ClusterPlan) async throws {
-    let files = ClusterFiles(folder: folder)
+    let files = ClusterFiles(directory: directory)
     let table = try files.write(program: try files.table().program)
-    let replacement = ProcessReplacement(plan: plan, folder: folder, loop: loop)
-    for row in table.rows where row.name != Membership.keeper && !row.isAddOn {
-      let running = try RunningCommand(try ClusterProcesses(folder: folder).process(row.name))
-      if let running, try !running.hasFlags(of: row) || readsChangedFile(row) {
+    let replacement = ProcessReplacement(plan: plan, directory: directory, loop: loop)
+    for row in table.rows where row.name != HostMembership.hostAgentName && !row.isAddOn {
+      let running = try RunningCommand(try ClusterProcesses(directory: directory).process(row.name))
+      if let running, try !running.hasSameFlags(of: row) || readsChangedFile(row) {
         _ = try await replacement.replace(running.process, by: row)
       } else {
         // After an interruption, the component may be failing with the new settings.
-        try await ClusterReadiness(plan: plan, folder: folder, loop: loop).awaitProcess(row.name)
+        try await ClusterReadiness(plan: plan, directory: directory, loop: loop).awaitProcess(
+          row.name)
       }
     }
   }
 
   /// A scheduler reads its configuration only when it starts.
   private func readsChangedFile(_ row: ProcessTable.Row) throws -> Bool {
-    guard row.arguments.contains(folder.schedulerFile) else { return false }
-    return try Files.status(folder.schedulerFile).modifiedNanoseconds
-      >= Files.status(folder.identity(of: row.name)).modifiedNanoseconds
+    guard row.arguments.contains(directory.schedulerFile) else { return false }
+    return try Files.status(directory.schedulerFile).modifiedNanoseconds
+      >= Files.status(directory.pidFile(of: row.name)).modifiedNanoseconds
   }
 
   // MARK: - The store
@@ -147,16 +153,18 @@ struct HostSettingsUpdate {
   private func lockSettings() async throws -> ClusterSettings? {
     guard plan.roles.contains(.controlPlane) else {
       return ClusterSettings(
-        try await BootstrapClient(folder: folder, loop: loop).ask(.lockSettings, [:], plan)[
-          "settings"])
+        try await BootstrapClient(directory: directory, loop: loop).callAnyServer(
+          .lockSettings, [:], plan)[
+            "settings"])
     }
     let store = try store()
-    return try await store.closing { try await store.lockSettings(for: host, keyIn: folder) }
+    return try await store.closing { try await store.lockSettings(for: host, keyIn: directory) }
   }
 
   private func save(_ report: HostAgentReport) async throws {
     guard plan.roles.isServer else {
-      _ = try await BootstrapClient(folder: folder, loop: loop).ask(.report, report.json, plan)
+      _ = try await BootstrapClient(directory: directory, loop: loop).callAnyServer(
+        .report, report.json, plan)
       return
     }
     let store = try store()
@@ -164,7 +172,7 @@ struct HostSettingsUpdate {
   }
 
   private func store() throws -> HostStore {
-    HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
+    HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
   }
 }
 

@@ -14,9 +14,9 @@ struct SealedSettings: Hashable, Sendable {
 
   private static let context = Bytes("settings")
 
-  init(_ settings: ClusterSettings, keyIn folder: ClusterDirectory) throws {
+  init(_ settings: ClusterSettings, keyIn directory: ClusterDirectory) throws {
     id = settings.id
-    sealed = try SymmetricKey.ofControlHost(in: folder)
+    sealed = try SymmetricKey.ofControlPlaneHost(in: directory)
       .seal(Bytes(settings.json.text()), context: Self.context)
   }
 
@@ -29,12 +29,14 @@ struct SealedSettings: Hashable, Sendable {
 
   var json: JSONValue { ["id": .string(id), "sealed": .string(Base64.encode(sealed))] }
 
-  func opened(in folder: ClusterDirectory) throws -> ClusterSettings {
-    guard let text = try SymmetricKey.ofControlHost(in: folder).open(sealed, context: Self.context),
+  func decrypted(in directory: ClusterDirectory) throws -> ClusterSettings {
+    guard
+      let text = try SymmetricKey.ofControlPlaneHost(in: directory).open(
+        sealed, context: Self.context),
       let settings = ClusterSettings(try? JSONValue(parsing: text))
     else {
       throw CommandError(
-        "cannot decrypt the cluster settings with \(folder.clusterKey)",
+        "cannot decrypt the cluster settings with \(directory.clusterKey)",
         advice: "copy that file from another control plane host")
     }
     return settings
@@ -54,16 +56,16 @@ extension HostStore {
 
   /// Stores changed settings under a new id, which makes every host apply them.
   func updateSettings(
-    keyIn folder: ClusterDirectory, _ change: (inout ClusterSettings) throws -> Void
+    keyIn directory: ClusterDirectory, _ change: (inout ClusterSettings) throws -> Void
   )
     async throws
   {
     while true {
       let records = try await records()
-      var settings = try records.settings?.opened(in: folder) ?? ClusterSettings()
+      var settings = try records.settings?.decrypted(in: directory) ?? ClusterSettings()
       try change(&settings)
       settings.id = Hex.encode(SecureRandom.bytes(8))
-      let value = Bytes(try SealedSettings(settings, keyIn: folder).json.text())
+      let value = Bytes(try SealedSettings(settings, keyIn: directory).json.text())
       let put = RequestOp(request: .put(PutRequest(key: ClusterRecords.settingsKey, value: value)))
       if try await commit([put], ifUnchangedSince: records) { return }
     }
@@ -71,12 +73,13 @@ extension HostStore {
 
   /// Takes the settings lock for a host, and returns the settings that its roles need. Returns nil
   /// if another host has the lock or has failed.
-  func lockSettings(for host: Host, keyIn folder: ClusterDirectory) async throws -> ClusterSettings?
+  func lockSettings(for host: Host, keyIn directory: ClusterDirectory) async throws
+    -> ClusterSettings?
   {
     while true {
       let records = try await records()
       guard records.settingsRollout.mayStart(host),
-        let settings = try records.settings?.opened(in: folder)
+        let settings = try records.settings?.decrypted(in: directory)
       else { return nil }
       let lease = try await client.leaseGrant(ttl: Self.settingsLockSeconds).id
       let put = PutRequest(

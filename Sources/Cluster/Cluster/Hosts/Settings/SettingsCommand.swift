@@ -20,8 +20,8 @@ extension Command {
   ) {
     .ofCluster("keelson settings show")
   } run: { flags, arguments in
-    runOnCluster(flags, arguments) { _, plan, folder, loop in
-      let session = try SettingsSession(plan: plan, folder: folder, loop: loop)
+    runOnCluster(flags, arguments) { _, plan, directory, loop in
+      let session = try SettingsSession(plan: plan, directory: directory, loop: loop)
       return try session.show(try await session.store.records())
     }
   }
@@ -46,12 +46,12 @@ extension Command {
       "scheduler-config", .text, help: "file to use as scheduler.yaml on every control plane host")
     return flags
   } run: { flags, arguments in
-    runOnCluster(flags, arguments) { values, plan, folder, loop in
+    runOnCluster(flags, arguments) { values, plan, directory, loop in
       let (changes, files) = try requestedSettings(values)
       guard !changes.isEmpty else {
         throw BadFlag("expected at least one setting; see 'keelson settings set --help'")
       }
-      return try await SettingsSession(plan: plan, folder: folder, loop: loop)
+      return try await SettingsSession(plan: plan, directory: directory, loop: loop)
         .update(changes, files: files, waits: !values.boolean("no-wait"))
     }
   }
@@ -61,12 +61,12 @@ extension Command {
   ) {
     .ofSettings("unset", operands: "SETTING...")
   } run: { flags, arguments in
-    runOnCluster(flags, arguments) { values, plan, folder, loop in
+    runOnCluster(flags, arguments) { values, plan, directory, loop in
       guard !values.operands.isEmpty else {
         throw BadFlag("expected one or more settings, as 'keelson settings' lists them")
       }
       let changes = Dictionary(values.operands.map { ($0, "") }) { $1 }
-      return try await SettingsSession(plan: plan, folder: folder, loop: loop)
+      return try await SettingsSession(plan: plan, directory: directory, loop: loop)
         .update(changes, files: [:], waits: !values.boolean("no-wait"))
     }
   }
@@ -76,8 +76,8 @@ extension Command {
   ) {
     .ofSettings("retry")
   } run: { flags, arguments in
-    runOnCluster(flags, arguments) { values, plan, folder, loop in
-      try await SettingsSession(plan: plan, folder: folder, loop: loop)
+    runOnCluster(flags, arguments) { values, plan, directory, loop in
+      try await SettingsSession(plan: plan, directory: directory, loop: loop)
         .update([:], files: [:], waits: !values.boolean("no-wait"))
     }
   }
@@ -143,30 +143,30 @@ private func requestedSettings(_ values: FlagValues) throws -> ([String: String]
 /// One run of `keelson settings` on a control plane host.
 private struct SettingsSession {
   let plan: ClusterPlan
-  let folder: ClusterDirectory
+  let directory: ClusterDirectory
   let loop: EventLoop
   let store: HostStore
 
   /// A running host takes the free lock within this time.
   private static let idleTimeout = Duration.seconds(8)
 
-  init(plan: ClusterPlan, folder: ClusterDirectory, loop: EventLoop) throws {
+  init(plan: ClusterPlan, directory: ClusterDirectory, loop: EventLoop) throws {
     guard plan.membership != nil else {
       throw CommandError(
         "this command requires a multi-host cluster, but this is a single-host cluster",
         advice: "pass the settings to 'keelson up'")
     }
     try plan.requireControlPlane()
-    (self.plan, self.folder, self.loop) = (plan, folder, loop)
-    store = HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
+    (self.plan, self.directory, self.loop) = (plan, directory, loop)
+    store = HostStore(try StoreAccess(plan: plan, directory: directory, loop: loop).client())
   }
 
   func update(_ changes: [String: String], files: [String: Bytes], waits: Bool) async throws
     -> Int32
   {
-    let local = try HostSettings(folder: folder).values(in: plan)
+    let local = try HostSettings(directory: directory).values(in: plan)
     if let overlay = changes[SettingKey.overlay] { try await checkHosts(forOverlay: overlay) }
-    try await store.updateSettings(keyIn: folder) { settings in
+    try await store.updateSettings(keyIn: directory) { settings in
       for (key, value) in changes {
         guard
           !value.isEmpty || SettingKey.withDefaultValue.contains(key)
@@ -181,7 +181,7 @@ private struct SettingsSession {
       try changed.checkSettings()
     }
     guard waits else {
-      say("Saved the settings. To follow the progress, run 'keelson settings'.")
+      printOutput("Saved the settings. To follow the progress, run 'keelson settings'.")
       return 0
     }
     return try show(try await awaitHosts())
@@ -189,7 +189,7 @@ private struct SettingsSession {
 
   /// A host that keeps the old overlay, or that has no route without one, would be cut off.
   private func checkHosts(forOverlay overlay: String) async throws {
-    let health = try await ClusterObserver(plan: plan, directory: folder, loop: loop).health()
+    let health = try await ClusterObserver(plan: plan, directory: directory, loop: loop).health()
     let nodes = health.snapshot.hosts.filter { $0.roles.contains(.node) }
     guard !plan.nodeSettings.usesCNIPlugins else {
       throw CommandError("cannot change the overlay of a cluster that uses CNI plugins")
@@ -202,9 +202,11 @@ private struct SettingsSession {
     }
     let network = try plan.requireMembership().hostNetwork
     if overlay.isEmpty, !plan.network.bgp.isEnabled,
-      let far = nodes.first(where: { IPv4Address($0.address).map(network.contains) == false })
+      let remoteNode = nodes.first(where: { IPv4Address($0.address).map(network.contains) == false }
+      )
     {
-      throw CommandError("the cluster needs an overlay, because \(far.name) is in another subnet")
+      throw CommandError(
+        "the cluster needs an overlay, because \(remoteNode.name) is in another subnet")
     }
   }
 
@@ -219,7 +221,7 @@ private struct SettingsSession {
           guard case .applied = rollout.state(of: host), applied.insert(host.name).inserted else {
             continue
           }
-          complain("\(host.name) has applied the settings")
+          printError("\(host.name) has applied the settings")
           lastProgress = Machine.now()
         }
         let holder = records.settingsLockHolder.flatMap { records.reports[$0] }
@@ -239,8 +241,9 @@ private struct SettingsSession {
 
   /// Prints the settings and the hosts, and returns 1 if a host has failed.
   func show(_ records: ClusterRecords) throws -> Int32 {
-    guard let settings = try records.settings?.opened(in: folder) else {
-      say("No setting was changed for all hosts. To change one, run 'keelson settings set'.")
+    guard let settings = try records.settings?.decrypted(in: directory) else {
+      printOutput(
+        "No setting was changed for all hosts. To change one, run 'keelson settings set'.")
       return 0
     }
     let rows = settings.values.filter { !$0.value.isEmpty }.sorted(by: <).map { key, value in
@@ -249,10 +252,10 @@ private struct SettingsSession {
       let lines = value.split(byte: "\n").map { String($0.split(atFirst: "=")?.after ?? $0) }
       return [key, lines.commaSeparated]
     }
-    say(TextTable.kubectl.text([["SETTING", "VALUE"]] + rows))
+    printOutput(TextTable.kubectl.text([["SETTING", "VALUE"]] + rows))
     let rollout = records.settingsRollout
     let hosts = records.hostList.hosts.map { [$0.name] + Self.cells(rollout.state(of: $0)) }
-    say(TextTable.kubectl.text([["HOST", "STATE", "DETAILS"]] + hosts), terminator: "")
+    printOutput(TextTable.kubectl.text([["HOST", "STATE", "DETAILS"]] + hosts), terminator: "")
     guard let failed = rollout.failedHost else { return 0 }
     throw CommandError(
       "the update stopped because \(failed.name) could not apply the settings",

@@ -18,56 +18,58 @@ import StoreClient
 /// go.
 struct Demo {
   let plan: ClusterPlan
-  let folder: ClusterDirectory
+  let directory: ClusterDirectory
   let loop: EventLoop
-  let steps: Steps
+  let steps: StepPrinter
   private let runtime: RuntimeClass
 
-  static let limit = Duration.seconds(30)
+  static let timeout = Duration.seconds(30)
   /// A killed leader's lease lasts 10 s before a standby acts.
-  static let takeoverLimit = Duration.seconds(30)
+  static let failoverTimeout = Duration.seconds(30)
 
-  init(plan: ClusterPlan, folder: ClusterDirectory, loop: EventLoop, steps: Steps) {
+  init(plan: ClusterPlan, directory: ClusterDirectory, loop: EventLoop, steps: StepPrinter) {
     self.plan = plan
-    self.folder = folder
+    self.directory = directory
     self.loop = loop
     self.steps = steps
-    let wanted = plan.nodeSettings.runtime
-    let isHindered =
-      wanted == .containers && NodeDirectory(folder.path).obstacleToContainers() != nil
-    runtime = isHindered ? .process : wanted
+    let desired = plan.nodeSettings.runtime
+    let cannotRunContainers =
+      desired == .containers && NodeDirectory(directory.path).containerSupportError() != nil
+    runtime = cannotRunContainers ? .process : desired
   }
 
   func run() async throws {
-    let client = try StoreAccess(plan: plan, folder: folder, loop: loop).client()
+    let client = try StoreAccess(plan: plan, directory: directory, loop: loop).client()
     let access = ObjectAccess(client: client)
-    var times = Times()
+    var timings = Timings()
     try await awaitReadyNodes(access)
     if runtime == .containers { try buildImage() }
-    try await create(access, &times)
-    try await scale(access, &times)
-    try await roll(access, &times)
-    try await replacePod(access, &times)
-    try await loseScheduler(access, &times)
-    times += try await LostLeaderDemo(plan: plan, folder: folder, loop: loop, steps: steps).run()
+    try await create(access, &timings)
+    try await scale(access, &timings)
+    try await rollingUpdate(access, &timings)
+    try await replacePod(access, &timings)
+    try await killScheduler(access, &timings)
+    timings += try await LeaderFailoverDemo(
+      plan: plan, directory: directory, loop: loop, steps: steps
+    ).run()
     await client.close()
     steps.heading("Timings:")
-    say(TextTable.indented.text(times.rows), terminator: "")
+    printOutput(TextTable.indented.text(timings.rows), terminator: "")
   }
 
   /// What was shown, and how long it took.
-  struct Times {
+  struct Timings {
     private(set) var rows: [[String]] = []
 
-    mutating func add(_ what: String, _ duration: Duration) {
-      rows.append([what, "\(seconds(duration, width: 6)) s"])
+    mutating func add(_ label: String, _ duration: Duration) {
+      rows.append([label, "\(formatSeconds(duration, width: 6)) s"])
     }
 
-    static func += (left: inout Times, right: Times) { left.rows += right.rows }
+    static func += (left: inout Timings, right: Timings) { left.rows += right.rows }
   }
 
   private func awaitReadyNodes(_ access: ObjectAccess) async throws {
-    try await loop.awaiting(within: Self.takeoverLimit) {
+    try await loop.pollUntil(within: Self.failoverTimeout) {
       CommandError(
         "timed out waiting for the nodes to become Ready",
         advice: "run 'keelson get nodes' for details")
@@ -83,7 +85,7 @@ struct Demo {
 
   private func buildImage() throws(ImageError) {
     let (name, programs) = (DemoManifest.image, DemoManifest.programs)
-    try ImageDirectory(folder.images).build(ImageReference(name), fromHost: programs)
+    try ImageDirectory(directory.images).build(ImageReference(name), fromHost: programs)
     steps.done("image", "\(name), built from this host's \(programs.joined(separator: " and "))")
   }
 
@@ -91,56 +93,56 @@ struct Demo {
     DemoManifest(runtime: runtime, replicas: replicas, version: version)
   }
 
-  private func create(_ access: ObjectAccess, _ times: inout Times) async throws {
+  private func create(_ access: ObjectAccess, _ timings: inout Timings) async throws {
     steps.heading("Applying a Deployment:\n\n\(manifest(replicas: 4, version: 1).text)")
-    let took = try await apply(manifest(replicas: 4, version: 1), access)
-    times.add("Deployment of 4 pods, from apply to ready", took)
+    let elapsed = try await apply(manifest(replicas: 4, version: 1), access)
+    timings.add("Deployment of 4 pods, from apply to ready", elapsed)
     try await showPods(access)
   }
 
-  private func scale(_ access: ObjectAccess, _ times: inout Times) async throws {
+  private func scale(_ access: ObjectAccess, _ timings: inout Timings) async throws {
     steps.heading("Scaling the Deployment to 8 replicas:")
-    let took = try await apply(manifest(replicas: 8, version: 1), access)
-    times.add("scaled from 4 pods to 8", took)
+    let elapsed = try await apply(manifest(replicas: 8, version: 1), access)
+    timings.add("scaled from 4 pods to 8", elapsed)
     try await showPods(access)
   }
 
-  private func roll(_ access: ObjectAccess, _ times: inout Times) async throws {
+  private func rollingUpdate(_ access: ObjectAccess, _ timings: inout Timings) async throws {
     steps.heading("Rolling out version 2, a quarter of the pods at a time:")
-    let took = try await apply(manifest(replicas: 8, version: 2), access)
-    times.add("rolling update of 8 pods", took)
+    let elapsed = try await apply(manifest(replicas: 8, version: 2), access)
+    timings.add("rolling update of 8 pods", elapsed)
     try await showPods(access)
   }
 
   /// Applies the manifest and waits until the Deployment is as it says.
   private func apply(_ manifest: DemoManifest, _ access: ObjectAccess) async throws -> Duration {
-    let began = Machine.now()
+    let startTime = Machine.now()
     var reader = ManifestReader()
     reader.read(Bytes(manifest.text), file: "demo.yaml")
     precondition(reader.problems.isEmpty, "the demo's own manifest is good")
-    try await ObjectApplication(access: access).run(reader.manifests) { manifest, outcome in
+    try await ManifestApplier(access: access).run(reader.manifests) { manifest, outcome in
       steps.done("apply", "\(manifest.kind.printedName)/\(manifest.name) \(outcome.rawValue)")
     }
     try await awaitRollout(manifest, access)
-    let took = Machine.now() - began
-    steps.done("rollout", "\(manifest.replicas) pods are ready after \(seconds(took)) s")
-    return took
+    let elapsed = Machine.now() - startTime
+    steps.done("rollout", "\(manifest.replicas) pods are ready after \(formatSeconds(elapsed)) s")
+    return elapsed
   }
 
   /// As `kubectl rollout status` has it, and the old pods are gone.
   private func awaitRollout(_ manifest: DemoManifest, _ access: ObjectAccess) async throws {
     let key = ObjectKey(.deployment, namespace: "default", name: DemoManifest.name)
-    try await loop.awaiting(within: Self.limit) {
+    try await loop.pollUntil(within: Self.timeout) {
       CommandError(
         "timed out waiting for the pods of the demo Deployment to become ready",
         advice: "run 'keelson get pods -o wide' for details")
     } _: { () -> Bool? in
       guard let object = try await access.object(key) else { return nil }
       let status = object.json["status"]
-      let wanted = Int64(manifest.replicas)
+      let desired = Int64(manifest.replicas)
       guard status?["observedGeneration"]?.int64 == object.meta.generation,
-        status?["updatedReplicas"]?.int64 == wanted, status?["replicas"]?.int64 == wanted,
-        status?["availableReplicas"]?.int64 == wanted
+        status?["updatedReplicas"]?.int64 == desired, status?["replicas"]?.int64 == desired,
+        status?["availableReplicas"]?.int64 == desired
       else { return nil }
       return try await pods(access).count == manifest.replicas ? true : nil
     }
@@ -157,51 +159,51 @@ struct Demo {
     var rows = [table.columns.map { $0.name.uppercased() }]
     rows += try await pods(access).map { table.cells(of: $0, now: now) }
     // Up to the node.
-    say(TextTable.indented.text(rows.map { Array($0.prefix(5)) + [$0[6]] }), terminator: "")
+    printOutput(TextTable.indented.text(rows.map { Array($0.prefix(5)) + [$0[6]] }), terminator: "")
   }
 
   // MARK: - A deleted pod
 
-  private func replacePod(_ access: ObjectAccess, _ times: inout Times) async throws {
+  private func replacePod(_ access: ObjectAccess, _ timings: inout Timings) async throws {
     steps.heading("Deleting a pod:")
-    let (victim, before, began) = try await loop.awaiting(within: Self.limit) {
+    let (victim, before, startTime) = try await loop.pollUntil(within: Self.timeout) {
       CommandError(
         "timed out trying to delete a pod of the demo Deployment",
         advice: "run 'keelson get pods' for details")
     } _: { () -> (StoredObject, [StoredObject], Instant)? in
       let before = try await pods(access)
       guard let victim = before.first else { return nil }
-      let began = Machine.now()
+      let startTime = Machine.now()
       var context = ObjectAccess.context()
       let transaction = try access.registry.transaction(
         for: Step([.delete(victim, DeleteOptions(propagation: .background))]),
         in: ClusterView([victim]), context: &context)
       // The commit fails if the pod's status has changed since the list.
-      return try await access.commit(transaction) ? (victim, before, began) : nil
+      return try await access.commit(transaction) ? (victim, before, startTime) : nil
     }
     steps.done("delete", "pod \(victim.meta.name)")
     let known = Set(before.map(\.meta.uid))
-    let next = try await loop.awaiting(within: Self.limit) {
+    let next = try await loop.pollUntil(within: Self.timeout) {
       CommandError(
         "timed out waiting for the demo Deployment to replace the deleted pod",
         advice: "run 'keelson get pods' for details")
     } _: {
       try await pods(access).first { !known.contains($0.meta.uid) && $0.pod?.isReady == true }
     }
-    let took = Machine.now() - began
+    let elapsed = Machine.now() - startTime
     steps.done(
       "pod \(next.meta.name)",
-      "replacement is ready on \(next.pod?.node ?? "") after \(seconds(took)) s")
-    times.add("deleted pod replaced", took)
+      "replacement is ready on \(next.pod?.node ?? "") after \(formatSeconds(elapsed)) s")
+    timings.add("deleted pod replaced", elapsed)
   }
 
   // MARK: - A lost scheduler
 
-  private func loseScheduler(_ access: ObjectAccess, _ times: inout Times) async throws {
+  private func killScheduler(_ access: ObjectAccess, _ timings: inout Timings) async throws {
     steps.heading("Killing the active scheduler and scaling to 10 replicas:")
-    let processes = try ClusterProcesses(folder: folder)
+    let processes = try ClusterProcesses(directory: directory)
     let schedulers = plan.components.filter { $0.role == .scheduler }
-    let active = try await loop.awaiting(within: Self.takeoverLimit) {
+    let active = try await loop.pollUntil(within: Self.failoverTimeout) {
       CommandError(
         "timed out waiting for a scheduler to be elected leader",
         advice: "run 'keelson status' for details")
@@ -209,7 +211,7 @@ struct Demo {
       let elections = try await Elections.read(access.client)
       for component in schedulers {
         guard let process = try processes.process(component.name) else { continue }
-        if elections.leads(component, process).contains("scheduler") {
+        if elections.ledReconcilers(component, process).contains("scheduler") {
           return (component.name, process)
         }
       }
@@ -219,12 +221,12 @@ struct Demo {
     let killed = Machine.now()
     steps.done("kill -9 \(active.process.pid)", "\(active.name), the leader")
     _ = try await apply(manifest(replicas: 10, version: 2), access)
-    let took = Machine.now() - killed
+    let elapsed = Machine.now() - killed
     let elections = try await Elections.read(access.client)
     steps.done(
       "scheduler",
       "\(elections.leader(of: "scheduler") ?? "none") became the leader after the "
         + "previous leader's lease expired")
-    times.add("pods scheduled after the active scheduler was killed", took)
+    timings.add("pods scheduled after the active scheduler was killed", elapsed)
   }
 }

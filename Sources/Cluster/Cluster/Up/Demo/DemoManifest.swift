@@ -10,7 +10,7 @@ struct DemoManifest {
   let replicas: Int
   let version: Int
 
-  private var imageAndRemark: String {
+  private var imageWithComment: String {
     switch runtime {
     case .containers: "\(Self.image)  # built locally, so no registry is needed"
     case .process: "none  # runs as a host process instead of a container"
@@ -40,7 +40,7 @@ struct DemoManifest {
              tolerationSeconds: 5}
           containers:
           - name: main
-            image: \(imageAndRemark)
+            image: \(imageWithComment)
             imagePullPolicy: Never
             env:
             - {name: VERSION, value: "\(version)"}

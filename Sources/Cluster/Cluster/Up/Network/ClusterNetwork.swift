@@ -17,7 +17,7 @@ struct ClusterNetwork {
   let sites: [Site]
   private let podRanges: [IPRange]
   private let serviceRanges: [IPRange]
-  private let folder: ClusterDirectory
+  private let directory: ClusterDirectory
 
   /// One network namespace, with its proxy and its name server. Both act as its first node.
   struct Site {
@@ -32,11 +32,15 @@ struct ClusterNetwork {
     var isExposed = false
 
     var address: IPAddress { addresses[0] }
-    private var inner: IPAddress { isExposed ? .v4(.loopback) : address }
+    private var healthAddress: IPAddress { isExposed ? .v4(.loopback) : address }
 
     /// Health and metrics are served at the ports that kube-proxy and CoreDNS have.
-    var proxy: Daemon { Daemon(name: "\(nodes[0])-proxy", health: .init(inner, port: 10_249)) }
-    var nameServer: Daemon { Daemon(name: "\(nodes[0])-dns", health: .init(inner, port: 9153)) }
+    var proxy: Daemon {
+      Daemon(name: "\(nodes[0])-proxy", health: .init(healthAddress, port: 10_249))
+    }
+    var nameServer: Daemon {
+      Daemon(name: "\(nodes[0])-dns", health: .init(healthAddress, port: 9153))
+    }
   }
 
   struct Daemon {
@@ -45,9 +49,9 @@ struct ClusterNetwork {
   }
 
   /// Describes the network that the plan has, or would have if it were on.
-  init(_ plan: ClusterPlan, folder: ClusterDirectory) {
+  init(_ plan: ClusterPlan, directory: ClusterDirectory) {
     (podRanges, serviceRanges) = (plan.clusterRanges, plan.serviceRanges)
-    self.folder = folder
+    self.directory = directory
     nodeRanges = plan.nodeRanges
     if let membership = plan.membership {
       (bridge, hostAddress) = (nil, membership.host.address)
@@ -57,17 +61,18 @@ struct ClusterNetwork {
       }
       return
     }
-    let layout = BridgeLayout(ranges: nodeRanges, owner: folder.path)
-    let shared = Array(plan.nodes.prefix(plan.network.hostNodeCount ?? 1))
-    let host = Site(index: 0, nodes: shared, addresses: layout.addresses(ofNode: 0), namespace: nil)
-    let further = plan.nodes.enumerated().dropFirst(shared.count).map { index, node in
+    let layout = BridgeLayout(ranges: nodeRanges, owner: directory.path)
+    let hostNodes = Array(plan.nodes.prefix(plan.network.hostNodeCount ?? 1))
+    let host = Site(
+      index: 0, nodes: hostNodes, addresses: layout.addresses(ofNode: 0), namespace: nil)
+    let additional = plan.nodes.enumerated().dropFirst(hostNodes.count).map { index, node in
       Site(
         index: index, nodes: [node], addresses: layout.addresses(ofNode: index),
-        namespace: folder.namespace(of: node))
+        namespace: directory.namespace(of: node))
     }
     guard let address = host.address.ipv4 else { preconditionFailure("IPv4 comes first") }
     (bridge, hostAddress) = (NodeBridge(layout), address)
-    sites = shared.isEmpty ? [] : [host] + further
+    sites = hostNodes.isEmpty ? [] : [host] + additional
   }
 
   var daemons: [Daemon] { sites.flatMap { [$0.proxy, $0.nameServer] } }
@@ -85,34 +90,34 @@ struct ClusterNetwork {
 
   func site(of node: String) -> Site? { sites.first { $0.nodes.contains(node) } }
 
-  /// Whether the kernel holds any part of it, as it does from `make` until `remove` or a reboot.
-  func stands() throws -> Bool {
-    try Mounts.isMountPoint(folder.hostNamespace) || bridge?.owner() == .thisCluster
+  /// Whether the kernel holds any part of it, as it does from `create` until `remove` or a reboot.
+  func exists() throws -> Bool {
+    try Mounts.isMountPoint(directory.hostNamespace) || bridge?.owner() == .thisCluster
   }
 
   /// Makes what is missing of it.
-  func make() throws(HostFailure) {
+  func create() throws(HostFailure) {
     guard let bridge else { return }
-    try bridge.make(sparing: podRanges + serviceRanges)
-    try bridge.pinHost(at: folder.hostNamespace)
+    try bridge.create(excluding: podRanges + serviceRanges)
+    try bridge.mountHostNamespace(at: directory.hostNamespace)
     for site in sites {
       if let namespace = site.namespace { try bridge.connect(node: site.index, at: namespace) }
     }
   }
 
   /// Tells whether the further nodes' way out was missing.
-  func restoreWayOut() throws(HostFailure) -> Bool {
-    try bridge?.restoreWayOut(sparing: podRanges + serviceRanges) == true
+  func restoreEgress() throws(HostFailure) -> Bool {
+    try bridge?.restoreNAT(excluding: podRanges + serviceRanges) == true
   }
 
   /// Stops haproxy and BIRD in each network namespace. The proxies must have exited.
   private func stopDaemons() throws {
-    for pin in sites.compactMap(\.namespace) where Mounts.isMountPoint(pin) {
-      try Namespaces.within(network: pin, IngressServer.remove)
-      try Namespaces.within(network: pin) { Result(catching: BGPSpeaker.remove) }.get()
+    for namespacePath in sites.compactMap(\.namespace) where Mounts.isMountPoint(namespacePath) {
+      try Namespaces.within(network: namespacePath, IngressServer.remove)
+      try Namespaces.within(network: namespacePath) { Result(catching: BGPSpeaker.remove) }.get()
     }
     // Another cluster may have got the host's network since this one ran.
-    if try bridge == nil || stands() && bridge?.owner() != .anotherCluster {
+    if try bridge == nil || exists() && bridge?.owner() != .anotherCluster {
       try IngressServer.remove()
       try BGPSpeaker.remove()
     }
@@ -122,19 +127,21 @@ struct ClusterNetwork {
   func remove() throws {
     try stopDaemons()
     guard let bridge else { return sites.isEmpty ? () : try ProxyKernel.remove() }
-    if try stands(), try bridge.owner() != .anotherCluster {
+    if try exists(), try bridge.owner() != .anotherCluster {
       // The rules and routes of the other sites end with their namespaces.
       try ProxyKernel.remove()
       for site in sites.dropFirst() { try bridge.disconnect(node: site.index) }
       try bridge.remove()
     }
-    for pin in sites.compactMap(\.namespace) + [folder.hostNamespace] { try Mounts.removeTree(pin) }
+    for namespacePath in sites.compactMap(\.namespace) + [directory.hostNamespace] {
+      try Mounts.removeTree(namespacePath)
+    }
   }
 }
 
 extension ClusterPlan {
   /// Returns the cluster's network; nil if it goes without one.
-  func activeNetwork(in folder: ClusterDirectory) -> ClusterNetwork? {
-    network.isOn ? ClusterNetwork(self, folder: folder) : nil
+  func activeNetwork(in directory: ClusterDirectory) -> ClusterNetwork? {
+    network.isOn ? ClusterNetwork(self, directory: directory) : nil
   }
 }

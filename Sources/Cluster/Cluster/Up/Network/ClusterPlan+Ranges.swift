@@ -20,7 +20,7 @@ extension ClusterPlan {
   /// Returns the addresses of the pods of this host's node number `index`.
   func podRanges(ofNode index: Int) -> [IPRange] {
     let number = (membership?.host.podRangeIndex ?? 0) + index
-    return clusterRanges.compactMap { $0.part(number, prefixLength: $0.family == .v4 ? 24 : 64) }
+    return clusterRanges.compactMap { $0.subnet(number, prefixLength: $0.family == .v4 ? 24 : 64) }
   }
 
   /// Says which of the ranges overlap each other or a network of this host; nil where none does.
@@ -28,9 +28,9 @@ extension ClusterPlan {
     var kernel = try NetlinkSocket(.route)
     for (pods, services) in zip(clusterRanges, serviceRanges) {
       let nodes = membership == nil ? nodeRanges.first(of: pods.family) : nil
-      let objection = RangePlan(pods: pods, services: services, nodes: nodes)
-        .objection(hostNetworks: try kernel.attachedNetworks(pods.family))
-      if let objection { return objection }
+      let conflict = RangePlan(pods: pods, services: services, nodes: nodes)
+        .overlapError(hostNetworks: try kernel.attachedNetworks(pods.family))
+      if let conflict { return conflict }
     }
     return nil
   }

@@ -42,7 +42,7 @@ struct IngressOption {
     }
   }
 
-  func fulfil(in store: StoreAccess, steps: Steps) async throws {
+  func apply(in store: StoreAccess, steps: StepPrinter) async throws {
     let access = ObjectAccess(client: try store.client())
     let view = try await access.view(of: [], below: [IngressClasses.kind.collection.prefix])
     if let intent = try intent(in: view) {
@@ -59,31 +59,33 @@ struct IngressOption {
     guard let selector else { return steps.done("ingress", "off") }
     let annotations: JSONValue = [IngressClasses.nodeSelector: .string(selector)]
     let sample = JSONObject([.init(name: "metadata", value: ["annotations": annotations])])
-    if let warning = IngressClasses.warning(for: sample) { complain("Warning: \(warning)") }
+    if let warning = IngressClasses.warning(for: sample) { printError("Warning: \(warning)") }
     let nodes = selector.isEmpty ? "every node" : "the nodes with \(selector)"
     steps.done(
       "ingress", "IngressClass \(Self.key.name), on \(nodes); requires the haproxy package")
   }
 
   private func intent(in view: ClusterView) throws -> Intent? {
-    let present = view[Self.key]
-    guard present.map(IngressClasses.isOwn) != false else {
+    let existing = view[Self.key]
+    guard existing.map(IngressClasses.isKeelsonClass) != false else {
       throw CommandError(
         "cannot apply --ingress: the IngressClass \"\(Self.key.name)\" already exists "
           + "and belongs to another ingress controller",
         advice: "create an IngressClass with a different name; see 'keelson help ingress'")
     }
-    guard let selector else { return present.map { .delete($0, DeleteOptions()) } }
-    var json = present?.json ?? JSONObject()
+    guard let selector else { return existing.map { .delete($0, DeleteOptions()) } }
+    var json = existing?.json ?? JSONObject()
     json.edit("spec") { $0["controller"] = .string(IngressClasses.controller) }
     json.edit("metadata") { metadata in
       metadata["name"] = .string(Self.key.name)
       metadata.edit("annotations") {
         $0[IngressClasses.nodeSelector] = .string(selector)
         // Another controller may be serving the Ingresses that name no class.
-        if view.objects(IngressClasses.kind).isEmpty { $0[IngressClasses.defaultMark] = "true" }
+        if view.objects(IngressClasses.kind).isEmpty {
+          $0[IngressClasses.defaultClassAnnotation] = "true"
+        }
       }
     }
-    return present.map { .update(from: $0, to: json) } ?? .create(IngressClasses.kind, json)
+    return existing.map { .update(from: $0, to: json) } ?? .create(IngressClasses.kind, json)
   }
 }

@@ -10,17 +10,17 @@ import NodeNetworkCore
 /// Decides whether a cluster gets its network, and makes it. A cluster that cannot have one starts
 /// all the same, with all its nodes in the host's namespace.
 struct NetworkPlanning {
-  let folder: ClusterDirectory
+  let directory: ClusterDirectory
   let options: ClusterOptions
   let earlier: ClusterPlan?
-  let steps: Steps
+  let steps: StepPrinter
 
   /// 10.245.0.0/16.
   private static let secondClusterRange = IPv4Range(
     IPv4Address(bits: 0x0AF5_0000), prefixLength: 16)
 
   /// `record` stores the plan. It is called before the kernel changes, so that `down` finds all.
-  func settle(_ plan: inout ClusterPlan, record: (ClusterPlan) throws -> Void) throws {
+  func setUp(_ plan: inout ClusterPlan, record: (ClusterPlan) throws -> Void) throws {
     options.network.apply(to: &plan.network)
     try BalancerFlags.checkPool(of: plan)
     try plan.checkRoutingFamilies()
@@ -28,14 +28,16 @@ struct NetworkPlanning {
       try checkProxySettings(of: plan)
       return try record(plan)
     }
-    if let earlier, try earlier.activeNetwork(in: folder)?.stands() == true {
+    if let earlier, try earlier.activeNetwork(in: directory)?.exists() == true {
       try checkChanges(from: earlier, to: plan)
       try checkProxySettings(of: plan)
       try record(plan)
-      return try make(plan)
+      return try createNetwork(plan)
     }
     plan.network.isOn = false
-    if let lack = try lack(of: &plan) { return try goWithout(plan, since: lack, record) }
+    if let reason = try unavailabilityReason(of: &plan) {
+      return try continueWithoutNetwork(plan, because: reason, record)
+    }
     try checkProxySettings(of: plan)
     var connected = plan
     connected.network.isOn = true
@@ -43,25 +45,25 @@ struct NetworkPlanning {
       plan.network.hostNodeCount ?? max(1, (earlier?.inactive?.nodes ?? earlier?.nodes ?? []).count)
     try record(connected)
     do throws(HostFailure) {
-      try make(connected)
+      try createNetwork(connected)
       plan = connected
     } catch {
-      try ClusterNetwork(connected, folder: folder).remove()
-      try goWithout(plan, since: error.message, record)
+      try ClusterNetwork(connected, directory: directory).remove()
+      try continueWithoutNetwork(plan, because: error.message, record)
     }
   }
 
-  private func make(_ plan: ClusterPlan) throws(HostFailure) {
-    let network = ClusterNetwork(plan, folder: folder)
-    try network.make()
+  private func createNetwork(_ plan: ClusterPlan) throws(HostFailure) {
+    let network = ClusterNetwork(plan, directory: directory)
+    try network.create()
     steps.done("network", network.summary)
   }
 
-  private func goWithout(
-    _ plan: ClusterPlan, since lack: String, _ record: (ClusterPlan) throws -> Void
+  private func continueWithoutNetwork(
+    _ plan: ClusterPlan, because reason: String, _ record: (ClusterPlan) throws -> Void
   ) throws {
     try record(plan)
-    steps.done("network", "none (Services and DNS are disabled): \(lack)")
+    steps.done("network", "none (Services and DNS are disabled): \(reason)")
   }
 
   private func checkChanges(from earlier: ClusterPlan, to plan: ClusterPlan) throws {
@@ -87,12 +89,14 @@ struct NetworkPlanning {
   }
 
   /// Returns the reason why the cluster network cannot be created, or nil if it can.
-  private func lack(of plan: inout ClusterPlan) throws -> String? {
+  private func unavailabilityReason(of plan: inout ClusterPlan) throws -> String? {
     guard Machine.userID == 0 else { return "requires root" }
     guard plan.nodeSettings.runtime == .containers else { return "requires --runtime containers" }
-    if let obstacle = NodeDirectory(folder.path).obstacleToContainers() { return obstacle.message }
+    if let blocker = NodeDirectory(directory.path).containerSupportError() {
+      return blocker.message
+    }
     guard ClusterCommands.nsenter != nil else { return "requires nsenter (package util-linux)" }
-    let network = ClusterNetwork(plan, folder: folder)
+    let network = ClusterNetwork(plan, directory: directory)
     switch try network.bridge?.owner() {
     case .anotherCluster:
       try avoidFirstCluster(&plan.nodeSettings)
@@ -120,7 +124,7 @@ struct NetworkPlanning {
 
   private func isRunning() throws -> Bool {
     if earlier?.isStoreOnly == true { return false }
-    let processes = try ClusterProcesses(folder: folder)
+    let processes = try ClusterProcesses(directory: directory)
     return try processes.isSupervised()
       || (earlier?.nodes ?? []).contains {
         try processes.process($0) != nil || !processes.podSupervisors(of: $0).isEmpty
@@ -129,11 +133,11 @@ struct NetworkPlanning {
 
   /// Throws instead if the user has just chosen a range.
   private func overlap(in plan: ClusterPlan) throws -> String? {
-    guard let objection = try plan.overlapOnThisHost() else { return nil }
+    guard let conflict = try plan.overlapOnThisHost() else { return nil }
     let advice = "change the pod range with --cluster-cidr, or the node range with --node-cidr"
     guard !options.ranges.isAnyGiven else {
-      throw CommandError(objection, advice: advice)
+      throw CommandError(conflict, advice: advice)
     }
-    return "\(objection); \(advice)"
+    return "\(conflict); \(advice)"
   }
 }

@@ -12,14 +12,14 @@ struct NetworkStatus {
     let name: String
     let isProxy: Bool
     let process: ProcessStatus?
-    let readiness: Readiness
+    let readiness: ProcessReadiness
     /// Only a proxy has a report, and only if the store could be read.
     let report: ProxyReport?
   }
 
   /// `readiness` is in the order of `network.daemons`. `reports` is keyed by node name.
   init(
-    _ network: ClusterNetwork, overlay: OverlayMode, readiness: [Readiness],
+    _ network: ClusterNetwork, overlay: OverlayMode, readiness: [ProcessReadiness],
     reports: [String: ProxyReport], processes: ClusterProcesses
   ) throws {
     summary = "\(network.summary), overlay \(overlay.rawValue)"
@@ -34,14 +34,14 @@ struct NetworkStatus {
 
   var rows: [[String]] {
     daemons.map { daemon in
-      let state = [daemon.readiness.text] + (daemon.report.map(Self.facts) ?? [])
+      let state = [daemon.readiness.text] + (daemon.report.map(Self.details) ?? [])
       return ClusterStatus.row(daemon.name, daemon.process, state.joined(separator: ", "))
     }
   }
 
   var footer: String { "\n  Network: \(summary)\n" }
 
-  private static func facts(_ report: ProxyReport) -> [String] {
+  private static func details(_ report: ProxyReport) -> [String] {
     let times = report.repairs == 1 ? "once" : "\(report.repairs) times"
     let drift = report.lastDrift.map { "drift repaired \(times), last at \($0.time.rfc3339)" }
     return [report.mode, drift ?? "no drift", report.failure].compactMap { $0 } + report.problems

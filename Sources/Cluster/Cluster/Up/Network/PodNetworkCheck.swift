@@ -70,13 +70,14 @@ struct PodNetworkCheck {
   }
 
   private func makeNetwork(at site: ClusterNetwork.Site) throws -> TestPodNetwork {
-    let command = try ClusterCommands(plan, folder: directory).table[site.nodes[0]]?.command ?? []
+    let command =
+      try ClusterCommands(plan, directory: directory).table[site.nodes[0]]?.command ?? []
     let flags = AgentFlags(values: try AgentFlags.declared.parse(Array(command.dropFirst(2))))
     var settings = try flags.network()
     // After a restart, NetworkPolicies may still apply to the old addresses of pods. Those are
     // usually in the lower half of the range.
     let range = settings.podRange
-    settings.podRange = range.part(1, prefixLength: range.prefixLength + 1) ?? range
+    settings.podRange = range.subnet(1, prefixLength: range.prefixLength + 1) ?? range
     let path = Self.workDirectory(directory, site: site.index)
     try within(site) { try TestPodNetwork(settings, directory: path).remove() }
     return TestPodNetwork(settings, directory: path)
@@ -93,7 +94,7 @@ struct PodNetworkCheck {
     _ pods: [(pod: TestPod, node: String)], in network: ClusterNetwork, timeout: Duration
   ) async throws -> String {
     let api = IPEndpoint(plan.serviceRanges[0].first.advanced(by: 1), port: 443)
-    let obstacle = obstacleToAPI()
+    let apiSkipReason = reasonToSkipAPI()
     var remote = try await otherHostProbes(from: pods[0].pod)
     let pod = remote.isEmpty ? "another pod" : "another pod, pods on other hosts"
     for (client, server) in [(pods[0], pods[1]), (pods[1], pods[0])] {
@@ -108,7 +109,7 @@ struct PodNetworkCheck {
         })
       // The API server is on another host too, so these failures explain that one.
       probes += exchange(&remote, with: [])
-      if obstacle == nil {
+      if apiSkipReason == nil {
         probes.append(
           Probe(action: "connect to the Service \"kubernetes\" (\(api))") {
             try client.pod.connect(to: api)
@@ -116,7 +117,7 @@ struct PodNetworkCheck {
       }
       for probe in probes { try await require(probe, on: client.node, timeout: timeout) }
     }
-    return obstacle.map { "a test pod reached \(pod) and DNS; the API was not tested: \($0)" }
+    return apiSkipReason.map { "a test pod reached \(pod) and DNS; the API was not tested: \($0)" }
       ?? "a test pod reached \(pod), DNS and the API"
   }
 
@@ -139,11 +140,11 @@ struct PodNetworkCheck {
   }
 
   /// Returns the reason why a failure to reach the API would say nothing about the pod network.
-  private func obstacleToAPI() -> String? {
+  private func reasonToSkipAPI() -> String? {
     guard plan.apiServers.isEmpty else { return nil }
-    let servers = plan.others(with: .controlPlane)
+    let servers = plan.otherServers(with: .controlPlane)
     let isReachable = servers.contains { host in
-      let endpoint = IPEndpoint(host.address, port: Membership.apiPort)
+      let endpoint = IPEndpoint(host.address, port: HostMembership.apiPort)
       if case .success = Result(catching: { try TestPod.connectFromHost(to: endpoint) }) {
         return true
       }
@@ -161,13 +162,13 @@ struct PodNetworkCheck {
         let reason = (error as? Errno)?.description.lowercased() ?? "\(error)"
         throw CommandError(
           "the pod network does not work: a test pod on \(node) cannot \(probe.action): \(reason)",
-          advice: probe.fix ?? remedy)
+          advice: probe.fix ?? defaultFix)
       }
       try await loop.sleep(for: .milliseconds(min(25 * attempt, 500)))
     }
   }
 
-  private var remedy: String {
+  private var defaultFix: String {
     guard plan.network.addsFirewallRules else {
       return "run 'keelson up --firewall-rules on', or allow the cluster's traffic in the host "
         + "firewall as described in 'keelson help firewalls'"
@@ -179,8 +180,8 @@ struct PodNetworkCheck {
         "accept the cluster's traffic in these nftables chains, which drop packets by default: "
         + chains.joined(separator: ", ") + "; see 'keelson help firewalls'"
     }
-    let place = plan.membership == nil ? "" : " on this host and on the control plane hosts"
+    let scope = plan.membership == nil ? "" : " on this host and on the control plane hosts"
     return "look for firewall rules that drop the packets with 'nft list ruleset' and "
-      + "'iptables-save'\(place), and see 'keelson help firewalls' and 'keelson help host-networks'"
+      + "'iptables-save'\(scope), and see 'keelson help firewalls' and 'keelson help host-networks'"
   }
 }

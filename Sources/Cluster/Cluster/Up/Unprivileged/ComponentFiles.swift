@@ -44,8 +44,8 @@ struct ComponentFiles {
   /// Creates the files that the component writes, and gives them to its user.
   func grantState() throws {
     for path in stateDirectories {
-      try Files.makeFolders(path)
-      try grantTree(try resolvedFolder(path))
+      try Files.makeDirectories(path)
+      try grantTree(try resolvedDirectory(path))
     }
     for path in stateFiles {
       try Files.open(path, [.read, .create]).close()
@@ -56,7 +56,7 @@ struct ComponentFiles {
       try Files.setOwner(path, user: user.id, group: user.id)
     }
     for path in readDirectories {
-      try Files.makeFolders(path)
+      try Files.makeDirectories(path)
       try Self.setAccess(path, user: 0, group: ComponentUser.commonGroup, mode: 0o750)
     }
     try grantAuditLog()
@@ -67,7 +67,7 @@ struct ComponentFiles {
     for path in try Files.list(directory).map({ "\(directory)/\($0)" }) {
       // Another process may be renaming a file.
       guard let status = try? Files.status(path, followLinks: false) else { continue }
-      if status.kind == .folder {
+      if status.kind == .directory {
         try grantListing(of: path)
       } else if status.mode & 0o004 == 0,
         [".crt", ".pub", ".denied.json"].contains(where: path.hasSuffix)
@@ -87,8 +87,8 @@ struct ComponentFiles {
   /// Rotation needs write access to the log's directory, and so to all files in it.
   private func grantAuditLog() throws {
     guard let path = auditLog, let name = path.split(byte: "/").last else { return }
-    let directory = try resolvedFolder(Files.folder(of: path))
-    try Files.makeFolders(directory)
+    let directory = try resolvedDirectory(Files.directory(of: path))
+    try Files.makeDirectories(directory)
     let stem = String(name.split(atLast: ".")?.before ?? name)
     let entries = try Files.list(directory).map { "\(directory)/\($0)" }
     let logs = entries.filter {
@@ -121,7 +121,7 @@ struct ComponentFiles {
   func add(to root: borrowing PrivateRoot) throws -> [String] {
     var copies: [String] = []
     for path in namedInputs {
-      let directory = Files.folder(of: path)
+      let directory = Files.directory(of: path)
       if try path.hasPrefix(bytes: cluster.path + "/") || !Self.isReadableByAll(path) {
         copies.append(path)
       } else if !["/", "/etc"].contains(directory) {
@@ -130,7 +130,7 @@ struct ComponentFiles {
       }
     }
     for path in [auditLog].compactMap(\.self) {
-      try root.add(Files.folder(of: path), isWritable: true)
+      try root.add(Files.directory(of: path), isWritable: true)
     }
     for path in [cluster.pki] + readDirectories { try root.add(path, isWritable: false) }
     for path in stateDirectories + stateFiles + paths(of: "upstream-netns") {
@@ -146,7 +146,7 @@ struct ComponentFiles {
   }
 
   private static func isReadableByAll(_ path: String) throws -> Bool {
-    let directory = Files.folder(of: path)
+    let directory = Files.directory(of: path)
     // A link may lead to a directory that the root does not have.
     guard try directory == "/etc" || resolved(path) == path else { return false }
     return try Files.status(path).mode & 0o004 != 0 && Files.status(directory).mode & 0o001 != 0
@@ -165,7 +165,7 @@ struct ComponentFiles {
   private var stateFiles: [String] { paths(of: "lease-file").flatMap { [$0, $0 + ".crashes"] } }
 
   private var readDirectories: [String] {
-    paths(of: "agent-dir").map { ResolverLinks(nodeFolder: $0).path }
+    paths(of: "agent-dir").map { ResolverLinks(nodeDirectory: $0).path }
       + paths(of: "cluster-dir").map(StatusProgram.socketDirectory)
   }
 
@@ -186,18 +186,18 @@ struct ComponentFiles {
 
   /// The regular files that appear in any argument.
   private var namedFiles: [String] {
-    let words = arguments.flatMap { word -> [String] in
-      let value = String(word.split(atFirst: "=")?.after ?? "")
-      return [word, value] + value.split(byte: ",").map(String.init)
+    let candidates = arguments.flatMap { argument -> [String] in
+      let value = String(argument.split(atFirst: "=")?.after ?? "")
+      return [argument, value] + value.split(byte: ",").map(String.init)
     }
-    return Set(words).sorted().filter {
+    return Set(candidates).sorted().filter {
       $0.hasPrefix(bytes: "/") && (try? Files.status($0).kind) == .file
     }
   }
 
   private func paths(of flag: String) -> [String] {
-    let values = zip([""] + arguments, arguments).compactMap { previous, word in
-      previous == "--\(flag)" ? word : word.removingPrefix("--\(flag)=").map { String($0) }
+    let values = zip([""] + arguments, arguments).compactMap { previous, argument in
+      previous == "--\(flag)" ? argument : argument.removingPrefix("--\(flag)=").map { String($0) }
     }
     return values.filter { $0.hasPrefix(bytes: "/") }
   }

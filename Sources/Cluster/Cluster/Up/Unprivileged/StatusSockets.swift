@@ -28,7 +28,7 @@ final class StatusSockets {
     }
     guard listeners.isEmpty, Machine.userID == 0 else { return }
     do {
-      try Files.makeFolders(StatusProgram.socketDirectory(in: directory.path))
+      try Files.makeDirectories(StatusProgram.socketDirectory(in: directory.path))
       listeners = try StatusProgram.Format.allCases.map(listen)
     } catch {
       logger.warn(

@@ -41,7 +41,7 @@ public enum UnprivilegedStart {
         ["path": path])
     }
     try root.enter()
-    try Privileges.become(
+    try Privileges.switchUser(
       files.user.id, groups: files.user.groups, keeping: capabilities(of: files.user))
     return rest
   }
@@ -52,8 +52,8 @@ public enum UnprivilegedStart {
   static func problem(in cluster: ClusterDirectory, includingAddOns: Bool = true) throws
     -> (text: String, fix: String)?
   {
-    let processes = try ClusterProcesses(folder: cluster)
-    let privileged = try ClusterFiles(folder: cluster).table().rows.filter {
+    let processes = try ClusterProcesses(directory: cluster)
+    let privileged = try ClusterFiles(directory: cluster).table().rows.filter {
       try $0.command.dropFirst().first.flatMap(ComponentUser.init) != nil
         && (includingAddOns || !$0.isAddOn) && processes.user(of: $0.name) == 0
     }
@@ -67,7 +67,7 @@ public enum UnprivilegedStart {
   }
 
   private static func prepare(_ files: ComponentFiles) throws -> PrivateRoot {
-    guard Privileges.areComplete else {
+    guard Privileges.hasAllCapabilities else {
       throw CommandError("this host has restricted root's capabilities")
     }
     guard !files.runsProvider else {
@@ -76,7 +76,7 @@ public enum UnprivilegedStart {
     try files.grantState()
     try files.grantKeys()
     let staging = files.cluster.run + "/root"
-    try Files.makeFolders(staging)
+    try Files.makeDirectories(staging)
     return try PrivateRoot(staging: staging)
   }
 

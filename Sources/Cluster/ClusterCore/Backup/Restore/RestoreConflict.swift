@@ -19,7 +19,7 @@ public struct RestoreConflict: Hashable, Sendable {
   /// A cluster that has started after the restore gets this long to receive the notice. It may
   /// reach a quorum sooner, but that does not count as serving.
   public static let startupPeriod = Duration.seconds(30)
-  private static let sightingValidity = Duration.seconds(30)
+  private static let observationTTL = Duration.seconds(30)
 
   public init(_ json: JSONValue? = .none) {
     func time(_ name: String) -> WallTime? { json?[name]?.string.flatMap { WallTime(rfc3339: $0) } }
@@ -70,12 +70,12 @@ public struct RestoreConflict: Hashable, Sendable {
 
   /// Records that the other cluster is running. Most calls change nothing, to save disk writes.
   public mutating func observeOther(at address: IPv4Address, now: WallTime) {
-    if !wasOtherSeen(within: Self.sightingValidity / 3, now) { (other, otherSeen) = (address, now) }
+    if !wasOtherSeen(within: Self.observationTTL / 3, now) { (other, otherSeen) = (address, now) }
   }
 
   /// Returns a host of the other cluster, if that is still running.
   public func otherCluster(at now: WallTime) -> IPv4Address? {
-    wasOtherSeen(within: Self.sightingValidity, now) ? other : nil
+    wasOtherSeen(within: Self.observationTTL, now) ? other : nil
   }
 
   private func wasOtherSeen(within duration: Duration, _ now: WallTime) -> Bool {

@@ -6,7 +6,7 @@ public struct RestoreObservation: Hashable, Sendable {
   public var now: WallTime
   public var isMultiHost = false
   /// The identifier of the cluster in the cluster directory, if there is one.
-  public var presentCluster: String?
+  public var existingCluster: String?
   public var journal: RestoreJournal?
   /// The other hosts of the old cluster on which a server still accepts connections.
   public var respondingHosts: [String] = []
@@ -24,7 +24,7 @@ public struct RestoreObservation: Hashable, Sendable {
   }
 
   /// Whether the host was not part of the cluster before the first attempt of this restore.
-  public var isNewHost: Bool { presentCluster == nil || journal?.isNewHost == true }
+  public var isNewHost: Bool { existingCluster == nil || journal?.isNewHost == true }
 }
 
 /// One effect of a restore. Each can be interrupted and repeated.
@@ -49,14 +49,15 @@ public enum RestoreStep: Hashable, Sendable {
 public enum RestorePlan {
   private static let clockSkewMax = Duration.seconds(300)
 
-  public static func steps(for observed: RestoreObservation) throws(RestoreRefusal) -> [RestoreStep]
+  public static func steps(for observed: RestoreObservation) throws(RestoreRejection)
+    -> [RestoreStep]
   {
     let manifest = observed.manifest
-    if let present = observed.presentCluster, present != manifest.cluster { throw .otherCluster }
+    if let existing = observed.existingCluster, existing != manifest.cluster { throw .otherCluster }
     guard observed.now.milliseconds >= manifest.created.milliseconds - clockSkewMax.milliseconds
     else { throw .clockIsBehind(created: manifest.created) }
     let isRepeated =
-      observed.journal?.archive == manifest.identifier && observed.presentCluster != nil
+      observed.journal?.archive == manifest.identifier && observed.existingCluster != nil
     // The cluster may already have accepted writes, which a second installation would discard.
     if isRepeated, observed.journal?.isInstalled == true,
       !observed.bug.is(.restoreRepeatsInstallation)
@@ -64,7 +65,7 @@ public enum RestorePlan {
       return [.startCluster, .removeJournal]
     }
     guard observed.respondingHosts.isEmpty || observed.isForced else {
-      throw .serversRespond(observed.respondingHosts)
+      throw .oldServersRunning(observed.respondingHosts)
     }
     if observed.mayLoseEncryption { throw .encryptionIsUnknown }
     guard observed.requiredBytes <= observed.availableBytes else {
@@ -73,7 +74,7 @@ public enum RestorePlan {
     let started = RestoreJournal(archive: manifest.identifier, isNewHost: observed.isNewHost)
     var installed = started
     installed.isInstalled = true
-    let hasCluster = observed.presentCluster != nil
+    let hasCluster = observed.existingCluster != nil
     var steps: [RestoreStep] = hasCluster && !isRepeated && !observed.isConfirmed ? [.confirm] : []
     steps.append(.prepareStore)
     if hasCluster { steps.append(.stopCluster) }
@@ -84,7 +85,7 @@ public enum RestorePlan {
 
   /// Returns the generation for the CAs of the restored store. Hosts may have CAs from after the
   /// backup, and replace them only by a later generation, so it follows the clock.
-  public static func authoritiesGeneration(after known: Int64, at now: WallTime) -> Int64 {
+  public static func caGeneration(after known: Int64, at now: WallTime) -> Int64 {
     max(min(known, .max - 1) + 1, now.milliseconds)
   }
 }

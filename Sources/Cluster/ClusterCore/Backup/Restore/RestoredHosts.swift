@@ -3,7 +3,7 @@ public import Base
 /// The host list of a restored cluster, in which one host runs the only store member.
 public struct RestoredHosts: Hashable, Sendable {
   /// The host that runs the restore.
-  public let own: Host
+  public let localHost: Host
   /// Includes the hosts that the restore removes.
   public private(set) var history: HostHistory
 
@@ -11,44 +11,46 @@ public struct RestoredHosts: Hashable, Sendable {
   ///
   /// With the name of an old host, it takes over that host's Node and pod CIDR. Otherwise, it gets
   /// the last unused pod CIDR, because hosts that joined after the backup have the first ones.
-  public init(new applicant: Host, history: HostHistory, podRange: IPv4Range)
-    throws(RestoreRefusal)
+  public init(new newHost: Host, history: HostHistory, podRange: IPv4Range)
+    throws(RestoreRejection)
   {
     let old = history.includingMissing(HostList())
-    try Self.checkConflicts(of: applicant, with: old.hosts.filter { !$0.roles.isServer })
-    var host = applicant
-    let taken = Set(old.hosts.map(\.podRangeIndex))
+    try Self.checkConflicts(of: newHost, with: old.hosts.filter { !$0.roles.isServer })
+    var host = newHost
+    let usedIndexes = Set(old.hosts.map(\.podRangeIndex))
     let indexes = 0..<1 << min(16, max(0, 24 - Int(podRange.prefixLength)))
-    guard let index = old[host.name]?.podRangeIndex ?? indexes.last(where: { !taken.contains($0) })
+    guard
+      let index = old[host.name]?.podRangeIndex
+        ?? indexes.last(where: { !usedIndexes.contains($0) })
     else { throw .noPodRange }
     host.podRangeIndex = index
-    self.init(own: host, history: history, removesServers: true)
+    self.init(localHost: host, history: history, removesServers: true)
   }
 
   /// Keeps a host of the cluster. Unless `removesServers` is set, the other hosts stay as well.
   public init(existing host: Host, history: HostHistory, removesServers: Bool)
-    throws(RestoreRefusal)
+    throws(RestoreRejection)
   {
     guard !history.removed.contains(host.uid) else { throw .hostWasRemoved(host.name) }
     let others = history.includingMissing(HostList()).hosts.filter { $0.uid != host.uid }
     try Self.checkConflicts(of: host, with: others.filter { !removesServers || !$0.roles.isServer })
-    self.init(own: host, history: history, removesServers: removesServers)
+    self.init(localHost: host, history: history, removesServers: removesServers)
   }
 
-  private init(own: Host, history: HostHistory, removesServers: Bool) {
-    var serving = own
+  private init(localHost: Host, history: HostHistory, removesServers: Bool) {
+    var serving = localHost
     serving.isServing = true
-    (self.own, self.history) = (serving, history)
+    (self.localHost, self.history) = (serving, history)
     // Each removal can reveal an earlier host of the same name.
     while case let removed = self.history.includingMissing(HostList()).hosts.filter({
-      $0.uid != own.uid && ($0.name == own.name || removesServers && $0.roles.isServer)
+      $0.uid != localHost.uid && ($0.name == localHost.name || removesServers && $0.roles.isServer)
     }), !removed.isEmpty {
       self.history.record(HostList(), removed: Set(removed.map(\.uid)))
     }
     self.history.record(HostList([serving]), removed: [])
   }
 
-  private static func checkConflicts(of host: Host, with others: [Host]) throws(RestoreRefusal) {
+  private static func checkConflicts(of host: Host, with others: [Host]) throws(RestoreRejection) {
     if let other = others.first(where: { ($0.name == host.name) != ($0.address == host.address) }) {
       throw .conflict(other)
     }
@@ -58,14 +60,14 @@ public struct RestoredHosts: Hashable, Sendable {
   /// hosts have no member any more, so they do not serve until they have rejoined.
   public func records(replacing stored: HostList) -> [Host] {
     let others = history.includingMissing(stored).hosts.filter {
-      $0.name != own.name && $0.roles.isServer
+      $0.name != localHost.name && $0.roles.isServer
     }
     let updated = others.map { host in
       var host = host
       if host.roles.contains(.store) { host.isServing = false }
       return host
     }
-    return ([own] + updated).filter { stored[$0.name] != $0 }
+    return ([localHost] + updated).filter { stored[$0.name] != $0 }
   }
 }
 

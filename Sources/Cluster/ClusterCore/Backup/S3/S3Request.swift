@@ -68,10 +68,10 @@ public struct S3Request: Sendable {
   private static func encoded(_ string: String, keeping extra: String = "") -> String {
     string.utf8.map { byte in
       let character = Character(Unicode.Scalar(byte))
-      let isKept =
+      let isUnreserved =
         character.isASCII
         && (character.isLetter || character.isNumber || ("-._~" + extra).utf8.contains(byte))
-      return isKept ? String(character) : "%" + Hex.encode(Bytes([byte])).uppercased()
+      return isUnreserved ? String(character) : "%" + Hex.encode(Bytes([byte])).uppercased()
     }.joined()
   }
 }

@@ -30,14 +30,14 @@ public struct BackupRetention: Hashable, Sendable {
         .first(where: existing.contains)
     }
     previous = newest
-    let kept = Set(lastCopies.values)
+    let retained = Set(lastCopies.values)
       .union(Self.last(settings.dailyRetention, ofPeriods: 1, among: names, series, newest))
       .union(Self.last(settings.weeklyRetention, ofPeriods: 7, among: names, series, newest))
     // After a restore on a new host, only a removed host's backups may have a missing volume.
     return series.expired(
       among: names, newest: newest, retention: settings.retention,
       currentHosts: missingVolumes.isEmpty ? currentHosts : nil
-    ).filter { !kept.contains($0) }
+    ).filter { !retained.contains($0) }
   }
 
   /// Returns each host's last backup in each of the last `count` periods that have a backup.

@@ -35,10 +35,11 @@ public struct BackupSchedule: Hashable, Sendable {
     self.record = record
   }
 
-  /// Applies the current settings, and returns what to do now. `turn` is the last backup of any
+  /// Applies the current settings, and returns what to do now. `lastRun` is the last backup of any
   /// host, if the hosts take turns.
   public mutating func decide(
-    _ settings: BackupSettings, revision: Int64, now: WallTime, after turn: BackupTurn? = nil
+    _ settings: BackupSettings, revision: Int64, now: WallTime,
+    after lastRun: VolumeBackupRun? = nil
   ) -> Action {
     let isChanged = revision != settingsRevision
     if settings.isEnabled, record.interval == nil { record.since = now }
@@ -49,13 +50,13 @@ public struct BackupSchedule: Hashable, Sendable {
     // The file may lack the encryption that the new settings require.
     if isChanged { pendingUpload = nil }
     guard settings.isEnabled else { return .wait }
-    if let turn, turn.host != record.host, !turn.isFinished,
-      Self.isWithin(min(BackupTurn.durationMax, settings.interval), of: turn.started, now)
+    if let lastRun, lastRun.host != record.host, !lastRun.isFinished,
+      Self.isWithin(min(VolumeBackupRun.durationMax, settings.interval), of: lastRun.started, now)
     {
       return .wait
     }
     guard let failure = record.lastFailure else {
-      return isOutdated || isDue(settings, now: now, after: turn) ? .backUp : .wait
+      return isOutdated || isDue(settings, now: now, after: lastRun) ? .backUp : .wait
     }
     let delay = min(
       Self.firstRetryDelay * (1 << min(failure.count - 1, 10)), Self.retryDelayMax,
@@ -84,15 +85,17 @@ public struct BackupSchedule: Hashable, Sendable {
     return nil
   }
 
-  private func isDue(_ settings: BackupSettings, now: WallTime, after turn: BackupTurn?) -> Bool {
+  private func isDue(_ settings: BackupSettings, now: WallTime, after lastRun: VolumeBackupRun?)
+    -> Bool
+  {
     guard Self.isDue(settings, since: record.lastSuccess?.time, now: now) else { return false }
-    guard let turn, turn.isFinished else { return true }
-    guard Self.isDue(settings, since: turn.started, now: now) else { return false }
+    guard let lastRun, lastRun.isFinished else { return true }
+    guard Self.isDue(settings, since: lastRun.started, now: now) else { return false }
     // The host with the oldest backup goes first. Each backup has only its own host's add-on data,
     // and the loss of one host must not lose all recent backups.
-    let delay = min(BackupTurn.delay, settings.interval / 10) * turn.rank(of: record.host)
+    let delay = min(VolumeBackupRun.delay, settings.interval / 10) * lastRun.rank(of: record.host)
     let earlier = WallTime(milliseconds: now.milliseconds - delay.milliseconds)
-    return Self.isDue(settings, since: turn.started, now: earlier)
+    return Self.isDue(settings, since: lastRun.started, now: earlier)
   }
 
   private static func isDue(_ settings: BackupSettings, since last: WallTime?, now: WallTime)

@@ -53,12 +53,12 @@ public struct BackupSeries: Hashable, Sendable {
       .filter { $0.name != newest }.sorted { $0.time < $1.time }
     // Backups with a later time were taken before the clock was set back. They must expire too.
     let oldestFirst = others.filter { $0.time > latest } + others.filter { $0.time <= latest }
-    let own = oldestFirst.dropLast(max(0, retention - 1)).map(\.name)
-    let kept = oldestFirst.suffix(max(0, retention - 1)).map(\.time) + [latest]
-    guard let currentHosts, kept.count >= retention else { return own }
+    let expiredNames = oldestFirst.dropLast(max(0, retention - 1)).map(\.name)
+    let retainedTimes = oldestFirst.suffix(max(0, retention - 1)).map(\.time) + [latest]
+    guard let currentHosts, retainedTimes.count >= retention else { return expiredNames }
     let aged = WallTime(milliseconds: latest.milliseconds - Self.removedHostAge.milliseconds)
-    let limit = kept.reduce(aged, min)
-    return own
+    let limit = retainedTimes.reduce(aged, min)
+    return expiredNames
       + names.filter { name in
         origin(of: name).map { !currentHosts.contains($0.host) && $0.time < limit } ?? false
       }

@@ -23,7 +23,7 @@ public enum ClusterConversion {
     /// Takes a snapshot, stops the members, and builds the new member's data beside theirs.
     case copyStore
     /// Encrypts the CA private keys for other control plane hosts.
-    case shareAuthorities
+    case createSharedCAs
     case savePlan
     case start
     case deleteNodes([String])
@@ -80,7 +80,7 @@ public enum ClusterConversion {
       if let pods = observed.pods[node], !pods.isEmpty { throw .podsRunning(node: node, pods) }
     }
     return [
-      .stopAllButStore, .copyStore, .shareAuthorities, .savePlan, .start, .deleteNodes(others),
+      .stopAllButStore, .copyStore, .createSharedCAs, .savePlan, .start, .deleteNodes(others),
       .deleteOldMembers,
     ]
   }

@@ -63,7 +63,7 @@ public enum HostChange {
         ? .addressLost(old.address, usable: usable) : .notLocal(new.address, usable: usable)
     }
     let record = observed.hosts[old.name].flatMap { $0.uid == old.uid ? $0 : nil } ?? old
-    if request.roles == nil, old.disagreement(with: record) == .rolesChanging {
+    if request.roles == nil, old.mismatch(with: record) == .rolesChanging {
       throw .rolesChanging(record.roles)
     }
     // Only a host that has changed can have files of other roles.
@@ -109,7 +109,7 @@ public enum HostChange {
     let servers = observed.hosts.servers
     if new.roles.contains(.store) {
       let others =
-        request.forcesNewCluster ? 0 : servers.hosts(with: .store, beside: new.name).count
+        request.forcesNewCluster ? 0 : servers.hosts(with: .store, excluding: new.name).count
       if others == 1, observed.hasMemberData { throw .twoMembers }
       if others == 0 {
         guard new.roles.contains(.controlPlane) else { throw .onlyMemberWithoutControlPlane }
@@ -117,23 +117,23 @@ public enum HostChange {
       }
     }
     // A firewall opens only the bootstrap port to an address that is not yet in the host list.
-    let isOnlyControlHost =
+    let isOnlyControlPlaneHost =
       new.roles.contains(.controlPlane)
-      && servers.hosts(with: .controlPlane, beside: new.name).isEmpty
-    return isOnlyControlHost ? .update(new) : .requestUpdate(new)
+      && servers.hosts(with: .controlPlane, excluding: new.name).isEmpty
+    return isOnlyControlPlaneHost ? .update(new) : .requestUpdate(new)
   }
 }
 
 extension Host {
   /// How a host's own settings differ from its record in the store.
-  public enum Disagreement: Hashable, Sendable {
+  public enum Mismatch: Hashable, Sendable {
     /// The store was restored from a backup, or was down during the change.
     case recordOutdated
     /// A change has reached the store but not the host's settings.
     case addressChanging, rolesChanging
   }
 
-  public func disagreement(with record: Host) -> Disagreement? {
+  public func mismatch(with record: Host) -> Mismatch? {
     if (record.address, record.roles) == (address, roles) { return nil }
     if record.generation <= generation { return .recordOutdated }
     return record.roles == roles ? .addressChanging : .rolesChanging

@@ -12,30 +12,30 @@ public struct ReservedAddresses: Hashable, Sendable {
 }
 
 extension HostList {
-  /// Returns a host's record with the address and roles of `wanted`. The caller has authorized the
+  /// Returns a host's record with the address and roles of `desired`. The caller has authorized the
   /// request. No other field can change, so a host cannot take another's name or pod range.
-  public func record(changedTo wanted: Host, reserved: ReservedAddresses) throws(HostChangeError)
+  public func record(changedTo desired: Host, reserved: ReservedAddresses) throws(HostChangeError)
     -> Host
   {
-    guard var record = self[wanted.name], record.uid == wanted.uid else {
-      throw .notRegistered(wanted.name)
+    guard var record = self[desired.name], record.uid == desired.uid else {
+      throw .notRegistered(desired.name)
     }
-    if (record.address, record.roles) == (wanted.address, wanted.roles) { return record }
-    if record.address != wanted.address { try checkAddress(of: wanted, reserved: reserved) }
+    if (record.address, record.roles) == (desired.address, desired.roles) { return record }
+    if record.address != desired.address { try checkAddress(of: desired, reserved: reserved) }
     for role in [HostRoles.store, .controlPlane]
-    where record.roles.subtracting(wanted.roles).contains(role)
-      && servers.hosts(with: role, beside: record.name).isEmpty
+    where record.roles.subtracting(desired.roles).contains(role)
+      && servers.hosts(with: role, excluding: record.name).isEmpty
     {
       throw .lastHost(role)
     }
-    (record.address, record.roles) = (wanted.address, wanted.roles)
-    record.generation = min(max(record.generation + 1, wanted.generation), Host.generationMax)
-    record.isServing = record.isServing && wanted.roles.isServer
+    (record.address, record.roles) = (desired.address, desired.roles)
+    record.generation = min(max(record.generation + 1, desired.generation), Host.generationMax)
+    record.isServing = record.isServing && desired.roles.isServer
     return record
   }
 
   func checkAddress(of host: Host, reserved: ReservedAddresses) throws(HostChangeError) {
-    if let objection = host.objection { throw .invalid(objection) }
+    if let validationError = host.validationError { throw .invalid(validationError) }
     if let other = hosts.first(where: { $0.address == host.address && $0.name != host.name }) {
       throw .addressInUse(host.address, by: other.name)
     }

@@ -3,14 +3,14 @@ import Base
 /// Decides what has to change on a host, from what it is to have and what it has.
 public struct FleetPlan: Sendable {
   /// What was found on one host. Files are known by their digests.
-  public struct Finding: Hashable, Sendable {
+  public struct HostState: Hashable, Sendable {
     public var program: String?
     /// Those of the inventory's files that are there.
     public var files: [String: String] = [:]
     /// Its folder holds a cluster.
     public var hasCluster = false
     /// Nil where that is no cluster of several hosts, or where its program cannot tell.
-    public var report: HostReport?
+    public var report: FleetHostReport?
     /// Nil on a host without systemd.
     public var service: Service?
 
@@ -31,7 +31,7 @@ public struct FleetPlan: Sendable {
   public enum Change: Hashable, Sendable, CustomStringConvertible {
     case installProgram(isMissing: Bool)
     case copy(file: String, isMissing: Bool)
-    case found
+    case initialize
     case join
     /// `keelson up` mends this drift.
     case start(drift: String)
@@ -44,7 +44,7 @@ public struct FleetPlan: Sendable {
       switch self {
       case .installProgram(let isMissing): "the keelson binary \(Self.state(isMissing)): install it"
       case .copy(let file, let isMissing): "\(file) \(Self.state(isMissing)): copy it"
-      case .found: "no cluster exists: run keelson init"
+      case .initialize: "no cluster exists: run keelson init"
       case .join: "not in the cluster: run keelson join"
       case .start(let drift): "\(drift): run keelson up"
       case .upgrade(let processes):
@@ -71,40 +71,46 @@ public struct FleetPlan: Sendable {
   }
 
   /// Lists the changes in their order. Each may bring further ones to light.
-  public func changes(for host: Host, found: Finding) -> [Change] {
-    if let reason = conflict(host, found) { return [.conflict(reason)] }
+  public func changes(for host: Host, observed: HostState) -> [Change] {
+    if let reason = conflict(host, observed) { return [.conflict(reason)] }
     var changes: [Change] = []
-    if found.program != program { changes.append(.installProgram(isMissing: found.program == nil)) }
-    for name in files.keys.sorted() where found.files[name] != files[name] {
-      changes.append(.copy(file: name, isMissing: found.files[name] == nil))
+    if observed.program != program {
+      changes.append(.installProgram(isMissing: observed.program == nil))
+    }
+    for name in files.keys.sorted() where observed.files[name] != files[name] {
+      changes.append(.copy(file: name, isMissing: observed.files[name] == nil))
     }
     // The unit would create a single-host cluster, so it comes last.
-    let isEnabled = found.service.map { $0.unit == unit && $0.isEnabledAndActive } ?? true
+    let isEnabled = observed.service.map { $0.unit == unit && $0.isEnabledAndActive } ?? true
     let service: [Change] = isEnabled ? [] : [.enableService]
-    guard found.hasCluster else { return changes + [cluster == nil ? .found : .join] + service }
-    guard let report = found.report else { return changes }
-    var drift = [("not running", report.stopped), ("no valid certificate", report.unsound)]
-      .filter { !$1.isEmpty }.map { "\($0) (\($1.joined(separator: ", ")))" }
+    guard observed.hasCluster else {
+      return changes + [cluster == nil ? .initialize : .join] + service
+    }
+    guard let report = observed.report else { return changes }
+    var drift = [
+      ("not running", report.stopped), ("no valid certificate", report.invalidCertificates),
+    ]
+    .filter { !$1.isEmpty }.map { "\($0) (\($1.joined(separator: ", ")))" }
     if host.roles.isServer, !report.host.isServing { drift.append("join was interrupted") }
     if !drift.isEmpty { changes.append(.start(drift: drift.joined(separator: "; "))) }
     if !report.outdated.isEmpty { changes.append(.upgrade(processes: report.outdated)) }
     return changes + service
   }
 
-  private func conflict(_ wanted: Host, _ found: Finding) -> String? {
-    guard let report = found.report else {
-      guard found.hasCluster, found.program == program else { return nil }
+  private func conflict(_ desired: Host, _ observed: HostState) -> String? {
+    guard let report = observed.report else {
+      guard observed.hasCluster, observed.program == program else { return nil }
       return "the host has a single-host cluster or a damaged cluster: run keelson status on it"
     }
     let (host, advice) = (report.host, "; run keelson reset on it, then apply again")
     if let cluster, report.cluster != cluster {
       return "the host belongs to another cluster" + advice
     }
-    if (host.name, host.address, host.roles) == (wanted.name, wanted.address, wanted.roles) {
+    if (host.name, host.address, host.roles) == (desired.name, desired.address, desired.roles) {
       return nil
     }
     let change = "; change it with keelson up --address or --roles, then apply again"
     return "the host already joined as \(host.name) at \(host.address) with the roles "
-      + "\(host.roles)" + (host.name == wanted.name ? change : advice)
+      + "\(host.roles)" + (host.name == desired.name ? change : advice)
   }
 }

@@ -5,7 +5,7 @@ public struct RebootCheck {
   private let status: JSONValue
 
   /// The findings that do not reduce the cluster's ability to do without one host.
-  private static let harmless: Set<Finding.ID> = [
+  private static let harmless: Set<HealthFinding.ID> = [
     .diskAlmostFull, .unreadableKeys, .historyFailing, .storeAlmostFull, .certificateExpiring,
     .backupFailed, .backupTooOld, .backupIncomplete, .backupNotEncrypted, .backupsPaused,
     .rehearsalFailed, .servedCertificateInvalid, .servedCertificateExpiring,
@@ -21,7 +21,7 @@ public struct RebootCheck {
   public var degradation: String? {
     guard let findings = status["findings"]?.array else { return "'keelson status' has no result" }
     return findings.first {
-      $0["id"]?.string.flatMap(Finding.ID.init).map(Self.harmless.contains) != true
+      $0["id"]?.string.flatMap(HealthFinding.ID.init).map(Self.harmless.contains) != true
     }.map { $0["message"]?.string ?? "unknown problem" }
   }
 

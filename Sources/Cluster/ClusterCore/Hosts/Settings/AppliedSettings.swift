@@ -20,13 +20,13 @@ public struct AppliedSettings: Hashable, Sendable {
 
   public init() {}
 
-  /// Returns the steps that bring a host with the values `local` to `wanted`.
-  public func steps(to wanted: ClusterSettings, local: [String: String]) -> [Step] {
-    let changes = wanted.compare(with: local, inherited: inherited).changes
+  /// Returns the steps that bring a host with the values `local` to `desired`.
+  public func steps(to desired: ClusterSettings, local: [String: String]) -> [Step] {
+    let changes = desired.compare(with: local, inherited: inherited).changes
     var done = AppliedSettings()
-    done.settings = wanted
+    done.settings = desired
     done.settings.files = [:]
-    done.inherited = wanted.values.mapValues { [$0] }
+    done.inherited = desired.values.mapValues { [$0] }
     guard !changes.isEmpty || isInProgress else { return [.record(done)] }
     var pending = self
     pending.isInProgress = true

@@ -39,9 +39,9 @@ public struct ClusterSettings: Hashable, Sendable {
   ) {
     var result: (changes: [String: String], overrides: [String]) = ([:], [])
     for (key, value) in values.sorted(by: <) {
-      let own = local[key] ?? ""
-      if own == value { continue }
-      if own.isEmpty || (inherited[key] ?? [originals[key] ?? ""]).contains(own) {
+      let localValue = local[key] ?? ""
+      if localValue == value { continue }
+      if localValue.isEmpty || (inherited[key] ?? [originals[key] ?? ""]).contains(localValue) {
         result.changes[key] = value
       } else {
         result.overrides.append(key)

@@ -20,7 +20,7 @@ struct ReadinessCheck {
   }
 
   mutating func check(_ key: ObjectKey, _ live: StoredObject?) throws {
-    let collection = Bytes(key.kind.folder)
+    let collection = Bytes(key.kind.directory)
     guard key.kind == .persistentVolumeClaim || WorkloadStatus.collections.contains(collection)
     else { return }
     let earlier = try selection.versionsBefore(key).map(reader.stored)
@@ -42,8 +42,8 @@ struct ReadinessCheck {
     let now = WorkloadStatus(object)
     let expected = min(count, now.desired)
     if now.ready < expected {
-      let refusal = AppsV1.Deployment(object).status.conditions["ReplicaFailure"]?.message
-      report(key, "\(now.ready) of \(expected) pods are ready", cause: refusal)
+      let replicaFailure = AppsV1.Deployment(object).status.conditions["ReplicaFailure"]?.message
+      report(key, "\(now.ready) of \(expected) pods are ready", cause: replicaFailure)
     } else if !now.isCurrent
       || before.isRolledOut && !now.isRolledOut && Self.updatesAllPods(object)
     {
@@ -55,7 +55,7 @@ struct ReadinessCheck {
     let strategy = AppsV1.StatefulSet(object).spec.updateStrategy
     return !AppsV1.Deployment(object).spec.paused && strategy.type != "OnDelete"
       && strategy.rollingUpdate?.partition ?? 0 == 0
-      && ObjectMeta(of: object).annotations[SteeringOrder.annotation] == nil
+      && ObjectMeta(of: object).annotations[ReplicaOverride.annotation] == nil
   }
 
   /// A scale-down makes a pod the owner of its claims. Until the controller has reverted that, the

@@ -40,7 +40,7 @@ struct Restoration {
       return
     }
     if key.kind == .configMap, key.name == PodSources.rootCertificates { return }
-    guard !DeclaredContent.isFinished(last, in: Bytes(key.kind.folder)) else {
+    guard !DeclaredContent.isFinished(last, in: Bytes(key.kind.directory)) else {
       notes.append("it had finished, so it is not created and run again")
       return
     }
@@ -97,7 +97,7 @@ struct Restoration {
   {
     // A StatefulSet makes a pod the owner of a claim only to delete the claim with it.
     owners.filter { $0.kind != "Pod" || key.kind != .persistentVolumeClaim }.compactMap { owner in
-      guard let kind = view.types.keptKind(apiVersion: owner.apiVersion, name: owner.kind),
+      guard let kind = view.types.storedKind(apiVersion: owner.apiVersion, name: owner.kind),
         let found = view[
           ObjectKey(kind, namespace: kind.isNamespaced ? key.namespace : "", name: owner.name)],
         !found.meta.isBeingDeleted

@@ -158,20 +158,20 @@ struct UndoPlanner {
   /// adds. The garbage collector would delete an object whose owner has another UID by now.
   private func withCurrentOwners(_ target: JSONObject, _ undo: ObjectUndo) -> JSONObject {
     var object = AnyKind.Object(target)
-    let wanted = object.metadata.ownerReferences
+    let desired = object.metadata.ownerReferences
     var present = Set(undo.live?.meta.owners.map(\.uid) ?? [])
     // Only its protection has kept an object whose owner is gone.
     let protection = DeletionProtection.annotation
     if object.metadata.annotations[protection] != undo.live?.meta.annotations[protection] {
       present = present.filter { view.object(uid: $0)?.meta.isBeingDeleted == false }
     }
-    var owners = wanted.filter { present.contains($0.uid) }
-    let added = wanted.filter { !present.contains($0.uid) } + undo.formerOwners
+    var owners = desired.filter { present.contains($0.uid) }
+    let added = desired.filter { !present.contains($0.uid) } + undo.formerOwners
     for owner in Restoration.existing(added, of: undo.key, in: view)
     where !owners.contains(where: { $0.uid == owner.uid }) {
       owners.append(owner)
     }
-    if owners != wanted { object.metadata.ownerReferences = owners }
+    if owners != desired { object.metadata.ownerReferences = owners }
     return object.json
   }
 }

@@ -30,9 +30,9 @@ struct UndoSelection {
   init(_ reader: HistoryReader) throws {
     self.reader = reader
     let request = reader.request
-    let words = ["resource", "namespace", "name", "user", "since", "revision", "id"]
+    let parameters = ["resource", "namespace", "name", "user", "since", "revision", "id"]
       .map { request[$0] ?? "" }
-    let command = CRC32C.checksum(Bytes((words + [request.user]).joined(separator: "\n")))
+    let command = CRC32C.checksum(Bytes((parameters + [request.user]).joined(separator: "\n")))
     until = try reader.revision("until") ?? request.revision
     let id = CRC32C.checksum(Bytes("\(command) \(until) \(reader.now.milliseconds)"))
     tag = UndoTag(id: Int64(id), since: try reader.revision("since") ?? 0, command: Int64(command))
@@ -48,7 +48,7 @@ struct UndoSelection {
         "no change by \(request["user"] ?? "a user") matches; check with 'keelson history'")
     }
     try selectConsequences()
-    noteEarlierDeletions()
+    reportEarlierDeletions()
   }
 
   func contains(_ entry: Entry) -> Bool { entries[entry.position] != nil }
@@ -117,19 +117,22 @@ struct UndoSelection {
     problems += reader.gaps(after: tag.since, through: until).map {
       "changes in a gap of the history cannot be undone: \($0.message)"
     }
-    let whole = reader.named?.kind == .namespace ? reader.named?.name : nil
+    let entireNamespace = reader.named?.kind == .namespace ? reader.named?.name : nil
     return index.entries(after: tag.since, through: until).filter {
       !$0.isObserved && isByRequestedUser($0)
-        && (reader.isSelected($0) || whole != nil && reader.key(of: $0)?.scope == whole)
+        && (reader.isSelected($0)
+          || entireNamespace != nil && reader.key(of: $0)?.scope == entireNamespace)
     }
   }
 
-  private func existing(_ what: String, _ candidates: ArraySlice<Entry>, _ matches: (Entry) -> Bool)
+  private func existing(
+    _ description: String, _ candidates: ArraySlice<Entry>, _ matches: (Entry) -> Bool
+  )
     throws -> [Entry]
   {
     let found = candidates.filter { matches($0) && reader.isSelected($0) && reader.mayRead($0) }
     guard found.isEmpty else { return found }
-    throw APIStatus(404, "NotFound", "the history has no \(what)")
+    throw APIStatus(404, "NotFound", "the history has no \(description)")
   }
 
   /// Repeating a command must not delete what it has restored, so such a creation is passed over.
@@ -199,7 +202,7 @@ struct UndoSelection {
   }
 
   /// `kubectl delete -f` can delete the contents of a namespace just before the namespace.
-  private mutating func noteEarlierDeletions() {
+  private mutating func reportEarlierDeletions() {
     guard let key = reader.named, key.kind == .namespace, let deletion = firstEntries[key],
       !deletion.operation.leavesActive
     else { return }
@@ -265,7 +268,9 @@ struct UndoSelection {
       let meta = ObjectMeta(of: try reader.stored(previous))
       if meta.owners.contains(where: { deletedUIDs.contains($0.uid) }) { select(entry) }
       for pod in meta.owners where pod.kind == "Pod" && key.kind == .persistentVolumeClaim {
-        if try isScaledAway(pod.name, in: key.namespace, by: entry.revision) { select(entry) }
+        if try wasRemovedByScaleDown(pod.name, in: key.namespace, by: entry.revision) {
+          select(entry)
+        }
       }
       guard contains(entry) else { continue }
       deletedUIDs.insert(meta.uid)
@@ -282,7 +287,8 @@ struct UndoSelection {
   }
 
   /// Whether the change that removed a pod's ordinal from its StatefulSet is selected.
-  private func isScaledAway(_ pod: String, in namespace: String, by revision: Int64) throws -> Bool
+  private func wasRemovedByScaleDown(_ pod: String, in namespace: String, by revision: Int64) throws
+    -> Bool
   {
     guard let (name, digits) = pod.split(atLast: "-"), let ordinal = Int32(digits) else {
       return false

@@ -3,59 +3,59 @@ import CEL
 /// One expression of a webhook or a policy, compiled.
 public struct AdmissionExpression: Sendable {
   public let text: String
-  let compiled: Result<Expression, Fault>
+  let compiled: Result<CELExpression, CompileError>
   /// The policy's variables that it reads, by their places in `spec.variables`.
   let variables: [Int]
 
   /// Says why an expression cannot be used.
-  public enum Fault: Error, Equatable, Sendable {
+  public enum CompileError: Error, Equatable, Sendable {
     /// This holds the compiler's words, with the line and a mark below it.
-    case uncompiled(String)
+    case compilationFailed(String)
     case wrongType(String)
 
     public var text: String {
       switch self {
-      case .uncompiled(let faults): "compilation failed: \(faults)"
+      case .compilationFailed(let message): "compilation failed: \(message)"
       case .wrongType(let text): text
       }
     }
   }
 
-  /// `results` are the types that it may have. If there are none, it may have any.
-  init(_ text: String, _ scope: ExpressionScope, results: [ValueType]) {
+  /// `resultTypes` are the types that it may have. If there are none, it may have any.
+  init(_ text: String, _ scope: ExpressionScope, resultTypes: [CELType]) {
     self.text = text
-    let expression: Expression
+    let expression: CELExpression
     do {
-      expression = try Expression(text, variables: scope.declared, library: scope.library)
+      expression = try CELExpression(text, variables: scope.declared, library: scope.library)
     } catch {
-      (compiled, variables) = (.failure(.uncompiled(error.description)), [])
+      (compiled, variables) = (.failure(.compilationFailed(error.description)), [])
       return
     }
-    variables = scope.places(of: expression.variables)
-    guard results.isEmpty || results.contains(expression.type) else {
-      let names = results.map(Self.name).joined(separator: " ")
-      let wanted = results.count == 1 ? names : "one of [\(names)]"
+    variables = scope.indexes(of: expression.variables)
+    guard resultTypes.isEmpty || resultTypes.contains(expression.type) else {
+      let names = resultTypes.map(Self.name).joined(separator: " ")
+      let expected = resultTypes.count == 1 ? names : "one of [\(names)]"
       compiled = .failure(
-        .wrongType("must evaluate to \(wanted) but got \(Self.name(expression.type))"))
+        .wrongType("must evaluate to \(expected) but got \(Self.name(expression.type))"))
       return
     }
     compiled = .success(expression)
   }
 
-  private static func name(_ type: ValueType) -> String {
+  private static func name(_ type: CELType) -> String {
     type == .null ? "null_type" : type.description
   }
 
-  public var fault: Fault? {
-    if case .failure(let fault) = compiled { fault } else { nil }
+  public var compileError: CompileError? {
+    if case .failure(let compileError) = compiled { compileError } else { nil }
   }
 
-  var expression: Expression? {
+  var expression: CELExpression? {
     if case .success(let expression) = compiled { expression } else { nil }
   }
 
   /// Only an API server knows who may do what, so only it can evaluate such an expression.
-  var asksAuthorizer: Bool {
+  var usesAuthorizer: Bool {
     expression?.variables.contains { $0.hasPrefix("authorizer") } ?? false
   }
 }

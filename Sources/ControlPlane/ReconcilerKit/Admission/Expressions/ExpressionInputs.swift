@@ -13,16 +13,16 @@ public struct ExpressionInputs {
   ) {
     let request = versioned.request
     values = [
-      "object": Value(request.object), "oldObject": Value(request.old), "params": .null,
+      "object": Value(request.object), "oldObject": Value(request.oldObject), "params": .null,
       "request": Value(versioned.attributes), "namespaceObject": Value(namespace),
     ]
     guard let authorizer else { return }
-    var question = AuthorizerQuery()
-    (question.group, question.resource) = (request.resource.group, request.resource.plural)
-    (question.subresource, question.namespace) = (request.subresource, request.namespace)
-    question.name = request.name
+    var query = AuthorizerQuery()
+    (query.group, query.resource) = (request.resource.group, request.resource.plural)
+    (query.subresource, query.namespace) = (request.subresource, request.namespace)
+    query.name = request.name
     values["authorizer"] = .authorizer(authorizer)
-    values["authorizer.requestResource"] = .resourceCheck(question, authorizer)
+    values["authorizer.requestResource"] = .resourceCheck(query, authorizer)
   }
 
   public func with(params: JSONObject?) -> ExpressionInputs {
@@ -48,12 +48,12 @@ public struct ExpressionFailure: Error, Equatable, Sendable {
 }
 
 /// Evaluates expressions that share a budget and a policy's variables.
-struct ExpressionRun {
+struct ExpressionEvaluator {
   private var values: [String: Value]
   private var budget: UInt64
   private let variables: [NamedExpression]
   /// The variables that have been evaluated, by their places.
-  private var known: [Int: Result<Value, EvaluationError>] = [:]
+  private var evaluatedVariables: [Int: Result<Value, CELRuntimeError>] = [:]
 
   /// These are Kubernetes' limits, in CEL's units of cost.
   enum Budget {
@@ -69,11 +69,11 @@ struct ExpressionRun {
   }
 
   mutating func value(of expression: AdmissionExpression) throws(ExpressionFailure) -> Value {
-    if let fault = expression.fault {
-      throw ExpressionFailure(text: "compilation error: \(fault.text)")
+    if let compileError = expression.compileError {
+      throw ExpressionFailure(text: "compilation error: \(compileError.text)")
     }
-    for place in unknownVariables(of: expression) {
-      known[place] = evaluate(variables[place].expression)
+    for index in unevaluatedVariables(of: expression) {
+      evaluatedVariables[index] = evaluate(variables[index].expression)
     }
     switch evaluate(expression) {
     case .success(let value): return value
@@ -84,28 +84,28 @@ struct ExpressionRun {
   }
 
   /// A variable reads only those before it, so they can be evaluated in this order.
-  private func unknownVariables(of expression: AdmissionExpression) -> [Int] {
+  private func unevaluatedVariables(of expression: AdmissionExpression) -> [Int] {
     var found: Set<Int> = []
     var pending = expression.variables
-    while let place = pending.popLast() {
-      guard known[place] == nil, found.insert(place).inserted else { continue }
-      pending += variables[place].expression.variables
+    while let index = pending.popLast() {
+      guard evaluatedVariables[index] == nil, found.insert(index).inserted else { continue }
+      pending += variables[index].expression.variables
     }
     return found.sorted()
   }
 
   /// A variable that has failed is left unset. Its error then counts only if the evaluation gets to
   /// it, as `has(object.data) && variables.size > 0` expects.
-  private mutating func evaluate(_ source: AdmissionExpression) -> Result<Value, EvaluationError> {
+  private mutating func evaluate(_ source: AdmissionExpression) -> Result<Value, CELRuntimeError> {
     guard let expression = source.expression else {
-      return .failure(.failed(source.fault?.text ?? ""))
+      return .failure(.failed(source.compileError?.text ?? ""))
     }
     var fields: [(name: String, value: Value)] = []
     var errors: [String: String] = [:]
-    for place in source.variables {
-      let name = variables[place].name
+    for index in source.variables {
+      let name = variables[index].name
       values["variables.\(name)"] = nil
-      switch known[place] {
+      switch evaluatedVariables[index] {
       case .success(let value)?:
         values["variables.\(name)"] = value
         fields.append((name, value))
@@ -119,12 +119,12 @@ struct ExpressionRun {
       values["variables"] = .map(ValueMap(fields: fields))
     }
     let allowed = min(budget, Budget.expression)
-    var left = allowed
-    defer { budget -= allowed - left }
+    var remaining = allowed
+    defer { budget -= allowed - remaining }
     do {
-      return .success(try expression.evaluate(values, budget: &left))
+      return .success(try expression.evaluate(values, budget: &remaining))
     } catch {
-      return .failure(errors[error.description].map(EvaluationError.failed) ?? error)
+      return .failure(errors[error.description].map(CELRuntimeError.failed) ?? error)
     }
   }
 }

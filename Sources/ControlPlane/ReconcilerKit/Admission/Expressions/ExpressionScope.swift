@@ -6,13 +6,13 @@ import CEL
 /// A policy's variable `a` is declared as `variables.a`. An expression so tells which variables it
 /// reads, and no others have to be evaluated.
 struct ExpressionScope {
-  private(set) var declared: [String: ValueType]
+  private(set) var declared: [String: CELType]
   var library = Library.admission
-  private var places: [String: Int] = [:]
-  private var variableTypes: [String: ValueType] = [:]
+  private var variableIndexes: [String: Int] = [:]
+  private var variableTypes: [String: CELType] = [:]
 
   /// `params` is nil for a webhook, and for a policy without a `paramKind`.
-  init(object: ValueType = .dyn, params: ValueType? = nil) {
+  init(object: CELType = .dyn, params: CELType? = nil) {
     declared = [
       "object": object, "oldObject": object, "request": Self.request,
       "namespaceObject": Self.namespace, "authorizer": .authorizer,
@@ -30,66 +30,67 @@ struct ExpressionScope {
   }
 
   /// Declares `variables`, as yet without fields.
-  mutating func openVariables() { declared["variables"] = Self.variables([:]) }
+  mutating func declareVariablesObject() { declared["variables"] = Self.variables([:]) }
 
-  mutating func declare(variable name: String, _ type: ValueType, at place: Int) {
+  mutating func declare(variable name: String, _ type: CELType, at index: Int) {
     // Otherwise the old type would share the dictionary, and each variable would copy it.
     declared["variables"] = nil
     variableTypes[name] = type
     declared["variables"] = Self.variables(variableTypes)
     declared["variables.\(name)"] = type
-    places["variables.\(name)"] = place
+    variableIndexes["variables.\(name)"] = index
   }
 
   /// Returns the places of the policy's variables among the names that an expression reads.
-  func places(of names: Set<String>) -> [Int] {
-    (names.contains("variables") ? places.map(\.value) : names.compactMap { places[$0] }).sorted()
+  func indexes(of names: Set<String>) -> [Int] {
+    (names.contains("variables")
+      ? variableIndexes.map(\.value) : names.compactMap { variableIndexes[$0] }).sorted()
   }
 
-  private static func variables(_ fields: [String: ValueType]) -> ValueType {
+  private static func variables(_ fields: [String: CELType]) -> CELType {
     .object(name: "kubernetes.variables", fields: fields)
   }
 
   // MARK: - Kubernetes' types
 
   private static func type(
-    _ name: String, texts: [String], _ others: [String: ValueType] = [:]
-  ) -> ValueType {
+    _ name: String, stringFields: [String], _ others: [String: CELType] = [:]
+  ) -> CELType {
     var fields = others
-    for text in texts { fields[text] = .string }
+    for text in stringFields { fields[text] = .string }
     return .object(name: "kubernetes.\(name)", fields: fields)
   }
 
-  private static let request: ValueType = {
-    let kind = type("GroupVersionKind", texts: ["group", "version", "kind"])
-    let resource = type("GroupVersionResource", texts: ["group", "version", "resource"])
+  private static let request: CELType = {
+    let kind = type("GroupVersionKind", stringFields: ["group", "version", "kind"])
+    let resource = type("GroupVersionResource", stringFields: ["group", "version", "resource"])
     let user = type(
-      "UserInfo", texts: ["username", "uid"],
+      "UserInfo", stringFields: ["username", "uid"],
       ["groups": .list(.string), "extra": .map(.string, .list(.string))])
     return type(
       "AdmissionRequest",
-      texts: ["subResource", "requestSubResource", "name", "namespace", "operation"],
+      stringFields: ["subResource", "requestSubResource", "name", "namespace", "operation"],
       [
         "kind": kind, "requestKind": kind, "resource": resource, "requestResource": resource,
         "userInfo": user, "dryRun": .bool, "options": .dyn,
       ])
   }()
 
-  private static let namespace: ValueType = {
+  private static let namespace: CELType = {
     let metadata = type(
       "NamespaceMetadata",
-      texts: ["name", "generateName", "namespace", "uid", "resourceVersion"],
+      stringFields: ["name", "generateName", "namespace", "uid", "resourceVersion"],
       [
         "labels": .map(.string, .string), "annotations": .map(.string, .string),
         "creationTimestamp": .dyn, "deletionTimestamp": .dyn, "deletionGracePeriodSeconds": .int,
         "generation": .int, "finalizers": .list(.string),
       ])
     return type(
-      "Namespace", texts: [],
+      "Namespace", stringFields: [],
       [
         "metadata": metadata,
-        "spec": type("NamespaceSpec", texts: [], ["finalizers": .list(.string)]),
-        "status": type("NamespaceStatus", texts: ["phase"], ["conditions": .list(.dyn)]),
+        "spec": type("NamespaceSpec", stringFields: [], ["finalizers": .list(.string)]),
+        "status": type("NamespaceStatus", stringFields: ["phase"], ["conditions": .list(.dyn)]),
       ])
   }()
 }

@@ -10,21 +10,21 @@ public struct MatchConditions: Sendable {
       NamedExpression(
         name: condition["name"]?.string ?? "",
         expression: AdmissionExpression(
-          condition["expression"]?.string ?? "", scope, results: [.bool]))
+          condition["expression"]?.string ?? "", scope, resultTypes: [.bool]))
     }
   }
 
   public var isEmpty: Bool { conditions.isEmpty }
 
-  public var asksAuthorizer: Bool { conditions.contains { $0.expression.asksAuthorizer } }
+  public var usesAuthorizer: Bool { conditions.contains { $0.expression.usesAuthorizer } }
 
   /// A condition that is false decides, whatever fails beside it. Otherwise failures are thrown.
   public func areMet(by inputs: ExpressionInputs) throws(ExpressionFailure) -> Bool {
-    var run = ExpressionRun(inputs, budget: ExpressionRun.Budget.conditions)
+    var evaluator = ExpressionEvaluator(inputs, budget: ExpressionEvaluator.Budget.conditions)
     var failures: [String] = []
     for condition in conditions {
       do {
-        guard case .bool(true) = try run.value(of: condition.expression) else { return false }
+        guard case .bool(true) = try evaluator.value(of: condition.expression) else { return false }
       } catch {
         if !failures.contains(error.text) { failures.append(error.text) }
       }

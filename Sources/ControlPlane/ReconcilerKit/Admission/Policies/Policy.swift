@@ -18,7 +18,7 @@ public struct Policy: Sendable {
   /// The policy's kind, for messages.
   public let kindName: String
   /// Some expression reads `authorizer`.
-  public let asksAuthorizer: Bool
+  public let usesAuthorizer: Bool
 
   public struct Validation: Sendable {
     public let expression: AdmissionExpression
@@ -31,7 +31,7 @@ public struct Policy: Sendable {
   public init(_ json: JSONObject) { self.init(json, object: .dyn, params: .dyn) }
 
   /// Compiles the expressions for objects and params of these types.
-  init(_ json: JSONObject, object: ValueType, params: ValueType) {
+  init(_ json: JSONObject, object: CELType, params: CELType) {
     let spec = json["spec"]
     name = json["metadata"]?["name"]?.string ?? ""
     filter = RequestFilter(spec?["matchConstraints"], rulesField: "resourceRules")
@@ -46,35 +46,36 @@ public struct Policy: Sendable {
     if spec?["mutations"] != nil { scope.library = .mutation }
     variables = Self.variables(spec?["variables"]?.array ?? [], into: &scope)
     mutations = (spec?["mutations"]?.array ?? []).map { [scope] in PolicyMutation($0, scope) }
-    let ofMessages = scope.withoutAuthorizer
+    let messageScope = scope.withoutAuthorizer
     validations = (spec?["validations"]?.array ?? []).map { json in
       let message = json["messageExpression"]?.string ?? ""
       return Validation(
-        expression: AdmissionExpression(json["expression"]?.string ?? "", scope, results: [.bool]),
+        expression: AdmissionExpression(
+          json["expression"]?.string ?? "", scope, resultTypes: [.bool]),
         messageExpression: message.isEmpty
-          ? nil : AdmissionExpression(message, ofMessages, results: [.string]),
+          ? nil : AdmissionExpression(message, messageScope, resultTypes: [.string]),
         message: json["message"]?.string ?? "", reason: json["reason"]?.string ?? "Invalid")
     }
     auditAnnotations = (spec?["auditAnnotations"]?.array ?? []).map { json in
       NamedExpression(
         name: json["key"]?.string ?? "",
         expression: AdmissionExpression(
-          json["valueExpression"]?.string ?? "", scope, results: [.string, .null]))
+          json["valueExpression"]?.string ?? "", scope, resultTypes: [.string, .null]))
     }
     let expressions =
       (variables + auditAnnotations).map(\.expression) + validations.map(\.expression)
       + mutations.map(\.expression)
-    asksAuthorizer = conditions.asksAuthorizer || expressions.contains(where: \.asksAuthorizer)
+    usesAuthorizer = conditions.usesAuthorizer || expressions.contains(where: \.usesAuthorizer)
   }
 
   private static func variables(
     _ list: [JSONValue], into scope: inout ExpressionScope
   ) -> [NamedExpression] {
-    if !list.isEmpty { scope.openVariables() }
+    if !list.isEmpty { scope.declareVariablesObject() }
     var variables: [NamedExpression] = []
     for json in list {
       let name = json["name"]?.string ?? ""
-      let expression = AdmissionExpression(json["expression"]?.string ?? "", scope, results: [])
+      let expression = AdmissionExpression(json["expression"]?.string ?? "", scope, resultTypes: [])
       scope.declare(variable: name, expression.expression?.type ?? .dyn, at: variables.count)
       variables.append(NamedExpression(name: name, expression: expression))
     }

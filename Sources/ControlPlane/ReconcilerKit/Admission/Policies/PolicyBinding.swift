@@ -17,7 +17,7 @@ public struct PolicyBinding: Sendable {
     public let namespace: String
     public let selector: LabelSelector
     /// A request passes if there are no params: `parameterNotFoundAction: Allow`.
-    public let allowsAbsence: Bool
+    public let allowsNotFound: Bool
   }
 
   init(_ json: JSONObject) {
@@ -25,12 +25,12 @@ public struct PolicyBinding: Sendable {
     name = json["metadata"]?["name"]?.string ?? ""
     policyName = spec["policyName"]?.string ?? ""
     filter = RequestFilter(spec["matchResources"], rulesField: "resourceRules", needsRules: false)
-    actions = spec.texts("validationActions")
+    actions = spec.strings("validationActions")
     params = spec["paramRef"]?.object.map { reference in
       ParamReference(
         name: reference["name"]?.string ?? "", namespace: reference["namespace"]?.string ?? "",
-        selector: LabelSelector(admitting: reference["selector"]),
-        allowsAbsence: reference["parameterNotFoundAction"] == "Allow")
+        selector: LabelSelector(admissionSelector: reference["selector"]),
+        allowsNotFound: reference["parameterNotFoundAction"] == "Allow")
     }
   }
 }

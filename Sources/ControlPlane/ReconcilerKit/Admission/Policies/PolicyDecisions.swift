@@ -8,7 +8,7 @@ public struct PolicyDecisions {
   private var firstDenial: (text: String, reason: String)?
   private var warnings: [String] = []
   /// A binding with the action `Audit` has its first failure here.
-  private var audited: [JSONValue] = []
+  private var auditedFailures: [JSONValue] = []
   private var auditedBindings: Set<String> = []
   private var annotations: [String: [String]] = [:]
 
@@ -20,7 +20,7 @@ public struct PolicyDecisions {
   }
 
   /// Kubernetes has these limits.
-  private enum Bounds {
+  private enum Limits {
     static let messageBytesMax = 5 << 10
     static let annotationBytesMax = 10 << 10
   }
@@ -28,47 +28,50 @@ public struct PolicyDecisions {
   public init() {}
 
   /// Evaluates a policy for one binding and one of its params.
-  public mutating func judge(
+  public mutating func evaluate(
     _ inputs: ExpressionInputs, by policy: Policy, _ binding: PolicyBinding
   ) {
-    var run = ExpressionRun(
-      inputs, variables: policy.variables, budget: ExpressionRun.Budget.binding)
+    var evaluator = ExpressionEvaluator(
+      inputs, variables: policy.variables, budget: ExpressionEvaluator.Budget.binding)
     do {
       guard try policy.conditions.areMet(by: inputs) else { return }
-      for failure in try Self.failures(of: policy, &run) { act(on: failure, policy, binding) }
+      for failure in try Self.failures(of: policy, &evaluator) {
+        applyActions(on: failure, policy, binding)
+      }
     } catch {
-      if !policy.failsOpen { act(on: Failure(message: error.text), policy, binding) }
+      if !policy.failsOpen { applyActions(on: Failure(message: error.text), policy, binding) }
       return
     }
-    for annotation in policy.auditAnnotations { annotate(annotation, &run, policy, binding) }
+    for annotation in policy.auditAnnotations { annotate(annotation, &evaluator, policy, binding) }
   }
 
   /// Takes note that a policy, or its binding if one is given, cannot be evaluated at all.
-  public mutating func misconfigured(_ policy: Policy, _ binding: PolicyBinding?, _ reason: String)
-  {
+  public mutating func recordMisconfiguration(
+    _ policy: Policy, _ binding: PolicyBinding?, _ reason: String
+  ) {
     guard !policy.failsOpen else { return }
     let message = "failed to configure \(binding == nil ? "policy" : "binding"): \(reason)"
     deny(Failure(message: message), policy, binding)
   }
 
   /// Records that a mutation has failed.
-  public mutating func failed(
+  public mutating func recordMutationFailure(
     _ policy: Policy, _ binding: PolicyBinding, _ failure: ExpressionFailure
   ) {
     if !policy.failsOpen { deny(Failure(message: failure.text), policy, binding) }
   }
 
   public func denial(of request: AdmissionRequest) -> Denial? {
-    firstDenial.map { Denial(forbidding: request, $0.text, reason: $0.reason, namesCause: true) }
+    firstDenial.map { Denial(forbidding: request, $0.text, reason: $0.reason, includesCause: true) }
   }
 
   public var notes: AdmissionNotes {
     var notes = AdmissionNotes()
     notes.warnings = warnings
     notes.auditAnnotations = annotations.mapValues { $0.joined(separator: ", ") }
-    if !audited.isEmpty {
+    if !auditedFailures.isEmpty {
       notes.auditAnnotations["validation.policy.admission.k8s.io/validation_failure"] =
-        JSONValue.array(audited).text()
+        JSONValue.array(auditedFailures).text()
     }
     return notes
   }
@@ -77,14 +80,15 @@ public struct PolicyDecisions {
 
   /// Throws only if the budget is spent.
   private static func failures(
-    of policy: Policy, _ run: inout ExpressionRun
+    of policy: Policy, _ evaluator: inout ExpressionEvaluator
   ) throws(ExpressionFailure) -> [Failure] {
     var failures: [Failure] = []
     for (index, validation) in policy.validations.enumerated() {
       do {
-        if case .bool(true) = try run.value(of: validation.expression) { continue }
+        if case .bool(true) = try evaluator.value(of: validation.expression) { continue }
         failures.append(
-          Failure(index: index, message: message(of: validation, &run), reason: validation.reason))
+          Failure(
+            index: index, message: message(of: validation, &evaluator), reason: validation.reason))
       } catch {
         if error == .outOfBudget { throw error }
         if !policy.failsOpen { failures.append(Failure(index: index, message: error.text)) }
@@ -93,18 +97,21 @@ public struct PolicyDecisions {
     return failures
   }
 
-  private static func message(of validation: Policy.Validation, _ run: inout ExpressionRun)
+  private static func message(
+    of validation: Policy.Validation, _ evaluator: inout ExpressionEvaluator
+  )
     -> String
   {
-    let fixed = trimmed(validation.message)
+    let staticMessage = trimmed(validation.message)
     let fallback =
-      fixed.isEmpty ? "failed expression: \(trimmed(validation.expression.text))" : fixed
+      staticMessage.isEmpty
+      ? "failed expression: \(trimmed(validation.expression.text))" : staticMessage
     guard let expression = validation.messageExpression else { return fallback }
     do {
-      guard case .string(let bytes) = try run.value(of: expression) else { return fallback }
+      guard case .string(let bytes) = try evaluator.value(of: expression) else { return fallback }
       let text = trimmed(bytes.text)
       let isUsable =
-        !text.isEmpty && text.utf8.count <= Bounds.messageBytesMax && !text.utf8.contains(0x0A)
+        !text.isEmpty && text.utf8.count <= Limits.messageBytesMax && !text.utf8.contains(0x0A)
       return isUsable ? text : fallback
     } catch {
       return fallback
@@ -112,12 +119,12 @@ public struct PolicyDecisions {
   }
 
   private mutating func annotate(
-    _ annotation: NamedExpression, _ run: inout ExpressionRun, _ policy: Policy,
+    _ annotation: NamedExpression, _ evaluator: inout ExpressionEvaluator, _ policy: Policy,
     _ binding: PolicyBinding
   ) {
     do {
-      guard case .string(let bytes) = try run.value(of: annotation.expression) else { return }
-      let text = Self.trimmed(bytes.prefix(Bounds.annotationBytesMax).text)
+      guard case .string(let bytes) = try evaluator.value(of: annotation.expression) else { return }
+      let text = Self.trimmed(bytes.prefix(Limits.annotationBytesMax).text)
       let key = "\(policy.name)/\(annotation.name)"
       guard !text.isEmpty, annotations[key]?.contains(text) != true else { return }
       annotations[key, default: []].append(text)
@@ -134,15 +141,17 @@ public struct PolicyDecisions {
 
   // MARK: - Actions
 
-  private mutating func act(on failure: Failure, _ policy: Policy, _ binding: PolicyBinding) {
+  private mutating func applyActions(
+    on failure: Failure, _ policy: Policy, _ binding: PolicyBinding
+  ) {
     if binding.actions.contains("Deny") { deny(failure, policy, binding) }
     if binding.actions.contains("Warn") {
-      warnings.append("Validation failed for \(Self.names(policy, binding)): \(failure.message)")
+      warnings.append("Validation failed for \(Self.describe(policy, binding)): \(failure.message)")
     }
     guard binding.actions.contains("Audit"), auditedBindings.insert(binding.name).inserted else {
       return
     }
-    audited.append([
+    auditedFailures.append([
       "message": .string(failure.message), "policy": .string(policy.name),
       "binding": .string(binding.name),
       "expressionIndex": .number(JSONNumber(Int64(failure.index))),
@@ -153,11 +162,11 @@ public struct PolicyDecisions {
   private mutating func deny(_ failure: Failure, _ policy: Policy, _ binding: PolicyBinding?) {
     guard firstDenial == nil else { return }
     firstDenial = (
-      "\(Self.names(policy, binding)) denied request: \(failure.message)", failure.reason
+      "\(Self.describe(policy, binding)) denied request: \(failure.message)", failure.reason
     )
   }
 
-  private static func names(_ policy: Policy, _ binding: PolicyBinding?) -> String {
+  private static func describe(_ policy: Policy, _ binding: PolicyBinding?) -> String {
     "\(policy.kindName) '\(policy.name)'"
       + (binding.map { " with binding '\($0.name)'" } ?? "")
   }

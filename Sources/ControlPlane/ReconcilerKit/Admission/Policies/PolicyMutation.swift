@@ -12,9 +12,9 @@ public struct PolicyMutation: Sendable {
   init(_ json: JSONValue, _ scope: ExpressionScope) {
     isJSONPatch = json["patchType"] == "JSONPatch"
     let text = json[isJSONPatch ? "jsonPatch" : "applyConfiguration"]?["expression"]?.string ?? ""
-    let type = CEL.ValueType.object(name: isJSONPatch ? "JSONPatch" : "Object", fields: [:])
+    let type = CEL.CELType.object(name: isJSONPatch ? "JSONPatch" : "Object", fields: [:])
     expression = AdmissionExpression(
-      text, scope, results: isJSONPatch ? [.list(type), .list(.dyn), .dyn] : [type, .dyn])
+      text, scope, resultTypes: isJSONPatch ? [.list(type), .list(.dyn), .dyn] : [type, .dyn])
   }
 
   /// Returns the mutated object. `inputs` must have been made of `object`.
@@ -23,9 +23,9 @@ public struct PolicyMutation: Sendable {
   )
     throws(ExpressionFailure) -> JSONObject
   {
-    var run = ExpressionRun(
-      inputs, variables: policy.variables, budget: ExpressionRun.Budget.binding)
-    let value = try run.value(of: expression)
+    var evaluator = ExpressionEvaluator(
+      inputs, variables: policy.variables, budget: ExpressionEvaluator.Budget.binding)
+    let value = try evaluator.value(of: expression)
     let change: JSONValue
     do {
       change = try value.json()

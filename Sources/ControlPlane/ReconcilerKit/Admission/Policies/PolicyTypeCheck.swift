@@ -26,7 +26,10 @@ public enum PolicyTypeCheck {
     for index in untyped.validations.indices {
       for (field, expression) in fields {
         let texts = typed.compactMap { kind, policy -> String? in
-          guard case .uncompiled(let faults)? = expression(policy.validations[index])?.fault else {
+          guard
+            case .compilationFailed(let faults)? = expression(policy.validations[index])?
+              .compileError
+          else {
             return nil
           }
           return "\(kind.group)/\(kind.version), Kind=\(kind.name): \(faults)\n"
@@ -42,26 +45,26 @@ public enum PolicyTypeCheck {
   }
 
   private static func kinds(of policy: Policy, among types: APITypes) -> [Kind] {
-    let named = types.table.resources.map(\.kind).filter(policy.filter.names)
+    let named = types.table.resources.map(\.kind).filter(policy.filter.matchesExplicitly)
     let sorted = named.sorted { ($0.group, $0.version, $0.name) < ($1.group, $1.version, $1.name) }
     return Array(sorted.prefix(kindsMax))
   }
 
-  private static func type(of kind: Kind) -> CEL.ValueType {
+  private static func type(of kind: Kind) -> CEL.CELType {
     kind.custom?.version.expressionType ?? type(of: Schema.kubernetes.type(of: kind))
   }
 
   /// A type that holds itself is `dyn` from its second appearance on.
-  private static func type(of schema: TypeSchema?, within outer: [String] = []) -> CEL.ValueType {
+  private static func type(of schema: TypeSchema?, within outer: [String] = []) -> CEL.CELType {
     guard let schema, schema.form == .fields, !outer.contains(schema.name) else { return .dyn }
-    var fields: [String: CEL.ValueType] = [:]
+    var fields: [String: CEL.CELType] = [:]
     for field in schema.fields {
       fields[field.name] = type(of: field.type, within: outer + [schema.name])
     }
     return .object(name: schema.name, fields: fields)
   }
 
-  private static func type(of value: Objects.ValueType, within outer: [String]) -> CEL.ValueType {
+  private static func type(of value: Objects.FieldType, within outer: [String]) -> CEL.CELType {
     switch value {
     case .string, .bytes: .string
     case .int32, .int64: .int

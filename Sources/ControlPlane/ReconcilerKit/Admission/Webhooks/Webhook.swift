@@ -27,19 +27,19 @@ public struct Webhook: Sendable {
     clientConfig = json["clientConfig"]?.object ?? JSONObject()
     timeoutSeconds = json["timeoutSeconds"]?.int64 ?? 10
     reviewVersion =
-      json.texts("admissionReviewVersions").first { ["v1", "v1beta1"].contains($0) } ?? "v1"
+      json.strings("admissionReviewVersions").first { ["v1", "v1beta1"].contains($0) } ?? "v1"
   }
 
   /// Makes the call that asks about a request. `round` is 1 for a reinvocation, and else 0.
   public func call(about versioned: VersionedRequest, round: Int = 0) -> WebhookCall {
     var request = versioned.attributes
     request["object"] = .some(versioned.request.object.map(JSONValue.object) ?? .null)
-    request["oldObject"] = .some(versioned.request.old.map(JSONValue.object) ?? .null)
-    let occasion = WebhookCall.Occasion(
+    request["oldObject"] = .some(versioned.request.oldObject.map(JSONValue.object) ?? .null)
+    let invocation = WebhookCall.Invocation(
       configuration: configuration, webhook: name, isMutating: isMutating, round: round,
-      resource: versioned.request.resource.folder)
+      resource: versioned.request.resource.directory)
     return WebhookCall(
-      occasion: occasion, clientConfig: clientConfig, timeoutSeconds: timeoutSeconds,
+      invocation: invocation, clientConfig: clientConfig, timeoutSeconds: timeoutSeconds,
       reviewVersion: reviewVersion, request: request)
   }
 }

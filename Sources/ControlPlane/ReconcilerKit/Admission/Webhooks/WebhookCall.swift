@@ -4,7 +4,7 @@ public import Objects
 
 /// One question to a webhook. Two that are equal have the same answer, so only one is sent.
 public struct WebhookCall: Hashable, Sendable {
-  public let occasion: Occasion
+  public let invocation: Invocation
   public let clientConfig: JSONObject
   public let timeoutSeconds: Int64
   /// It is `v1` or `v1beta1`.
@@ -13,7 +13,7 @@ public struct WebhookCall: Hashable, Sendable {
   let request: JSONObject
 
   /// Names the place of a call within one attempt to write.
-  public struct Occasion: Hashable, Sendable {
+  public struct Invocation: Hashable, Sendable {
     public let configuration: String
     public let webhook: String
     public let isMutating: Bool
@@ -56,17 +56,17 @@ public struct ConversionCall: Hashable, Sendable {
 /// A write is decided anew after each wait, and finds its earlier answers here. Each occasion keeps
 /// its latest answer only.
 public struct WebhookResponses: Sendable {
-  private var latest: [WebhookCall.Occasion: (call: WebhookCall, answer: WebhookResponse)] = [:]
+  private var latest: [WebhookCall.Invocation: (call: WebhookCall, answer: WebhookResponse)] = [:]
   public var conversions: [ConversionCall: Result<JSONObject, Denial>] = [:]
 
   public init() {}
 
   public subscript(call: WebhookCall) -> WebhookResponse? {
-    guard let known = latest[call.occasion], known.call == call else { return nil }
-    return known.answer
+    guard let entry = latest[call.invocation], entry.call == call else { return nil }
+    return entry.answer
   }
 
-  public mutating func record(_ answer: WebhookResponse, to call: WebhookCall) {
-    latest[call.occasion] = (call, answer)
+  public mutating func record(_ response: WebhookResponse, to call: WebhookCall) {
+    latest[call.invocation] = (call, response)
   }
 }

@@ -62,7 +62,7 @@ public enum WebhookPatch {
     case .malformed(let index, let member):
       return "operation \(index) of the webhook's patch has no valid \"\(member)\""
     case .unknownOperation(_, let name): return "Unexpected kind: \(name)"
-    case .failed(let index, .nothingThere(let path)), .failed(let index, .noPlace(let path)):
+    case .failed(let index, .pathNotFound(let path)), .failed(let index, .invalidIndex(let path)):
       guard case .remove = operations[index] else {
         return "operation does not apply: doc is missing path: \"\(text(of: path))\": missing value"
       }
@@ -73,7 +73,7 @@ public enum WebhookPatch {
     case .failed(_, .movedIntoItself(let path)):
       return "\(text(of: path)) cannot be moved into itself"
     case .failed(_, .tooDeep): return "the webhook's patch nests the object too deeply"
-    case .failed(_, .copiesTooMuch): return "the webhook's patch copies too much data"
+    case .failed(_, .copyLimitExceeded): return "the webhook's patch copies too much data"
     }
   }
 }

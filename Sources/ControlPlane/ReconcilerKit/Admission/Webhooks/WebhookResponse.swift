@@ -10,28 +10,28 @@ public enum WebhookResponse: Equatable, Sendable {
   case denied(Denial, AdmissionNotes)
 
   /// The call itself failed.
-  public static func unanswered(_ reason: String) -> WebhookResponse {
+  public static func callFailed(_ reason: String) -> WebhookResponse {
     .failed("failed to call webhook: \(reason)")
   }
 
   /// Reads the body that a webhook has answered to the review with this uid.
   public init(_ body: Bytes, to call: WebhookCall, uid: String) {
     guard let review = try? JSONValue(parsing: body) else {
-      self = .unanswered(Self.noReview("string"))
+      self = .callFailed(Self.notAReviewMessage("string"))
       return
     }
-    if let reason = Self.undecodable(review) {
-      self = .unanswered(reason)
-    } else if let fault = Self.fault(of: review, to: call, uid: uid) {
-      self = .failed("received invalid webhook response: \(fault)")
+    if let reason = Self.decodingError(review) {
+      self = .callFailed(reason)
+    } else if let validationError = Self.validationError(of: review, to: call, uid: uid) {
+      self = .failed("received invalid webhook response: \(validationError)")
     } else {
-      self.init(review["response"] ?? .null, from: call.occasion.webhook)
+      self.init(review["response"] ?? .null, from: call.invocation.webhook)
     }
   }
 
   private init(_ response: JSONValue, from webhook: String) {
     var notes = AdmissionNotes()
-    notes.warnings = response.texts("warnings").filter { !$0.isEmpty }
+    notes.warnings = response.strings("warnings").filter { !$0.isEmpty }
     for member in response["auditAnnotations"]?.object?.members ?? [] {
       notes.auditAnnotations["\(webhook)/\(member.name)"] = member.value.string
     }
@@ -41,18 +41,18 @@ public enum WebhookResponse: Equatable, Sendable {
       return
     }
     var status = response["status"]?.object ?? JSONObject()
-    let said = [status["message"]?.string, status["reason"]?.string].compactMap { $0 }
-    let why = said.first { !$0.isEmpty }.map { ": \($0)" } ?? " without explanation"
+    let explanations = [status["message"]?.string, status["reason"]?.string].compactMap { $0 }
+    let suffix = explanations.first { !$0.isEmpty }.map { ": \($0)" } ?? " without explanation"
     status["message"] = .string(
-      "admission webhook \(GoText.quoted(webhook)) denied the request\(why)")
+      "admission webhook \(GoText.quoted(webhook)) denied the request\(suffix)")
     self = .denied(Denial(status: .object(status)), notes)
   }
 
   // MARK: - Faults
 
   /// Returns why Go's decoder would not make an AdmissionReview of it.
-  private static func undecodable(_ review: JSONValue) -> String? {
-    guard review.object != nil else { return noReview(review.goKind) }
+  private static func decodingError(_ review: JSONValue) -> String? {
+    guard review.object != nil else { return notAReviewMessage(review.goKind) }
     let version = review["apiVersion"]?.string ?? ""
     let kind = review["kind"]?.string ?? ""
     let isKnown =
@@ -73,13 +73,15 @@ public enum WebhookResponse: Equatable, Sendable {
     return Base64.decode(patch) == nil ? "illegal base64 data in response.patch" : nil
   }
 
-  private static func noReview(_ goKind: String) -> String {
+  private static func notAReviewMessage(_ goKind: String) -> String {
     "couldn't get version/kind; json parse error: json: cannot unmarshal \(goKind) into Go value "
       + #"of type struct { APIVersion string "json:\"apiVersion,omitempty\""; "#
       + #"Kind string "json:\"kind,omitempty\"" }"#
   }
 
-  private static func fault(of review: JSONValue, to call: WebhookCall, uid: String) -> String? {
+  private static func validationError(of review: JSONValue, to call: WebhookCall, uid: String)
+    -> String?
+  {
     guard let response = review["response"]?.object else { return "webhook response was absent" }
     // The older version of reviews asked for none of the following.
     guard call.reviewVersion == "v1" else { return nil }
@@ -94,7 +96,7 @@ public enum WebhookResponse: Equatable, Sendable {
     }
     let hasPatch = response["patch"]?.string?.isEmpty == false
     let type = response["patchType"]?.string
-    switch (call.occasion.isMutating, hasPatch, type) {
+    switch (call.invocation.isMutating, hasPatch, type) {
     case (_, false, nil), (true, true, "JSONPatch"): return nil
     case (false, true, _): return "validating webhook may not return response.patch"
     case (false, false, _): return "validating webhook may not return response.patchType"

@@ -6,21 +6,21 @@ public struct SchedulerConfiguration: Sendable {
   /// By the name that pods give as `spec.schedulerName`.
   private(set) var profiles: [String: SchedulerProfile]
   /// The fields of the file that mean nothing here.
-  public private(set) var mootFields: [String] = []
+  public private(set) var ignoredFields: [String] = []
 
   /// Makes the choice among equal nodes depend only on `seed` and the pod's name.
   public mutating func setSeed(_ seed: UInt64) {
     for name in profiles.keys { profiles[name]?.seed = seed }
   }
 
-  private static let moot = [
+  private static let ignorableFields = [
     "clientConnection", "parallelism", "podInitialBackoffSeconds", "podMaxBackoffSeconds",
     "leaderElection", "enableProfiling", "enableContentionProfiling", "delayCacheUntilActive",
   ]
 
   /// Schedulers with the same election are copies of each other, of which one acts. One that lacks
   /// the default profile is a further scheduler, and acts beside the usual one.
-  var election: String {
+  var electionName: String {
     guard profiles[Scheduler.schedulerName] == nil else { return "scheduler" }
     return "scheduler-" + (profiles.keys.min() ?? "")
   }
@@ -39,11 +39,11 @@ public struct SchedulerConfiguration: Sendable {
     _ = try file["kind"].choice(of: ["KubeSchedulerConfiguration"])
     _ = try file["apiVersion"].choice(of: ["kubescheduler.config.k8s.io/v1"])
     let read = ["apiVersion", "kind", "profiles", "percentageOfNodesToScore"]
-    try file.allow(read + Self.moot + ["extenders"])
+    try file.allow(read + Self.ignorableFields + ["extenders"])
     if let extender = try file["extenders"].list().first {
       throw extender.error("scheduler extenders are not supported; remove them")
     }
-    mootFields = Self.moot.filter { file[$0].isPresent }
+    ignoredFields = Self.ignorableFields.filter { file[$0].isPresent }
     let percentage: Int64 =
       try file["percentageOfNodesToScore"].ifPresent?.integer(in: 0...100) ?? 0
     let listed = try file["profiles"].list()

@@ -7,7 +7,7 @@ struct SchedulerProfile {
   var resources = ResourceScores()
   var spreading = SpreadScores.Defaults()
   /// `hardPodAffinityWeight`: how strongly a pod is drawn to those that require pods like it.
-  var attachmentWeight: Int64 = 1
+  var hardPodAffinityWeight: Int64 = 1
   /// 1...100, or 0 for a share that falls as the cluster grows.
   var percentageOfNodesToScore = 0
   var preempts = true

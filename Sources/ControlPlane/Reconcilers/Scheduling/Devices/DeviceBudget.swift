@@ -53,8 +53,10 @@ struct DeviceBackoff {
   }
 
   func delay(of namespace: String, now: WallTime) -> Duration? {
-    let left = (usedUntil[namespace] ?? 0) - now.milliseconds
-    guard left > Self.burstMilliseconds, left <= Self.delayMillisecondsMax else { return nil }
-    return .milliseconds(left - Self.burstMilliseconds)
+    let remaining = (usedUntil[namespace] ?? 0) - now.milliseconds
+    guard remaining > Self.burstMilliseconds, remaining <= Self.delayMillisecondsMax else {
+      return nil
+    }
+    return .milliseconds(remaining - Self.burstMilliseconds)
   }
 }

@@ -11,20 +11,20 @@ final class DeviceFilter {
   private let inventory: DeviceInventory
   private let usage: DeviceUsage
   private let budget: DeviceBudget
-  private var searches: [String: Result<DeviceSearch, Refusal>] = [:]
+  private var searches: [String: Result<DeviceSearch, FilterFailure>] = [:]
 
   init(
     _ claims: [ResourceClaim], allocations: [ResourceV1.AllocationResult?], usage: DeviceUsage,
     inventory: DeviceInventory, view: ClusterView, budget: DeviceBudget
-  ) throws(PlacementObstacle) {
+  ) throws(UnschedulableError) {
     var requests: [DeviceSearch.Request] = []
     for (index, claim) in claims.enumerated() where allocations[index] == nil {
       for request in claim.devices.requests {
         guard requests.count < DeviceSearch.podMax else {
-          throw PlacementObstacle(
+          throw UnschedulableError(
             message: "the pod's claims have more than \(DeviceSearch.podMax) requests")
         }
-        let options = try DeviceDemand.options(for: request, in: view, budget: budget)
+        let options = try DeviceRequestOption.options(for: request, in: view, budget: budget)
         requests.append(
           .init(claim: index, options: options, constraints: claim.devices.constraints))
       }
@@ -33,8 +33,8 @@ final class DeviceFilter {
     (self.inventory, self.usage, self.budget) = (inventory, usage, budget)
   }
 
-  func refusal(by node: NodeState) -> Refusal? {
-    if case .failure(let refusal) = search(on: node) { refusal } else { nil }
+  func failure(by node: NodeState) -> FilterFailure? {
+    if case .failure(let failure) = search(on: node) { failure } else { nil }
   }
 
   /// Returns the allocation of each claim on a node, and the usage after it; nil if there is none.
@@ -50,9 +50,9 @@ final class DeviceFilter {
     return (results, search.usage)
   }
 
-  private func search(on node: NodeState) -> Result<DeviceSearch, Refusal> {
+  private func search(on node: NodeState) -> Result<DeviceSearch, FilterFailure> {
     if let known = searches[node.name] { return known }
-    let result = Result { () throws(Refusal) in
+    let result = Result { () throws(FilterFailure) in
       for selector in allocations.compactMap(\.?.nodeSelector)
       where !selector.nodeSelectorTerms.contains(where: { NodeTerm($0).matches(node.meta) }) {
         throw .claimElsewhere
@@ -72,24 +72,24 @@ final class DeviceFilter {
     var allocation = ResourceV1.AllocationResult.empty
     allocation.devices.results = picks.map { pick in
       .init {
-        ($0.request, $0.tolerations) = (pick.demand.name, pick.demand.tolerations)
+        ($0.request, $0.tolerations) = (pick.option.name, pick.option.tolerations)
         ($0.driver, $0.pool, $0.device) = (
           pick.device.id.driver, pick.device.id.pool, pick.device.id.name
         )
-        $0.adminAccess = pick.demand.hasAdminAccess ? true : nil
+        $0.adminAccess = pick.option.hasAdminAccess ? true : nil
       }
     }
     var seen: Set<String> = []
-    let demands = picks.map(\.demand).filter { seen.insert($0.name).inserted }
-    let ofClasses = demands.flatMap { demand in
-      demand.classConfig.map { config in
+    let options = picks.map(\.option).filter { seen.insert($0.name).inserted }
+    let ofClasses = options.flatMap { option in
+      option.classConfig.map { config in
         ResourceV1.DeviceAllocationConfiguration {
-          ($0.source, $0.requests, $0.opaque) = ("FromClass", [demand.name], config.opaque)
+          ($0.source, $0.requests, $0.opaque) = ("FromClass", [option.name], config.opaque)
         }
       }
     }
     let own = claim.devices.config.filter { config in
-      config.requests.isEmpty || demands.contains { $0.isCovered(by: config.requests) }
+      config.requests.isEmpty || options.contains { $0.isCovered(by: config.requests) }
     }
     allocation.devices.config =
       ofClasses

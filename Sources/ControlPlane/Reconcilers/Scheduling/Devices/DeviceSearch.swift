@@ -1,8 +1,8 @@
 import Objects
 import ReconcilerKit
 
-extension Refusal {
-  static let overBudget = Refusal.deviceSearch(DeviceBudget.message)
+extension FilterFailure {
+  static let overBudget = FilterFailure.deviceSearch(DeviceBudget.message)
 }
 
 /// The devices and counters that one plan has handed out so far.
@@ -26,13 +26,13 @@ struct DeviceSearch {
   /// A request of the claim with the index `claim`.
   struct Request {
     let claim: Int
-    let options: [DeviceDemand]
+    let options: [DeviceRequestOption]
     let constraints: [ResourceV1.DeviceConstraint]
   }
 
   struct Pick {
     let claim: Int
-    let demand: DeviceDemand
+    let option: DeviceRequestOption
     let device: OfferedDevice
   }
 
@@ -51,38 +51,40 @@ struct DeviceSearch {
   }
 
   /// Fills `picks`, or throws the reason why the node cannot satisfy the requests.
-  mutating func run() throws(Refusal) {
+  mutating func run() throws(FilterFailure) {
     guard try satisfy(from: 0) else { throw .noDevices }
   }
 
-  private mutating func satisfy(from index: Int) throws(Refusal) -> Bool {
+  private mutating func satisfy(from index: Int) throws(FilterFailure) -> Bool {
     guard index < requests.count else { return true }
-    for demand in requests[index].options {
-      let all = try selection(of: demand, at: index)
+    for option in requests[index].options {
+      let all = try selection(of: option, at: index)
       guard budget.spend(1 + all.count) else { throw .overBudget }
-      let usable = all.filter { demand.tolerates($0) && (demand.hasAdminAccess || !$0.isAllocated) }
+      let usable = all.filter { option.tolerates($0) && (option.hasAdminAccess || !$0.isAllocated) }
       guard !all.isEmpty else { continue }
-      if try pick(demand.count ?? all.count, of: usable[...], for: demand, at: index) {
+      if try pick(option.count ?? all.count, of: usable[...], for: option, at: index) {
         return true
       }
     }
     return false
   }
 
-  private mutating func selection(of demand: DeviceDemand, at index: Int) throws(Refusal)
+  private mutating func selection(of option: DeviceRequestOption, at index: Int)
+    throws(FilterFailure)
     -> [OfferedDevice]
   {
-    if let known = selected[index]?[demand.name] { return known }
+    if let known = selected[index]?[option.name] { return known }
     var found: [OfferedDevice] = []
-    for device in devices where try demand.selects(device, budget: budget) { found.append(device) }
-    selected[index, default: [:]][demand.name] = found
+    for device in devices where try option.selects(device, budget: budget) { found.append(device) }
+    selected[index, default: [:]][option.name] = found
     return found
   }
 
   /// Picks `count` more devices for a demand, and then satisfies the later requests.
   private mutating func pick(
-    _ count: Int, of candidates: ArraySlice<OfferedDevice>, for demand: DeviceDemand, at index: Int
-  ) throws(Refusal) -> Bool {
+    _ count: Int, of candidates: ArraySlice<OfferedDevice>, for option: DeviceRequestOption,
+    at index: Int
+  ) throws(FilterFailure) -> Bool {
     guard count > 0 else { return try satisfy(from: index + 1) }
     let request = requests[index]
     let siblings = picks.filter { $0.claim == request.claim }
@@ -93,26 +95,26 @@ struct DeviceSearch {
       throw .overBudget
     }
     var rest = candidates.filter {
-      isFree($0, for: demand) && fits($0, demand, request, beside: siblings)
+      isFree($0, for: option) && fits($0, option, request, alongside: siblings)
     }[...]
     while rest.count >= count, let device = rest.popFirst() {
       stepsLeft -= 1 + candidates.count
       guard stepsLeft > 0 else { throw .deviceSearch("there are too many combinations to try") }
       let before = usage
-      if !demand.hasAdminAccess {
+      if !option.hasAdminAccess {
         usage.devices.insert(device.id)
         usage.counters.merge(device.consumption, uniquingKeysWith: +)
       }
-      picks.append(Pick(claim: request.claim, demand: demand, device: device))
-      if try pick(count - 1, of: rest, for: demand, at: index) { return true }
+      picks.append(Pick(claim: request.claim, option: option, device: device))
+      if try pick(count - 1, of: rest, for: option, at: index) { return true }
       picks.removeLast()
       usage = before
     }
     return false
   }
 
-  private func isFree(_ device: OfferedDevice, for demand: DeviceDemand) -> Bool {
-    demand.hasAdminAccess
+  private func isFree(_ device: OfferedDevice, for option: DeviceRequestOption) -> Bool {
+    option.hasAdminAccess
       || !usage.devices.contains(device.id)
         && device.consumption.allSatisfy {
           usage.counters[$0, default: 0] + $1 <= freeCounters[$0] ?? -1
@@ -121,16 +123,17 @@ struct DeviceSearch {
 
   /// Returns whether the device meets the claim's constraints, together with its other devices.
   private func fits(
-    _ device: OfferedDevice, _ demand: DeviceDemand, _ request: Request, beside siblings: [Pick]
+    _ device: OfferedDevice, _ option: DeviceRequestOption, _ request: Request,
+    alongside siblings: [Pick]
   ) -> Bool {
     guard !siblings.contains(where: { $0.device.id == device.id }) else { return false }
     return request.constraints.allSatisfy { constraint in
       let names = constraint.requests
-      guard demand.isCovered(by: names),
+      guard option.isCovered(by: names),
         let attribute = constraint.matchAttribute ?? constraint.distinctAttribute
       else { return true }
       return device.input.shares(attribute, with: device.input)
-        && siblings.filter { $0.demand.isCovered(by: names) }.allSatisfy {
+        && siblings.filter { $0.option.isCovered(by: names) }.allSatisfy {
           device.input.shares(attribute, with: $0.device.input)
             == (constraint.matchAttribute != nil)
         }

@@ -2,60 +2,65 @@ import Objects
 
 /// All filters, for one pod.
 struct NodeFilters {
-  let demands: PodDemands
+  let requirements: PodRequirements
   var volumes: VolumeFilter?
   var devices: DeviceFilter?
-  var around: Neighbourhood
+  var topology: TopologyCounts
 
-  /// Says what `refusals` says, without the words.
-  func admits(_ node: NodeState) -> Bool {
-    NeighbourFilters.refusal(in: around, by: node) == nil
-      && MomentaryFilters.fits(demands, on: node)
-      && StandingFilters.refusal(of: demands, by: node) == nil && volumes?.refusal(by: node) == nil
-      && devices?.refusal(by: node) == nil
+  /// Says what `failures` says, without the words.
+  func isFeasible(_ node: NodeState) -> Bool {
+    InterPodFilters.failure(in: topology, by: node) == nil
+      && ResourceFilters.fits(requirements, on: node)
+      && StaticFilters.failure(of: requirements, by: node) == nil
+      && volumes?.failure(by: node) == nil
+      && devices?.failure(by: node) == nil
   }
 
   /// Returns the refusals of the first filter that has any, in Kubernetes' order of filters.
-  func refusals(by node: NodeState) -> [Refusal] {
-    if let refusal = StandingFilters.refusal(of: demands, by: node) { return [refusal] }
-    let momentary = MomentaryFilters.refusals(of: demands, by: node)
-    guard momentary.isEmpty else { return momentary }
+  func failures(by node: NodeState) -> [FilterFailure] {
+    if let failure = StaticFilters.failure(of: requirements, by: node) { return [failure] }
+    let resourceFailures = ResourceFilters.failures(of: requirements, by: node)
+    guard resourceFailures.isEmpty else { return resourceFailures }
     let last =
-      volumes?.refusal(by: node) ?? NeighbourFilters.refusal(in: around, by: node)
-      ?? devices?.refusal(by: node)
+      volumes?.failure(by: node) ?? InterPodFilters.failure(in: topology, by: node)
+      ?? devices?.failure(by: node)
     return last.map { [$0] } ?? []
   }
 
   /// Returns the refusals of every filter.
-  func allRefusals(by node: NodeState) -> [Refusal] {
-    StandingFilters.allRefusals(of: demands, by: node)
-      + MomentaryFilters.allRefusals(of: demands, by: node)
-      + [volumes?.refusal(by: node), devices?.refusal(by: node)].compactMap(\.self)
-      + NeighbourFilters.allRefusals(in: around, by: node)
+  func allFailures(by node: NodeState) -> [FilterFailure] {
+    StaticFilters.allFailures(of: requirements, by: node)
+      + ResourceFilters.allFailures(of: requirements, by: node)
+      + [volumes?.failure(by: node), devices?.failure(by: node)].compactMap(\.self)
+      + InterPodFilters.allFailures(in: topology, by: node)
   }
 }
 
 /// Tries whether a pod would fit on one node with some of its pods gone.
-struct NodeTrial {
+struct PreemptionTrial {
   private(set) var node: NodeState
   private var filters: NodeFilters
-  private let rivals: Set<StoreKey>
+  private let conflictingPods: Set<StoreKey>
 
   init(_ filters: NodeFilters, on node: NodeState) {
-    (self.filters, self.node, rivals) = (filters, node, filters.volumes?.rivals ?? [])
+    (self.filters, self.node, conflictingPods) = (
+      filters, node, filters.volumes?.conflictingPods ?? []
+    )
   }
 
-  var fits: Bool { filters.admits(node) }
+  var fits: Bool { filters.isFeasible(node) }
 
-  mutating func remove(_ resident: AssignedPod) {
-    guard node.remove(resident.pod.key) != nil else { return }
-    filters.around.count(resident.cohort, on: node, by: -1)
-    filters.volumes?.rivals.remove(resident.pod.key)
+  mutating func remove(_ assigned: AssignedPod) {
+    guard node.remove(assigned.pod.key) != nil else { return }
+    filters.topology.count(assigned.podClass, on: node, by: -1)
+    filters.volumes?.conflictingPods.remove(assigned.pod.key)
   }
 
-  mutating func add(_ resident: AssignedPod) {
-    node.add(resident)
-    filters.around.count(resident.cohort, on: node, by: 1)
-    if rivals.contains(resident.pod.key) { filters.volumes?.rivals.insert(resident.pod.key) }
+  mutating func add(_ assigned: AssignedPod) {
+    node.add(assigned)
+    filters.topology.count(assigned.podClass, on: node, by: 1)
+    if conflictingPods.contains(assigned.pod.key) {
+      filters.volumes?.conflictingPods.insert(assigned.pod.key)
+    }
   }
 }

@@ -5,69 +5,70 @@ struct ClusterChanges {
   /// The nodes that a pod has left.
   private var freed: Set<String> = []
   /// The cohorts of the pods that came or went.
-  private var cohorts: Set<Cohort> = []
+  private var podClasses: Set<PodClass> = []
   /// The groups of which a further pod has a node.
   private(set) var grownGroups: Set<PodGroup.Name> = []
   /// The nodes that have changed, as they were before; nil for a new one.
   private var formerNodes: [String: NodeState?] = [:]
-  private var concernsStorage = false
-  private var concernsNamespaces = false
-  private(set) var concernsBudgets = false
+  private var storageChanged = false
+  private var namespacesChanged = false
+  private(set) var budgetsChanged = false
 
   var isEmpty: Bool {
-    cohorts.isEmpty && formerNodes.isEmpty && !concernsStorage && !concernsNamespaces
-      && !concernsBudgets
+    podClasses.isEmpty && formerNodes.isEmpty && !storageChanged && !namespacesChanged
+      && !budgetsChanged
   }
 
-  mutating func note(old: StoredObject?, new: StoredObject?) {
+  mutating func record(old: StoredObject?, new: StoredObject?) {
     guard let key = (new ?? old)?.objectKey else { return }
     switch key.kind {
     case .pod:
       let (before, after) = (AssignedPod(bound: old), AssignedPod(bound: new))
-      if old?.pod?.isReady ?? false != new?.pod?.isReady ?? false { concernsBudgets = true }
-      if let before, let after, before.isAlike(after) { return }
-      if let before { noteDeparture(of: before, from: before.node) }
-      if let after { noteArrival(of: after) }
+      if old?.pod?.isReady ?? false != new?.pod?.isReady ?? false { budgetsChanged = true }
+      if let before, let after, before.isEquivalent(after) { return }
+      if let before { recordRemoval(of: before, from: before.node) }
+      if let after { recordAddition(of: after) }
     case .node:
       let (before, after) = (old.flatMap(NodeState.init), new.flatMap(NodeState.init))
-      if let before, let after, before.filtersAlike(after) { return }
+      if let before, let after, before.isEquivalentForFilters(after) { return }
       if formerNodes[key.name] == nil { formerNodes[key.name] = .some(before) }
-    case .namespace: if old?.meta.labels != new?.meta.labels { concernsNamespaces = true }
-    case .podDisruptionBudget: concernsBudgets = true
-    default: concernsStorage = true
+    case .namespace: if old?.meta.labels != new?.meta.labels { namespacesChanged = true }
+    case .podDisruptionBudget: budgetsChanged = true
+    default: storageChanged = true
     }
   }
 
-  mutating func noteArrival(of resident: AssignedPod) {
-    cohorts.insert(resident.cohort)
-    if let group = resident.group, !resident.node.isEmpty { grownGroups.insert(group) }
+  mutating func recordAddition(of assigned: AssignedPod) {
+    podClasses.insert(assigned.podClass)
+    if let group = assigned.group, !assigned.node.isEmpty { grownGroups.insert(group) }
   }
 
-  mutating func noteDeparture(of resident: AssignedPod, from node: String) {
+  mutating func recordRemoval(of assigned: AssignedPod, from node: String) {
     freed.insert(node)
-    cohorts.insert(resident.cohort)
-    if resident.pod.pod?.claims.isEmpty == false { concernsStorage = true }
+    podClasses.insert(assigned.podClass)
+    if assigned.pod.pod?.claims.isEmpty == false { storageChanged = true }
   }
 
   /// Tells whether the pod might fit now, or whether a node refuses it for another reason.
-  func mayHelp(_ applicant: PodSignature, in snapshot: ClusterSnapshot) -> Bool {
-    let (pod, hasClaims) = (applicant.demands, applicant.claimant != nil)
-    let minds = applicant.cohort.neighbours != nil || !snapshot.minding.isEmpty
-    if (concernsStorage && hasClaims) || (concernsNamespaces && minds) { return true }
-    let around = Neighbourhood(of: applicant.cohort, namespaceLabels: snapshot.namespaceLabels)
-    if cohorts.contains(where: around.isBound) { return true }
-    let outranks = applicant.mayPreempt && snapshot.hasPod(below: applicant.priority)
+  func mayHelp(_ signature: PodSignature, in snapshot: SchedulerSnapshot) -> Bool {
+    let (pod, hasClaims) = (signature.requirements, signature.claimOwnerUID != nil)
+    let hasInterPodTerms =
+      signature.podClass.interPodTerms != nil || !snapshot.classesWithAffinity.isEmpty
+    if (storageChanged && hasClaims) || (namespacesChanged && hasInterPodTerms) { return true }
+    let topology = TopologyCounts(of: signature.podClass, namespaceLabels: snapshot.namespaceLabels)
+    if podClasses.contains(where: topology.isAffected) { return true }
+    let canPreempt = signature.mayPreempt && snapshot.hasPod(below: signature.priority)
     for name in freed {
-      guard let node = snapshot.node(named: name), StandingFilters.refusal(of: pod, by: node) == nil
+      guard let node = snapshot.node(named: name), StaticFilters.failure(of: pod, by: node) == nil
       else { continue }
-      if outranks || MomentaryFilters.fits(pod, on: node) { return true }
+      if canPreempt || ResourceFilters.fits(pod, on: node) { return true }
     }
     return formerNodes.contains { name, before in
       guard let before, let node = snapshot.node(named: name) else { return true }
-      let refusal = StandingFilters.refusal(of: pod, by: node)
+      let failure = StaticFilters.failure(of: pod, by: node)
       // Labels make the domains of neighbours, and the places of volumes.
-      return refusal != StandingFilters.refusal(of: pod, by: before)
-        || (refusal == nil && !node.hasRoom(of: before)) || minds || hasClaims
+      return failure != StaticFilters.failure(of: pod, by: before)
+        || (failure == nil && !node.hasSameCapacity(of: before)) || hasInterPodTerms || hasClaims
     }
   }
 }

@@ -9,42 +9,42 @@ import ReconcilerKit
 /// One refusal thus answers a whole line, and a parked line costs nothing while it waits.
 struct SchedulingQueue {
   /// By their numbers, which rise in the order in which they were opened.
-  private(set) var lines: [Int: Line] = [:]
+  private(set) var buckets: [Int: Bucket] = [:]
   private(set) var active: Set<Int> = []
-  private var numbers: [Line.Name: Int] = [:]
-  private var lineOfPod: [StoreKey: Int] = [:]
+  private var numbers: [Bucket.Name: Int] = [:]
+  private var bucketOfPod: [StoreKey: Int] = [:]
   /// The parked lines with pods that may not know their verdict yet.
-  private var telling: Set<Int> = []
+  private var bucketsToReport: Set<Int> = []
   private var nextNumber = 0
 
-  struct Line {
+  struct Bucket {
     enum Name: Hashable {
-      case alike(PodSignature)
+      case equivalent(PodSignature)
       /// The pods of a group are placed as one, however they differ.
       case group(PodGroup.Name)
     }
 
     let name: Name
-    /// In the order of `Seniority`.
+    /// In the order of `CreationOrder`.
     fileprivate(set) var pods: [StoredObject] = []
     /// The reason for which it was parked last.
     fileprivate var verdict: SchedulingVerdict?
-    fileprivate var untold: Set<StoreKey> = []
+    fileprivate var unreportedPods: Set<StoreKey> = []
     /// Before this time none of them may be told.
-    fileprivate var quietUntil: WallTime?
+    fileprivate var nextReportTime: WallTime?
 
-    fileprivate func place(of pod: StoredObject) -> Int {
-      let seniority = Seniority(pod)
+    fileprivate func index(of pod: StoredObject) -> Int {
+      let order = CreationOrder(pod)
       var (low, high) = (0, pods.count)
       while low < high {
         let middle = (low + high) / 2
-        if Seniority(pods[middle]) < seniority { low = middle + 1 } else { high = middle }
+        if CreationOrder(pods[middle]) < order { low = middle + 1 } else { high = middle }
       }
       return low
     }
   }
 
-  var hasParked: Bool { active.count < lines.count }
+  var hasUnschedulable: Bool { active.count < buckets.count }
 
   // MARK: - Pods
 
@@ -52,66 +52,68 @@ struct SchedulingQueue {
   mutating func replace(_ old: StoredObject?, by new: StoredObject?) {
     let former = old.flatMap { remove($0) }
     if let new { add(new) }
-    guard let former, let line = lines[former], line.pods.isEmpty else { return }
-    (lines[former], numbers[line.name]) = (nil, nil)
+    guard let former, let bucket = buckets[former], bucket.pods.isEmpty else { return }
+    (buckets[former], numbers[bucket.name]) = (nil, nil)
     active.remove(former)
-    telling.remove(former)
+    bucketsToReport.remove(former)
   }
 
   /// Returns the number of the line that the pod was in.
   private mutating func remove(_ pod: StoredObject) -> Int? {
-    guard let number = lineOfPod.removeValue(forKey: pod.key),
-      let place = lines[number]?.place(of: pod)
+    guard let number = bucketOfPod.removeValue(forKey: pod.key),
+      let index = buckets[number]?.index(of: pod)
     else { return nil }
-    lines[number]?.pods.remove(at: place)
-    lines[number]?.untold.remove(pod.key)
-    if case .group? = lines[number]?.name { active.insert(number) }
+    buckets[number]?.pods.remove(at: index)
+    buckets[number]?.unreportedPods.remove(pod.key)
+    if case .group? = buckets[number]?.name { active.insert(number) }
     return number
   }
 
   private mutating func add(_ pod: StoredObject) {
     let group = PodGroup(pod.meta)
-    let name = group.map { Line.Name.group($0.name) } ?? .alike(PodSignature(pod))
-    let number = numbers[name] ?? open(name)
-    let place = lines[number]?.place(of: pod) ?? 0
-    lineOfPod[pod.key] = number
-    lines[number]?.pods.insert(pod, at: place)
+    let name = group.map { Bucket.Name.group($0.name) } ?? .equivalent(PodSignature(pod))
+    let number = numbers[name] ?? addBucket(name)
+    let index = buckets[number]?.index(of: pod) ?? 0
+    bucketOfPod[pod.key] = number
+    buckets[number]?.pods.insert(pod, at: index)
     if group != nil { active.insert(number) }
-    guard lines[number]?.verdict != nil else { return }
-    lines[number]?.untold.insert(pod.key)
-    lines[number]?.quietUntil = nil
-    telling.insert(number)
+    guard buckets[number]?.verdict != nil else { return }
+    buckets[number]?.unreportedPods.insert(pod.key)
+    buckets[number]?.nextReportTime = nil
+    bucketsToReport.insert(number)
   }
 
-  private mutating func open(_ name: Line.Name) -> Int {
+  private mutating func addBucket(_ name: Bucket.Name) -> Int {
     nextNumber += 1
-    (numbers[name], lines[nextNumber]) = (nextNumber, Line(name: name))
+    (numbers[name], buckets[nextNumber]) = (nextNumber, Bucket(name: name))
     active.insert(nextNumber)
     return nextNumber
   }
 
   // MARK: - Parking
 
-  mutating func park(_ number: Int, because verdict: SchedulingVerdict) {
+  mutating func markUnschedulable(_ number: Int, because verdict: SchedulingVerdict) {
     active.remove(number)
-    telling.insert(number)
-    guard var line = lines[number], line.verdict != verdict else { return }
-    (line.verdict, line.untold, line.quietUntil) = (verdict, Set(line.pods.map(\.key)), nil)
-    lines[number] = line
+    bucketsToReport.insert(number)
+    guard var bucket = buckets[number], bucket.verdict != verdict else { return }
+    (bucket.verdict, bucket.unreportedPods, bucket.nextReportTime) = (
+      verdict, Set(bucket.pods.map(\.key)), nil
+    )
+    buckets[number] = bucket
   }
 
-  mutating func wake(by changes: ClusterChanges, in snapshot: ClusterSnapshot) {
-    guard hasParked, !changes.isEmpty else { return }
+  mutating func reactivate(by changes: ClusterChanges, in snapshot: SchedulerSnapshot) {
+    guard hasUnschedulable, !changes.isEmpty else { return }
     active.formUnion(changes.grownGroups.compactMap { numbers[.group($0)] })
-    for (number, line) in lines where !active.contains(number) {
-      let applicants: Set<PodSignature> =
-        switch line.name {
-        case .alike(let applicant): [applicant]
-        case .group: Set(line.pods.map(PodSignature.init))
+    for (number, bucket) in buckets where !active.contains(number) {
+      let signatures: Set<PodSignature> =
+        switch bucket.name {
+        case .equivalent(let signature): [signature]
+        case .group: Set(bucket.pods.map(PodSignature.init))
         }
-      let isHeldByBudget = line.verdict?.preemption == .budget
-      if applicants.contains(where: { changes.mayHelp($0, in: snapshot) })
-        || (isHeldByBudget && changes.concernsBudgets)
+      let isHeldByBudget = bucket.verdict?.preemption == .budget
+      if signatures.contains(where: { changes.mayHelp($0, in: snapshot) })
+        || (isHeldByBudget && changes.budgetsChanged)
       {
         active.insert(number)
       }
@@ -120,33 +122,40 @@ struct SchedulingQueue {
 
   /// Adds the steps that tell parked pods why, up to `stepsMax` in all. Pods for which the plan
   /// holds room have found a node before their line was parked.
-  mutating func tell(in plan: inout Plan, stepsMax: Int, held: Set<StoreKey>, now: WallTime) {
-    for number in telling.subtracting(active).sorted() {
-      guard var line = lines[number], let verdict = line.verdict else { continue }
-      var wait = line.quietUntil.map { Duration.milliseconds($0.milliseconds - now.milliseconds) }
-      if !(wait.map { $0 > .zero && $0 <= UnschedulableNote.interval } ?? false) {
+  mutating func addReportSteps(
+    in plan: inout Plan, stepsMax: Int, reserved: Set<StoreKey>, now: WallTime
+  ) {
+    for number in bucketsToReport.subtracting(active).sorted() {
+      guard var bucket = buckets[number], let verdict = bucket.verdict else { continue }
+      var wait = bucket.nextReportTime.map {
+        Duration.milliseconds($0.milliseconds - now.milliseconds)
+      }
+      if !(wait.map { $0 > .zero && $0 <= UnschedulableReport.interval } ?? false) {
         let stepCount = plan.steps.count
         wait = nil
-        for pod in line.pods where line.untold.contains(pod.key) && !held.contains(pod.key) {
+        for pod in bucket.pods
+        where bucket.unreportedPods.contains(pod.key) && !reserved.contains(pod.key) {
           guard plan.steps.count < stepsMax else {
             wait = .zero
             break
           }
-          let note = UnschedulableNote(pod: pod, verdict: verdict, now: now)
-          if let step = note.step {
+          let report = UnschedulableReport(pod: pod, verdict: verdict, now: now)
+          if let step = report.step {
             plan.steps.append(step)
-          } else if let due = note.due {
+          } else if let due = report.delay {
             wait = min(wait ?? due, due)
           } else {
-            line.untold.remove(pod.key)
+            bucket.unreportedPods.remove(pod.key)
           }
         }
-        let quiet = plan.steps.count == stepCount ? wait : nil
-        line.quietUntil = quiet.map { WallTime(milliseconds: now.milliseconds + $0.milliseconds) }
-        lines[number] = line
+        let delay = plan.steps.count == stepCount ? wait : nil
+        bucket.nextReportTime = delay.map {
+          WallTime(milliseconds: now.milliseconds + $0.milliseconds)
+        }
+        buckets[number] = bucket
       }
-      if let wait { plan.lookAgain = min(plan.lookAgain ?? wait, wait) }
-      if line.untold.isEmpty { telling.remove(number) }
+      if let wait { plan.requeueAfter = min(plan.requeueAfter ?? wait, wait) }
+      if bucket.unreportedPods.isEmpty { bucketsToReport.remove(number) }
     }
   }
 }

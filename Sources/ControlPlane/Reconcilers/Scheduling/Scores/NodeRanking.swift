@@ -15,8 +15,8 @@ struct NodeRanking {
 
   /// Nodes with equal traits get the same scores, apart from those for their resources.
   private struct Traits: Hashable {
-    let avoidedTaints: Int64
-    let liking: Int64
+    let untoleratedTaints: Int64
+    let nodeAffinityWeight: Int64
     let siblings: Int64
     let zone: String?
     let images: [Int64?]
@@ -25,59 +25,61 @@ struct NodeRanking {
   /// The best one comes first. It is out of date once its node has another version.
   private struct Entry: Comparable {
     let score: Int64
-    let lot: UInt64
-    let place: Int
+    let tieBreaker: UInt64
+    let nodeIndex: Int
     let version: Int
 
     static func < (left: Entry, right: Entry) -> Bool {
-      (right.score, left.lot) < (left.score, right.lot)
+      (right.score, left.tieBreaker) < (left.score, right.tieBreaker)
     }
   }
 
   /// Every call must be for pods that are alike, by the same profile.
   mutating func candidates(
-    for applicant: PodSignature, _ profile: SchedulerProfile, in snapshot: ClusterSnapshot,
+    for signature: PodSignature, _ profile: SchedulerProfile, in snapshot: SchedulerSnapshot,
     random: inout PRNG
-  ) -> Candidates {
+  ) -> CandidateNodes {
     if let changed = version.flatMap(snapshot.changes) {
-      for place in changed { feasible.remove(place) }
-      for place in changed where place < snapshot.nodes.count && !feasible.contains(place) {
-        rank(place, for: applicant, profile, in: snapshot, lot: random.next())
+      for nodeIndex in changed { feasible.remove(nodeIndex) }
+      for nodeIndex in changed
+      where nodeIndex < snapshot.nodes.count && !feasible.contains(nodeIndex) {
+        rank(nodeIndex, for: signature, profile, in: snapshot, tieBreaker: random.next())
       }
     } else {
       (heaps, feasible) = ([:], [])
-      for place in snapshot.nodes.indices {
-        rank(place, for: applicant, profile, in: snapshot, lot: random.next())
+      for nodeIndex in snapshot.nodes.indices {
+        rank(nodeIndex, for: signature, profile, in: snapshot, tieBreaker: random.next())
       }
     }
     version = snapshot.version
     let tops = Array(heaps.keys).compactMap { top(of: $0, in: snapshot) }
-    return Candidates(places: tops.sorted(), count: feasible.count)
+    return CandidateNodes(indexes: tops.sorted(), count: feasible.count)
   }
 
   private mutating func rank(
-    _ place: Int, for applicant: PodSignature, _ profile: SchedulerProfile,
-    in snapshot: ClusterSnapshot, lot: UInt64
+    _ nodeIndex: Int, for signature: PodSignature, _ profile: SchedulerProfile,
+    in snapshot: SchedulerSnapshot, tieBreaker: UInt64
   ) {
-    let (pod, node) = (applicant.demands, snapshot.nodes[place])
-    guard MomentaryFilters.fits(pod, on: node), StandingFilters.refusal(of: pod, by: node) == nil
+    let (pod, node) = (signature.requirements, snapshot.nodes[nodeIndex])
+    guard ResourceFilters.fits(pod, on: node), StaticFilters.failure(of: pod, by: node) == nil
     else { return }
-    feasible.insert(place)
+    feasible.insert(nodeIndex)
     let traits = Traits(
-      avoidedTaints: NodeScores.avoidedTaints(pod, node), liking: NodeScores.liking(pod, node),
-      siblings: applicant.siblings.flatMap { snapshot.crowds[$0]?.byPlace[place] } ?? 0,
-      zone: node.zone, images: applicant.images.map { node.image($0)?.bytes })
+      untoleratedTaints: NodeScores.untoleratedTaints(pod, node),
+      nodeAffinityWeight: NodeScores.nodeAffinityWeight(pod, node),
+      siblings: signature.siblings.flatMap { snapshot.siblingCounts[$0]?.byNode[nodeIndex] } ?? 0,
+      zone: node.zone, images: signature.images.map { node.image($0)?.bytes })
     let score =
       profile.weight(of: .nodeResourcesFit) * profile.resources.fit(pod, on: node)
       + profile.weight(of: .balancedAllocation) * ResourceScores.balance(pod, on: node)
     heaps[traits, default: Heap()].insert(
-      Entry(score: score, lot: lot, place: place, version: node.version))
+      Entry(score: score, tieBreaker: tieBreaker, nodeIndex: nodeIndex, version: node.version))
   }
 
-  private mutating func top(of traits: Traits, in snapshot: ClusterSnapshot) -> Int? {
+  private mutating func top(of traits: Traits, in snapshot: SchedulerSnapshot) -> Int? {
     while let entry = heaps[traits]?.first {
-      let isThere = entry.place < snapshot.nodes.count
-      if isThere, snapshot.nodes[entry.place].version == entry.version { return entry.place }
+      let exists = entry.nodeIndex < snapshot.nodes.count
+      if exists, snapshot.nodes[entry.nodeIndex].version == entry.version { return entry.nodeIndex }
       _ = heaps[traits]?.popFirst()
     }
     heaps[traits] = nil

@@ -1,23 +1,23 @@
 import Objects
 
 /// Nodes that take a pod, to be scored against each other.
-struct Candidates {
-  var places: [Int]
+struct CandidateNodes {
+  var indexes: [Int]
   /// How many nodes they stand for. A ranking leaves out those that cannot be the best.
   var count: Int
 }
 
 /// How well each candidate suits a pod.
 struct NodeScores {
-  let applicant: PodSignature
-  let around: Neighbourhood
+  let signature: PodSignature
+  let topology: TopologyCounts
   let profile: SchedulerProfile
-  let candidates: Candidates
-  let snapshot: ClusterSnapshot
+  let candidates: CandidateNodes
+  let snapshot: SchedulerSnapshot
 
   /// The weighted sums, in the order of the candidates.
   var totals: [Int64] {
-    var totals = [Int64](repeating: 0, count: candidates.places.count)
+    var totals = [Int64](repeating: 0, count: candidates.indexes.count)
     for plugin in ScorePlugin.allCases {
       let weight = profile.weight(of: plugin)
       guard weight > 0, let scores = scores(by: plugin) else { continue }
@@ -28,89 +28,97 @@ struct NodeScores {
 
   /// The places with the highest total.
   var best: [Int] {
-    guard candidates.places.count > 1 else { return candidates.places }
+    guard candidates.indexes.count > 1 else { return candidates.indexes }
     let totals = totals
     let highest = totals.max()
-    return totals.indices.filter { totals[$0] == highest }.map { candidates.places[$0] }
+    return totals.indices.filter { totals[$0] == highest }.map { candidates.indexes[$0] }
   }
 
   /// Returns nil where the plugin has nothing to say of this pod.
   func scores(by plugin: ScorePlugin) -> [Int64]? {
-    let pod = applicant.demands
+    let pod = signature.requirements
     switch plugin {
     case .taintToleration:
-      return Self.shares(each { Self.avoidedTaints(pod, $0) }).map { Score.max - $0 }
+      return Self.normalized(scoreEach { Self.untoleratedTaints(pod, $0) }).map { Score.max - $0 }
     case .nodeAffinity:
-      return pod.preferredNodes.isEmpty ? nil : Self.shares(each { Self.liking(pod, $0) })
+      return pod.preferredNodes.isEmpty
+        ? nil : Self.normalized(scoreEach { Self.nodeAffinityWeight(pod, $0) })
     case .podTopologySpread: return spreading?.scores
     case .interPodAffinity: return interPodAffinity
-    case .nodeResourcesFit: return each { profile.resources.fit(pod, on: $0) }
-    case .balancedAllocation: return each { ResourceScores.balance(pod, on: $0) }
-    case .imageLocality: return snapshot.imageHolders.isEmpty ? nil : each(imageLocality)
+    case .nodeResourcesFit: return scoreEach { profile.resources.fit(pod, on: $0) }
+    case .balancedAllocation: return scoreEach { ResourceScores.balance(pod, on: $0) }
+    case .imageLocality: return snapshot.imageNodeCounts.isEmpty ? nil : scoreEach(imageLocality)
     }
   }
 
-  private func each(_ score: (NodeState) -> Int64) -> [Int64] {
-    candidates.places.map { score(snapshot.nodes[$0]) }
+  private func scoreEach(_ score: (NodeState) -> Int64) -> [Int64] {
+    candidates.indexes.map { score(snapshot.nodes[$0]) }
   }
 
-  private static func shares(_ numbers: [Int64]) -> [Int64] {
+  private static func normalized(_ numbers: [Int64]) -> [Int64] {
     let most = numbers.max() ?? 0
     return numbers.map { Score.share($0, of: most) }
   }
 
   /// Counts the PreferNoSchedule taints that the pod does not tolerate.
-  static func avoidedTaints(_ pod: PodDemands, _ node: NodeState) -> Int64 {
+  static func untoleratedTaints(_ pod: PodRequirements, _ node: NodeState) -> Int64 {
     Int64(
-      node.facts.taints.count { taint in
+      node.info.taints.count { taint in
         taint.effect == .preferNoSchedule && !pod.tolerations.contains { $0.tolerates(taint) }
       })
   }
 
   /// Sums the weights of the preferred terms that the node matches.
-  static func liking(_ pod: PodDemands, _ node: NodeState) -> Int64 {
+  static func nodeAffinityWeight(_ pod: PodRequirements, _ node: NodeState) -> Int64 {
     pod.preferredNodes.reduce(0) { $1.term.matches(node.meta) ? $0 + $1.weight : $0 }
   }
 
   private var spreading: SpreadScores? {
-    guard around.spreads.isEmpty else { return SpreadScores(around.spreads, candidates, snapshot) }
-    guard let crowd = applicant.siblings.flatMap({ snapshot.crowds[$0] }) else { return nil }
-    return SpreadScores(crowd, profile.spreading, candidates, snapshot)
+    guard topology.spreads.isEmpty else {
+      return SpreadScores(topology.spreads, candidates, snapshot)
+    }
+    guard let siblingCounts = signature.siblings.flatMap({ snapshot.siblingCounts[$0] }) else {
+      return nil
+    }
+    return SpreadScores(siblingCounts, profile.spreading, candidates, snapshot)
   }
 
   /// The sums of the preferences' weights, stretched from the lowest to the highest.
   private var interPodAffinity: [Int64]? {
-    let tallies = around.tallies.filter { $0.role == .preferred || $0.role == .attached }
-    guard !tallies.isEmpty else { return nil }
-    let sums = each { node in
-      tallies.reduce(0) { sum, tally in
-        sum + tally.count(at: node) * (tally.role == .attached ? profile.attachmentWeight : 1)
+    let counts = topology.domainCounts.filter {
+      $0.role == .preferred || $0.role == .existingAffinity
+    }
+    guard !counts.isEmpty else { return nil }
+    let sums = scoreEach { node in
+      counts.reduce(0) { sum, entry in
+        sum + entry.count(at: node)
+          * (entry.role == .existingAffinity ? profile.hardPodAffinityWeight : 1)
       }
     }
     let least = sums.min() ?? 0
-    return Self.shares(sums.map { $0 - least })
+    return Self.normalized(sums.map { $0 - least })
   }
 
   /// The bytes that need no pull, between 23 MiB and 1,000 MiB for each container. An image counts
   /// by the share of nodes that have it, so that the first node to pull it does not draw all pods.
   private func imageLocality(_ node: NodeState) -> Int64 {
-    let bytes = applicant.images.reduce(Int64(0)) { sum, image in
+    let bytes = signature.images.reduce(Int64(0)) { sum, image in
       guard let (name, size) = node.image(image) else { return sum }
-      let part = size / Int64(snapshot.nodes.count) * (snapshot.imageHolders[name] ?? 0)
+      let part = size / Int64(snapshot.nodes.count) * (snapshot.imageNodeCounts[name] ?? 0)
       return saturatingSum(sum, part)
     }
-    let (least, most) = (Int64(23) << 20, Int64(applicant.images.count) * 1000 << 20)
+    let (least, most) = (Int64(23) << 20, Int64(signature.images.count) * 1000 << 20)
     return Score.share(bytes - least, of: most - least)
   }
 }
 
 extension NodeState {
   /// Finds an image as a pod spells it. Nodes report full names: `docker.io/library/nginx:latest`.
-  func image(_ spelled: String) -> (name: String, bytes: Int64)? {
+  func image(_ reference: String) -> (name: String, bytes: Int64)? {
     guard !images.isEmpty else { return nil }
-    let hasTag = spelled.reversed().prefix { $0 != "/" }.contains(":")
+    let hasTag = reference.reversed().prefix { $0 != "/" }.contains(":")
     for prefix in ["", "docker.io/", "docker.io/library/"] {
-      let name = prefix + spelled + (hasTag ? "" : ":latest")
+      let name = prefix + reference + (hasTag ? "" : ":latest")
       if let bytes = images[name] { return (name, bytes) }
     }
     return nil

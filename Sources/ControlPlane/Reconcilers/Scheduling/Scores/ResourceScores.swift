@@ -27,7 +27,7 @@ struct ResourceScores: Equatable {
   var packs: Bool { score(at: Score.max) > score(at: 0) }
 
   /// NodeResourcesFit: the weighted mean of the resources' scores.
-  func fit(_ pod: PodDemands, on node: NodeState) -> Int64 {
+  func fit(_ pod: PodRequirements, on node: NodeState) -> Int64 {
     var (sum, weights) = (Int64(0), Int64(0))
     for resource in resources {
       guard let utilization = Self.utilization(of: resource.name, pod, node) else { continue }
@@ -39,31 +39,33 @@ struct ResourceScores: Equatable {
 
   /// NodeResourcesBalancedAllocation: processor and memory are taken to like shares. The deviation
   /// of two numbers is half their distance. A pod that asks for neither does not mind.
-  static func balance(_ pod: PodDemands, on node: NodeState) -> Int64 {
+  static func balance(_ pod: PodRequirements, on node: NodeState) -> Int64 {
     guard pod.requests.cpuMilli > 0 || pod.requests.memoryBytes > 0 else { return 0 }
     let cpu = Score.share(
       saturatingSum(node.requested.cpuMilli, pod.requests.cpuMilli),
-      of: node.facts.allocatable.cpuMilli)
+      of: node.info.allocatable.cpuMilli)
     let memory = Score.share(
       saturatingSum(node.requested.memoryBytes, pod.requests.memoryBytes),
-      of: node.facts.allocatable.memoryBytes)
+      of: node.info.allocatable.memoryBytes)
     return Score.max - abs(cpu - memory) / 2
   }
 
   /// Returns nil for what the node does not have, and for an extended resource that the pod does
   /// not ask for.
-  private static func utilization(of name: String, _ pod: PodDemands, _ node: NodeState) -> Int64? {
-    let all = node.facts.allocatable.amount(ofAny: name)
-    let taken: Int64
+  private static func utilization(of name: String, _ pod: PodRequirements, _ node: NodeState)
+    -> Int64?
+  {
+    let allocatable = node.info.allocatable.amount(ofAny: name)
+    let used: Int64
     switch name {
-    case "cpu": taken = saturatingSum(node.scoredCPUMilli, pod.scoredCPUMilli)
-    case "memory": taken = saturatingSum(node.scoredMemoryBytes, pod.scoredMemoryBytes)
+    case "cpu": used = saturatingSum(node.scoredCPUMilli, pod.scoredCPUMilli)
+    case "memory": used = saturatingSum(node.scoredMemoryBytes, pod.scoredMemoryBytes)
     default:
-      let asked = pod.requests.amount(ofAny: name)
-      guard asked > 0 || name == "ephemeral-storage" else { return nil }
-      taken = saturatingSum(node.requested.amount(ofAny: name), asked)
+      let requested = pod.requests.amount(ofAny: name)
+      guard requested > 0 || name == "ephemeral-storage" else { return nil }
+      used = saturatingSum(node.requested.amount(ofAny: name), requested)
     }
-    return all > 0 ? Score.share(taken, of: all) : nil
+    return allocatable > 0 ? Score.share(used, of: allocatable) : nil
   }
 
   private func score(at utilization: Int64) -> Int64 {

@@ -22,11 +22,11 @@ enum ScorePlugin: String, CaseIterable {
 enum Score {
   static let max: Int64 = 10_000
 
-  /// Returns `part` of `whole` as a score; 0 where the whole is nothing.
-  static func share(_ part: Int64, of whole: Int64) -> Int64 {
-    guard whole > 0 else { return 0 }
-    let bounded = Swift.min(Swift.max(0, part), whole)
+  /// Returns `part` of `total` as a score; 0 where the whole is nothing.
+  static func share(_ part: Int64, of total: Int64) -> Int64 {
+    guard total > 0 else { return 0 }
+    let bounded = Swift.min(Swift.max(0, part), total)
     // The product of two such numbers may need more than 64 bits; the share never does.
-    return whole.dividingFullWidth(bounded.multipliedFullWidth(by: max)).quotient
+    return total.dividingFullWidth(bounded.multipliedFullWidth(by: max)).quotient
   }
 }

@@ -16,10 +16,10 @@ struct SpreadScores {
   }
 
   /// Scores by a pod's own constraints that say `ScheduleAnyway`.
-  init(_ spreads: [SpreadCount], _ candidates: Candidates, _ snapshot: ClusterSnapshot) {
+  init(_ spreads: [SpreadCount], _ candidates: CandidateNodes, _ snapshot: SchedulerSnapshot) {
     requiresLabels = true
     for spread in spreads where !spread.term.isRequired {
-      let domains = candidates.places.map {
+      let domains = candidates.indexes.map {
         snapshot.nodes[$0].domain(spread.term.topologyKey)
       }
       add(domains, spread.byDomain, maxSkew: spread.term.maxSkew)
@@ -28,14 +28,17 @@ struct SpreadScores {
 
   /// Spreads a pod's siblings over nodes and zones.
   init(
-    _ crowd: ClusterSnapshot.Crowd, _ defaults: Defaults, _ candidates: Candidates,
-    _ snapshot: ClusterSnapshot
+    _ siblingCounts: SchedulerSnapshot.SiblingCounts, _ defaults: Defaults,
+    _ candidates: CandidateNodes,
+    _ snapshot: SchedulerSnapshot
   ) {
     if let maxSkew = defaults.overNodes {
-      columns.append((candidates.places.map { crowd.byPlace[$0] ?? 0 }, candidates.count, maxSkew))
+      columns.append(
+        (candidates.indexes.map { siblingCounts.byNode[$0] ?? 0 }, candidates.count, maxSkew))
     }
     if let maxSkew = defaults.overZones {
-      add(candidates.places.map { snapshot.nodes[$0].zone }, crowd.byZone, maxSkew: maxSkew)
+      add(
+        candidates.indexes.map { snapshot.nodes[$0].zone }, siblingCounts.byZone, maxSkew: maxSkew)
     }
   }
 
@@ -59,12 +62,12 @@ struct SpreadScores {
         }
       }
     }
-    let crowdings = sums.map { $0.map { Int64($0 + 0.5) } }
-    let known = crowdings.lazy.compactMap { $0 }
+    let rawScores = sums.map { $0.map { Int64($0 + 0.5) } }
+    let known = rawScores.lazy.compactMap { $0 }
     let (least, most) = (known.min() ?? 0, known.max() ?? 0)
-    return crowdings.map { crowding in
-      guard let crowding else { return 0 }
-      return most == 0 ? Score.max : Score.share(most + least - crowding, of: most)
+    return rawScores.map { rawScore in
+      guard let rawScore else { return 0 }
+      return most == 0 ? Score.max : Score.share(most + least - rawScore, of: most)
     }
   }
 

@@ -5,61 +5,61 @@ import Objects
 struct AssignedPod {
   var pod: StoredObject
   let name: String
-  let demands: PodDemands
+  let requirements: PodRequirements
   let priority: Int64
-  let cohort: Cohort
+  let podClass: PodClass
   let siblings: Siblings?
   let group: PodGroup.Name?
 
-  /// `standing` is for a pod that is not being deleted.
-  init(_ pod: StoredObject, standing: Cohort.Standing = .staying) {
-    let (meta, facts) = (pod.meta, pod.pod)
+  /// `state` is for a pod that is not being deleted.
+  init(_ pod: StoredObject, state: PodClass.State = .active) {
+    let (meta, info) = (pod.meta, pod.pod)
     (self.pod, name) = (pod, pod.objectKey?.name ?? "")
-    demands = facts?.demands ?? .none
-    priority = facts?.priority ?? 0
-    cohort = Cohort(
-      namespace: meta.namespace, labels: meta.labels, neighbours: facts?.neighbours,
-      standing: meta.isBeingDeleted ? .leaving : standing)
+    requirements = info?.requirements ?? .none
+    priority = info?.priority ?? 0
+    podClass = PodClass(
+      namespace: meta.namespace, labels: meta.labels, interPodTerms: info?.affinityRules,
+      state: meta.isBeingDeleted ? .terminating : state)
     siblings = Siblings(meta)
     group = PodGroup(meta)?.name
   }
 
   /// Returns nil for a pod that has no node or has ended.
   init?(bound pod: StoredObject?) {
-    guard let pod, let facts = pod.pod, !facts.node.isEmpty, !facts.hasEnded else { return nil }
+    guard let pod, let info = pod.pod, !info.node.isEmpty, !info.isTerminal else { return nil }
     self.init(pod)
   }
 
   /// Empty while room is only held for the pod.
-  var node: String { pod.ties.node }
+  var node: String { pod.indexFields.node }
 
   /// Tells whether both mean the same to every other pod.
-  func isAlike(_ other: AssignedPod) -> Bool {
-    node == other.node && demands == other.demands && priority == other.priority
-      && cohort == other.cohort && siblings == other.siblings && group == other.group
+  func isEquivalent(_ other: AssignedPod) -> Bool {
+    node == other.node && requirements == other.requirements && priority == other.priority
+      && podClass == other.podClass && siblings == other.siblings && group == other.group
   }
 }
 
 /// Pods that no affinity and no spread constraint can tell apart. A term is matched against each
 /// cohort, and not against each pod.
-final class Cohort: Hashable, Sendable {
+final class PodClass: Hashable, Sendable {
   let namespace: String
   let labels: [String: String]
-  let neighbours: PodNeighbours?
-  let standing: Standing
+  let interPodTerms: PodAffinityRules?
+  let state: State
   /// Computed once, because a cohort is a member of many sets.
   private let digest = Memo<Int>()
 
-  init(namespace: String, labels: [String: String], neighbours: PodNeighbours?, standing: Standing)
+  init(namespace: String, labels: [String: String], interPodTerms: PodAffinityRules?, state: State)
   {
     (self.namespace, self.labels) = (namespace, labels)
-    (self.neighbours, self.standing) = (neighbours, standing)
+    (self.interPodTerms, self.state) = (interPodTerms, state)
   }
 
-  static func == (left: Cohort, right: Cohort) -> Bool {
+  static func == (left: PodClass, right: PodClass) -> Bool {
     left === right
-      || left.standing == right.standing && left.namespace == right.namespace
-        && left.labels == right.labels && left.neighbours == right.neighbours
+      || left.state == right.state && left.namespace == right.namespace
+        && left.labels == right.labels && left.interPodTerms == right.interPodTerms
   }
 
   func hash(into hasher: inout Hasher) {
@@ -67,16 +67,16 @@ final class Cohort: Hashable, Sendable {
       var hasher = Hasher()
       hasher.combine(namespace)
       hasher.combine(labels)
-      hasher.combine(neighbours)
+      hasher.combine(interPodTerms)
       return hasher.finalize()
     }
     hasher.combine(digest)
   }
 
-  enum Standing {
-    case staying
+  enum State {
+    case active
     /// The pod is being deleted.
-    case leaving
+    case terminating
     /// The pod waits for its victims to go. Others keep away from it, but cannot rely on it.
     case nominated
   }

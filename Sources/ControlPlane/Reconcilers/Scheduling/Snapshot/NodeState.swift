@@ -6,8 +6,8 @@ import Objects
 struct NodeState {
   /// A bind compares this, so it follows every write of the Node.
   var object: StoredObject
-  private let outline: Outline
-  private(set) var residents: [AssignedPod] = []
+  private let fixed: FixedState
+  private(set) var assignedPods: [AssignedPod] = []
   private(set) var requested = ResourceAmounts()
   /// As `requested`, but containers that ask for nothing count a little: for scores.
   private(set) var scoredCPUMilli: Int64 = 0
@@ -20,16 +20,16 @@ struct NodeState {
   private static let hostLabel = "kubernetes.io/hostname"
 
   /// No placement changes this part. It is one reference, as a search copies every state it sees.
-  private final class Outline: Sendable {
+  private final class FixedState: Sendable {
     let name: String
     let meta: ObjectMeta
-    let facts: NodeFacts
+    let info: NodeSummary
     let zone: String?
     let host: String?
     let images: [String: Int64]
 
-    init(_ object: StoredObject, _ name: String, _ facts: NodeFacts) {
-      (self.name, self.facts, meta) = (name, facts, object.meta)
+    init(_ object: StoredObject, _ name: String, _ info: NodeSummary) {
+      (self.name, self.info, meta) = (name, info, object.meta)
       (zone, host) = (meta.labels[zoneLabel], meta.labels[hostLabel])
       var images: [String: Int64] = [:]
       for image in CoreV1.Node(object).status.images {
@@ -40,68 +40,70 @@ struct NodeState {
   }
 
   init?(_ object: StoredObject) {
-    guard let facts = object.node, let key = object.objectKey else { return nil }
-    (self.object, outline) = (object, Outline(object, key.name, facts))
+    guard let info = object.node, let key = object.objectKey else { return nil }
+    (self.object, fixed) = (object, FixedState(object, key.name, info))
   }
 
   /// The name is the key's. The object might say another of itself.
-  var name: String { outline.name }
-  var meta: ObjectMeta { outline.meta }
-  var facts: NodeFacts { outline.facts }
-  var zone: String? { outline.zone }
+  var name: String { fixed.name }
+  var meta: ObjectMeta { fixed.meta }
+  var info: NodeSummary { fixed.info }
+  var zone: String? { fixed.zone }
   /// The sizes of its images in bytes, under each of their names.
-  var images: [String: Int64] { outline.images }
+  var images: [String: Int64] { fixed.images }
 
   /// Returns the value of a topology's label. The two that nearly all pods use need no look-up.
   func domain(_ key: String) -> String? {
-    if key.hasBytes(of: Self.zoneLabel) { return outline.zone }
-    return key.hasBytes(of: Self.hostLabel) ? outline.host : outline.meta.labels[key]
+    if key.hasBytes(of: Self.zoneLabel) { return fixed.zone }
+    return key.hasBytes(of: Self.hostLabel) ? fixed.host : fixed.meta.labels[key]
   }
 
-  var podCount: Int64 { Int64(residents.count) }
+  var podCount: Int64 { Int64(assignedPods.count) }
 
   /// Returns whether every filter says the same of both nodes, given the same pods.
-  func filtersAlike(_ other: NodeState) -> Bool {
-    facts.taints == other.facts.taints && facts.isUnschedulable == other.facts.isUnschedulable
-      && hasRoom(of: other) && meta.labels == other.meta.labels
+  func isEquivalentForFilters(_ other: NodeState) -> Bool {
+    info.taints == other.info.taints && info.isUnschedulable == other.info.isUnschedulable
+      && hasSameCapacity(of: other) && meta.labels == other.meta.labels
   }
 
-  func hasRoom(of other: NodeState) -> Bool {
-    facts.allocatable == other.facts.allocatable && facts.podsMax == other.facts.podsMax
+  func hasSameCapacity(of other: NodeState) -> Bool {
+    info.allocatable == other.info.allocatable && info.podsMax == other.info.podsMax
   }
 
-  mutating func add(_ resident: AssignedPod) {
-    residents.append(resident)
-    count(resident.demands)
+  mutating func add(_ assigned: AssignedPod) {
+    assignedPods.append(assigned)
+    count(assigned.requirements)
   }
 
   /// Takes a pod off the node and returns it; nil if it was not there.
   mutating func remove(_ pod: StoreKey) -> AssignedPod? {
-    guard let place = place(of: pod) else { return nil }
-    let resident = residents.remove(at: place)
+    guard let index = index(of: pod) else { return nil }
+    let assigned = assignedPods.remove(at: index)
     // Sums stop at the largest number, so nothing can be subtracted from them.
     (requested, scoredCPUMilli, scoredMemoryBytes, ports) = (ResourceAmounts(), 0, 0, [])
-    for place in residents.indices { count(residents[place].demands) }
-    return resident
+    for index in assignedPods.indices { count(assignedPods[index].requirements) }
+    return assigned
   }
 
   /// Takes a newer state of a pod that means the same to others.
   mutating func refresh(_ pod: StoredObject) {
-    guard let place = place(of: pod.key) else { return }
-    residents[place].pod = pod
+    guard let index = index(of: pod.key) else { return }
+    assignedPods[index].pod = pod
   }
 
-  private func place(of pod: StoreKey) -> Int? {
+  private func index(of pod: StoreKey) -> Int? {
     guard case .object(let key) = pod else { return nil }
     // The name tells nearly all pods apart, and is compared without a copy of the key.
-    return residents.indices.last { residents[$0].name == key.name && residents[$0].pod.key == pod }
+    return assignedPods.indices.last {
+      assignedPods[$0].name == key.name && assignedPods[$0].pod.key == pod
+    }
   }
 
-  private mutating func count(_ demands: PodDemands) {
-    requested.add(demands.requests)
-    scoredCPUMilli = saturatingSum(scoredCPUMilli, demands.scoredCPUMilli)
-    scoredMemoryBytes = saturatingSum(scoredMemoryBytes, demands.scoredMemoryBytes)
-    if !demands.hostPorts.isEmpty { ports += demands.hostPorts }
+  private mutating func count(_ requirements: PodRequirements) {
+    requested.add(requirements.requests)
+    scoredCPUMilli = saturatingSum(scoredCPUMilli, requirements.scoredCPUMilli)
+    scoredMemoryBytes = saturatingSum(scoredMemoryBytes, requirements.scoredMemoryBytes)
+    if !requirements.hostPorts.isEmpty { ports += requirements.hostPorts }
   }
 }
 

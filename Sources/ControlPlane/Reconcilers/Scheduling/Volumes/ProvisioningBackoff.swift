@@ -8,7 +8,7 @@ struct ProvisioningBackoff {
   /// `due` is nil until a plan has seen the last rejection.
   private var rejections: [ObjectKey: (count: Int, due: WallTime?)] = [:]
 
-  mutating func follow(old: StoredObject?, new: StoredObject?) {
+  mutating func update(old: StoredObject?, new: StoredObject?) {
     guard let before = VolumeClaim(old) else { return }
     guard let after = VolumeClaim(new), after.volumeName.isEmpty else {
       return rejections[before.key] = nil
@@ -29,8 +29,8 @@ struct ProvisioningBackoff {
       let due = known ?? WallTime(milliseconds: now.milliseconds + length)
       rejections[key] = (count, due)
       // A longer wait means that the clock was set back.
-      let left = due.milliseconds - now.milliseconds
-      if left <= length { milliseconds = max(milliseconds, left) }
+      let remaining = due.milliseconds - now.milliseconds
+      if remaining <= length { milliseconds = max(milliseconds, remaining) }
     }
     return milliseconds > 0 ? .milliseconds(milliseconds) : nil
   }

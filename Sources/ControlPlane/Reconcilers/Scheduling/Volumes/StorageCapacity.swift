@@ -34,7 +34,7 @@ enum StorageCapacity {
     if case .local = self { true } else { false }
   }
 
-  func hasRoom(for bytes: Int64, on node: NodeState) -> Bool {
+  func hasCapacity(for bytes: Int64, on node: NodeState) -> Bool {
     switch self {
     case .unknown: return true
     case .local(let pending):

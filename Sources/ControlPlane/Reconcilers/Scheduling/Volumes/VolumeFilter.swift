@@ -4,58 +4,58 @@ import ReconcilerKit
 
 /// Tells on which nodes one pod can have the volumes of its claims.
 struct VolumeFilter {
-  var needs: [(claim: VolumeClaim, need: Need)] = []
+  var claimStates: [(claim: VolumeClaim, need: ClaimState)] = []
   /// The pods that use a ReadWriteOncePod claim of this pod, which waits until they are gone.
-  var rivals: Set<StoreKey> = []
+  var conflictingPods: Set<StoreKey> = []
   var limits: VolumeLimits?
   /// Whether a node must be able to reserve the space of new local volumes. Otherwise it creates
   /// plain directories.
   var requiresLocalSpace = false
 
-  enum Need {
+  enum ClaimState {
     case bound(PersistentVolume)
     /// The volume is the claim's, but the binder has yet to say so.
     case binding(PersistentVolume)
     case provisioning(node: String)
     /// The claim waits for its first pod. It may have one of these volumes, or else a new one.
-    case open([PersistentVolume], StorageClass, StorageCapacity)
-    case impossible(Refusal)
+    case unbound([PersistentVolume], StorageClass, StorageCapacity)
+    case impossible(FilterFailure)
   }
 
   /// Each claim costs one of a Txn's 128 compares. The dispatcher looks at them all again.
   private static let guardsMax = 100
 
   /// The pod may be bound to its node.
-  var isReady: Bool { needs.allSatisfy { if case .bound = $0.need { true } else { false } } }
+  var isReady: Bool { claimStates.allSatisfy { if case .bound = $0.need { true } else { false } } }
 
   /// The volumes that the claims have already.
   var volumes: [PersistentVolume] {
-    needs.compactMap { _, need in
-      switch need {
+    claimStates.compactMap { _, claimState in
+      switch claimState {
       case .bound(let volume), .binding(let volume): volume
-      case .provisioning, .open, .impossible: nil
+      case .provisioning, .unbound, .impossible: nil
       }
     }
   }
 
   var mayCreateLocalVolume: Bool {
-    needs.contains {
-      if case .open(_, _, let capacity) = $0.need { capacity.isLocal } else { false }
+    claimStates.contains {
+      if case .unbound(_, _, let capacity) = $0.need { capacity.isLocal } else { false }
     }
   }
 
-  var guards: [Guard] { needs.prefix(Self.guardsMax).map { .unchanged($0.claim.object) } }
+  var guards: [Guard] { claimStates.prefix(Self.guardsMax).map { .unchanged($0.claim.object) } }
 
-  func refusal(by node: NodeState) -> Refusal? {
-    guard rivals.isEmpty else { return .claimInUse }
-    for (_, need) in needs {
-      switch need {
+  func failure(by node: NodeState) -> FilterFailure? {
+    guard conflictingPods.isEmpty else { return .claimInUse }
+    for (_, claimState) in claimStates {
+      switch claimState {
       case .bound(let volume), .binding(let volume):
         if !volume.isReachable(from: node.meta) { return .volumeAffinity }
         if !volume.isInZone(of: node.meta) { return .volumeZone }
       case .provisioning(let name): if name != node.name { return .noVolume }
-      case .impossible(let refusal): return refusal
-      case .open: break
+      case .impossible(let failure): return failure
+      case .unbound: break
       }
     }
     guard let choices = choices(on: node) else { return .noVolume }
@@ -66,14 +66,15 @@ struct VolumeFilter {
 
   private func hasSpace(forClaims keys: [ObjectKey], on node: NodeState) -> Bool {
     var localBytes: Int64 = 0
-    for case (let claim, .open(_, _, let capacity)) in needs where keys.contains(claim.key) {
+    for case (let claim, .unbound(_, _, let capacity)) in claimStates where keys.contains(claim.key)
+    {
       var bytes = claim.request.value
       if capacity.isLocal {
         guard requiresLocalSpace else { continue }
         localBytes = saturatingSum(localBytes, bytes)
         bytes = localBytes
       }
-      if !capacity.hasRoom(for: bytes, on: node) { return false }
+      if !capacity.hasCapacity(for: bytes, on: node) { return false }
     }
     return true
   }
@@ -82,7 +83,7 @@ struct VolumeFilter {
   /// The whole is nil if one claim would get none.
   func choices(on node: NodeState) -> [(claim: VolumeClaim, volume: PersistentVolume?)]? {
     var choices: [(claim: VolumeClaim, volume: PersistentVolume?)] = []
-    for case (let claim, .open(let volumes, let storage, _)) in needs {
+    for case (let claim, .unbound(let volumes, let storage, _)) in claimStates {
       let volume = volumes.first { volume in
         volume.isReachable(from: node.meta)
           && !choices.contains { $0.volume?.name == volume.name }

@@ -19,14 +19,14 @@ struct VolumeLimits {
   func areExceeded(on node: NodeState) -> Bool {
     guard let object = view[ObjectKey(.csiNode, name: node.name)] else { return false }
     return StorageV1.CSINode(object).spec.drivers.contains { driver in
-      guard let wanted = claims[driver.name], let limit = driver.allocatable?.count else {
+      guard let requested = claims[driver.name], let limit = driver.allocatable?.count else {
         return false
       }
-      let present = Set(
-        node.residents.flatMap(\.pod.claimKeys).filter {
+      let attached = Set(
+        node.assignedPods.flatMap(\.pod.claimKeys).filter {
           Self.driver(of: $0, in: view) == driver.name
         })
-      return !present.isSuperset(of: wanted) && present.union(wanted).count > limit
+      return !attached.isSuperset(of: requested) && attached.union(requested).count > limit
     }
   }
 

@@ -11,11 +11,11 @@ struct ClaimBinding {
 
   var plan: Plan {
     // All volumes and classes that were there before the claim must have their chance.
-    let made = claim.object.createRevision
-    guard view.reached >= made else { return .waiting(for: made) }
+    let createRevision = claim.object.createRevision
+    guard view.syncedRevision >= createRevision else { return .waiting(for: createRevision) }
     guard !claim.volumeName.isEmpty else { return search() }
     guard let volume = PersistentVolume(view[claim.volumeKey]) else {
-      return lose(
+      return markLost(
         "ClaimLost", "Bound claim has lost its PersistentVolume. Data on the volume is lost!")
     }
     if volume.isReserved(for: claim) { return bind(to: volume) }
@@ -29,7 +29,7 @@ struct ClaimBinding {
     guard claim.wasBound else {
       return warn("FailedBinding", "volume \"\(volume.name)\" already bound to a different claim.")
     }
-    return lose(
+    return markLost(
       "ClaimMisbound", "Two claims are bound to the same volume, this one is bound incorrectly")
   }
 
@@ -37,26 +37,26 @@ struct ClaimBinding {
 
   private func search() -> Plan {
     guard !claim.wasBound else {
-      return lose(
+      return markLost(
         "ClaimLost",
         "Bound claim has lost reference to PersistentVolume. Data on the volume is lost!")
     }
     guard !claim.meta.isBeingDeleted else { return .nothing }
     if let reserved = claim.reservedVolume(in: view) { return bind(to: reserved) }
-    if takesFreeVolumes, let best = bestFit { return bind(to: best) }
+    if canBindFreeVolumes, let best = bestFit { return bind(to: best) }
     return PendingClaim(claim: claim, view: view).plan
   }
 
   /// Returns whether the plan for this unbound claim binds it, now that this volume is free.
   func isBindable(given volume: PersistentVolume) -> Bool {
-    !claim.wasBound && !claim.meta.isBeingDeleted && takesFreeVolumes
+    !claim.wasBound && !claim.meta.isBeingDeleted && canBindFreeVolumes
       && !claim.matches(among: [volume]).isEmpty
   }
 
   /// The scheduler chooses for a class that waits for a consumer, unless provisioning was refused.
-  private var takesFreeVolumes: Bool {
+  private var canBindFreeVolumes: Bool {
     claim.storageClass(in: view)?.waitsForConsumer != true
-      || claim.selectedNode != nil && !VolumeRequest.isUnderWay(for: claim, in: view)
+      || claim.selectedNode != nil && !VolumeRequest.isInProgress(for: claim, in: view)
   }
 
   /// Among equals the claim's name decides, so that claims which come together do not all reach
@@ -66,18 +66,18 @@ struct ClaimBinding {
     if let exact = exactFit(startingAt: hash) { return exact }
     let matches = claim.matches(among: candidates)
     guard let first = matches.first else { return nil }
-    let equals = matches.count { $0.worth == first.worth }
-    return matches[hash % equals]
+    let tiedCount = matches.count { $0.fitRank == first.fitRank }
+    return matches[hash % tiedCount]
   }
 
   /// Returns a volume that offers just what the claim requests, if a short search finds one. No
   /// volume can fit better, so the others need not be compared.
   private func exactFit(startingAt offset: Int) -> PersistentVolume? {
     if context.plantedBug.is(.volumeBoundTwice) { return nil }
-    let least = (Set(claim.accessModes).count, claim.request)
+    let exactRank = (Set(claim.accessModes).count, claim.request)
     return view.sample(32, of: .freeVolumes, startingAt: offset).lazy
       .compactMap(PersistentVolume.init)
-      .first { $0.worth == least && !claim.matches(among: [$0]).isEmpty }
+      .first { $0.fitRank == exactRank && !claim.matches(among: [$0]).isEmpty }
   }
 
   private var candidates: [PersistentVolume] {
@@ -90,22 +90,22 @@ struct ClaimBinding {
   // MARK: - With a volume
 
   private func bind(to volume: PersistentVolume) -> Plan {
-    let names = [volume.reservation(for: claim), naming(volume)].compactMap(\.self)
+    let references = [volume.reservation(for: claim), bindingUpdate(volume)].compactMap(\.self)
     let phases = [volume.transition(to: "Bound", at: context.now), status(with: volume)]
-    let intents = names.isEmpty ? phases.compactMap(\.self) : names
+    let intents = references.isEmpty ? phases.compactMap(\.self) : references
     guard intents.isEmpty else {
       return Plan([Step(intents, guards: [.unchanged(claim.object), .unchanged(volume.object)])])
     }
-    guard claim.wantsToGrow, volume.provisioner != LocalProvisioner.identity else {
+    guard claim.needsExpansion, volume.provisioner != LocalProvisioner.identity else {
       return .nothing
     }
-    let note = EventNote(
+    let event = PlannedEvent(
       regarding: claim.object, reason: "ExternalExpanding",
       message: "waiting for an external controller to expand this PVC")
-    return .telling([note], in: view)
+    return .recording([event], in: view)
   }
 
-  private func naming(_ volume: PersistentVolume) -> Intent? {
+  private func bindingUpdate(_ volume: PersistentVolume) -> Intent? {
     guard !claim.wasBound else { return nil }
     var updated = CoreV1.PersistentVolumeClaim(claim.object)
     updated.metadata.annotations[VolumeClaim.completedAnnotation] = "yes"
@@ -129,7 +129,7 @@ struct ClaimBinding {
       ? nil : .updateStatus(from: claim.object, to: updated.json)
   }
 
-  private func lose(_ reason: String, _ message: String) -> Plan {
+  private func markLost(_ reason: String, _ message: String) -> Plan {
     guard claim.wasBound, claim.phase != "Lost" else { return .nothing }
     var updated = CoreV1.PersistentVolumeClaim(claim.object)
     (updated.status.phase, updated.status.accessModes, updated.status.capacity) = (
@@ -138,12 +138,12 @@ struct ClaimBinding {
     return Plan([
       Step(
         [.updateStatus(from: claim.object, to: updated.json)],
-        guards: claim.volumeName.isEmpty ? [] : [.asSeen(claim.volumeKey, in: view)],
+        guards: claim.volumeName.isEmpty ? [] : [.unchangedOrAbsent(claim.volumeKey, in: view)],
         event: .warning(claim.object, reason, message))
     ])
   }
 
   private func warn(_ reason: String, _ message: String) -> Plan {
-    .telling([.warning(claim.object, reason, message)], in: view)
+    .recording([.warning(claim.object, reason, message)], in: view)
   }
 }

@@ -11,7 +11,7 @@ struct PendingClaim {
 
   /// Provisioners take up the claims that name them here.
   static let provisionerAnnotation = "volume.kubernetes.io/storage-provisioner"
-  private static let olderProvisionerAnnotation = "volume.beta.kubernetes.io/storage-provisioner"
+  private static let betaProvisionerAnnotation = "volume.beta.kubernetes.io/storage-provisioner"
 
   var plan: Plan {
     var updated = CoreV1.PersistentVolumeClaim(claim.object)
@@ -20,7 +20,7 @@ struct PendingClaim {
       return Plan([Step([.update(from: claim.object, to: updated.json)])])
     }
     guard let name = claim.className, !name.isEmpty else {
-      return tell(
+      return report(
         "FailedBinding",
         "no persistent volumes available for this claim and no storage class is set")
     }
@@ -28,36 +28,39 @@ struct PendingClaim {
       return fail("storageclass.storage.k8s.io \"\(name)\" not found")
     }
     if storage.waitsForConsumer, claim.selectedNode == nil {
-      return tell("WaitForFirstConsumer", "waiting for first consumer to be created before binding")
+      return report(
+        "WaitForFirstConsumer", "waiting for first consumer to be created before binding")
     }
     let provisioner = storage.provisioner
     guard storage.provisions else { return fail("no volume plugin matched name: \(provisioner)") }
     guard claim.meta.annotations[Self.provisionerAnnotation] == provisioner else {
-      updated.metadata.annotations[Self.olderProvisionerAnnotation] = provisioner
+      updated.metadata.annotations[Self.betaProvisionerAnnotation] = provisioner
       updated.metadata.annotations[Self.provisionerAnnotation] = provisioner
       return Plan([Step([.update(from: claim.object, to: updated.json)])])
     }
-    guard provisioner == LocalProvisioner.identity else { return awaitOther(provisioner) }
+    guard provisioner == LocalProvisioner.identity else {
+      return awaitExternalProvisioner(provisioner)
+    }
     let request = VolumeRequest(claim: claim, storage: storage)
-    return .telling(request.refusal.map { [request.failure($0)] } ?? [], in: view)
+    return .recording(request.rejectionReason.map { [request.failure($0)] } ?? [], in: view)
   }
 
-  private func awaitOther(_ provisioner: String) -> Plan {
-    let waiting = EventNote(
+  private func awaitExternalProvisioner(_ provisioner: String) -> Plan {
+    let waiting = PlannedEvent(
       regarding: claim.object, reason: "ExternalProvisioning",
       message: """
         Waiting for a volume to be created either by the external provisioner '\(provisioner)' or \
         manually by the system administrator. If volume creation is delayed, please verify that \
         the provisioner is running and correctly registered.
         """)
-    return .telling([waiting], in: view)
+    return .recording([waiting], in: view)
   }
 
-  private func tell(_ reason: String, _ message: String) -> Plan {
-    .telling([EventNote(regarding: claim.object, reason: reason, message: message)], in: view)
+  private func report(_ reason: String, _ message: String) -> Plan {
+    .recording([PlannedEvent(regarding: claim.object, reason: reason, message: message)], in: view)
   }
 
   private func fail(_ message: String) -> Plan {
-    .telling([.warning(claim.object, "ProvisioningFailed", message)], in: view)
+    .recording([.warning(claim.object, "ProvisioningFailed", message)], in: view)
   }
 }

@@ -19,21 +19,23 @@ public struct VolumeBinder: Reconciler {
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let key = (new ?? old)?.objectKey else { return [] }
     func members(_ group: ObjectGroup) -> [WorkKey] {
       view.members(of: group).map { .key($0.key) }
     }
     switch key.kind {
-    case .persistentVolumeClaim: return [.object(key)] + members(.volumes(naming: key))
+    case .persistentVolumeClaim: return [.object(key)] + members(.volumes(referencing: key))
     case .persistentVolume:
       // The plan of a free volume looks for a claim, so it does not wake every unbound one.
-      let takers: [WorkKey] = PersistentVolume(new)?.claimKey.map { [.object($0)] } ?? []
-      return [.object(key)] + members(.claims(naming: key.name)) + takers
+      let candidates: [WorkKey] = PersistentVolume(new)?.claimKey.map { [.object($0)] } ?? []
+      return [.object(key)] + members(.claims(referencing: key.name)) + candidates
     case .storageClass: return members(.unboundClaims)
     // Events expire, and a claim that still waits must still say why.
     case .event where new == nil:
-      return VolumeClaim(old?.subject(in: view)).map { [.object($0.key)] } ?? []
+      return VolumeClaim(old?.involvedObject(in: view)).map { [.object($0.key)] } ?? []
     default: return []
     }
   }
@@ -56,13 +58,14 @@ public struct VolumeBinder: Reconciler {
       VolumeClaim(object).map { ClaimBinding(claim: $0, view: view, context: context) }
     }
     // Volumes that are created together choose among several claims, to avoid conflicts.
-    let takers = view.first(16, of: .unboundClaims) {
+    let candidates = view.first(16, of: .unboundClaims) {
       binding($0)?.isBindable(given: volume) == true
     }
-    guard !takers.isEmpty,
-      var plan = binding(takers[Int(CRC32C.checksum(volume.object.keyBytes)) % takers.count])?.plan
+    guard !candidates.isEmpty,
+      var plan = binding(
+        candidates[Int(CRC32C.checksum(volume.object.keyBytes)) % candidates.count])?.plan
     else { return .nothing }
-    if !plan.steps.isEmpty { plan.lookAgain = .zero }
+    if !plan.steps.isEmpty { plan.requeueAfter = .zero }
     return plan
   }
 }

@@ -29,7 +29,7 @@ struct VolumeRelease {
   }
 
   /// Only a provisioner deletes data, and only that of its own volumes.
-  private var reclaimFailure: EventNote? {
+  private var reclaimFailure: PlannedEvent? {
     switch volume.reclaimPolicy {
     case "Delete" where volume.provisioner == nil:
       .warning(
@@ -55,7 +55,7 @@ struct VolumeRelease {
     return write(.update(from: volume.object, to: updated.json))
   }
 
-  private func write(_ intent: Intent?, event: EventNote? = nil) -> Plan {
+  private func write(_ intent: Intent?, event: PlannedEvent? = nil) -> Plan {
     guard let intent else { return .nothing }
     return Plan([Step([intent], guards: volume.claimGuards(in: view), event: event)])
   }

@@ -17,14 +17,21 @@ public struct AttachDetach: Reconciler {
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     guard let object = new ?? old else { return [] }
     var related = [old, new].compactMap(\.self)
     switch object.key {
     case .object(let key) where key.kind == .pod:
-      if old?.pod?.node == new?.pod?.node, old?.pod?.hasEnded == new?.pod?.hasEnded { return [] }
+      if old?.pod?.node == new?.pod?.node, old?.pod?.isTerminal == new?.pod?.isTerminal {
+        return []
+      }
     case .object(let key) where key.kind == .node:
-      if old.map(PodGarbage.isOutOfService) == new.map(PodGarbage.isOutOfService) { return [] }
+      if old.map(PodGarbageCollector.isOutOfService) == new.map(PodGarbageCollector.isOutOfService)
+      {
+        return []
+      }
       related = Array(view.entries(ofNode: key.name) + view.pods(onNode: key.name))
     case .object(let key) where key.kind == .csiDriver:
       related = view.objects(.persistentVolume).filter {
@@ -32,14 +39,14 @@ public struct AttachDetach: Reconciler {
       }
     case .object(let key) where key.kind == .event:
       // Events expire, and a pod that still waits must still show the reason.
-      related = new == nil ? old?.subject(in: view).map { [$0] } ?? [] : []
+      related = new == nil ? old?.involvedObject(in: view).map { [$0] } ?? [] : []
     case .actualNode(let node): related = old == nil ? Array(view.pods(onNode: node)) : []
     case .actualVolume(let node, let name):
       related = view[.desiredVolume(node: node, name: name)].map { [$0] } ?? []
     default: break
     }
     var keys = related.flatMap { Self.volumes(of: $0, in: view) }.map(Self.key)
-    if case .desiredVolume(let node, _) = object.key, object.orderedCSIVolume != nil {
+    if case .desiredVolume(let node, _) = object.key, object.desiredCSIVolume != nil {
       keys.append(.object(ObjectKey(.node, name: node)))
     }
     return keys
@@ -66,7 +73,7 @@ public struct AttachDetach: Reconciler {
     default: break
     }
     return sources.compactMap { source in
-      if case .desiredVolume? = source?.key { return source?.orderedCSIVolume }
+      if case .desiredVolume? = source?.key { return source?.desiredCSIVolume }
       return PersistentVolume(source).flatMap { CSIVolumeID($0.spec) }
     }
   }
@@ -83,7 +90,7 @@ public struct AttachDetach: Reconciler {
     var updated = CoreV1.Node(node)
     (updated.status.volumesInUse, updated.status.volumesAttached) = ([], [])
     for entry in view.entries(ofNode: node.meta.name) {
-      guard let phase = NodeAttachment.Phase(entry), let name = entry.orderedCSIVolume?.uniqueName,
+      guard let phase = NodeAttachment.Phase(entry), let name = entry.desiredCSIVolume?.uniqueName,
         entry.json[NodeAttachment.attachesField] == true
       else { continue }
       if phase == .inUse || phase == .releasing { updated.status.volumesInUse.append(name) }
@@ -91,7 +98,7 @@ public struct AttachDetach: Reconciler {
         updated.status.volumesAttached.append(.init { ($0.name, $0.devicePath) = (name, "") })
       }
     }
-    return node.isSame(as: updated.json)
+    return node.isEquivalent(to: updated.json)
       ? .nothing : Plan([Step([.updateStatus(from: node, to: updated.json)])])
   }
 }

@@ -18,17 +18,17 @@ struct NodeAttachment {
   private let name: String
   private let operation: VolumeOperation
   /// Whether the driver has an attach step.
-  private let attaches: Bool
+  private let requiresAttach: Bool
   private let view: ClusterView
 
-  /// The field of an order that stores `attaches`, so that it outlasts the CSIDriver object.
+  /// The field of an order that stores `requiresAttach`, so that it outlasts the CSIDriver object.
   static let attachesField = "attaches"
 
   enum Phase: String {
     case attaching, inUse, releasing, detaching
 
-    init?(_ order: StoredObject?) {
-      self.init(rawValue: order?.json["phase"]?.string ?? "")
+    init?(_ desired: StoredObject?) {
+      self.init(rawValue: desired?.json["phase"]?.string ?? "")
     }
   }
 
@@ -54,7 +54,7 @@ struct NodeAttachment {
     let required = driver?.attachRequired ?? true
     // A pod can be created before the CSIDriver that says that no attach step is needed.
     let recorded = phase == .attaching ? nil : operation.entry?.json[Self.attachesField]?.bool
-    attaches = recorded ?? required
+    requiresAttach = recorded ?? required
   }
 
   private var attachmentKey: ObjectKey { ObjectKey(.volumeAttachment, name: name) }
@@ -65,19 +65,19 @@ struct NodeAttachment {
 
   /// Whether the volume must not be attached to another node at the same time.
   var isExclusive: Bool {
-    attaches
+    requiresAttach
       && users.contains { user in
         !user.volume.spec.accessModes.contains { $0 == "ReadWriteMany" || $0 == "ReadOnlyMany" }
       }
   }
 
-  var hasCompletedOrder: Bool {
+  var isApplied: Bool {
     if case .ready? = operation.outcome { true } else { false }
   }
 
   var nextStep: Step? {
     guard let user = users.first, phase != .detaching else { return stepTowardDetached }
-    guard attaches else { return useStep(for: user) }
+    guard requiresAttach else { return useStep(for: user) }
     guard let attachment else {
       let creation = Intent.create(.volumeAttachment, newAttachment(of: user.volume))
       return Step((phase == nil ? [intent(.attaching, .release)] : []) + [creation])
@@ -88,7 +88,7 @@ struct NodeAttachment {
     var step = useStep(for: user)
     step?.guards.append(.unchanged(attachment))
     if phase == .attaching {
-      step?.event = EventNote(
+      step?.event = PlannedEvent(
         regarding: user.pod, reason: "SuccessfulAttachVolume",
         message: "AttachVolume.Attach succeeded for volume \"\(user.volume.name)\"")
     }
@@ -103,13 +103,14 @@ struct NodeAttachment {
     case .releasing:
       if operation.outcome == .deleted { return Step([intent(.detaching, .release)]) }
       let key = ObjectKey(.node, name: node)
-      guard view[key].map(PodGarbage.isOutOfService) ?? !view.isUnreadable(.object(key)) else {
+      guard view[key].map(PodGarbageCollector.isOutOfService) ?? !view.isUnreadable(.object(key))
+      else {
         return nil
       }
-      return Step([intent(.detaching, .release)], guards: [.asSeen(key, in: view)])
+      return Step([intent(.detaching, .release)], guards: [.unchangedOrAbsent(key, in: view)])
     case .detaching:
       guard let attachment else {
-        return Step(operation.withdrawal, guards: [.absent(.object(attachmentKey))])
+        return Step(operation.removalIntents, guards: [.absent(.object(attachmentKey))])
       }
       return attachment.meta.isBeingDeleted ? nil : Step([.delete(attachment, DeleteOptions())])
     }
@@ -117,20 +118,20 @@ struct NodeAttachment {
 
   /// Returns the write that lets the node mount the volume; nil if the order is up to date.
   private func useStep(for user: User) -> Step? {
-    let order = VolumeOrder.use(
+    let desired = DesiredVolumeState.use(
       .init(
         accessMode: user.volume.spec.accessModes.first ?? "",
         publishContext: status?.attachmentMetadata.dictionary ?? [:],
         expandedBytes: user.expandedBytes))
-    return order == operation.order ? nil : Step([intent(.inUse, order)])
+    return desired == operation.desired ? nil : Step([intent(.inUse, desired)])
   }
 
-  private func intent(_ phase: Phase, _ order: VolumeOrder) -> Intent {
-    var value = order.json
+  private func intent(_ phase: Phase, _ desired: DesiredVolumeState) -> Intent {
+    var value = desired.json
     value["volume"] = .string(id.uniqueName)
     value["phase"] = .string(phase.rawValue)
-    value[Self.attachesField] = .bool(attaches)
-    return .put(operation.orderKey, value, from: operation.entry)
+    value[Self.attachesField] = .bool(requiresAttach)
+    return .put(operation.desiredKey, value, from: operation.entry)
   }
 
   private func newAttachment(of volume: PersistentVolume) -> JSONObject {
@@ -144,7 +145,7 @@ struct NodeAttachment {
   // MARK: - Events
 
   /// The events for errors that the driver or the node has reported.
-  var failures: [EventNote] {
+  var failures: [PlannedEvent] {
     if let error = status?.attachError?.message ?? status?.detachError?.message {
       let verb = status?.attachError == nil ? "DetachVolume.Detach" : "AttachVolume.Attach"
       return warnings("FailedAttachVolume") { "\(verb) failed for volume \"\($0)\" : \(error)" }
@@ -154,7 +155,7 @@ struct NodeAttachment {
   }
 
   /// Returns a warning for each waiting pod. `message` receives the PersistentVolume's name.
-  func warnings(_ reason: String, _ message: (String) -> String) -> [EventNote] {
+  func warnings(_ reason: String, _ message: (String) -> String) -> [PlannedEvent] {
     users.map { .warning($0.pod, reason, message($0.volume.name)) }
   }
 }

@@ -21,7 +21,9 @@ public struct NodeStorage: Reconciler {
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     switch (new ?? old)?.key {
     case .object(let key)? where key.kind != .event: [.object(ObjectKey(.node, name: key.name))]
     case .actualNode(let node)?: [.object(ObjectKey(.node, name: node))]
@@ -38,12 +40,12 @@ public struct NodeStorage: Reconciler {
     // The list is absent while a node agent that has just started looks for its drivers.
     let reported = storage["csiDrivers"]?.array
     var drivers: [StorageV1.CSINodeDriver] = []
-    var notes: [EventNote] = []
+    var events: [PlannedEvent] = []
     for report in reported ?? [] {
       let (driver, labels) = (Self.driver(report), report["topology"]?.object?.strings ?? [:])
       if let problem = Self.problem(with: labels, on: updated.metadata.labels) {
         let message = "cannot register the CSI driver \(driver.name): \(problem)"
-        notes.append(.warning(node, "InvalidTopology", message))
+        events.append(.warning(node, "InvalidTopology", message))
       } else {
         updated.metadata.labels.merge(labels)
         drivers.append(driver)
@@ -54,11 +56,12 @@ public struct NodeStorage: Reconciler {
       updated.metadata.annotations[Self.nodeIDAnnotation] = ids.isEmpty ? nil : ids.value.text()
     }
     // The labels come first, because a provisioner reads those that the CSINode names.
-    guard node.isSame(as: updated.json) else {
+    guard node.isEquivalent(to: updated.json) else {
       return Plan([Step([.update(from: node, to: updated.json)])])
     }
     let intent = reported.flatMap { _ in Self.intent(listing: drivers, of: node, in: view) }
-    return intent.map { Plan([Step([$0], guards: [.exists(node)])]) } ?? .telling(notes, in: view)
+    return intent.map { Plan([Step([$0], guards: [.exists(node)])]) }
+      ?? .recording(events, in: view)
   }
 
   private static func driver(_ report: JSONValue) -> StorageV1.CSINodeDriver {
@@ -75,8 +78,8 @@ public struct NodeStorage: Reconciler {
   private static func problem(with topology: [String: String], on labels: StringMap) -> String? {
     for (name, value) in topology.sorted(by: <) {
       if NodeLabels.isRestricted(name) { return "a node is not allowed to set the label \(name)" }
-      if let present = labels[name], present != value {
-        return "it reports the label \(name)=\(value), but the Node has \(name)=\(present); "
+      if let existing = labels[name], existing != value {
+        return "it reports the label \(name)=\(value), but the Node has \(name)=\(existing); "
           + "correct the label or the driver's configuration"
       }
     }
@@ -86,8 +89,8 @@ public struct NodeStorage: Reconciler {
   private static func intent(
     listing drivers: [StorageV1.CSINodeDriver], of node: StoredObject, in view: ClusterView
   ) -> Intent? {
-    let present = view[ObjectKey(.csiNode, name: node.meta.name)]
-    var updated = present.map { StorageV1.CSINode($0) } ?? .empty
+    let existing = view[ObjectKey(.csiNode, name: node.meta.name)]
+    var updated = existing.map { StorageV1.CSINode($0) } ?? .empty
     updated.metadata.name = node.meta.name
     updated.metadata.ownerReferences = [
       .init {
@@ -95,13 +98,13 @@ public struct NodeStorage: Reconciler {
       }
     ]
     updated.spec.drivers = drivers
-    guard let present else { return drivers.isEmpty ? nil : .create(.csiNode, updated.json) }
-    let listed = StorageV1.CSINode(present).spec.drivers
+    guard let existing else { return drivers.isEmpty ? nil : .create(.csiNode, updated.json) }
+    let listed = StorageV1.CSINode(existing).spec.drivers
     let isSame =
       listed.elementsEqual(drivers) {
         ($0.name, $0.nodeID, $0.topologyKeys, $0.allocatable?.count)
           == ($1.name, $1.nodeID, $1.topologyKeys, $1.allocatable?.count)
-      } && present.meta.owners.map(\.uid) == [node.meta.uid]
-    return isSame ? nil : .update(from: present, to: updated.json)
+      } && existing.meta.owners.map(\.uid) == [node.meta.uid]
+    return isSame ? nil : .update(from: existing, to: updated.json)
   }
 }

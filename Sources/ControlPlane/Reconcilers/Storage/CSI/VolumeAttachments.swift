@@ -21,10 +21,10 @@ struct VolumeAttachments {
     for volume in volumes {
       guard let claim = volume.claim(in: view), claim.volumeName == volume.name else { continue }
       for pod in view.members(of: .users(ofClaim: claim.key)) {
-        guard let facts = pod.pod, !facts.hasEnded, view[.actualNode(facts.node)] != nil,
-          view[ObjectKey(.node, name: facts.node)] != nil
+        guard let info = pod.pod, !info.isTerminal, view[.actualNode(info.node)] != nil,
+          view[ObjectKey(.node, name: info.node)] != nil
         else { continue }
-        users[facts.node, default: []].append(.init(pod: pod, claim: claim, volume: volume))
+        users[info.node, default: []].append(.init(pod: pod, claim: claim, volume: volume))
       }
     }
     nodes = users.sorted { $0.key < $1.key }.map {
@@ -33,45 +33,45 @@ struct VolumeAttachments {
   }
 
   var plan: Plan {
-    let holders = holders
+    let attachedNodes = attachedNodes
     var steps: [Step] = []
-    var notes: [EventNote] = []
-    var claimant: String?
+    var events: [PlannedEvent] = []
+    var attachingNode: String?
     for node in nodes {
       if node.phase == nil, node.isExclusive {
-        if let other = holders.first(where: { $0 != node.node }) ?? claimant {
-          notes += node.warnings("FailedAttachVolume") { conflict(over: $0, with: other) }
+        if let other = attachedNodes.first(where: { $0 != node.node }) ?? attachingNode {
+          events += node.warnings("FailedAttachVolume") { conflict(over: $0, with: other) }
           continue
         }
-        claimant = node.node
+        attachingNode = node.node
       }
-      if let step = node.nextStep { steps.append(step) } else { notes += node.failures }
+      if let step = node.nextStep { steps.append(step) } else { events += node.failures }
     }
     guard steps.isEmpty else { return Plan(steps, order: .independent) }
-    return finishedResize.map { Plan([$0]) } ?? .telling(notes, in: view)
+    return finishedResize.map { Plan([$0]) } ?? .recording(events, in: view)
   }
 
   /// The nodes to which the volume may be attached. Another controller may have attached it.
-  private var holders: [String] {
+  private var attachedNodes: [String] {
     let attachments = volumes.flatMap { view.members(of: .attachments(ofVolume: $0.name)) }
     return nodes.filter { $0.phase != nil }.map(\.node)
       + attachments.map { StorageV1.VolumeAttachment($0).spec.nodeName }
   }
 
   private func conflict(over volume: String, with node: String) -> String {
-    let remedy =
+    let fix =
       view[.heartbeat(node)] == nil
       ? "; that node is not responding: after you have powered it off, run 'kubectl taint node "
         + "\(node) node.kubernetes.io/out-of-service=nodeshutdown:NoExecute'" : ""
     return "Multi-Attach error for volume \"\(volume)\" Volume is already exclusively attached to "
-      + "node \(node) and can't be attached to another" + remedy
+      + "node \(node) and can't be attached to another" + fix
   }
 
   /// The write that completes a resize, once every node that uses the volume has expanded it.
   private var finishedResize: Step? {
     let using = nodes.filter { $0.phase == .inUse }
     guard let user = using.first?.users.first, user.expandedBytes != nil,
-      using.allSatisfy(\.hasCompletedOrder)
+      using.allSatisfy(\.isApplied)
     else { return nil }
     let text =
       "MountVolume.NodeExpandVolume succeeded for volume \"\(user.volume.name)\" "
@@ -79,7 +79,7 @@ struct VolumeAttachments {
     return Step(
       [user.claim.resizeStatus(capacity: user.volume.capacity, at: now)],
       guards: [.unchanged(user.volume.object)],
-      event: EventNote(
+      event: PlannedEvent(
         regarding: user.claim.object, reason: "FileSystemResizeSuccessful", message: text))
   }
 }

@@ -14,7 +14,9 @@ public struct LocalClassReconciler: Reconciler {
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
     new == nil && old?.objectKey == Self.key ? [.everything] : []
   }
 

@@ -2,7 +2,7 @@ import ObjectRules
 public import Objects
 public import ReconcilerKit
 
-/// Has nodes make, grow and delete volumes on their own disks. A volume's `VolumeOrder` also
+/// Has nodes make, grow and delete volumes on their own disks. A volume's `DesiredVolumeState` also
 /// records how far its life has come:
 ///
 ///     a claim has its node --> make --> ready: the PersistentVolume appears --> keep
@@ -29,25 +29,27 @@ public struct LocalProvisioner: Reconciler {
 
   public init() {}
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
-    var concerned = [old, new].compactMap(\.self)
-    if new == nil, case .heartbeat(let node)? = old?.key { concerned += view.entries(ofNode: node) }
-    if let key = concerned.first?.objectKey {
+  public func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView)
+    -> [WorkKey]
+  {
+    var affected = [old, new].compactMap(\.self)
+    if new == nil, case .heartbeat(let node)? = old?.key { affected += view.entries(ofNode: node) }
+    if let key = affected.first?.objectKey {
       switch key.kind {
       case .persistentVolumeClaim:
-        concerned += concerned.compactMap { VolumeClaim($0).flatMap { view[$0.volumeKey] } }
-        concerned += view.members(of: .volumes(naming: key))
+        affected += affected.compactMap { VolumeClaim($0).flatMap { view[$0.volumeKey] } }
+        affected += view.members(of: .volumes(referencing: key))
       case .namespace where Self.owner(old) != Self.owner(new):
         let claims = view.objects(.persistentVolumeClaim, in: key.name)
-        concerned += claims + claims.compactMap { VolumeClaim($0).flatMap { view[$0.volumeKey] } }
-      case .storageClass: concerned += view.members(of: .unboundClaims)
-      case .node where new?.node?.isReady != true: concerned += view.entries(ofNode: key.name)
+        affected += claims + claims.compactMap { VolumeClaim($0).flatMap { view[$0.volumeKey] } }
+      case .storageClass: affected += view.members(of: .unboundClaims)
+      case .node where new?.node?.isReady != true: affected += view.entries(ofNode: key.name)
       // Events expire, and a failure that lasts must still be told.
-      case .event where new == nil: concerned = old?.subject(in: view).map { [$0] } ?? []
+      case .event where new == nil: affected = old?.involvedObject(in: view).map { [$0] } ?? []
       default: break
       }
     }
-    return concerned.compactMap(VolumePlace.init(of:)).map { .key($0.orderKey) }
+    return affected.compactMap(LocalVolumeID.init(of:)).map { .key($0.desiredKey) }
   }
 
   private static func owner(_ namespace: StoredObject?) -> String? {
@@ -56,14 +58,14 @@ public struct LocalProvisioner: Reconciler {
 
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
     guard case .key(.desiredVolume(let node, let name)) = key,
-      let place = VolumePlace(node: node, name: name)
+      let location = LocalVolumeID(node: node, name: name)
     else { return .nothing }
     let operation = VolumeOperation(node: node, name: name, view: view)
-    guard let volume = PersistentVolume(view[place.volumeKey]),
-      VolumePlace(of: volume.object) == place
-    else { return VolumeMaking(place: place, operation: operation, view: view).plan }
-    return VolumeUpkeep(
-      volume: volume, place: place, operation: operation, view: view, now: context.now
+    guard let volume = PersistentVolume(view[location.volumeKey]),
+      LocalVolumeID(of: volume.object) == location
+    else { return LocalVolumeCreation(location: location, operation: operation, view: view).plan }
+    return LocalVolumeSync(
+      volume: volume, location: location, operation: operation, view: view, now: context.now
     ).plan
   }
 }

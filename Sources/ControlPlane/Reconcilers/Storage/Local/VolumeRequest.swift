@@ -20,9 +20,9 @@ struct VolumeRequest {
   var capacity: Quantity { max(claim.request, Self.capacityMin) }
 
   /// The order that creates the volume, either empty or from a deleted one.
-  var order: VolumeOrder {
+  var desiredState: DesiredVolumeState {
     guard let source = claim.meta.annotations[VolumeRecovery.annotation] else {
-      return .make(bytes: isUnlimited ? VolumeOrder.unlimitedBytes : capacity.value)
+      return .create(bytes: isUnlimited ? DesiredVolumeState.unlimitedBytes : capacity.value)
     }
     return .recover(
       bytes: capacity.value, from: source,
@@ -30,7 +30,7 @@ struct VolumeRequest {
   }
 
   /// The reason why a local volume cannot satisfy the PVC and its StorageClass.
-  var refusal: String? {
+  var rejectionReason: String? {
     if claim.selectedNode == nil {
       return "a local volume is created on its pod's node, so the StorageClass needs "
         + "volumeBindingMode: WaitForFirstConsumer"
@@ -51,15 +51,15 @@ struct VolumeRequest {
   }
 
   /// Returns whether a provisioner has been asked for the claim's volume, and may yet make it.
-  static func isUnderWay(for claim: VolumeClaim, in view: ClusterView) -> Bool {
+  static func isInProgress(for claim: VolumeClaim, in view: ClusterView) -> Bool {
     guard claim.selectedNode != nil, let storage = claim.storageClass(in: view) else {
       return false
     }
     return storage.provisioner != LocalProvisioner.identity
-      || VolumeRequest(claim: claim, storage: storage).refusal == nil
+      || VolumeRequest(claim: claim, storage: storage).rejectionReason == nil
   }
 
-  func failure(_ cause: String) -> EventNote {
+  func failure(_ cause: String) -> PlannedEvent {
     .warning(
       claim.object, "ProvisioningFailed",
       "failed to provision volume with StorageClass \"\(storage.object.meta.name)\": \(cause)")

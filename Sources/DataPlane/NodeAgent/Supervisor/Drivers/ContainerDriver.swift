@@ -5,28 +5,29 @@ import NodeAgentCore
 /// makes is the supervisor's child. A completion runs once, maybe within the call, unless the call
 /// throws.
 protocol ContainerDriver: AnyObject {
-  typealias Completion = (Result<Launch, HostFailure>) -> Void
+  typealias Completion = (Result<LaunchedProcess, HostFailure>) -> Void
 
   /// Makes the first process and holds it before its program.
-  func create(_ wiring: Wiring, in pod: PodSetting, then: @escaping Completion) throws(HostFailure)
+  func create(_ stdio: StandardIO, in pod: PodStateSnapshot, then: @escaping Completion)
+    throws(HostFailure)
   /// Starts the first process, unless an earlier pod supervisor already did. `hasExecuted` is true
   /// if the process has called exec. `onFailure` reports an error that occurs after this call.
-  func open(
+  func unpause(
     runtimeID: String, hasExecuted: Bool, onFailure: @escaping (HostFailure) -> Void
   ) throws(HostFailure)
   func send(_ signal: PodSupervision.StopSignal, to process: ProcessIdentity) throws(Errno)
   /// Runs a command beside the first process, in a session of its own.
-  func run(_ command: [String], _ wiring: Wiring, then: @escaping Completion) throws(HostFailure)
+  func run(_ command: [String], _ stdio: StandardIO, then: @escaping Completion) throws(HostFailure)
   /// Whether the kernel has killed one of its processes for want of memory.
   var wasOutOfMemory: Bool { get }
   /// Tells how much its processes have used. It is nil where they have no control group.
-  var consumption: Consumption? { get }
-  /// Gives up a `create` or an `open` that is under way; nothing more is made or told of it.
+  var resourceUsage: AttemptUsage? { get }
+  /// Gives up a `create` or an `unpause` that is under way; nothing more is made or told of it.
   func cancel() throws(Errno)
 }
 
 /// The standard streams of a new process.
-enum Wiring {
+enum StandardIO {
   /// Input, output and errors, open during the call that takes them; nil stands for /dev/null.
   case descriptors([SharedDescriptor?])
   /// A new terminal of this size; 0 stands for a size that is not known yet.
@@ -36,7 +37,7 @@ enum Wiring {
 }
 
 /// A process that a driver has made.
-struct Launch {
+struct LaunchedProcess {
   let pid: Int32
   /// The master of its terminal, where it has one.
   var terminal: SharedDescriptor?
@@ -44,9 +45,9 @@ struct Launch {
 }
 
 /// The pod as a new container finds it.
-struct PodSetting {
-  let orders: DesiredPodState
-  let record: ObservedPodState
+struct PodStateSnapshot {
+  let desiredState: DesiredPodState
+  let observedState: ObservedPodState
 }
 
 /// A descriptor that can be put in arrays and closures; it is closed with its last reference.

@@ -19,9 +19,9 @@ struct ContainerEnvironment {
   }
 
   /// Later variables replace earlier ones of the same name, in place.
-  func merged(with own: [EnvironmentVariable]) -> ContainerEnvironment {
+  func merged(with overrides: [EnvironmentVariable]) -> ContainerEnvironment {
     var result = self
-    result.variables = (variables + own).withoutRepeats
+    result.variables = (variables + overrides).deduplicated
     return result
   }
 

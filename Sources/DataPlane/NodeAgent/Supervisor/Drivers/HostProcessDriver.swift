@@ -7,33 +7,33 @@ import NodeAgentCore
 final class HostProcessDriver: ContainerDriver {
   private let spec: ContainerSpec
   private let groupName: String
-  private let cgroups: PodCgroups
+  private let cgroups: HostProcessCgroups
   /// Nil unless the first process waits to be let go.
   private var gate: GatedProcess?
   private let oomScore: Int
 
   /// How long a killed process may take to die.
-  private static let sweepLimit = Duration.seconds(10)
+  private static let killTimeout = Duration.seconds(10)
 
   init(_ spec: ContainerSpec, in pod: PodDirectory, oomScore: Int) throws(HostFailure) {
     self.oomScore = oomScore
     self.spec = spec
-    groupName = pod.groupName(container: spec.name)
+    groupName = pod.cgroupName(container: spec.name)
     cgroups = try Self.findCgroups()
   }
 
-  private static func findCgroups() throws(HostFailure) -> PodCgroups {
+  private static func findCgroups() throws(HostFailure) -> HostProcessCgroups {
     try trying(to: "find the cgroup hierarchy") { () throws(Errno) in
-      PodCgroups(hierarchy: try CgroupHierarchy.discover())
+      HostProcessCgroups(hierarchy: try CgroupHierarchy.discover())
     }
   }
 
   func create(
-    _ wiring: Wiring, in pod: PodSetting, then completion: @escaping Completion
+    _ stdio: StandardIO, in pod: PodStateSnapshot, then completion: @escaping Completion
   ) throws(HostFailure) {
     let launch = try trying(to: "start \(spec.arguments[0])") { () throws(Errno) in
-      _ = try cgroups.make(groupName, limits: spec.limits, pidsMax: pod.orders.pidsMax)
-      return try self.launch(spec.arguments, wiring) { specification throws(Errno) in
+      _ = try cgroups.create(groupName, limits: spec.limits, pidsMax: pod.desiredState.pidsMax)
+      return try self.launch(spec.arguments, stdio) { specification throws(Errno) in
         let gated = try GatedProcess(specification)
         let pid = gated.pid
         try OOMScore.set(oomScore, of: pid)
@@ -44,11 +44,11 @@ final class HostProcessDriver: ContainerDriver {
     completion(.success(launch))
   }
 
-  func open(
+  func unpause(
     runtimeID: String, hasExecuted: Bool, onFailure: @escaping (HostFailure) -> Void
   ) throws(HostFailure) {
     try trying(to: "execute \(spec.arguments[0])") { () throws(Errno) in
-      if let gate = gate.take() { _ = try gate.open() }
+      if let gate = gate.take() { _ = try gate.resume() }
     }
   }
 
@@ -59,10 +59,10 @@ final class HostProcessDriver: ContainerDriver {
   }
 
   func run(
-    _ command: [String], _ wiring: Wiring, then completion: @escaping Completion
+    _ command: [String], _ stdio: StandardIO, then completion: @escaping Completion
   ) throws(HostFailure) {
     let launch = try trying(to: "start \(command[0])") { () throws(Errno) in
-      try self.launch(command, wiring) { specification throws(Errno) in
+      try self.launch(command, stdio) { specification throws(Errno) in
         var specification = specification
         // On a host without control groups no later supervisor would find it.
         specification.deathSignal = .kill
@@ -73,48 +73,50 @@ final class HostProcessDriver: ContainerDriver {
   }
 
   private func launch(
-    _ command: [String], _ wiring: Wiring, by start: (ProcessSpecification) throws(Errno) -> Int32
-  ) throws(Errno) -> Launch {
+    _ command: [String], _ stdio: StandardIO,
+    by start: (ProcessSpecification) throws(Errno) -> Int32
+  ) throws(Errno) -> LaunchedProcess {
     let environment = ContainerEnvironment(Machine.environment).merged(with: spec.environment)
     guard let path = Process.find(command[0], path: environment.searchPath) else { throw .notFound }
     var specification = ProcessSpecification(path)
     specification.arguments = command
     specification.environment = environment.assignments
-    specification.folder = spec.workingFolder ?? "/"
+    specification.directory = spec.workingDirectory ?? "/"
     specification.newSession = true
     // A process that an earlier release started has no group in `cpuacct`.
     specification.cgroupFiles = cgroups.existing(groupName).processFiles.filter(Files.exists)
-    switch wiring {
+    switch stdio {
     case .descriptors(let streams):
       defer { withExtendedLifetime(streams) {} }
       specification.descriptors = streams.map { $0?.file.rawValue }
-      return Launch(pid: try start(specification))
+      return LaunchedProcess(pid: try start(specification))
     case .terminal(let columns, let rows):
       let master = SharedDescriptor(try Pseudoterminal.open())
       try Pseudoterminal.resize(master.file, columns: columns, rows: rows)
       let peer = try Pseudoterminal.openPeer(of: master.file)
       specification.descriptors = Array(repeating: peer.rawValue, count: 3)
-      specification.takesTerminal = true
-      return Launch(pid: try start(specification), terminal: master)
+      specification.setsControllingTerminal = true
+      return LaunchedProcess(pid: try start(specification), terminal: master)
     }
   }
 
   var wasOutOfMemory: Bool { cgroups.outOfMemoryKills(cgroups.existing(groupName)) > 0 }
 
-  var consumption: Consumption? { cgroups.existing(groupName).consumption }
+  var resourceUsage: AttemptUsage? { cgroups.existing(groupName).consumption }
 
   func cancel() {
     gate = nil
   }
 
-  static func removeRemains(
-    in folder: AttemptDirectory, process: ProcessIdentity?, boot: String
+  static func cleanUp(
+    in directory: AttemptDirectory, process: ProcessIdentity?, boot: String
   ) throws(HostFailure) {
     let cgroups = try findCgroups()
-    let group = cgroups.existing(folder.pod.groupName(container: folder.container))
-    try trying(to: "stop the processes of container \(folder.container)") { () throws(Errno) in
-      let sweep = ProcessSweep(process: process, boot: boot, groupFiles: group.processFiles)
-      guard try sweep.run(limit: sweepLimit) else { throw .timedOut }
+    let group = cgroups.existing(directory.pod.cgroupName(container: directory.container))
+    try trying(to: "stop the processes of container \(directory.container)") { () throws(Errno) in
+      let killer = ContainerProcessKiller(
+        process: process, boot: boot, groupFiles: group.processFiles)
+      guard try killer.run(timeout: killTimeout) else { throw .timedOut }
       try cgroups.remove(group)
     }
   }

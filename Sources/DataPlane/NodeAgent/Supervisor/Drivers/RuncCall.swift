@@ -11,13 +11,13 @@ final class RuncCall {
   private let context: SupervisorContext
   /// Holds the files by which runc is asked and answers.
   private let path: String
-  private let isScratch: Bool
-  private let folder: FileDescriptor
+  private let isTemporary: Bool
+  private let directory: FileDescriptor
   private var console: Socket?
   private var running: (runc: Process, timer: LoopTimer)?
 
   /// The kubelet's `runtimeRequestTimeout`.
-  private static let limitSeconds = 120
+  private static let timeoutSeconds = 120
   /// runc would hand on what systemd meant for the agent, such as NOTIFY_SOCKET. It does one thing
   /// after the other, so Go's further threads would only spin.
   static let environment = ContainerEnvironment(Machine.environment).assignments + ["GOMAXPROCS=1"]
@@ -29,17 +29,17 @@ final class RuncCall {
   ) throws(Errno) {
     self.program = program
     self.context = context
-    isScratch = attempt == nil
-    path = attempt?.path ?? "\(context.folder.callsPath)/\(Hex.digits(Machine.randomWord()))"
-    if isScratch { try Files.makeFolders(path) }
-    folder = try Files.open(path, [.read, .folder])
+    isTemporary = attempt == nil
+    path = attempt?.path ?? "\(context.directory.callsPath)/\(Hex.digits(Machine.randomWord()))"
+    if isTemporary { try Files.makeDirectories(path) }
+    directory = try Files.open(path, [.read, .directory])
   }
 
   deinit {
-    guard isScratch else { return }
+    guard isTemporary else { return }
     // The command's client is served at the end of this turn, and need not wait for the removal.
     _ = context.loop.schedule(after: .milliseconds(1)) { [context, path] in
-      context.tolerating("remove \(path)") { try Files.removeTree(path) }
+      context.tryOrLog("remove \(path)") { try Files.removeTree(path) }
     }
   }
 
@@ -49,43 +49,43 @@ final class RuncCall {
     return path + "/process.json"
   }
 
-  /// Runs a command that creates a process. `words` start with the runtime's subcommand.
+  /// Runs a command that creates a process. `command` start with the runtime's subcommand.
   func start(
-    _ words: [String], id: String, root: String, _ wiring: Wiring,
+    _ command: [String], id: String, root: String, _ stdio: StandardIO,
     then completion: @escaping ContainerDriver.Completion
   ) throws(Errno) {
-    var arguments = words + ["--pid-file", path + "/pid"]
+    var arguments = command + ["--pid-file", path + "/pid"]
     var descriptors: [Int32?] = [nil, nil, nil]
-    switch wiring {
+    switch stdio {
     case .descriptors(let streams): descriptors = streams.map { $0?.file.rawValue }
     case .terminal:
       console = try Socket.listen(atPath: path + "/console")
       // The socket's own path may be too long for an address.
-      let short = "/proc/\(Machine.processID)/fd/\(folder.rawValue)/console"
-      arguments += ["--console-socket", short]
+      let shortPath = "/proc/\(Machine.processID)/fd/\(directory.rawValue)/console"
+      arguments += ["--console-socket", shortPath]
     }
     try run(arguments + [id], root: root, descriptors: descriptors) { [self] failure in
-      completion(failure.map { .failure($0) } ?? launch(by: words[0], id: id))
+      completion(failure.map { .failure($0) } ?? launch(by: command[0], id: id))
     }
-    withExtendedLifetime(wiring) {}
+    withExtendedLifetime(stdio) {}
   }
 
   /// Runs any subcommand. `completion` receives nil if it succeeds.
   func run(
-    _ words: [String], root: String, descriptors: [Int32?] = [nil, nil, nil],
+    _ command: [String], root: String, descriptors: [Int32?] = [nil, nil, nil],
     then completion: @escaping (HostFailure?) -> Void
   ) throws(Errno) {
     var specification = ProcessSpecification(program, ["--root", root])
     specification.path = try context.runc.path(of: program)
-    specification.arguments += ["--log", path + "/log", "--log-format", "json"] + words
+    specification.arguments += ["--log", path + "/log", "--log-format", "json"] + command
     specification.descriptors = descriptors
     specification.environment = Self.environment
     // It must not continue to create what the next pod supervisor removes.
     specification.deathSignal = .kill
     let runc = try Process.spawn(specification)
-    let timer = context.loop.schedule(after: .seconds(Self.limitSeconds)) { [self] in
-      context.tolerating("stop \(program)") { try cancel() }
-      completion(HostFailure("\(program) \(words[0]) timed out after \(Self.limitSeconds)s"))
+    let timer = context.loop.schedule(after: .seconds(Self.timeoutSeconds)) { [self] in
+      context.tryOrLog("stop \(program)") { try cancel() }
+      completion(HostFailure("\(program) \(command[0]) timed out after \(Self.timeoutSeconds)s"))
     }
     running = (runc, timer)
     context.children.watch(runc.pid) { [self] exit in
@@ -93,7 +93,7 @@ final class RuncCall {
       context.loop.cancel(timer)
       if exit == .exited(code: 0) { return completion(nil) }
       let cause = lastError() ?? "\(program) exited with code \(exit.shellCode)"
-      completion(HostFailure("OCI runtime \(words[0]) failed: \(cause)"))
+      completion(HostFailure("OCI runtime \(command[0]) failed: \(cause)"))
     }
   }
 
@@ -106,10 +106,10 @@ final class RuncCall {
     _ = try runc.wait()
   }
 
-  private func launch(by verb: String, id: String) -> Result<Launch, HostFailure> {
+  private func launch(by subcommand: String, id: String) -> Result<LaunchedProcess, HostFailure> {
     do throws(Errno) {
       guard let pid = Int32(try Files.read(path + "/pid").text), pid > 1 else { throw .noProcess }
-      var launch = Launch(pid: pid, runtimeID: id)
+      var launch = LaunchedProcess(pid: pid, runtimeID: id)
       // The terminal was sent before runc ended, and has waited in the socket since.
       if let console = console.take() {
         guard let peer = try console.acceptLocal() else { throw .wouldBlock }
@@ -118,7 +118,8 @@ final class RuncCall {
       return .success(launch)
     } catch {
       return .failure(
-        HostFailure("cannot monitor the container process after '\(program) \(verb)': \(error)"))
+        HostFailure(
+          "cannot monitor the container process after '\(program) \(subcommand)': \(error)"))
     }
   }
 

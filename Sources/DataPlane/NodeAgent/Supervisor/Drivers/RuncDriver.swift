@@ -11,7 +11,7 @@ final class RuncDriver: ContainerDriver {
   private let spec: ContainerSpec
   private let oci: OCIContainer
   private let context: SupervisorContext
-  private let folder: AttemptDirectory
+  private let directory: AttemptDirectory
   private let bundle: ContainerBundle
   private let cgroups: ContainerCgroups
   private var id = ""
@@ -26,17 +26,17 @@ final class RuncDriver: ContainerDriver {
     self.spec = spec
     self.oci = oci
     self.context = context
-    folder = AttemptDirectory(pod: context.folder, container: spec.name)
-    bundle = ContainerBundle(context.folder, container: spec.name)
-    cgroups = try ContainerCgroups(context.folder)
+    directory = AttemptDirectory(pod: context.directory, container: spec.name)
+    bundle = ContainerBundle(context.directory, container: spec.name)
+    cgroups = try ContainerCgroups(context.directory)
   }
 
   // MARK: - The first process
 
   func create(
-    _ wiring: Wiring, in pod: PodSetting, then completion: @escaping Completion
+    _ stdio: StandardIO, in pod: PodStateSnapshot, then completion: @escaping Completion
   ) throws(HostFailure) {
-    guard var sandbox = pod.orders.sandbox else {
+    guard var sandbox = pod.desiredState.sandbox else {
       throw HostFailure("cannot create the container because the pod sandbox has not been created")
     }
     guard Signal(stopSignal: oci.stopSignal) != nil else {
@@ -48,34 +48,34 @@ final class RuncDriver: ContainerDriver {
     // Tools that read a pod's status expect 64 hexadecimal digits.
     id = (0..<4).map { _ in Hex.digits(Machine.randomWord()) }.joined()
     isCreatedHere = true
-    let ownMounts = try trying(to: "prepare \(folder.path)") { () throws(Errno) in
-      try Files.makeFolders(folder.runcRoot)
-      try folder.writeRuntime(id: id, program: oci.runtime)
-      return try TerminationMessage(oci, in: folder).makeMounts()
+    let messageMounts = try trying(to: "prepare \(directory.path)") { () throws(Errno) in
+      try Files.makeDirectories(directory.runcRoot)
+      try directory.writeRuntime(id: id, program: oci.runtime)
+      return try TerminationMessage(oci, in: directory).makeMounts()
     }
-    try cgroups.ensure(pod.orders.resources)
-    try cgroups.limitPIDs(to: pod.orders.pidsMax)
+    try cgroups.ensure(pod.desiredState.resources)
+    try cgroups.limitPIDs(to: pod.desiredState.pidsMax)
     try cgroups.limitHugePages(of: spec.name, to: oci.hugePages)
-    var processOwner = try namespaceOwner(in: sandbox, pod.record)
+    var processOwner = try namespaceOwner(in: sandbox, pod.observedState)
     for (kind, name) in oci.options.joined {
-      let owner = try NodeDirectory(holding: context.folder).sharedContainer(
+      let owner = try NodeDirectory(containing: context.directory).sharedContainer(
         named: name, boot: context.boot)
       try sandbox.join(kind, of: owner.sandbox)
       if kind == .pid { processOwner = owner.pid }
     }
-    let volumes = VolumeDirectories(context.folder)
-    try bundle.make(
-      spec, in: sandbox, quality: pod.orders.oomQuality,
-      mounts: volumes.bind(oci.mounts, container: spec.name, users: sandbox.users) + ownMounts,
+    let volumes = VolumeDirectories(context.directory)
+    try bundle.create(
+      spec, in: sandbox, qosClass: pod.desiredState.oomQoSClass,
+      mounts: volumes.bind(oci.mounts, container: spec.name, users: sandbox.users) + messageMounts,
       processNamespace: processOwner.map { "/proc/\($0)/ns/pid" })
     let program = try program()
     try trying(to: "run \(program)") { () throws(Errno) in
-      let call = try RuncCall(program, context, of: folder)
-      try call.start(["create", "--bundle", bundle.path], id: id, root: folder.runcRoot, wiring) {
+      let call = try RuncCall(program, context, of: directory)
+      try call.start(["create", "--bundle", bundle.path], id: id, root: directory.runcRoot, stdio) {
         [self] outcome in
         // Other runtimes may load the filter only after `start`.
         if case .success(let launch) = outcome, isWaitingInRunc {
-          bundle.keepSeccompFilter(of: launch.pid)
+          bundle.saveSeccompFilter(of: launch.pid)
         }
         completion(outcome)
       }
@@ -85,12 +85,12 @@ final class RuncDriver: ContainerDriver {
 
   /// The path of the runtime that created the container.
   private func program() throws(HostFailure) -> String {
-    try OCIRuntime.path(of: folder.runtime?.program ?? RuntimeHandlers.runc)
+    try OCIRuntime.path(of: directory.runtime?.program ?? RuntimeHandlers.runc)
   }
 
   /// The process whose PID namespace the container joins, if it joins one.
   private func namespaceOwner(
-    in sandbox: Sandbox, _ record: ObservedPodState
+    in sandbox: Sandbox, _ observedState: ObservedPodState
   ) throws(HostFailure) -> Int32? {
     switch sandbox.processes {
     case .host: return nil
@@ -99,26 +99,26 @@ final class RuncDriver: ContainerDriver {
       (pause.network, pause.ipc, pause.uts) = (sandbox.network, sandbox.ipc, sandbox.uts)
       pause.users = sandbox.users?.path
       return try trying(to: "create the pod's PID namespace") { () throws(Errno) in
-        try context.folder.pause.ensure(pause, boot: context.boot)
+        try context.directory.pause.ensure(pause, boot: context.boot)
       }
     case .separate:
       if oci.target.isEmpty { return nil }
-      guard let target = record[oci.target]?.running else {
+      guard let target = observedState[oci.target]?.running else {
         throw HostFailure("the target container \"\(oci.target)\" is not running")
       }
       return target.process.pid
     }
   }
 
-  private var fifo: String { "\(folder.runcRoot)/\(id)/exec.fifo" }
+  private var fifo: String { "\(directory.runcRoot)/\(id)/exec.fifo" }
 
   /// Whether runc created the container and has not started it. The program's name is no evidence:
   /// it may be a wrapper for runc, or crun installed as runc, whose FIFO works differently.
   private var isWaitingInRunc: Bool {
-    Files.exists(fifo) && Files.exists("\(folder.runcRoot)/\(id)/state.json")
+    Files.exists(fifo) && Files.exists("\(directory.runcRoot)/\(id)/state.json")
   }
 
-  func open(
+  func unpause(
     runtimeID: String, hasExecuted: Bool, onFailure: @escaping (HostFailure) -> Void
   ) throws(HostFailure) {
     id = runtimeID
@@ -127,7 +127,7 @@ final class RuncDriver: ContainerDriver {
     let program = try program()
     try trying(to: "run \(program)") { () throws(Errno) in
       let call = try RuncCall(program, context)
-      try call.run(["start", id], root: folder.runcRoot) { failure in
+      try call.run(["start", id], root: directory.runcRoot) { failure in
         if let failure { onFailure(failure) }
       }
       pending = call
@@ -141,7 +141,7 @@ final class RuncDriver: ContainerDriver {
     gate = try trying(to: "start the container") { () throws(Errno) in
       try ReadSource(Files.open(fifo, [.read, .nonblocking]), loop: context.loop) { [self] _ in
         gate?.cancel()
-        context.tolerating("remove \(fifo)") { try Files.remove(fifo) }
+        context.tryOrLog("remove \(fifo)") { try Files.remove(fifo) }
       }
     }
   }
@@ -154,10 +154,10 @@ final class RuncDriver: ContainerDriver {
   // MARK: - Commands beside it
 
   func run(
-    _ command: [String], _ wiring: Wiring, then completion: @escaping Completion
+    _ command: [String], _ stdio: StandardIO, then completion: @escaping Completion
   ) throws(HostFailure) {
-    var process = try bundle.process(command, isTerminal: wiring.isTerminal).object ?? JSONObject()
-    if case .terminal(let columns, let rows) = wiring {
+    var process = try bundle.process(command, isTerminal: stdio.isTerminal).object ?? JSONObject()
+    if case .terminal(let columns, let rows) = stdio {
       process["consoleSize"] = [
         "width": .number(JSONNumber(Int64(columns))), "height": .number(JSONNumber(Int64(rows))),
       ]
@@ -165,8 +165,8 @@ final class RuncDriver: ContainerDriver {
     let program = try program()
     try trying(to: "run \(program)") { () throws(Errno) in
       let call = try RuncCall(program, context)
-      let words = ["exec", "--detach", "--process", try call.file(of: .object(process))]
-      try call.start(words, id: id, root: folder.runcRoot, wiring, then: completion)
+      let arguments = ["exec", "--detach", "--process", try call.file(of: .object(process))]
+      try call.start(arguments, id: id, root: directory.runcRoot, stdio, then: completion)
     }
   }
 
@@ -174,7 +174,7 @@ final class RuncDriver: ContainerDriver {
 
   var wasOutOfMemory: Bool { cgroups.wasOutOfMemory(container: spec.name) }
 
-  var consumption: Consumption? { cgroups.group(container: spec.name).consumption }
+  var resourceUsage: AttemptUsage? { cgroups.group(container: spec.name).consumption }
 
   func cancel() throws(Errno) {
     gate?.cancel()
@@ -182,8 +182,8 @@ final class RuncDriver: ContainerDriver {
   }
 
   /// `runc delete` would not do: it forgets the control groups of a `create` that was killed.
-  static func removeRemains(in folder: AttemptDirectory) throws(HostFailure) {
-    try ContainerCgroups(folder.pod).remove(container: folder.container)
-    try ContainerBundle(folder.pod, container: folder.container).remove()
+  static func cleanUp(in directory: AttemptDirectory) throws(HostFailure) {
+    try ContainerCgroups(directory.pod).remove(container: directory.container)
+    try ContainerBundle(directory.pod, container: directory.container).remove()
   }
 }

@@ -7,11 +7,11 @@ import NodeAgentCore
 protocol StreamTarget: AnyObject {
   var input: ContainerInput? { get }
   /// False for a terminal that is only to be watched and resized.
-  var takesInput: Bool { get }
+  var acceptsInput: Bool { get }
   func inputEnded(of session: ClientSession)
   func congestionChanged(of session: ClientSession)
   /// The last call for a session, however it ends.
-  func left(_ session: ClientSession)
+  func sessionEnded(_ session: ClientSession)
 }
 
 /// One client of a pod's `streams` socket; see `SupervisorFrame`.
@@ -21,16 +21,16 @@ final class ClientSession: TCPConnectionDelegate {
   private(set) var request: StreamRequest?
   /// Set by whoever serves the request.
   var target: (any StreamTarget)?
-  private let port: StreamPort
+  private let port: SupervisorStreamListener
   private var connection: TCPConnection?
   private var reader = SupervisorFrameReader()
   private var stage = Stage.opening
   /// The frames that came with the request; no more are read until the target is ready.
-  private var early: [SupervisorFrame] = []
+  private var pendingFrames: [SupervisorFrame] = []
 
-  private enum Stage { case opening, waiting, flowing, finished }
+  private enum Stage { case opening, waiting, streaming, finished }
 
-  init(_ socket: consuming Socket, port: StreamPort) throws(Errno) {
+  init(_ socket: consuming Socket, port: SupervisorStreamListener) throws(Errno) {
     self.port = port
     connection = try TCPConnection(local: socket, loop: port.context.loop, delegate: self)
   }
@@ -41,25 +41,25 @@ final class ClientSession: TCPConnectionDelegate {
   var unsentCount: Int { connection?.unsentCount ?? 0 }
 
   /// The terminal's size, if the client told it together with its request.
-  var firstSize: (columns: UInt16, rows: UInt16)? {
-    for case .resize(let columns, let rows) in early { return (columns, rows) }
+  var initialSize: (columns: UInt16, rows: UInt16)? {
+    for case .resize(let columns, let rows) in pendingFrames { return (columns, rows) }
     return nil
   }
 
   func targetIsReady() {
     guard stage == .waiting else { return }
-    stage = .flowing
+    stage = .streaming
     resumeInput()
-    for frame in early { take(frame) }
-    early = []
-    if connection == nil { leave() }
+    for frame in pendingFrames { handle(frame) }
+    pendingFrames = []
+    if connection == nil { detach() }
   }
 
   func resumeInput() {
     connection?.resumeReading()
   }
 
-  func send(_ bytes: Bytes, from stream: ContainerLog.Stream) {
+  func send(_ bytes: Bytes, from stream: CRILogEncoder.Stream) {
     guard let request, stage != .finished, !bytes.isEmpty else { return }
     switch stream {
     case .output: if request.hasOutput { connection?.write(SupervisorFrame.output(bytes).encoded) }
@@ -71,14 +71,14 @@ final class ClientSession: TCPConnectionDelegate {
   func finish(_ last: SupervisorFrame) {
     guard stage != .finished else { return }
     connection?.write(last.encoded)
-    leave()
+    detach()
     resumeInput()
   }
 
-  private func leave() {
+  private func detach() {
     stage = .finished
     let last = target.take()
-    last?.left(self)
+    last?.sessionEnded(self)
   }
 
   // MARK: - From the client
@@ -87,7 +87,7 @@ final class ClientSession: TCPConnectionDelegate {
     guard stage != .finished else { return }
     let wasOpening = stage == .opening
     do throws(SupervisorFrameReader.Failure) {
-      for frame in try reader.read(bytes) { take(frame) }
+      for frame in try reader.read(bytes) { handle(frame) }
     } catch {
       return finish(
         .failed("the pod supervisor received an invalid exec or attach message: \(error)"))
@@ -97,21 +97,21 @@ final class ClientSession: TCPConnectionDelegate {
     port.serve(request, self)
   }
 
-  private func take(_ frame: SupervisorFrame) {
+  private func handle(_ frame: SupervisorFrame) {
     switch (stage, frame) {
-    case (.opening, .open(let wish)): (request, stage) = (wish, .waiting)
-    case (.waiting, _): early.append(frame)
-    case (.flowing, .input(let bytes)):
+    case (.opening, .open(let received)): (request, stage) = (received, .waiting)
+    case (.waiting, _): pendingFrames.append(frame)
+    case (.streaming, .input(let bytes)):
       guard let input = inputTarget?.input else { return }
       input.write(bytes)
       if input.isFull { connection?.pauseReading() }
-    case (.flowing, .inputEnd): inputTarget?.inputEnded(of: self)
-    case (.flowing, .kill): (target as? ExecProcess)?.kill()
-    case (.flowing, .resize(let columns, let rows)):
-      port.context.tolerating("resize a terminal") {
+    case (.streaming, .inputEnd): inputTarget?.inputEnded(of: self)
+    case (.streaming, .kill): (target as? ExecProcess)?.kill()
+    case (.streaming, .resize(let columns, let rows)):
+      port.context.tryOrLog("resize a terminal") {
         try target?.input?.resize(columns: columns, rows: rows)
       }
-    case (.opening, _), (.flowing, _):
+    case (.opening, _), (.streaming, _):
       finish(.failed("the pod supervisor received an unexpected exec or attach message"))
     case (.finished, _): break
     }
@@ -119,7 +119,7 @@ final class ClientSession: TCPConnectionDelegate {
 
   /// The target, if both sides have an input.
   private var inputTarget: (any StreamTarget)? {
-    request?.hasInput == true && target?.takesInput == true ? target : nil
+    request?.hasInput == true && target?.acceptsInput == true ? target : nil
   }
 
   func connected(_ connection: TCPConnection) {}
@@ -135,7 +135,7 @@ final class ClientSession: TCPConnectionDelegate {
   func closed(_ connection: TCPConnection, because reason: TCPCloseReason) {
     self.connection = nil
     // A command that is still starting must get the frames that have arrived.
-    if stage != .waiting { leave() }
+    if stage != .waiting { detach() }
     port.sessionClosed()
   }
 }

@@ -7,7 +7,7 @@ import Linux
 final class ContainerInput: EventSource {
   let isTerminal: Bool
   /// Runs when the process has taken all that waited, or will never take it.
-  var onRoom: () -> Void = {}
+  var onWritable: () -> Void = {}
   private(set) var isFull = false
   private let loop: EventLoop
   /// Nil once it is closed.
@@ -67,7 +67,7 @@ final class ContainerInput: EventSource {
     if isFull {
       loop.deregister(writer.file.rawValue)
       isFull = false
-      onRoom()
+      onWritable()
     }
     if isEnding { self.writer = nil }
   }

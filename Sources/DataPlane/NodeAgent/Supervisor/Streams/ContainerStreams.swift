@@ -14,101 +14,105 @@ final class ContainerStreams: StreamTarget {
   private let console: ContainerConsole
   /// Whether the container runs for one client, which must get all of its output.
   private let isForClient: Bool
-  private let folder: AttemptDirectory
+  private let directory: AttemptDirectory
   private let context: SupervisorContext
-  let log: LogFile
-  private var isLogBroken = false
+  let log: ContainerLogWriter
+  private var isLogFailing = false
   private var outputs: [ContainerOutput] = []
   private var sessions: [ClientSession] = []
 
   /// A client that is so far behind is sent away, because the log must not wait for it.
-  private static let behindMebibytesMax = 8
+  private static let lagMebibytesMax = 8
 
   init(_ spec: ContainerSpec, attempt: Int, _ context: SupervisorContext) throws(Errno) {
     self.context = context
     isForClient = spec.awaitsAttach
     console = spec.oci?.console ?? ContainerConsole()
-    folder = AttemptDirectory(pod: context.folder, container: spec.name)
-    log = try LogFile(
-      container: spec.name, attempt: attempt, in: context.folder, logger: context.logger)
+    directory = AttemptDirectory(pod: context.directory, container: spec.name)
+    log = try ContainerLogWriter(
+      container: spec.name, attempt: attempt, in: context.directory, logger: context.logger)
   }
 
   // MARK: - The container's side
 
   /// Makes the ends that a new process gets.
-  func makeWiring() throws(Errno) -> Wiring {
+  func makeStandardIO() throws(Errno) -> StandardIO {
     if console.isTerminal { return .terminal(columns: 0, rows: 0) }
     var ends: [SharedDescriptor?] = [nil]
     if console.hasInput {
       let pipe = try SharedDescriptor.pipe()
-      try keep(pipe.writer)
+      try holdOpen(pipe.writer)
       ends[0] = pipe.reader
     }
-    for stream in ContainerLog.Stream.allCases {
-      try Files.makeNode(folder.fifo(stream), .fifo)
+    for stream in CRILogEncoder.Stream.allCases {
+      try Files.makeNode(directory.fifo(stream), .fifo)
       // Any user of the container may open /dev/stdout; the folder keeps the host's users out.
-      try Files.setMode(folder.fifo(stream), 0o666)
-      ends.append(SharedDescriptor(try Files.open(folder.fifo(stream), [.read, .write])))
+      try Files.setMode(directory.fifo(stream), 0o666)
+      ends.append(SharedDescriptor(try Files.open(directory.fifo(stream), [.read, .write])))
     }
     return .descriptors(ends)
   }
 
   /// Begins to read. Until the process is made, its streams carry only runc's own complaints.
-  func connect(to launch: Launch) throws(Errno) {
-    if let terminal = launch.terminal { try keep(terminal) } else { try readFifos() }
+  func connect(to launch: LaunchedProcess) throws(Errno) {
+    if let terminal = launch.terminal { try holdOpen(terminal) } else { try readFifos() }
   }
 
   /// Reconnects to the streams after the previous supervisor was lost.
   func reconnect() throws(Errno) {
     if !console.isTerminal { try readFifos() }
-    context.tolerating("reconnect to the stdin of container \(folder.container)") {
-      if let kept = try folder.keeper.kept(boot: context.boot) { try use(kept) }
+    context.tryOrLog("reconnect to the stdin of container \(directory.container)") {
+      if let descriptor = try directory.stdinHolder.heldDescriptor(boot: context.boot) {
+        try use(descriptor)
+      }
     }
   }
 
-  private func keep(_ end: SharedDescriptor) throws(Errno) {
-    var keeper = PauseSpecification()
-    keeper.kept = end.file.rawValue
-    try folder.keeper.ensure(keeper, boot: context.boot)
+  private func holdOpen(_ end: SharedDescriptor) throws(Errno) {
+    var holder = PauseSpecification()
+    holder.inheritedDescriptor = end.file.rawValue
+    try directory.stdinHolder.ensure(holder, boot: context.boot)
     try use(end)
   }
 
   private func use(_ end: SharedDescriptor) throws(Errno) {
     input = try ContainerInput(end, loop: context.loop)
-    input?.onRoom = { [weak self] in for session in self?.sessions ?? [] { session.resumeInput() } }
+    input?.onWritable = { [weak self] in
+      for session in self?.sessions ?? [] { session.resumeInput() }
+    }
     if console.isTerminal { try read(end.file.duplicate(), as: .output) }
   }
 
   private func readFifos() throws(Errno) {
-    for stream in ContainerLog.Stream.allCases {
-      try read(Files.open(folder.fifo(stream), [.read, .nonblocking]), as: stream)
+    for stream in CRILogEncoder.Stream.allCases {
+      try read(Files.open(directory.fifo(stream), [.read, .nonblocking]), as: stream)
     }
   }
 
   private func read(
-    _ reader: consuming FileDescriptor, as stream: ContainerLog.Stream
+    _ reader: consuming FileDescriptor, as stream: CRILogEncoder.Stream
   ) throws(Errno) {
     outputs.append(
       try ContainerOutput(reader, loop: context.loop) { [weak self] bytes, isEnd in
-        self?.pass(bytes, from: stream, isEnd: isEnd)
+        self?.forward(bytes, from: stream, isEnd: isEnd)
       })
   }
 
-  private func pass(_ bytes: Bytes, from stream: ContainerLog.Stream, isEnd: Bool) {
+  private func forward(_ bytes: Bytes, from stream: CRILogEncoder.Stream, isEnd: Bool) {
     do throws(Errno) {
       try log.write(bytes, from: stream, isEnd: isEnd)
-      isLogBroken = false
+      isLogFailing = false
     } catch {
       // A full disk loses lines, never the process.
-      if !isLogBroken {
+      if !isLogFailing {
         context.logger.error("failed to write the container log", ["error": error])
       }
-      isLogBroken = true
+      isLogFailing = true
     }
     for session in sessions {
       session.send(bytes, from: stream)
-      guard session.unsentCount > Self.behindMebibytesMax << 20 else { continue }
-      let cause = "the client fell \(Self.behindMebibytesMax) MiB behind the container's output"
+      guard session.unsentCount > Self.lagMebibytesMax << 20 else { continue }
+      let cause = "the client fell \(Self.lagMebibytesMax) MiB behind the container's output"
       session.finish(.failed("\(cause): use kubectl logs -f instead"))
     }
   }
@@ -129,33 +133,35 @@ final class ContainerStreams: StreamTarget {
     sessions.append(session)
   }
 
-  var takesInput: Bool { console.hasInput }
+  var acceptsInput: Bool { console.hasInput }
 
   /// As with containerd, a client whose input has ended is detached, unless that end is the
   /// container's too.
   func inputEnded(of session: ClientSession) {
-    if endsInputOnce { endInput() } else { session.finish(.exited(code: 0)) }
+    if closesInputOnce { endInput() } else { session.finish(.exited(code: 0)) }
   }
 
   func congestionChanged(of session: ClientSession) {
     guard isForClient else { return }
-    context.tolerating("read the output of container \(folder.container)") {
+    context.tryOrLog("read the output of container \(directory.container)") {
       for output in outputs {
         if sessions.contains(where: \.isCongested) { output.pause() } else { try output.resume() }
       }
     }
   }
 
-  func left(_ session: ClientSession) {
+  func sessionEnded(_ session: ClientSession) {
     sessions.removeAll { $0 === session }
     congestionChanged(of: session)
-    if endsInputOnce, session.request?.hasInput == true { endInput() }
+    if closesInputOnce, session.request?.hasInput == true { endInput() }
   }
 
-  private var endsInputOnce: Bool { console.closesInputOnce && !console.isTerminal }
+  private var closesInputOnce: Bool { console.closesInputOnce && !console.isTerminal }
 
   private func endInput() {
-    context.tolerating("close the container's stdin") { try folder.keeper.end(boot: context.boot) }
+    context.tryOrLog("close the container's stdin") {
+      try directory.stdinHolder.terminate(boot: context.boot)
+    }
     input?.end()
   }
 }

@@ -7,7 +7,7 @@ import Objects
 /// takes it, and it keeps running when the client disconnects.
 final class ExecProcess: StreamTarget {
   private(set) var input: ContainerInput?
-  let takesInput = true
+  let acceptsInput = true
   private let context: SupervisorContext
   /// Nil once the client has left.
   private var session: ClientSession?
@@ -21,31 +21,34 @@ final class ExecProcess: StreamTarget {
   }
 
   func start(_ request: StreamRequest, by driver: any ContainerDriver) throws(HostFailure) {
-    let size = session?.firstSize ?? (0, 0)
+    let size = session?.initialSize ?? (0, 0)
     // Index 0 is the input, as in a process; the pipe's other end is the supervisor's.
-    let wanted = request.isTerminal ? [] : [request.hasInput, request.hasOutput, request.hasErrors]
+    let requested =
+      request.isTerminal ? [] : [request.hasInput, request.hasOutput, request.hasErrors]
     let pipes = try trying(to: "create the command's standard streams") { () throws(Errno) in
-      try wanted.map { isWanted throws(Errno) in isWanted ? try SharedDescriptor.pipe() : nil }
+      try requested.map { isRequested throws(Errno) in
+        isRequested ? try SharedDescriptor.pipe() : nil
+      }
     }
-    let theirs = pipes.enumerated().map { $0 == 0 ? $1?.reader : $1?.writer }
-    let ours = pipes.enumerated().map { $0 == 0 ? $1?.writer : $1?.reader }
-    let wiring: Wiring =
-      request.isTerminal ? .terminal(columns: size.0, rows: size.1) : .descriptors(theirs)
-    try driver.run(request.command, wiring) { [self] outcome in
+    let childEnds = pipes.enumerated().map { $0 == 0 ? $1?.reader : $1?.writer }
+    let supervisorEnds = pipes.enumerated().map { $0 == 0 ? $1?.writer : $1?.reader }
+    let stdio: StandardIO =
+      request.isTerminal ? .terminal(columns: size.0, rows: size.1) : .descriptors(childEnds)
+    try driver.run(request.command, stdio) { [self] outcome in
       switch outcome {
       case .success(let launch):
-        began(launch.pid, launch.terminal.map { [$0, $0, nil] } ?? ours)
+        processStarted(launch.pid, launch.terminal.map { [$0, $0, nil] } ?? supervisorEnds)
         if ContainerControl.Exec(request.command).isDetached { session?.finish(.exited(code: 0)) }
       case .failure(let failure): session?.finish(.failed(failure.message))
       }
     }
   }
 
-  private func began(_ pid: Int32, _ ends: [SharedDescriptor?]) {
+  private func processStarted(_ pid: Int32, _ ends: [SharedDescriptor?]) {
     do throws(Errno) {
       if let writer = ends[0] { input = try ContainerInput(writer, loop: context.loop) }
-      input?.onRoom = { [weak self] in self?.session?.resumeInput() }
-      for case (let reader?, let stream) in zip(ends.dropFirst(), ContainerLog.Stream.allCases) {
+      input?.onWritable = { [weak self] in self?.session?.resumeInput() }
+      for case (let reader?, let stream) in zip(ends.dropFirst(), CRILogEncoder.Stream.allCases) {
         outputs.append(
           try ContainerOutput(reader.file.duplicate(), loop: context.loop) { [weak self] bytes, _ in
             self?.session?.send(bytes, from: stream)
@@ -67,7 +70,7 @@ final class ExecProcess: StreamTarget {
   /// Kills the command with its process group.
   func kill() {
     guard let pid else { return }
-    context.tolerating("kill a command") { try Process.signalGroup(pid, .kill) }
+    context.tryOrLog("kill a command") { try Process.signalGroup(pid, .kill) }
   }
 
   func inputEnded(of session: ClientSession) {
@@ -84,7 +87,7 @@ final class ExecProcess: StreamTarget {
     }
   }
 
-  func left(_ session: ClientSession) {
+  func sessionEnded(_ session: ClientSession) {
     self.session = nil
     hangUp()
   }

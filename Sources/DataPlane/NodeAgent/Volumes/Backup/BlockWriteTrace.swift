@@ -10,10 +10,10 @@ struct TraceDirectory {
 
   /// Returns the directory of a new instance.
   func makeInstance(_ name: String) throws(Errno) -> String {
-    try Files.makeFolders(path)
+    try Files.makeDirectories(path)
     if !Mounts.isMountPoint(path) { try Mounts.mount("tracefs", at: path, type: "tracefs") }
     let instance = "\(path)/instances/\(prefix)\(name)"
-    try Files.makeFolders(instance)
+    try Files.makeDirectories(instance)
     return instance
   }
 
@@ -21,7 +21,7 @@ struct TraceDirectory {
   func removeInstances() {
     for name in (try? Files.list(path + "/instances")) ?? [] where name.hasPrefix(bytes: prefix) {
       // An instance that remains is used again or removed by the next backup.
-      try? Files.removeFolder("\(path)/instances/\(name)")
+      try? Files.removeDirectory("\(path)/instances/\(name)")
     }
   }
 }
@@ -73,7 +73,7 @@ final class BlockWriteTrace: Sendable {
 
   /// Returns the blocks that were written since the last call. Returns nil at the first call, and
   /// if some are unknown.
-  func takeBlocks() throws(Errno) -> BlockSet? {
+  func drainWrittenBlocks() throws(Errno) -> BlockSet? {
     let written = try Self.writtenSectors(in: statisticsFile)
     readEvents()
     return state.with { state in
@@ -102,9 +102,9 @@ final class BlockWriteTrace: Sendable {
 
   /// Parses `block_rq_complete: 7,0 WS () 2048 + 8 [0]`. Returns nil for a report of lost events.
   static func bytes(ofEvent line: Substring) -> Range<UInt64>? {
-    let words = line.utf8.split(separator: UInt8(ascii: " ")).map(Substring.init)
-    guard let plus = words.firstIndex(of: "+"), plus > 0, plus + 1 < words.count,
-      let sector = UInt64(words[plus - 1]), let count = UInt32(words[plus + 1])
+    let fields = line.utf8.split(separator: UInt8(ascii: " ")).map(Substring.init)
+    guard let plus = fields.firstIndex(of: "+"), plus > 0, plus + 1 < fields.count,
+      let sector = UInt64(fields[plus - 1]), let count = UInt32(fields[plus + 1])
     else { return nil }
     // A flush has no sectors, and an invalid position.
     if count == 0 { return 0..<0 }

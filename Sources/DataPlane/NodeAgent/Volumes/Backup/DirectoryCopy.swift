@@ -42,7 +42,7 @@ struct DirectoryCopy: VolumeCopy {
     for file in try largeFiles(timeout: deadline - Machine.now())
     where Files.exists("\(work)/\(file.version)") {
       try trying(to: "create \(target)") { () throws(Errno) in
-        try Files.makeFolders(Files.folder(of: "\(target)/\(file.path)"))
+        try Files.makeDirectories(Files.directory(of: "\(target)/\(file.path)"))
         try Files.rename("\(work)/\(file.version)", to: "\(target)/\(file.path)")
       }
     }
@@ -56,7 +56,7 @@ struct DirectoryCopy: VolumeCopy {
 
   /// A running pod can replace any part of the path by a link, so cp gets the opened file.
   private func copyInAdvance(_ file: LargeFile) throws {
-    let opened = try Files.locate(file.path, in: Files.open(source, [.read, .folder]), .beneath)
+    let opened = try Files.locate(file.path, in: Files.open(source, [.read, .directory]), .beneath)
     defer { extendLifetime(opened) }
     let status = try opened.status()
     guard status.kind == .file, file.version.hasPrefix(bytes: "\(status.inode)_") else { return }

@@ -25,7 +25,7 @@ final class ImageCopy: VolumeCopy {
 
   /// Throws if the volume has no image, or if the kernel cannot report the writes to it.
   init(of original: VolumeImage, to copy: VolumeImage, tracing: TraceDirectory) throws {
-    let root = try Files.open(original.mountPoint, [.read, .folder])
+    let root = try Files.open(original.mountPoint, [.read, .directory])
     guard original.isMounted, let device = try original.loopDevice()?.removingPrefix("/dev/") else {
       throw Errno.notFound
     }
@@ -80,7 +80,8 @@ final class ImageCopy: VolumeCopy {
 
   /// Returns the number of bytes that had to be copied.
   private func copyPending(deadline: Instant?) throws(Errno) -> UInt64 {
-    let blocks = if let written = try trace?.takeBlocks() { written } else { try usedBlocks() }
+    let blocks =
+      if let written = try trace?.drainWrittenBlocks() { written } else { try usedBlocks() }
     var (total, checked): (UInt64, UInt64) = (0, 0)
     for range in blocks.ranges {
       if total >= checked {

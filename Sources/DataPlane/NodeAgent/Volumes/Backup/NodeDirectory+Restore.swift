@@ -29,7 +29,7 @@ extension NodeDirectory {
       try? snapshot.remove()
       for volume in (try? volumes()) ?? [] { try? volume.unmount() }
     }
-    let stream = try snapshot.take(of: name)
+    let stream = try snapshot.create(of: name)
     while case let part = try snapshot.read(stream), !part.isEmpty { try write(part) }
     try snapshot.finish(stream, wasRead: true)
     return stream.volumes
@@ -50,24 +50,24 @@ extension NodeDirectory {
     source: String? = nil, replaces: Bool = false
   ) throws(HostFailure) -> RestoredVolume {
     let (volume, tar) = (LocalVolume(name, of: self), try TarProgram.find())
-    func make(unlimitedReason: String?) throws(HostFailure) {
-      try volume.make(bytes: bytes, unlimitedReason: unlimitedReason, replaces: replaces) {
+    func create(unlimitedReason: String?) throws(HostFailure) {
+      try volume.create(bytes: bytes, unlimitedReason: unlimitedReason, replaces: replaces) {
         root throws(HostFailure) in
-        let run = try ProgramRun(
+        let run = try SubprocessRun(
           TarProgram.extract(tar, volume: source ?? name, from: archive, to: root), input: Bytes(),
-          patience: .seconds(86_400))
+          timeout: .seconds(86_400))
         // tar only warns about an extended attribute that it cannot set.
-        guard run.hasSucceeded, run.errors.isEmpty else { throw HostFailure(run.complaint) }
+        guard run.hasSucceeded, run.errors.isEmpty else { throw HostFailure(run.errorSummary) }
         try trying(to: "sync \(root)") { () throws(Errno) in try Files.syncFileSystem(of: root) }
       }
     }
     do throws(HostFailure) {
-      try make(unlimitedReason: unlimitedReason)
+      try create(unlimitedReason: unlimitedReason)
     } catch {
       // The files of a full volume may need a few more blocks in a new file system.
       let isFull = ["No space left", "Wrote only"].contains { error.message.contains(bytes: $0) }
       guard unlimitedReason == nil, isFull else { throw error }
-      try make(unlimitedReason: "the restored files do not fit in the volume's size")
+      try create(unlimitedReason: "the restored files do not fit in the volume's size")
     }
     return RestoredVolume(path: volume.data, unlimitedReason: try volume.unlimitedReason())
   }

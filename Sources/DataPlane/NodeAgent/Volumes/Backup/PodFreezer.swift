@@ -21,7 +21,7 @@ struct PodFreezer: Hashable {
 
   /// Returns nil if the pod has no cgroup, and therefore no process.
   init?(_ pod: PodDirectory) throws(HostFailure) {
-    let directories = try ContainerCgroups(pod).pod.folders.filter(Files.exists)
+    let directories = try ContainerCgroups(pod).pod.directories.filter(Files.exists)
     if directories.isEmpty { return nil }
     let version1 = directories.first { Files.exists($0 + "/freezer.state") }
     guard
@@ -84,7 +84,7 @@ struct PodFreezer: Hashable {
     var script = ProcessSpecification(
       "/bin/sh", ["-c", thawScript, "thaw"] + pods.flatMap { [$0.file, $0.thawedValue] })
     script.descriptors = [pipe.reader.rawValue, nil, nil]
-    script.environment = ["PATH=" + ProgramRun.searchPath]
+    script.environment = ["PATH=" + SubprocessRun.searchPath]
     script.newSession = true
     let process = try Process.spawn(script)
     return (process, pipe.takeWriter().release())

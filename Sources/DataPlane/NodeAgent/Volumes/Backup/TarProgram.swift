@@ -7,7 +7,7 @@ enum TarProgram {
   private static let commonFlags = ["--numeric-owner", "--xattrs", "--xattrs-include=*"]
 
   static func find() throws(HostFailure) -> String {
-    guard let path = Process.find("tar", path: ProgramRun.searchPath) else {
+    guard let path = Process.find("tar", path: SubprocessRun.searchPath) else {
       throw HostFailure("tar is not installed on the node: install the tar package")
     }
     return path

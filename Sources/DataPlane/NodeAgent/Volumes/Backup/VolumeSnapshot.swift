@@ -40,7 +40,7 @@ struct VolumeSnapshot: Sendable {
   }
 
   /// Copies the volume, and the volumes that share a pod with it.
-  func take(of name: String) throws(HostFailure) -> Stream {
+  func create(of name: String) throws(HostFailure) -> Stream {
     guard try node.volumes().contains(where: { $0.name == name }) else {
       throw HostFailure("the volume's data is missing from \(node.volumesPath)")
     }
@@ -48,7 +48,7 @@ struct VolumeSnapshot: Sendable {
     for _ in 0..<3 {
       try remove()
       let volumes = try group(of: name).volumes.sorted().map { LocalVolume($0, of: node) }
-      for volume in volumes { try volume.lend { () throws(HostFailure) in } }
+      for volume in volumes { try volume.withMounted { () throws(HostFailure) in } }
       try checkSpace(for: volumes)
       let copies = try volumes.map(startCopy)
       // The first volumes have changed again by the time that the last one is copied.
@@ -99,7 +99,7 @@ struct VolumeSnapshot: Sendable {
   }
 
   private func volumes(of pod: PodDirectory) -> Set<String> {
-    Set(VolumeDirectories(pod).hostPaths.compactMap { LocalVolume(serving: $0, of: node)?.name })
+    Set(VolumeDirectories(pod).hostPaths.compactMap { LocalVolume(atPath: $0, of: node)?.name })
   }
 
   private func group(of name: String) throws(HostFailure) -> Group {
@@ -116,13 +116,13 @@ struct VolumeSnapshot: Sendable {
   /// A copy that filled the disk would cause evictions.
   private func checkSpace(for volumes: [LocalVolume]) throws(HostFailure) {
     let disk = try trying(to: "create \(path)") { () throws(Errno) in
-      try Files.makeFolders(path)
+      try Files.makeDirectories(path)
       return try Files.space(path)
     }
     let needed =
-      UInt64(DiskUse(of: volumes.map(\.data)).bytes) + disk.reservedBytes
+      UInt64(DiskUsage(of: volumes.map(\.data)).bytes) + disk.reservedBytes
     let available = try trying(to: "free space for \(path)") { () throws(Errno) in
-      try DeletedVolumes(in: node.volumesPath).makeRoom { $0.availableBytes + $1 >= needed }
+      try DeletedVolumes(in: node.volumesPath).freeSpace { $0.availableBytes + $1 >= needed }
       return try Files.space(path).availableBytes
     }
     guard available < needed else { return }
@@ -134,8 +134,8 @@ struct VolumeSnapshot: Sendable {
   private func startCopy(of volume: LocalVolume) throws(HostFailure) -> any VolumeCopy {
     let (target, work) = ("\(path)/volumes/\(volume.name)", "\(path)/work/\(volume.name)")
     try trying(to: "create \(target)") { () throws(Errno) in
-      try Files.makeFolders(target)
-      try Files.makeFolders(work)
+      try Files.makeDirectories(target)
+      try Files.makeDirectories(work)
     }
     // A plain directory has no block device, and some kernels cannot trace one.
     let image = VolumeImage(file: work + "/image", mountPoint: target)

@@ -26,8 +26,8 @@ struct CSIServices: Sendable {
     return try client.wait { apiServer.value.secret(key, completion: $0) }.get()
   }
 
-  func tokens(_ requests: [TokenRequest]) throws(HostFailure) -> [TokenRequest: AccountToken] {
-    var tokens: [TokenRequest: AccountToken] = [:]
+  func tokens(_ requests: [PodTokenRequest]) throws(HostFailure) -> [PodTokenRequest: IssuedToken] {
+    var tokens: [PodTokenRequest: IssuedToken] = [:]
     for request in requests {
       tokens[request] = try client.wait { apiServer.value.token(request, completion: $0) }.get()
     }

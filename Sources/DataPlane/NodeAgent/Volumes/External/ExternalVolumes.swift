@@ -44,7 +44,8 @@ final class ExternalVolumes: Sendable {
 
   func mount(_ request: MountRequest) throws(HostFailure) {
     let pod = PodDirectory("\(node.podsPath)/\(request.podUID)")
-    var target = HostPath(kubelet.onHost(request.target), request.isBlock ? .blockDevice : .folder)
+    var target = HostPath(
+      kubelet.onHost(request.target), request.isBlock ? .blockDevice : .directory)
     try kubelet.share()
     let record = { () throws(HostFailure) in
       let record = MountRecord(path: request.target, of: request.csi)
@@ -93,13 +94,14 @@ final class ExternalVolumes: Sendable {
       tokens: try services.tokens(volume.tokens))
     try record()
     // The driver creates the mount point itself.
-    try makeDirectory(Files.folder(of: request.target))
+    try makeDirectory(Files.directory(of: request.target))
     try services.client.send(call, to: driver.socket)
   }
 
   private func makeDirectory(_ name: String) throws(HostFailure) {
     let path = kubelet.onHost(name)
-    try trying(to: "create \(path)") { () throws(Errno) in try Files.makeFolders(path, mode: 0o750)
+    try trying(to: "create \(path)") { () throws(Errno) in
+      try Files.makeDirectories(path, mode: 0o750)
     }
   }
 
@@ -152,9 +154,9 @@ final class ExternalVolumes: Sendable {
 
   // MARK: - Orders
 
-  func carryOut(_ order: VolumeOrder, forVolume name: String) -> VolumeOutcome {
+  func execute(_ operation: DesiredVolumeState, forVolume name: String) -> VolumeOutcome {
     do throws(HostFailure) {
-      guard case .use(let use) = order else { return try release(name) }
+      guard case .use(let use) = operation else { return try release(name) }
       return try use.expandedBytes.map { bytes throws(HostFailure) in try expand(name, to: bytes) }
         ?? .ready(path: kubelet.path)
     } catch {

@@ -18,7 +18,7 @@ struct MountRecords: Sendable {
     try trying(to: "list \(directory)") { () throws(Errno) in
       guard exists else { return [] }
       // Other names are the temporary files of an interrupted write.
-      return try unless(.notFound) { () throws(Errno) in try Files.list(directory) }?
+      return try ignoringErrno(.notFound) { () throws(Errno) in try Files.list(directory) }?
         .filter { $0.hasSuffix(".json") }.map { String($0.dropLast(5)) }.sorted() ?? []
     }
   }
@@ -35,8 +35,8 @@ struct MountRecords: Sendable {
   func write(_ record: MountRecord, as name: String) throws(HostFailure) {
     guard try read(name) != record else { return }
     try trying(to: "write \(file(name))") { () throws(Errno) in
-      try Files.makeFolders(directory)
-      try Files.syncFolder(Files.folder(of: directory))
+      try Files.makeDirectories(directory)
+      try Files.syncDirectory(Files.directory(of: directory))
       try Files.replace(file(name), with: record.encoded)
     }
   }

@@ -11,7 +11,8 @@ struct NFSMount {
 
   func mount(_ export: String, options: [String], isReadOnly: Bool) throws(HostFailure) {
     if Mounts.isMountPoint(path) { return }
-    try trying(to: "create \(path)") { () throws(Errno) in try Files.makeFolders(path, mode: 0o750)
+    try trying(to: "create \(path)") { () throws(Errno) in
+      try Files.makeDirectories(path, mode: 0o750)
     }
     // mount.nfs would retry for two minutes. The agent reports each failure and retries itself.
     // With `bg` it would return before the export is mounted.

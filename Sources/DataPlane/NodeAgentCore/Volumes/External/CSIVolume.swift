@@ -8,13 +8,13 @@ public struct CSIVolume: Hashable, Sendable {
   /// The name of the node's order for the volume; nil for an inline volume.
   public let attachment: String?
   /// The content of that order; nil until the volume is attached.
-  var use: VolumeOrder.Use?
+  var use: DesiredVolumeState.MountParameters?
   let fileSystem: String
   let attributes: [String: String]
   public private(set) var stageSecret: ObjectKey?
   public private(set) var publishSecret: ObjectKey?
   public private(set) var expandSecret: ObjectKey?
-  public private(set) var tokens: [TokenRequest] = []
+  public private(set) var tokens: [PodTokenRequest] = []
   private(set) var sendsTokensAsSecrets = false
   private var podInfo: [String: String] = [:]
   /// Whether the driver wants NodePublishVolume to be repeated, for example to rotate secrets.
@@ -55,24 +55,24 @@ public struct CSIVolume: Hashable, Sendable {
       in: namespace ?? reference.value["namespace"]?.string ?? "")
   }
 
-  /// Applies the CSIDriver's spec. Throws `.absent` if it does not allow this kind of volume.
+  /// Applies the CSIDriver's spec. Throws `.unavailable` if it does not allow this kind of volume.
   private mutating func applyDriverSettings(of pod: JSONValue, name: PodName) throws(PodError) {
-    let given = pod["csiDrivers"]?[id.driver]
-    let spec = StorageV1.CSIDriverSpec(value: given)
+    let driverObject = pod["csiDrivers"]?[id.driver]
+    let spec = StorageV1.CSIDriverSpec(value: driverObject)
     let mode = attachment == nil ? "Ephemeral" : "Persistent"
     let modes = spec.volumeLifecycleModes.isEmpty ? ["Persistent"] : spec.volumeLifecycleModes
     guard modes.contains(mode) else {
-      throw .absent(
-        given == nil
+      throw .unavailable(
+        driverObject == nil
           ? "an inline volume requires the CSIDriver \"\(id.driver)\", which does not exist"
           : "the CSIDriver \"\(id.driver)\" does not list \(mode) in volumeLifecycleModes")
     }
     let account = CoreV1.Pod(value: pod).spec.serviceAccountName
     (republishes, groupPolicy) = (spec.requiresRepublish == true, spec.fsGroupPolicy)
     tokens = spec.tokenRequests.map {
-      TokenRequest(
+      PodTokenRequest(
         pod: name, account: account, audience: $0.audience,
-        lifeSeconds: $0.expirationSeconds ?? 3600)
+        expirationSeconds: $0.expirationSeconds ?? 3600)
     }
     sendsTokensAsSecrets = spec.serviceAccountTokenInSecrets == true
     guard spec.podInfoOnMount == true else { return }
@@ -94,7 +94,7 @@ public struct CSIVolume: Hashable, Sendable {
   private static let prefix = "csi.storage.k8s.io/"
 
   /// Returns the entry with the pod's tokens, for the volume context or the secrets.
-  func entry(for tokens: [TokenRequest: AccountToken]) -> [String: String] {
+  func entry(for tokens: [PodTokenRequest: IssuedToken]) -> [String: String] {
     var byAudience = JSONObject()
     for request in self.tokens {
       byAudience[request.audience] = tokens[request].map {

@@ -19,7 +19,7 @@ public struct MountRecord: Equatable, Sendable {
   }
 
   public init(decoding bytes: Bytes) throws(PodFileError) {
-    let file = try FileReader(bytes, format: Self.format)
+    let file = try StateFileReader(bytes, format: Self.format)
     path = try file["path"].read("a path") { value in
       value.string.flatMap { KubeletPath.suffix(of: $0) == nil ? nil : $0 }
     }
@@ -30,7 +30,7 @@ public struct MountRecord: Equatable, Sendable {
   }
 
   public var encoded: Bytes {
-    let value = JSONValue.present([
+    let value = JSONValue.compactObject([
       "format": .string(Self.format), "path": .string(path),
       "volume": volume.map { .string($0.uniqueName) }, "attachment": attachment.map { .string($0) },
     ])

@@ -33,7 +33,7 @@ public struct MountRequest: Hashable, Sendable {
     (podUID, volumes, directoryName) = (name.uid, [volume], persistent ?? volume)
     let context = PodReader(pod["spec"], path: "spec")["securityContext"]
     group = try context["fsGroup"].count().map { UInt32($0) }
-    groupChange = try context["fsGroupChangePolicy"].word() ?? .always
+    groupChange = try context["fsGroupChangePolicy"].enumCase() ?? .always
     let fields = spec["nfs"].ifPresent ?? spec["csi"]
     if spec["nfs"].isPresent {
       let server = try fields["server"].requiredText()
@@ -53,7 +53,7 @@ public struct MountRequest: Hashable, Sendable {
     isReadOnly = fields.value["readOnly"] == true
     options = try spec["mountOptions"].texts()
     isBlock = spec.value["volumeMode"] == "Block"
-    if isBlock, csi == nil { throw .notHonoured(fields: [spec.path + ".volumeMode with nfs"]) }
+    if isBlock, csi == nil { throw .unsupported(fields: [spec.path + ".volumeMode with nfs"]) }
   }
 
   public var csi: CSIVolume? {
@@ -72,9 +72,9 @@ public struct MountRequest: Hashable, Sendable {
 
   /// Returns the request with the parameters of the node's order; nil while there is no order that
   /// allows the mount.
-  func completed(by orders: [String: VolumeOrder.Use]) -> MountRequest? {
+  func resolved(by attachments: [String: DesiredVolumeState.MountParameters]) -> MountRequest? {
     guard var volume = csi, let attachment = volume.attachment else { return self }
-    guard let use = orders[attachment] else { return nil }
+    guard let use = attachments[attachment] else { return nil }
     var request = self
     volume.use = use
     request.source = .csi(volume)

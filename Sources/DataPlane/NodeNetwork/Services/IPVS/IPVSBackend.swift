@@ -33,13 +33,13 @@ final class IPVSBackend: ProxyBackend {
     self.scheduler = scheduler
     firewall = try ServiceFirewall(network, mode: .ipvs)
     plan = IPVSPlan(network, scheduler: scheduler)
-    ipvs = try trying(to: "access IPVS") { try IPVSSocket() }
-    routing = try trying(to: "open a netlink socket") { try NetlinkSocket(.route) }
+    ipvs = try withProxyFailure(to: "access IPVS") { try IPVSSocket() }
+    routing = try withProxyFailure(to: "open a netlink socket") { try NetlinkSocket(.route) }
   }
 
   /// Removes all that this back end makes. The settings stay, since others may rely on them.
   static func remove(_ family: IPFamily) throws(ProxyFailure) {
-    try trying(to: "remove the Services from IPVS") {
+    try withProxyFailure(to: "remove the Services from IPVS") {
       var routing = try NetlinkSocket(.route)
       let ports = try ExternalPorts(removingFrom: routing.rules(family), routing.routes(family))
       try routing.perform(ports.deletions)
@@ -54,17 +54,17 @@ final class IPVSBackend: ProxyBackend {
 
   func synchronize(with table: [Frontend: VirtualService], now: Instant) throws(ProxyFailure) -> Int
   {
-    let differences = try mendSettings() + firewall.synchronize(with: table)
-    let ports = try trying(to: "read the host's routing rules") {
+    let differences = try syncSettings() + firewall.synchronize(with: table)
+    let ports = try withProxyFailure(to: "read the host's routing rules") {
       try ExternalPorts(
         from: routing.rules(network.family), routing.routes(network.family), to: table,
         network: network)
     }
-    let addresses = try trying(to: "read the host's addresses") {
+    let addresses = try withProxyFailure(to: "read the host's addresses") {
       try routing.addresses(network.family)
     }
-    plan.avoidBroadcasts(of: addresses.map(\.network))
-    let commands = try trying(to: "read the IPVS table") {
+    plan.excludeBroadcasts(of: addresses.map(\.network))
+    let commands = try withProxyFailure(to: "read the IPVS table") {
       try plan.synchronize(
         ipvs.services(network.family), ipvs.allDestinations(), with: table, now: now)
     }
@@ -76,9 +76,9 @@ final class IPVSBackend: ProxyBackend {
     try firewall.apply(changes)
     try write(plan.apply(changes, now: now), ExternalPorts(changes))
     guard let nextDue, nextDue <= now else { return }
-    try trying(to: "delete drained endpoints from IPVS") {
+    try withProxyFailure(to: "delete drained endpoints from IPVS") {
       let destinations = try ipvs.destinations(of: plan.drainingServices)
-      try ipvs.perform(plan.endDrains(destinations, now: now))
+      try ipvs.perform(plan.finishDrains(destinations, now: now))
     }
   }
 
@@ -88,27 +88,29 @@ final class IPVSBackend: ProxyBackend {
   func mayHaveDrifted() -> Bool { true }
 
   /// Returns the number of settings that it has changed.
-  private func mendSettings() throws(ProxyFailure) -> Int {
-    try trying(to: "change the settings under net.ipv4.vs") {
+  private func syncSettings() throws(ProxyFailure) -> Int {
+    try withProxyFailure(to: "change the settings under net.ipv4.vs") {
       let all = IPVSSetting.all(forKernel: try Files.read("/proc/sys/kernel/osrelease").text)
-      let wrong = try all.filter { try Files.read($0.path).text != "\($0.value)\n" }
-      for setting in wrong { try Files.open(setting.path, .write).write(Bytes("\(setting.value)")) }
-      return wrong.count
+      let outdated = try all.filter { try Files.read($0.path).text != "\($0.value)\n" }
+      for setting in outdated {
+        try Files.open(setting.path, .write).write(Bytes("\(setting.value)"))
+      }
+      return outdated.count
     }
   }
 
   private func write(_ commands: [IPVSCommand], _ ports: ExternalPorts) throws(ProxyFailure) {
-    try trying(to: "delete the routing rule for an external IP") {
+    try withProxyFailure(to: "delete the routing rule for an external IP") {
       try routing.perform(ports.deletions)
     }
     do {
       try ipvs.perform(commands)
     } catch {
-      let advice =
+      let hint =
         error == .notFound ? "; check that the kernel module ip_vs_\(scheduler) is available" : ""
-      throw ProxyFailure("cannot update the IPVS table: \(error)\(advice)")
+      throw ProxyFailure("cannot update the IPVS table: \(error)\(hint)")
     }
-    try trying(to: "add the routing rule for an external IP") {
+    try withProxyFailure(to: "add the routing rule for an external IP") {
       try routing.perform(ports.additions)
     }
   }

@@ -13,13 +13,13 @@ struct IPVSSocket: ~Copyable {
   /// Makes the kernel load IPVS, and fails with `Errno.notFound` where it has none.
   init() throws(Errno) {
     var socket = try NetlinkSocket(.generic)
-    family = try socket.answer(to: IPVSFamily.find, IPVSFamily.init)
+    family = try socket.reply(to: IPVSFamily.find, IPVSFamily.init)
     self.socket = socket
   }
 
-  mutating func services(_ wanted: IPFamily) throws(Errno) -> [IPVSService] {
+  mutating func services(_ ipFamily: IPFamily) throws(Errno) -> [IPVSService] {
     try socket.dump(family.listServices, IPVSService.init).filter {
-      $0.key.endpoint.address.family == wanted
+      $0.key.endpoint.address.family == ipFamily
     }
   }
 

@@ -3,7 +3,7 @@ import Linux
 import Netlink
 public import NodeNetworkCore
 
-/// Carries out `KernelOrder`s in this network namespace: for each family its routes, one back end
+/// Carries out `KernelUpdate`s in this network namespace: for each family its routes, one back end
 /// and tracked flows.
 ///
 /// Rules are written before routes and removed after them. IPVS needs a route that makes the
@@ -17,7 +17,7 @@ public final class ProxyKernel {
   /// It stays open, because closing such a socket waits for nftables to free what was deleted.
   private var conntrack: NetlinkSocket
   private let wireGuard: WireGuardSocket?
-  private var mayHoldLeftovers = true
+  private var mayHaveStaleRules = true
 
   /// The part of the kernel that carries one family.
   private struct Stack {
@@ -36,7 +36,7 @@ public final class ProxyKernel {
     }
 
     /// Writes this family's share, and returns the number of differences that reading has shown.
-    func write(_ services: KernelOrder.Services, now: Instant) throws(ProxyFailure) -> Int {
+    func write(_ services: KernelUpdate.Services, now: Instant) throws(ProxyFailure) -> Int {
       switch services {
       case .apply(let changes):
         try backend.apply(changes.filter { $0.frontend.family == family }, now: now)
@@ -53,7 +53,7 @@ public final class ProxyKernel {
     if settings.routesPods, let failure = Self.missingSupport(for: settings.overlay) {
       throw failure
     }
-    wireGuard = try trying(to: "open a WireGuard netlink socket") {
+    wireGuard = try withProxyFailure(to: "open a WireGuard netlink socket") {
       settings.overlay == .wireguard ? try WireGuardSocket() : nil
     }
     lock = try NamespaceLock()
@@ -62,7 +62,9 @@ public final class ProxyKernel {
     stacks = try settings.networks.map { network throws(ProxyFailure) in
       try Stack(network, mode: mode, settings)
     }
-    conntrack = try trying(to: "open a netfilter socket") { try NetlinkSocket(.netfilter) }
+    conntrack = try withProxyFailure(to: "open a netfilter socket") {
+      try NetlinkSocket(.netfilter)
+    }
   }
 
   public static var hasIPVS: Bool { IPVSBackend.isAvailable }
@@ -93,32 +95,32 @@ public final class ProxyKernel {
   /// Removes all that proxies of either mode have left in this namespace. None may be running.
   public static func remove() throws(ProxyFailure) {
     let lock = try NamespaceLock()
-    for family in IPStack.families { try remove(family, sparing: nil) }
+    for family in IPStack.families { try remove(family, except: nil) }
     _ = consume lock
   }
 
-  func carryOut(_ order: KernelOrder, now: Instant) throws(ProxyFailure) -> KernelOutcome {
-    for (index, network) in zip(stacks.indices, order.networks)
+  func apply(_ update: KernelUpdate, now: Instant) throws(ProxyFailure) -> KernelOutcome {
+    for (index, network) in zip(stacks.indices, update.networks)
     where stacks[index].network != network {
       stacks[index] = try Stack(network, mode: mode, settings)
     }
     var outcome = KernelOutcome()
     for stack in stacks {
-      outcome.differences += try stack.write(order.services, now: now)
-      if let nodes = order.nodes {
+      outcome.differences += try stack.write(update.services, now: now)
+      if let nodes = update.nodes {
         outcome.differences += try stack.routes.synchronize(nodes: nodes)
       }
     }
-    if let wireGuard, order.nodes != nil {
+    if let wireGuard, update.nodes != nil {
       outcome.differences += try wireGuard.synchronize(
-        peers: stacks.flatMap(\.routes.peers), keys: order.wireGuardKeys)
+        peers: stacks.flatMap(\.routes.peers), keys: update.wireGuardKeys)
     }
-    try removeLeftovers()
+    try removeStaleRules()
     outcome.problems = stacks.flatMap(\.routes.problems) + (wireGuard?.problems ?? [])
     outcome.drainDue = stacks.compactMap(\.backend.nextDue).min()
-    if case .check = order.services, outcome.differences == 0 { return outcome }
+    if case .check = update.services, outcome.differences == 0 { return outcome }
     do throws(Errno) {
-      if let staleFlows = order.staleFlows {
+      if let staleFlows = update.staleFlows {
         for stack in stacks { try delete(staleFlows, of: stack.family) }
       }
     } catch {
@@ -129,15 +131,15 @@ public final class ProxyKernel {
   }
 
   /// Removes what an earlier proxy has made in another mode, or for another family.
-  private func removeLeftovers() throws(ProxyFailure) {
-    guard mayHoldLeftovers else { return }
+  private func removeStaleRules() throws(ProxyFailure) {
+    guard mayHaveStaleRules else { return }
     for family in IPStack.families {
-      try Self.remove(family, sparing: stacks.contains { $0.family == family } ? mode : nil)
+      try Self.remove(family, except: stacks.contains { $0.family == family } ? mode : nil)
     }
-    mayHoldLeftovers = false
+    mayHaveStaleRules = false
   }
 
-  private static func remove(_ family: IPFamily, sparing mode: ProxyMode?) throws(ProxyFailure) {
+  private static func remove(_ family: IPFamily, except mode: ProxyMode?) throws(ProxyFailure) {
     if mode == nil { try ClusterRoutes.remove(family) }
     if mode != .ipvs { try IPVSBackend.remove(family) }
     if mode != .nftables { try NFTablesBackend.remove(family) }
@@ -148,7 +150,7 @@ public final class ProxyKernel {
       message -> TrackedFlow? in
       guard let flow = try TrackedFlow(message), flow.transport == IPProtocol.udp.rawValue
       else { return nil }
-      return stale.contains(flowTo: flow.destination, responder: flow.responder) ? flow : nil
+      return stale.contains(flowTo: flow.destination, responder: flow.replySource) ? flow : nil
     }
     var deletions = NetlinkBatch()
     for flow in flows { deletions.add(flow.deletion) }

@@ -46,18 +46,18 @@ public final class ProxyProcess {
     let host = CoreHost(ProxyCore(configuration, entropy: Machine.randomWord()), on: loop)
     self.host = host
     host.core.crashContext.reportCrashes()
-    caller = client.map { StoreCaller(client: $0, logger: logger) { host.take(.store($0)) } }
+    caller = client.map { StoreCaller(client: $0, logger: logger) { host.enqueue(.store($0)) } }
     ingress = try client.map {
       try IngressServer(
         node: settings.node,
         clusterRanges: settings.networks.flatMap { [$0.clusterRange, $0.serviceRange] },
         client: $0, loop: loop, logger: logger
       ) {
-        host.take(.ingressFollowed(revision: $0))
+        host.enqueue(.ingressApplied(revision: $0))
       }
     }
     balancer = BalancerProcess(node: settings.node, client: client, loop: loop, logger: logger) {
-      host.core.obstacle == nil
+      host.core.notReadyReason == nil
     }
     // An earlier proxy may have left BIRD running.
     if !settings.bgp.isEnabled { try BGPSpeaker.remove() }
@@ -69,32 +69,32 @@ public final class ProxyProcess {
     (self.bgp, self.keyPublisher) = (bgp, keyPublisher)
     let cache = try settings.dataDirectory.map { directory in
       try ServiceCache(in: directory, settings, loop: loop, logger: logger) {
-        host.take(.cached($0))
+        host.enqueue(.cached($0))
       }
     }
     feed = try NetworkFeed(origin, loop: loop, logger: logger) { [ingress, balancer] in
-      bgp?.take($0)
-      keyPublisher?.take($0)
-      host.take(.batch(cache?.save($0) ?? $0))
-      ingress?.take($0)
-      balancer.take($0)
+      bgp?.apply($0)
+      keyPublisher?.apply($0)
+      host.enqueue(.batch(cache?.save($0) ?? $0))
+      ingress?.apply($0)
+      balancer.apply($0)
     }
-    host.carryOut { [weak self] in self?.perform($0) }
-    if ingress != nil { host.take(.ingressFollowed(revision: 0)) }
+    host.setEffectHandler { [weak self] in self?.perform($0) }
+    if ingress != nil { host.enqueue(.ingressApplied(revision: 0)) }
     addresses = try HostAddresses(loop: loop) { [weak self] in self?.readAddresses() }
-    host.take(.hostAddresses(try HostAddresses.read()))
+    host.enqueue(.hostAddresses(try HostAddresses.read()))
   }
 
   public var mode: ProxyMode { kernel.mode }
 
   /// The reasons for which the proxy is not ready.
-  public var obstacles: [String] {
-    if let obstacle = host.core.obstacle { return [obstacle] }
+  public var notReadyReasons: [String] {
+    if let reason = host.core.notReadyReason { return [reason] }
     return host.core.usesCache ? ["the store has not responded yet; using cached Services"] : []
   }
 
   /// Whether the kernel has the proxy's rules, which may come from the disk cache.
-  var isForwarding: Bool { host.core.obstacle == nil }
+  var isForwarding: Bool { host.core.notReadyReason == nil }
 
   public var metricsPage: String {
     metrics.frontends.set(host.core.frontendCount)
@@ -110,12 +110,12 @@ public final class ProxyProcess {
     bgp?.close()
     keyPublisher?.close()
     addresses?.close()
-    host.take(.stop)
+    host.enqueue(.stop)
   }
 
   private func readAddresses() {
     do {
-      host.take(.hostAddresses(try HostAddresses.read()))
+      host.enqueue(.hostAddresses(try HostAddresses.read()))
     } catch {
       logger.warn(
         "failed to read the host's addresses; node ports keep using the previous addresses",
@@ -126,17 +126,17 @@ public final class ProxyProcess {
 
   private func perform(_ effect: ProxyCore.Effect) {
     switch effect {
-    case .write(let order): write(order)
-    case .announce(let revision):
+    case .write(let update): write(update)
+    case .revisionApplied(let revision):
       // A file's writer waits for this line. A store's changes would fill the log with it.
       let level: LogLevel = caller == nil || metrics.revision.value == 0 ? .info : .debug
       logger.log(level, "synced Service rules", ["revision": revision])
       metrics.revision.set(revision)
-      balancer.beginAnnouncing()
+      balancer.startAnnouncing()
       bgp?.advertise()
     case .store(let effect): caller?.perform(effect)
     case .wake(let due): host.wake(at: due)
-    case .note(let note): logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
+    case .log(let note): logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
     case .stopped:
       host.close()
       caller?.close()
@@ -144,14 +144,14 @@ public final class ProxyProcess {
     }
   }
 
-  private func write(_ order: KernelOrder) {
-    let begun = Machine.now()
+  private func write(_ update: KernelUpdate) {
+    let startTime = Machine.now()
     do {
-      var outcome = try kernel.carryOut(order, now: begun)
+      var outcome = try kernel.apply(update, now: startTime)
       outcome.problems += bgp?.sessions.problems ?? []
       if let key = kernel.wireGuardKey { keyPublisher?.publish(key) }
-      host.take(.written(outcome))
-      metrics.writeSeconds.observe(Machine.now() - begun)
+      host.enqueue(.written(outcome))
+      metrics.writeSeconds.observe(Machine.now() - startTime)
       lastWriteTime = Machine.wallTime()
       metrics.lastWrite.set(lastWriteTime.milliseconds / 1000)
       // The settings exist only after the first rules have loaded the kernel module.
@@ -159,7 +159,7 @@ public final class ProxyProcess {
       hasTunedConntrack = true
     } catch {
       metrics.failures.increment()
-      host.take(.writeFailed(reason: error.description))
+      host.enqueue(.writeFailed(reason: error.description))
     }
   }
 }

@@ -8,7 +8,7 @@ import NodeNetworkCore
 final class ServiceCache {
   private let path: String
   private let readPods: ProxySettings.PodReader
-  private let boot: String
+  private let bootID: String
   private let loop: EventLoop
   private let worker: WorkerPool
   private let logger: Logger
@@ -34,9 +34,9 @@ final class ServiceCache {
   ) throws(Errno) {
     path = directory + "/services"
     (readPods, self.loop, self.logger, self.deliver) = (settings.readPods, loop, logger, deliver)
-    boot = try Machine.bootName()
+    bootID = try Machine.bootID()
     worker = try WorkerPool(threads: 1)
-    writer = ServiceCacheWriter(node: settings.node, boot: boot)
+    writer = ServiceCacheWriter(node: settings.node, boot: bootID)
     loop.schedule(after: Self.storeTimeout) { [weak self] in self?.load() }
   }
 
@@ -54,8 +54,8 @@ final class ServiceCache {
 
   private func load() {
     guard !hasListed else { return }
-    loop.offload(to: worker) { [path, boot] in
-      Result { () throws(Errno) in CachedServices(decoding: try Files.read(path), boot: boot) }
+    loop.offload(to: worker) { [path, bootID] in
+      Result { () throws(Errno) in CachedServices(decoding: try Files.read(path), boot: bootID) }
     } completion: { [self] outcome in
       guard !hasListed else { return }
       switch outcome {
@@ -69,13 +69,13 @@ final class ServiceCache {
         }
         logger.warn("the store is not responding; using the disk cache of Services")
         cached = services
-        followPods(everySeconds: 1)
+        pollPods(everySeconds: 1)
       }
     }
   }
 
   /// Polls the node's pods until the store responds. The interval grows while nothing changes.
-  private func followPods(everySeconds seconds: Int) {
+  private func pollPods(everySeconds seconds: Int) {
     loop.offload(to: worker) { [readPods] in
       readPods(true)
     } completion: { [self] pods in
@@ -83,7 +83,7 @@ final class ServiceCache {
       let hasChanged = exchange(&cachedPods, with: pods) != pods
       if hasChanged, let batch = cached?.batch(for: pods) { deliver(batch) }
       let next = hasChanged ? 1 : min(seconds + 1, Self.pollSecondsMax)
-      loop.schedule(after: .seconds(next)) { [weak self] in self?.followPods(everySeconds: next) }
+      loop.schedule(after: .seconds(next)) { [weak self] in self?.pollPods(everySeconds: next) }
     }
   }
 
@@ -129,7 +129,7 @@ final class ServiceCache {
       switch write {
       case .append(let block): try Files.open(path, [.write, .append]).write(block)
       case .replace(let file):
-        try Files.makeFolders(Files.folder(of: path))
+        try Files.makeDirectories(Files.directory(of: path))
         try Files.replace(path, with: file)
       }
       return nil

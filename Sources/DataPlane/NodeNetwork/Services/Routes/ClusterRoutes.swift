@@ -26,7 +26,7 @@ final class ClusterRoutes {
     usesRouters =
       settings.overlay == .hostRoutes
       && settings.bgp.peers.contains { $0.address.family == network.family }
-    kernel = try trying(to: "open a netlink socket") { try NetlinkSocket(.route) }
+    kernel = try withProxyFailure(to: "open a netlink socket") { try NetlinkSocket(.route) }
     try checkAddresses()
   }
 
@@ -35,17 +35,21 @@ final class ClusterRoutes {
     let family = network.family
     var differences = 0
     // Even a node without pods passes the traffic of its node ports on.
-    if try trying(to: "enable IP forwarding", { try IPStack.forward(family) }) { differences += 1 }
-    let device = overlay?.deviceName
-    if try trying(to: device.map { "set up the device \($0)" } ?? "remove a tunnel", updateTunnel) {
+    if try withProxyFailure(to: "enable IP forwarding", { try IPStack.enableForwarding(family) }) {
       differences += 1
     }
-    var host = try trying(to: "read the host's routes") {
+    let device = overlay?.deviceName
+    if try withProxyFailure(
+      to: device.map { "set up the device \($0)" } ?? "remove a tunnel", updateTunnel)
+    {
+      differences += 1
+    }
+    var host = try withProxyFailure(to: "read the host's routes") {
       let tunnel = try device.flatMap { try kernel.link(named: $0)?.index }
       // Host routes must never replace a missing tunnel.
       guard device == nil || tunnel != nil else { throw Errno.noDevice }
       return RoutePlan.Host(
-        entries: try kernel.ownEntries(family, tunnelIndex: overlay == .vxlan ? tunnel : nil),
+        entries: try kernel.managedEntries(family, tunnelIndex: overlay == .vxlan ? tunnel : nil),
         addresses: Set(try kernel.addresses(family).map(\.address)), tunnelIndex: tunnel,
         overlay: overlay ?? .hostRoutes)
     }
@@ -57,7 +61,7 @@ final class ClusterRoutes {
       }
     }
     let plan = RoutePlan(network, mode: mode, nodes: overlay == nil ? nil : nodes, host: host)
-    try trying(to: "remove stale routes") { try kernel.delete(plan.deletions) }
+    try withProxyFailure(to: "remove stale routes") { try kernel.delete(plan.deletions) }
     (peers, problems) = (plan.peers, plan.problems)
     for addition in plan.additions where try add(addition) { differences += 1 }
     return differences + plan.deletions.count
@@ -65,10 +69,10 @@ final class ClusterRoutes {
 
   /// Removes all that any proxy has made here. Forwarding stays on, since others may rely on it.
   static func remove(_ family: IPFamily) throws(ProxyFailure) {
-    try trying(to: "remove the cluster's routes") {
+    try withProxyFailure(to: "remove the cluster's routes") {
       var kernel = try NetlinkSocket(.route)
       if family == .v4 { _ = try kernel.deleteTunnels(except: nil) }
-      let entries = try kernel.ownEntries(family, tunnelIndex: nil)
+      let entries = try kernel.managedEntries(family, tunnelIndex: nil)
       try kernel.delete(entries)
     }
   }
@@ -79,14 +83,14 @@ final class ClusterRoutes {
         "--node-ip \(network.nodeAddress): expected an address of this host other than loopback")
     }
     // CNI plugins give the host addresses within the pods' range.
-    let foreign = try trying(to: "read the host's routes") {
+    let hostNetworks = try withProxyFailure(to: "read the host's routes") {
       try kernel.attachedNetworks(network.family)
     }
     .filter { $0.contains(network.nodeAddress) || !network.clusterRange.contains($0) }
     let ranges = RangePlan(pods: network.clusterRange, services: network.serviceRange, nodes: nil)
-    if let objection = ranges.objection(hostNetworks: foreign) {
+    if let violation = ranges.overlapError(hostNetworks: hostNetworks) {
       throw ProxyFailure(
-        "\(objection): choose another range (--cluster-cidr for pods, --service-cidr for Services)")
+        "\(violation): choose another range (--cluster-cidr for pods, --service-cidr for Services)")
     }
   }
 
@@ -95,18 +99,18 @@ final class ClusterRoutes {
     guard let address = network.nodeAddress.ipv4 else { return false }
     let hasDeleted = try kernel.deleteTunnels(except: overlay)
     guard let overlay, overlay != .hostRoutes,
-      let wanted = Tunnel(overlay, nodeAddress: address, linkMTU: try kernel.mtu(at: .v4(address)))
+      let desired = Tunnel(overlay, nodeAddress: address, linkMTU: try kernel.mtu(at: .v4(address)))
     else { return hasDeleted }
-    let name = wanted.name
-    if let present = try kernel.link(named: name) {
-      if wanted.matches(present) { return hasDeleted }
+    let name = desired.name
+    if let existing = try kernel.link(named: name) {
+      if desired.matches(existing) { return hasDeleted }
       try kernel.perform([NetworkLink.delete(named: name)])
     }
-    try kernel.perform([wanted.addition])
+    try kernel.perform([desired.addition])
     // A request to another node's port bypasses the tunnel, but the pod responds through it.
     try Files.open("/proc/sys/net/ipv4/conf/\(name)/rp_filter", .write).write("2")
-    let link = try kernel.answer(to: NetworkLink.find(named: name), NetworkLink.init)
-    try kernel.perform(wanted.completion(index: link.index))
+    let link = try kernel.reply(to: NetworkLink.find(named: name), NetworkLink.init)
+    try kernel.perform(desired.completion(index: link.index))
     return true
   }
 
@@ -122,9 +126,9 @@ final class ClusterRoutes {
       }
       let failure = "cannot add \(addition.entry): \(error)"
       guard let node = addition.node else { throw ProxyFailure(failure) }
-      let isFar = error == .networkUnreachable || error == .hostUnreachable
-      let advice = isFar ? "; nodes on different subnets require --overlay vxlan or BGP" : ""
-      problems.append("no route to the pods of node \(node): \(failure)\(advice)")
+      let isUnreachable = error == .networkUnreachable || error == .hostUnreachable
+      let hint = isUnreachable ? "; nodes on different subnets require --overlay vxlan or BGP" : ""
+      problems.append("no route to the pods of node \(node): \(failure)\(hint)")
       return false
     }
   }
@@ -132,9 +136,9 @@ final class ClusterRoutes {
 
 extension NetlinkSocket {
   /// Deletes the devices of all other overlays. Returns whether there were any.
-  fileprivate mutating func deleteTunnels(except kept: OverlayMode?) throws(Errno) -> Bool {
+  fileprivate mutating func deleteTunnels(except retained: OverlayMode?) throws(Errno) -> Bool {
     var hasDeleted = false
-    for name in OverlayMode.allCases.filter({ $0 != kept }).compactMap(\.deviceName)
+    for name in OverlayMode.allCases.filter({ $0 != retained }).compactMap(\.deviceName)
     where try link(named: name) != nil {
       try perform([NetworkLink.delete(named: name)])
       hasDeleted = true
@@ -142,14 +146,14 @@ extension NetlinkSocket {
     return hasDeleted
   }
 
-  fileprivate mutating func ownEntries(_ family: IPFamily, tunnelIndex: UInt32?) throws(Errno)
+  fileprivate mutating func managedEntries(_ family: IPFamily, tunnelIndex: UInt32?) throws(Errno)
     -> [RoutingEntry]
   {
     var neighbours: [Neighbour] = []
     for table in Tunnel.neighbourTables(for: family) where tunnelIndex != nil {
       neighbours += try dump(Neighbour.list(table), Neighbour.init)
     }
-    return RoutingEntry.own(
+    return RoutingEntry.managed(
       routes: try routes(family), rules: try rules(family),
       neighbours: neighbours, tunnelIndex: tunnelIndex)
   }

@@ -13,8 +13,8 @@ final class HostAddresses: EventSource {
   init(loop: EventLoop, onChange: @escaping () -> Void) throws(ProxyFailure) {
     self.loop = loop
     self.onChange = onChange
-    notifications = try trying(to: "open a netlink socket") { try NetlinkSocket(.route) }
-    try trying(to: "watch the host's addresses") {
+    notifications = try withProxyFailure(to: "open a netlink socket") { try NetlinkSocket(.route) }
+    try withProxyFailure(to: "watch the host's addresses") {
       for family in IPStack.families {
         try notifications.join(group: LinkAddress.notificationGroup(family))
       }
@@ -24,7 +24,7 @@ final class HostAddresses: EventSource {
 
   /// Lists the addresses, without loopback and without the one that each pod's link has.
   static func read() throws(ProxyFailure) -> Set<IPAddress> {
-    try trying(to: "read the host's addresses") {
+    try withProxyFailure(to: "read the host's addresses") {
       var kernel = try NetlinkSocket(.route)
       let all = try IPStack.families.flatMap { try kernel.addresses($0) }
       return Set(all.filter(\.servesNodePorts).map(\.address))
@@ -34,13 +34,13 @@ final class HostAddresses: EventSource {
   func close() { loop.deregister(notifications.rawValue) }
 
   func ready(_ readiness: Epoll.Readiness) {
-    if takeNews() { onChange() }
+    if drainNotifications() { onChange() }
   }
 
   /// A notification that was lost or cannot be read may have told of anything.
-  private func takeNews() -> Bool {
+  private func drainNotifications() -> Bool {
     do {
-      let (messages, isComplete) = try notifications.takePending()
+      let (messages, isComplete) = try notifications.receivePending()
       return try !isComplete || messages.contains { try LinkAddress($0).servesNodePorts }
     } catch {
       return true

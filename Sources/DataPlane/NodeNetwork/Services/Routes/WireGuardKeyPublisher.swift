@@ -17,14 +17,14 @@ final class WireGuardKeyPublisher {
   init(node: String, client: StoreClient, logger: Logger) {
     self.node = node
     caller = StoreCaller(client: client, logger: logger) { event in
-      guard case .answered(_, .refused(let status)) = event else { return }
+      guard case .completed(_, .rejected(let status)) = event else { return }
       logger.warn(
         "the store rejected this node's WireGuard public key; check the store role \"node\"",
         ["key": WireGuardKey.storeKey(node).text, "reason": status.text])
     }
   }
 
-  func take(_ batch: NetworkBatch) {
+  func apply(_ batch: NetworkBatch) {
     if let keys = batch.wireGuardKeys { stored = keys[node] }
   }
 

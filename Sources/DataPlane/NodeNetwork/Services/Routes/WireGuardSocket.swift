@@ -19,7 +19,7 @@ final class WireGuardSocket {
   /// Loads the kernel module. Fails with `Errno.notFound` if there is none.
   init() throws(Errno) {
     var socket = try NetlinkSocket(.generic)
-    family = try socket.answer(to: WireGuardFamily.find, WireGuardFamily.init)
+    family = try socket.reply(to: WireGuardFamily.find, WireGuardFamily.init)
     self.socket = socket
   }
 
@@ -28,7 +28,7 @@ final class WireGuardSocket {
     var device = try read()
     var differences = 0
     if device.publicKey == nil {
-      try trying(to: "set the WireGuard private key") {
+      try withProxyFailure(to: "set the WireGuard private key") {
         try socket.perform([family.set(privateKey: SecureRandom.bytes(WireGuardKey.byteCount))])
       }
       device = try read()
@@ -36,13 +36,13 @@ final class WireGuardSocket {
     }
     let port = OverlayMode.wireGuardPort
     if device.port != port {
-      try trying(to: "listen on UDP port \(port) for WireGuard") {
+      try withProxyFailure(to: "listen on UDP port \(port) for WireGuard") {
         try socket.perform([family.set(port: port)])
       }
       differences += 1
     }
     let plan = WireGuardPlan(peers: peers, keys: keys, device: device)
-    try trying(to: "configure the WireGuard peers") {
+    try withProxyFailure(to: "configure the WireGuard peers") {
       for change in plan.changes { try socket.perform([family.request(for: change)]) }
     }
     (publicKey, problems) = (device.publicKey, plan.problems)
@@ -50,7 +50,7 @@ final class WireGuardSocket {
   }
 
   private func read() throws(ProxyFailure) -> WireGuardDevice {
-    try trying(to: "read the WireGuard device") {
+    try withProxyFailure(to: "read the WireGuard device") {
       let messages: [NetlinkMessage] = try socket.dump(family.getDevice) { $0 }
       return try WireGuardFamily.device(in: messages)
     }

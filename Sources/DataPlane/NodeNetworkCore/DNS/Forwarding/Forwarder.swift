@@ -6,43 +6,43 @@ import DNS
 struct Forwarder {
   typealias Effect = NameServer.Effect
 
-  private var upstreams: Upstreams
+  private var upstreams: UpstreamServers
   /// The servers of the stub domains, the longest domain first.
-  private var stubs: [(domain: DomainName, upstreams: Upstreams)] = []
+  private var stubs: [(domain: DomainName, upstreams: UpstreamServers)] = []
   private let seed: UInt64
-  private var flights: [Lookup: Flight] = [:]
-  private var waitingClients = Tally<IPAddress>()
-  private var waitingOwners = Tally<String>()
+  private var pendingLookups: [Lookup: PendingLookup] = [:]
+  private var waitingClients = Multiset<IPAddress>()
+  private var waitingOwners = Multiset<String>()
 
-  private struct Flight {
+  private struct PendingLookup {
     var untried: ArraySlice<String>
     var requests: [NameRequest]
   }
 
   enum Limits {
     /// Each flight holds a socket.
-    static let flights = 1000
+    static let pendingLookups = 1000
     static let requests = 10_000
-    static let requestsOfOneClient = 500
+    static let requestsPerClient = 500
     /// A namespace can have this many even if others have reached the limits, up to twice those.
     static let reservedRequests = 100
-    static let patience = Duration.seconds(1)
+    static let timeout = Duration.seconds(1)
     /// With three upstreams the sum is the 5 s for which a C library waits.
-    static let patienceWithLast = Duration.seconds(3)
+    static let lastAttemptTimeout = Duration.seconds(3)
   }
 
   init(seed: UInt64) {
-    (upstreams, self.seed) = (Upstreams(seed: seed), seed)
+    (upstreams, self.seed) = (UpstreamServers(seed: seed), seed)
   }
 
   var hasWaitingClients: Bool { waitingClients.total > 0 }
 
-  mutating func use(_ addresses: [String]) {
+  mutating func setUpstreams(_ addresses: [String]) {
     upstreams.replace(by: addresses)
   }
 
-  mutating func use(_ addresses: [String], for domain: DomainName) {
-    var servers = Upstreams(seed: seed &+ UInt64(stubs.count) &+ 1)
+  mutating func setUpstreams(_ addresses: [String], for domain: DomainName) {
+    var servers = UpstreamServers(seed: seed &+ UInt64(stubs.count) &+ 1)
     servers.replace(by: addresses)
     stubs.append((domain, servers))
     stubs.sort { $0.domain.labels.count > $1.domain.labels.count }
@@ -50,19 +50,20 @@ struct Forwarder {
 
   /// Changes the servers that are responsible for a name. No other server is ever asked for it.
   private mutating func withUpstreams<Value>(
-    for name: DomainName, _ body: (inout Upstreams) -> Value
+    for name: DomainName, _ body: (inout UpstreamServers) -> Value
   ) -> Value {
-    guard let index = stubs.firstIndex(where: { name.stem(in: $0.domain) != nil }) else {
+    guard let index = stubs.firstIndex(where: { name.relativeName(in: $0.domain) != nil }) else {
       return body(&upstreams)
     }
     return body(&stubs[index].upstreams)
   }
 
-  func hasRoom(for request: NameRequest) -> Bool {
+  func hasCapacity(for request: NameRequest) -> Bool {
     let factor = waitingOwners.count(of: request.client.owner) < Limits.reservedRequests ? 2 : 1
-    return waitingClients.count(of: request.client.endpoint.address) < Limits.requestsOfOneClient
+    return waitingClients.count(of: request.client.endpoint.address) < Limits.requestsPerClient
       && waitingClients.total < Limits.requests * factor
-      && (flights.count < Limits.flights * factor || flights[request.lookup] != nil)
+      && (pendingLookups.count < Limits.pendingLookups * factor
+        || pendingLookups[request.lookup] != nil)
   }
 
   /// Lets a request wait for its lookup. Returns false if there is no upstream server.
@@ -70,13 +71,13 @@ struct Forwarder {
     -> Bool
   {
     let lookup = request.lookup
-    if flights[lookup] == nil {
+    if pendingLookups[lookup] == nil {
       var untried = withUpstreams(for: lookup.question.name) { $0.order(at: now) }
       guard let attempt = Self.attempt(lookup, &untried) else { return false }
-      flights[lookup] = Flight(untried: untried, requests: [])
-      effects.append(.ask(attempt))
+      pendingLookups[lookup] = PendingLookup(untried: untried, requests: [])
+      effects.append(.forward(attempt))
     }
-    flights[lookup]?.requests.append(request)
+    pendingLookups[lookup]?.requests.append(request)
     waitingClients.add(request.client.endpoint.address)
     waitingOwners.add(request.client.owner)
     return true
@@ -87,31 +88,31 @@ struct Forwarder {
     _ attempt: UpstreamAttempt, _ outcome: UpstreamAttempt.Outcome, at now: Instant,
     into effects: inout [Effect]
   ) -> (answer: Answer, requests: [NameRequest])? {
-    guard var flight = flights.removeValue(forKey: attempt.lookup) else { return nil }
+    guard var pending = pendingLookups.removeValue(forKey: attempt.lookup) else { return nil }
     var answer = Answer(.serverFailure)
     switch outcome {
-    case .answered(let given): if given.isConclusive { answer = given }
+    case .answered(let received): if received.isConclusive { answer = received }
     case .failed(let reason): probe(after: attempt, because: reason, at: now, into: &effects)
     }
-    if !answer.isConclusive, let next = Self.attempt(attempt.lookup, &flight.untried) {
-      flights[attempt.lookup] = flight
-      effects.append(.ask(next))
+    if !answer.isConclusive, let next = Self.attempt(attempt.lookup, &pending.untried) {
+      pendingLookups[attempt.lookup] = pending
+      effects.append(.forward(next))
       return nil
     }
-    for request in flight.requests {
+    for request in pending.requests {
       waitingClients.remove(request.client.endpoint.address)
       waitingOwners.remove(request.client.owner)
     }
-    return (answer, flight.requests)
+    return (answer, pending.requests)
   }
 
   /// Tells whether a question is a probe that has come back, and shuns its upstream if so.
-  mutating func noticeLoop(_ question: Question, into effects: inout [Effect]) -> Bool {
-    guard let upstream = upstreams.noteArrival(of: question) else { return false }
+  mutating func detectLoop(_ question: Question, into effects: inout [Effect]) -> Bool {
+    guard let upstream = upstreams.detectLoop(of: question) else { return false }
     let text =
       "forwarding loop: an upstream DNS server sends queries back to this server; set a "
       + "different upstream server with --forward"
-    effects.append(.note(Note(isWarning: true, text: text, fields: [["upstream", upstream]])))
+    effects.append(.log(LogMessage(isWarning: true, text: text, fields: [["upstream", upstream]])))
     return true
   }
 
@@ -120,22 +121,24 @@ struct Forwarder {
     into effects: inout [Effect]
   ) {
     let (upstream, name) = (attempt.upstream, attempt.lookup.question.name)
-    guard let question = withUpstreams(for: name, { $0.noteSilence(of: upstream, at: now) }) else {
+    guard let question = withUpstreams(for: name, { $0.recordFailure(of: upstream, at: now) })
+    else {
       return
     }
     let fields = [["upstream", upstream], ["reason", reason]]
     effects.append(
-      .note(Note(isWarning: true, text: "upstream DNS server is not responding", fields: fields)))
+      .log(
+        LogMessage(isWarning: true, text: "upstream DNS server is not responding", fields: fields)))
     let lookup = Lookup(question: question)
     effects.append(
-      .ask(UpstreamAttempt(lookup: lookup, upstream: upstream, patience: Limits.patience)))
+      .forward(UpstreamAttempt(lookup: lookup, upstream: upstream, timeout: Limits.timeout)))
   }
 
   private static func attempt(
     _ lookup: Lookup, _ untried: inout ArraySlice<String>
   ) -> UpstreamAttempt? {
     guard let upstream = untried.popFirst() else { return nil }
-    let patience = untried.isEmpty ? Limits.patienceWithLast : Limits.patience
-    return UpstreamAttempt(lookup: lookup, upstream: upstream, patience: patience)
+    let timeout = untried.isEmpty ? Limits.lastAttemptTimeout : Limits.timeout
+    return UpstreamAttempt(lookup: lookup, upstream: upstream, timeout: timeout)
   }
 }

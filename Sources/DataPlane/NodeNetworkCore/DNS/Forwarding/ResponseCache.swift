@@ -18,7 +18,7 @@ struct ResponseCache {
   /// Returns a remembered answer, with the time that it has left as the TTL of all its records.
   func answer(to lookup: Lookup, at now: Instant) -> Answer? {
     guard case (let answer, let expiry)? = entries.entry(for: lookup, at: now) else { return nil }
-    return answer.lasting(seconds: UInt32((expiry - now).components.seconds))
+    return answer.withTTL(seconds: UInt32((expiry - now).components.seconds))
   }
 
   mutating func insert(_ answer: Answer, for lookup: Lookup, at now: Instant) {
@@ -42,7 +42,7 @@ struct ResponseCache {
 
 extension Answer {
   /// Returns the answer with one TTL for all its records (RFC 2181 §5.2).
-  func lasting(seconds: UInt32) -> Answer {
+  func withTTL(seconds: UInt32) -> Answer {
     var answer = self
     for index in records.indices { answer.records[index].ttlSeconds = seconds }
     for index in authorities.indices { answer.authorities[index].ttlSeconds = seconds }

@@ -5,7 +5,7 @@ public struct UpstreamAttempt: Hashable, Sendable {
   public let lookup: Lookup
   /// The upstream's address and port.
   public let upstream: String
-  public let patience: Duration
+  public let timeout: Duration
 
   public enum Outcome: Hashable, Sendable {
     case answered(Answer)

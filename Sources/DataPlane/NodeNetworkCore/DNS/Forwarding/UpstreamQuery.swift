@@ -14,10 +14,10 @@ public struct UpstreamQuery: Sendable {
   private var query: DNSMessage
   public private(set) var usesTCP = false
 
-  public enum Verdict: Equatable, Sendable {
+  public enum ResponseOutcome: Equatable, Sendable {
     case answered(Answer)
     /// The query has changed, and is to be sent anew.
-    case askAgain
+    case resend
     /// The bytes are no response to this query. The true one may yet come (RFC 5452 §9.1).
     case ignored
   }
@@ -31,18 +31,18 @@ public struct UpstreamQuery: Sendable {
 
   public var bytes: Bytes { query.encoded() }
 
-  public mutating func judge(_ bytes: Bytes) -> Verdict {
+  public mutating func handleResponse(_ bytes: Bytes) -> ResponseOutcome {
     guard let header = DNSMessage(headerOf: bytes), header.id == query.id,
       header.flags.contains(.response), header.opcode == query.opcode
     else { return .ignored }
     // The header decides these cases: servers cut such responses anywhere behind it.
     if header.flags.contains(.truncated), !usesTCP {
       usesTCP = true
-      return .askAgain
+      return .resend
     }
     if header.answer.code == .formatError, query.edns != nil {
       query.edns = nil
-      return .askAgain
+      return .resend
     }
     guard header.answer.isConclusive else { return .answered(header.answer) }
     do {

@@ -37,7 +37,7 @@ public struct ClusterZone: Sendable {
 
   /// Returns nil if the name is not the cluster's. An alias is not followed.
   func answer(_ question: Question) -> Answer? {
-    if let stem = question.name.stem(in: domain) {
+    if let stem = question.name.relativeName(in: domain) {
       return answer(question, from: records(at: stem.labels[...], for: question.type), in: domain)
     }
     guard let range = question.name.reversedRange else { return nil }
@@ -52,22 +52,22 @@ public struct ClusterZone: Sendable {
   private func answer(_ question: Question, from found: [RecordData]?, in apex: DomainName)
     -> Answer
   {
-    guard index.isInformed else { return Answer(.serverFailure) }
-    var wanted = (found ?? []).filter {
+    guard index.hasSynced else { return Answer(.serverFailure) }
+    var matching = (found ?? []).filter {
       $0.type == question.type || $0.type == .cname || question.type == .any
     }
-    guard !wanted.isEmpty else {
-      let proof = ResourceRecord(apex, ttlSeconds: Self.ttlSeconds, authority)
-      return Answer(found == nil ? .noSuchName : .noError, authorities: [proof])
+    guard !matching.isEmpty else {
+      let soa = ResourceRecord(apex, ttlSeconds: Self.ttlSeconds, authority)
+      return Answer(found == nil ? .noSuchName : .noError, authorities: [soa])
     }
-    if wanted.count > 1 {
+    if matching.count > 1 {
       // An endpoint can stand in several slices.
       var seen: Set<RecordData> = []
-      wanted = wanted.filter { seen.insert($0).inserted }
+      matching = matching.filter { seen.insert($0).inserted }
     }
-    let records = wanted.map { ResourceRecord(question.name, ttlSeconds: Self.ttlSeconds, $0) }
+    let records = matching.map { ResourceRecord(question.name, ttlSeconds: Self.ttlSeconds, $0) }
     var answer = Answer(.noError, records: records)
-    if question.type == .srv { answer.additionals = addresses(ofTargets: wanted) }
+    if question.type == .srv { answer.additionals = addresses(ofTargets: matching) }
     return answer
   }
 

@@ -10,14 +10,14 @@ public struct NetworkIndex: Sendable {
   private(set) var services: [ServiceName: ServiceRecord] = [:]
   private var slices: [ServiceName: [String: EndpointsRecord]] = [:]
   private var nodes: [String: NodeRecord] = [:]
-  private var namespaces = Tally<String>()
-  private var nodeAddresses = Tally<IPAddress>()
+  private var namespaces = Multiset<String>()
+  private var nodeAddresses = Multiset<IPAddress>()
   /// Lists a Service once for each time that it or one of its slices has the address.
-  private var holders: [Address: [ServiceName]] = [:]
+  private var servicesByAddress: [Address: [ServiceName]] = [:]
 
   /// Every cluster has a Service. Before the first one, the records are yet to be read or written,
   /// and the absence of a name means nothing.
-  public private(set) var isInformed = false
+  public private(set) var hasSynced = false
 
   public init(_ records: [NetworkChange] = []) {
     apply(records)
@@ -40,13 +40,17 @@ public struct NetworkIndex: Sendable {
   /// All records, in no particular order.
   var records: [NetworkChange] {
     var all = services.map { NetworkChange.service($0, $1) }
-    for (name, own) in slices { all += own.map { .endpoints(name, slice: $0, $1) } }
+    for (name, serviceSlices) in slices {
+      all += serviceSlices.map { .endpoints(name, slice: $0, $1) }
+    }
     return all + nodes.map { .node($0, $1) }
   }
 
   func hasServices(in namespace: String) -> Bool { namespaces.contains(namespace) }
   func hasNode(at address: IPAddress) -> Bool { nodeAddresses.contains(address) }
-  func services(holding address: Address) -> [ServiceName] { Set(holders[address] ?? []).sorted() }
+  func services(holding address: Address) -> [ServiceName] {
+    Set(servicesByAddress[address] ?? []).sorted()
+  }
 
   func slices(of service: ServiceName) -> [EndpointsRecord] {
     slices[service]?.sorted { $0.key < $1.key }.map(\.value) ?? []
@@ -55,21 +59,25 @@ public struct NetworkIndex: Sendable {
   private mutating func set(_ record: ServiceRecord?, of name: ServiceName) {
     let old = services[name]
     services[name] = record
-    isInformed = isInformed || record != nil
+    hasSynced = hasSynced || record != nil
     namespaces.replace(old == nil ? nil : name.namespace, by: record == nil ? nil : name.namespace)
     for address in old?.clusterIPs ?? [] { release(address, from: name) }
-    for address in record?.clusterIPs ?? [] { holders[address, default: []].append(name) }
+    for address in record?.clusterIPs ?? [] { servicesByAddress[address, default: []].append(name) }
   }
 
   private mutating func set(_ record: EndpointsRecord?, of name: ServiceName, slice: String) {
     for endpoint in slices[name]?[slice]?.endpoints ?? [] { release(endpoint.address, from: name) }
-    for endpoint in record?.endpoints ?? [] { holders[endpoint.address, default: []].append(name) }
+    for endpoint in record?.endpoints ?? [] {
+      servicesByAddress[endpoint.address, default: []].append(name)
+    }
     slices[name, default: [:]][slice] = record
     if slices[name]?.isEmpty == true { slices[name] = nil }
   }
 
   private mutating func release(_ address: Address, from name: ServiceName) {
-    if let index = holders[address]?.firstIndex(of: name) { holders[address]?.remove(at: index) }
-    if holders[address]?.isEmpty == true { holders[address] = nil }
+    if let index = servicesByAddress[address]?.firstIndex(of: name) {
+      servicesByAddress[address]?.remove(at: index)
+    }
+    if servicesByAddress[address]?.isEmpty == true { servicesByAddress[address] = nil }
   }
 }

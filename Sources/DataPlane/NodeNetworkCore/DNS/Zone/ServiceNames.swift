@@ -19,12 +19,12 @@ struct ServiceNames {
     if let target = service.externalName {
       return labels.isEmpty ? DomainName(target).map { [.cname($0)] } : nil
     }
-    guard let first = labels.first, let last = labels.last else { return ownRecords(for: type) }
+    guard let first = labels.first, let last = labels.last else { return serviceRecords(for: type) }
     guard last.hasPrefix("_") else { return labels.count == 1 ? addresses(ofHost: first) : nil }
     guard labels.count <= 2, let transport = IPProtocol(last.dropFirst().uppercased()) else {
       return nil
     }
-    let found = locations { ports in
+    let found = srvRecords { ports in
       let named = ports.filter { $0.transport == transport && !$0.name.isEmpty }
       return named.filter { labels.count == 1 || "_" + $0.name == first }.map(\.number)
     }
@@ -35,48 +35,50 @@ struct ServiceNames {
   /// Lists the names at which the PTR records of an address point. A name is chosen unless it
   /// merely spells the address.
   func names(of address: IPAddress) -> [(name: DomainName, isChosen: Bool)] {
-    guard service.externalName == nil, let ownName else { return [] }
-    if service.clusterIPs.contains(address) { return [(ownName, true)] }
+    guard service.externalName == nil, let serviceDomain else { return [] }
+    if service.clusterIPs.contains(address) { return [(serviceDomain, true)] }
     return endpoints.filter { $0.address == address && (service.isHeadless || $0.hostname != nil) }
       .compactMap { found in
-        DomainName(found.label, in: ownName).map { ($0, found.hostname != nil) }
+        DomainName(found.label, in: serviceDomain).map { ($0, found.hostname != nil) }
       }
   }
 
-  private var ownName: DomainName? { DomainName("\(name.name).\(name.namespace).svc", in: domain) }
+  private var serviceDomain: DomainName? {
+    DomainName("\(name.name).\(name.namespace).svc", in: domain)
+  }
   private var endpoints: [EndpointsRecord.Endpoint] { index.slices(of: name).flatMap(\.ready) }
 
-  private func ownRecords(for type: RecordType) -> [RecordData]? {
+  private func serviceRecords(for type: RecordType) -> [RecordData]? {
     let addresses = (service.isHeadless ? endpoints.map(\.address) : service.clusterIPs).map(
       \.record)
     if addresses.isEmpty { return nil }
-    return type == .srv ? locations { $0.isEmpty ? [0] : $0.map(\.number) } : addresses
+    return type == .srv ? srvRecords { $0.isEmpty ? [0] : $0.map(\.number) } : addresses
   }
 
   private func addresses(ofHost label: String) -> [RecordData]? {
-    let spelled = IPAddress(label: label)
-    let found = endpoints.filter { $0.hostname == label || $0.address == spelled }
+    let encodedAddress = IPAddress(label: label)
+    let found = endpoints.filter { $0.hostname == label || $0.address == encodedAddress }
     return found.isEmpty ? nil : found.map(\.address.record)
   }
 
   /// More SRV records than the largest message holds. Ports times endpoints can be far more.
-  private static let locationsMax = 8192
+  private static let srvRecordsMax = 8192
 
   /// Makes SRV records for the ports that `choose` picks. No proxy stands before the endpoints of a
   /// headless Service, so their own port numbers count.
-  private func locations(_ choose: ([NamedPort]) -> [UInt16]) -> [RecordData] {
-    var remaining = Self.locationsMax
+  private func srvRecords(_ choose: ([NamedPort]) -> [UInt16]) -> [RecordData] {
+    var remaining = Self.srvRecordsMax
     func records(_ ports: [NamedPort], at targets: [DomainName]) -> [RecordData] {
       choose(ports).flatMap { port -> [RecordData] in
-        let taken = targets.prefix(remaining)
-        remaining -= taken.count
-        return taken.map { .srv(priority: 0, weight: 100, port: port, target: $0) }
+        let selected = targets.prefix(remaining)
+        remaining -= selected.count
+        return selected.map { .srv(priority: 0, weight: 100, port: port, target: $0) }
       }
     }
-    guard let ownName else { return [] }
-    guard service.isHeadless else { return records(service.ports, at: [ownName]) }
+    guard let serviceDomain else { return [] }
+    guard service.isHeadless else { return records(service.ports, at: [serviceDomain]) }
     return index.slices(of: name).flatMap { slice in
-      records(slice.ports, at: slice.ready.compactMap { DomainName($0.label, in: ownName) })
+      records(slice.ports, at: slice.ready.compactMap { DomainName($0.label, in: serviceDomain) })
     }
   }
 }

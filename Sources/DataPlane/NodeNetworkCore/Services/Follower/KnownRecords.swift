@@ -10,16 +10,16 @@ public struct KnownRecords: Sendable {
 
   /// Returns the removals of the records that `list` lacks, then its new and changed ones.
   public mutating func replace(with list: [NetworkChange]) -> [NetworkChange] {
-    var former = records
+    var previous = records
     records = Dictionary(minimumCapacity: list.count)
-    for record in list { take(record) }
-    if former.isEmpty { return list }
-    let written = list.filter { former.removeValue(forKey: $0.key) != $0 }
-    let gone = former.keys.map { (key: $0, order: $0.bytes) }.sorted { $0.order < $1.order }
-    return gone.map { NetworkChange(removing: $0.key) } + written
+    for record in list { apply(record) }
+    if previous.isEmpty { return list }
+    let written = list.filter { previous.removeValue(forKey: $0.key) != $0 }
+    let removed = previous.keys.map { (key: $0, order: $0.bytes) }.sorted { $0.order < $1.order }
+    return removed.map { NetworkChange(removing: $0.key) } + written
   }
 
-  mutating func take(_ change: NetworkChange) {
+  mutating func apply(_ change: NetworkChange) {
     let key = change.key
     records[key] = change == NetworkChange(removing: key) ? nil : change
   }

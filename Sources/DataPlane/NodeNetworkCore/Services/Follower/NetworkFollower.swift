@@ -23,7 +23,7 @@ public struct NetworkFollower: Core, Sendable {
     case store(StoreEffect)
     case deliver(NetworkBatch)
     case wake(Instant)
-    case note(Note)
+    case log(LogMessage)
   }
 
   public init(entropy: UInt64) {
@@ -34,27 +34,28 @@ public struct NetworkFollower: Core, Sendable {
     for event in events {
       switch event {
       case .start: feed.start { effects.append(.store($0)) }
-      case .tick: follow(nil, now: moment.instant, &effects)
-      case .store(let event): follow(event, now: moment.instant, &effects)
+      case .tick: updateRecords(nil, now: moment.instant, &effects)
+      case .store(let event): updateRecords(event, now: moment.instant, &effects)
       }
     }
     if let due = feed.informer.nextDue { effects.append(.wake(due)) }
   }
 
-  private mutating func follow(_ event: StoreEvent?, now: Instant, _ effects: inout [Effect]) {
-    switch feed.take(event, now: now, asking: { effects.append(.store($0)) }) {
+  private mutating func updateRecords(_ event: StoreEvent?, now: Instant, _ effects: inout [Effect])
+  {
+    switch feed.handle(event, now: now, sending: { effects.append(.store($0)) }) {
     case .listed(let values):
-      let formerBalancers = balancers
+      let previousBalancers = balancers
       balancers = [:]
-      let formerKeys = exchange(&wireGuardKeys, with: [:])
+      let previousKeys = exchange(&wireGuardKeys, with: [:])
       var batch = decode(values, &effects)
       batch.changes = known.replace(with: batch.changes)
-      batch.balancers = balancers == formerBalancers ? nil : balancers
-      batch.wireGuardKeys = wireGuardKeys == formerKeys ? nil : wireGuardKeys
+      batch.balancers = balancers == previousBalancers ? nil : balancers
+      batch.wireGuardKeys = wireGuardKeys == previousKeys ? nil : wireGuardKeys
       effects.append(.deliver(batch))
     case .changed(let changes):
       let batch = decode(changes, &effects)
-      for change in batch.changes { known.take(change) }
+      for change in batch.changes { known.apply(change) }
       let hasOtherChanges = batch.balancers != nil || batch.wireGuardKeys != nil
       if !batch.changes.isEmpty || batch.wantsAcknowledgement || hasOtherChanges {
         effects.append(.deliver(batch))
@@ -62,8 +63,8 @@ public struct NetworkFollower: Core, Sendable {
     case .paused(let status):
       let fields = [["reason", status?.text ?? "the store is not responding"]]
       effects.append(
-        .note(
-          Note(
+        .log(
+          LogMessage(
             isWarning: true, text: "failed to watch the key prefix /network/ in the store",
             fields: fields))
       )
@@ -102,8 +103,8 @@ public struct NetworkFollower: Core, Sendable {
     } catch {
       let fields = [["key", key.bytes.text], ["error", "\(error)"]]
       effects.append(
-        .note(
-          Note(
+        .log(
+          LogMessage(
             isWarning: true, text: "ignoring a store key whose value cannot be parsed",
             fields: fields)))
     }

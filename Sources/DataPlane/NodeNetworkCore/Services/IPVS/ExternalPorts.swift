@@ -35,17 +35,17 @@ public struct ExternalPorts: Sendable {
   ) {
     let route = Self.route(network)
     let rows = table.filter { $0.value.kind == .externalIP }.sorted { $0.key < $1.key }
-    let wanted = rows.compactMap(Self.rule)
-    let kept = Set(rules).intersection(wanted)
-    self.init(removingFrom: rules.filter { !kept.contains($0) }, routes.filter { $0 != route })
+    let desired = rows.compactMap(Self.rule)
+    let unchanged = Set(rules).intersection(desired)
+    self.init(removingFrom: rules.filter { !unchanged.contains($0) }, routes.filter { $0 != route })
     if !routes.contains(route) { additions.add(route.addition) }
-    for rule in wanted where !kept.contains(rule) { additions.add(rule.addition) }
+    for rule in desired where !unchanged.contains(rule) { additions.add(rule.addition) }
   }
 
   /// Plans the removal of those that are ours.
   public init(removingFrom rules: [RoutingRule], _ routes: [NetworkRoute]) {
     for rule in rules where rule.table == Self.mark && rule.priority == Self.mark {
-      if case .to = rule.packets { deletions.add(rule.deletion) }
+      if case .to = rule.selector { deletions.add(rule.deletion) }
     }
     for route in routes where route.table == Self.mark && route.origin == Self.mark {
       deletions.add(route.deletion)

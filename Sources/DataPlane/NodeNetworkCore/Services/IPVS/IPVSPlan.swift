@@ -16,13 +16,13 @@ public struct IPVSPlan: Sendable {
   private var broadcasts: Set<IPAddress> = []
   /// The time at which each draining endpoint is deleted at the latest.
   private var drains: [IPVSService.Key: [IPEndpoint: Instant]] = [:]
-  /// The time at which `endDrains` wants to be called.
+  /// The time at which `finishDrains` wants to be called.
   public private(set) var nextDue: Instant?
 
   public typealias Destinations = [IPVSService.Key: [IPVSDestination]]
 
   /// This flag tells our services from those of other programs, even after a restart.
-  private static let ownFlag = IPVSService.Flags.spare
+  private static let ownerFlag = IPVSService.Flags.spare
   private static let drainTimeMax = Duration.seconds(15 * 60)
   /// The kernel does not tell when a connection ends, so it is asked this often.
   private static let drainCheckInterval = Duration.seconds(1)
@@ -34,12 +34,12 @@ public struct IPVSPlan: Sendable {
 
   /// Plans the removal of the services that a proxy has made.
   public static func removal(from services: [IPVSService]) -> [IPVSCommand] {
-    services.filter { $0.flags.contains(ownFlag) }.map { .deleteService($0.key) }
+    services.filter { $0.flags.contains(ownerFlag) }.map { .deleteService($0.key) }
   }
 
   /// Leaves out the endpoints at the broadcast addresses of the host's networks. The API cannot
   /// know these, and IPVS would refuse them at every attempt. The next call must be `synchronize`.
-  public mutating func avoidBroadcasts(of networks: [IPRange]) {
+  public mutating func excludeBroadcasts(of networks: [IPRange]) {
     let wide = networks.filter { $0.family == .v4 && $0.prefixLength < 31 }
     broadcasts = Set(wide.map(\.last))
   }
@@ -56,7 +56,8 @@ public struct IPVSPlan: Sendable {
       let key = service.key
       if table[Frontend(key.endpoint, key.transport)] != nil {
         found[key] = service
-      } else if service.flags.contains(Self.ownFlag) || serviceRange.contains(key.endpoint.address)
+      } else if service.flags.contains(Self.ownerFlag)
+        || serviceRange.contains(key.endpoint.address)
       {
         commands.append(.deleteService(key))
       }
@@ -64,8 +65,8 @@ public struct IPVSPlan: Sendable {
     drains = drains.filter { found[$0.key] != nil }
     for (frontend, row) in table.sortedRows() {
       let key = frontend.key
-      move(from: found[key], to: service(key, row), &commands)
-      move(key, from: destinations[key] ?? [], to: backends(of: row), now: now, &commands)
+      planUpdate(from: found[key], to: service(key, row), &commands)
+      planUpdate(key, from: destinations[key] ?? [], to: backends(of: row), now: now, &commands)
     }
     scheduleCheck(now: now)
     return commands
@@ -79,8 +80,8 @@ public struct IPVSPlan: Sendable {
       if let row = change.new {
         let serving = backends(of: change.old)
         let draining = (drains[key] ?? [:]).keys.sorted().map { IPVSDestination($0, weight: 0) }
-        move(from: change.old.map { service(key, $0) }, to: service(key, row), &commands)
-        move(key, from: serving + draining, to: backends(of: row), now: now, &commands)
+        planUpdate(from: change.old.map { service(key, $0) }, to: service(key, row), &commands)
+        planUpdate(key, from: serving + draining, to: backends(of: row), now: now, &commands)
       } else if change.old != nil {
         drains[key] = nil
         commands.append(.deleteService(key))
@@ -90,11 +91,11 @@ public struct IPVSPlan: Sendable {
     return commands
   }
 
-  /// The services whose destinations `endDrains` has to see.
+  /// The services whose destinations `finishDrains` has to see.
   public var drainingServices: [IPVSService.Key] { drains.keys.sorted() }
 
   /// Plans the deletion of the draining endpoints that have no connection left, or no time.
-  public mutating func endDrains(_ destinations: Destinations, now: Instant) -> [IPVSCommand] {
+  public mutating func finishDrains(_ destinations: Destinations, now: Instant) -> [IPVSCommand] {
     var commands: [IPVSCommand] = []
     for key in drainingServices {
       let deadlines = drains.removeValue(forKey: key)
@@ -123,22 +124,24 @@ public struct IPVSPlan: Sendable {
     // No other scheduler gives each endpoint the share of its weight.
     let scheduler = row.weights.contains { $0.value > 1 } ? .wrr : scheduler
     return IPVSService(
-      key, scheduler: scheduler.rawValue, flags: scheduler.flags.union(Self.ownFlag),
+      key, scheduler: scheduler.rawValue, flags: scheduler.flags.union(Self.ownerFlag),
       persistenceSeconds: row.affinitySeconds)
   }
 
-  private func move(from old: IPVSService?, to new: IPVSService, _ commands: inout [IPVSCommand]) {
+  private func planUpdate(
+    from old: IPVSService?, to new: IPVSService, _ commands: inout [IPVSCommand]
+  ) {
     if old != new { commands.append(old == nil ? .addService(new) : .setService(new)) }
   }
 
   /// Packets pass between two commands, so the new endpoints come before the old ones go.
-  private mutating func move(
-    _ key: IPVSService.Key, from present: [IPVSDestination], to backends: [IPVSDestination],
+  private mutating func planUpdate(
+    _ key: IPVSService.Key, from existing: [IPVSDestination], to backends: [IPVSDestination],
     now: Instant, _ commands: inout [IPVSCommand]
   ) {
-    var unwanted = Dictionary(present.lazy.map { ($0.endpoint, $0) }) { first, _ in first }
+    var obsolete = Dictionary(existing.lazy.map { ($0.endpoint, $0) }) { first, _ in first }
     for backend in backends {
-      guard let found = unwanted.removeValue(forKey: backend.endpoint) else {
+      guard let found = obsolete.removeValue(forKey: backend.endpoint) else {
         commands.append(.addDestination(key, backend.endpoint, weight: backend.weight))
         continue
       }
@@ -147,7 +150,7 @@ public struct IPVSPlan: Sendable {
       }
     }
     let deadlines = drains.removeValue(forKey: key)
-    for destination in present where unwanted[destination.endpoint] != nil {
+    for destination in existing where obsolete[destination.endpoint] != nil {
       let endpoint = destination.endpoint
       if key.transport == .udp {
         commands.append(.deleteDestination(key, endpoint))

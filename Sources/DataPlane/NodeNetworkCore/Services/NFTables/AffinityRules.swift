@@ -16,10 +16,12 @@ enum AffinityRules {
     value: [.destinationAddress, .destinationPort])
   private static let clients = NFTSet(
     "affinity-clients", key: FrontendKey.current + [.sourceAddress], value: [.destinationAddress],
-    capacity: 262_144, isLearned: true)
+    capacity: 262_144, isDynamic: true)
 
   /// Sends a known client to its endpoint. Any other packet goes on as it came.
-  static let recall: NFTRule = [.rewriteDestination(clients.key, by: clients), .jump(check.name)]
+  static let lookUpClient: NFTRule = [
+    .rewriteDestination(clients.key, by: clients), .jump(check.name),
+  ]
 
   private static let check = NFTChain(
     "check-endpoint",
@@ -28,7 +30,7 @@ enum AffinityRules {
         .translateDestination(
           [.originalAddress, .transport, .destinationPort, .destinationAddress], by: endpoints)
       ],
-      [.restoreDestination, .forget(clients.key, in: clients)],
+      [.restoreDestination, .deleteElement(clients.key, in: clients)],
     ])
 
   /// Declares the set of the frontends that remember their clients for this long.
@@ -40,13 +42,13 @@ enum AffinityRules {
     let rules = timeouts.flatMap { seconds in
       FrontendKey.rules(
         originallyIn: frontends(seconds: seconds),
-        .learn(
+        .updateElement(
           FrontendKey.original + [.sourceAddress], value: clients.value, in: clients,
           seconds: seconds))
     }
     let remember = NFTChain("remember-endpoint", rules: rules)
     // At these two places a packet has its endpoint already, and still has its client's address.
-    let priority = SourceRules.priority - 1
+    let priority = SourceNATRules.priority - 1
     let entry: NFTRule = [.goto(remember.name)]
     return NFTLayout(
       sets: [endpoints, clients] + timeouts.map(frontends),

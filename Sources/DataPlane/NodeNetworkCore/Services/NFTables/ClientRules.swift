@@ -20,13 +20,13 @@ enum ClientRules {
   static func layout(ranges: [IPRange]) -> NFTLayout {
     let admissions: [NFTRule] = ranges.map {
       [
-        .within(.sourceAddress, $0), .found(FrontendKey.current, in: frontends(openTo: $0)),
+        .within(.sourceAddress, $0), .isMember(FrontendKey.current, in: frontends(openTo: $0)),
         .accept,
       ]
     }
     let check = NFTChain("check-client", rules: admissions + [[.drop]])
     let entry: NFTRule = [
-      .connection(.new), .found(FrontendKey.current, in: restricted), .goto(check.name),
+      .connection(.new), .isMember(FrontendKey.current, in: restricted), .goto(check.name),
     ]
     return NFTLayout(
       sets: [restricted] + ranges.map(frontends),

@@ -7,9 +7,9 @@ import Netlink
 /// once its socket's buffer is full, the kernel drops the queries of all pods.
 enum DNSRateRules {
   private static let clients = NFTSet(
-    "dns-clients", key: [.sourceAddress], capacity: 65536, isLearned: true)
+    "dns-clients", key: [.sourceAddress], capacity: 65536, isDynamic: true)
   private static let servers = NFTSet(
-    "dns-servers", key: [.destinationAddress], capacity: 65536, isLearned: true)
+    "dns-servers", key: [.destinationAddress], capacity: 65536, isDynamic: true)
   /// The queries per second of one pod that always pass.
   private static let reserve: UInt32 = 1000
   /// The further queries per second of all pods. It is above a namespace's limit, so that the

@@ -11,10 +11,12 @@ enum FrontendKey {
   /// Makes the rules for connections whose original frontend is in a set. The kernel would need
   /// only one, but `nft` could not load that from a saved ruleset.
   static func rules(originallyIn set: NFTSet, _ action: NFTStatement) -> [NFTRule] {
-    IPProtocol.allCases.map { [.transport($0), .found(original, in: set), action] }
+    IPProtocol.allCases.map { [.transport($0), .isMember(original, in: set), action] }
   }
 }
 
 extension Frontend {
-  var tuple: NFTTuple { NFTTuple().and(endpoint.address).and(transport).and(port: endpoint.port) }
+  var tuple: NFTTuple {
+    NFTTuple().appending(endpoint.address).appending(transport).appending(port: endpoint.port)
+  }
 }

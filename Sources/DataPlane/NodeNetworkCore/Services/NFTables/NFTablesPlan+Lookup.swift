@@ -9,19 +9,23 @@ extension NFTablesPlan {
   )
 
   /// The sets that together contain every node port and external address, in both proxy modes.
-  public static let externalFrontendSets = [SourceRules.keeping.name, SourceRules.hiding.name]
+  public static let externalFrontendSets = [
+    SourceNATRules.preservingSource.name, SourceNATRules.masquerading.name,
+  ]
 
   /// Returns those of the endpoints to which no slot of the frontend leads.
   public static func missing(
-    _ wanted: [IPEndpoint], of frontend: Frontend, served: [NFTElement], endpoints: [NFTElement]
+    _ expected: [IPEndpoint], of frontend: Frontend, served: [NFTElement], endpoints: [NFTElement]
   ) -> [IPEndpoint] {
-    guard served.contains(NFTElement(frontend.tuple)) else { return wanted }
+    guard served.contains(NFTElement(frontend.tuple)) else { return expected }
     let slots = Dictionary(endpoints.map { ($0.key, $0.value) }) { first, _ in first }
     var found: Set<NFTTuple> = []
     for slot in 0..<UInt32(slots.count) {
-      guard let value = slots[frontend.tuple.and(number: slot)] else { break }
+      guard let value = slots[frontend.tuple.appending(number: slot)] else { break }
       found.insert(value)
     }
-    return wanted.filter { !found.contains(NFTTuple().and($0.address).and(port: $0.port)) }
+    return expected.filter {
+      !found.contains(NFTTuple().appending($0.address).appending(port: $0.port))
+    }
   }
 }

@@ -9,12 +9,12 @@ public struct NFTablesPlan: Sendable {
   private let network: NodeNetwork
   private let mode: ProxyMode
   /// The rules depend only on which endpoint counts, affinities and source ranges occur.
-  private var endpointCounts = Tally<UInt32>()
-  private var timeouts = Tally<UInt32>()
-  private var sourceRanges = Tally<[IPRange]>()
+  private var endpointCounts = ValueCounts<UInt32>()
+  private var timeouts = ValueCounts<UInt32>()
+  private var sourceRanges = ValueCounts<[IPRange]>()
 
   /// Counts how many rows have each value.
-  private struct Tally<Value: Hashable & Sendable> {
+  private struct ValueCounts<Value: Hashable & Sendable> {
     private var rows: [Value: Int] = [:]
 
     var values: Set<Value> { Set(rows.keys) }
@@ -41,7 +41,7 @@ public struct NFTablesPlan: Sendable {
 
   public var layout: NFTLayout {
     var shared =
-      RefusalRules.layout(network, mode: mode) + SourceRules.layout(network)
+      RejectRules.layout(network, mode: mode) + SourceNATRules.layout(network)
       + ClaimRules.layout(network) + DNSRateRules.layout(network)
     if !sourceRanges.values.isEmpty {
       shared = shared + ClientRules.layout(ranges: Set(sourceRanges.values.joined()).sorted())
@@ -86,30 +86,30 @@ public struct NFTablesPlan: Sendable {
     var sets = Set(old.keys).union(new.keys)
     for case .deleteSet(let set) in steps { sets.remove(set) }
     for set in sets.sorted() {
-      steps += NFTChange.turning(old[set] ?? [], into: new[set] ?? [], in: set)
+      steps += NFTChange.diff(old[set] ?? [], to: new[set] ?? [], in: set)
     }
     return steps
   }
 
   /// Counts a row in (1) or out (-1), and collects its elements by the names of their sets.
   private mutating func count(
-    _ sign: Int, of frontend: Frontend, _ service: VirtualService,
+    _ delta: Int, of frontend: Frontend, _ service: VirtualService,
     collecting elements: inout [String: [NFTElement]]
   ) {
     let key = frontend.tuple
-    func enter(_ set: NFTSet) { elements[set.name, default: []].append(NFTElement(key)) }
+    func addKey(_ set: NFTSet) { elements[set.name, default: []].append(NFTElement(key)) }
 
     if let ranges = service.sourceRanges {
-      sourceRanges.add(sign, of: ranges)
-      enter(ClientRules.restricted)
-      for range in ranges { enter(ClientRules.frontends(openTo: range)) }
+      sourceRanges.add(delta, of: ranges)
+      addKey(ClientRules.restricted)
+      for range in ranges { addKey(ClientRules.frontends(openTo: range)) }
     }
     if service.keepsClientAddress {
-      enter(SourceRules.keeping)
+      addKey(SourceNATRules.preservingSource)
     } else if service.kind != .clusterIP {
-      enter(SourceRules.hiding)
+      addKey(SourceNATRules.masquerading)
     }
-    guard !service.backends.isEmpty else { return enter(RefusalRules.refused) }
+    guard !service.backends.isEmpty else { return addKey(RejectRules.noEndpoints) }
     guard mode == .nftables else { return }
 
     var backends = service.backends
@@ -117,23 +117,23 @@ public struct NFTablesPlan: Sendable {
       // Only an endpoint's address is remembered, so one port must stand for each address.
       var addresses: Set<IPAddress> = []
       backends = backends.filter { addresses.insert($0.address).inserted }
-      timeouts.add(sign, of: seconds)
-      enter(AffinityRules.frontends(seconds: seconds))
+      timeouts.add(delta, of: seconds)
+      addKey(AffinityRules.frontends(seconds: seconds))
       elements[AffinityRules.endpoints.name, default: []] += backends.map {
-        NFTElement(key.and($0.address), $0.tuple)
+        NFTElement(key.appending($0.address), $0.tuple)
       }
     }
     if !service.weights.isEmpty {
       backends = backends.flatMap { repeatElement($0, count: service.weight(of: $0)) }
     }
-    endpointCounts.add(sign, of: UInt32(backends.count))
-    enter(BalancingRules.served)
+    endpointCounts.add(delta, of: UInt32(backends.count))
+    addKey(BalancingRules.served)
     elements[BalancingRules.endpoints.name, default: []] += backends.enumerated().lazy.map {
-      NFTElement(key.and(number: UInt32($0)), $1.tuple)
+      NFTElement(key.appending(number: UInt32($0)), $1.tuple)
     }
   }
 }
 
 extension IPEndpoint {
-  fileprivate var tuple: NFTTuple { NFTTuple().and(address).and(port: port) }
+  fileprivate var tuple: NFTTuple { NFTTuple().appending(address).appending(port: port) }
 }

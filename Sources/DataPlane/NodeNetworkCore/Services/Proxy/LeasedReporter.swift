@@ -15,7 +15,7 @@ extension ProxyReport: LeasedReport {}
 ///         ^                  |
 ///         +---lease is gone--+
 ///
-/// One call is under way at a time, so that many changes in a row cost two writes. Ask `callDue`
+/// One call is under way at a time, so that many changes in a row cost two writes. Ask `nextCall`
 /// after each change of `report`, after each answer, and at `nextDue`.
 public struct LeasedReporter<Report: LeasedReport>: Sendable {
   public var report: Report
@@ -56,10 +56,10 @@ public struct LeasedReporter<Report: LeasedReport>: Sendable {
   }
 
   /// The call that withdraws the report, so that no pod waits for a proxy that has ended.
-  public var farewell: StoreCall? { lease.map { .leaseRevoke(id: $0.id) } }
+  public var revokeCall: StoreCall? { lease.map { .leaseRevoke(id: $0.id) } }
 
-  /// Returns the call to make now, if any. Its answer goes to `take`.
-  public mutating func callDue(now: Instant) -> StoreCall? {
+  /// Returns the call to make now, if any. Its answer goes to `handle`.
+  public mutating func nextCall(now: Instant) -> StoreCall? {
     guard pending == nil, pausedUntil ?? now <= now else { return nil }
     pausedUntil = nil
     guard let lease else {
@@ -78,15 +78,15 @@ public struct LeasedReporter<Report: LeasedReport>: Sendable {
     return .txn(TxnRequest(success: [RequestOp(request: .put(put))]))
   }
 
-  public mutating func take(_ answer: StoreResult, now: Instant, random: inout PRNG) {
+  public mutating func handle(_ response: StoreResult, now: Instant, random: inout PRNG) {
     defer { pending = nil }
-    switch (pending, answer) {
+    switch (pending, response) {
     case (.grant, .leaseGrant(let granted)):
       lease = Lease(id: granted.id, renewalDue: now + Self.renewalInterval)
     case (.renewal, .leaseKeepAlive(let seconds)) where seconds > 0:
       lease?.renewalDue = now + Self.renewalInterval
     case (.write(let report), .txn): lease?.written = report
-    case (_, .leaseKeepAlive), (_, .refused(.leaseNotFound)): lease = nil
+    case (_, .leaseKeepAlive), (_, .rejected(.leaseNotFound)): lease = nil
     default:
       failures += 1
       pausedUntil = now + Backoff.ofCalls.delay(afterFailures: failures, random: &random)

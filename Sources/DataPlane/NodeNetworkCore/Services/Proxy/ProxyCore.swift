@@ -15,15 +15,15 @@ public struct ProxyCore: Core, Sendable {
   private var table: NodeTable
   private var nodes: [String: NodeRecord] = [:]
   private var wireGuardKeys: [String: WireGuardKey] = [:]
-  private var kernel = Kernel.unlisted
-  private var backlog = Backlog()
-  private var underWay: (news: Backlog, findsDrift: Bool)?
+  private var kernel = KernelState.unlisted
+  private var pending = PendingKernelChanges()
+  private var inFlight: (news: PendingKernelChanges, findsDrift: Bool)?
   private var drainDue: Instant?
   /// A stopping pod has to have left both the kernel and the node's ingress, if there is one.
   private var drained = (kernel: Int64(0), ingress: Int64.max)
   private var reporter: LeasedReporter<ProxyReport>
   private var calls: UInt64 = 0
-  private var stopDue: Instant?
+  private var stopDeadline: Instant?
   private var random: PRNG
   /// Whether the table comes from the disk cache, because the store has not responded yet.
   public private(set) var usesCache = false
@@ -55,7 +55,7 @@ public struct ProxyCore: Core, Sendable {
     case cached(NetworkBatch)
     case hostAddresses(Set<IPAddress>)
     /// The node's ingress has the endpoints of this revision.
-    case ingressFollowed(revision: Int64)
+    case ingressApplied(revision: Int64)
     case written(KernelOutcome)
     case writeFailed(reason: String)
     case store(StoreEvent)
@@ -64,16 +64,16 @@ public struct ProxyCore: Core, Sendable {
 
   public enum Effect: Sendable {
     /// The shell answers with `written` or `writeFailed`.
-    case write(KernelOrder)
+    case write(KernelUpdate)
     /// The kernel holds everything up to this revision.
-    case announce(revision: Int64)
+    case revisionApplied(revision: Int64)
     case store(StoreEffect)
     case wake(Instant)
-    case note(Note)
+    case log(LogMessage)
     case stopped
   }
 
-  private enum Kernel {
+  private enum KernelState {
     case unlisted
     /// `wasCurrent` holds for the first attempt after the kernel has refused a change.
     case unknown(failures: Int, retry: Instant, wasCurrent: Bool)
@@ -81,7 +81,7 @@ public struct ProxyCore: Core, Sendable {
   }
 
   /// A store that is away must not hold up the proxy's end: the lease lapses by itself.
-  private static let farewellPatience = Duration.seconds(1)
+  private static let revokeTimeout = Duration.seconds(1)
 
   public init(_ configuration: Configuration, entropy: UInt64) {
     self.configuration = configuration
@@ -98,7 +98,7 @@ public struct ProxyCore: Core, Sendable {
   public var frontendCount: Int { table.rows.count }
 
   /// The reason why the kernel does not hold the table; nil while it does.
-  public var obstacle: String? {
+  public var notReadyReason: String? {
     switch kernel {
     case .unlisted: "Services have not been loaded yet"
     case .unknown: report.failure ?? "Service rules have not been synced yet"
@@ -108,79 +108,82 @@ public struct ProxyCore: Core, Sendable {
 
   public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
     let now = moment.instant
-    for event in events { take(event, at: moment, &effects) }
+    for event in events { handle(event, at: moment, &effects) }
     reporter.report.acknowledge(min(drained.kernel, drained.ingress))
-    if let stopDue { return effects.append(stopDue <= now ? .stopped : .wake(stopDue)) }
-    if underWay == nil, let order = nextOrder(now: now) { effects.append(.write(order)) }
+    if let stopDeadline {
+      return effects.append(stopDeadline <= now ? .stopped : .wake(stopDeadline))
+    }
+    if inFlight == nil, let update = nextUpdate(now: now) { effects.append(.write(update)) }
     // A report without a failure says that the proxy works, so the first waits for an outcome.
-    let reports = configuration.hasStore && !usesCache && (obstacle == nil || report.failure != nil)
-    if reports, let call = reporter.callDue(now: now) { send(call, &effects) }
-    let times = [underWay == nil ? orderDue : nil, reports ? reporter.nextDue : nil]
+    let shouldReport =
+      configuration.hasStore && !usesCache && (notReadyReason == nil || report.failure != nil)
+    if shouldReport, let call = reporter.nextCall(now: now) { send(call, &effects) }
+    let times = [inFlight == nil ? updateDue : nil, shouldReport ? reporter.nextDue : nil]
     if let due = times.compactMap({ $0 }).min() { effects.append(.wake(due)) }
   }
 
   // MARK: - Events
 
-  private mutating func take(_ event: Event, at moment: Moment, _ effects: inout [Effect]) {
+  private mutating func handle(_ event: Event, at moment: Moment, _ effects: inout [Effect]) {
     let now = moment.instant
     switch event {
     case .tick, .store(.delivered): break
     case .batch(let batch):
-      take(batch, now: now)
+      apply(batch, now: now)
       usesCache = false
     case .cached(let batch):
-      take(batch, now: now)
-      (usesCache, backlog.revision) = (true, nil)
-    case .hostAddresses(let addresses): backlog.add(table.setHostAddresses(addresses))
-    case .ingressFollowed(let revision): drained.ingress = revision
-    case .written(let outcome): succeed(outcome, at: moment, &effects)
-    case .writeFailed(let reason): fail(reason, now: now, &effects)
-    case .store(.answered(let call, _)) where stopDue != nil:
-      if call == StoreCallID(calls) { stopDue = now }
-    case .store(.answered(_, let answer)):
-      if case .refused(let status) = answer, status != .leaseNotFound {
+      apply(batch, now: now)
+      (usesCache, pending.revision) = (true, nil)
+    case .hostAddresses(let addresses): pending.add(table.setHostAddresses(addresses))
+    case .ingressApplied(let revision): drained.ingress = revision
+    case .written(let outcome): handleSuccess(outcome, at: moment, &effects)
+    case .writeFailed(let reason): handleFailure(reason, now: now, &effects)
+    case .store(.completed(let call, _)) where stopDeadline != nil:
+      if call == StoreCallID(calls) { stopDeadline = now }
+    case .store(.completed(_, let response)):
+      if case .rejected(let status) = response, status != .leaseNotFound {
         effects.append(
           .warning("the store rejected the proxy status update", "reason", status.text))
       }
-      reporter.take(answer, now: now, random: &random)
+      reporter.handle(response, now: now, random: &random)
     case .stop:
-      guard let farewell = reporter.farewell else { return stopDue = now }
-      stopDue = now + Self.farewellPatience
-      send(farewell, &effects)
+      guard let revokeCall = reporter.revokeCall else { return stopDeadline = now }
+      stopDeadline = now + Self.revokeTimeout
+      send(revokeCall, &effects)
     }
   }
 
-  private mutating func take(_ batch: NetworkBatch, now: Instant) {
+  private mutating func apply(_ batch: NetworkBatch, now: Instant) {
     let networks = table.networks
     let changes = table.apply(batch.changes)
     if case .unlisted = kernel {
       kernel = .unknown(failures: 0, retry: now, wasCurrent: false)
     } else {
-      backlog.add(changes)
+      pending.add(changes)
       // Other service ranges need other fixed rules and routes.
-      if table.networks != networks { backlog.needsRebuild = true }
+      if table.networks != networks { pending.needsRebuild = true }
     }
     for case .node(let name, let record) in batch.changes {
       nodes[name] = record
-      backlog.hasNodeChanges = true
+      pending.hasNodeChanges = true
     }
     if let keys = batch.wireGuardKeys, exchange(&wireGuardKeys, with: keys) != keys {
-      backlog.hasNodeChanges = true
+      pending.hasNodeChanges = true
     }
-    backlog.revision = batch.revision
-    if batch.wantsAcknowledgement { backlog.wantsAcknowledgement = true }
+    pending.revision = batch.revision
+    if batch.wantsAcknowledgement { pending.wantsAcknowledgement = true }
   }
 
-  private mutating func succeed(
+  private mutating func handleSuccess(
     _ outcome: KernelOutcome, at moment: Moment, _ effects: inout [Effect]
   ) {
-    guard let (news, findsDrift) = underWay.take() else { preconditionFailure("no order") }
-    if obstacle != nil || findsDrift {
+    guard let (changes, findsDrift) = inFlight.take() else { preconditionFailure("no order") }
+    if notReadyReason != nil || findsDrift {
       kernel = .current(checkDue: moment.instant + configuration.syncPeriod)
     }
     drainDue = outcome.drainDue
     if findsDrift, outcome.differences > 0 {
-      reporter.report.repaired(differences: outcome.differences, at: moment.wall)
+      reporter.report.recordRepair(differences: outcome.differences, at: moment.wall)
       effects.append(
         .warning(
           "reverted changes that another program made to the Service rules", "differences",
@@ -193,14 +196,14 @@ public struct ProxyCore: Core, Sendable {
     }
     reporter.report.problems = problems
     reporter.report.failure = nil
-    guard let revision = news.revision else { return }
-    if news.wantsAcknowledgement { drained.kernel = revision }
-    effects.append(.announce(revision: revision))
+    guard let revision = changes.revision else { return }
+    if changes.wantsAcknowledgement { drained.kernel = revision }
+    effects.append(.revisionApplied(revision: revision))
   }
 
-  private mutating func fail(_ reason: String, now: Instant, _ effects: inout [Effect]) {
-    guard let (news, _) = underWay.take() else { preconditionFailure("no order") }
-    backlog.takeBack(news)
+  private mutating func handleFailure(_ reason: String, now: Instant, _ effects: inout [Effect]) {
+    guard let (changes, _) = inFlight.take() else { preconditionFailure("no order") }
+    pending.requeue(changes)
     if reason != report.failure {
       effects.append(.warning("failed to sync Service rules; retrying", "reason", reason))
     }
@@ -221,7 +224,7 @@ public struct ProxyCore: Core, Sendable {
 
   // MARK: - Orders
 
-  private var orderDue: Instant? {
+  private var updateDue: Instant? {
     switch kernel {
     case .unlisted: nil
     case .unknown(_, let retry, _): retry
@@ -229,44 +232,45 @@ public struct ProxyCore: Core, Sendable {
     }
   }
 
-  private mutating func nextOrder(now: Instant) -> KernelOrder? {
+  private mutating func nextUpdate(now: Instant) -> KernelUpdate? {
     switch kernel {
     case .unknown(_, let retry, let wasCurrent) where retry <= now:
-      orderWhole(.synchronize(table.rows), findsDrift: wasCurrent)
-    case .current where backlog.needsRebuild:
-      orderWhole(.synchronize(table.rows), findsDrift: false)
+      fullUpdate(.synchronize(table.rows), findsDrift: wasCurrent)
+    case .current where pending.needsRebuild:
+      fullUpdate(.synchronize(table.rows), findsDrift: false)
     // Changes go first, or a check would take them for drift.
-    case .current where !backlog.isEmpty: orderChanges()
+    case .current where !pending.isEmpty: incrementalUpdate()
     case .current(let checkDue) where checkDue <= now:
-      orderWhole(.check(table.rows), findsDrift: true)
-    case .current where drainDue.map { $0 <= now } == true: orderChanges()
+      fullUpdate(.check(table.rows), findsDrift: true)
+    case .current where drainDue.map { $0 <= now } == true: incrementalUpdate()
     case .unlisted, .unknown, .current: nil
     }
   }
 
-  private mutating func orderWhole(_ work: KernelOrder.Services, findsDrift: Bool) -> KernelOrder {
-    let news = exchange(&backlog, with: Backlog())
-    underWay = (news, findsDrift)
+  private mutating func fullUpdate(_ work: KernelUpdate.Services, findsDrift: Bool) -> KernelUpdate
+  {
+    let changes = exchange(&pending, with: PendingKernelChanges())
+    inFlight = (changes, findsDrift)
     let flows = StaleFlows(
-      rows: table.rows, suspects: news.suspects, networks: table.networks)
-    return KernelOrder(
+      rows: table.rows, candidates: changes.staleFlowCandidates, networks: table.networks)
+    return KernelUpdate(
       services: work, nodes: nodes, staleFlows: flows, wireGuardKeys: wireGuardKeys,
       networks: table.networks)
   }
 
-  private mutating func orderChanges() -> KernelOrder {
-    let news = exchange(&backlog, with: Backlog())
-    underWay = (news, findsDrift: false)
-    let flows = StaleFlows(rows: table.rows, suspects: news.suspects, networks: [])
-    return KernelOrder(
-      services: .apply(news.changes.filter { $0.old != $0.new }),
-      nodes: news.hasNodeChanges ? nodes : nil,
-      staleFlows: news.suspects.isEmpty ? nil : flows, wireGuardKeys: wireGuardKeys)
+  private mutating func incrementalUpdate() -> KernelUpdate {
+    let changes = exchange(&pending, with: PendingKernelChanges())
+    inFlight = (changes, findsDrift: false)
+    let flows = StaleFlows(rows: table.rows, candidates: changes.staleFlowCandidates, networks: [])
+    return KernelUpdate(
+      services: .apply(changes.changes.filter { $0.old != $0.new }),
+      nodes: changes.hasNodeChanges ? nodes : nil,
+      staleFlows: changes.staleFlowCandidates.isEmpty ? nil : flows, wireGuardKeys: wireGuardKeys)
   }
 }
 
 extension ProxyCore.Effect {
   fileprivate static func warning(_ text: String, _ field: String, _ value: String) -> Self {
-    .note(Note(isWarning: true, text: text, fields: [[field, value]]))
+    .log(LogMessage(isWarning: true, text: text, fields: [[field, value]]))
   }
 }

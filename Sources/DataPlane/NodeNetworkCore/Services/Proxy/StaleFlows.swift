@@ -7,7 +7,7 @@ public import Base
 public struct StaleFlows: Sendable {
   let rows: [Frontend: VirtualService]
   /// The frontends whose changes may have stranded flows. Some may have no row any more.
-  let suspects: Set<Frontend>
+  let candidates: Set<Frontend>
   /// These are set where changes may have gone unseen, as after a restart. All flows are judged
   /// then.
   let networks: [NodeNetwork]
@@ -18,7 +18,7 @@ public struct StaleFlows: Sendable {
   public func contains(flowTo destination: IPEndpoint, responder: IPEndpoint) -> Bool {
     let frontend = Frontend(destination, .udp)
     let row = rows[frontend]
-    if suspects.contains(frontend) { return row?.backends.contains(responder) != true }
+    if candidates.contains(frontend) { return row?.backends.contains(responder) != true }
     guard let network = networks.first(where: { $0.family == frontend.family }) else {
       return false
     }
@@ -33,7 +33,7 @@ public struct StaleFlows: Sendable {
 
 extension TableChange {
   /// Tells whether a UDP frontend loses an endpoint or gets its first.
-  var mayStrandFlows: Bool {
+  var mayLeaveStaleFlows: Bool {
     guard frontend.transport == .udp else { return false }
     let (before, after) = (old?.backends ?? [], new?.backends ?? [])
     return before.isEmpty ? !after.isEmpty : !Set(after).isSuperset(of: before)

@@ -22,8 +22,8 @@ public struct RoutePlan: Sendable {
   public private(set) var peers: [Peer] = []
   private let network: NodeNetwork
   private let host: Host
-  private let present: Set<RoutingEntry>
-  private var wanted: Set<RoutingEntry> = []
+  private let existing: Set<RoutingEntry>
+  private var desired: Set<RoutingEntry> = []
 
   public struct Addition: Equatable, Sendable {
     public let entry: RoutingEntry
@@ -53,82 +53,83 @@ public struct RoutePlan: Sendable {
   }
 
   /// Any other route to the same range wins against this metric.
-  private static let lastResort: UInt32 = 1 << 29
+  private static let lastResortMetric: UInt32 = 1 << 29
 
   /// `nodes` is nil where somebody else routes between the nodes' pods.
   public init(_ network: NodeNetwork, mode: ProxyMode, nodes: [String: NodeRecord]?, host: Host) {
     self.network = network
     self.host = host
-    present = Set(host.entries)
-    for range in network.serviceRanges { wantUnreachable(range) }
-    if nodes != nil { wantUnreachable(network.clusterRange) }
-    wantServices(mode)
-    if let nodes { wantPods(of: nodes) }
+    existing = Set(host.entries)
+    for range in network.serviceRanges { requireUnreachable(range) }
+    if nodes != nil { requireUnreachable(network.clusterRange) }
+    requireServiceRoutes(mode)
+    if let nodes { requirePodRoutes(of: nodes) }
     // A VPN's rule may send all packets to its own table, which has only a default route.
     for range in network.serviceRanges + (nodes == nil ? [] : [network.clusterRange]) {
       let priority = RoutingEntry.mainRulePriority
-      want(.rule(RoutingRule(.toRange(range), table: NetworkRoute.mainTable, priority: priority)))
+      require(
+        .rule(RoutingRule(.toRange(range), table: NetworkRoute.mainTable, priority: priority)))
     }
-    deletions = host.entries.filter { !wanted.contains($0) }
+    deletions = host.entries.filter { !desired.contains($0) }
   }
 
-  private mutating func wantUnreachable(_ range: IPRange, table: UInt8? = nil) {
+  private mutating func requireUnreachable(_ range: IPRange, table: UInt8? = nil) {
     var route = route(to: range, linkIndex: nil)
     if let table { route.table = table }
-    (route.kind, route.metric, route.source) = (.unreachable, Self.lastResort, nil)
-    want(.route(route))
+    (route.kind, route.metric, route.source) = (.unreachable, Self.lastResortMetric, nil)
+    require(.route(route))
   }
 
-  private mutating func wantServices(_ mode: ProxyMode) {
+  private mutating func requireServiceRoutes(_ mode: ProxyMode) {
     // IPv6 takes any other route through `lo` for a dead end.
     if mode == .ipvs || network.family == .v6 {
-      for range in network.serviceRanges { wantLocal(range) }
+      for range in network.serviceRanges { requireLocal(range) }
     } else {
       for range in network.serviceRanges {
-        want(.route(route(to: range, linkIndex: NetworkLink.loopbackIndex)))
+        require(.route(route(to: range, linkIndex: NetworkLink.loopbackIndex)))
       }
-      wantLocal(IPRange(only: network.nameServer))
+      requireLocal(IPRange(only: network.nameServer))
     }
   }
 
-  private mutating func wantLocal(_ range: IPRange) {
+  private mutating func requireLocal(_ range: IPRange) {
     var route = route(to: range, linkIndex: NetworkLink.loopbackIndex)
     (route.kind, route.table) = (.local, NetworkRoute.localTable)
-    want(.route(route))
+    require(.route(route))
   }
 
-  private mutating func wantPods(of nodes: [String: NodeRecord]) {
-    let choice = PeerChoice(among: nodes, network: network, hostAddresses: host.addresses) {
+  private mutating func requirePodRoutes(of nodes: [String: NodeRecord]) {
+    let selection = PeerSelection(among: nodes, network: network, hostAddresses: host.addresses) {
       // A WireGuard route has no gateway, so only the route to the node identifies the peer.
-      present.contains(.route(route(to: $0.podRange, via: $0)))
-        && (host.overlay != .wireguard || present.contains(.route(tunnelRoute(to: $0))))
+      existing.contains(.route(route(to: $0.podRange, via: $0)))
+        && (host.overlay != .wireguard || existing.contains(.route(tunnelRoute(to: $0))))
     }
-    (peers, problems) = (choice.peers, choice.problems)
+    (peers, problems) = (selection.peers, selection.problems)
     if host.tunnelIndex != nil {
       let mark = RoutingEntry.mark
-      want(.rule(RoutingRule(.from(network.clusterRange), table: mark, priority: UInt32(mark))))
+      require(.rule(RoutingRule(.from(network.clusterRange), table: mark, priority: UInt32(mark))))
     }
-    for peer in choice.peers {
-      if let tunnel = host.tunnelIndex { wantEndpoint(of: tunnel, at: peer) }
-      want(.route(route(to: peer.podRange, via: peer)), for: peer)
+    for peer in selection.peers {
+      if let tunnel = host.tunnelIndex { requireTunnelEndpoint(of: tunnel, at: peer) }
+      require(.route(route(to: peer.podRange, via: peer)), for: peer)
     }
   }
 
-  private mutating func wantEndpoint(of tunnel: UInt32, at peer: Peer) {
-    guard let end = peer.tunnelEnd else { return }
+  private mutating func requireTunnelEndpoint(of tunnel: UInt32, at peer: Peer) {
+    guard let end = peer.tunnelEndpoint else { return }
     let (address, hardware) = (
       Tunnel.gateway(to: end, for: network.family), Tunnel.hardwareAddress(ofNode: end)
     )
     for table in Tunnel.neighbourTables(for: network.family) where host.overlay == .vxlan {
       let neighbour = Neighbour(
         table, address: address, hardwareAddress: hardware, linkIndex: tunnel)
-      want(.neighbour(neighbour), for: peer)
+      require(.neighbour(neighbour), for: peer)
     }
     // If the device is deleted, packets must not use the unencrypted route in the main table.
     if host.overlay == .wireguard {
-      wantUnreachable(IPRange(only: peer.address), table: RoutingEntry.mark)
+      requireUnreachable(IPRange(only: peer.address), table: RoutingEntry.mark)
     }
-    want(.route(tunnelRoute(to: peer)), for: peer)
+    require(.route(tunnelRoute(to: peer)), for: peer)
   }
 
   /// Returns the route for packets from pods to the peer's own address.
@@ -138,8 +139,8 @@ public struct RoutePlan: Sendable {
     return route
   }
 
-  private mutating func want(_ entry: RoutingEntry, for peer: Peer? = nil) {
-    guard wanted.insert(entry).inserted, !present.contains(entry) else { return }
+  private mutating func require(_ entry: RoutingEntry, for peer: Peer? = nil) {
+    guard desired.insert(entry).inserted, !existing.contains(entry) else { return }
     additions.append(Addition(entry: entry, node: peer?.name))
   }
 
@@ -147,7 +148,7 @@ public struct RoutePlan: Sendable {
     var route = route(to: range, linkIndex: host.tunnelIndex)
     if host.tunnelIndex != nil, host.overlay == .wireguard { return route }
     route.gateway = host.routers[peer.address] ?? peer.address
-    if host.tunnelIndex != nil, let end = peer.tunnelEnd {
+    if host.tunnelIndex != nil, let end = peer.tunnelEndpoint {
       route.gateway = Tunnel.gateway(to: end, for: network.family)
       route.isOnLink = network.family == .v4
     }

@@ -16,12 +16,12 @@ public enum RoutingEntry: Hashable, Sendable, CustomStringConvertible {
 
   /// Whether the cluster also works without the entry, unless the host uses policy routing.
   public var isOptional: Bool {
-    guard case .rule(let rule) = self, case .toRange = rule.packets else { return false }
+    guard case .rule(let rule) = self, case .toRange = rule.selector else { return false }
     return rule.table == NetworkRoute.mainTable && rule.priority == Self.mainRulePriority
   }
 
   /// Picks ours from all that the kernel has, in the form in which a `RoutePlan` names them.
-  public static func own(
+  public static func managed(
     routes: [NetworkRoute], rules: [RoutingRule], neighbours: [Neighbour], tunnelIndex: UInt32?
   ) -> [RoutingEntry] {
     var entries = rules.filter { $0.table == mark && $0.priority == mark }.map(Self.rule)

@@ -14,15 +14,15 @@ public struct NodeTable: Sendable {
   /// Receives the name of the Service whose rows are being computed.
   let crashContext = CrashContext()
   /// There is one for each of the node's families.
-  private var viewpoints: [Viewpoint]
+  private var topologies: [NodeTopology]
   private let node: String
   private var services: [ServiceName: Entry] = [:]
   /// Weaker claims are kept too, so that the next one takes over when the strongest goes.
-  private var claims: [Frontend: [Claim]] = [:]
+  private var claims: [Frontend: [FrontendClaim]] = [:]
   private var servicesWithNodePorts: Set<ServiceName> = []
   /// The Services whose rows depend on where their endpoints run.
   private var servicesByTopology: Set<ServiceName> = []
-  /// The Services that exceed the limits of a `Viewpoint`.
+  /// The Services that exceed the limits of a `NodeTopology`.
   private var truncated: Set<ServiceName> = []
   /// The Services whose claims are out of date, each once. It is empty between calls.
   private var stale: [ServiceName] = []
@@ -37,18 +37,18 @@ public struct NodeTable: Sendable {
 
   public init(node: String, networks: [NodeNetwork]) {
     self.node = node
-    viewpoints = networks.map { Viewpoint(node: node, network: $0) }
+    topologies = networks.map { NodeTopology(node: node, network: $0) }
   }
 
-  var networks: [NodeNetwork] { viewpoints.map(\.network) }
+  var networks: [NodeNetwork] { topologies.map(\.network) }
 
   /// Messages about the first Services that are served only in part.
   var problems: [String] {
     truncated.sorted().prefix(10).map {
       "service \($0.namespace)/\($0.name) is too large and is only partly served; split "
-        + "it into several Services. The limits are \(Viewpoint.frontendsMax) address-port pairs, "
-        + "\(Viewpoint.backendsMax) endpoints summed over all pairs, and "
-        + "\(Viewpoint.sourceRangesMax) source ranges"
+        + "it into several Services. The limits are \(NodeTopology.frontendsMax) address-port pairs, "
+        + "\(NodeTopology.backendsMax) endpoints summed over all pairs, and "
+        + "\(NodeTopology.sourceRangesMax) source ranges"
     }
   }
 
@@ -69,11 +69,11 @@ public struct NodeTable: Sendable {
       case .endpoints(let name, let slice, let record):
         edit(name) { $0.slices[slice] = record }
       case .node(let name, let record):
-        for index in viewpoints.indices
-        where name == node && viewpoints[index].take(serviceRanges: record?.serviceRanges ?? []) {
+        for index in topologies.indices
+        where name == node && topologies[index].update(serviceRanges: record?.serviceRanges ?? []) {
           markStale(Set(services.keys))
         }
-        for index in viewpoints.indices where viewpoints[index].take(record, ofNode: name) {
+        for index in topologies.indices where topologies[index].update(record, ofNode: name) {
           markStale(servicesByTopology)
         }
       }
@@ -83,7 +83,7 @@ public struct NodeTable: Sendable {
 
   /// Sets the addresses at which node ports are served, and returns the rows that differ.
   public mutating func setHostAddresses(_ addresses: Set<IPAddress>) -> [TableChange] {
-    for index in viewpoints.indices where viewpoints[index].take(hostAddresses: addresses) {
+    for index in topologies.indices where topologies[index].update(hostAddresses: addresses) {
       markStale(servicesWithNodePorts.union(servicesByTopology))
     }
     return refresh()
@@ -117,7 +117,7 @@ public struct NodeTable: Sendable {
 
   private mutating func refresh() -> [TableChange] {
     var touched: [Frontend] = []
-    for name in exchange(&stale, with: []) { renewClaims(of: name, touching: &touched) }
+    for name in exchange(&stale, with: []) { recomputeClaims(of: name, touching: &touched) }
     var changes: [TableChange] = []
     changes.reserveCapacity(touched.count)
     for frontend in touched {
@@ -131,23 +131,24 @@ public struct NodeTable: Sendable {
     return changes
   }
 
-  private mutating func renewClaims(of name: ServiceName, touching touched: inout [Frontend]) {
+  private mutating func recomputeClaims(of name: ServiceName, touching touched: inout [Frontend]) {
     guard var entry = services[name] else { preconditionFailure("a stale Service has an entry") }
     crashContext.set("service", name.namespace, name.name)
     defer { crashContext.clear() }
     for frontend in entry.claimed { claims[frontend]?.removeAll { $0.service == name } }
     touched += entry.claimed
 
-    var renewed: [Claim] = []
+    var newClaims: [FrontendClaim] = []
     truncated.remove(name)
-    for viewpoint in viewpoints {
+    for topology in topologies {
       guard let record = entry.record else { break }
       var isTruncated = false
-      renewed += viewpoint.claims(of: name, record, slices: entry.slices, isTruncated: &isTruncated)
+      newClaims += topology.claims(
+        of: name, record, slices: entry.slices, isTruncated: &isTruncated)
       if isTruncated { truncated.insert(name) }
     }
-    for claim in renewed { claims[claim.frontend, default: []].append(claim) }
-    entry.claimed = renewed.map(\.frontend)
+    for claim in newClaims { claims[claim.frontend, default: []].append(claim) }
+    entry.claimed = newClaims.map(\.frontend)
     touched += entry.claimed
 
     entry.isStale = false

@@ -6,7 +6,7 @@ extension TrafficWeights {
   /// haproxy takes no greater weight.
   private static let endpointWeightMax = 256
   /// With this weight on average, rounding makes the endpoints of a group differ by little.
-  private static let usualWeight = 20
+  private static let averageWeight = 20
 
   private struct Share {
     let endpoints: [IPEndpoint]
@@ -21,16 +21,16 @@ extension TrafficWeights {
   public func spread(over groups: [String?: Set<IPEndpoint>]) -> [IPEndpoint: Int] {
     let shares = shares(of: groups)
     guard shares.count > 1 else {
-      let equals = shares.first?.endpoints ?? groups.flatMap(\.value)
-      return Dictionary(equals.map { ($0, 1) }, uniquingKeysWith: max)
+      let endpoints = shares.first?.endpoints ?? groups.flatMap(\.value)
+      return Dictionary(endpoints.map { ($0, 1) }, uniquingKeysWith: max)
     }
     let total = Double(Self.totalWeight(of: shares))
     var weights: [IPEndpoint: Int] = [:]
     for share in shares {
       let sum = max(1, Int((share.fraction * total).rounded()))
-      let (each, extra) = sum.quotientAndRemainder(dividingBy: share.endpoints.count)
+      let (baseWeight, extra) = sum.quotientAndRemainder(dividingBy: share.endpoints.count)
       for (index, endpoint) in share.endpoints.prefix(sum).enumerated() {
-        weights[endpoint] = index < extra ? each + 1 : each
+        weights[endpoint] = index < extra ? baseWeight + 1 : baseWeight
       }
     }
     return weights
@@ -57,6 +57,6 @@ extension TrafficWeights {
     let count = shares.reduce(0) { $0 + $1.endpoints.count }
     let heaviest = shares.map { $0.fraction / Double($0.endpoints.count) }.max() ?? 1
     let hundredsMax = Int(Double(endpointWeightMax) / heaviest) / 100
-    return 100 * min((count * usualWeight + 99) / 100, hundredsMax)
+    return 100 * min((count * averageWeight + 99) / 100, hundredsMax)
   }
 }

@@ -4,19 +4,20 @@ import Objects
 
 /// Each default has to be a value that its own schema takes, without fields that would be pruned.
 struct DefaultsCheck {
-  private var findings: Findings
+  private var findings: FieldErrorCollector
   /// All defaults of a schema share the budgets that one object has for its values and rules.
   private var values = ValueCheck()
   private var rules = RuleCheck()
 
   static func errors(in root: SchemaNode, at path: String) -> [FieldError] {
-    var check = DefaultsCheck(findings: Findings(at: path))
+    var check = DefaultsCheck(findings: FieldErrorCollector(at: path))
     check.check(root, isInMetadata: false)
-    return Array((check.findings.errors + check.rules.errors).prefix(Findings.errorsMax))
+    return Array((check.findings.errors + check.rules.errors).prefix(FieldErrorCollector.errorsMax))
   }
 
   private mutating func check(_ node: SchemaNode, isInMetadata: Bool) {
-    guard node.contents.contains(.defaults), findings.errors.count < Findings.errorsMax else {
+    guard node.features.contains(.defaults), findings.errors.count < FieldErrorCollector.errorsMax
+    else {
       return
     }
     if let value = node.defaultValue {
@@ -43,19 +44,19 @@ struct DefaultsCheck {
   private mutating func check(_ value: JSONValue, _ node: SchemaNode, isInMetadata: Bool) {
     var pruning = Pruning()
     do {
-      _ = try pruning.changed(value, node)
+      _ = try pruning.prune(value, node)
     } catch {
       return findings.report(.invalid, value: GoText.value(value), error.text)
     }
     if !isInMetadata, !pruning.unknownFields.isEmpty {
       findings.report(.invalid, value: GoText.value(value), "must not have unknown fields")
     }
-    let (known, path) = (findings.errors.count, findings.path.text)
+    let (errorCount, path) = (findings.errors.count, findings.path.text)
     if node.isRoot { EmbeddedResources.checkType(of: value.object ?? JSONObject(), &findings) }
     findings.errors += EmbeddedResources.errors(in: value, node, at: path)
-    guard findings.errors.count == known else { return }
+    guard findings.errors.count == errorCount else { return }
     findings.errors += values.errors(in: value, replacing: nil, node, at: path)
-    guard findings.errors.count == known else { return }
+    guard findings.errors.count == errorCount else { return }
     rules.path = findings.path
     rules.check(value, replacing: nil, node)
   }

@@ -4,11 +4,11 @@ import Objects
 
 /// Checks that a schema has only keywords that Kubernetes supports, and that they go together.
 struct KeywordCheck {
-  private(set) var findings: Findings
+  private(set) var findings: FieldErrorCollector
   /// The schema has a keyword with which its structure cannot be judged.
   private(set) var hasUnsupported = false
 
-  init(at path: String) { findings = Findings(at: path) }
+  init(at path: String) { findings = FieldErrorCollector(at: path) }
 
   /// `resourceField` is `apiVersion`, `kind` or `metadata` within that field of a resource.
   mutating func check(
@@ -26,25 +26,25 @@ struct KeywordCheck {
     }
     let isResource = isRoot || schema["x-kubernetes-embedded-resource"] == true
     for (name, property) in schema.properties {
-      let isOwn = isResource && SchemaNode.resourceFields.contains(name)
+      let isResourceField = isResource && SchemaNode.resourceFields.contains(name)
       findings.path.push(.field("properties"))
       findings.path.push(.key(name))
-      check(property, resourceField: isOwn ? (name, isRoot) : resourceField)
+      check(property, resourceField: isResourceField ? (name, isRoot) : resourceField)
       findings.path.pop()
       findings.path.pop()
     }
     let parts = ["additionalProperties", "items"].compactMap { keyword in
       schema[keyword]?.object.map { (place: keyword, schema: $0) }
     }
-    for (place, part) in parts + schema.branches {
-      findings.path.push(.field(place))
+    for (location, part) in parts + schema.branches {
+      findings.path.push(.field(location))
       check(part, resourceField: resourceField)
       findings.path.pop()
     }
     checkMerging(of: schema)
     for (index, rule) in schema.list("x-kubernetes-validations").enumerated() {
       findings.within(.field("x-kubernetes-validations"), .index(index)) {
-        Self.checkTexts(of: rule.object ?? JSONObject(), on: schema, &$0)
+        Self.checkRuleFields(of: rule.object ?? JSONObject(), on: schema, &$0)
       }
     }
   }
@@ -101,7 +101,7 @@ struct KeywordCheck {
       (Self.listType, "array", ["atomic", "set", "map"]),
     ] {
       guard let choice = schema[keyword]?.string else { continue }
-      findings.demand(type, of: schema, "if \(keyword) is specified")
+      findings.requireType(type, of: schema, "if \(keyword) is specified")
       if !choices.contains(choice) { findings.unsupported(keyword, .string(choice), choices) }
     }
     let kind = schema[Self.listType]?.string
@@ -116,7 +116,7 @@ struct KeywordCheck {
     }
     guard let items = schema["items"]?.object else { return }
     if kind == "map" {
-      checkKeys(schema.texts(Self.mapKeys), of: items)
+      checkKeys(schema.strings(Self.mapKeys), of: items)
     } else {
       checkSet(of: items)
     }
@@ -127,12 +127,12 @@ struct KeywordCheck {
   }
 
   private mutating func checkSet(of items: JSONObject) {
-    let demand = "must be atomic as item of a list with \(Self.listType)=set"
+    let message = "must be atomic as item of a list with \(Self.listType)=set"
     if items["type"] == "array", let kind = items[Self.listType]?.string, kind != "atomic" {
-      findings.invalid("items.\(Self.listType)", kind, demand)
+      findings.invalid("items.\(Self.listType)", kind, message)
     }
     if items["type"] == "object", items[Self.mapType] != "atomic" {
-      findings.invalid("items.\(Self.mapType)", items[Self.mapType]?.string ?? "null", demand)
+      findings.invalid("items.\(Self.mapType)", items[Self.mapType]?.string ?? "null", message)
     }
   }
 
@@ -141,38 +141,41 @@ struct KeywordCheck {
     guard items["type"] == "object" else {
       return findings.invalid("items.type", items.text("type"), "must be object \(condition)")
     }
-    let written = "[]string{\(keys.map { GoText.quoted($0) }.joined(separator: ", "))}"
-    let required = Set(items.texts("required"))
+    let keysText = "[]string{\(keys.map { GoText.quoted($0) }.joined(separator: ", "))}"
+    let required = Set(items.strings("required"))
     var seen: Set<String> = []
     for key in keys {
       if !seen.insert(key).inserted {
         findings.report(
-          .invalid, Self.mapKeys, value: written, "must not contain duplicate entries")
+          .invalid, Self.mapKeys, value: keysText, "must not contain duplicate entries")
       }
       guard let property = items["properties"]?[key]?.object else {
         findings.report(
-          .invalid, Self.mapKeys, value: written, "entries must all be names of item properties")
+          .invalid, Self.mapKeys, value: keysText, "entries must all be names of item properties")
         continue
       }
-      let (place, lead) = ("items.properties[\(key)]", "this property is in \(Self.mapKeys), so it")
+      let (location, messagePrefix) = (
+        "items.properties[\(key)]", "this property is in \(Self.mapKeys), so it"
+      )
       if property["type"] == "array" || property["type"] == "object" {
         findings.invalid(
-          "\(place).type", property.text("type"), "must be a scalar type \(condition)")
+          "\(location).type", property.text("type"), "must be a scalar type \(condition)")
       }
       if !required.contains(key), !property.has("default") {
         findings.report(
-          .required, "\(place).default", "\(lead) must have a default or be a required property")
+          .required, "\(location).default",
+          "\(messagePrefix) must have a default or be a required property")
       }
       if property["nullable"] == true {
-        findings.report(.forbidden, "\(place).nullable", "\(lead) cannot be nullable")
+        findings.report(.forbidden, "\(location).nullable", "\(messagePrefix) cannot be nullable")
       }
     }
   }
 
   // MARK: - Rules
 
-  private static func checkTexts(
-    of rule: JSONObject, on schema: JSONObject, _ findings: inout Findings
+  private static func checkRuleFields(
+    of rule: JSONObject, on schema: JSONObject, _ findings: inout FieldErrorCollector
   ) {
     func isBlank(_ field: String) -> Bool { rule.has(field) && rule.text(field).trimmed.isEmpty }
     let (text, message) = (String(rule.text("rule").trimmed), rule.text("message"))
@@ -190,8 +193,8 @@ struct KeywordCheck {
       findings.report(
         .required, "messageExpression", "messageExpression must be non-empty if specified")
     }
-    if let reason = rule["reason"]?.string, Rule.reasons[reason] == nil {
-      findings.unsupported("reason", .string(reason), Rule.reasons.keys.sorted())
+    if let reason = rule["reason"]?.string, ValidationRule.reasons[reason] == nil {
+      findings.unsupported("reason", .string(reason), ValidationRule.reasons.keys.sorted())
     }
     if case .failure = SchemaPath.resolve(rule.text("fieldPath"), in: schema) {
       findings.invalid("fieldPath", rule.text("fieldPath"), "fieldPath must be a valid path")

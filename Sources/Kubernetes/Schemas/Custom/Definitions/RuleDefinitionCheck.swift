@@ -5,9 +5,9 @@ import Objects
 
 /// Compiles all rules of a schema, and holds their estimated costs against Kubernetes' limits.
 struct RuleDefinitionCheck {
-  private(set) var findings: Findings
+  private(set) var findings: FieldErrorCollector
   /// These expressions are the reason of an error, or would be if they were not tolerated.
-  private(set) var refusedExpressions: Set<String> = []
+  private(set) var rejectedExpressions: Set<String> = []
   private let tolerated: Set<String>
   private var totalCost = 0.0
   /// These take at least a hundredth of the schema's budget each.
@@ -18,7 +18,7 @@ struct RuleDefinitionCheck {
   private static let contributorsMax = 4
 
   init(at path: String, tolerating tolerated: Set<String>) {
-    findings = Findings(at: path)
+    findings = FieldErrorCollector(at: path)
     self.tolerated = tolerated
   }
 
@@ -31,13 +31,14 @@ struct RuleDefinitionCheck {
       findings.errors.append(FieldError(path: path, type: .forbidden, detail: detail))
     }
     let name = "x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema"
-    findings.report(.forbidden, "", Self.excess(of: name, by: totalCost / Self.schemaCostMax))
+    findings.report(
+      .forbidden, "", Self.overBudgetMessage(of: name, by: totalCost / Self.schemaCostMax))
   }
 
   /// `occurrences` says how many such values an object can have; nil where no schema bounds that.
   /// `uncorrelatedList` is the outermost list around the node whose items have no keys.
   private mutating func check(_ node: SchemaNode, occurrences: Double?, uncorrelatedList: String?) {
-    guard node.contents.contains(.rules) else { return }
+    guard node.features.contains(.rules) else { return }
     func times(_ keyword: String) -> Double? {
       occurrences.flatMap { outer in node.source.count(keyword).map { outer * Double($0) } }
     }
@@ -55,17 +56,18 @@ struct RuleDefinitionCheck {
       findings.path.pop()
     }
     if let items = node.items {
-      let own: String? = if case .map = node.listKind { nil } else { findings.path.text }
+      let enclosingList: String? = if case .map = node.listKind { nil } else { findings.path.text }
       findings.path.push(.field("items"))
-      check(items, occurrences: times("maxItems"), uncorrelatedList: uncorrelatedList ?? own)
+      check(
+        items, occurrences: times("maxItems"), uncorrelatedList: uncorrelatedList ?? enclosingList)
       findings.path.pop()
     }
     guard let rules = node.rules?.value else { return }
-    let shape = RuleShape(node.source, isRoot: node.isRoot)
-    let fitting = Double(RuleShape.requestBytesMax / ((shape?.bytesMin ?? 1) + 1))
+    let shape = RuleTypeInfo(node.source, isRoot: node.isRoot)
+    let occurrencesMax = Double(RuleTypeInfo.requestBytesMax / ((shape?.bytesMin ?? 1) + 1))
     for (index, rule) in rules.enumerated() {
       findings.path.push(.field("x-kubernetes-validations[\(index)]"))
-      check("rule", rule.test, of: rule, shape, occurrences: occurrences ?? fitting)
+      check("rule", rule.test, of: rule, shape, occurrences: occurrences ?? occurrencesMax)
       if case .success = rule.test, let message = rule.message {
         check("messageExpression", message, of: rule, shape, occurrences: 1)
       }
@@ -75,20 +77,22 @@ struct RuleDefinitionCheck {
   }
 
   private mutating func check(
-    _ field: String, _ compiled: Result<Expression, Rule.Fault>, of rule: Rule, _ shape: RuleShape?,
+    _ field: String, _ compiled: Result<CELExpression, ValidationRule.CompileFailure>,
+    of rule: ValidationRule, _ shape: RuleTypeInfo?,
     occurrences: Double
   ) {
     switch compiled {
-    case .failure(let fault):
-      guard refuses(rule.source.text(field)) else { return }
-      findings.report(.invalid, field, value: Self.goText(of: rule.source), fault.text)
+    case .failure(let failure):
+      guard reject(rule.source.text(field)) else { return }
+      findings.report(.invalid, field, value: Self.goText(of: rule.source), failure.text)
     case .success(let expression):
       let bounds = shape.map { ["self": $0.bound, "oldSelf": $0.bound] } ?? [:]
       let cost = Double(expression.estimatedCost(within: bounds)) * occurrences
       if cost > Self.ruleCostMax {
-        guard refuses(rule.source.text(field)) else { return }
+        guard reject(rule.source.text(field)) else { return }
         findings.report(
-          .forbidden, field, Self.excess(of: "estimated \(field) cost", by: cost / Self.ruleCostMax)
+          .forbidden, field,
+          Self.overBudgetMessage(of: "estimated \(field) cost", by: cost / Self.ruleCostMax)
         )
       }
       totalCost += cost
@@ -96,27 +100,27 @@ struct RuleDefinitionCheck {
     }
   }
 
-  private mutating func checkOldSelf(in rule: Rule, uncorrelatedList: String?) {
+  private mutating func checkOldSelf(in rule: ValidationRule, uncorrelatedList: String?) {
     let text = rule.source.text("rule")
     if rule.isTransition {
-      guard let uncorrelatedList, refuses(text) else { return }
+      guard let uncorrelatedList, reject(text) else { return }
       findings.invalid(
         "rule", text,
         "oldSelf cannot be used on the uncorrelatable portion of the schema within "
           + uncorrelatedList)
-    } else if let flag = rule.source["optionalOldSelf"]?.bool, refuses(text) {
+    } else if let flag = rule.source["optionalOldSelf"]?.bool, reject(text) {
       findings.report(
         .invalid, "optionalOldSelf", value: "\(flag)",
         "may not be set if oldSelf is not used in rule")
     }
   }
 
-  private mutating func refuses(_ expression: String) -> Bool {
-    refusedExpressions.insert(expression)
+  private mutating func reject(_ expression: String) -> Bool {
+    rejectedExpressions.insert(expression)
     return !tolerated.contains(expression)
   }
 
-  private static func excess(of name: String, by factor: Double) -> String {
+  private static func overBudgetMessage(of name: String, by factor: Double) -> String {
     // One decimal would show a small excess as "1.0x".
     let scale = factor < 1.5 ? 1_000_000 : 10
     let scaled = Int((min(factor, 100) * Double(scale)).rounded())

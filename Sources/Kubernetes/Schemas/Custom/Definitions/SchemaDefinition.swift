@@ -10,21 +10,21 @@ public enum SchemaDefinition {
   public static func errors(
     in schema: JSONObject, at path: String, hasStatus: Bool, replacing stored: [JSONObject] = []
   ) -> [FieldError] {
-    let errors = hasStatus ? errorsBesideStatus(in: schema, at: path) : []
+    let errors = hasStatus ? statusSubresourceErrors(in: schema, at: path) : []
     guard !stored.contains(schema) else { return errors }
-    let own = judge(schema, at: path).errors
-    guard !own.isEmpty, !stored.isEmpty else { return errors + own }
-    let former = stored.map { judge($0, at: path) }
-    let known = Set(former.flatMap(\.errors))
+    let newErrors = validate(schema, at: path).errors
+    guard !newErrors.isEmpty, !stored.isEmpty else { return errors + newErrors }
+    let previous = stored.map { validate($0, at: path) }
+    let known = Set(previous.flatMap(\.errors))
     return errors
-      + judge(schema, at: path, tolerating: Set(former.flatMap(\.refusedExpressions))).errors
+      + validate(schema, at: path, tolerating: Set(previous.flatMap(\.refusedExpressions))).errors
       .filter { !known.contains($0) }
   }
 
-  private static func judge(
+  private static func validate(
     _ schema: JSONObject, at path: String, tolerating tolerated: Set<String> = []
   ) -> (errors: [FieldError], refusedExpressions: Set<String>) {
-    var findings = Findings(at: path)
+    var findings = FieldErrorCollector(at: path)
     if schema["nullable"] == true {
       findings.report(.forbidden, "nullable", "nullable cannot be true at the root")
     }
@@ -38,13 +38,15 @@ public enum SchemaDefinition {
     errors = findings.errors + DefaultsCheck.errors(in: root, at: path) + keywords.findings.errors
     var rules = RuleDefinitionCheck(at: path, tolerating: tolerated)
     if errors.isEmpty { rules.check(root) }
-    return (errors + rules.findings.errors, rules.refusedExpressions)
+    return (errors + rules.findings.errors, rules.rejectedExpressions)
   }
 
   /// The status is validated apart from the rest, so the root may not tie the two together.
-  private static func errorsBesideStatus(in schema: JSONObject, at path: String) -> [FieldError] {
-    var findings = Findings(at: path)
-    let tying = [
+  private static func statusSubresourceErrors(in schema: JSONObject, at path: String)
+    -> [FieldError]
+  {
+    var findings = FieldErrorCollector(at: path)
+    let forbiddenKeywords = [
       "default", "enum", "maxProperties", "minProperties", "allOf", "oneOf", "anyOf", "not",
       "additionalProperties", "x-kubernetes-embedded-resource", "x-kubernetes-int-or-string",
       "x-kubernetes-list-type", "x-kubernetes-map-type",
@@ -54,7 +56,7 @@ public enum SchemaDefinition {
         "type", schema.text("type"),
         "only \"object\" is allowed as the type at the root of the schema if the status "
           + "subresource is enabled")
-    } else if let keyword = tying.first(where: schema.has) {
+    } else if let keyword = forbiddenKeywords.first(where: schema.has) {
       findings.invalid(
         "", keyword,
         "only [Description Type Format Title Maximum ExclusiveMaximum Minimum ExclusiveMinimum "

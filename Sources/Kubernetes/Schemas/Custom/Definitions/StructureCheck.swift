@@ -6,9 +6,9 @@ import Regex
 /// A schema is structural where it gives each field a type outside of `allOf`, `anyOf`, `oneOf` and
 /// `not`, and only restricts values within them. Pruning and defaulting rely on that.
 struct StructureCheck {
-  private var findings: Findings
+  private var findings: FieldErrorCollector
   /// Large definitions repeat a few patterns hundreds of times.
-  private var goodPatterns: Set<String> = []
+  private var validPatterns: Set<String> = []
 
   private enum Level: String {
     case root = "at the root"
@@ -18,10 +18,10 @@ struct StructureCheck {
 
   /// The errors are sorted by their texts.
   static func errors(in schema: JSONObject, at path: String) -> [FieldError] {
-    var check = StructureCheck(findings: Findings(at: path))
+    var check = StructureCheck(findings: FieldErrorCollector(at: path))
     check.check(schema, .root)
-    for (place, branch) in schema.branches {
-      check.checkDeclared(branch, at: "\(path).\(place)", in: schema)
+    for (location, branch) in schema.branches {
+      check.checkDeclared(branch, at: "\(path).\(location)", in: schema)
     }
     return check.findings.errors.sorted { Bytes($0.description) < Bytes($1.description) }
   }
@@ -64,23 +64,23 @@ struct StructureCheck {
         .invalid, keyword, value: "true", "must be false if \(Self.intOrString) is true")
     }
     if schema[Self.embedded] == true {
-      findings.demand("object", of: schema, "if \(Self.embedded) is true")
+      findings.requireType("object", of: schema, "if \(Self.embedded) is true")
     } else if type.isEmpty, !isIntOrString, schema[Self.preserving] != true {
       findings.report(.required, "type", "must not be empty \(level.rawValue)")
     }
-    if level == .root, !type.isEmpty { findings.demand("object", of: schema, level.rawValue) }
+    if level == .root, !type.isEmpty { findings.requireType("object", of: schema, level.rawValue) }
   }
 
   private mutating func checkResource(_ schema: JSONObject, _ level: Level) {
-    for (name, wanted) in [("apiVersion", "string"), ("kind", "string"), ("metadata", "object")] {
-      guard let field = schema["properties"]?[name]?.object, field.text("type") != wanted else {
+    for (name, expected) in [("apiVersion", "string"), ("kind", "string"), ("metadata", "object")] {
+      guard let field = schema["properties"]?[name]?.object, field.text("type") != expected else {
         continue
       }
-      findings.invalid("properties[\(name)].type", field.text("type"), "must be \(wanted)")
+      findings.invalid("properties[\(name)].type", field.text("type"), "must be \(expected)")
     }
     if level == .root, let metadata = schema["properties"]?["metadata"]?.object {
-      let free = ["type", "default", "properties", "example", "externalDocs"]
-      if metadata.members.contains(where: { !free.contains($0.name) && metadata.has($0.name) })
+      let allowed = ["type", "default", "properties", "example", "externalDocs"]
+      if metadata.members.contains(where: { !allowed.contains($0.name) && metadata.has($0.name) })
         || metadata.properties.contains(where: { !["name", "generateName"].contains($0.name) })
       {
         findings.report(
@@ -110,22 +110,23 @@ struct StructureCheck {
   ) {
     let isIntOrString =
       mayBeIntOrString && schema["anyOf"] == [["type": "integer"], ["type": "string"]]
-    for (place, branch) in schema.branches where !(isIntOrString && place.hasPrefix("anyOf")) {
-      within(.field(place)) {
-        $0.checkBranch(branch, mayBeIntOrString: !isBranch && place == "allOf[0]")
+    for (location, branch) in schema.branches where !(isIntOrString && location.hasPrefix("anyOf"))
+    {
+      within(.field(location)) {
+        $0.checkBranch(branch, mayBeIntOrString: !isBranch && location == "allOf[0]")
       }
     }
-    guard let pattern = schema["pattern"]?.string, !goodPatterns.contains(pattern) else { return }
+    guard let pattern = schema["pattern"]?.string, !validPatterns.contains(pattern) else { return }
     do {
       _ = try Pattern(pattern)
-      goodPatterns.insert(pattern)
+      validPatterns.insert(pattern)
     } catch {
       findings.invalid(
         "pattern", pattern, "must be a valid regular expression, but isn't: \(error)")
     }
   }
 
-  private static let notInBranches = [
+  private static let forbiddenInBranches = [
     "type": "empty", "title": "empty", "description": "empty", "additionalProperties": "undefined",
     "default": "undefined", "nullable": "false", preserving: "false", embedded: "false",
     intOrString: "false", "x-kubernetes-list-map-keys": "empty",
@@ -140,7 +141,7 @@ struct StructureCheck {
       within(.field("properties"), .key(name)) { $0.checkBranch(property) }
     }
     for member in branch.members where branch.has(member.name) {
-      guard let state = Self.notInBranches[member.name] else { continue }
+      guard let state = Self.forbiddenInBranches[member.name] else { continue }
       findings.report(.forbidden, member.name, "must be \(state) to be structural")
     }
     if branch["properties"]?["metadata"] != nil {
@@ -152,36 +153,36 @@ struct StructureCheck {
   /// A branch of the root may speak only of fields that are declared outside of it. Kubernetes does
   /// not ask this of deeper branches, and definitions rely on that.
   private mutating func checkDeclared(
-    _ branch: JSONObject, at place: String, in schema: JSONObject?
+    _ branch: JSONObject, at location: String, in schema: JSONObject?
   ) {
     guard let schema else {
-      return findings.report(.required, "", "because it is defined in \(place)")
+      return findings.report(.required, "", "because it is defined in \(location)")
     }
     for inner in branch.branches {
-      checkDeclared(inner.schema, at: "\(place).\(inner.place)", in: schema)
+      checkDeclared(inner.schema, at: "\(location).\(inner.place)", in: schema)
     }
     if let items = branch["items"]?.object {
       within(.field("items")) {
-        $0.checkDeclared(items, at: "\(place).items", in: schema["items"]?.object)
+        $0.checkDeclared(items, at: "\(location).items", in: schema["items"]?.object)
       }
     }
     for (name, property) in branch.properties {
       within(.field("properties"), .key(name)) {
         $0.checkDeclared(
-          property, at: "\(place).properties[\(name)]", in: schema["properties"]?[name]?.object)
+          property, at: "\(location).properties[\(name)]", in: schema["properties"]?[name]?.object)
       }
     }
   }
 }
 
-extension Findings {
+extension FieldErrorCollector {
   /// Reports a schema whose type is missing or another than the wanted one.
-  mutating func demand(_ wanted: String, of schema: JSONObject, _ condition: String) {
+  mutating func requireType(_ expected: String, of schema: JSONObject, _ condition: String) {
     let type = schema.text("type")
     if type.isEmpty {
-      report(.required, "type", "must be \(wanted) \(condition)")
-    } else if type != wanted {
-      invalid("type", type, "must be \(wanted) \(condition)")
+      report(.required, "type", "must be \(expected) \(condition)")
+    } else if type != expected {
+      invalid("type", type, "must be \(expected) \(condition)")
     }
   }
 }

@@ -21,7 +21,7 @@ struct RuleCheck {
 
   /// A subject is a value on one side of an update. Its form for rules is made for the first rule
   /// that needs it, and the rules further down take theirs from that.
-  private struct Subject {
+  private struct Operand {
     let json: JSONValue
     var converted: Value?
 
@@ -31,23 +31,23 @@ struct RuleCheck {
       return value
     }
 
-    func member(_ name: String, of node: SchemaNode) -> Subject? {
+    func member(_ name: String, of node: SchemaNode) -> Operand? {
       guard let value = json[name], !value.isNull else { return nil }
       guard case .map(let map)? = converted, !(node.isResource && name == "metadata"),
-        let key = node.entries == nil ? RuleNames.spellings(of: name).first : name
-      else { return Subject(json: value) }
-      return Subject(json: value, converted: map[Value(key)])
+        let key = node.entries == nil ? RuleNames.identifiers(of: name).first : name
+      else { return Operand(json: value) }
+      return Operand(json: value, converted: map[Value(key)])
     }
   }
 
   mutating func check(_ value: JSONValue, replacing old: JSONValue?, _ node: SchemaNode) {
-    check(Subject(json: value), old.map { Subject(json: $0) }, node, isInUnchangedList: false)
+    check(Operand(json: value), old.map { Operand(json: $0) }, node, isInUnchangedList: false)
   }
 
   private mutating func check(
-    _ new: Subject, _ old: Subject?, _ node: SchemaNode, isInUnchangedList: Bool
+    _ new: Operand, _ old: Operand?, _ node: SchemaNode, isInUnchangedList: Bool
   ) {
-    guard node.contents.contains(.rules), !new.json.isNull else { return }
+    guard node.features.contains(.rules), !new.json.isNull else { return }
     var (new, old) = (new, old)
     for rule in node.rules?.value ?? [] where !isStopped {
       guard old != nil || !rule.isTransition || rule.hasOptionalOldSelf else { continue }
@@ -58,77 +58,81 @@ struct RuleCheck {
       }
       guard let error = failure(of: rule, variables, node) else { continue }
       if rule.isTransition || !(isInUnchangedList || new.json == old?.json) {
-        note(error)
-      } else if warnings.count < Findings.errorsMax {
+        record(error)
+      } else if warnings.count < FieldErrorCollector.errorsMax {
         warnings.append(error.description)
       }
     }
     for field in new.json.object?.members ?? [] where !isStopped {
-      guard let (schema, part) = node.member(field.name), schema.contents.contains(.rules),
+      guard let (schema, part) = node.member(field.name), schema.features.contains(.rules),
         let member = new.member(field.name, of: node)
       else { continue }
       path.push(part)
       check(member, old?.member(field.name, of: node), schema, isInUnchangedList: isInUnchangedList)
       path.pop()
     }
-    guard let items = new.json.array, let schema = node.items, schema.contents.contains(.rules)
+    guard let items = new.json.array, let schema = node.items, schema.features.contains(.rules)
     else { return }
-    let counterparts = ListItems.counterparts(of: items, in: old?.json, node)
+    let counterparts = ListItemIdentity.counterparts(of: items, in: old?.json, node)
     let isUnchanged = isInUnchangedList || new.json == old?.json
     let converted: [Value]? = if case .list(let list)? = new.converted { list.items } else { nil }
     for (index, item) in items.enumerated() where !isStopped {
       path.push(.index(index))
       check(
-        Subject(json: item, converted: converted?[index]),
-        counterparts?[index].map { Subject(json: $0) }, schema, isInUnchangedList: isUnchanged)
+        Operand(json: item, converted: converted?[index]),
+        counterparts?[index].map { Operand(json: $0) }, schema, isInUnchangedList: isUnchanged)
       path.pop()
     }
   }
 
   /// Returns the error of a rule that is false. What keeps it from giving any verdict is noted at
   /// once, because no update is forgiven that.
-  private mutating func failure(of rule: Rule, _ variables: [String: Value], _ node: SchemaNode)
+  private mutating func failure(
+    of rule: ValidationRule, _ variables: [String: Value], _ node: SchemaNode
+  )
     -> FieldError?
   {
-    let test: Expression
+    let test: CELExpression
     switch rule.test {
     case .success(let expression): test = expression
-    case .failure(let fault):
-      note(error(.invalid, "rule compile error: \(fault.text)", node))
+    case .failure(let compileFailure):
+      record(error(.invalid, "rule compile error: \(compileFailure.text)", node))
       return nil
     }
     do {
       if case .bool(true) = try evaluate(test, variables) { return nil }
     } catch {
-      note(self.error(.invalid, explanation(of: error, in: rule), node))
+      record(self.error(.invalid, explanation(of: error, in: rule), node))
       return nil
     }
-    let fixed = rule.source.text("message").isEmpty ? "failed rule: \(rule.title)" : rule.title
-    return error(rule.errorType, message(of: rule, variables) ?? fixed, node, at: rule.fieldPath)
+    let staticMessage =
+      rule.source.text("message").isEmpty ? "failed rule: \(rule.title)" : rule.title
+    return error(
+      rule.errorType, message(of: rule, variables) ?? staticMessage, node, at: rule.fieldPath)
   }
 
-  private mutating func evaluate(_ expression: Expression, _ variables: [String: Value])
-    throws(EvaluationError) -> Value
+  private mutating func evaluate(_ expression: CELExpression, _ variables: [String: Value])
+    throws(CELRuntimeError) -> Value
   {
-    let granted = min(budget, Self.ruleCostMax)
-    var left = granted
+    let limit = min(budget, Self.ruleCostMax)
+    var remaining = limit
     evaluationsLeft -= 1
     guard evaluationsLeft >= 0 else {
       (budget, isStopped) = (0, true)
       throw .overBudget
     }
     do {
-      let value = try expression.evaluate(variables, budget: &left)
-      budget -= granted - left
+      let value = try expression.evaluate(variables, budget: &remaining)
+      budget -= limit - remaining
       return value
     } catch {
-      budget -= granted - left
+      budget -= limit - remaining
       if error == .overBudget { isStopped = true }
       throw error
     }
   }
 
-  private func explanation(of error: EvaluationError, in rule: Rule) -> String {
+  private func explanation(of error: CELRuntimeError, in rule: ValidationRule) -> String {
     switch error {
     case .overBudget where budget == 0:
       "validation failed due to running out of cost budget, no further validation rules will be run"
@@ -143,7 +147,7 @@ struct RuleCheck {
   }
 
   /// Returns the result of the `messageExpression`, where that is one line of text.
-  private mutating func message(of rule: Rule, _ variables: [String: Value]) -> String? {
+  private mutating func message(of rule: ValidationRule, _ variables: [String: Value]) -> String? {
     guard case .success(let expression)? = rule.message else { return nil }
     do {
       guard case .string(let bytes) = try evaluate(expression, variables) else { return nil }
@@ -166,14 +170,14 @@ struct RuleCheck {
   private func error(
     _ type: FieldError.ErrorType, _ detail: String, _ node: SchemaNode, at field: String = ""
   ) -> FieldError {
-    let place = path.text(field)
+    let location = path.text(field)
     return FieldError(
-      path: place.isEmpty ? FieldPath.rootText : place, type: type,
+      path: location.isEmpty ? FieldPath.rootText : location, type: type,
       value: type == .invalid || type == .duplicate ? "\"\(node.type?.rawValue ?? "")\"" : nil,
       detail: type == .duplicate ? "" : detail)
   }
 
-  private mutating func note(_ error: FieldError) {
-    if errors.count < Findings.errorsMax { errors.append(error) }
+  private mutating func record(_ error: FieldError) {
+    if errors.count < FieldErrorCollector.errorsMax { errors.append(error) }
   }
 }

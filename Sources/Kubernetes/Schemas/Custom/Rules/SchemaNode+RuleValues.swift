@@ -2,18 +2,19 @@ import CEL
 import JSON
 
 extension SchemaNode {
-  /// Returns a value as rules see it, with the types of `RuleShape`.
+  /// Returns a value as rules see it, with the types of `RuleTypeInfo`.
   func ruleValue(of value: JSONValue) -> Value {
     switch value {
     case .null, .bool: return Value(json: value)
     case .number(let number):
-      return type == .number ? .double(number.double ?? .nan) : Value(json: value.withWholeNumber)
+      return type == .number
+        ? .double(number.double ?? .nan) : Value(json: value.withNormalizedInteger)
     case .string(let text):
-      return (isIntOrString ? nil : limits?.format?.checked.value(of: text)) ?? Value(text)
+      return (isIntOrString ? nil : constraints?.format?.checked.value(of: text)) ?? Value(text)
     case .array(let elements):
       guard let items else { return Value(json: value) }
       var kind = listKind
-      if case .map(let keys) = kind { kind = .map(keys: keys.flatMap(RuleNames.spellings)) }
+      if case .map(let keys) = kind { kind = .map(keys: keys.flatMap(RuleNames.identifiers)) }
       return .list(ValueList(elements.map(items.ruleValue), kind: kind))
     case .object(let object):
       if let entries {
@@ -23,8 +24,8 @@ extension SchemaNode {
       // A field that is null counts as absent.
       let fields = object.members.filter { !$0.value.isNull }.flatMap { member in
         let value = ruleValue(of: member)
-        let spellings = RuleNames.spellings(of: member.name)
-        return (spellings.isEmpty ? [member.name] : spellings).map { (name: $0, value: value) }
+        let identifiers = RuleNames.identifiers(of: member.name)
+        return (identifiers.isEmpty ? [member.name] : identifiers).map { (name: $0, value: value) }
       }
       return .map(ValueMap(fields: fields))
     }

@@ -3,7 +3,7 @@ public import JSON
 /// A schema path names a field that a schema declares, as `.spec.labels['app']` does. The
 /// `fieldPath` of a rule and the `jsonPath` of a selectable field are such paths.
 public enum SchemaPath {
-  public enum Fault: String, Error {
+  public enum ResolveError: String, Error {
     case unknownField = "does not refer to a valid field"
     case brackets = "array notation is not allowed"
     case syntax = "expected .name or ['name']"
@@ -11,12 +11,13 @@ public enum SchemaPath {
 
   /// Returns the path as errors spell it, and the schema at its end.
   public static func resolve(_ text: String, in schema: JSONObject, allowsBrackets: Bool = true)
-    -> Result<(path: String, schema: JSONObject), Fault>
+    -> Result<(path: String, schema: JSONObject), ResolveError>
   {
     var (path, schema, rest) = (FieldPath(), schema, text[...])
-    while let sign = rest.popFirst() {
-      guard sign != "[" || allowsBrackets else { return .failure(.brackets) }
-      guard let name = sign == "." ? plain(&rest) : sign == "[" ? quoted(&rest) : nil else {
+    while let character = rest.popFirst() {
+      guard character != "[" || allowsBrackets else { return .failure(.brackets) }
+      guard let name = character == "." ? plain(&rest) : character == "[" ? quoted(&rest) : nil
+      else {
         return .failure(.syntax)
       }
       let properties = schema["properties"]?.object
@@ -37,12 +38,13 @@ public enum SchemaPath {
   private static func quoted(_ rest: inout Substring) -> String? {
     guard rest.popFirst() == "'" else { return nil }
     var name = ""
-    while let sign = rest.popFirst() {
-      if sign == "'" { return rest.popFirst() == "]" ? name : nil }
-      guard let meant = sign == "\\" ? rest.popFirst().flatMap({ escapes[$0] }) : sign else {
+    while let character = rest.popFirst() {
+      if character == "'" { return rest.popFirst() == "]" ? name : nil }
+      guard let unescaped = character == "\\" ? rest.popFirst().flatMap({ escapes[$0] }) : character
+      else {
         return nil
       }
-      name.append(meant)
+      name.append(unescaped)
     }
     return nil
   }

@@ -6,8 +6,8 @@ import Objects
 enum EmbeddedResources {
   static func errors(in value: JSONValue, _ root: SchemaNode, at base: String = "") -> [FieldError]
   {
-    var findings = Findings(at: base)
-    root.visit(value, holding: .embeddedResources, &findings) { value, node, findings in
+    var findings = FieldErrorCollector(at: base)
+    root.visit(value, having: .embeddedResources, &findings) { value, node, findings in
       guard node.isEmbedded, !node.isRoot, let object = value.object else { return }
       checkType(of: object, &findings)
       guard let metadata = object["metadata"]?.object else { return }
@@ -16,49 +16,49 @@ enum EmbeddedResources {
     return findings.errors
   }
 
-  static func checkType(of object: JSONObject, _ findings: inout Findings) {
+  static func checkType(of object: JSONObject, _ findings: inout FieldErrorCollector) {
     for field in ["apiVersion", "kind"] {
       guard let text = object[field]?.string else {
         findings.report(.required, field, "must not be empty")
         continue
       }
-      let complaints = NameSyntax.serviceNameComplaints(text.lowercased())
+      let violations = NameSyntax.validateServiceName(text.lowercased())
       if text.isEmpty {
         findings.invalid(field, text, "must not be empty")
       } else if field == "apiVersion", text.count(where: { $0 == "/" }) > 1 {
         findings.invalid(field, text, "unexpected GroupVersion string: \(text)")
-      } else if field == "kind", !complaints.isEmpty {
+      } else if field == "kind", !violations.isEmpty {
         findings.invalid(
           field, text,
-          "may have mixed case, but should otherwise match: " + complaints.joined(separator: ","))
+          "may have mixed case, but should otherwise match: " + violations.joined(separator: ","))
       }
     }
   }
 
-  private static func check(_ metadata: JSONObject, _ findings: inout Findings) {
-    func check(_ field: String, _ text: String, by complaints: (String) -> [String]) {
-      for complaint in complaints(text) { findings.invalid(field, text, complaint) }
+  private static func check(_ metadata: JSONObject, _ findings: inout FieldErrorCollector) {
+    func check(_ field: String, _ text: String, by validate: (String) -> [String]) {
+      for message in validate(text) { findings.invalid(field, text, message) }
     }
     for field in ["generateName", "name"] {
-      check(field, metadata.text(field), by: NameSyntax.pathSegmentComplaints)
+      check(field, metadata.text(field), by: NameSyntax.validatePathSegment)
     }
     if !metadata.text("namespace").isEmpty {
-      check("namespace", metadata.text("namespace"), by: NameSyntax.labelComplaints)
+      check("namespace", metadata.text("namespace"), by: NameSyntax.validateLabel)
     }
     for label in metadata["labels"]?.object?.members ?? [] {
-      check("labels", label.name, by: NameSyntax.qualifiedNameComplaints)
-      check("labels", label.value.string ?? "", by: NameSyntax.labelValueComplaints)
+      check("labels", label.name, by: NameSyntax.validateQualifiedName)
+      check("labels", label.value.string ?? "", by: NameSyntax.validateLabelValue)
     }
     for annotation in metadata["annotations"]?.object?.members ?? [] {
-      check("annotations", annotation.name) { NameSyntax.qualifiedNameComplaints($0.lowercased()) }
+      check("annotations", annotation.name) { NameSyntax.validateQualifiedName($0.lowercased()) }
     }
-    for finalizer in metadata.texts("finalizers") {
-      check("finalizers", finalizer, by: NameSyntax.qualifiedNameComplaints)
+    for finalizer in metadata.strings("finalizers") {
+      check("finalizers", finalizer, by: NameSyntax.validateQualifiedName)
     }
   }
 }
 
-extension Findings {
+extension FieldErrorCollector {
   mutating func invalid(_ field: String, _ text: String, _ detail: String) {
     report(.invalid, field, value: GoText.quoted(text), detail)
   }

@@ -13,22 +13,22 @@ struct Pruning {
   private static let empty = SchemaNode(JSONObject())
 
   /// `isPreserved` is passed on from a list that preserves unknown fields to its items.
-  mutating func changed(_ value: JSONValue, _ node: SchemaNode, isPreserved: Bool = false)
+  mutating func prune(_ value: JSONValue, _ node: SchemaNode, isPreserved: Bool = false)
     throws(UndecodableMetadata) -> JSONValue?
   {
     let isPreserved = isPreserved || node.preservesUnknownFields
     switch value {
     case .null, .bool, .string: return nil
     case .number(let number):
-      guard number.int64 == nil, number.whole != nil else { return nil }
-      return value.withWholeNumber
+      guard number.int64 == nil, number.exactInteger != nil else { return nil }
+      return value.withNormalizedInteger
     case .array(let items):
       guard node.items != nil || !isPreserved else { return nil }
       var result: [JSONValue]?
       for (index, item) in items.enumerated() {
         path.push(.index(index))
         defer { path.pop() }
-        guard let item = try changed(item, node.items ?? Self.empty, isPreserved: isPreserved)
+        guard let item = try prune(item, node.items ?? Self.empty, isPreserved: isPreserved)
         else { continue }
         if result == nil { result = items }
         result?[index] = item
@@ -39,10 +39,10 @@ struct Pruning {
       for (index, member) in object.members.enumerated() {
         path.push(.field(member.name))
         defer { path.pop() }
-        switch try fate(of: member, in: node, isPreserved: isPreserved) {
-        case .kept: result?.append(member)
-        case .dropped: if result == nil { result = Array(object.members[..<index]) }
-        case .replaced(let value):
+        switch try action(of: member, in: node, isPreserved: isPreserved) {
+        case .keep: result?.append(member)
+        case .drop: if result == nil { result = Array(object.members[..<index]) }
+        case .replace(let value):
           if result == nil { result = Array(object.members[..<index]) }
           result?.append(.init(name: member.name, value: value))
         }
@@ -51,63 +51,65 @@ struct Pruning {
     }
   }
 
-  private enum Fate {
-    case kept, dropped
-    case replaced(JSONValue)
+  private enum Action {
+    case keep, drop
+    case replace(JSONValue)
   }
 
-  private mutating func fate(of member: JSONObject.Member, in node: SchemaNode, isPreserved: Bool)
-    throws(UndecodableMetadata) -> Fate
+  private mutating func action(of member: JSONObject.Member, in node: SchemaNode, isPreserved: Bool)
+    throws(UndecodableMetadata) -> Action
   {
     if node.isResource {
-      if member.name == "metadata" { return try fate(ofMetadata: member.value, node) }
+      if member.name == "metadata" { return try action(ofMetadata: member.value, node) }
       if member.name == "apiVersion" || member.name == "kind" {
-        guard member.value.string == nil, !node.isRoot else { return .kept }
+        guard member.value.string == nil, !node.isRoot else { return .keep }
         throw undecodable(member.value, "must be a string")
       }
     }
     let property = node.properties[member.name]
-    guard let known = property ?? node.entries else {
-      if isPreserved { return .kept }
+    guard let memberSchema = property ?? node.entries else {
+      if isPreserved { return .keep }
       guard node.allowsEntries == nil else {
-        return try changed(member.value, Self.empty).map(Fate.replaced) ?? .kept
+        return try prune(member.value, Self.empty).map(Action.replace) ?? .keep
       }
-      noteUnknown("")
-      return .dropped
+      recordUnknown("")
+      return .drop
     }
     // A map's entry can get its default only while its key is there.
-    if member.value.isNull, !known.isNullable, property != nil || known.defaultValue == nil {
-      return .dropped
+    if member.value.isNull, !memberSchema.isNullable,
+      property != nil || memberSchema.defaultValue == nil
+    {
+      return .drop
     }
-    return try changed(member.value, known).map(Fate.replaced) ?? .kept
+    return try prune(member.value, memberSchema).map(Action.replace) ?? .keep
   }
 
   private static let objectMeta = Schema.kubernetes.type("meta.v1.ObjectMeta")
 
-  private mutating func fate(ofMetadata value: JSONValue, _ node: SchemaNode)
-    throws(UndecodableMetadata) -> Fate
+  private mutating func action(ofMetadata value: JSONValue, _ node: SchemaNode)
+    throws(UndecodableMetadata) -> Action
   {
     guard let type = Self.objectMeta else { preconditionFailure("the API has ObjectMeta") }
-    guard !value.isNull else { return .dropped }
+    guard !value.isNull else { return .drop }
     func failure(_ text: String) -> UndecodableMetadata {
       node.isRoot ? UndecodableMetadata(text: text) : undecodable(value, text)
     }
-    guard let written = value.object else {
+    guard let original = value.object else {
       throw failure("json: cannot unmarshal \(value.goKind) into Go value of type v1.ObjectMeta")
     }
-    var metadata = written
+    var metadata = original
     let problems = SchemaCheck.problems(
-      in: written, type: type, requiresFields: false, problemsMax: Self.unknownFieldsMax)
+      in: original, type: type, requiresFields: false, problemsMax: Self.unknownFieldsMax)
     if !problems.isEmpty {
-      if let problem = SchemaCheck.firstUndecodable(in: written, type: type) {
+      if let problem = SchemaCheck.firstUndecodable(in: original, type: type) {
         throw failure(problem.kubernetesText)
       }
-      for case .unknownField(let field) in problems.map(\.reason) { noteUnknown(field) }
-      let known = written.members.filter { type.field($0.name) != nil }
+      for case .unknownField(let field) in problems.map(\.reason) { recordUnknown(field) }
+      let known = original.members.filter { type.field($0.name) != nil }
       metadata = SchemaCheck.pruned(JSONObject(distinct: known), type: type)
     }
     metadata = type.decoded(metadata)
-    return metadata == written ? .kept : .replaced(.object(metadata))
+    return metadata == original ? .keep : .replace(.object(metadata))
   }
 
   private func undecodable(_ value: JSONValue, _ detail: String) -> UndecodableMetadata {
@@ -116,7 +118,7 @@ struct Pruning {
     return UndecodableMetadata(text: error.description)
   }
 
-  private mutating func noteUnknown(_ field: String) {
+  private mutating func recordUnknown(_ field: String) {
     if unknownFields.count < Self.unknownFieldsMax { unknownFields.append(path.text(field)) }
   }
 }

@@ -6,7 +6,7 @@ extension SchemaNode {
   ///
   /// The added bytes are subtracted from `budget`. The result is incomplete if it is negative.
   func withDefaults(_ value: JSONValue, budget: inout Int) -> JSONValue? {
-    guard budget >= 0, contents.contains(.defaults) else { return nil }
+    guard budget >= 0, features.contains(.defaults) else { return nil }
     switch value {
     case .bool, .number, .string: return nil
     case .null:

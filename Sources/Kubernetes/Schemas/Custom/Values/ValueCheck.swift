@@ -7,7 +7,7 @@ import Regex
 /// Validates values against OpenAPI keywords, with the messages of kube-openapi's validator.
 struct ValueCheck {
   /// The paths of the findings begin at the checked value, as the messages spell them.
-  private var findings = Findings()
+  private var findings = FieldErrorCollector()
   /// The remaining steps for all values. The cost of branches and patterns is the product of the
   /// sizes of schema and value. One step is one instruction of a pattern or one byte of a value.
   private var budget = 50_000_000
@@ -19,7 +19,7 @@ struct ValueCheck {
   mutating func errors(
     in value: JSONValue, replacing old: JSONValue?, _ node: SchemaNode, at base: String = ""
   ) -> [FieldError] {
-    findings = Findings()
+    findings = FieldErrorCollector()
     check(value, old, node)
     if budget < 0 {
       let detail = "validation is too expensive; make the value smaller or its schema simpler"
@@ -36,20 +36,22 @@ struct ValueCheck {
   private mutating func check(_ value: JSONValue, _ old: JSONValue?, _ node: SchemaNode) {
     budget -= Self.stepsPerValue
     guard budget >= 0 else { return }
-    let known = findings.errors.count
+    let errorCount = findings.errors.count
     checkType(of: value, node)
-    if let limits = node.limits, !value.isNull { check(value, against: limits) }
+    if let constraints = node.constraints, !value.isNull { check(value, against: constraints) }
     switch value {
     case .null, .bool, .number, .string: break
     case .array(let items): check(items, old, node)
     case .object(let object): check(object, old, node)
     }
-    if findings.errors.count > known, value == old { findings.errors.removeSubrange(known...) }
+    if findings.errors.count > errorCount, value == old {
+      findings.errors.removeSubrange(errorCount...)
+    }
   }
 
   private mutating func check(_ items: [JSONValue], _ old: JSONValue?, _ node: SchemaNode) {
     guard let schema = node.items else { return }
-    let counterparts = ListItems.counterparts(of: items, in: old, node)
+    let counterparts = ListItemIdentity.counterparts(of: items, in: old, node)
     for (index, item) in items.enumerated() where budget >= 0 {
       findings.path.push(.index(index))
       check(item, counterparts?[index], schema)
@@ -82,7 +84,7 @@ struct ValueCheck {
       case .string: .string
       case .array: .array
       case .object: .object
-      case .number(let number): number.whole == nil ? .number : .integer
+      case .number(let number): number.exactInteger == nil ? .number : .integer
       }
     if found == nil, node.isNullable { return }
     if node.isIntOrString {
@@ -92,96 +94,102 @@ struct ValueCheck {
     }
   }
 
-  private mutating func wrongType(_ wanted: String, _ found: String?) {
+  private mutating func wrongType(_ expected: String, _ found: String?) {
     let found = GoText.quoted(found ?? "null")
-    inBody(.typeInvalid, found, "must be of type \(wanted): \(found)")
+    reportInBody(.typeInvalid, found, "must be of type \(expected): \(found)")
   }
 
-  private mutating func inBody(_ type: FieldError.ErrorType, _ value: String, _ demand: String) {
-    guard findings.errors.count < Findings.errorsMax else { return }
-    findings.report(type, value: value, "\(findings.path.text) in body \(demand)")
+  private mutating func reportInBody(
+    _ type: FieldError.ErrorType, _ value: String, _ requirement: String
+  ) {
+    guard findings.errors.count < FieldErrorCollector.errorsMax else { return }
+    findings.report(type, value: value, "\(findings.path.text) in body \(requirement)")
   }
 
   // MARK: - Limits
 
-  private mutating func check(_ value: JSONValue, against limits: Limits) {
-    checkBranches(of: value, limits)
+  private mutating func check(_ value: JSONValue, against constraints: ValueConstraints) {
+    checkBranches(of: value, constraints)
     switch value {
     case .null, .bool: break
     case .string(let text):
       budget -= text.utf8.count
-      check(text, limits)
-    case .number(let number): check(number, limits)
-    case .array(let items): check(items.count, of: "items", limits.items)
-    case .object(let object): check(object.count, of: "properties", limits.members)
+      check(text, constraints)
+    case .number(let number): check(number, constraints)
+    case .array(let items): check(items.count, of: "items", constraints.items)
+    case .object(let object): check(object.count, of: "properties", constraints.members)
     }
-    guard let choices = limits.choices else { return }
+    guard let choices = constraints.choices else { return }
     budget -= JSONSize(of: value).bytes
-    if !choices.normalized.contains(value.withWholeNumber),
-      findings.errors.count < Findings.errorsMax
+    if !choices.normalized.contains(value.withNormalizedInteger),
+      findings.errors.count < FieldErrorCollector.errorsMax
     {
       findings.unsupported("", value, choices.written.map { $0.string ?? $0.text() })
     }
   }
 
-  private mutating func check(_ count: Int, of parts: String, _ bounds: Limits.Count) {
-    if let least = bounds.least, count < least {
-      inBody(.invalid, "\(count)", "should have at least \(least) \(parts)")
+  private mutating func check(_ count: Int, of parts: String, _ bounds: ValueConstraints.Count) {
+    if let minimum = bounds.least, count < minimum {
+      reportInBody(.invalid, "\(count)", "should have at least \(minimum) \(parts)")
     }
-    if let most = bounds.most, count > most {
-      findings.report(.tooMany, value: "\(count)", "must have at most \(most) items")
+    if let maximum = bounds.most, count > maximum {
+      findings.report(.tooMany, value: "\(count)", "must have at most \(maximum) items")
     }
   }
 
-  private mutating func check(_ text: String, _ limits: Limits) {
+  private mutating func check(_ text: String, _ constraints: ValueConstraints) {
     // The length counts characters, although Kubernetes' message speaks of bytes.
-    if let most = limits.length.most, text.utf8.count > most, text.unicodeScalars.count > most {
-      findings.report(.tooLong, "", "may not be more than \(most) bytes")
-    } else if let least = limits.length.least, text.unicodeScalars.count < least {
-      inBody(.invalid, GoText.quoted(text), "should be at least \(least) chars long")
-    } else if let (written, compiled) = limits.pattern {
+    if let maximum = constraints.length.most, text.utf8.count > maximum,
+      text.unicodeScalars.count > maximum
+    {
+      findings.report(.tooLong, "", "may not be more than \(maximum) bytes")
+    } else if let minimum = constraints.length.least, text.unicodeScalars.count < minimum {
+      reportInBody(.invalid, GoText.quoted(text), "should be at least \(minimum) chars long")
+    } else if let (source, compiled) = constraints.pattern {
       switch compiled.value {
       case .success(let pattern):
         guard !pattern.matches(in: Bytes(text), budget: &budget) else { break }
-        inBody(.invalid, GoText.quoted(text), "should match '\(written)'")
+        reportInBody(.invalid, GoText.quoted(text), "should match '\(source)'")
       case .failure(let error):
-        inBody(
+        reportInBody(
           .invalid, GoText.quoted(text),
-          "should match '\(written), but pattern is invalid: \(error)'")
+          "should match '\(source), but pattern is invalid: \(error)'")
       }
     }
-    if let format = limits.format, !format.checked.accepts(text) { wrongType(format.name, text) }
+    if let format = constraints.format, !format.checked.accepts(text) {
+      wrongType(format.name, text)
+    }
   }
 
-  private mutating func check(_ number: JSONNumber, _ limits: Limits) {
-    if let factor = limits.multipleOf, !number.isMultiple(of: factor) {
-      inBody(.invalid, number.text, "should be a multiple of \(factor.text)")
+  private mutating func check(_ number: JSONNumber, _ constraints: ValueConstraints) {
+    if let factor = constraints.multipleOf, !number.isMultiple(of: factor) {
+      reportInBody(.invalid, number.text, "should be a multiple of \(factor.text)")
     }
-    if let (least, isExclusive) = limits.minimum,
-      isExclusive ? !least.isLess(than: number) : number.isLess(than: least)
+    if let (minimum, isExclusive) = constraints.minimum,
+      isExclusive ? !minimum.isLess(than: number) : number.isLess(than: minimum)
     {
       let relation = isExclusive ? "greater than" : "greater than or equal to"
-      inBody(.invalid, number.text, "should be \(relation) \(least.text)")
+      reportInBody(.invalid, number.text, "should be \(relation) \(minimum.text)")
     }
-    if let (most, isExclusive) = limits.maximum,
-      isExclusive ? !number.isLess(than: most) : most.isLess(than: number)
+    if let (maximum, isExclusive) = constraints.maximum,
+      isExclusive ? !number.isLess(than: maximum) : maximum.isLess(than: number)
     {
       let relation = isExclusive ? "less than" : "less than or equal to"
-      inBody(.invalid, number.text, "should be \(relation) \(most.text)")
+      reportInBody(.invalid, number.text, "should be \(relation) \(maximum.text)")
     }
   }
 
   // MARK: - Branches
 
-  private mutating func checkBranches(of value: JSONValue, _ limits: Limits) {
-    if !limits.anyOf.isEmpty {
-      let outcomes = limits.anyOf.map { errors(of: value, in: $0) }
+  private mutating func checkBranches(of value: JSONValue, _ constraints: ValueConstraints) {
+    if !constraints.anyOf.isEmpty {
+      let outcomes = constraints.anyOf.map { errors(of: value, in: $0) }
       if !outcomes.contains([]) {
         failBranches("must validate at least one schema (anyOf)", closest(outcomes))
       }
     }
-    if !limits.oneOf.isEmpty {
-      let outcomes = limits.oneOf.map { errors(of: value, in: $0) }
+    if !constraints.oneOf.isEmpty {
+      let outcomes = constraints.oneOf.map { errors(of: value, in: $0) }
       let count = outcomes.count(where: \.isEmpty)
       let found = count == 0 ? "none valid" : "\(count) valid alternatives"
       if count != 1 {
@@ -189,12 +197,12 @@ struct ValueCheck {
           "must validate one and only one schema (oneOf). Found \(found)", closest(outcomes))
       }
     }
-    let outcomes = limits.allOf.map { errors(of: value, in: $0) }
+    let outcomes = constraints.allOf.map { errors(of: value, in: $0) }
     if !outcomes.allSatisfy(\.isEmpty) {
-      let remark = outcomes.contains([]) ? "" : ". None validated"
-      failBranches("must validate all the schemas (allOf)" + remark, outcomes.flatMap(\.self))
+      let suffix = outcomes.contains([]) ? "" : ". None validated"
+      failBranches("must validate all the schemas (allOf)" + suffix, outcomes.flatMap(\.self))
     }
-    if let not = limits.not, errors(of: value, in: not).isEmpty {
+    if let not = constraints.not, errors(of: value, in: not).isEmpty {
       failBranches("must not validate the schema (not)", [])
     }
   }
@@ -221,11 +229,11 @@ struct ValueCheck {
   }
 
   /// Kubernetes names the place of such an error in its message, and not as its field.
-  private mutating func failBranches(_ demand: String, _ causes: [FieldError]) {
-    guard findings.errors.count < Findings.errorsMax else { return }
-    let detail = "\(GoText.quoted(findings.path.text)) \(demand)"
+  private mutating func failBranches(_ requirement: String, _ causes: [FieldError]) {
+    guard findings.errors.count < FieldErrorCollector.errorsMax else { return }
+    let detail = "\(GoText.quoted(findings.path.text)) \(requirement)"
     let errors = [FieldError(path: "", type: .invalid, value: "\"\"", detail: detail)] + causes
-    findings.errors += errors.prefix(Findings.errorsMax - findings.errors.count)
+    findings.errors += errors.prefix(FieldErrorCollector.errorsMax - findings.errors.count)
   }
 }
 
@@ -237,7 +245,9 @@ extension JSONNumber {
   }
 
   fileprivate func isMultiple(of factor: JSONNumber) -> Bool {
-    if let whole, let factor = factor.whole { return whole.isMultiple(of: factor) }
+    if let exactInteger, let factor = factor.exactInteger {
+      return exactInteger.isMultiple(of: factor)
+    }
     // 0.3 is a multiple of 0.1, although the quotient of the two doubles is not quite 3.
     let quotient = (double ?? .nan) / (factor.double ?? .nan)
     return (quotient - quotient.rounded()).magnitude <= quotient.magnitude * 1e-9

@@ -5,45 +5,45 @@ import Objects
 extension Demonstration {
   static let configuration = Demonstration(
     name: "configuration", summary: "A ConfigMap and a Secret configure a pod without a new image."
-  ) { stage in
+  ) { session in
     let password = String(Machine.randomWord(), radix: 36)
-    stage.tell(
+    session.announce(
       "Settings and passwords are stored in ConfigMaps and Secrets.",
       "create configmap settings --from-literal=COLOR=blue",
       "create secret generic login --from-literal=PASSWORD=\(password)")
-    try await stage.create(.configMap, "settings", ["data": ["COLOR": "blue"]])
-    try await stage.create(.secret, "login", ["stringData": ["PASSWORD": .string(password)]])
+    try await session.create(.configMap, "settings", ["data": ["COLOR": "blue"]])
+    try await session.create(.secret, "login", ["stringData": ["PASSWORD": .string(password)]])
 
     var reader = DemoWorkload(name: "reader", script: "echo $COLOR $PASSWORD")
     reader.container["envFrom"] = [
       ["configMapRef": ["name": "settings"]], ["secretRef": ["name": "login"]],
     ]
-    stage.tell(
+    session.announce(
       "A pod reads the ConfigMap and the Secret as environment variables.",
       "apply -f reader.yaml    # with envFrom: \(reader.script)")
-    try await stage.run(reader)
-    try await stage.expectOutput("blue \(password)", of: reader.name)
+    try await session.run(reader)
+    try await session.expectOutput("blue \(password)", of: reader.name)
 
-    guard stage.nodes.runContainers else {
-      return stage.tell("Skipping the ConfigMap volume example, which requires containers.")
+    guard session.nodes.runContainers else {
+      return session.announce("Skipping the ConfigMap volume example, which requires containers.")
     }
-    var follower = DemoWorkload(name: "follower", script: followingColor)
+    var follower = DemoWorkload(name: "follower", script: watchColorScript)
     follower.mount("configMap", ["name": "settings"], at: "/settings")
     follower.container["readinessProbe"] = ["exec": ["command": ["test", "-s", "/first"]]]
-    stage.tell(
+    session.announce(
       "Another pod reads the ConfigMap as a file.",
       "apply -f follower.yaml    # with a volume at /settings")
-    try await stage.run(follower)
-    try await stage.awaitReady(1, of: follower.name)
+    try await session.run(follower)
+    try await session.awaitReady(1, of: follower.name)
 
-    stage.tell(
+    session.announce(
       "Changing the ConfigMap updates the file while the pod is running.",
       #"patch configmap settings -p '{"data": {"COLOR": "green"}}'"#)
-    try await stage.patch(.configMap, "settings", ["data": ["COLOR": "green"]])
-    try await stage.expectOutput("blue became green", of: follower.name)
+    try await session.patch(.configMap, "settings", ["data": ["COLOR": "green"]])
+    try await session.expectOutput("blue became green", of: follower.name)
   }
 
-  private static let followingColor = """
+  private static let watchColorScript = """
     cat /settings/COLOR >/first
     while cmp -s /first /settings/COLOR; do sleep 0.1; done
     echo "$(cat /first) became $(cat /settings/COLOR)"

@@ -6,37 +6,37 @@ extension Demonstration {
     name: "discovery",
     summary: "A client resolves a Service by name and reaches all of its pods.",
     needsContainers: true
-  ) { stage in
+  ) { session in
     let serving = "mkdir /www; hostname >/www/index.html; httpd -h /www; "
-    let web = DemoWorkload(name: "web", script: serving + DemoWorkload.idling)
-    stage.tell(
-      "Two web servers respond with their pod names.", stage.command(toDeploy: web, replicas: 2))
-    try await stage.deploy(web, replicas: 2)
-    let servers = try await stage.awaitReady(2, of: web.name).map(\.name)
+    let web = DemoWorkload(name: "web", script: serving + DemoWorkload.idleScript)
+    session.announce(
+      "Two web servers respond with their pod names.", session.command(toDeploy: web, replicas: 2))
+    try await session.deploy(web, replicas: 2)
+    let servers = try await session.awaitReady(2, of: web.name).map(\.name)
 
-    stage.tell(
+    session.announce(
       "A Service gives both pods one DNS name and one IP address.",
       "expose deployment web --port=80")
-    let service = try await stage.create(
+    let service = try await session.create(
       .service, web.name, ["spec": ["selector": ["app": "web"], "ports": [["port": 80]]]])
-    stage.saw("web has the address \(service["spec"]?["clusterIP"]?.string ?? "")")
+    session.observe("web has the address \(service["spec"]?["clusterIP"]?.string ?? "")")
 
     var client = DemoWorkload(name: "client", script: "for n in $(seq 30); do wget -qO- web; done")
-    stage.tell(
+    session.announce(
       "A client sends 30 requests to the Service name.",
-      "run client --restart=Never --command \(stage.program(of: client))")
-    client.script = awaitingService + "\n" + client.script
-    try await stage.run(client)
-    let answers = try await stage.output(of: client.name)
+      "run client --restart=Never --command \(session.program(of: client))")
+    client.script = waitForServiceScript + "\n" + client.script
+    try await session.run(client)
+    let responses = try await session.output(of: client.name)
     for server in servers {
-      let count = answers.count { $0 == server }
-      try stage.saw(
+      let count = responses.count { $0 == server }
+      try session.observe(
         "\(server) served \(count) requests", expecting: "responses from both pods", count > 0)
     }
   }
 
   /// Waits for the Service, which the node's proxy and DNS server observe shortly after creation.
-  private static let awaitingService = """
+  private static let waitForServiceScript = """
     timeout 15 sh -c 'until wget -qO- web; do sleep 0.1; done' >/dev/null 2>&1 ||
       { echo 'web is not responding; check the proxy and DNS with keelson status'; exit 1; }
     """

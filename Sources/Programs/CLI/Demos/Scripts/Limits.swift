@@ -5,26 +5,28 @@ extension Demonstration {
   static let limits = Demonstration(
     name: "limits", summary: "A pod is throttled at its CPU limit, and killed at its memory limit.",
     needsContainers: true
-  ) { stage in
+  ) { session in
     let resources: JSONValue = ["limits": ["cpu": "200m", "memory": "32Mi"]]
     var busy = DemoWorkload(name: "busy")
     busy.script =
       "until grep -hs \"nr_throttled ..\" /sys/fs/cgroup/cpu.stat /sys/fs/cgroup/cpu/cpu.stat | grep .; do :; done"
     busy.container["resources"] = resources
-    stage.tell("A pod with a limit of 200m CPU computes until the kernel has paused it ten times.")
-    try await stage.run(busy)
-    stage.saw("busy read its CPU statistics: \(try await stage.output(of: busy.name).joined())")
+    session.announce(
+      "A pod with a limit of 200m CPU computes until the kernel has paused it ten times.")
+    try await session.run(busy)
+    session.observe(
+      "busy read its CPU statistics: \(try await session.output(of: busy.name).joined())")
 
     var large = DemoWorkload(name: "large", script: "text=a; while :; do text=$text$text; done")
     large.container["resources"] = resources
-    stage.tell("A pod with a limit of 32Mi keeps doubling its memory.", "get pod large")
-    try await stage.run(large)
-    let pod = try await stage.watch(.pod, large.name, for: "pod large to end") {
-      SeenPod($0).hasEnded
+    session.announce("A pod with a limit of 32Mi keeps doubling its memory.", "get pod large")
+    try await session.run(large)
+    let pod = try await session.watch(.pod, large.name, for: "pod large to end") {
+      DemoPod($0).isTerminal
     }
-    let state = SeenPod(pod).standing
-    try stage.saw(state, expecting: "the reason OOMKilled", state.contains("OOMKilled"))
-    stage.tell(
+    let state = DemoPod(pod).statusLine
+    try session.observe(state, expecting: "the reason OOMKilled", state.contains("OOMKilled"))
+    session.announce(
       "One pod cannot be larger than its node. To use more pods, see `keelson demo scaling`.")
   }
 }

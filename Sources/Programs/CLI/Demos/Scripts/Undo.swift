@@ -9,35 +9,35 @@ extension Demonstration {
   static let undo = Demonstration(
     name: "undo", summary: "A deleted namespace comes back, with the files on its volume.",
     needsContainers: true
-  ) { stage in
-    let (note, namespace) = (try await stage.writeNote(), stage.namespace)
+  ) { session in
+    let (note, namespace) = (try await session.writeNote(), session.namespace)
     let web = DemoWorkload(name: "web")
-    stage.tell(
-      "A Deployment runs in the same namespace.", stage.command(toDeploy: web, replicas: 2))
-    try await stage.deploy(web, replicas: 2)
-    _ = try await stage.awaitReady(2, of: web.name)
+    session.announce(
+      "A Deployment runs in the same namespace.", session.command(toDeploy: web, replicas: 2))
+    try await session.deploy(web, replicas: 2)
+    _ = try await session.awaitReady(2, of: web.name)
 
-    stage.tell("Somebody deletes the namespace by mistake.", "delete namespace \(namespace)")
-    try await stage.delete(.namespace, namespace)
-    try await stage.awaitAbsence(.namespace, namespace)
-    try await stage.awaitAbsence(.priorityClass, namespace)
-    stage.saw("the namespace, the Deployment and the PVC are gone")
+    session.announce("Somebody deletes the namespace by mistake.", "delete namespace \(namespace)")
+    try await session.delete(.namespace, namespace)
+    try await session.awaitAbsence(.namespace, namespace)
+    try await session.awaitAbsence(.priorityClass, namespace)
+    session.observe("the namespace, the Deployment and the PVC are gone")
 
-    stage.tell(
+    session.announce(
       "The history shows who did it.", "history namespace/\(namespace)", program: "keelson")
     let query = HistoryQuery(
-      client: stage.client, parameters: ["resource": "namespaces", "name": namespace])
+      client: session.client, parameters: ["resource": "namespaces", "name": namespace])
     for change in try await query.send(.changes).at("items").elements.reversed()
     where change["isController"] == false {
-      stage.saw(
+      session.observe(
         "\(change.text("user")) \(change.text("action")) it at revision \(change.text("revision"))")
     }
 
-    stage.tell(
+    session.announce(
       "One command brings it back.", "undo namespace/\(namespace) --yes", program: "keelson")
-    let client = UndoClient(query: query) { stage.saw($0) }
+    let client = UndoClient(query: query) { session.observe($0) }
     if let failure = try await client.perform(client.prepare()).first { throw DemoFailure(failure) }
-    _ = try await stage.awaitReady(2, of: web.name)
-    try await stage.readNote(note)
+    _ = try await session.awaitReady(2, of: web.name)
+    try await session.readNote(note)
   }
 }

@@ -17,7 +17,7 @@ struct BudgetChecker: HistoryChecker {
   /// Pods that do not run yet.
   private var costs: [String: Cost] = [:]
 
-  mutating func check(_ moment: RevisionMoment) -> String? {
+  mutating func check(_ moment: ObservedRevision) -> String? {
     var spent: [String: Int] = [:]
     for change in moment.changes {
       guard let uid = Self.pod(of: change) else { continue }
@@ -30,7 +30,7 @@ struct BudgetChecker: HistoryChecker {
     }
     for change in moment.changes {
       guard change.kind == .pod, let pod = change.new ?? change.old else { continue }
-      if !pod.isCounted || Self.isUnschedulable(pod) { costs[pod.meta.uid] = nil }
+      if !pod.isActive || Self.isUnschedulable(pod) { costs[pod.meta.uid] = nil }
       guard pod.pod?.phase == .running, let cost = costs.removeValue(forKey: pod.meta.uid) else {
         continue
       }
@@ -48,7 +48,7 @@ struct BudgetChecker: HistoryChecker {
     return conditions.contains { $0["reason"]?.string == "Unschedulable" }
   }
 
-  private static func pod(of change: RevisionMoment.Change) -> String? {
+  private static func pod(of change: ObservedRevision.Change) -> String? {
     guard let object = change.new ?? change.old else { return nil }
     switch change.key {
     case .desiredPod(_, let uid), .actualPod(_, let uid): return uid

@@ -9,7 +9,7 @@ import Objects
 struct CollectionChecker: HistoryChecker {
   static let name = "one-object"
 
-  mutating func check(_ moment: RevisionMoment) -> String? {
+  mutating func check(_ moment: ObservedRevision) -> String? {
     var seen: [Kind] = []
     for change in moment.changes {
       guard let kind = change.kind else { continue }
@@ -28,24 +28,24 @@ struct CollectionChecker: HistoryChecker {
   }
 }
 
-extension RevisionMoment.Change {
+extension ObservedRevision.Change {
   /// Nothing but what the quota says is used changed, together with an object of its namespace that
   /// it counts.
-  fileprivate func isCharged(in moment: RevisionMoment) -> Bool {
+  fileprivate func isCharged(in moment: ObservedRevision) -> Bool {
     guard let old, let new, created == nil else { return false }
-    func rest(_ quota: StoredObject) -> JSONObject {
+    func withoutUsage(_ quota: StoredObject) -> JSONObject {
       var json = quota.json
       var status = json["status"]?.object ?? JSONObject()
       status["used"] = Optional.none
       json["status"] = .object(status)
       return json
     }
-    guard rest(old) == rest(new) else { return false }
+    guard withoutUsage(old) == withoutUsage(new) else { return false }
     return moment.changes.contains { change in
       guard let kind = change.kind, kind != .resourceQuota, let object = change.new else {
         return false
       }
-      return object.meta.namespace == new.meta.namespace && QuotaCount.concerns(new, kind)
+      return object.meta.namespace == new.meta.namespace && QuotaCount.applies(new, kind)
     }
   }
 }

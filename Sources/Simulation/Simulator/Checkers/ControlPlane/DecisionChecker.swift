@@ -8,9 +8,9 @@ import ReconcilerKit
 struct DecisionChecker: HistoryChecker {
   static let name = "decision"
   /// By ReplicaSet: replicas by generation, from the observed one on.
-  private var wanted: [String: [Int64: Int64]] = [:]
+  private var desiredReplicas: [String: [Int64: Int64]] = [:]
 
-  mutating func check(_ moment: RevisionMoment) -> String? {
+  mutating func check(_ moment: ObservedRevision) -> String? {
     var problem: String?
     for change in moment.changes {
       if let created = change.created {
@@ -19,34 +19,37 @@ struct DecisionChecker: HistoryChecker {
     }
     for change in moment.changes where change.kind == .replicaSet {
       guard let set = change.new else {
-        if let old = change.old { wanted[old.meta.uid] = nil }
+        if let old = change.old { desiredReplicas[old.meta.uid] = nil }
         continue
       }
-      let seen = set.json["status"]?["observedGeneration"]?.int64 ?? 0
-      var generations = (wanted[set.meta.uid] ?? [:]).filter { $0.key >= seen }
+      let observedGeneration = set.json["status"]?["observedGeneration"]?.int64 ?? 0
+      var generations = (desiredReplicas[set.meta.uid] ?? [:]).filter {
+        $0.key >= observedGeneration
+      }
       generations[set.meta.generation] = set.json["spec"]?["replicas"]?.int64 ?? 1
-      wanted[set.meta.uid] = generations
+      desiredReplicas[set.meta.uid] = generations
     }
     return problem
   }
 
   private func problem(with created: StoredObject, _ view: ClusterView) -> String? {
-    if created.objectKey?.kind == .pod, created.isCounted,
+    if created.objectKey?.kind == .pod, created.isActive,
       let set = view.replicaSet(ofPod: created),
-      let most = wanted[set.meta.uid]?.values.max()
+      let maxReplicas = desiredReplicas[set.meta.uid]?.values.max()
     {
-      let count = view.countedPods(ofSet: set.meta.uid).count
-      if count > most {
-        return "\(created.meta.name) is pod \(count) of \(set.meta.name), which wants \(most)"
+      let count = view.activePods(ofSet: set.meta.uid).count
+      if count > maxReplicas {
+        return
+          "\(created.meta.name) is pod \(count) of \(set.meta.name), which wants \(maxReplicas)"
       }
     }
     if created.objectKey?.kind == .replicaSet, let owner = created.meta.controller {
       let template = created.json["spec"]?["template"]
-      let twin = view.dependents(of: owner.uid).first {
+      let duplicate = view.dependents(of: owner.uid).first {
         $0.objectKey?.kind == .replicaSet && $0.meta.uid != created.meta.uid
           && $0.meta.controller?.uid == owner.uid && $0.json["spec"]?["template"] == template
       }
-      if let twin { return "\(created.meta.name) has the template of \(twin.meta.name)" }
+      if let duplicate { return "\(created.meta.name) has the template of \(duplicate.meta.name)" }
     }
     return nil
   }

@@ -15,7 +15,7 @@ struct DeploymentBounds {
   private var byGeneration: [Int64: Bounds] = [:]
   private var observed: Int64 = 0
 
-  mutating func take(_ deployment: StoredObject) {
+  mutating func record(_ deployment: StoredObject) {
     byGeneration[deployment.meta.generation] = Self.bounds(of: deployment)
     let seen = deployment.json["status"]?["observedGeneration"]?.int64 ?? 0
     guard seen > observed else { return }
@@ -30,7 +30,7 @@ struct DeploymentBounds {
     let spec = deployment.json["spec"]
     let replicas = spec?["replicas"]?.int64 ?? 1
     // A strategy decides which versions serve, and so which pods count; see `WeightChecker`.
-    if deployment.meta.annotations[SteeringOrder.strategyAnnotation] != nil {
+    if deployment.meta.annotations[ReplicaOverride.strategyAnnotation] != nil {
       return Bounds(podsMax: .max, availableMin: 0)
     }
     guard spec?["strategy"]?["type"]?.string != "Recreate" else {
@@ -57,21 +57,21 @@ extension ClusterView {
   }
 
   /// A ReplicaSet's pods that count: neither ended nor being deleted.
-  func countedPods(ofSet uid: String) -> [StoredObject] {
+  func activePods(ofSet uid: String) -> [StoredObject] {
     dependents(of: uid).filter {
-      $0.meta.controller?.uid == uid && $0.objectKey?.kind == .pod && $0.isCounted
+      $0.meta.controller?.uid == uid && $0.objectKey?.kind == .pod && $0.isActive
     }
   }
 
-  func countedPods(ofDeployment uid: String) -> [StoredObject] {
+  func activePods(ofDeployment uid: String) -> [StoredObject] {
     dependents(of: uid).filter {
       $0.meta.controller?.uid == uid && $0.objectKey?.kind == .replicaSet
     }
-    .flatMap { countedPods(ofSet: $0.meta.uid) }
+    .flatMap { activePods(ofSet: $0.meta.uid) }
   }
 }
 
 extension StoredObject {
-  var isCounted: Bool { !meta.isBeingDeleted && pod?.hasEnded == false }
-  var isAvailable: Bool { isCounted && pod?.isReady == true }
+  var isActive: Bool { !meta.isBeingDeleted && pod?.isTerminal == false }
+  var isAvailable: Bool { isActive && pod?.isReady == true }
 }

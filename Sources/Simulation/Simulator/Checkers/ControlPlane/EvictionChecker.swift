@@ -14,7 +14,7 @@ struct EvictionChecker: HistoryChecker {
 
   private var absences: [String: [Absence]] = [:]
 
-  mutating func check(_ moment: RevisionMoment) -> String? {
+  mutating func check(_ moment: ObservedRevision) -> String? {
     for change in moment.changes {
       guard case .heartbeat(let node) = change.key else { continue }
       if change.new == nil {
@@ -25,16 +25,16 @@ struct EvictionChecker: HistoryChecker {
     }
     guard let evicted = Self.evicted(moment), let node = evicted.pod?.node else { return nil }
     let tolerated = Duration.seconds(Self.toleratedSeconds(evicted))
-    let wasGone = (absences[node] ?? []).contains { absence in
+    let wasAbsentLongEnough = (absences[node] ?? []).contains { absence in
       // The clocks of processes differ, and a watch may show an end early or late.
       (absence.until ?? moment.at) - absence.from >= tolerated - .seconds(2)
     }
-    guard !wasGone else { return nil }
+    guard !wasAbsentLongEnough else { return nil }
     return "\(evicted.meta.name) is evicted from \(node), which was not gone for \(tolerated)"
   }
 
   /// The pod whose deletion is told as an eviction.
-  private static func evicted(_ moment: RevisionMoment) -> StoredObject? {
+  private static func evicted(_ moment: ObservedRevision) -> StoredObject? {
     let isEviction = moment.changes.contains { change in
       change.kind == .event && change.created?.json["reason"]?.string == "TaintManagerEviction"
     }

@@ -4,8 +4,8 @@ import Objects
 struct FinalizerChecker: HistoryChecker {
   static let name = "finalizer"
 
-  mutating func check(_ moment: RevisionMoment) -> String? {
-    guard !moment.isUsers else { return nil }
+  mutating func check(_ moment: ObservedRevision) -> String? {
+    guard !moment.isWrittenByUser else { return nil }
     for change in moment.changes {
       guard let old = change.old, old.meta.finalizers.contains(SimulatedUser.finalizer) else {
         continue

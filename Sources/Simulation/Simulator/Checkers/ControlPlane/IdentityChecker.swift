@@ -7,14 +7,14 @@ struct IdentityChecker {
   private var running: [String: [String: String]] = [:]
 
   /// `pods`: the pods whose containers run on the node now, each uid with its namespace and name.
-  mutating func take(_ pods: [String: String], on node: String) -> String? {
+  mutating func record(_ pods: [String: String], on node: String) -> String? {
     running[node] = pods
-    var homes: [String: String] = [:]
+    var locations: [String: String] = [:]
     for (node, pods) in running.sorted(by: { $0.key < $1.key }) {
       for (uid, name) in pods.sorted(by: { $0.key < $1.key }) {
-        let home = "\(uid) on \(node)"
-        if let other = homes.updateValue(home, forKey: name) {
-          return "\(name) runs as \(other) and as \(home)"
+        let location = "\(uid) on \(node)"
+        if let other = locations.updateValue(location, forKey: name) {
+          return "\(name) runs as \(other) and as \(location)"
         }
       }
     }

@@ -11,7 +11,7 @@ struct LeadershipChecker: HistoryChecker {
   /// By component: each candidate's creation revision and lease.
   private var candidates: [String: [(created: Int64, lease: Int64)]] = [:]
 
-  mutating func check(_ moment: RevisionMoment) -> String? {
+  mutating func check(_ moment: ObservedRevision) -> String? {
     let problem = problem(in: moment)
     for change in moment.changes {
       guard case .candidate(let component, let lease) = change.key else { continue }
@@ -23,27 +23,27 @@ struct LeadershipChecker: HistoryChecker {
     return problem
   }
 
-  private func problem(in moment: RevisionMoment) -> String? {
+  private func problem(in moment: ObservedRevision) -> String? {
     // Candidates come and go by themselves.
     let isElection = moment.changes.allSatisfy { $0.key.collection == .candidates }
     guard !moment.authors.isEmpty, !isElection,
-      let component = Self.component(moment) ?? Self.declared(moment.authors)
+      let component = Self.component(moment) ?? Self.declaredComponent(moment.authors)
     else { return nil }
-    let isLeaders = moment.authors.contains { author in
+    let isFromLeader = moment.authors.contains { author in
       guard case .process = author.writer else { return true }
       // Two reconcilers may have asked for the same deletion, each behind its own fence.
-      let own = Self.component(moment) ?? Self.declared([author]) ?? component
-      let leader = (candidates[own] ?? []).min { $0.created < $1.created }
+      let authorComponent = Self.component(moment) ?? Self.declaredComponent([author]) ?? component
+      let leader = (candidates[authorComponent] ?? []).min { $0.created < $1.created }
       return leader.map { author.leases.contains($0.lease) } ?? false
     }
-    guard !isLeaders else { return nil }
+    guard !isFromLeader else { return nil }
     let writers = moment.authors.map { "\($0.writer)" }.joined(separator: ", ")
     return "\(writers) writes as \(component) and does not lead: "
       + moment.changes.map { "\($0.key)" }.joined(separator: ", ")
   }
 
   /// Whose work a revision is, by what it does.
-  private static func component(_ moment: RevisionMoment) -> String? {
+  private static func component(_ moment: ObservedRevision) -> String? {
     for change in moment.changes {
       guard let new = change.new else { continue }
       switch (change.kind, change.old) {
@@ -52,21 +52,21 @@ struct LeadershipChecker: HistoryChecker {
         return "deployment"
       case (.pod, let old?) where old.pod?.node == "" && new.pod?.node != "":
         return "scheduler"
-      case (.replicaSet, let old?) where Self.isStatus(old, new): return "replicaset"
-      case (.deployment, let old?) where Self.isStatus(old, new): return "deployment"
+      case (.replicaSet, let old?) where Self.isStatusUpdate(old, new): return "replicaset"
+      case (.deployment, let old?) where Self.isStatusUpdate(old, new): return "deployment"
       default: continue
       }
     }
     return nil
   }
 
-  private static func isStatus(_ old: StoredObject, _ new: StoredObject) -> Bool {
+  private static func isStatusUpdate(_ old: StoredObject, _ new: StoredObject) -> Bool {
     old.json["status"] != new.json["status"] && old.json["spec"] == new.json["spec"]
       && old.json["metadata"] == new.json["metadata"]
   }
 
   /// Whose work the writers say that it is, by the fence.
-  private static func declared(_ authors: [CallLedger.Entry]) -> String? {
+  private static func declaredComponent(_ authors: [TxnTracker.Entry]) -> String? {
     for author in authors {
       for compare in author.txn.compare where compare.rangeEnd.isEmpty {
         if case .candidate(let component, _) = StoreKey(compare.key) { return component }

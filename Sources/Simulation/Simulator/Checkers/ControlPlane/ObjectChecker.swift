@@ -6,7 +6,7 @@ import Objects
 struct ObjectChecker: HistoryChecker {
   static let name = "object"
 
-  mutating func check(_ moment: RevisionMoment) -> String? {
+  mutating func check(_ moment: ObservedRevision) -> String? {
     for change in moment.changes where change.kind != nil {
       guard let new = change.new else { continue }
       if new.json["metadata"]?["resourceVersion"] != nil {

@@ -6,69 +6,69 @@ import Reconcilers
 /// The scenario `workloads`: each seed tells the story of one controller, on the cluster and under
 /// the faults of `ControlSimulation`.
 public enum WorkloadSimulation {
-  private static var stories: [any WorkloadStory.Type] {
+  private static var scenarios: [any WorkloadScenario.Type] {
     [
-      AutoscalerStory.self,
-      ConfigurationStory.self,
-      ReplicationStory.self,
-      DaemonSetStory.self,
-      StatefulSetStory.self,
-      StorageStory.self,
-      JobStory.self,
-      JobExpiryStory.self,
-      CronJobStory.self,
-      CertificateStory.self,
-      DisruptionStory.self,
-      PreemptionStory.self,
-      CanaryStory.self,
+      AutoscalerScenario.self,
+      ConfigurationScenario.self,
+      ReplicationControllerScenario.self,
+      DaemonSetScenario.self,
+      StatefulSetScenario.self,
+      StorageScenario.self,
+      JobScenario.self,
+      JobExpiryScenario.self,
+      CronJobScenario.self,
+      CertificateScenario.self,
+      DisruptionScenario.self,
+      PreemptionScenario.self,
+      CanaryScenario.self,
     ]
   }
 
-  public static var storyNames: [String] { stories.map { $0.name } }
+  public static var scenarioNames: [String] { scenarios.map { $0.name } }
 
   /// Names the story that a seed tells unless another one is asked for.
-  public static func story(of seed: UInt64) -> String {
-    storyNames[Int(seed % UInt64(stories.count))]
+  public static func scenario(of seed: UInt64) -> String {
+    scenarioNames[Int(seed % UInt64(scenarios.count))]
   }
 
   /// The names of the mistakes that the stories must find.
-  public static var plantedBugs: [String] { stories.flatMap { $0.plantedBugs.map(\.rawValue) } }
+  public static var plantedBugs: [String] { scenarios.flatMap { $0.plantedBugs.map(\.rawValue) } }
 
   /// Names the story that must find a mistake; nil for a mistake of another scenario.
-  public static func story(finding bug: String) -> String? {
-    stories.first { $0.plantedBugs.contains { $0.rawValue == bug } }?.name
+  public static func scenario(finding bug: String) -> String? {
+    scenarios.first { $0.plantedBugs.contains { $0.rawValue == bug } }?.name
   }
 
-  /// Runs one seed of a story, which is one of `storyNames`, to its end. Deterministic.
+  /// Runs one seed of a story, which is one of `scenarioNames`, to its end. Deterministic.
   public static func run(
-    story name: String, seed: UInt64, options: ControlSimulation.Options = .init()
+    scenario name: String, seed: UInt64, options: ControlSimulation.Options = .init()
   ) -> ControlSimulation.Report {
-    guard let type = stories.first(where: { $0.name == name }) else {
+    guard let type = scenarios.first(where: { $0.name == name }) else {
       preconditionFailure("there is no story \(name)")
     }
     return ControlSimulation.run(seed: seed, options: options) { random, plan in
       // Containers end when the story says so, and thus every run must come to rest.
       plan.hasExits = false
-      let story = type.init(random: &random, plan: &plan)
+      let scenario = type.init(random: &random, plan: &plan)
       if plan.groups.contains(["others"]) {
-        plan.groups = [story.reconcilers.prefix(1).map(\.name), ["others", "scheduler"]]
+        plan.groups = [scenario.reconcilers.prefix(1).map(\.name), ["others", "scheduler"]]
       }
-      return StagedStory(story)
+      return CompleteWorkloadScenario(scenario)
     }
   }
 }
 
 /// A controller's story together with the reconcilers that every pod needs.
-private struct StagedStory: Story {
+private struct CompleteWorkloadScenario: ClusterScenario {
   let reconcilers: [any Reconciler]
-  private let story: any WorkloadStory
+  private let scenario: any WorkloadScenario
 
   private static let basicKinds: [Kind] = [.event, .lease, .namespace, .node, .pod]
 
-  init(_ story: any WorkloadStory) {
-    precondition(!story.milestones.isEmpty, "a story proves that something happened")
-    self.story = story
-    let own = story.reconcilers
+  init(_ scenario: any WorkloadScenario) {
+    precondition(!scenario.milestones.isEmpty, "a story proves that something happened")
+    self.scenario = scenario
+    let own = scenario.reconcilers
     let watched = Set(own.flatMap(\.collections))
     let kinds = Kind.all.filter { Self.basicKinds.contains($0) || watched.contains(.objects($0)) }
     let basic = Set(ReconcilerTable.controllerManager(of: Self.basicKinds).map(\.name))
@@ -77,15 +77,18 @@ private struct StagedStory: Story {
       own + ReconcilerTable.controllerManager(of: kinds).filter { basic.contains($0.name) }
   }
 
-  var actions: [UserAction] { [.create(ObjectKey(.namespace, name: "default"))] + story.actions }
-  var checkers: [any HistoryChecker] { story.checkers }
-  var milestones: [Milestone] { story.milestones }
+  var actions: [UserAction] { [.create(ObjectKey(.namespace, name: "default"))] + scenario.actions }
+  var checkers: [any HistoryChecker] { scenario.checkers }
+  var milestones: [Milestone] { scenario.milestones }
 
   func differences(in cluster: ControlCluster) -> [String] {
     let view = cluster.view
-    let leaving = view.objects(.pod).filter(\.meta.isBeingDeleted)
-    let lost = cluster.plan.nodes.filter { view[ObjectKey(.node, name: $0)]?.node?.isReady != true }
-    return story.differences(in: cluster) + leaving.map { "\($0.meta.name) is on its way out" }
-      + lost.map { "\($0) is not ready" }
+    let terminating = view.objects(.pod).filter(\.meta.isBeingDeleted)
+    let notReady = cluster.plan.nodes.filter {
+      view[ObjectKey(.node, name: $0)]?.node?.isReady != true
+    }
+    return scenario.differences(in: cluster)
+      + terminating.map { "\($0.meta.name) is on its way out" }
+      + notReady.map { "\($0) is not ready" }
   }
 }

@@ -15,11 +15,11 @@ extension ModelCluster {
     case .report: try report(on: host)
     case .rotate:
       guard hosts[host].roles.contains(.controlPlane), let agent = hosts[host].processes?.agent,
-        let succession = hosts[host].files.authorities?.succession
+        let rotationState = hosts[host].files.caBundle?.rotationState
       else { return [] }
-      var plan = RotationPlan(now: time(on: host), terms: terms)
+      var plan = RotationPlan(now: time(on: host), validity: certificateSettings)
       plan.hosts = agent.rotationHosts
-      if plan.nextTime(from: succession) <= plan.now {
+      if plan.nextTime(from: rotationState) <= plan.now {
         return try rotate(on: host, isRequested: false)
       }
     case .checkRemoval: if isRemoved(host) { return Self.shutDown(host, isRemoved: true) }
@@ -41,9 +41,9 @@ extension ModelCluster {
     var plan = HostAgentPlan(
       host: own, servers: hosts[host].files.servers, history: hosts[host].files.history,
       records: snapshot.records)
-    plan.hasNewAuthorities = snapshot.authorities != agent.savedAuthorities
+    plan.hasNewCAs = snapshot.caBundle != agent.savedCABundle
     plan.savedServers = agent.savedServers
-    plan.hasLaterAuthorities = hasLaterAuthorities(host, than: store)
+    plan.hasNewerLocalCAs = hasNewerCABundle(host, than: store)
     return plan.steps.effects { try $0.perform($1, on: host, store, as: snapshot) }
       + [
         .write("wait for a change") { $0.hosts[host].processes?.agent.revision = snapshot.revision }
@@ -59,17 +59,17 @@ extension ModelCluster {
     case .register(let step):
       do {
         return try perform(step, on: host, try self.store(for: host))
-      } catch is HostList.Refusal {
+      } catch is HostList.Rejection {
         return Self.shutDown(host, isRemoved: false)
       }
-    case .saveAuthorities:
-      if let authorities = snapshot.authorities { hosts[host].save(authorities) }
-      hosts[host].processes?.agent.savedAuthorities = snapshot.authorities
-    case .uploadAuthorities:
-      guard try self.store(for: host) == store, hasLaterAuthorities(host, than: store) else {
+    case .saveCAs:
+      if let caBundle = snapshot.caBundle { hosts[host].save(caBundle) }
+      hosts[host].processes?.agent.savedCABundle = snapshot.caBundle
+    case .uploadCAs:
+      guard try self.store(for: host) == store, hasNewerCABundle(host, than: store) else {
         break
       }
-      stores[store].authorities = hosts[host].files.authorities
+      stores[store].caBundle = hosts[host].files.caBundle
     case .saveServers(let servers):
       hosts[host].files.servers = servers
       hosts[host].processes?.agent.savedServers = servers
@@ -85,19 +85,19 @@ extension ModelCluster {
     return []
   }
 
-  private func hasLaterAuthorities(_ host: Int, than store: Int) -> Bool {
-    hosts[host].files.authorities?.generation ?? 0 > stores[store].authorities?.generation ?? .max
+  private func hasNewerCABundle(_ host: Int, than store: Int) -> Bool {
+    hosts[host].files.caBundle?.generation ?? 0 > stores[store].caBundle?.generation ?? .max
   }
 
   private mutating func report(on host: Int) throws {
     let (store, own) = (try store(for: host), try plan(of: host))
     let files = hosts[host].files
     var report = HostAgentReport(version: "")
-    report.authoritiesGeneration = 0
-    if let authorities = stores[store].authorities, files.authorities == authorities,
-      files.certificate?.signer == authorities.signer
+    report.caGeneration = 0
+    if let caBundle = stores[store].caBundle, files.caBundle == caBundle,
+      files.certificate?.signer == caBundle.signer
     {
-      report.authoritiesGeneration = authorities.generation
+      report.caGeneration = caBundle.generation
     }
     guard stores[store].records.reports[own.uid] != report,
       stores[store].records.list.contains(own),

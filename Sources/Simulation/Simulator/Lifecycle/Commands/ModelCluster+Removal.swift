@@ -9,7 +9,7 @@ extension ModelCluster {
     // The command fails with "not found", which tells the operator that the host is gone.
     guard list[name] != nil else { return [] }
     let record = try HostRemovalPlan.record(
-      named: name, in: list, own: try plan(of: host), isRunning: false)
+      named: name, in: list, localHost: try plan(of: host), isRunning: false)
     return removal(of: record, on: host, includesOwn: true)
   }
 

@@ -3,7 +3,7 @@ import ClusterCore
 
 /// `keelson backup`, `keelson restore` and `keelson up --server`.
 extension ModelCluster {
-  mutating func takeBackup(on host: Int) throws {
+  mutating func createBackup(on host: Int) throws {
     let manifest = BackupManifest(
       version: "", created: now, cluster: "cluster", host: hosts[host].name,
       directory: "", revision: 0)
@@ -16,7 +16,7 @@ extension ModelCluster {
     let files = hosts[host].files
     var observed = RestoreObservation(manifest: backup.manifest, now: time(on: host))
     (observed.isMultiHost, observed.isConfirmed, observed.bug) = (true, true, bug)
-    observed.presentCluster = files.plan.map { _ in backup.manifest.cluster }
+    observed.existingCluster = files.plan.map { _ in backup.manifest.cluster }
     observed.journal = files.journal
     var history = backup.files.history
     history.addUnknown(backup.files.servers.hosts + [backup.files.plan].compactMap(\.self))
@@ -31,7 +31,7 @@ extension ModelCluster {
       restored = try RestoredHosts(
         new: newRecord(for: host, roles: .all), history: history, podRange: Self.podRange)
     }
-    let old = history.includingMissing(HostList()).hosts.filter { $0.uid != restored.own.uid }
+    let old = history.includingMissing(HostList()).hosts.filter { $0.uid != restored.localHost.uid }
     observed.respondingHosts = old.filter { record in
       (record.roles.contains(.store) || observed.isNewHost && record.roles.isServer)
         && self.host(at: record.address).map { reaches(host, $0) } == true
@@ -48,16 +48,16 @@ extension ModelCluster {
     switch step {
     case .confirm: break
     case .prepareStore:
-      let draft = add(backup.store, on: restored.own)
+      let draft = add(backup.store, on: restored.localHost)
       hosts[host].files.memberDraft = draft
     case .stopCluster: hosts[host].processes = nil
     case .writeJournal(let journal): hosts[host].files.journal = journal
     case .installFiles:
       let bug = bug
-      let authorities =
-        hosts[host].files.plan == nil ? backup.files.authorities : hosts[host].files.authorities
+      let caBundle =
+        hosts[host].files.plan == nil ? backup.files.caBundle : hosts[host].files.caBundle
       return [
-        .write("save the CAs") { $0.hosts[host].files.authorities = authorities },
+        .write("save the CAs") { $0.hosts[host].files.caBundle = caBundle },
         .write("save the old servers") {
           $0.hosts[host].files.replacedServers.add(old, bug: bug)
         },
@@ -67,7 +67,7 @@ extension ModelCluster {
         },
         .write("save the history") { $0.hosts[host].files.history = restored.history },
         .write("clear the servers") { $0.hosts[host].files.servers = HostList() },
-        .write("save the plan") { $0.hosts[host].files.plan = restored.own },
+        .write("save the plan") { $0.hosts[host].files.plan = restored.localHost },
       ]
     case .replaceStore:
       let draft = hosts[host].files.memberDraft
@@ -96,20 +96,20 @@ extension ModelCluster {
         return [removals()]
       }
     }
-    let authorities = ModelEffect.write("store the CAs") { cluster in
+    let caBundle = ModelEffect.write("store the CAs") { cluster in
       let store = try cluster.store(for: host)
-      var newest = [cluster.stores[store].authorities, cluster.hosts[host].files.authorities]
+      var newest = [cluster.stores[store].caBundle, cluster.hosts[host].files.caBundle]
         .compactMap(\.self).max { $0.generation < $1.generation }
-      let generation = RestorePlan.authoritiesGeneration(
+      let generation = RestorePlan.caGeneration(
         after: newest?.generation ?? 0, at: cluster.time(on: host))
       newest?.generation = generation
-      cluster.stores[store].authorities = newest
+      cluster.stores[store].caBundle = newest
     }
     let member = ModelHost.Processes(versions: [:], isMemberOnly: true, isLoopbackOnly: true)
     return [
       ModelEffect("renew") { try $0.renewCertificates(on: host) },
       .write("start the member") { $0.hosts[host].processes = member },
-      records, removals(), authorities,
+      records, removals(), caBundle,
       .write("stop the member") { $0.hosts[host].processes = nil },
     ]
   }

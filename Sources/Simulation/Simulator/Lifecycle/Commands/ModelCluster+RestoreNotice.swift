@@ -47,7 +47,7 @@ extension ModelCluster {
     let age = hosts[sender].files.conflict.restoreAge(at: time(on: sender))
     let restore = RestoreConflict.restoreTime(age: age, now: time(on: host))
     checkServing(on: host, restore: restore)
-    if hosts[host].files.conflict.hasServed(since: restore, bug: bug) || hasOneAuthority {
+    if hosts[host].files.conflict.hasServed(since: restore, bug: bug) || hasSingleCA {
       return updateConflict(on: host) { $0.observeOther(at: address, now: $1) }
     }
     // Each restore begins with a pause of a minute.

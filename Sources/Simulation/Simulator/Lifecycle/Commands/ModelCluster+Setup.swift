@@ -13,9 +13,9 @@ extension ModelCluster {
   func join(_ host: Int, through server: Int, roles: HostRoles, replacing uid: String?) throws
     -> [ModelEffect]
   {
-    let applicant = HostRecord(name: hosts[host].name, address: hosts[host].address, roles: roles)
-    var request = JoinRequest(applicant: applicant, podRange: Self.podRange)
-    request.replaced = uid.map { JoinGrant.ReplacedHost(name: applicant.name, uid: $0) }
+    let joiningHost = HostRecord(name: hosts[host].name, address: hosts[host].address, roles: roles)
+    var request = JoinRequest(joiningHost: joiningHost, podRange: Self.podRange)
+    request.replaced = uid.map { JoinGrant.ReplacedHost(name: joiningHost.name, uid: $0) }
     return try setupPlan(of: host).joinSteps().effects { [request] in
       try $0.perform($1, request, on: host, server: server)
     } + [Self.start(host)]
@@ -23,7 +23,7 @@ extension ModelCluster {
 
   private func setupPlan(of host: Int) -> SetupPlan {
     var plan = SetupPlan(directory: hosts[host].name)
-    plan.presentName = hosts[host].files.plan?.name
+    plan.existingHostName = hosts[host].files.plan?.name
     (plan.hasJoinSecret, plan.bug) = (hosts[host].files.joinSecret != nil, bug)
     return plan
   }
@@ -31,9 +31,9 @@ extension ModelCluster {
   private mutating func perform(_ step: SetupPlan.InitStep, on host: Int) {
     switch step {
     case .deleteJoinFiles: hosts[host].files = ModelHost.Files()
-    case .createAuthorities:
+    case .createCAs:
       let signer = createCA(on: host)
-      if hosts[host].files.authorities == nil { hosts[host].save(ModelAuthorities(signer: signer)) }
+      if hosts[host].files.caBundle == nil { hosts[host].save(ModelCABundle(signer: signer)) }
     case .savePlan:
       let plan = newRecord(for: host, roles: .all)
       hosts[host].files.plan = plan
@@ -49,7 +49,7 @@ extension ModelCluster {
       hosts[host].files.joinSecret = secret
     case .requestAdmission: try admit(request, from: host, on: server)
     case .deleteKeys:
-      hosts[host].files.authorities = nil
+      hosts[host].files.caBundle = nil
       hosts[host].files.certificate = nil
       hosts[host].files.history = HostHistory()
     case .saveResponse:

@@ -42,10 +42,10 @@ extension ModelCluster {
       guard hosts[host].runsAgent, !own.roles.contains(.store) || servingStore(on: host) != nil
       else { throw Unavailable(operation: "wait for the member") }
       _ = try store(for: host)
-    case .uploadAuthorities:
+    case .uploadCAs:
       let store = try store(for: host)
-      if stores[store].authorities == nil {
-        stores[store].authorities = hosts[host].files.authorities
+      if stores[store].caBundle == nil {
+        stores[store].caBundle = hosts[host].files.caBundle
       }
     case .announce:
       let store = try store(for: host)
@@ -96,7 +96,7 @@ extension ModelCluster {
       guard cluster.hosts[host].files.member != nil else { return }
       let store = cluster.stores[store]
       try store.members(for: own).requireListed(
-        servers: store.records.list.servers.hosts(with: .controlPlane, beside: own.name))
+        servers: store.records.list.servers.hosts(with: .controlPlane, excluding: own.name))
     }
     return (step.map { [$0] } ?? []).effects { try $0.perform($1, on: host, store) } + [check]
   }
@@ -125,7 +125,7 @@ extension ModelCluster {
       let list = stores[store].records.list
       put(try RegistrationPlan.announcement(of: try plan(of: host), in: list), in: store)
     case .update, .requestUpdate: require(false, "the record of \(hosts[host].name) changed")
-    case .reject(let refusal): throw refusal
+    case .reject(let rejection): throw rejection
     }
     return []
   }

@@ -11,9 +11,9 @@ struct ModelCluster {
   var stores: [ModelClusterStore] = [] { didSet { changes += 1 } }
   var backup: ModelBackup?
   var now = WallTime(milliseconds: 1_800_000_000_000)
-  var terms = CertificateTerms()
+  var certificateSettings = CertificateValidity()
   /// The settings `--pki simple` and `--api-address`.
-  var hasOneAuthority = false
+  var hasSingleCA = false
   var hasAPIAddress = false
   var bug: LifecycleBug?
   /// The first safety rule that an effect has broken.
@@ -80,7 +80,7 @@ struct ModelCluster {
   func verifies(_ host: Int, _ peer: Int, checksDates: Bool = true) -> Bool {
     guard let certificate = hosts[peer].files.certificate else { return false }
     let now = checksDates ? time(on: host) : nil
-    return hosts[host].files.authorities?.verifies(certificate, at: now) == true
+    return hosts[host].files.caBundle?.verifies(certificate, at: now) == true
   }
 
   /// Returns true if mutual TLS with a deny list succeeds.

@@ -5,7 +5,7 @@ import ClusterCore
 struct ModelClusterStore {
   var members: [MemberPlan.Entry]
   private(set) var records = HostRecords()
-  var authorities: ModelAuthorities? { didSet { revision += 1 } }
+  var caBundle: ModelCABundle? { didSet { revision += 1 } }
   /// The value that a user has written last.
   var userValue = 0
   /// Increases with each change that a host agent watches.

@@ -30,7 +30,7 @@ struct ModelHost {
     var joinSecret: Int?
     var servers = HostList()
     var history = HostHistory()
-    var authorities: ModelAuthorities?
+    var caBundle: ModelCABundle?
     var certificate: ModelCertificate?
     var member: MemberData?
     var memberDraft: MemberData?
@@ -64,13 +64,13 @@ struct ModelHost {
     var watchedStore: Int?
     var revision = 0
     var savedServers: HostList?
-    var savedAuthorities: ModelAuthorities?
+    var savedCABundle: ModelCABundle?
     var rotationHosts = RotationPlan.Hosts()
   }
 
   /// The response to a request to join or to renew.
   struct Credentials {
-    let authorities: ModelAuthorities
+    let caBundle: ModelCABundle
     let servers: HostList
     let certificate: ModelCertificate
   }
@@ -85,13 +85,13 @@ struct ModelHost {
   }
 
   func others(with role: HostRoles) -> [HostRecord] {
-    files.servers.hosts(with: role, beside: name)
+    files.servers.hosts(with: role, excluding: name)
   }
 
   /// Keeps the host's own copy if that is newer.
-  mutating func save(_ authorities: ModelAuthorities) {
-    if authorities.generation >= files.authorities?.generation ?? 0 {
-      files.authorities = authorities
+  mutating func save(_ caBundle: ModelCABundle) {
+    if caBundle.generation >= files.caBundle?.generation ?? 0 {
+      files.caBundle = caBundle
     }
   }
 }

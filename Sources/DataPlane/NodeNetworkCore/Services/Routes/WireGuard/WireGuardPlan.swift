@@ -30,17 +30,17 @@ public struct WireGuardPlan: Sendable {
     func isConfigured(_ peer: Peer) -> Bool {
       keys[peer.name].flatMap { device.allowedIPs[$0] }?.contains(peer.podRange) == true
     }
-    var wanted: [WireGuardKey: (endpoint: IPv4Address, ranges: Set<IPRange>)] = [:]
+    var desired: [WireGuardKey: (endpoint: IPv4Address, ranges: Set<IPRange>)] = [:]
     var keysByEndpoint: [IPv4Address: WireGuardKey] = [:]
     var reasons: [String: String] = [:]
     // Configured peers come first, so a node cannot displace another by copying its key or address.
     for peer in peers.filter(isConfigured) + peers.filter({ !isConfigured($0) }) {
-      guard let endpoint = peer.tunnelEnd, let key = keys[peer.name] else {
+      guard let endpoint = peer.tunnelEndpoint, let key = keys[peer.name] else {
         reasons[peer.name] =
           "it has not published a WireGuard public key; start its proxy with --overlay wireguard"
         continue
       }
-      guard key != device.publicKey, wanted[key]?.endpoint ?? endpoint == endpoint,
+      guard key != device.publicKey, desired[key]?.endpoint ?? endpoint == endpoint,
         keysByEndpoint[endpoint] ?? key == key
       else {
         reasons[peer.name] =
@@ -49,15 +49,15 @@ public struct WireGuardPlan: Sendable {
         continue
       }
       keysByEndpoint[endpoint] = key
-      wanted[key, default: (endpoint, [])].ranges
+      desired[key, default: (endpoint, [])].ranges
         .formUnion([peer.podRange, IPRange(only: peer.address)])
     }
     problems = reasons.sorted { $0.key < $1.key }.map {
       "pod traffic to node \($0.key) is dropped: \($0.value)"
     }
-    let stale = device.allowedIPs.keys.filter { wanted[$0] == nil }
+    let stale = device.allowedIPs.keys.filter { desired[$0] == nil }
     changes = stale.sorted { $0.bytes < $1.bytes }.map(Change.remove)
-    for (key, peer) in wanted.sorted(by: { $0.key.bytes < $1.key.bytes })
+    for (key, peer) in desired.sorted(by: { $0.key.bytes < $1.key.bytes })
     where device.allowedIPs[key] != peer.ranges {
       changes.append(.set(key, endpoint: peer.endpoint, allowedIPs: peer.ranges.sorted()))
     }

@@ -26,23 +26,24 @@ struct ScalingChecker: HistoryChecker {
     self.limits = limits
   }
 
-  mutating func check(_ moment: RevisionMoment) -> String? {
+  mutating func check(_ moment: ObservedRevision) -> String? {
     guard let change = moment.changes.first(where: { $0.key == .object(target) }),
       let old = change.old?.json["spec"]?["replicas"]?.int64,
       let new = change.new?.json["spec"]?["replicas"]?.int64, old != new
     else { return nil }
-    let deed = "\(target.name) went from \(old) to \(new) replicas"
+    let summary = "\(target.name) went from \(old) to \(new) replicas"
     let status = moment.changes.first { $0.kind == .horizontalPodAutoscaler }?.new?.json["status"]
     guard status?["desiredReplicas"]?.int64 == new,
       let time = status?["lastScaleTime"]?.string.flatMap(WallTime.init(rfc3339:))
-    else { return "\(deed), and no autoscaler says so" }
-    guard limits.replicas.contains(new) else { return "\(deed), outside of \(limits.replicas)" }
+    else { return "\(summary), and no autoscaler says so" }
+    guard limits.replicas.contains(new) else { return "\(summary), outside of \(limits.replicas)" }
     peak = max(peak, old)
-    guard new <= peak + limits.stepUp else { return "\(deed), faster than its policy allows" }
+    guard new <= peak + limits.stepUp else { return "\(summary), faster than its policy allows" }
     if new > old { lastScaleUp = time }
     guard new < old, let lastScaleUp else { return nil }
     let seconds = (time.milliseconds - lastScaleUp.milliseconds) / 1000
     return seconds < limits.windowSeconds - Self.slackSeconds
-      ? "\(deed) \(seconds) s after it grew, within its window of \(limits.windowSeconds) s" : nil
+      ? "\(summary) \(seconds) s after it grew, within its window of \(limits.windowSeconds) s"
+      : nil
   }
 }

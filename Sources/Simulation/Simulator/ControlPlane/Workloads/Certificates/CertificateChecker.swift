@@ -9,7 +9,7 @@ import ReconcilerKit
 struct CertificateChecker: HistoryChecker {
   static let name = "certificate"
 
-  mutating func check(_ moment: RevisionMoment) -> String? {
+  mutating func check(_ moment: ObservedRevision) -> String? {
     guard let change = moment.changes.first(where: { $0.kind == .certificateSigningRequest }),
       let stored = change.old
     else { return nil }
@@ -24,7 +24,7 @@ struct CertificateChecker: HistoryChecker {
       if old[.approved] == nil { return "\(name) is signed without approval" }
       if !old.certificate.isEmpty { return "\(name) is signed twice" }
     }
-    let isPermitted = moment.isUsers || !moment.view.objects(.clusterRoleBinding).isEmpty
+    let isPermitted = moment.isWrittenByUser || !moment.view.objects(.clusterRoleBinding).isEmpty
     return new[.approved] == old[.approved] || isPermitted
       ? nil : "\(name) is approved without a right"
   }

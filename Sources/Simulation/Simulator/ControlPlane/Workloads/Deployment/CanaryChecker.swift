@@ -8,11 +8,11 @@ import ReconcilerKit
 struct CanaryChecker: HistoryChecker {
   static let name = "canary"
   /// The story's four seconds, less the rounding of a pod's times and the difference of clocks.
-  private static let trial = Duration.seconds(2)
+  private static let canaryPeriod = Duration.seconds(2)
   /// By ReplicaSet: since when its first ready pod said that it was.
   private var firstReady: [String: WallTime] = [:]
 
-  mutating func check(_ moment: RevisionMoment) -> String? {
+  mutating func check(_ moment: ObservedRevision) -> String? {
     let view = moment.view
     for pod in view.objects(.pod) where !pod.meta.isBeingDeleted {
       guard view.configMap(of: pod)?.json["immutable"] == true else {
@@ -26,10 +26,10 @@ struct CanaryChecker: HistoryChecker {
       guard let set = change.new, Self.size(set) > max(1, Self.size(change.old)),
         view.objects(.replicaSet).count(where: { Self.size($0) > 0 }) > 1
       else { continue }
-      let tried =
+      let readyMilliseconds =
         firstReady[set.meta.uid].map { moment.at.wall.milliseconds - $0.milliseconds } ?? 0
-      if tried < Self.trial.milliseconds {
-        return "\(set.meta.name) grows after \(tried) ms of trial"
+      if readyMilliseconds < Self.canaryPeriod.milliseconds {
+        return "\(set.meta.name) grows after \(readyMilliseconds) ms of trial"
       }
     }
     return nil

@@ -10,52 +10,53 @@ import Schemas
 ///
 /// Two things differ from a real cluster: every write fails if its own object has changed, and the
 /// controller keeps no state between plans.
-struct SimulatedController<Decisions: Controller & Sendable>: Reconciler {
+struct SimulatedController<Base: Controller & Sendable>: Reconciler {
   let name: String
   let electsLeader = true
   let collections: [Collection]
-  private let decisions: Decisions
+  private let controller: Base
 
-  init(_ decisions: Decisions, name: String) {
-    (self.decisions, self.name) = (decisions, name)
-    let builtIn = decisions.collections.map(\.storeKind).filter { !$0.isCustom }
+  init(_ controller: Base, name: String) {
+    (self.controller, self.name) = (controller, name)
+    let builtIn = controller.collections.map(\.storeKind).filter { !$0.isCustom }
     collections = (builtIn + [.customResourceDefinition]).map(Collection.objects) + [.customObjects]
   }
 
-  func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+  func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
     guard (new ?? old)?.objectKey?.kind != .customResourceDefinition else { return [] }
-    return decisions.keys(old: old, new: new, in: ObjectCache(view))
+    return controller.keys(old: old, new: new, in: ControllerCache(view))
   }
 
   func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
     // A real controller starts only after it has listed all its collections.
-    for collection in decisions.collections
-    where view.types.keptKind(apiVersion: collection.apiVersion, name: collection.kind) == nil {
-      return Plan(lookAgain: .milliseconds(100))
+    for collection in controller.collections
+    where view.types.storedKind(apiVersion: collection.apiVersion, name: collection.kind) == nil {
+      return Plan(requeueAfter: .milliseconds(100))
     }
-    var (decisions, visible) = (decisions, view)
+    var (controller, visible) = (controller, view)
     if context.plantedBug.is(.podsBeforeWeights), case .key(.object(let key)) = key,
       key.kind != .service
     {
       for service in view.objects(.service) { _ = visible.remove(service.key) }
     }
-    let step = decisions.reconcile(key, in: ObjectCache(visible), now: context.now)
+    let step = controller.reconcile(key, in: ControllerCache(visible), now: context.now)
     let writes = step.plans.sorted { $0.key < $1.key }.flatMap(\.value)
     // The requests of different keys are concurrent, so one may overtake another.
     if !writes.isEmpty, context.random.chance(Ratio(1, in: 3)) {
-      return Plan(lookAgain: .milliseconds(100))
+      return Plan(requeueAfter: .milliseconds(100))
     }
     let wait = step.wakeTime.map {
       Duration.milliseconds($0.milliseconds - context.now.milliseconds)
     }
-    return Plan(writes.compactMap { intent(for: $0, in: view) }.map { Step([$0]) }, lookAgain: wait)
+    return Plan(
+      writes.compactMap { intent(for: $0, in: view) }.map { Step([$0]) }, requeueAfter: wait)
   }
 
   private func intent(for write: APIWrite, in view: ClusterView) -> Intent? {
     // The path ends with `namespaces/<namespace>/<plural>[/<name>[/status]]`.
     let parts = Array(write.path.split(byte: "/").map(String.init).drop { $0 != "namespaces" })
-    guard let collection = decisions.collections.first(where: { $0.storeKind.plural == parts[2] }),
-      let kind = view.types.keptKind(apiVersion: collection.apiVersion, name: collection.kind)
+    guard let collection = controller.collections.first(where: { $0.storeKind.plural == parts[2] }),
+      let kind = view.types.storedKind(apiVersion: collection.apiVersion, name: collection.kind)
     else { return nil }
     let body = write.body.object ?? JSONObject()
     if write.method == "POST" { return .create(kind, body) }

@@ -8,14 +8,14 @@ struct DisruptionChecker: HistoryChecker {
   static let name = "disruption"
   /// The budget needs at least these, whatever its status says.
   private let healthyMin: Int64
-  private var mostSinceEviction = 0
+  private var maxHealthySinceEviction = 0
 
   init(healthyMin: Int64) {
     self.healthyMin = healthyMin
   }
 
   /// Tells whether the change is the eviction of a healthy pod.
-  static func isEviction(_ change: RevisionMoment.Change) -> Bool {
+  static func isEviction(_ change: ObservedRevision.Change) -> Bool {
     guard change.kind == .pod, change.isDeletion, change.old?.isAvailable == true else {
       return false
     }
@@ -23,18 +23,20 @@ struct DisruptionChecker: HistoryChecker {
     return conditions.contains { $0["reason"] == "EvictionByEvictionAPI" }
   }
 
-  mutating func check(_ moment: RevisionMoment) -> String? {
+  mutating func check(_ moment: ObservedRevision) -> String? {
     let healthy = moment.view.objects(.pod).count(where: \.isAvailable)
     let status = moment.view.objects(.podDisruptionBudget).first?.json["status"]
     if moment.changes.contains(where: Self.isEviction) {
-      mostSinceEviction = healthy
+      maxHealthySinceEviction = healthy
       let needed = max(healthyMin, status?["desiredHealthy"]?.int64 ?? 0)
       return healthy < needed ? "an eviction leaves \(healthy) healthy pods of \(needed)" : nil
     }
-    mostSinceEviction = max(mostSinceEviction, healthy)
-    guard !moment.isUsers, moment.changes.contains(where: { $0.kind == .podDisruptionBudget }),
-      let counted = status?["currentHealthy"]?.int64, counted > mostSinceEviction
+    maxHealthySinceEviction = max(maxHealthySinceEviction, healthy)
+    guard !moment.isWrittenByUser,
+      moment.changes.contains(where: { $0.kind == .podDisruptionBudget }),
+      let counted = status?["currentHealthy"]?.int64, counted > maxHealthySinceEviction
     else { return nil }
-    return "\(counted) pods count as healthy; \(mostSinceEviction) were since the last eviction"
+    return
+      "\(counted) pods count as healthy; \(maxHealthySinceEviction) were since the last eviction"
   }
 }

@@ -8,20 +8,20 @@ import ReconcilerKit
 struct JobParallelismChecker: HistoryChecker {
   static let name = "job parallelism"
 
-  func check(_ moment: RevisionMoment) -> String? {
+  func check(_ moment: ObservedRevision) -> String? {
     guard let pod = moment.changes.first(where: { $0.kind == .pod })?.created else { return nil }
     guard let job = moment.view.job(of: pod), let spec = job.json["spec"], spec["suspend"] != true,
       job.jobCondition("FailureTarget") == nil, job.jobCondition("SuccessCriteriaMet") == nil
     else { return "\(pod.meta.name) is made for a Job that wants no pods" }
     let awaitsTermination = spec["podReplacementPolicy"] == "Failed"
-    let holders = moment.view.dependents(of: job.meta.uid).filter {
+    let activePods = moment.view.dependents(of: job.meta.uid).filter {
       $0.mayRun && (awaitsTermination || !$0.meta.isBeingDeleted)
     }
-    if holders.count > spec["parallelism"]?.int64 ?? 0 {
-      return "\(job.meta.name) has \(holders.count) pods at once"
+    if activePods.count > spec["parallelism"]?.int64 ?? 0 {
+      return "\(job.meta.name) has \(activePods.count) pods at once"
     }
     guard let index = pod.completionIndex else { return nil }
-    let isTaken = holders.count { $0.completionIndex == index } > 1
+    let isTaken = activePods.count { $0.completionIndex == index } > 1
     return isTaken || job.completedIndexes.contains(index)
       ? "\(pod.meta.name) repeats its index" : nil
   }
@@ -41,18 +41,19 @@ struct JobCountChecker: HistoryChecker {
     var succeededIndexes = JobIndexes()
   }
 
-  mutating func check(_ moment: RevisionMoment) -> String? {
+  mutating func check(_ moment: ObservedRevision) -> String? {
     for change in moment.changes {
       if change.kind == .pod, let old = change.old, let job = moment.view.job(of: old) {
-        note(from: old, to: change.new, of: job)
-      } else if change.kind == .job, let job = change.new, change.old?.jobEnd == nil {
-        return judge(job, in: moment.view).map { "\(job.meta.name) \($0)" }
+        record(from: old, to: change.new, of: job)
+      } else if change.kind == .job, let job = change.new, change.old?.finalJobCondition == nil {
+        return validate(job, in: moment.view).map { "\(job.meta.name) \($0)" }
       }
     }
     return nil
   }
 
-  private mutating func note(from old: StoredObject, to new: StoredObject?, of job: StoredObject) {
+  private mutating func record(from old: StoredObject, to new: StoredObject?, of job: StoredObject)
+  {
     var tally = tallies[job.meta.uid] ?? Tally()
     defer { tallies[job.meta.uid] = tally }
     if new?.pod?.phase == .succeeded, let index = old.completionIndex {
@@ -66,33 +67,33 @@ struct JobCountChecker: HistoryChecker {
     }
   }
 
-  private func judge(_ job: StoredObject, in view: ClusterView) -> String? {
+  private func validate(_ job: StoredObject, in view: ClusterView) -> String? {
     let tally = tallies[job.meta.uid] ?? Tally()
     let succeeded = job.json["status"]?["succeeded"]?.int64 ?? 0
     let failed = job.json["status"]?["failed"]?.int64 ?? 0
-    let isFinished = job.jobEnd != nil
+    let isFinished = job.finalJobCondition != nil
     if isFinished, view.dependents(of: job.meta.uid).contains(where: \.mayRun) {
       return "has finished while a pod may run"
     }
     let released = tally.succeeded + tally.failed
-    let isRight: Bool
+    let isValid: Bool
     if job.json["spec"]?["completionMode"] == "Indexed" {
-      isRight =
+      isValid =
         job.completedIndexes.union(tally.succeededIndexes) == tally.succeededIndexes
         && succeeded == job.completedIndexes.count && failed <= released
     } else {
       let counted = succeeded + failed
-      isRight =
+      isValid =
         succeeded <= tally.succeeded && (isFinished ? counted == released : counted <= released)
     }
-    return isRight ? nil : "counts \(succeeded) succeeded and \(failed) failed after \(tally)"
+    return isValid ? nil : "counts \(succeeded) succeeded and \(failed) failed after \(tally)"
   }
 }
 
 /// The checkers read Jobs and their pods themselves, so as not to share a reconciler's mistake.
 extension StoredObject {
   /// The final condition of a Job that has finished.
-  var jobEnd: JSONValue? { jobCondition("Complete") ?? jobCondition("Failed") }
+  var finalJobCondition: JSONValue? { jobCondition("Complete") ?? jobCondition("Failed") }
 
   fileprivate func jobCondition(_ type: JSONValue) -> JSONValue? {
     json["status"]?["conditions"]?.array?.first { $0["type"] == type && $0["status"] == "True" }
@@ -108,7 +109,7 @@ extension StoredObject {
 
   /// A pod that is deleted before it is bound never runs.
   fileprivate var mayRun: Bool {
-    pod?.hasEnded == false && !(meta.isBeingDeleted && pod?.node == "")
+    pod?.isTerminal == false && !(meta.isBeingDeleted && pod?.node == "")
   }
 }
 

@@ -2,27 +2,27 @@ import JSON
 import Objects
 import ReconcilerKit
 
-/// Checks every bind and every preemption of `PreemptionStory`, whichever scheduler has made it.
+/// Checks every bind and every preemption of `PreemptionScenario`, whichever scheduler has made it.
 struct PreemptionChecker: HistoryChecker {
   static let name = "preemption"
-  private typealias Role = PreemptionStory.Role
+  private typealias Role = PreemptionScenario.Role
 
   /// The budget needs so many healthy pods.
-  private let keptMin: Int
+  private let minAvailable: Int
   /// How many victims the nominations for each node can still account for.
   private var allowances: [String: Int] = [:]
 
-  init(keptMin: Int) {
-    self.keptMin = keptMin
+  init(minAvailable: Int) {
+    self.minAvailable = minAvailable
   }
 
-  static func isPreemption(_ change: RevisionMoment.Change) -> Bool {
+  static func isPreemption(_ change: ObservedRevision.Change) -> Bool {
     let conditions = change.new?.json["status"]?["conditions"]?.array ?? []
     return change.kind == .pod && change.isDeletion
       && conditions.contains { $0["reason"] == "PreemptionByScheduler" }
   }
 
-  mutating func check(_ moment: RevisionMoment) -> String? {
+  mutating func check(_ moment: ObservedRevision) -> String? {
     guard let change = moment.changes.first(where: { $0.kind == .pod }), let pod = change.new else {
       return nil
     }
@@ -35,7 +35,7 @@ struct PreemptionChecker: HistoryChecker {
     }
     guard let nominated = Self.nomination(of: pod), nominated != change.old.flatMap(Self.nomination)
     else { return nil }
-    allowances[nominated, default: 0] += Role(pod) == .loner ? PreemptionStory.podsPerNode : 1
+    allowances[nominated, default: 0] += Role(pod) == .loner ? PreemptionScenario.podsPerNode : 1
     return nil
   }
 
@@ -52,13 +52,13 @@ struct PreemptionChecker: HistoryChecker {
       return "\(name) is a victim too many on \(node)"
     }
     let healthy = view.objects(.pod).count { Role($0) == .kept && $0.isAvailable }
-    guard Role(victim) == .kept, victim.isAvailable, healthy < keptMin else { return nil }
-    return "\(name) is preempted, which leaves \(healthy) healthy pods of \(keptMin)"
+    guard Role(victim) == .kept, victim.isAvailable, healthy < minAvailable else { return nil }
+    return "\(name) is preempted, which leaves \(healthy) healthy pods of \(minAvailable)"
   }
 
   private func checkBind(to node: String, _ view: ClusterView) -> String? {
-    let roles = view.pods(onNode: node).filter { $0.pod?.hasEnded == false }.map(Role.init)
-    if roles.count > PreemptionStory.podsPerNode { return "\(node) has \(roles.count) pods" }
+    let roles = view.pods(onNode: node).filter { $0.pod?.isTerminal == false }.map(Role.init)
+    if roles.count > PreemptionScenario.podsPerNode { return "\(node) has \(roles.count) pods" }
     return roles.contains(.loner) && roles.contains(.batch)
       ? "\(node) has the loner and batch" : nil
   }

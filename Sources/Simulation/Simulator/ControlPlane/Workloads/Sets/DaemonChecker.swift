@@ -10,27 +10,30 @@ struct DaemonChecker: HistoryChecker {
 
   let surges: Bool
   /// The nodes that the update took down and that have not been served since.
-  var down: Set<String> = []
+  var unavailableNodes: Set<String> = []
 
-  mutating func check(_ moment: RevisionMoment) -> String? {
+  mutating func check(_ moment: ObservedRevision) -> String? {
     // A tainted node gets no new pod, so nothing waits for it.
-    down = down.filter { moment.view[ObjectKey(.node, name: $0)]?.node?.taints.isEmpty == true }
+    unavailableNodes = unavailableNodes.filter {
+      moment.view[ObjectKey(.node, name: $0)]?.node?.taints.isEmpty == true
+    }
     guard let change = moment.changes.first(where: { $0.kind == .pod }),
-      let node = (change.new ?? change.old)?.pod?.demands.pinnedNode
+      let node = (change.new ?? change.old)?.pod?.requirements.pinnedNode
     else { return nil }
     let present = moment.view.objects(.pod).filter {
-      surges ? $0.isCounted : $0.pod?.hasEnded == false
+      surges ? $0.isActive : $0.pod?.isTerminal == false
     }
-    let byNode = Dictionary(grouping: present) { $0.pod?.demands.pinnedNode }
-    let here = byNode[node] ?? []
-    guard here.count <= (surges ? 2 : 1) else { return "\(node) has \(here.count) daemons" }
-    if here.contains(where: \.isServing) {
-      down.remove(node)
+    let byNode = Dictionary(grouping: present) { $0.pod?.requirements.pinnedNode }
+    let nodePods = byNode[node] ?? []
+    guard nodePods.count <= (surges ? 2 : 1) else { return "\(node) has \(nodePods.count) daemons" }
+    if nodePods.contains(where: \.isServing) {
+      unavailableNodes.remove(node)
       let isSecondSurge = change.created != nil && byNode.count { $0.value.count > 1 } > 1
       return isSecondSurge ? "\(node) gets a second daemon while another node has two" : nil
     }
-    guard moment.retiredPod?.isServing == true else { return nil }
-    down.insert(node)
-    return down.count > (surges ? 0 : 1) ? "the update has taken \(down.sorted()) down" : nil
+    guard moment.podDeletedByController?.isServing == true else { return nil }
+    unavailableNodes.insert(node)
+    return unavailableNodes.count > (surges ? 0 : 1)
+      ? "the update has taken \(unavailableNodes.sorted()) down" : nil
   }
 }

@@ -10,16 +10,16 @@ struct OrdinalChecker: HistoryChecker {
   static let name = "ordinal"
 
   let isOrdered: Bool
-  let downMax: Int
+  let maxUnavailable: Int
   /// The ordinals that an update took down and that have not served since.
-  var down: Set<Int64> = []
+  var unavailableOrdinals: Set<Int64> = []
 
-  mutating func check(_ moment: RevisionMoment) -> String? {
-    guard let spec = moment.view[StatefulSetStory.key]?.json["spec"] else { return nil }
+  mutating func check(_ moment: ObservedRevision) -> String? {
+    guard let spec = moment.view[StatefulSetScenario.key]?.json["spec"] else { return nil }
     let start = spec["ordinals"]?["start"]?.int64 ?? 0
-    let wanted = start..<start + (spec["replicas"]?.int64 ?? 0)
+    let desired = start..<start + (spec["replicas"]?.int64 ?? 0)
     for change in moment.changes where change.kind == .persistentVolumeClaim && change.isDeletion {
-      guard let claim = change.old, wanted.contains(Self.ordinal(of: claim)) else { continue }
+      guard let claim = change.old, desired.contains(Self.ordinal(of: claim)) else { continue }
       return "the claim \(claim.meta.name) is deleted although its ordinal is wanted"
     }
     guard let change = moment.changes.first(where: { $0.kind == .pod }),
@@ -27,28 +27,29 @@ struct OrdinalChecker: HistoryChecker {
     else { return nil }
     let (name, ordinal) = (pod.meta.name, Self.ordinal(of: pod))
     let pods = moment.view.objects(.pod)
-    if change.new?.isServing == true { down.remove(ordinal) }
+    if change.new?.isServing == true { unavailableOrdinals.remove(ordinal) }
     if change.created != nil {
-      guard wanted.contains(ordinal) else { return "\(name) is made, but \(wanted) are wanted" }
-      let isInTurn =
+      guard desired.contains(ordinal) else { return "\(name) is made, but \(desired) are wanted" }
+      let isInOrder =
         ordinal == start || pods.contains { Self.ordinal(of: $0) == ordinal - 1 && $0.isServing }
-      return isOrdered && !isInTurn ? "\(name) is made while its predecessor is not ready" : nil
+      return isOrdered && !isInOrder ? "\(name) is made while its predecessor is not ready" : nil
     }
-    if change.new == nil, let facts = pod.pod, !facts.node.isEmpty, !facts.hasEnded,
-      moment.view[.actualPod(node: facts.node, uid: pod.meta.uid)]?.pod?.hasEnded != true
+    if change.new == nil, let info = pod.pod, !info.node.isEmpty, !info.isTerminal,
+      moment.view[.actualPod(node: info.node, uid: pod.meta.uid)]?.pod?.isTerminal != true
     {
-      return "\(name) is removed before \(facts.node) has reported its end"
+      return "\(name) is removed before \(info.node) has reported its end"
     }
-    guard let retired = moment.retiredPod else { return nil }
-    guard wanted.contains(ordinal) else {
-      let isInTurn = !pods.contains { Self.ordinal(of: $0) > ordinal }
-      return isOrdered && !isInTurn ? "\(name) is deleted before its successor is gone" : nil
+    guard let deleted = moment.podDeletedByController else { return nil }
+    guard desired.contains(ordinal) else {
+      let isInOrder = !pods.contains { Self.ordinal(of: $0) > ordinal }
+      return isOrdered && !isInOrder ? "\(name) is deleted before its successor is gone" : nil
     }
-    guard retired.isServing else { return nil }
+    guard deleted.isServing else { return nil }
     let partition = spec["updateStrategy"]?["rollingUpdate"]?["partition"]?.int64 ?? 0
     guard ordinal >= start + partition else { return "\(name) is updated below the partition" }
-    down = down.filter(wanted.contains).union([ordinal])
-    return down.count > downMax ? "the update has taken \(down.sorted()) down at once" : nil
+    unavailableOrdinals = unavailableOrdinals.filter(desired.contains).union([ordinal])
+    return unavailableOrdinals.count > maxUnavailable
+      ? "the update has taken \(unavailableOrdinals.sorted()) down at once" : nil
   }
 
   private static func ordinal(of object: StoredObject) -> Int64 {

@@ -9,7 +9,7 @@ struct StorageChecker: HistoryChecker {
   /// The volumes whose policy was Retain when they were last seen.
   private var retained: Set<String> = []
 
-  mutating func check(_ moment: RevisionMoment) -> String? {
+  mutating func check(_ moment: ObservedRevision) -> String? {
     for change in moment.changes where change.kind == .persistentVolume {
       guard let volume = change.new else { continue }
       retained.remove(volume.meta.name)
@@ -23,16 +23,16 @@ struct StorageChecker: HistoryChecker {
       }.first
   }
 
-  private func problem(with change: RevisionMoment.Change, _ view: ClusterView) -> String? {
+  private func problem(with change: ObservedRevision.Change, _ view: ClusterView) -> String? {
     if case .desiredVolume(_, let name) = change.key, change.new?.json["action"] == "delete" {
       if retained.contains(name) { return "\(name) is deleted although it was to be retained" }
-      return view.members(of: .claims(naming: name)).first.map {
+      return view.members(of: .claims(referencing: name)).first.map {
         "\(name) is deleted although \($0.meta.name) has it"
       }
     }
     if change.kind == .persistentVolumeClaim, change.new == nil, let key = change.old?.objectKey {
       return view.members(of: .users(ofClaim: key))
-        .first { $0.pod?.node.isEmpty == false && $0.pod?.hasEnded == false }
+        .first { $0.pod?.node.isEmpty == false && $0.pod?.isTerminal == false }
         .map { "\(key.name) is gone although \($0.meta.name) uses it" }
     }
     guard change.kind == .pod, let pod = change.new, let node = pod.pod?.node, !node.isEmpty,

@@ -1,0 +1,111 @@
+public import JSON
+public import KubeClientCore
+public import Objects
+public import ReconcilerKit
+
+/// A `ClusterView` that is filled from API watches. It follows each kind at most once.
+///
+/// It includes the controller's own creations and updates before the watch reports them, so that
+/// they are not repeated. A deletion is included only when the watch reports it.
+public struct ControllerCache: Sendable {
+  /// An object before and after a change.
+  public typealias Change = (old: StoredObject?, new: StoredObject?)
+
+  public private(set) var view: ClusterView
+  /// The revision up to which the watch of each listed collection has reported changes.
+  private var watched: [FollowedCollection: Int64] = [:]
+
+  public init(_ view: ClusterView = ClusterView()) { self.view = view }
+
+  public func hasListed(_ collection: FollowedCollection) -> Bool { watched[collection] != nil }
+
+  /// Returns the objects of one namespace or of all, in the order of their keys.
+  public func objects(of collection: FollowedCollection, in namespace: String? = nil) -> [JSONValue]
+  {
+    view.objects(collection.storeKind, in: namespace).map { .object($0.json) }
+  }
+
+  /// The namespace is the collection's own unless one is given.
+  public func object(
+    of collection: FollowedCollection, named name: String, in namespace: String? = nil
+  ) -> JSONValue? {
+    view[collection.key(of: name, in: namespace)].map { .object($0.json) }
+  }
+
+  /// Returns the objects of a collection whose controller is `owner`.
+  public func objects(of collection: FollowedCollection, controlledBy owner: JSONValue)
+    -> [JSONValue]
+  {
+    let (kind, uid, namespace) = (collection.storeKind, owner.uid, owner.namespace)
+    return view.dependents(of: uid).filter {
+      $0.objectKey?.kind == kind && $0.meta.namespace == namespace && $0.meta.isControlled(by: uid)
+    }.map { .object($0.json) }
+  }
+
+  /// Applies an event of the collection's watch.
+  @discardableResult
+  public mutating func apply(_ event: CollectionChange, to collection: FollowedCollection)
+    -> [Change]
+  {
+    switch event {
+    case .listed(let objects):
+      let before = Array(view.objects(collection.storeKind))
+      for object in before { _ = view.remove(object.key) }
+      watched[collection] = 0
+      let added = objects.flatMap { apply(.changed($0), to: collection) }
+      return before.map { ($0, nil) } + added
+    case .changed(let object), .removed(let object):
+      guard let revision = watched[collection] else { return [] }
+      watched[collection] = max(revision, object.revision)
+      let isRemoved = if case .removed = event { true } else { false }
+      return store(object, isRemoved: isRemoved, in: collection).map { [$0] } ?? []
+    case .interrupted: return []
+    }
+  }
+
+  /// Stores the object that the server has returned for a write.
+  public mutating func recordWrite(result object: JSONValue) {
+    // A watch that is further ahead may have reported the object's deletion.
+    for (collection, revision) in watched
+    where revision < object.revision && collection.selects(object) {
+      _ = store(object, isRemoved: false, in: collection)
+    }
+  }
+
+  /// Stores or removes an object, unless the view has a later version of it.
+  private mutating func store(
+    _ value: JSONValue, isRemoved: Bool, in collection: FollowedCollection
+  ) -> Change? {
+    var object = AnyKind.Object(value: value)
+    // The items of a list do not have these.
+    (object.apiVersion, object.kind) = (collection.apiVersion, collection.kind)
+    let key = StoreKey.object(collection.key(of: value.name, in: value.namespace))
+    guard !value.name.isEmpty, view[key]?.modRevision ?? 0 <= value.revision else { return nil }
+    if isRemoved { return view.remove(key).map { ($0, nil) } }
+    let new = StoredObject(
+      key: key, json: object.json, createRevision: 0, modRevision: value.revision)
+    return (view.put(new), new)
+  }
+}
+
+extension FollowedCollection {
+  /// The kind under which a view holds the objects.
+  public var storeKind: Kind {
+    Kind.stored(apiVersion: apiVersion, name: kind)
+      ?? Kind(
+        customGroup: String(apiVersion.prefix { $0 != "/" }), name: kind,
+        plural: address(of: "").plural, isNamespaced: true)
+  }
+
+  /// The namespace is the collection's own unless one is given.
+  public func key(of name: String, in namespace: String? = nil) -> ObjectKey {
+    ObjectKey(storeKind, namespace: address(of: name, in: namespace).namespace ?? "", name: name)
+  }
+}
+
+extension JSONValue {
+  /// A resource version is the store's revision at which the object was last written.
+  fileprivate var revision: Int64 {
+    Int64(AnyKind.Object(value: self).metadata.resourceVersion) ?? 0
+  }
+}

@@ -1,0 +1,74 @@
+import Base
+import DeliveryCore
+import EventLoop
+import ImageStoreCore
+import Linux
+
+/// Removes garbage while the registry serves, and never from under a push.
+///
+/// The writer is paused at a moment at which it changes no manifest. A blob that a client was told
+/// of before the pause is marked as used, and stays. A client that asks after the pause learns that
+/// the blob is gone, and uploads it. It is used on the loop's thread only.
+final class RegistryGarbageCollector {
+  /// On success this is a sentence that says what was removed.
+  typealias Outcome = Result<String, any Error>
+
+  /// The writer that runs now.
+  weak var writer: ServerProcess?
+  private let storage: RegistryStorage
+  private let retention: Retention
+  private let loop: EventLoop
+  private let logger: Logger
+  private var completions: [(Outcome) -> Void] = []
+
+  private static let timeout = Duration.seconds(30)
+  private static let retryDelay = Duration.milliseconds(2)
+
+  init(storage: RegistryStorage, retention: Retention, loop: EventLoop, logger: Logger) {
+    self.storage = storage
+    self.retention = retention
+    self.loop = loop
+    self.logger = logger
+  }
+
+  /// Collects at the next safe moment. Callers who come before that share the collection.
+  func collect(completion: @escaping (Outcome) -> Void) {
+    completions.append(completion)
+    if completions.count == 1 { attempt(until: Machine.now() + Self.timeout) }
+  }
+
+  private func attempt(until deadline: Instant) {
+    do {
+      if let summary = try collectIfSafe() { return finish(.success(summary)) }
+      guard Machine.now() < deadline else { throw RegistryError.busy }
+      _ = loop.schedule(after: Self.retryDelay) { [self] in attempt(until: deadline) }
+    } catch {
+      finish(.failure(error))
+    }
+  }
+
+  private func collectIfSafe() throws -> String? {
+    guard let writer else { return nil }
+    guard !writer.requests.isChangingManifest else {
+      try writer.resume()
+      return nil
+    }
+    guard try writer.pause(), !writer.requests.isChangingManifest else { return nil }
+    guard writer.requests.isComplete else { throw RegistryError.incompleteLog }
+    let (pausedAt, now) = (Machine.now(), Machine.wallTime())
+    let inventory = try storage.inventory()
+    let garbage = inventory.garbage(under: retention, inUse: writer.requests.digestsInUse, at: now)
+    let freedBytes = try storage.remove(garbage)
+    return "removed \(garbage.count) of \(inventory.blobs.count) blobs, \(freedBytes >> 10) KiB; "
+      + "pushes were paused for \((Machine.now() - pausedAt).milliseconds) ms"
+  }
+
+  private func finish(_ outcome: Outcome) {
+    let outcome = Result { try writer?.resume() }.flatMap { _ in outcome }
+    switch outcome {
+    case .success(let summary): logger.info(summary)
+    case .failure(let error): logger.error("garbage collection failed", ["error": "\(error)"])
+    }
+    for completion in exchange(&completions, with: []) { completion(outcome) }
+  }
+}

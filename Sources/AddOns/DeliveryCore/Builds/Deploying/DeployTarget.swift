@@ -1,0 +1,87 @@
+public import JSON
+import KubeClientCore
+
+/// A Deployment or a Rollout, as far as deploying an image to it goes.
+public struct DeployTarget: Sendable {
+  private let object: JSONValue
+  /// The Rollout that steers the workload, which may be the workload itself.
+  private let rollout: JSONValue?
+
+  /// `rollout` is the Rollout of the same name, if there is one.
+  public init(_ object: JSONValue, rollout: JSONValue? = nil) {
+    self.object = object
+    let isManagedByRollout =
+      rollout?.controllerUID == object.uid && object.at("spec", "strategy", "type") != "Recreate"
+    self.rollout = isManagedByRollout || object["kind"] == "Rollout" ? rollout : nil
+  }
+
+  /// A canary has both a Deployment and a Rollout. This is the kind of the one that the user wrote,
+  /// if that is the other one.
+  public var primaryKind: String? {
+    if containers.isEmpty { return "Deployment" }
+    let owners = object.at("metadata", "ownerReferences").elements
+    return owners.contains { $0["kind"] == "Rollout" } ? "Rollout" : nil
+  }
+
+  public var containerNames: [String] { containers.compactMap { $0["name"]?.string } }
+
+  public func image(of container: String) -> String? {
+    containers.first { $0["name"]?.string == container }?["image"]?.string
+  }
+
+  /// Returns a merge patch that holds only while the workload is as it was seen. `kubectl rollout
+  /// history` shows the cause.
+  public func patch(setting image: String, of container: String, cause: String) -> JSONValue {
+    let changed = containers.map {
+      $0["name"]?.string == container ? $0.merging(["image": .string(image)]) : $0
+    }
+    return [
+      "metadata": [
+        "resourceVersion": object.at("metadata", "resourceVersion"),
+        "annotations": ["kubernetes.io/change-cause": .string(cause)],
+      ],
+      "spec": ["template": ["spec": ["containers": .array(changed)]]],
+    ]
+  }
+
+  /// Tells how far the rollout of an image has come, once the container has been given it.
+  public func outcome(of image: String, in container: String) -> StepOutcome {
+    guard self.image(of: container) == image else {
+      let reason = rollout?.at("status", "failure").string
+      return .failed(reason: reason ?? "\(object.name) was rolled back, or its image was changed")
+    }
+    guard object.isObserved else { return .running(waitingFor: nil) }
+    return rollout.map { outcome(ofRollout: $0.at("status")) } ?? deploymentOutcome
+  }
+
+  /// A canary is done once it serves, however long the previous version's pods stand by.
+  private func outcome(ofRollout status: JSONValue) -> StepOutcome {
+    let observed = status["workloadObservedGeneration"]?.int64 ?? 0
+    guard object["kind"] == "Rollout" || observed >= object.generation else {
+      return .running(waitingFor: "waiting for the rollouts add-on")
+    }
+    let message = status["message"]?.string
+    return switch status["phase"]?.string {
+    case "Healthy": .succeeded
+    case "Degraded": .failed(reason: message ?? "the Rollout is degraded")
+    default: .running(waitingFor: message)
+    }
+  }
+
+  /// This is the rule of `kubectl rollout status`.
+  private var deploymentOutcome: StepOutcome {
+    let desired = object.at("spec", "replicas").int64
+    let counts = ["replicas", "updatedReplicas", "availableReplicas"]
+    if counts.allSatisfy({ object.at("status", $0).int64 ?? 0 == desired }) { return .succeeded }
+    let progress = object.condition("Progressing")
+    let message = progress["message"]?.string
+    guard progress["reason"] == "ProgressDeadlineExceeded" else {
+      return .running(waitingFor: message)
+    }
+    return .failed(reason: message ?? "the Deployment is not progressing")
+  }
+
+  private var containers: [JSONValue] {
+    object.at("spec", "template", "spec", "containers").elements
+  }
+}

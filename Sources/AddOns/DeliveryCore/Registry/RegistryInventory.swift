@@ -1,0 +1,84 @@
+public import Base
+public import ImageStoreCore
+import JSON
+
+/// The contents of a registry's storage, and the rule that says which of them are garbage.
+///
+/// All repositories share their blobs, so a digest that one of them needs is kept for all.
+public struct RegistryInventory: Sendable {
+  /// Every layer, configuration and manifest is here, with the time of its last use.
+  public var blobs: [ContentDigest: WallTime] = [:]
+  /// The manifests and indexes that can be pulled, each with the digests that it names.
+  public var manifests: [ContentDigest: [ContentDigest]] = [:]
+  public var tags: [Tag] = []
+
+  public struct Tag: Sendable {
+    let current: ContentDigest?
+    let history: [(digest: ContentDigest, since: WallTime)]
+
+    /// `history` has all that the tag has named, the oldest first.
+    public init(current: ContentDigest?, history: [(digest: ContentDigest, since: WallTime)]) {
+      self.current = current
+      self.history = history
+    }
+  }
+
+  public init() {}
+
+  /// Returns the blobs and manifests that nobody needs. Requests under way name those `inUse`.
+  public func garbage(
+    under retention: Retention, inUse: Set<ContentDigest>, at now: WallTime
+  ) -> Set<ContentDigest> {
+    let recent = lastUses.filter { digest, time in
+      let idle = Duration.milliseconds(now.milliseconds - time.milliseconds)
+      return retention.retains(isManifest: manifests[digest] != nil, idleFor: idle)
+    }
+    var pending = tags.compactMap(\.current) + Array(inUse.union(recent.keys))
+    var needed: Set<ContentDigest> = []
+    while let digest = pending.popLast() {
+      if needed.insert(digest).inserted { pending += manifests[digest] ?? [] }
+    }
+    return Set(blobs.keys).subtracting(needed)
+  }
+
+  /// A manifest counts as used until the moment at which a tag has left it.
+  private var lastUses: [ContentDigest: WallTime] {
+    let untagTimes = tags.flatMap { tag in
+      zip(tag.history, tag.history.dropFirst()).map { ($0.digest, $1.since) }
+    }
+    return blobs.merging(untagTimes, uniquingKeysWith: max)
+  }
+
+  /// Lists the digests that a manifest or an index names. It throws unless all are understood,
+  /// since a blob that is overlooked here would be removed.
+  public static func references(
+    of manifest: ContentDigest, in text: Bytes
+  ) throws(RegistryError) -> [ContentDigest] {
+    guard let document = try? JSONValue(parsing: text) else { throw .unreadableManifest(manifest) }
+    let descriptors =
+      ["manifests", "layers"].flatMap { document[$0]?.array ?? [] }
+      + ["config", "subject"].compactMap { document[$0] }.filter { !$0.isNull }
+    let digests = descriptors.compactMap { ContentDigest($0["digest"]?.string ?? "") }
+    guard document["schemaVersion"] == 2, digests.count == descriptors.count else {
+      throw .unreadableManifest(manifest)
+    }
+    return digests
+  }
+}
+
+/// Says how long a registry keeps what no tag leads to.
+public struct Retention: Sendable {
+  private let pushWindow: Duration
+  private let untagged: Duration?
+
+  /// A blob is kept for `pushWindow` after its last use, since the manifest of its push may still
+  /// come. A manifest without a tag is kept for `untagged` if that is longer, and for ever if nil.
+  public init(pushWindow: Duration, untagged: Duration?) {
+    self.pushWindow = pushWindow
+    self.untagged = untagged
+  }
+
+  fileprivate func retains(isManifest: Bool, idleFor idle: Duration) -> Bool {
+    idle < pushWindow || (isManifest && untagged.map { idle < $0 } ?? true)
+  }
+}

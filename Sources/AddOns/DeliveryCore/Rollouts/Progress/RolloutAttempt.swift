@@ -1,0 +1,134 @@
+import Base
+
+/// One new version on its way through the steps of a strategy.
+///
+/// Each step first waits for the pods that it needs, and only then begins. So no weight is ever
+/// given to pods that are too few for it.
+struct RolloutAttempt: Hashable {
+  /// The hash of the new version's template.
+  let candidate: String
+  /// An attempt keeps the strategy that it began with, so that its steps keep their numbers.
+  let strategy: Strategy
+  let startTime: WallTime
+  var index = 0
+  /// The candidate gets this percentage of new connections.
+  var weight = 0
+  /// The step has waited for its pods since then, and not while the Deployment was paused.
+  var waitingSince: WallTime?
+  /// This is nil until the step has its pods.
+  var stepStartTime: WallTime?
+  var stepRuns: [GateRun] = []
+  var backgroundRuns: [GateRun] = []
+
+  enum Outcome: Hashable {
+    case inProgress
+    case succeeded
+    case failed(String)
+  }
+
+  var step: Strategy.Step { strategy.steps[index] }
+  var percent: Int { strategy.percent(at: index) }
+
+  var isAtPause: Bool {
+    if case .pause = step { stepStartTime != nil } else { false }
+  }
+
+  /// The gates that are still to be measured, each by a name that only its next measurement has.
+  var pendingRuns: [(name: String, run: GateRun)] {
+    let ofStep = stepRuns.enumerated().filter { !$1.hasPassed }
+    let ofBackground = backgroundRuns.enumerated().filter { _, run in
+      if case .job = run.gate.check { !run.hasPassed } else { true }
+    }
+    return ofStep.map { (name(of: $1, at: "\(index)-\($0)"), $1) }
+      + ofBackground.map { (name(of: $1, at: "b\($0)"), $1) }
+  }
+
+  /// No other attempt of the same Deployment has this name.
+  var name: String { String(startTime.milliseconds, radix: 36) }
+
+  private func name(of run: GateRun, at position: String) -> String {
+    "\(name)-\(position)-\(run.passes + run.failures)"
+  }
+
+  /// Returns the times at which the attempt moves on without any other news.
+  func deadlines(for workload: RolloutTarget) -> [WallTime] {
+    var end = waitingSince?.adding(workload.progressDeadline)
+    if case .pause(let time?) = step, let stepStartTime { end = stepStartTime.adding(time) }
+    return pendingRuns.map(\.run.due) + [end].compactMap(\.self)
+  }
+
+  // MARK: - Moving on
+
+  /// Counts the measurements, which are named as in `pendingRuns`.
+  mutating func record(_ measurements: [String: Measurement], at now: WallTime) {
+    for (position, run) in stepRuns.enumerated() {
+      guard let found = measurements[name(of: run, at: "\(index)-\(position)")] else { continue }
+      stepRuns[position].record(found, at: now)
+    }
+    for (position, run) in backgroundRuns.enumerated() {
+      guard let found = measurements[name(of: run, at: "b\(position)")] else { continue }
+      backgroundRuns[position].record(found, at: now)
+    }
+  }
+
+  /// Takes as many steps as are possible now.
+  mutating func advance(_ workload: RolloutTarget, now: WallTime) -> Outcome {
+    if let run = (stepRuns + backgroundRuns).first(where: \.hasFailed) {
+      return .failed("gate \(run.gate.name) failed: \(run.lastResult)")
+    }
+    guard !workload.isPaused else {
+      waitingSince = nil
+      return .inProgress
+    }
+    while stepStartTime != nil || workload.isAvailable(candidate, atPercent: percent) {
+      if stepStartTime == nil { startStep(at: now) }
+      guard isStepDone(at: now) else { return .inProgress }
+      guard index + 1 < strategy.steps.count else { return .succeeded }
+      move(to: index + 1)
+    }
+    let since = waitingSince ?? now
+    waitingSince = since
+    let isLate = now >= since.adding(workload.progressDeadline)
+    return isLate
+      ? .failed("the new pods were not ready within progressDeadlineSeconds") : .inProgress
+  }
+
+  mutating func endPause() {
+    if isAtPause { move(to: index + 1) }
+  }
+
+  /// Leaves out all pauses and gates that remain. The last step still waits for its pods.
+  mutating func skipToEnd() {
+    move(to: strategy.steps.count - 1)
+    backgroundRuns = []
+  }
+
+  private mutating func move(to next: Int) {
+    (index, waitingSince, stepStartTime, stepRuns) = (next, nil, nil, [])
+  }
+
+  private mutating func startStep(at now: WallTime) {
+    (waitingSince, stepStartTime) = (nil, now)
+    switch step {
+    case .weight(let percent): weight = percent
+    case .analysis(let gates): stepRuns = GateRun.start(gates, at: now)
+    case .pause, .awaitBackgroundGates: break
+    }
+    // A canary without traffic has no data yet, which would count against it.
+    if backgroundRuns.isEmpty, index >= strategy.backgroundStart,
+      weight > 0 || step == .awaitBackgroundGates
+    {
+      backgroundRuns = GateRun.start(strategy.background, at: now)
+    }
+  }
+
+  private func isStepDone(at now: WallTime) -> Bool {
+    switch step {
+    case .weight: true
+    case .pause(nil): false
+    case .pause(let time?): now >= (stepStartTime ?? now).adding(time)
+    case .analysis: stepRuns.allSatisfy(\.hasPassed)
+    case .awaitBackgroundGates: backgroundRuns.allSatisfy(\.hasPassed)
+    }
+  }
+}

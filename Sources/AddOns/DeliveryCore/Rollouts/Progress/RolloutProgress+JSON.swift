@@ -1,0 +1,69 @@
+import Base
+import JSON
+import KubeClientCore
+
+/// Reads and writes the fields of a Rollout's status that hold its state. Null stands for nil.
+extension RolloutProgress {
+  init?(status: JSONValue) {
+    guard let stable = status["stableRS"]?.string else { return nil }
+    self.init(
+      stable: stable, attempt: status["attempt"].flatMap(RolloutAttempt.init),
+      previous: status["previousRS"]?.string, standbyEnd: status["standbyEnd"]?.time,
+      rolledBack: status["withdrawnRS"]?.string, failure: status["failure"]?.string,
+      failed: status["failedRS"]?.string)
+  }
+
+  var json: JSONValue {
+    [
+      "stableRS": .string(stable), "attempt": attempt?.json ?? .null,
+      "previousRS": .text(previous), "standbyEnd": .text(standbyEnd?.rfc3339Micro),
+      "withdrawnRS": .text(rolledBack), "failure": .text(failure), "failedRS": .text(failed),
+    ]
+  }
+}
+
+extension RolloutAttempt {
+  /// Returns nil for an attempt that somebody has damaged. It then begins anew.
+  fileprivate init?(_ json: JSONValue) {
+    guard let strategy = try? Strategy(json["strategy"]?.string ?? "") else { return nil }
+    guard let candidate = json["candidateRS"]?.string, let start = json["startTime"]?.time,
+      let index = json["stepIndex"]?.int, strategy.steps.indices.contains(index),
+      let weight = json["weight"]?.int, (0...100).contains(weight)
+    else { return nil }
+    self.init(
+      candidate: candidate, strategy: strategy, startTime: start, index: index, weight: weight,
+      waitingSince: json["waitingSince"]?.time, stepStartTime: json["stepStartTime"]?.time)
+    backgroundRuns = zip(strategy.background, json["backgroundGates"]?.array ?? [])
+      .map { GateRun($0, $1) }
+    if case .analysis(let gates) = step {
+      stepRuns = zip(gates, json["stepGates"]?.array ?? []).map { GateRun($0, $1) }
+    }
+  }
+
+  fileprivate var json: JSONValue {
+    [
+      "candidateRS": .string(candidate), "strategy": .string(strategy.text),
+      "startTime": .string(startTime.rfc3339Micro), "stepIndex": .integer(index),
+      "weight": .integer(weight), "waitingSince": .text(waitingSince?.rfc3339Micro),
+      "stepStartTime": .text(stepStartTime?.rfc3339Micro),
+      "stepGates": .array(stepRuns.map(\.json)),
+      "backgroundGates": .array(backgroundRuns.map(\.json)),
+    ]
+  }
+}
+
+extension GateRun {
+  fileprivate init(_ gate: Gate, _ json: JSONValue) {
+    self.init(
+      gate: gate, due: json["due"]?.time ?? WallTime(milliseconds: 0),
+      passes: json["passes"]?.int ?? 0, failures: json["failures"]?.int ?? 0,
+      lastResult: json["lastResult"]?.string ?? "")
+  }
+
+  fileprivate var json: JSONValue {
+    [
+      "name": .string(gate.name), "due": .string(due.rfc3339Micro), "passes": .integer(passes),
+      "failures": .integer(failures), "lastResult": .string(lastResult),
+    ]
+  }
+}

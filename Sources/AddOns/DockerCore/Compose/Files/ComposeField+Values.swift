@@ -1,0 +1,122 @@
+import Base
+import JSON
+
+// Interpolation makes a text of any value, so numbers and booleans may come as texts.
+extension ComposeField {
+  public func text() throws(ComposeFinding) -> String {
+    guard let scalar, !scalar.isNull else { throw expected("a string") }
+    return scalar.string ?? scalar.text()
+  }
+
+  public func boolean() throws(ComposeFinding) -> Bool {
+    switch try text().lowercased() {
+    case "true", "yes", "y", "on": return true
+    case "false", "no", "n", "off": return false
+    default: throw expected("true or false")
+    }
+  }
+
+  public func integer(in range: ClosedRange<Int> = 0...Int(Int32.max)) throws(ComposeFinding) -> Int
+  {
+    guard let number = Int(try text()), range.contains(number) else {
+      throw expected("an integer from \(range.lowerBound) to \(range.upperBound)")
+    }
+    return number
+  }
+
+  public func duration() throws(ComposeFinding) -> Duration {
+    guard let duration = Duration(goText: try text()), duration >= .zero else {
+      throw expected("a duration such as 1m30s")
+    }
+    return duration
+  }
+
+  /// Rounds a duration up to whole seconds, which is how Kubernetes counts.
+  public func seconds() throws(ComposeFinding) -> Int {
+    Int((try duration().milliseconds + 999) / 1000)
+  }
+
+  /// Reads a size such as `512m` or `1.5GB`. Docker's units are powers of 1,024.
+  func bytes() throws(ComposeFinding) -> Int {
+    let written = try text().lowercased()
+    let digits = written.prefix { $0.isNumber || $0 == "." }
+    let unit = String(written.dropFirst(digits.count).trimmed)
+    let power = ["", "k", "m", "g", "t"].firstIndex { [$0, $0 + "b", $0 + "ib"].contains(unit) }
+    guard let number = Double(digits), let power,
+      let count = Int(exactly: (number * Double(1 << (10 * power))).rounded())
+    else { throw expected("a size such as 512m or 2g") }
+    return count
+  }
+
+  func millicores() throws(ComposeFinding) -> Int {
+    guard let cores = Double(try text()), (0...100_000).contains(cores) else {
+      throw expected("a number of CPU cores such as 0.5")
+    }
+    return Int((cores * 1000).rounded())
+  }
+
+  /// Reads a file mode. A string is octal. A number was already converted from `0440` by YAML.
+  func fileMode() throws(ComposeFinding) -> Int {
+    guard let written = scalar?.string else { return try integer(in: 0...0o777) }
+    guard let mode = Int(written.replacing(bytes: "0o", with: ""), radix: 8),
+      (0...0o777).contains(mode)
+    else { throw expected("a file mode such as 0440") }
+    return mode
+  }
+
+  /// A single value counts as a list of one.
+  public func list() throws(ComposeFinding) -> [ComposeField] {
+    switch content {
+    case .list(let elements): return elements
+    case .scalar(let value): return value.isNull ? [] : [self]
+    case .mapping: throw expected("a list")
+    }
+  }
+
+  public func texts() throws(ComposeFinding) -> [String] {
+    try list().map { element throws(ComposeFinding) in try element.text() }
+  }
+
+  public func mapping() throws(ComposeFinding) -> [ComposeField] {
+    guard isMapping || isNull else { throw expected("a mapping") }
+    return members
+  }
+
+  /// Returns the members that have a value.
+  public func dictionary() throws(ComposeFinding) -> [String: String] {
+    var entries: [String: String] = [:]
+    for member in try mapping() where !member.isNull { entries[member.name] = try member.text() }
+    return entries
+  }
+
+  func required(_ key: String) throws(ComposeFinding) -> ComposeField {
+    guard let member = self[key] else { throw error("`\(key)` is missing") }
+    return member
+  }
+
+  /// Reads a command. A string is split as a shell would split it, but nothing is expanded.
+  func words() throws(ComposeFinding) -> [String] {
+    if case .list = content { return try texts() }
+    var words: [String] = []
+    var word: String?
+    var quote: Character?
+    var rest = try text()[...]
+    while let character = rest.popFirst() {
+      if character == "\\", quote != "'", let next = rest.popFirst() {
+        if next.isNewline, quote == nil { continue }
+        let isEscape = quote == nil || "\"\\$`".contains(next)
+        word = (word ?? "") + (isEscape ? "\(next)" : "\\\(next)")
+      } else if character == quote {
+        quote = nil
+      } else if quote == nil, "\"'".contains(character) {
+        (quote, word) = (character, word ?? "")
+      } else if quote == nil, character.isWhitespace {
+        if let finished = word.take() { words.append(finished) }
+      } else {
+        word = (word ?? "") + String(character)
+      }
+    }
+    if let quote { throw error("missing closing quote (\(quote))") }
+    return words + (word.map { [$0] } ?? [])
+  }
+}

@@ -1,0 +1,49 @@
+import Base
+import JSON
+
+/// A port of a container, and where the host offers it.
+public struct ComposePort: Hashable, Sendable {
+  public let target: Int
+  /// Nil leaves the choice to the cluster. Of a range this is the first port.
+  public let published: Int?
+  /// Nil stands for all of the host's addresses.
+  public let hostAddress: String?
+  /// This is `TCP`, `UDP` or `SCTP`.
+  public let transport: String
+  /// Swarm knows the modes `ingress` and `host`.
+  public let mode: String?
+
+  init(_ field: ComposeField) throws(ComposeFinding) {
+    target = try field.required("target").integer(in: 1...65535)
+    let outer = try field["published"]?.text() ?? ""
+    published = ["", "0"].contains(outer) ? nil : try LongSyntax.portRange(outer, in: field).first
+    let address = try field["host_ip"]?.text()
+    hostAddress = address == "0.0.0.0" ? nil : address
+    transport = try field["protocol"]?.text().uppercased() ?? "TCP"
+    mode = try field["mode"]?.text()
+    guard ["TCP", "UDP", "SCTP"].contains(transport) else {
+      throw field.error("the protocol must be tcp, udp or sctp")
+    }
+    // A node port would be open at all addresses.
+    if published == nil, let hostAddress {
+      throw field.unsupported(
+        "host IP \(hostAddress) without a host port; specify the host port or remove the IP")
+    }
+  }
+
+  /// Reads an entry of a container's `ports`.
+  init(ofContainer port: JSONValue) {
+    target = Int(port["containerPort"]?.int64 ?? 0)
+    published = port["hostPort"]?.int64.map { Int($0) }
+    hostAddress = port["hostIP"] == "0.0.0.0" ? nil : port["hostIP"]?.string
+    transport = port["protocol"]?.string ?? "TCP"
+    mode = nil
+  }
+
+  var isOnLoopback: Bool { hostAddress.flatMap { IPAddress($0) }?.isLoopback == true }
+
+  func collides(with other: ComposePort) -> Bool {
+    published == other.published && transport == other.transport
+      && (hostAddress == nil || other.hostAddress == nil || hostAddress == other.hostAddress)
+  }
+}

@@ -1,0 +1,58 @@
+import Base
+import JSON
+
+/// The keys that a mapping may have, and what becomes of each. No key is dropped in silence.
+public struct ComposeSchema: Sendable {
+  /// Keys are separated by spaces, here and below.
+  private let supported: String
+  /// The service runs without these, and the user is told why.
+  private let ignored: [String: String]
+  /// The service would not work without these.
+  private let rejected: [String: String]
+  /// These keys hold mappings, or lists of them. `*` stands for any key.
+  private let nested: [String: ComposeSchema]
+
+  /// Such mappings are the elements of a list.
+  private let isListElement: Bool
+
+  public init(
+    supported: String = "", ignored: [String: String] = [:], rejected: [String: String] = [:],
+    nested: [String: ComposeSchema] = [:], isListElement: Bool = false
+  ) {
+    self.supported = supported
+    self.ignored = ignored
+    self.rejected = rejected
+    self.nested = nested
+    self.isListElement = isListElement
+  }
+
+  public func findings(in field: ComposeField) -> [ComposeFinding] {
+    switch field.content {
+    case .list(let elements):
+      isListElement || elements.isEmpty
+        ? elements.flatMap(findings(in:)) : [field.expected("a mapping")]
+    case .mapping(let members): members.flatMap(findings(ofMember:))
+    case .scalar(let value): value.isNull ? [] : [field.expected("a mapping")]
+    }
+  }
+
+  private func findings(ofMember member: ComposeField) -> [ComposeFinding] {
+    func listsMember(_ keys: String) -> Bool { keys.split(byte: " ").contains(member.name[...]) }
+    if let inner = nested[member.name] ?? nested["*"] { return inner.findings(in: member) }
+    if listsMember(supported) || member.name.hasPrefix("x-") { return [] }
+    let isEmptyValue = ([.null, false, "", [], [:]] as [JSONValue]).contains(member.json)
+    if let reason = ignored.first(where: { listsMember($0.key) })?.value {
+      return isEmptyValue ? [] : [member.warning("has no effect: \(reason)")]
+    }
+    if let reason = rejected.first(where: { listsMember($0.key) })?.value {
+      return isEmptyValue ? [] : [member.unsupported(reason)]
+    }
+    let known = supported.split(byte: " ").map(String.init) + nested.keys.sorted()
+    let hint = Spelling.nearest(to: member.name, among: known).map { "did you mean `\($0)`?" }
+    return [member.error("unknown key; \(hint ?? "check its spelling and indentation")")]
+  }
+}
+
+extension ComposeField {
+  public func unsupported(_ reason: String) -> ComposeFinding { error("not supported: \(reason)") }
+}

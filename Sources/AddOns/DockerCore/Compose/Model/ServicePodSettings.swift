@@ -1,0 +1,149 @@
+import Base
+import JSON
+import KubeClientCore
+import Objects
+
+/// The keys of a service that map straight to fields of its pod, and concern no other object.
+struct ServicePodSettings {
+  private(set) var pod = JSONObject()
+  private(set) var container = JSONObject()
+  private(set) var annotations: [String: String] = [:]
+  /// An address may be `host-gateway`, which is known only with the node.
+  private(set) var hosts: [(name: String, address: String)] = []
+  private(set) var findings: [ComposeFinding] = []
+
+  init(_ service: ComposeField, hostNamespaces: Set<SharedNamespaces.Kind>) throws(ComposeFinding) {
+    try readProcess(service)
+    try readResources(service)
+    try readNamespaces(service, ofHost: hostNamespaces)
+    try readNames(service)
+    try readSecurity(service)
+  }
+
+  private mutating func readProcess(_ service: ComposeField) throws(ComposeFinding) {
+    container["workingDir"] = .text(try service["working_dir"]?.text())
+    if let runtime = try service["runtime"]?.text(), !["", "runc"].contains(runtime) {
+      pod["runtimeClassName"] = .string(runtime)
+    }
+    container["tty"] = .flag(try service["tty"]?.boolean())
+    container["stdin"] = .flag(try service["stdin_open"]?.boolean())
+    let policy = try service["pull_policy"]?.text() ?? ""
+    container["imagePullPolicy"] = .text(
+      ["always": "Always", "never": "Never"][policy, default: "IfNotPresent"])
+    pod["terminationGracePeriodSeconds"] = .integer(
+      try service["stop_grace_period"]?.seconds() ?? 10)
+    if let signal = try service["stop_signal"]?.text().uppercased() {
+      container["lifecycle"] = ["stopSignal": .string("SIG" + signal.trimmingPrefix("SIG"))]
+      pod["os"] = ["name": "linux"]
+    }
+  }
+
+  private mutating func readResources(_ service: ComposeField) throws(ComposeFinding) {
+    func amounts(cores: ComposeField?, memory: ComposeField?) throws(ComposeFinding) -> JSONObject {
+      var amounts = JSONObject()
+      if let count = try cores?.millicores(), count > 0 { amounts["cpu"] = .string("\(count)m") }
+      if let count = try memory?.bytes(), count > 0 { amounts["memory"] = .quantity(bytes: count) }
+      return amounts
+    }
+    let resources = service["deploy"]?["resources"]
+    let (limitFields, reservations) = (resources?["limits"], resources?["reservations"])
+    let limits = try amounts(
+      cores: limitFields?["cpus"] ?? service["cpus"],
+      memory: limitFields?["memory"] ?? service["mem_limit"])
+    var requests = try amounts(
+      cores: reservations?["cpus"], memory: reservations?["memory"] ?? service["mem_reservation"])
+    // Kubernetes would reserve the whole limit, and Docker reserves nothing.
+    for limit in limits.members { requests[limit.name] = requests[limit.name] ?? "0" }
+    container["resources"] = .omittingEmpty([
+      "limits": .object(limits), "requests": .object(requests),
+    ])
+  }
+
+  private mutating func readNamespaces(_ service: ComposeField, ofHost: Set<SharedNamespaces.Kind>)
+    throws(ComposeFinding)
+  {
+    if ofHost.contains(.network) { pod["hostNetwork"] = true }
+    if ofHost.contains(.pid) { pod["hostPID"] = true }
+    if ofHost.contains(.ipc) { pod["hostIPC"] = true }
+    // The sandbox's first process then reaps orphans, and the command is no longer process 1.
+    if try service["init"]?.boolean() == true, pod["hostPID"] != true {
+      pod["shareProcessNamespace"] = true
+    }
+  }
+
+  private mutating func readNames(_ service: ComposeField) throws(ComposeFinding) {
+    if pod["hostNetwork"] == true {
+      pod["dnsPolicy"] = "ClusterFirstWithHostNet"
+    } else if let field = service["hostname"], field.json != "" {
+      let name = ObjectName.label(try field.text().cut(at: ".").head)
+      pod["hostname"] = .string(name)
+      if try name != field.text() {
+        findings.append(field.warning("the pod's hostname must be a DNS label; using \(name)"))
+      }
+    }
+    if let servers = service["dns"] {
+      findings.append(
+        servers.warning(
+          "has no effect: the cluster DNS server forwards queries to the host's DNS servers"))
+    }
+    let options = try service["dns_opt"]?.texts().map { $0.cut(at: ":") } ?? []
+    pod["dnsConfig"] = .omittingEmpty([
+      "searches": .texts(try service["dns_search"]?.texts() ?? []),
+      "options": .array(
+        options.map { .omittingEmpty(["name": .string($0.head), "value": .text($0.tail)]) }),
+    ])
+    for host in service["extra_hosts"]?.members ?? [] {
+      hosts += try host.texts().map { (host.name.lowercased(), $0.filter { !"[] ".contains($0) }) }
+    }
+  }
+
+  private mutating func readSecurity(_ service: ComposeField) throws(ComposeFinding) {
+    func capabilities(_ key: String) throws(ComposeFinding) -> JSONValue {
+      .texts(try service[key]?.texts().map { String($0.uppercased().trimmingPrefix("CAP_")) } ?? [])
+    }
+    var context = try user(service["user"]?.text() ?? "")
+    context["privileged"] = .flag(try service["privileged"]?.boolean())
+    if let rules = service["device_cgroup_rules"], rules.json != [], context["privileged"] != true {
+      findings.append(rules.unsupported("list the device files under `devices`"))
+    }
+    context["readOnlyRootFilesystem"] = .flag(try service["read_only"]?.boolean())
+    context["capabilities"] = .omittingEmpty([
+      "add": try capabilities("cap_add"), "drop": try capabilities("cap_drop"),
+    ])
+    // Docker filters system calls unless it is told not to.
+    context["seccompProfile"] = ["type": "RuntimeDefault"]
+    for option in try service["security_opt"]?.list() ?? [] {
+      switch try option.text().replacing(bytes: "=", with: ":").cut(at: ":") {
+      case ("no-new-privileges", let value):
+        context["allowPrivilegeEscalation"] = .bool(value == "false")
+      case ("seccomp", "unconfined"): context["seccompProfile"] = ["type": "Unconfined"]
+      case ("apparmor", "unconfined"): context["appArmorProfile"] = ["type": "Unconfined"]
+      case ("label", "disable"): break
+      case ("apparmor", let profile?):
+        context["appArmorProfile"] = ["type": "Localhost", "localhostProfile": .string(profile)]
+      default: findings.append(option.unsupported(try option.text()))
+      }
+    }
+    container["securityContext"] = .omittingEmpty(.object(context))
+    let groups = try service["group_add"]?.texts() ?? []
+    let names = groups.filter { Int($0) == nil }.joined(separator: ",")
+    if !names.isEmpty { annotations[ContainerControl.groupsAnnotation] = names }
+    pod["securityContext"] = .omittingEmpty([
+      "supplementalGroups": .array(groups.compactMap { Int($0) }.map { .integer($0) }),
+      "sysctls": .namedValues(try service["sysctls"]?.dictionary() ?? [:]),
+    ])
+  }
+
+  /// Kubernetes takes only numbers. Names are left to the node, which has the image's accounts.
+  private mutating func user(_ written: String) -> JSONObject {
+    var context = JSONObject()
+    for (key, part) in zip(["runAsUser", "runAsGroup"], written.split(byte: ":")) {
+      guard let number = part == "root" ? 0 : Int(part) else {
+        annotations["keelson.dev/image-user"] = written
+        return JSONObject()
+      }
+      context[key] = .integer(number)
+    }
+    return context
+  }
+}

@@ -1,0 +1,60 @@
+/// The labels and annotations by which a project's objects are found again.
+public enum ComposeMetadata {
+  /// Every object of a project has this label.
+  public static let project = "compose.keelson.dev/project"
+  public static let service = "compose.keelson.dev/service"
+  /// This label of a workload and its pods changes whenever the pods must be replaced.
+  static let version = "compose.keelson.dev/version"
+  /// The annotation with the project's name as written. Different names can map to one namespace.
+  static let projectName = "compose.keelson.dev/project-name"
+  /// The annotation with the name of a volume or service as written.
+  static let name = "compose.keelson.dev/name"
+  /// The annotation of a workload with its image's `VOLUME` paths, as a JSON array.
+  static let imageVolumes = "compose.keelson.dev/image-volumes"
+  /// The annotation of a workload with its image's health check, as JSON.
+  static let imageHealthCheck = "compose.keelson.dev/image-healthcheck"
+  /// The annotation of a workload with the seconds for which its health check may fail.
+  static let healthSeconds = "compose.keelson.dev/health-seconds"
+  /// The annotation of a workload with its required dependencies, as a JSON object.
+  static let dependencies = "compose.keelson.dev/depends-on"
+  /// The annotation of a workload with the services that it restarts with, separated by spaces.
+  static let restartsWith = "compose.keelson.dev/restarts-with"
+  /// The annotation of a workload with its service's `configurationDigest`.
+  static let configuration = "compose.keelson.dev/configuration"
+  /// The label of a namespace whose pods may have static addresses and shared Linux namespaces.
+  public static let sharing = "keelson.dev/allow-pod-sharing"
+  /// The annotation of a pod that decides which replica is removed first.
+  static let deletionCost = "controller.kubernetes.io/pod-deletion-cost"
+  /// The label of the pod that keeps a stopped service's files. It names the service.
+  static let placeholder = "compose.keelson.dev/placeholder"
+  /// The annotation of that pod with a copy of the workload, while a command replaces the workload.
+  static let savedWorkload = "compose.keelson.dev/saved-workload"
+  /// The annotation of a workload whose service has `restart: always` or `unless-stopped`.
+  static let restarts = "compose.keelson.dev/restarts"
+  /// The annotation of a stopped workload, with its replica count and exit codes.
+  static let stopped = "compose.keelson.dev/stopped"
+  /// The annotation of a workload for which a newer image was pulled.
+  static let outdated = "compose.keelson.dev/outdated"
+  /// The annotation of a workload of `compose run`, with the name of the original service.
+  static let oneOff = "compose.keelson.dev/one-off"
+  /// The label of an anonymous volume's claim. It names the service; older releases left it empty.
+  static let anonymous = "compose.keelson.dev/anonymous"
+  /// The annotation of a claim that has a directory for each replica.
+  static let replicaDirectories = "compose.keelson.dev/replica-directories"
+  /// A claim gets this annotation once an image's files were offered to it.
+  public static let seeded = "compose.keelson.dev/seeded"
+  /// This annotation of a pod is a digest of its secrets and configs.
+  static let files = "compose.keelson.dev/files"
+
+  /// The label of the members of a network that several projects can use.
+  static func sharedNetwork(_ name: String) -> String {
+    let label = ObjectName.label(name)
+    // Docker distinguishes `a_b` from `a-b`.
+    let key = ObjectName.isAnnotationKey(name) && !name.contains("/") ? name : label
+    return "shared-network.compose.keelson.dev/" + key
+  }
+
+  static func network(_ name: String) -> String {
+    "network.compose.keelson.dev/\(ObjectName.label(name))"
+  }
+}

@@ -1,0 +1,53 @@
+import Base
+public import JSON
+public import KubeClientCore
+
+// Names such as `a_b` and `a-b` map to the same object. Claims and workloads record the names as
+// written, so that one is never used or deleted in place of the other.
+extension ProjectInventory {
+  /// Returns the name of another project that has objects in this namespace.
+  public func project(otherThan givenName: String) -> String? {
+    objects.values.filter { $0.label(ComposeMetadata.project) == project }
+      .compactMap { $0.annotation(ComposeMetadata.projectName) }.filter {
+        !$0.hasBytes(of: givenName)
+      }.min()
+  }
+
+  /// Refuses the volumes and services whose objects exist under another name as written.
+  public func nameConflicts(with translation: Translation) -> [ComposeFinding] {
+    var desired: [(name: String, place: String, address: ObjectAddress)] = []
+    for volume in translation.volumes where !volume.isExternal {
+      desired.append((volume.name, volume.location, claim(of: volume)))
+    }
+    for service in translation.project.services {
+      guard let address = workload(of: service) else { continue }
+      desired.append((service.name, service.field.location, address))
+    }
+    return desired.compactMap { name, location, address in
+      guard let other = objects[address]?.annotation(ComposeMetadata.name),
+        let owner = objects[address]?.annotation(ComposeMetadata.projectName),
+        !other.hasBytes(of: name) || !owner.hasBytes(of: translation.project.givenName)
+      else { return nil }
+      return ComposeFinding(
+        at: location,
+        "\(name): \(address) already belongs to \(other) in project \(owner); choose another name")
+    }
+  }
+
+  /// Returns the merge patches that record the names on claims of an older release.
+  public func namePatches(for translation: Translation) -> [(ObjectAddress, JSONValue)] {
+    translation.volumes.filter { !$0.isExternal }.compactMap { volume in
+      guard let found = objects[claim(of: volume)], found.annotation(ComposeMetadata.name) == nil
+      else {
+        return nil
+      }
+      let annotations = JSONValue.dictionary(translation.nameAnnotations(volume.name))
+      return (claim(of: volume), ["metadata": ["annotations": annotations]])
+    }
+  }
+
+  /// Returns the service's existing workload.
+  func workload(of service: Service) -> ObjectAddress? {
+    workloadAddresses(named: service.objectName).first(where: objects.keys.contains)
+  }
+}

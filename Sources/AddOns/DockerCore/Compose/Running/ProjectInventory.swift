@@ -1,0 +1,175 @@
+public import JSON
+public import KubeClientCore
+public import Objects
+
+/// The objects in a project's namespace, and what `up` and `down` must do about them.
+public struct ProjectInventory: Sendable {
+  let project: String
+  private(set) var objects: [ObjectAddress: JSONValue] = [:]
+  /// The workloads among `objects` that an interrupted command deleted and did not create again.
+  private(set) var deleted: Set<ObjectAddress> = []
+
+  /// Objects are deleted in the order of these kinds.
+  private static let kinds = [
+    ("apps/v1", "Deployment"), ("apps/v1", "StatefulSet"), ("batch/v1", "Job"),
+    ("v1", "Pod"), ("v1", "Service"),
+    ("networking.k8s.io/v1", "NetworkPolicy"), ("v1", "ConfigMap"), ("v1", "Secret"),
+    ("v1", claimKind),
+  ]
+  public static let workloadKinds = ["Deployment", "StatefulSet", "Job"]
+  static let claimKind = "PersistentVolumeClaim"
+
+  public init(project: String) {
+    self.project = project
+  }
+
+  /// The collections to list, in the order in which `add` needs them.
+  public var collections: [ObjectAddress] {
+    Self.kinds.map { ObjectAddress($0, $1, namespace: project, name: "") }
+  }
+
+  public mutating func add(_ list: [JSONValue], of collection: ObjectAddress) {
+    for object in list {
+      let name = object["metadata"]?["name"]?.string ?? ""
+      objects[
+        ObjectAddress(collection.apiVersion, collection.kind, namespace: project, name: name)] =
+        object
+      if collection.kind == "Pod" { addSavedWorkload(from: object) }
+    }
+  }
+
+  private mutating func addSavedWorkload(from pod: JSONValue) {
+    guard pod.label(ComposeMetadata.project) == project,
+      let name = pod.label(ComposeMetadata.placeholder)
+    else { return }
+    let saved = JSONValue(annotation: pod.annotation(ComposeMetadata.savedWorkload))
+    let addresses = workloadAddresses(named: name)
+    guard let address = ObjectAddress(of: saved), addresses.contains(address),
+      !addresses.contains(where: objects.keys.contains)
+    else { return }
+    objects[address] = saved
+    deleted.insert(address)
+  }
+
+  /// Returns the addresses that a service's workload can have.
+  func workloadAddresses(named name: String) -> [ObjectAddress] {
+    Self.kinds.filter { Self.workloadKinds.contains($1) }
+      .map { ObjectAddress($0, $1, namespace: project, name: name) }
+  }
+
+  /// Whether the project has an active Deployment or StatefulSet.
+  public var hasServer: Bool { workloads.contains { !$0.isJob && $0.isActive } }
+
+  public func has(_ object: JSONValue) -> Bool {
+    ObjectAddress(of: object).map(objects.keys.contains) ?? false
+  }
+
+  /// Names the objects of others that are in the way, and the external ones that are missing.
+  public func preflightErrors(to translation: Translation) -> [ComposeFinding] {
+    var findings = nameConflicts(with: translation)
+    for address in translation.objects.compactMap(ObjectAddress.init(of:)) {
+      guard let found = objects[address], found.label(ComposeMetadata.project) != project else {
+        continue
+      }
+      findings.append(
+        ComposeFinding(
+          at: "\(address)",
+          "already exists and is not part of this project; choose another project name with -p"))
+    }
+    for volume in translation.volumes where volume.isExternal {
+      guard !objects.keys.contains(claim(of: volume)) else { continue }
+      findings.append(
+        ComposeFinding(
+          at: volume.location, "external volume not found; create \(claim(of: volume)) first"))
+    }
+    for file in translation.project.services.flatMap(\.files) where file.isExternal {
+      let address = ObjectAddress(
+        "v1", file.object.kind, namespace: project, name: file.object.name)
+      let contents = ["data", "binaryData"].compactMap { objects[address]?[$0]?[FileObject.key] }
+      guard contents.isEmpty else { continue }
+      findings.append(
+        file.definition.error(
+          "declared as external but not found; "
+            + "create \(address) with the data key `\(FileObject.key)`"))
+    }
+    return findings
+  }
+
+  /// Returns the objects to delete before the services start: those that are no longer wanted, Jobs
+  /// that have changed or ended, stuck workloads, and the helper pods of an interrupted run.
+  public func stale(for translation: Translation, recreating: Bool) -> [ObjectAddress] {
+    let services = Set(translation.project.services.map(\.objectName))
+    let pods = objects.filter { $0.key.kind == "Pod" }.map { Container(pod: $0.value) }
+    let containers = Dictionary(grouping: pods, by: \.service)
+    let desired = Dictionary(translation.objects.map { (ObjectAddress(of: $0), $0) }) { $1 }
+    return owned { address, found in
+      guard let service = found.label(ComposeMetadata.service) else {
+        return address.kind == "Pod" && found.owningService == nil
+      }
+      guard services.contains(service) else { return false }
+      guard let new = desired[address] else { return true }
+      guard Self.workloadKinds.contains(address.kind) else { return false }
+      // Its pods may still be terminating.
+      if deleted.contains(address) { return true }
+      let own = containers[service] ?? []
+      if recreating || found.annotation(ComposeMetadata.outdated) != nil
+        || own.contains(where: \.isStuck)
+      {
+        return true
+      }
+      if address.kind == "Job", found.annotation(ComposeMetadata.stopped) != nil { return true }
+      if found.at("spec", "replicas") != 0, own.allSatisfy(\.isFinished) { return true }
+      // The rolling update of a StatefulSet would wait forever for an unhealthy pod.
+      return address.kind != "Deployment"
+        && new.label(ComposeMetadata.version) != found.label(ComposeMetadata.version)
+    }
+  }
+
+  /// Returns the existing claim's storage request, and whether the claim has no size limit.
+  public func size(ofClaim claim: JSONValue) -> (request: Quantity, isUnlimited: Bool)? {
+    guard let found = ObjectAddress(of: claim).flatMap({ objects[$0] }),
+      let request = Quantity(json: found.at("spec", "resources", "requests", "storage"))
+    else { return nil }
+    return (request, found.annotation(DesiredVolumeState.unlimitedAnnotation) == "true")
+  }
+
+  /// Returns the objects of services that the files no longer have.
+  public func orphans(of project: Project) -> [ObjectAddress] {
+    let known = (project.document["services"]?.members ?? []).map { ObjectName.label($0.name) }
+    return owned { _, found in found.owningService.map { !known.contains($0) } ?? false }
+  }
+
+  /// Returns the service's mounts whose volumes have yet to be offered the image's files.
+  public func unseededMounts(of service: Service) -> [Mount] {
+    let mounts = service.mounts.compactMap { mount -> Mount? in
+      guard mount.copiesImage, let volume = mount.volume else { return nil }
+      if objects[claim(of: volume)]?.annotation(ComposeMetadata.seeded) == nil { return mount }
+      var scaled = mount
+      scaled.seededReplicas = max(1, replicas(of: service))
+      return service.isIndexed(mount) && scaled.seededReplicas < service.replicas ? scaled : nil
+    }
+    return service.replicas == 0 ? [] : mounts.distinct(by: \.volume)
+  }
+
+  /// Returns the replica count of the service's existing workload, or 0.
+  func replicas(of service: Service) -> Int {
+    let spec = workload(of: service).flatMap { objects[$0]?["spec"] } ?? [:]
+    return Int(spec["replicas"]?.int64 ?? spec["completions"]?.int64 ?? 0)
+  }
+
+  public func claim(of volume: ComposeVolume) -> ObjectAddress {
+    ObjectAddress("v1", Self.claimKind, namespace: project, name: volume.claimName)
+  }
+
+  /// The pods of a workload are left out, since they go with it.
+  func owned(where predicate: (ObjectAddress, JSONValue) -> Bool) -> [ObjectAddress] {
+    let chosen = objects.filter { address, found in
+      found.label(ComposeMetadata.project) == project
+        && found["metadata"]?["ownerReferences"]?.array == nil
+        && predicate(address, found)
+    }
+    return Self.kinds.flatMap { _, kind in
+      chosen.keys.filter { $0.kind == kind }.sorted { $0.name < $1.name }
+    }
+  }
+}

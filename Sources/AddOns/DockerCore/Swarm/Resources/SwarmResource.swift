@@ -1,0 +1,81 @@
+public import Base
+public import JSON
+import KubeClientCore
+
+/// A Kubernetes object as Docker's verbs show it: a node, service, task, secret or config.
+public protocol SwarmResource: Sendable {
+  var object: JSONValue { get }
+  var name: String { get }
+  var labels: [String: String] { get }
+
+  static var columns: Listing.Columns { get }
+  /// `--filter` takes these keys beside `id`, `name` and `label`. Each gives the value to compare.
+  static var filters: [String: (Self) -> String] { get }
+  /// Returns the fields that `--format` may name.
+  func row(now: WallTime) -> [String: String]
+}
+
+extension SwarmResource {
+  /// Docker's IDs have 25 characters. These are the first of the object's UID.
+  public var id: String {
+    String(object[at: "metadata.uid"].plainText.filter { $0 != "-" }.prefix(25))
+  }
+
+  var createdAt: JSONValue { object[at: "metadata.creationTimestamp"] }
+
+  var updatedAt: JSONValue {
+    let writes = object[at: "metadata.managedFields"].elements.map { $0[at: "time"].plainText }
+    return writes.max().map(JSONValue.string) ?? createdAt
+  }
+
+  /// Puts the fields that `inspect` shows of every resource before the given ones.
+  func inspection(with fields: JSONValue) -> JSONValue {
+    let head: JSONValue = [
+      "ID": .string(id),
+      "Version": ["Index": .integer(object[at: "metadata.resourceVersion"].integer)],
+      "CreatedAt": createdAt, "UpdatedAt": updatedAt,
+    ]
+    return JSONMergePatch.apply(fields, to: head)
+  }
+
+  fileprivate func matches(_ key: String, _ value: String) -> Bool {
+    switch key {
+    case "id": return id.hasPrefix(value)
+    case "name": return name.hasPrefix(value)
+    case "label", "node.label":
+      let (label, expected) = value.cut(at: "=")
+      return labels[label].map { expected == nil || $0 == expected } ?? false
+    default: return Self.filters[key]?(self).lowercased() == value.lowercased()
+    }
+  }
+}
+
+extension Array where Element: SwarmResource {
+  /// Finds a resource by its name, or else by the beginning of its ID.
+  public func find(_ noun: String, _ reference: String) throws(SwarmError) -> Element {
+    if let named = first(where: { $0.name == reference }) { return named }
+    let found = filter { !reference.isEmpty && $0.id.hasPrefix(reference) }
+    guard let only = found.first else { throw .notFound(noun: noun, name: reference) }
+    guard found.count == 1 else { throw .ambiguous(noun: noun, prefix: reference) }
+    return only
+  }
+
+  /// Applies `--filter KEY=VALUE`. All labels must match, and one value of each other key.
+  public func filtered(by filters: [String]) throws(SwarmError) -> [Element] {
+    let keys = ["id", "name", "label", "node.label"] + Element.filters.keys.sorted()
+    var expected: [String: [String]] = [:]
+    for filter in filters {
+      guard case (let key, let value?) = filter.cut(at: "="), keys.contains(key) else {
+        let form = "KEY=VALUE with one of the keys \(keys.joined(separator: ", "))"
+        throw .invalid(what: "filter", value: filter, expected: form)
+      }
+      expected[key, default: []].append(value)
+    }
+    return filter { resource in
+      expected.allSatisfy { key, values in
+        let count = values.count { resource.matches(key, $0) }
+        return key.hasSuffix("label") ? count == values.count : count > 0
+      }
+    }
+  }
+}

@@ -1,0 +1,105 @@
+public import JSON
+public import KubeClientCore
+
+/// All that a user has asked of one service, in the long syntax of a compose file.
+///
+/// Stack files and the flags of `service create` and `update` both end here, so that one
+/// translation serves them and `keelson compose`.
+public struct SwarmServiceSpec: Hashable, Sendable {
+  public let stack: String?
+  /// This is the service's name within its stack.
+  let key: String
+  /// This is the entry under `services`. Secrets and configs are named as `secret ls` shows them.
+  var settings: JSONValue = [:]
+  /// These are the stack's `networks` and `volumes`.
+  var definitions: JSONValue = [:]
+  /// This names the copy that pods mount, by section and by the name of the secret or config.
+  var copies: JSONValue = [:]
+  /// This counts the updates with `--force`.
+  public var forcedCount = 0
+
+  public var name: String { stack.map { "\($0)_\(key)" } ?? key }
+  public var namespace: String { stack.map(ObjectName.label) ?? SwarmMetadata.defaultNamespace }
+  public var isGlobal: Bool { settings[at: "deploy.mode"] == "global" }
+
+  public var rollsBackOnFailure: Bool {
+    settings[at: "deploy.update_config.failure_action"] == "rollback"
+  }
+
+  public var replicas: JSONValue {
+    get { settings[at: "deploy.replicas"] }
+    set { settings[at: "deploy.replicas"] = newValue }
+  }
+
+  var labels: [String: String] {
+    var labels = settings[at: "deploy.labels"].entries
+    labels[SwarmMetadata.stack] = stack
+    return labels
+  }
+
+  public var workload: ObjectAddress {
+    let kind = isGlobal ? "DaemonSet" : "Deployment"
+    return ObjectAddress("apps/v1", kind, namespace: namespace, name: ObjectName.label(key))
+  }
+
+  /// This selects the service's pods and other objects within its namespace.
+  public var selector: String { "\(ComposeMetadata.service)=\(ObjectName.label(key))" }
+
+  func owns(_ object: JSONValue) -> Bool {
+    object.namespace == namespace
+      && object.objectLabels[ComposeMetadata.service] == ObjectName.label(key)
+  }
+
+  /// Returns the names of the secrets or configs that the service mounts.
+  public func files(_ kind: SwarmFile.Kind) -> [String] {
+    settings[at: kind.section].elements.map { $0[at: "source"].plainText }
+  }
+
+  /// Returns a project of this service alone, which declares all that the service uses.
+  func project() throws(ComposeFinding) -> Project {
+    var document: JSONValue = ["name": .string(namespace), "services": [key: settings]]
+    let volumes = settings[at: "volumes"].elements.filter { $0[at: "type"] == "volume" }
+    for name in volumes.compactMap({ $0[at: "source"].string }) {
+      document[at: "volumes"][key: name] = definitions[at: "volumes"][name] ?? [:]
+    }
+    for name in settings[at: "networks"].entries.keys.sorted() + ["default"] {
+      document[at: "networks"][key: name] = definitions[at: "networks"][name] ?? [:]
+    }
+    for kind in SwarmFile.Kind.allCases {
+      for name in files(kind) {
+        let copy = copies[at: kind.section][key: name]
+        document[at: kind.section][key: name] = ["external": true, "name": copy]
+      }
+    }
+    var project = try Project(json: document, source: "service \(name)")
+    project.givenName = stack ?? namespace
+    return project
+  }
+
+  /// The names that the service shares with others in its namespace, by noun. The volumes and
+  /// networks of a stack are checked in its file.
+  var sharedNames: [(noun: String, name: String)] {
+    if let stack { return [("stack", stack)] }
+    let volumes = settings[at: "volumes"].elements.filter { $0[at: "type"] == "volume" }
+    let names = volumes.compactMap { $0[at: "source"].string }.map { (noun: "volume", name: $0) }
+    return names
+      + settings[at: "networks"].entries.keys.sorted().map { (noun: "network", name: $0) }
+  }
+}
+
+extension SwarmServiceSpec {
+  init?(record: JSONValue) {
+    guard let key = record[at: "key"].string else { return nil }
+    self.init(
+      stack: record[at: "stack"].string, key: key, settings: record[at: "settings"],
+      definitions: record[at: "definitions"], copies: record[at: "copies"],
+      forcedCount: record[at: "forced"].integer)
+  }
+
+  var record: JSONValue {
+    [
+      "stack": .text(stack), "key": .string(key), "settings": settings, "definitions": definitions,
+      "copies": copies, "forced": .integer(forcedCount),
+    ]
+  }
+}

@@ -1,0 +1,91 @@
+import Base
+import HTTP
+import JSON
+import KubeClientCore
+
+extension MarathonCall {
+  /// Turns a draft into a deployment. With a `location`, the response is 201 Created.
+  func deploy(
+    _ draft: Draft, creating location: String? = nil, killing tasks: [AppTask] = [],
+    undoing undone: Deployment? = nil
+  ) throws(MarathonError) -> MarathonResponse {
+    var deployment = try Deployment(number: history.nextNumber, of: draft)
+    let dryRuns = try objects(of: deployment).map(\.write)
+    if request.flag("dryRun") == true {
+      var response = MarathonResponse(["steps": .array(deployment.stepsJSON)])
+      response.dryRuns = dryRuns
+      return response
+    }
+    deployment.caller = request.caller
+    deployment.kills = tasks.map(\.pod.name)
+    deployment.cancels = if let undone { [undone.id] } else { try overridden(by: deployment) }
+    let creation = deployment.createWrite
+    guard creation.body.text().utf8.count <= MarathonLimits.deploymentBytesMax else {
+      throw MarathonError(
+        .contentTooLarge,
+        "a request can change at most 1 MiB of app definitions; split it into several requests")
+    }
+    var response = MarathonResponse(
+      ["deploymentId": .string(deployment.id), "version": .time(deployment.version)],
+      status: location == nil ? .ok : .created, writes: [creation])
+    response.dryRuns = dryRuns
+    response.fields.append("marathon-deployment-id", Bytes(deployment.id))
+    if let location { response.fields.append("location", Bytes(location)) }
+    return response
+  }
+
+  /// Rolls a running deployment back by a new one. With `force` it just ends, and its change stays.
+  func cancelDeployment(_ id: String) throws(MarathonError) -> MarathonResponse {
+    guard var deployment = history.running.first(where: { $0.id == id }) else {
+      throw .unknown("Deployment", id)
+    }
+    if request.flag("force") == true {
+      deployment.phase = .cancelled
+      return MarathonResponse(
+        .null, status: StatusCode(rawValue: 202), writes: view.statusWrites(deployment))
+    }
+    var draft = history.draft(at: now)
+    let changed = deployment.changedIDs
+    try draft.restore(from: history.through(deployment.number - 1).tree) { changed.contains($0) }
+    return try deploy(draft, undoing: deployment)
+  }
+
+  /// Returns the ids of the running deployments that have one of its apps, if the call is forced.
+  private func overridden(by deployment: Deployment) throws(MarathonError) -> [String] {
+    let ids = history.running.filter { $0.apps.keys.contains { deployment.apps[$0] != nil } }.map(
+      \.id)
+    guard ids.isEmpty || request.flag("force") == true else {
+      throw MarathonError(
+        .conflict, "App is locked by one or more deployments. Wait, or add ?force=true.",
+        extraFields: ["deployments": .array(ids.map { ["id": .string($0)] })])
+    }
+    return ids
+  }
+
+  /// Returns the objects that the deployment will write, and refuses an id that cannot have them.
+  private func objects(of deployment: Deployment) throws(MarathonError) -> [AppWorkload.Object] {
+    var owners = Dictionary(view.tree.apps.keys.map { ($0.objectName, $0) }, uniquingKeysWith: min)
+    var objects: [AppWorkload.Object] = []
+    for app in deployment.apps.sorted(by: { $0.key < $1.key }).compactMap(\.value) {
+      if let verb = try MarathonRoute(
+        app.id.segments.map(String.init), verbs: MarathonRoute.appVerbs
+      ).verb {
+        throw .invalid("/id", "must not end with \(verb), which is reserved by the API")
+      }
+      if let other = owners.updateValue(app.id, forKey: app.id.objectName), other != app.id {
+        throw .invalid(
+          "/id",
+          "must be unique: \(app.id) and \(other) both have the Kubernetes name \(other.objectName)"
+        )
+      }
+      for object in AppWorkload(app, defaultImage: view.defaultImage).objects {
+        if let stored = view.stored(object), stored.appID != app.id {
+          throw MarathonError(
+            .conflict, "\(object.address) already exists and does not belong to app \(app.id)")
+        }
+        objects.append(object)
+      }
+    }
+    return objects
+  }
+}

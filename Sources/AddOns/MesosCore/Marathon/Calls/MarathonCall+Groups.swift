@@ -1,0 +1,76 @@
+import Base
+import HTTP
+import JSON
+
+extension MarathonCall {
+  func handleGroups(_ route: MarathonRoute) throws(MarathonError) -> MarathonResponse {
+    let id = route.id
+    switch (method, route.verb, route.argument) {
+    case ("GET", nil, _):
+      try view.tree.requireGroup(id)
+      return MarathonResponse(
+        report.group(id, in: history) { report.app($0, embedding: request.embedded) })
+    case ("POST", nil, _): return try createGroup(in: id)
+    case ("PUT", nil, _): return try updateGroup(at: id)
+    case ("DELETE", nil, _):
+      try view.tree.requireGroup(id)
+      var draft = history.draft(at: now)
+      draft.remove(id)
+      return try deploy(draft)
+    case ("GET", "versions", nil):
+      try view.tree.requireGroup(id)
+      return MarathonResponse(.array(history.groupVersions()[id, default: []].map(JSONValue.time)))
+    case ("GET", "versions", let version?):
+      return MarathonResponse(
+        report.group(id, in: try history.ofGroup(id, at: version), describing: \.json))
+    case ("PUT", "versions", let version?): return try rollBack(id, to: version)
+    default: throw notFoundError
+    }
+  }
+
+  private func createGroup(in base: PathID) throws(MarathonError) -> MarathonResponse {
+    let body = try request.object()
+    let id = try groupID(of: body, at: base)
+    guard view.tree.groups[id] == nil || view.tree.apps(within: id).isEmpty else {
+      throw MarathonError(
+        .conflict, "Group \(id) is already created. Use PUT to change this group.")
+    }
+    var draft = history.draft(at: now)
+    try draft.putGroup(id, MarathonField(body))
+    return try deploy(draft, creating: "/v2/groups\(id)")
+  }
+
+  private func updateGroup(at base: PathID) throws(MarathonError) -> MarathonResponse {
+    let body = MarathonField(try request.object())
+    let id = try groupID(of: body.value, at: base)
+    if let version = body.value.rollbackVersion { return try rollBack(id, to: version) }
+    var draft = history.draft(at: now)
+    if let factor = body["scaleBy"].real(upTo: MarathonLimits.instancesMax) {
+      body.allow("id")
+      try body.finish()
+      try view.tree.requireGroup(id)
+      for app in view.tree.apps(within: id) {
+        try draft.scale(app.id, to: Int((Double(app.definition.instances) * factor).rounded(.up)))
+      }
+    } else {
+      try draft.putGroup(id, body)
+    }
+    return try deploy(draft)
+  }
+
+  private func rollBack(_ id: PathID, to version: String) throws(MarathonError) -> MarathonResponse
+  {
+    var draft = history.draft(at: now)
+    try draft.restore(from: history.ofGroup(id, at: version).tree, where: id.contains)
+    return try deploy(draft)
+  }
+
+  /// The id in the body may repeat the one in the path, or name a group below it.
+  private func groupID(of body: JSONValue, at base: PathID) throws(MarathonError) -> PathID {
+    guard let id = body["id"] else { return base }
+    if let text = id.string, [PathID(text), PathID(text, in: base.parent)].contains(base) {
+      return base
+    }
+    return try Draft.id(of: MarathonField(body), within: base)
+  }
+}

@@ -1,0 +1,111 @@
+import Base
+import JSON
+
+/// A place in a user's JSON, which notes all that is wrong with it as it is read.
+///
+/// A wrong value reads as a missing one, so that one answer names all mistakes. `finish` also
+/// refuses every member that nobody has asked for: no field can be dropped silently.
+final class MarathonField {
+  let path: String
+  /// A missing field is null.
+  let value: JSONValue
+  private var children: [String: MarathonField] = [:]
+  private var violation: String?
+
+  init(_ value: JSONValue, at path: String = "") {
+    self.value = value
+    self.path = path
+  }
+
+  var isGiven: Bool { !value.isNull }
+
+  subscript(name: String) -> MarathonField {
+    _ = expect(value.object, "an object")
+    return child(name, value[name] ?? .null, at: "\(path)/\(name)")
+  }
+
+  var elements: [MarathonField] {
+    (expect(value.array, "an array") ?? []).enumerated().map {
+      child("\($0)", $1, at: "\(path)(\($0))")
+    }
+  }
+
+  var members: [(name: String, field: MarathonField)] {
+    (expect(value.object, "an object")?.members ?? []).map { ($0.name, self[$0.name]) }
+  }
+
+  var required: MarathonField {
+    if !isGiven || value == "" { reject("is required") }
+    return self
+  }
+
+  var text: String? { expect(value.string, "a string") }
+  var texts: [String] { elements.compactMap(\.text) }
+  var boolean: Bool? { expect(value.bool, "true or false") }
+
+  func integer(_ range: ClosedRange<Int>) -> Int? {
+    let number = value.int64.flatMap { range.contains(Int($0)) ? Int($0) : nil }
+    return expect(number, "an integer from \(range.lowerBound) to \(range.upperBound)")
+  }
+
+  func real(upTo maximum: Int) -> Double? {
+    var found: Double?
+    if case .number(let number) = value, let real = number.double, real >= 0,
+      real <= Double(maximum)
+    {
+      found = real
+    }
+    return expect(found, "a number from 0 to \(maximum)")
+  }
+
+  /// Reads a time of up to a year.
+  var seconds: Int? { integer(0...31_536_000) }
+
+  @discardableResult
+  func choice(_ words: String...) -> String? {
+    expect(words.first { $0 == value.string }, words.joined(separator: " or "))
+  }
+
+  /// Accepts these members, which are kept and shown but change nothing.
+  func allow(_ names: String...) {
+    for name in names { _ = self[name] }
+  }
+
+  func reject(_ reason: String) { violation = violation ?? reason }
+
+  /// Refuses the field unless it is empty, as it is in definitions that Marathon has exported.
+  func unsupported(_ advice: String) {
+    let empty: [JSONValue] = [.null, false, 0, "", [], [:]]
+    if !empty.contains(value) { reject("is not supported: \(advice)") }
+  }
+
+  func finish() throws(MarathonError) {
+    let found = violations.prefix(MarathonLimits.invalidFieldsMax)
+    guard found.isEmpty else { throw MarathonError(invalid: Array(found)) }
+  }
+
+  private var violations: [(path: String, reason: String)] {
+    if let violation { return [(path.isEmpty ? "/" : path, violation)] }
+    guard !children.isEmpty else { return [] }
+    let known = children.keys.sorted()
+    let unknown = (value.object?.members ?? []).map(\.name).filter { children[$0] == nil }
+    return known.flatMap { children[$0]?.violations ?? [] }
+      + unknown.prefix(MarathonLimits.invalidFieldsMax).map { name in
+        let guess = Spelling.nearest(to: String(name.prefix(50)), among: known)
+        return (
+          "\(path)/\(name)", "is not supported" + (guess.map { ": did you mean \($0)?" } ?? "")
+        )
+      }
+  }
+
+  private func child(_ key: String, _ value: JSONValue, at path: String) -> MarathonField {
+    let child = children[key] ?? MarathonField(value, at: path)
+    children[key] = child
+    return child
+  }
+
+  private func expect<Value>(_ found: Value?, _ expected: @autoclosure () -> String) -> Value? {
+    if isGiven, found == nil { reject("must be \(expected())") }
+    return found
+  }
+}

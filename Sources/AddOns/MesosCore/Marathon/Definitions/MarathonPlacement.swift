@@ -1,0 +1,77 @@
+import Base
+import JSON
+import KubeClientCore
+
+/// An app's constraints. An attribute of a Mesos agent is a label of a node here.
+struct MarathonPlacement: Equatable {
+  private var nodeRequirements: [JSONValue] = []
+  /// The tasks differ in, agree in, or are spread evenly over the values of these labels.
+  private var uniqueLabels: [String] = []
+  private var sharedLabels: [String] = []
+  private var spreadLabels: [String] = []
+
+  private static let builtInLabels = [
+    "hostname": "kubernetes.io/hostname", "@hostname": "kubernetes.io/hostname",
+    "@zone": "topology.kubernetes.io/zone", "@region": "topology.kubernetes.io/region",
+  ]
+
+  init(_ constraints: MarathonField) {
+    for constraint in constraints.elements { read(constraint) }
+  }
+
+  /// Returns the fields of a pod's spec. The pods that count have the labels `peers`.
+  func podFields(peers: JSONValue) -> JSONValue {
+    func term(_ label: String) -> JSONValue {
+      ["topologyKey": .string(label), "labelSelector": ["matchLabels": peers]]
+    }
+    func required(_ rule: JSONValue, unless isEmpty: Bool) -> JSONValue {
+      isEmpty ? .null : ["requiredDuringSchedulingIgnoredDuringExecution": rule]
+    }
+    let nodes: JSONValue = ["nodeSelectorTerms": [["matchExpressions": .array(nodeRequirements)]]]
+    let even: JSONValue = ["maxSkew": 1, "whenUnsatisfiable": "DoNotSchedule"]
+    return [
+      "affinity": [
+        "nodeAffinity": required(nodes, unless: nodeRequirements.isEmpty),
+        "podAffinity": required(.array(sharedLabels.map(term)), unless: sharedLabels.isEmpty),
+        "podAntiAffinity": required(.array(uniqueLabels.map(term)), unless: uniqueLabels.isEmpty),
+      ],
+      "topologySpreadConstraints": .array(spreadLabels.map { term($0).replacing(even) }),
+    ]
+  }
+
+  private mutating func read(_ constraint: MarathonField) {
+    let words = constraint.texts
+    guard (2...3).contains(words.count) else {
+      return constraint.reject(
+        "must be an array of a field name, an operator and an optional value")
+    }
+    let label = Self.builtInLabels[words[0]] ?? words[0]
+    switch (words[1], words.dropFirst(2).joined()) {
+    case ("UNIQUE", _), ("MAX_PER", "1"): uniqueLabels.append(label)
+    case ("CLUSTER", ""): sharedLabels.append(label)
+    case ("GROUP_BY", _): spreadLabels.append(label)
+    case ("CLUSTER", let value), ("IS", let value): require(label, "In", [value])
+    case ("LIKE", let pattern), ("UNLIKE", let pattern):
+      guard let values = Self.alternatives(in: pattern) else {
+        return constraint.reject("is not supported with this pattern: list the values, as in a|b|c")
+      }
+      require(label, words[1] == "LIKE" ? "In" : "NotIn", values)
+    case ("MAX_PER", _): constraint.reject("is not supported with a value above 1: use GROUP_BY")
+    default:
+      constraint.reject(
+        "must have the operator UNIQUE, CLUSTER, IS, GROUP_BY, LIKE, UNLIKE or MAX_PER")
+    }
+  }
+
+  private mutating func require(_ label: String, _ relation: JSONValue, _ values: [String]) {
+    nodeRequirements.append(["key": .string(label), "operator": relation, "values": .texts(values)])
+  }
+
+  /// Reads `a|b` or `(a|b)`. A dot stands for itself, since people write host names that way.
+  private static func alternatives(in pattern: String) -> [String]? {
+    var list = pattern.split(separator: "\\.").joined(separator: ".")[...]
+    if list.hasPrefix("("), list.hasSuffix(")") { list = list.dropFirst().dropLast() }
+    guard list.allSatisfy({ $0.isLetter || $0.isNumber || "|.-_".contains($0) }) else { return nil }
+    return list.split(byte: "|").map(String.init)
+  }
+}

@@ -1,0 +1,91 @@
+import Base
+import JSON
+import KubeClientCore
+
+/// A port of an app. Each task has an address of its own, so all tasks use the same number.
+struct MarathonPort: Equatable {
+  let name: String?
+  /// These are `TCP`, `UDP` or both.
+  let protocols: [String]
+  /// The app's Service has this port.
+  let service: Int
+  /// The task listens at this port.
+  let container: Int
+  /// The task's node forwards this port.
+  let host: Int?
+
+  static let numbers = 0...65_535
+
+  /// Reads an app's port mappings, or its port definitions if it has none.
+  static func all(of app: MarathonField) -> [MarathonPort] {
+    let (mappings, definitions) = (app["container"]["portMappings"], app["portDefinitions"])
+    let areFixed = app["requirePorts"].boolean == true
+    for list in [mappings, definitions] where list.elements.count > MarathonLimits.portsMax {
+      list.reject("must have at most \(MarathonLimits.portsMax) ports")
+    }
+    guard mappings.elements.isEmpty else {
+      return mappings.elements.map {
+        $0.allow("networkNames")
+        return MarathonPort(
+          $0, service: $0["servicePort"], container: $0["containerPort"], host: $0["hostPort"])
+      }
+    }
+    return definitions.elements.map {
+      MarathonPort($0, service: $0["port"], container: nil, host: areFixed ? $0["port"] : nil)
+    }
+  }
+
+  private init(
+    _ port: MarathonField, service: MarathonField, container: MarathonField?, host: MarathonField?
+  ) {
+    func number(_ field: MarathonField?) -> Int? {
+      field?.integer(MarathonPort.numbers).flatMap { $0 == 0 ? nil : $0 }
+    }
+    port.allow("labels")
+    name = port["name"].text
+    let names = port["protocol"].choice("tcp", "udp", "udp,tcp", "tcp,udp") ?? "tcp"
+    protocols = names.split(byte: ",").map { $0.uppercased() }
+    self.service = number(service) ?? 0
+    self.host = number(host)
+    self.container = number(container) ?? self.host ?? self.service
+  }
+}
+
+/// Hands out service ports, from 10000 on as Marathon does.
+struct ServicePorts {
+  private var used: Set<Int>
+  private var next = 10_000
+
+  init(used: [Int]) { self.used = Set(used) }
+
+  /// Gives a number to each service port of the definition that has none. A port keeps the number
+  /// that the one at its index had before, so that sending a file again changes nothing.
+  mutating func assign(in app: JSONValue, old: [MarathonPort]) -> JSONValue {
+    if let container = app["container"], !container.list("portMappings").isEmpty {
+      let mappings = assign("servicePort", in: container.list("portMappings"), old: old)
+      return app.replacing(["container": container.replacing(["portMappings": mappings])])
+    }
+    guard let definitions = app["portDefinitions"]?.array else { return app }
+    return app.replacing(["portDefinitions": assign("port", in: definitions, old: old)])
+  }
+
+  private mutating func assign(_ key: String, in ports: [JSONValue], old: [MarathonPort])
+    -> JSONValue
+  {
+    let chosen = Set(ports.compactMap { $0[key]?.int64.map { Int($0) } })
+    used.formUnion(chosen)
+    var ports = ports
+    for index in ports.indices where ports[index][key] ?? 0 == 0 {
+      let keepsOld = index < old.count && !chosen.contains(old[index].service)
+      ports[index] = ports[index].replacing([
+        key: .integer(keepsOld ? old[index].service : allocate())
+      ])
+    }
+    return .array(ports)
+  }
+
+  private mutating func allocate() -> Int {
+    while !used.insert(next).inserted { next += 1 }
+    return next
+  }
+}

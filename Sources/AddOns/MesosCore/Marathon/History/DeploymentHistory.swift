@@ -1,0 +1,99 @@
+import Base
+
+/// The deployments in their order. They are all the state there is: the tree at any version is
+/// the sum of their changes up to it.
+struct DeploymentHistory {
+  let deployments: [Deployment]
+  let running: [Deployment]
+  let tree: Tree
+  /// The first so many deployments are old, and some between them may have been deleted.
+  private let oldCount: Int
+
+  init(_ stored: [Deployment] = [], limit: Int = MarathonLimits.deploymentsRetained) {
+    let cancelled = Set(stored.flatMap(\.cancels))
+    deployments = stored.sorted { $0.number < $1.number }.map { deployment in
+      var deployment = deployment
+      if deployment.phase == .running, cancelled.contains(deployment.id) {
+        deployment.phase = .cancelled
+      }
+      return deployment
+    }
+    running = deployments.filter { $0.phase == .running }
+    tree = deployments.reduce(into: Tree()) { $1.apply(to: &$0) }
+    oldCount = max(deployments.count - limit, 0)
+  }
+
+  var nextNumber: Int { (deployments.last?.number ?? 0) + 1 }
+
+  /// Begins the next version, which is later than the last even if the clock was set back.
+  func draft(at now: WallTime) -> Draft {
+    let earliest = WallTime(milliseconds: (deployments.last?.version.milliseconds ?? 0) + 1)
+    return Draft(from: tree, version: max(now, earliest))
+  }
+
+  /// Returns the history as it was when the deployment of this number was the last.
+  func through(_ number: Int) -> DeploymentHistory {
+    DeploymentHistory(deployments.filter { $0.number <= number })
+  }
+
+  /// Returns the versions of an app since it was last created, the newest first.
+  func versions(ofApp id: PathID) -> [App] {
+    deployments.reversed().compactMap { $0.apps[id] }.prefix { $0 != nil }.compactMap(\.self)
+  }
+
+  func app(_ id: PathID, at version: String) throws(MarathonError) -> App {
+    let time = WallTime(rfc3339: version)
+    guard let app = versions(ofApp: id).first(where: { $0.version == time }) else {
+      throw .unknown("App", id, version: version)
+    }
+    return app
+  }
+
+  /// Returns the versions in which something in each group has changed, the newest first.
+  func groupVersions() -> [PathID: [WallTime]] {
+    var versions: [PathID: [WallTime]] = [:]
+    // The old deployments count as one, since the trees between them are no longer known.
+    let horizon = deployments.prefix(oldCount).last?.version
+    for deployment in deployments.reversed() {
+      let version = max(deployment.version, horizon ?? deployment.version)
+      for id in deployment.changedIDs.flatMap({ [$0] + $0.ancestors })
+      where versions[id]?.last != version {
+        versions[id, default: []].append(version)
+      }
+    }
+    return versions
+  }
+
+  /// Returns the history up to a version at which the group existed.
+  func ofGroup(_ id: PathID, at version: String) throws(MarathonError) -> DeploymentHistory {
+    let time = WallTime(rfc3339: version)
+    let last = deployments.dropFirst(max(oldCount - 1, 0)).first { $0.version == time }
+    guard let past = last.map({ through($0.number) }), past.tree.groups[id] != nil else {
+      throw .unknown("Group", id, version: version)
+    }
+    return past
+  }
+
+  /// These old deployments can be deleted, in any order, without changing any version that is kept
+  /// or the way back from a deployment that still runs.
+  var obsolete: [Deployment] {
+    let old = deployments.prefix(oldCount)
+    let needed = Self.needed(among: old, for: \.apps).union(Self.needed(among: old, for: \.groups))
+    return old.dropLast().filter { $0.phase != .running && !needed.contains($0.number) }
+  }
+
+  private static func needed<Value>(
+    among old: ArraySlice<Deployment>, for changes: (Deployment) -> [PathID: Value?]
+  ) -> Set<Int> {
+    var needed: Set<Int> = []
+    var latest: [PathID: Int] = [:]
+    for deployment in old {
+      // A removal matters only while an earlier deployment has what it removes.
+      for (id, value) in changes(deployment) where value != nil || latest[id] != nil {
+        let earlier = latest.updateValue(deployment.number, forKey: id)
+        if let earlier, deployment.phase == .running { needed.insert(earlier) }
+      }
+    }
+    return needed.union(latest.values)
+  }
+}

@@ -1,0 +1,111 @@
+public import Base
+import JSON
+import KubeClientCore
+
+/// An event of `/v2/events`.
+public struct MarathonEvent: Sendable {
+  public let type: String
+  let fields: JSONValue
+
+  init(_ type: String, _ fields: JSONValue) {
+    self.type = type
+    self.fields = fields
+  }
+
+  /// Tells that a reader of the events has come or gone.
+  public init(reader address: String, isAttached: Bool) {
+    self.init(
+      isAttached ? "event_stream_attached" : "event_stream_detached",
+      ["remoteAddress": .string(address)])
+  }
+
+  /// Returns the event as a server-sent one (HTML Living Standard §9.2).
+  public func encoded(at now: WallTime) -> Bytes {
+    let data = fields.replacing(["eventType": .string(type), "timestamp": .time(now)])
+    return Bytes("event: \(type)\r\ndata: \(data.canonical.text())\r\n\r\n")
+  }
+}
+
+/// Events are the differences between two reports, so they also tell of what kubectl does.
+extension MarathonReport {
+  func events(since old: MarathonReport) -> [MarathonEvent] {
+    let running = Dictionary(old.view.history.running.map { ($0.number, $0) }) { $1 }
+    let changed = view.history.deployments.filter {
+      running[$0.number] != nil || $0.number >= old.view.history.nextNumber
+    }
+    return changed.filter { running[$0.number] == nil }.flatMap(\.firstEvents)
+      + taskEvents(since: old)
+      + changed.flatMap { $0.events(afterSteps: running[$0.number]?.stepsDone ?? 0) }
+  }
+
+  private func taskEvents(since old: MarathonReport) -> [MarathonEvent] {
+    var removed = Dictionary(old.view.allTasks.map { ($0.pod.name, $0) }) { $1 }
+    var events: [MarathonEvent] = []
+    for task in view.allTasks {
+      let before = removed.removeValue(forKey: task.pod.name)
+      let failure =
+        task.state != .killing && task.failure?.time != before?.failure?.time ? task.failure : nil
+      if let failure { events.append(update(of: task, to: "TASK_FAILED", failure.message)) }
+      if task.state != before?.state || failure != nil {
+        events.append(update(of: task, to: task.state.rawValue))
+      }
+      if let isAlive = isHealthy(task), isAlive != before.flatMap(old.isHealthy) {
+        let fields = identity(of: task).replacing([
+          "instanceId": .string(task.id), "alive": .bool(isAlive),
+        ])
+        events.append(MarathonEvent("health_status_changed_event", fields))
+      }
+    }
+    return events + removed.sorted { $0.key < $1.key }.map { update(of: $1, to: "TASK_KILLED") }
+  }
+
+  private func update(of task: AppTask, to state: String, _ message: String = "") -> MarathonEvent {
+    let fields = identity(of: task).replacing(addresses(of: task))
+    return MarathonEvent(
+      "status_update_event",
+      fields.replacing(["taskStatus": .string(state), "message": .string(message)]))
+  }
+}
+
+extension Deployment {
+  fileprivate var firstEvents: [MarathonEvent] {
+    let posts = apps.sorted { $0.key < $1.key }.compactMap(\.value).map { app in
+      MarathonEvent(
+        "api_post_event",
+        [
+          "clientIp": .string(caller.address), "uri": .string(caller.path),
+          "appDefinition": app.json,
+        ])
+    }
+    let changes = Set(apps.keys.map(\.parent)).union(groups.keys).sorted().map {
+      MarathonEvent("group_change_success", ["groupId": .text($0), "version": .time(version)])
+    }
+    return posts + changes + stepEvent("deployment_info", at: 0)
+  }
+
+  fileprivate func events(afterSteps reported: Int) -> [MarathonEvent] {
+    let progress = (min(reported, stepsDone)..<stepsDone).flatMap { index in
+      let ends = steps[index].filter { $0.kind == .stop }.map {
+        MarathonEvent("app_terminated_event", ["appId": .text($0.app)])
+      }
+      return ends + stepEvent("deployment_step_success", at: index)
+        + stepEvent("deployment_info", at: index + 1)
+    }
+    guard phase != .running else { return progress }
+    let outcome = phase == .succeeded ? "deployment_success" : "deployment_failed"
+    return progress + [MarathonEvent(outcome, ["id": .string(id), "plan": plan])]
+  }
+
+  private func stepEvent(_ type: String, at index: Int) -> [MarathonEvent] {
+    index < steps.count
+      ? [MarathonEvent(type, ["plan": plan, "currentStep": stepsJSON[index]])] : []
+  }
+
+  /// The two trees are only named, which keeps events small. Older clients fail without them.
+  private var plan: JSONValue {
+    [
+      "id": .string(id), "version": .time(version), "steps": .array(stepsJSON),
+      "original": ["id": "/"], "target": ["id": "/", "version": .time(version)],
+    ]
+  }
+}

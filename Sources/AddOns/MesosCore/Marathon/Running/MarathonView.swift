@@ -1,0 +1,76 @@
+import Base
+import ControllerRuntimeCore
+import JSON
+import KubeClientCore
+
+/// The objects of the add-on's namespace at one moment, in Marathon's terms.
+struct MarathonView {
+  /// This image fetches artifacts, and runs an app that names none.
+  let defaultImage: String
+  private(set) var cache = ControllerCache()
+  private(set) var history = DeploymentHistory()
+  private(set) var workloads: [PathID: AppWorkload] = [:]
+  private(set) var tasks: [PathID: [AppTask]] = [:]
+  /// This names a deployment that cannot be read. Without it the tree is wrong, so nothing is done.
+  private(set) var corruption: String?
+  /// The deployments that have been read lie here by name and resource version.
+  private var parsed: [String: Deployment] = [:]
+
+  init(defaultImage: String) { self.defaultImage = defaultImage }
+
+  var tree: Tree { history.tree }
+
+  var allTasks: [AppTask] { tasks.sorted { $0.key < $1.key }.flatMap(\.value) }
+
+  mutating func observe(_ cache: ControllerCache) {
+    self.cache = cache
+    tasks = Dictionary(grouping: cache.objects(of: .taskPods).compactMap(AppTask.init), by: \.app)
+    var found: [String: Deployment] = [:]
+    corruption = nil
+    for object in cache.objects(of: .history) {
+      let key = "\(object.name) \(object["metadata"]?["resourceVersion"]?.string ?? "")"
+      do {
+        found[key] = if let known = parsed[key] { known } else { try Deployment(object: object) }
+      } catch {
+        corruption =
+          "cannot read MarathonDeployment \(object.name); fix or delete it with kubectl: "
+          + (error.body["message"]?.string ?? "")
+        return
+      }
+    }
+    guard found.keys != parsed.keys else { return }
+    parsed = found
+    history = DeploymentHistory(Array(found.values))
+    workloads = tree.apps.mapValues { app in
+      if let known = workloads[app.id], known.app == app { return known }
+      return AppWorkload(app, defaultImage: defaultImage)
+    }
+  }
+
+  func stored(_ object: AppWorkload.Object) -> JSONValue? {
+    cache.object(of: object.collection, named: object.name)
+  }
+
+  /// Returns the write that stores a deployment's progress, or none if that is stored already.
+  func statusWrites(_ deployment: Deployment) -> [APIWrite] {
+    guard let stored = cache.object(of: .history, named: deployment.id),
+      stored["status"] != deployment.status
+    else { return [] }
+    return [.status(deployment.address, deployment.status, observed: stored)]
+  }
+}
+
+extension FollowedCollection {
+  static let history = Self("keelson.dev/v1", "MarathonDeployment", namespace: Marathon.namespace)
+  static let workloads = Self("apps/v1", "Deployment", namespace: Marathon.namespace)
+  static let services = Self("v1", "Service", namespace: Marathon.namespace)
+  static let claims = Self("v1", "PersistentVolumeClaim", namespace: Marathon.namespace)
+  static let taskPods = Self(
+    "v1", "Pod", namespace: Marathon.namespace, label: AppWorkload.MetadataKey.app)
+}
+
+/// The parts of a Kubernetes object.
+extension JSONValue {
+  /// The object belongs to this app.
+  var appID: PathID? { annotation(AppWorkload.MetadataKey.id).flatMap { PathID($0) } }
+}

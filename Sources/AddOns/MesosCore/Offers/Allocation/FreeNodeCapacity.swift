@@ -1,0 +1,57 @@
+import Base
+import Objects
+
+/// The room of a node, after all that pods, tasks and offers have taken.
+struct FreeNodeCapacity {
+  let node: ObjectMeta
+  private(set) var free: Resources
+  private var podsLeft: Int64
+  private var offered = Resources.zero
+  /// A reservation is on its way out. Its room is awaited, or offers would get ever smaller.
+  private var isReleasing = false
+
+  /// Returns the nodes whose free room may be offered now, by name.
+  static func offerable(
+    in cluster: OfferObjects, pods: [ObservedPod], beside frameworks: [Framework], now: WallTime
+  ) -> [FreeNodeCapacity] {
+    var capacities = cluster.openNodes.mapValues { meta, info in
+      FreeNodeCapacity(node: meta, free: Resources(info.allocatable), podsLeft: info.podsMax)
+    }
+    for pod in pods where pod.isBound { capacities[pod.info.node]?.subtract(pod.requests) }
+    for task in frameworks.flatMap(\.tasks.values) where !task.status.isTerminal {
+      if cluster.taskPods[task.podName]?.isBound != true {
+        capacities[task.node]?.subtract(task.resources)
+      }
+    }
+    let offers = frameworks.flatMap(\.offers)
+    for offer in offers {
+      capacities[offer.node]?.offered += offer.resources
+      if cluster.reservations[offer.id]?.isBound != true {
+        capacities[offer.node]?.subtract(offer.resources)
+      }
+    }
+    let activeOffers = Set(offers.filter(\.isOutstanding).map(\.id))
+    for (name, pod) in cluster.reservations
+    where !activeOffers.contains(name) && !pod.info.isTerminal {
+      capacities[pod.info.requirements.pinnedNode ?? ""]?.isReleasing = true
+    }
+    let waiting = pods.filter(\.isWaiting)
+    return capacities.values
+      .filter { $0.podsLeft > 0 && !$0.isReleasing }
+      .filter { capacity in !waiting.contains { capacity.wouldDelay($0, now: now) } }
+      .sorted { $0.node.name < $1.node.name }
+  }
+
+  private mutating func subtract(_ resources: Resources) {
+    free -= resources
+    podsLeft -= 1
+  }
+
+  /// Whether a new offer could delay a waiting pod that fits on the node without its offers.
+  /// Once they have all ended, the scheduler binds the pod before any newer reservation.
+  private func wouldDelay(_ pod: ObservedPod, now: WallTime) -> Bool {
+    let isOlder = pod.endOfCreationSecond.map { $0 <= now } ?? true
+    return (offered != .zero || !isOlder) && (free + offered).covers(pod.requests)
+      && pod.info.requirements.selects(node)
+  }
+}

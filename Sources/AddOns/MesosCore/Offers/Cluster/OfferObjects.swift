@@ -1,0 +1,45 @@
+import ControllerRuntimeCore
+import JSON
+import KubeClientCore
+import Objects
+
+/// The objects that one decision looks at, each kind by name.
+struct OfferObjects {
+  private(set) var records: [String: FrameworkInfo] = [:]
+  private(set) var reservations: [String: ObservedPod] = [:]
+  private(set) var taskPods: [String: ObservedPod] = [:]
+  /// These nodes take pods that tolerate nothing.
+  private(set) var openNodes: [String: (meta: ObjectMeta, facts: NodeSummary)] = [:]
+  /// Shares are fractions of this sum over all nodes that are open or have tasks.
+  private(set) var pool = Resources.zero
+  private let cache: ControllerCache
+
+  init(_ cache: ControllerCache) {
+    self.cache = cache
+    for record in cache.objects(of: .records).compactMap(\.object) {
+      records[ObjectMeta(of: record).name] = FrameworkInfo(recordData: record["data"] ?? .null)
+    }
+    for pod in pods(in: OfferNames.ownNamespace) where pod.framework != nil {
+      reservations[pod.meta.name] = pod
+    }
+    for pod in pods(in: OfferNames.taskNamespace) where pod.framework != nil {
+      taskPods[pod.meta.name] = pod
+    }
+    let busy = Set(taskPods.values.map(\.info.node))
+    for node in cache.objects(of: .nodes).compactMap(\.object) {
+      let (meta, info) = (ObjectMeta(of: node), NodeSummary(node))
+      let isTainted = info.taints.contains { $0.effect != .preferNoSchedule }
+      let isOpen = info.isReady && !info.isUnschedulable && !isTainted
+      if isOpen { openNodes[meta.name] = (meta, info) }
+      if isOpen || busy.contains(meta.name) { pool += Resources(info.allocatable) }
+    }
+  }
+
+  var ownNamespaceUID: JSONValue {
+    cache.object(of: .namespaces, named: OfferNames.ownNamespace)?["metadata"]?["uid"] ?? .null
+  }
+
+  func pods(in namespace: String? = nil) -> [ObservedPod] {
+    cache.objects(of: .pods, in: namespace).compactMap(\.object).map(ObservedPod.init)
+  }
+}

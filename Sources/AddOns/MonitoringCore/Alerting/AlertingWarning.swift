@@ -1,0 +1,51 @@
+public import Base
+public import JSON
+
+/// Names the PrometheusRule or AlertmanagerConfig in which something was written.
+public struct Origin: Equatable, Sendable, CustomStringConvertible {
+  public let namespace: String
+  let name: String
+  fileprivate let reference: JSONValue
+
+  init(_ object: JSONValue) {
+    let metadata = object["metadata"]
+    namespace = metadata?["namespace"]?.string ?? ""
+    name = metadata?["name"]?.string ?? ""
+    reference = [
+      "apiVersion": object["apiVersion"] ?? "", "kind": object["kind"] ?? "",
+      "namespace": .string(namespace), "name": .string(name), "uid": metadata?["uid"] ?? "",
+    ]
+  }
+
+  /// Tells whether the object lies in the add-on's own namespace. A configuration there gets the
+  /// alerts of the whole cluster, and may call any address.
+  public var isPrivileged: Bool { namespace == "keelson-monitoring" }
+
+  public var description: String { "\(namespace)/\(name)" }
+}
+
+/// Tells the author of an object that a part of it does not work.
+public struct AlertingWarning: Equatable, Sendable {
+  public let origin: Origin
+  public let reason: Reason
+  public let message: String
+
+  /// An edit or an evaluation makes this many complaints at most, since each becomes an Event.
+  static let countMax = 20
+
+  public enum Reason: String, Sendable {
+    case invalid = "InvalidConfiguration"
+    case ruleFailed = "RuleFailed"
+    case notificationFailed = "NotificationFailed"
+  }
+
+  /// Makes the Event that `kubectl describe` shows with the object.
+  public func event(at time: WallTime) -> JSONValue {
+    [
+      "apiVersion": "v1", "kind": "Event", "metadata": ["generateName": .string(origin.name + "-")],
+      "involvedObject": origin.reference, "type": "Warning", "reason": .string(reason.rawValue),
+      "message": .string(String(message.prefix(1000))), "source": ["component": "monitor"],
+      "count": 1, "firstTimestamp": .string(time.rfc3339), "lastTimestamp": .string(time.rfc3339),
+    ]
+  }
+}

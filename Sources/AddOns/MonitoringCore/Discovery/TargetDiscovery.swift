@@ -1,0 +1,93 @@
+public import Base
+import JSON
+
+/// The targets that the objects of a cluster ask for.
+public struct TargetDiscovery: Sendable {
+  public private(set) var targets: [ScrapeTarget] = []
+  public private(set) var problems: [DiscoveryProblem] = []
+  /// These collections are to be followed. Some hold just one Secret or ConfigMap.
+  public private(set) var watchedPaths = Set(ClusterObjects.Collection.allCases.map(\.rawValue))
+  /// The nodes have these addresses.
+  public let nodeAddresses: Set<IPAddress>
+
+  /// The number of targets that the objects of each namespace have asked for.
+  private var counts: [String: Int] = [:]
+
+  static let targetsMax = 10_000
+
+  /// Targets that name no interval get `interval`.
+  public init(_ objects: ClusterObjects, interval: Duration, nodePages: [NodeMetricsEndpoint] = [])
+  {
+    let (nodes, candidates) = (objects[.nodes], ScrapeCandidates(objects))
+    let addresses = nodes.flatMap { $0.status.list("addresses") }
+    nodeAddresses = Set(addresses.compactMap { IPAddress($0.text("address")) })
+    for node in nodes {
+      targets += (NodeMetricsEndpoint.ofAgents + nodePages).compactMap {
+        $0.target(on: node, every: interval)
+      }
+    }
+    let trusted = AnnotatedObject.trustedNamespaces(in: objects)
+    for role in [DiscoveryRole.pod, .service] {
+      for object in candidates.objects(role) where AnnotatedObject.hasScrapeAnnotation(object) {
+        let annotated = AnnotatedObject(
+          object: object, role: role, isTrusted: trusted.contains(object.namespace))
+        add(for: .init(object, kind: role.kind)) { () throws(DiscoveryError) in
+          try annotated.targets(among: candidates, interval: interval)
+        }
+      }
+      for monitor in objects[role.monitors] {
+        let endpoints = MonitorEndpoint.all(of: monitor, role: role, interval: interval)
+        for endpoint in endpoints { add(endpoint, among: candidates, in: objects) }
+      }
+    }
+  }
+
+  private mutating func add(
+    _ endpoint: MonitorEndpoint, among candidates: ScrapeCandidates, in objects: ClusterObjects
+  ) {
+    let subject = DiscoveryProblem.Subject(endpoint.monitor, kind: endpoint.role.kind + "Monitor")
+    problems += endpoint.unsupportedFields.map {
+      DiscoveryProblem(subject: subject, message: "\($0) is not supported and is ignored")
+    }
+    let credentials = Credentials(
+      of: endpoint.json, namespace: endpoint.monitor.namespace, in: objects)
+    watchedPaths.formUnion(credentials.paths)
+    guard credentials.paths.allSatisfy({ objects.objects(at: $0) != nil }) else { return }
+    add(for: subject) { () throws(DiscoveryError) in
+      do throws(DiscoveryError) {
+        return try endpoint.targets(among: candidates, credentials: credentials)
+      } catch {
+        throw DiscoveryError("\(endpoint.field): \(error.message)")
+      }
+    }
+  }
+
+  private mutating func add(
+    for subject: DiscoveryProblem.Subject, _ find: () throws(DiscoveryError) -> [ScrapeTarget]
+  ) {
+    do throws(DiscoveryError) {
+      var found = try find()
+      let used = counts[subject.namespace, default: 0] + found.count
+      guard
+        SeriesShares.isWithinShare(used: used, free: Self.targetsMax - targets.count - found.count)
+      else {
+        throw DiscoveryError(
+          "this object's targets would exceed its namespace's share of the cluster's limit of "
+            + "\(Self.targetsMax) scrape targets")
+      }
+      for index in found.indices { found[index].origin = subject }
+      counts[subject.namespace] = used
+      targets += found
+    } catch {
+      problems.append(DiscoveryProblem(subject: subject, message: "not scraped: " + error.message))
+    }
+  }
+}
+
+/// Targets are found either among pods, or among the endpoints of Services.
+enum DiscoveryRole: String {
+  case pod, service
+
+  var kind: String { self == .pod ? "Pod" : "Service" }
+  var monitors: ClusterObjects.Collection { self == .pod ? .podMonitors : .serviceMonitors }
+}

@@ -1,0 +1,52 @@
+import Base
+import JSON
+import PromQL
+
+/// Answers the requests that list series, labels' names and their values.
+extension QueryAPIRequest {
+  func series() throws -> JSONValue {
+    guard !selectors.isEmpty else { throw BadRequest("no match[] parameter provided") }
+    return .array(try limited(try selected().sorted()).map(JSONValue.init(labels:)))
+  }
+
+  func labelNames() throws -> JSONValue {
+    try list(Set(try selected().lazy.flatMap(\.pairs).map(\.name)))
+  }
+
+  func values(ofLabel escaped: String) throws -> JSONValue {
+    let name = Self.unescaped(escaped) ?? escaped
+    return try list(Set(try selected().map { $0[name] }).subtracting([""]))
+  }
+
+  private func list(_ texts: Set<String>) throws(BadRequest) -> JSONValue {
+    .array(try limited(texts.sorted()).map(JSONValue.string))
+  }
+
+  /// Without a `match[]` all series of the time are selected.
+  private func selected() throws -> [Labels] {
+    let start = try time("start", default: QueryLimits.times.lowerBound)
+    let end = try time("end", default: QueryLimits.times.upperBound)
+    guard start <= end else { return [] }
+    guard !selectors.isEmpty else { return try source.labels(matching: [], in: start...end) }
+    var found: Set<Labels> = []
+    try forEachSelector { found.formUnion(try source.labels(matching: $0, in: start...end)) }
+    return Array(found)
+  }
+
+  /// Clients of Prometheus 3 write the name `a.b_c` in a path as `U__a_2e_b__c`.
+  private static func unescaped(_ name: String) -> String? {
+    guard name.hasPrefix("U__") else { return nil }
+    let parts = name.dropFirst(3).split(byte: "_", omittingEmptySubsequences: false)
+    var result = ""
+    for (index, part) in parts.enumerated() {
+      if index.isMultiple(of: 2) {
+        result += part
+      } else {
+        guard let scalar = part.isEmpty ? "_" : UInt32(part, radix: 16).flatMap(Unicode.Scalar.init)
+        else { return nil }
+        result.unicodeScalars.append(scalar)
+      }
+    }
+    return result
+  }
+}

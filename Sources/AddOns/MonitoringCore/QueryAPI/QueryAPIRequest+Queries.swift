@@ -1,0 +1,64 @@
+import Base
+import JSON
+import PromQL
+
+/// Answers the requests that carry a query.
+extension QueryAPIRequest {
+  private static let stepsMax: Int64 = 11_000
+  /// An answer of so many samples is about 150 MB of JSON.
+  private static let responseSamplesMax = 5_000_000
+
+  func instantQuery() throws -> Bytes {
+    let time = try time("time", default: now)
+    return try Self.body(of: try query().evaluate(at: time, over: source), at: time)
+  }
+
+  /// Answers the link in an alert. Prometheus draws a page there; this gives the values as JSON.
+  func linkedQuery() throws -> Bytes {
+    try QueryAPIRequest(parameters: [("query", self["g0.expr"])], now: now, source: source)
+      .instantQuery()
+  }
+
+  func rangeQuery() throws -> Bytes {
+    let (start, end) = (try time("start"), try time("end"))
+    guard start <= end else {
+      throw BadRequest("end", "end timestamp must not be before start time")
+    }
+    let step = try duration("step")
+    guard step > 0 else {
+      throw BadRequest(
+        "step",
+        "zero or negative query resolution step widths are not accepted. Try a positive integer")
+    }
+    guard (end - start) / step <= Self.stepsMax else {
+      throw BadRequest(
+        "exceeded maximum resolution of 11,000 points per timeseries. "
+          + "Try decreasing the query resolution (?step=XX)")
+    }
+    let query = try query()
+    guard query.type == .scalar || query.type == .vector else {
+      throw BadRequest(
+        "invalid expression type \"\(query.type.rawValue)\" for range query, "
+          + "must be Scalar or instant Vector")
+    }
+    let series = try query.evaluate(in: start...end, step: step, over: source)
+    return try Self.body(of: .matrix(series), at: end)
+  }
+
+  /// Exemplars are not stored, as in a Prometheus without that feature flag. Grafana asks anyway.
+  func exemplars() throws(BadRequest) -> JSONValue {
+    _ = try query()
+    return []
+  }
+
+  private static func body(of result: QueryResult, at time: Int64) throws(QueryEvaluationError)
+    -> Bytes
+  {
+    if case .matrix(let series) = result, series.sampleCount > responseSamplesMax {
+      throw .tooManySamples(limit: responseSamplesMax)
+    }
+    var buffer = ByteBuffer()
+    buffer.write(result, at: time)
+    return buffer.take()
+  }
+}

@@ -1,0 +1,89 @@
+import Base
+import PromQL
+
+/// One request to the API. This file reads its parameters.
+struct QueryAPIRequest {
+  let parameters: [(String, String)]
+  let now: Int64
+  let source: any SeriesSource
+
+  private static let selectorsMax = 100
+
+  /// Go's client sends these texts for "since ever" and "for ever".
+  private static let extremeTimes = [
+    "-292273086-05-16T16:47:06Z": QueryLimits.times.lowerBound,
+    "292277025-08-18T07:12:54.999999999Z": QueryLimits.times.upperBound,
+  ]
+
+  /// A missing parameter is the same as an empty one.
+  subscript(name: String) -> String { parameters.first { $0.0 == name }?.1 ?? "" }
+
+  /// Reads seconds since 1970, or RFC 3339, as milliseconds.
+  func time(_ name: String, default fallback: Int64? = nil) throws(BadRequest) -> Int64 {
+    let text = self[name]
+    if text.isEmpty, let fallback { return fallback }
+    if let time = Double(text).flatMap(Milliseconds.ofSeconds) { return time }
+    if let time = WallTime(rfc3339: text)?.milliseconds ?? Self.extremeTimes[text] { return time }
+    let prefix = fallback == nil ? "" : "Invalid time value for '\(name)': "
+    throw BadRequest(name, prefix + "cannot parse \(GoText.quoted(text)) to a valid timestamp")
+  }
+
+  /// Reads seconds, or a text such as `1m`, as milliseconds.
+  func duration(_ name: String) throws(BadRequest) -> Int64 {
+    let text = self[name]
+    guard
+      let duration = Double(text).flatMap(Milliseconds.ofSeconds) ?? Milliseconds.ofDuration(text)
+    else { throw BadRequest(name, "cannot parse \(GoText.quoted(text)) to a valid duration") }
+    return duration
+  }
+
+  func query() throws(BadRequest) -> Query {
+    do {
+      return try Query(self["query"])
+    } catch {
+      throw BadRequest("query", error.description)
+    }
+  }
+
+  /// Calls `visit` with each `match[]`. Only one selector's patterns are in memory at a time.
+  func forEachSelector(_ visit: ([LabelMatcher]) throws -> Void) throws {
+    guard selectors.count <= Self.selectorsMax else {
+      throw BadRequest("match[]", "more than \(Self.selectorsMax) selectors")
+    }
+    for text in selectors {
+      let matchers: [LabelMatcher]
+      do {
+        matchers = try Query.matchers(ofSelector: text)
+      } catch {
+        throw BadRequest("match[]", error.description)
+      }
+      guard matchers.contains(where: { !$0.accepts("") }) else {
+        throw BadRequest("match[]", "match[] must contain at least one non-empty matcher")
+      }
+      try visit(matchers)
+    }
+  }
+
+  var selectors: [String] { parameters.filter { $0.0 == "match[]" }.map(\.1) }
+
+  /// Cuts a list down to the parameter `limit`, where 0 means all.
+  func limited<Element>(_ list: [Element]) throws(BadRequest) -> ArraySlice<Element> {
+    guard let limit = self["limit"].isEmpty ? 0 : Int(self["limit"]), limit >= 0 else {
+      throw BadRequest("limit", "limit must be a non-negative number")
+    }
+    return list.prefix(limit == 0 ? list.count : limit)
+  }
+}
+
+/// Says what is wrong with a request's parameters.
+struct BadRequest: Error, CustomStringConvertible {
+  let description: String
+
+  init(_ description: String) {
+    self.description = description
+  }
+
+  init(_ parameter: String, _ reason: String) {
+    description = "invalid parameter \(GoText.quoted(parameter)): \(reason)"
+  }
+}

@@ -1,0 +1,38 @@
+/// The evenly spaced times at which an expression is evaluated, in milliseconds.
+struct EvaluationSteps: RandomAccessCollection {
+  private let start: Int64
+  private let interval: Int64
+  let startIndex = 0
+  let endIndex: Int
+
+  init(from start: Int64, through end: Int64, by interval: Int64) {
+    precondition(interval > 0)
+    self.start = start
+    self.interval = interval
+    endIndex = end < start ? 0 : Int((end - start) / interval) + 1
+  }
+
+  /// A subquery's steps are multiples of its interval, so they stay in place as the query moves.
+  init(multiplesOf interval: Int64, in times: ClosedRange<Int64>) {
+    let multiple = times.lowerBound / interval * interval
+    let first = multiple < times.lowerBound ? multiple + interval : multiple
+    self.init(from: first, through: times.upperBound, by: interval)
+  }
+
+  subscript(index: Int) -> Int64 { start + Int64(index) * interval }
+
+  /// The time must be that of a step.
+  func index(at time: Int64) -> Int { Int((time - start) / interval) }
+}
+
+extension RandomAccessCollection where Index == Int {
+  /// Finds by bisection where a condition begins to hold, which then holds up to the end.
+  func partitionPoint(where predicate: (Element) -> Bool) -> Int {
+    var (low, high) = (startIndex, endIndex)
+    while low < high {
+      let middle = (low + high) / 2
+      if predicate(self[middle]) { high = middle } else { low = middle + 1 }
+    }
+    return low
+  }
+}

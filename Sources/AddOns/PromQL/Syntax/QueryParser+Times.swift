@@ -1,0 +1,119 @@
+import Base
+
+/// Reads what may follow an operand: a range, a subquery, `offset` and `@`.
+extension QueryParser {
+  /// A subquery without a step has Prometheus' default interval of rules.
+  private static let subqueryStepMilliseconds: Int64 = 60_000
+
+  mutating func modified(_ operand: Node) throws(ParseError) -> Node {
+    var node = operand
+    while true {
+      switch token.spelling {
+      case "[": node = try brackets(after: node)
+      case "offset", "@": node.expression = try applyTimeModifier(node)
+      default: return node
+      }
+    }
+  }
+
+  /// Reads a positive duration, or a number of seconds, as milliseconds.
+  mutating func duration(in context: String) throws(ParseError) -> Int64 {
+    let milliseconds: Int64?
+    if case .number(let seconds) = token.kind {
+      milliseconds = Milliseconds.ofSeconds(seconds)
+    } else {
+      guard token.kind == .duration else { throw unexpected(in: context, expected: "duration") }
+      milliseconds = Milliseconds.ofDuration(token.text)
+    }
+    guard let milliseconds else {
+      throw failure("not a valid duration string: \(GoText.quoted(token.text))", at: token.offset)
+    }
+    guard milliseconds > 0 else {
+      throw failure("duration must be greater than 0", at: token.offset)
+    }
+    advance()
+    return milliseconds
+  }
+
+  private mutating func brackets(after inner: Node) throws(ParseError) -> Node {
+    let bracket = advance()
+    let milliseconds = try duration(in: "subquery or range")
+    let origin = consume(":") ? try subquery(of: inner) : try range(of: inner, at: bracket.offset)
+    let range = RangeVector(origin: origin, milliseconds: milliseconds)
+    return try node(.window(range), at: inner.offset, over: [inner])
+  }
+
+  private mutating func subquery(of inner: Node) throws(ParseError) -> RangeVector.Origin {
+    let context = "subquery selector"
+    let step = token.text == "]" ? Self.subqueryStepMilliseconds : try duration(in: context)
+    try expect("]", in: context)
+    let type = inner.expression.type
+    guard type == .vector else {
+      throw failure(
+        "subquery is only allowed on instant vector, got \(type) instead", at: inner.offset)
+    }
+    return .subquery(inner.expression, stepMilliseconds: step)
+  }
+
+  private mutating func range(of inner: Node, at offset: Int) throws(ParseError)
+    -> RangeVector.Origin
+  {
+    guard consume("]") else { throw unexpected(in: "subquery or range", expected: #"":" or "]""#) }
+    guard case .selector(let matchers, let timing) = inner.expression, !inner.isInParentheses else {
+      throw failure("ranges only allowed for vector selectors", at: offset)
+    }
+    guard timing.offsetMilliseconds == 0, timing.anchor == nil else {
+      let modifier = timing.offsetMilliseconds == 0 ? "@" : "offset"
+      throw failure("no \(modifier) modifiers allowed before range", at: offset)
+    }
+    return .stored(matchers)
+  }
+
+  private mutating func applyTimeModifier(_ node: Node) throws(ParseError) -> QueryExpression {
+    if !node.isInParentheses, case .selector(let matchers, var timing) = node.expression {
+      try readModifier(into: &timing, at: node.offset)
+      return .selector(matchers, timing)
+    }
+    guard !node.isInParentheses, case .window(var range) = node.expression else {
+      throw failure(
+        "\(token.spelling) modifier must be preceded by an instant vector selector "
+          + "or range vector selector or a subquery", at: node.offset)
+    }
+    try readModifier(into: &range.timing, at: node.offset)
+    return .window(range)
+  }
+
+  private mutating func readModifier(into timing: inout Timing, at offset: Int) throws(ParseError) {
+    if advance().text == "@" {
+      guard timing.anchor == nil else {
+        throw failure("@ <timestamp> may not be set multiple times", at: offset)
+      }
+      timing.anchor = try anchor(at: offset)
+    } else {
+      guard timing.offsetMilliseconds == 0 else {
+        throw failure("offset may not be set multiple times", at: offset)
+      }
+      timing.offsetMilliseconds = try sign() * duration(in: "offset")
+    }
+  }
+
+  private mutating func anchor(at offset: Int) throws(ParseError) -> Timing.Anchor {
+    for (name, anchor) in [("start", Timing.Anchor.start), ("end", .end)] where consume(name) {
+      guard consume("("), consume(")") else { throw unexpected(in: "@", expected: "timestamp") }
+      return anchor
+    }
+    let sign = sign()
+    guard case .number(let seconds) = token.kind else {
+      throw unexpected(in: "@", expected: "timestamp")
+    }
+    guard let time = Milliseconds.ofSeconds(seconds) else {
+      throw failure("timestamp out of bounds for @ modifier: \(GoFloat.fixed(seconds))", at: offset)
+    }
+    advance()
+    return .time(sign * time)
+  }
+
+  private mutating func sign() -> Int64 {
+    !consume("+") && consume("-") ? -1 : 1
+  }
+}

@@ -1,0 +1,141 @@
+import Base
+
+/// Reads a query by recursive descent, and checks each node's types as it is made.
+///
+/// Beside the syntax of Prometheus 2.42 it takes what version 3 added: names in quotes, and numbers
+/// and durations in each other's place.
+struct QueryParser {
+  private var lexer: QueryLexer
+  private(set) var token: QueryToken
+  private var nesting = 0
+  var patternSize = 0
+
+  /// An expression, with the facts about its text that the checks need.
+  struct Node {
+    var expression: QueryExpression
+    var offset: Int
+    var depth = 1
+    var isInParentheses = false
+  }
+
+  init(_ text: String) throws(ParseError) {
+    lexer = QueryLexer(text)
+    token = lexer.next()
+    guard text.utf8.count <= QueryLimits.textBytesMax else {
+      throw failure("query is longer than \(QueryLimits.textBytesMax) bytes", at: 0)
+    }
+  }
+
+  mutating func parseQuery() throws(ParseError) -> QueryExpression {
+    guard token.kind != .end else { throw failure("no expression found in input", at: 0) }
+    let root = try expression()
+    guard token.kind == .end else { throw unexpected() }
+    return root.expression
+  }
+
+  mutating func parseSelector() throws(ParseError) -> [LabelMatcher] {
+    guard token.kind == .word || token.text == "{" else { throw unexpected() }
+    let matchers = try matchers(name: token.kind == .word ? advance() : nil)
+    guard token.kind == .end else { throw unexpected() }
+    return matchers
+  }
+
+  /// Reads operands and the operators between them that bind at least so tightly.
+  mutating func expression(precedence least: Int = 0) throws(ParseError) -> Node {
+    nesting += 1
+    defer { nesting -= 1 }
+    try check(depth: nesting)
+    var left = try signedOperand()
+    while let kind = BinaryOperation.Kind(token.spelling), kind.precedence >= least {
+      left = try binaryOperation(kind, left: left)
+    }
+    return left
+  }
+
+  private mutating func signedOperand() throws(ParseError) -> Node {
+    guard token.text == "-" || token.text == "+" else { return try modified(try operand()) }
+    let sign = advance()
+    let operand = try expression(precedence: BinaryOperation.Kind.powerPrecedence)
+    let type = operand.expression.type
+    guard type == .scalar || type == .vector else {
+      throw failure(
+        "unary expression only allowed on expressions of type scalar or instant vector, "
+          + "got \"\(type.rawValue)\"", at: sign.offset)
+    }
+    let signed = sign.text == "-" ? .negation(operand.expression) : operand.expression
+    return try node(signed, at: sign.offset, over: [operand])
+  }
+
+  private mutating func operand() throws(ParseError) -> Node {
+    let offset = token.offset
+    switch token.kind {
+    case .number(let number): return Node(expression: .number(number), offset: advance().offset)
+    case .string(let text): return Node(expression: .text(text), offset: advance().offset)
+    case .duration:
+      return Node(expression: .number(try duration(in: "expression").inSeconds), offset: offset)
+    case .word:
+      let name = advance()
+      if let kind = Aggregation.Kind(rawValue: name.spelling),
+        ["(", "by", "without"].contains(token.spelling)
+      {
+        return try aggregation(kind, at: offset)
+      }
+      return token.text == "(" ? try call(name) : try selector(name: name, at: offset)
+    case .sign, .end, .invalid:
+      if token.text == "{" { return try selector(name: nil, at: offset) }
+      try expect("(")
+      var inner = try expression()
+      try expect(")")
+      (inner.offset, inner.isInParentheses) = (offset, true)
+      return inner
+    }
+  }
+
+  /// Makes a node and bounds the tree's depth, which a chain of operators raises without nesting.
+  func node(_ expression: QueryExpression, at offset: Int, over children: [Node]) throws(ParseError)
+    -> Node
+  {
+    let depth = 1 + (children.map(\.depth).max() ?? 0)
+    try check(depth: depth)
+    return Node(expression: expression, offset: offset, depth: depth)
+  }
+
+  private func check(depth: Int) throws(ParseError) {
+    guard depth > QueryLimits.depthMax else { return }
+    throw failure(
+      "expression is nested more than \(QueryLimits.depthMax) levels deep", at: token.offset)
+  }
+
+  // MARK: - Tokens
+
+  /// Returns the present token and reads the next.
+  @discardableResult
+  mutating func advance() -> QueryToken {
+    defer { token = lexer.next() }
+    return token
+  }
+
+  /// Takes a sign or a keyword, if it is next.
+  mutating func consume(_ spelling: String) -> Bool {
+    guard token.spelling == spelling else { return false }
+    advance()
+    return true
+  }
+
+  mutating func expect(_ sign: String, in context: String? = nil) throws(ParseError) {
+    guard !consume(sign) else { return }
+    throw unexpected(in: context, expected: context == nil ? nil : GoText.quoted(sign))
+  }
+
+  func unexpected(in context: String? = nil, expected: String? = nil) -> ParseError {
+    if case .invalid(let reason) = token.kind { return failure(reason, at: token.offset) }
+    var message = "unexpected \(token)"
+    if let context { message += " in \(context)" }
+    if let expected { message += ", expected \(expected)" }
+    return failure(message, at: token.offset)
+  }
+
+  func failure(_ message: String, at offset: Int) -> ParseError {
+    ParseError(message, at: offset, in: lexer.text)
+  }
+}

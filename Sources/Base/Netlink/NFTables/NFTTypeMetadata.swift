@@ -1,0 +1,82 @@
+import Base
+
+/// The notes on a set's types that the kernel keeps, unread, for the program `nft`.
+///
+/// Without them `nft list ruleset` could not print the elements, nor a saved ruleset load again.
+/// The numbers are those of `nft`'s `datatype.h`, `expression.h` and `proto.h`.
+enum NFTTypeMetadata {
+  private enum DataType: UInt32 {
+    case integer = 4
+    case ipv4Address = 7
+    case ipv6Address = 8
+    case transport = 12
+    case port = 13
+  }
+
+  private enum Kind: UInt32 {
+    case payload = 7
+    case meta = 9
+    case concatenation = 13
+    case number = 23
+  }
+
+  /// The type of a concatenation has six bits for each of its fields.
+  static func type(of fields: [NFTField], _ family: IPFamily) -> UInt32 {
+    fields.reduce(0) { $0 << 6 | dataType(of: $1, family).rawValue }
+  }
+
+  /// A plain integer has no type that `nft` can spell, so a set that holds one is declared by
+  /// expressions, with `typeof`.
+  static func userData(of set: NFTSet, _ family: IPFamily) -> Bytes {
+    let (valueOrder, keyExpression, valueExpression): (UInt8, UInt8, UInt8) = (1, 3, 4)
+    let bigEndian: UInt32 = 2
+    guard (set.key + set.value).contains(where: { dataType(of: $0, family) == .integer }) else {
+      return Bytes(tlv(valueOrder, bytes(of: bigEndian)))
+    }
+    let value = set.value.isEmpty ? [] : tlv(valueExpression, expression(for: set.value, family))
+    return Bytes(tlv(keyExpression, expression(for: set.key, family)) + value)
+  }
+
+  private static func dataType(of field: NFTField, _ family: IPFamily) -> DataType {
+    switch field {
+    case .sourceAddress, .destinationAddress, .originalAddress:
+      family == .v4 ? .ipv4Address : .ipv6Address
+    case .transport: .transport
+    case .destinationPort, .originalPort: .port
+    case .random: .integer
+    }
+  }
+
+  private static func expression(for fields: [NFTField], _ family: IPFamily) -> [UInt8] {
+    let transportHeader: UInt32 = 11
+    let (ipHeader, source): (UInt32, UInt32) = family == .v4 ? (12, 11) : (13, 8)
+    let parts = fields.map { field in
+      let (kind, arguments): (Kind, [UInt32]) =
+        switch field {
+        case .sourceAddress: (.payload, [ipHeader, source])
+        case .destinationAddress, .originalAddress: (.payload, [ipHeader, source + 1])
+        case .destinationPort, .originalPort: (.payload, [transportHeader, 2])
+        case .transport: (.meta, [NFTExpression.Meta.transport.rawValue])
+        case .random(let bound): (.number, [NFTExpression.randomGenerator, bound, 0])
+        }
+      return expression(kind, arguments.map(bytes))
+    }
+    return parts.count == 1 ? parts[0] : expression(.concatenation, parts)
+  }
+
+  private static func expression(_ kind: Kind, _ arguments: [[UInt8]]) -> [UInt8] {
+    numbered([bytes(of: kind.rawValue), numbered(arguments)])
+  }
+
+  private static func numbered(_ values: [[UInt8]]) -> [UInt8] {
+    values.enumerated().flatMap { tlv(UInt8($0), $1) }
+  }
+
+  private static func tlv(_ type: UInt8, _ value: [UInt8]) -> [UInt8] {
+    [type, UInt8(value.count)] + value
+  }
+
+  private static func bytes(of number: UInt32) -> [UInt8] {
+    (0..<4).map { UInt8(truncatingIfNeeded: number >> (8 * $0)) }
+  }
+}

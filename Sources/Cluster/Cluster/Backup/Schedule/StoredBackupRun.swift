@@ -1,0 +1,53 @@
+import Base
+import ClusterCore
+import EtcdAPI
+import JSON
+import StoreClient
+
+/// One run's view of the `VolumeBackupRun` in the store. Errors of the store are ignored, because a
+/// backup matters most when the store is failing, and a second backup does little harm.
+struct StoredBackupRun {
+  private(set) var last: VolumeBackupRun?
+  private let access: StoreAccess
+  private var revision: Int64 = 0
+  private var ownRun: VolumeBackupRun?
+
+  private static let key = Bytes(VolumeBackupRun.key)
+
+  init(access: StoreAccess) {
+    self.access = access
+  }
+
+  mutating func read() async {
+    guard let store = try? HostStore(access.client()),
+      let entry = try? await store.closing({ try await store.client.get(Self.key) })
+    else { return }
+    (last, revision) = (VolumeBackupRun(try? JSONValue(parsing: entry.value)), entry.modRevision)
+  }
+
+  /// Returns false if another host has started a backup since `read`.
+  mutating func begin(at now: WallTime) async -> Bool {
+    let run = VolumeBackupRun(
+      host: access.plan.hostName, started: now, after: last,
+      hostCount: access.plan.otherServers(with: .controlPlane).count + 1)
+    guard let response = await replace(with: run.json) else { return true }
+    if response.succeeded { (ownRun, revision) = (run, response.header?.revision ?? 0) }
+    return response.succeeded
+  }
+
+  /// After a failure, the previous turn counts again, so that another host tries.
+  func finish(hasSucceeded: Bool) async {
+    guard var ownRun else { return }
+    ownRun.isFinished = true
+    _ = await replace(with: hasSucceeded ? ownRun.json : last?.json ?? [:])
+  }
+
+  private func replace(with value: JSONValue) async -> TxnResponse? {
+    let put = PutRequest(key: Self.key, value: Bytes(value.text()))
+    let request = TxnRequest(
+      compare: [Compare(target: .mod, key: Self.key, targetUnion: .modRevision(revision))],
+      success: [RequestOp(request: .put(put))])
+    guard let store = try? HostStore(access.client()) else { return nil }
+    return try? await store.closing { try await store.client.txn(request) }
+  }
+}

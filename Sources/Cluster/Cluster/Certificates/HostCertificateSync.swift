@@ -1,0 +1,194 @@
+import Base
+import ClusterCore
+import CommandKit
+import Cryptography
+import EventLoop
+import Linux
+
+/// Brings the certificates of any kind of host up to date. A host that has the CAs' keys signs for
+/// itself, and another one asks a registrar.
+struct HostCertificateSync {
+  let plan: ClusterPlan
+  let directory: ClusterDirectory
+  let loop: EventLoop
+
+  typealias Outcome = CertificateSync.Outcome
+
+  /// The time that a requested rotation step waits for the hosts to apply the previous one.
+  private static let pendingHostsTimeout = Duration.seconds(20)
+
+  private var files: PKIDirectory { PKIDirectory(cluster: directory) }
+
+  /// Replaces the leaves that are due, or all. It takes no step of a rollover that other hosts
+  /// would have to know of.
+  func run(renewsAll: Bool = false) async throws -> Outcome {
+    var sync = CertificateSync(plan: plan, directory: directory, renewsAll: renewsAll)
+    guard plan.membership != nil else { return try sync.run() }
+    try SharedCAs.load(in: directory)?.save(in: directory)
+    try HostDenyLists(plan: plan, directory: directory).write()
+    if plan.roles.contains(.controlPlane) {
+      sync.scope = .leaves
+      return try sync.run()
+    }
+    var outcome = Outcome()
+    // A control plane host of an older release omits the address from a node's serving certificate,
+    // and the host's uid from client certificates.
+    let isDue = try renewsAll || nextRenewal(requiresAllNames: false) == nil
+    if try isDue || nextRenewal() == nil {
+      do {
+        outcome.issuedCount = try await BootstrapClient(directory: directory, loop: loop).renew(
+          plan)
+      } catch {
+        // Otherwise the certificates still work, and the next check requests the names again.
+        if isDue { throw error }
+      }
+    }
+    guard let due = try nextRenewal(requiresAllNames: false) else {
+      throw CommandError(
+        "the certificates that were just issued to this host are already due for renewal",
+        advice: "check that the clocks of this host and the control plane hosts are correct")
+    }
+    outcome.nextDue = due
+    return outcome
+  }
+
+  /// Returns nil if a certificate must be renewed now.
+  private func nextRenewal(requiresAllNames: Bool = true) throws -> WallTime? {
+    let (now, validity) = (Machine.wallTime(), plan.certificateValidity.leafValidity)
+    var due = WallTime(milliseconds: .max)
+    for var leaf in LeafCertificateSpec.all(of: plan, in: directory) {
+      if !requiresAllNames, leaf.name.hasPrefix("agents/") { leaf.addresses = [] }
+      if !requiresAllNames { leaf.hostNames.removeAll { $0.hasSuffix(bytes: DenyList.domain) } }
+      guard let existing = try files.leaf(leaf.name),
+        let signer = try files.certificates(leaf.domain.caName).first,
+        leaf.isSatisfied(by: existing, signer: signer, at: now, validity: validity)
+      else { return nil }
+      due = min(due, existing.lifetime.renewalTime)
+    }
+    return due
+  }
+
+  /// Returns when the next step of a CA rotation is due.
+  func nextRotationTime(hosts: RotationPlan.Hosts) throws -> WallTime {
+    var rotation = RotationPlan(now: Machine.wallTime(), validity: plan.certificateValidity)
+    rotation.hosts = hosts
+    let times = try directory.withFilesLocked {
+      try plan.domains.compactMap {
+        try TrustDomainCAs(reading: $0, from: files)?.rotationState
+      }
+    }.map(rotation.nextTime)
+    return times.min() ?? WallTime(milliseconds: .max)
+  }
+
+  /// Returns true if this host uses these CAs, and all its certificates are from their signers.
+  func hasApplied(_ authorities: SharedCAs) throws -> Bool {
+    guard try SharedCAs.load(in: directory) == authorities else { return false }
+    return try LeafCertificateSpec.all(of: plan, in: directory).allSatisfy { leaf in
+      guard let signer = try files.certificates(leaf.domain.caName).first else { return false }
+      return try files.certificates(leaf.name).first?.isSigned(by: signer) == true
+    }
+  }
+
+  /// Takes the steps of CA rotations that are due, and the next step for each of `domains`. A
+  /// multi-host cluster takes them in the store, where every host agent sees them.
+  func rotate(_ domains: Set<TrustDomain>, isForced: Bool = false) async throws -> Outcome {
+    guard plan.membership != nil else {
+      return try CertificateSync(plan: plan, directory: directory, rotated: domains).run()
+    }
+    try plan.requireControlPlane()
+    // A host with a wrong clock cannot connect to another host's member, and so changes no CA.
+    let otherEndpoints = plan.otherEndpoints
+    let store = HostStore(
+      try StoreAccess(plan: plan, directory: directory, loop: loop)
+        .client(otherEndpoints.isEmpty ? plan.endpoints : otherEndpoints))
+    let deadline = Machine.now() + Self.pendingHostsTimeout
+    return try await store.closing {
+      while true {
+        do {
+          return try await rotate(domains, isForced: isForced, in: store)
+        } catch let pending as LifecycleError {
+          guard Machine.now() < deadline else { throw CommandError(pending) }
+          try await loop.sleep(for: .milliseconds(200))
+        }
+      }
+    }
+  }
+
+  private func rotate(_ domains: Set<TrustDomain>, isForced: Bool, in store: HostStore) async throws
+    -> Outcome
+  {
+    let (current, revision) = try await store.sharedCAs()
+    // This host must not miss a step either.
+    try current.save(in: directory)
+    _ = try await run()
+    var sync = try stagedSync()
+    sync.rotated = domains
+    sync.hosts = try await store.records().rotationHosts(of: plan, in: directory)
+    sync.isForced = isForced
+    let (outcome, next) = try run(sync, on: current)
+    guard !outcome.steps.isEmpty else { return outcome }
+    guard try await store.replace(casAtRevision: revision, with: next) else {
+      throw CommandError(
+        "cannot update the CA certificates: another host was updating them at the same time",
+        advice: "check the current state with 'keelson certs'")
+    }
+    try next.save(in: directory)
+    _ = try await run()
+    return outcome
+  }
+
+  /// Replaces the CAs that are not valid now. The store cannot be reached with such CAs, so the
+  /// host agent uploads the new ones later.
+  func replaceInvalidAuthorities() async throws -> Outcome {
+    guard plan.membership != nil else {
+      return try CertificateSync(plan: plan, directory: directory, replacesInvalid: true).run()
+    }
+    try plan.requireControlPlane()
+    guard let current = try SharedCAs.load(in: directory) else {
+      throw CommandError(
+        "\(directory.sharedCAsFile) is missing or damaged",
+        advice: "copy it from another host or from a backup")
+    }
+    var sync = try stagedSync()
+    sync.replacesInvalid = true
+    var (outcome, next) = try run(sync, on: current)
+    guard !outcome.steps.isEmpty else { return outcome }
+    next.generation = RestorePlan.caGeneration(
+      after: current.generation, at: Machine.wallTime())
+    try next.save(in: directory)
+    outcome.issuedCount += try await run().issuedCount
+    return outcome
+  }
+
+  /// Steps are taken in another directory, so that they take effect together or not at all.
+  private func stagedSync() throws -> CertificateSync {
+    let staging = try ClusterDirectory("\(directory.run)/draft-\(Machine.processID)")
+    return CertificateSync(plan: plan, directory: staging, scope: .authorities)
+  }
+
+  private func run(_ sync: CertificateSync, on current: SharedCAs) throws
+    -> (Outcome, SharedCAs)
+  {
+    let (staging, key) = (sync.directory, try SymmetricKey.ofControlPlaneHost(in: directory))
+    let result = Result {
+      try staging.create()
+      try current.unpack(into: staging, key: key)
+      let outcome = try sync.run()
+      let next = try SharedCAs(
+        of: plan, in: staging, key: key, generation: current.generation + 1)
+      return (outcome, next)
+    }
+    try Files.removeTree(staging.path)
+    return try result.get()
+  }
+}
+
+extension ClusterRecords {
+  func rotationHosts(of plan: ClusterPlan, in directory: ClusterDirectory) throws
+    -> RotationPlan.Hosts
+  {
+    RotationPlan.Hosts(
+      try allHosts(historyIn: directory), excluding: try plan.requireMembership().host.name,
+      reports: reports, generation: authorities?.generation ?? 0)
+  }
+}

@@ -1,0 +1,210 @@
+import Base
+import ClusterCore
+import CommandKit
+import Cryptography
+import Daemons
+import NodeAgentCore
+
+/// A certificate that a cluster needs for one side of one trust domain.
+struct LeafCertificateSpec {
+  /// The name of its files in `pki`, such as `clients/root`.
+  let name: String
+  var domain: TrustDomain
+  let user: String
+  var groups: [String] = []
+  var usage = CertificateProfile.Usage.client
+  var hostNames: [String] = []
+  var addresses: [String] = []
+
+  /// Extension servers believe the user that a client of this name tells them. No node can have it.
+  static let frontProxyName = "system:auth-proxy"
+  static let frontProxyFile = "agents/front-proxy"
+  /// Where one CA signs everything, members know each other by this CN, which no node can have.
+  static let peerName = "keelson:member"
+  /// A host shows this leaf to registrars, and a registrar shows that one to hosts.
+  static let (hostFile, bootstrapServerFile) = ("hosts/client", "hosts/registrar")
+  /// A cluster without nodes gets one certificate for the port that so many hollow ones share.
+  private static let hollowNodesMax = 1000
+  /// Its names never change, and to look for each of them would take a second.
+  private static let hollowFile = "agents/hollow"
+  /// Pods know the API server by these. Its Service has the first address of the range.
+  private static let serviceNames = [
+    "kubernetes", "kubernetes.default", "kubernetes.default.svc",
+    "kubernetes.default.svc.cluster.local",
+  ]
+  private static let serviceAddress = "10.96.0.1"
+
+  func profile(at now: WallTime, validity: Duration) -> CertificateProfile {
+    CertificateProfile(
+      commonName: user, organizations: groups, usage: usage, hostNames: hostNames,
+      addresses: addresses, now: now, validity: validity)
+  }
+
+  /// Lists the leaves that the plan's host needs.
+  static func all(of plan: ClusterPlan, in directory: ClusterDirectory, withAddOns: Bool = true)
+    -> [LeafCertificateSpec]
+  {
+    // The members need their certificates even if that file is damaged, which `status` reports.
+    if let sidecars = try? SidecarPlan(store: plan, directory: directory).read() {
+      return all(of: sidecars, in: directory, withAddOns: false)
+    }
+    let routableAddresses = plan.routableAddress(in: directory).map { ["\($0)"] } ?? []
+    let network = plan.activeNetwork(in: directory)
+    var leaves = plan.members.flatMap { Self.leaves(of: $0, in: plan, at: routableAddresses) }
+    leaves += plan.apiServers.flatMap { Self.leaves(of: $0, in: plan, at: routableAddresses) }
+    leaves += plan.components.map { storeClient($0.name, role: $0.role) }
+    if plan.isStoreOnly {
+      leaves += ClusterComponent.Role.allCases.compactMap { sidecar($0, in: plan) }
+    }
+    leaves += plan.nodes.flatMap { Self.leaves(ofNode: $0, in: plan, at: network?.site(of: $0)) }
+    if plan.roles.isServer { leaves.append(root) }
+    if plan.roles.contains(.controlPlane) { leaves += controlPlaneLeaves }
+    let hasHollowNodes = plan.nodes.isEmpty && !plan.isStoreOnly
+    leaves += plan.membership.map(Self.leaves(of:)) ?? (hasHollowNodes ? [hollowNodes] : [])
+    if let uid = plan.membership?.host.uid {
+      for index in leaves.indices where leaves[index].isRevocable {
+        leaves[index].hostNames.append(hostName(ofUID: uid))
+      }
+    }
+    if withAddOns {
+      leaves += AddOnHost.enabled(plan, in: directory).flatMap { $0.leafCertificates(of: $1) }
+    }
+    for index in leaves.indices { leaves[index].domain = plan.domain(for: leaves[index].domain) }
+    return leaves
+  }
+
+  /// Tells whether a certificate is this leaf, by the present signer, and need not be replaced yet.
+  func isSatisfied(
+    by certificate: Certificate, signer: Certificate, at now: WallTime, validity: Duration
+  ) -> Bool {
+    certificate.isSigned(by: signer) && addresses.allSatisfy(certificate.covers(address:))
+      && (name == Self.hollowFile || hostNames.allSatisfy(certificate.covers(hostName:)))
+      && !certificate.lifetime.isDue(at: now, validity: validity)
+  }
+
+  /// Returns the O by which a registrar knows this very host.
+  static func group(ofUID uid: String) -> String { "host:" + uid }
+
+  /// Returns the DNS name by which a deny list selects the client certificates of one host.
+  static func hostName(ofUID uid: String) -> String { uid + DenyList.domain }
+
+  /// Whether the certificate is revoked when its host is removed. Users copy the administrator's
+  /// certificate to other machines, so that one is not.
+  var isRevocable: Bool { usage != .server && name != "api/kubernetes-admin" }
+
+  /// Returns the certificate that a node's agent, proxy and name server show to the store.
+  static func storeClient(ofNode node: String, in plan: ClusterPlan) -> LeafCertificateSpec {
+    plan.hasNodePorts
+      ? LeafCertificateSpec(
+        name: "nodes/\(node)", domain: .storeNodes, user: node, groups: ["node"])
+      : LeafCertificateSpec(
+        name: "clients/\(node)", domain: .storeClients, user: node, groups: ["node"])
+  }
+
+  /// Returns the store certificate of a component that the user starts without flags, or nil if
+  /// this host has none for the role.
+  static func sidecar(_ role: ClusterComponent.Role, in plan: ClusterPlan) -> LeafCertificateSpec? {
+    // It is the certificate of the first copy of `keelson up`, so a running sidecar's certificate
+    // is still renewed after the store has become a cluster.
+    let name = ClusterComponent(role: role, number: 1, metricsPort: 0).name
+    let isIssued = plan.isStoreOnly || plan.components.contains { $0.name == name }
+    return isIssued ? storeClient(name, role: role) : nil
+  }
+
+  private static func storeClient(_ name: String, role: ClusterComponent.Role)
+    -> LeafCertificateSpec
+  {
+    LeafCertificateSpec(
+      name: "clients/\(name)", domain: .storeClients, user: name, groups: [role.rawValue])
+  }
+
+  static let root = LeafCertificateSpec(
+    name: "clients/root", domain: .storeClients, user: "root", groups: ["root"])
+
+  private static let controlPlaneLeaves = [
+    LeafCertificateSpec(
+      name: "api/kubernetes-admin", domain: .api, user: "kubernetes-admin",
+      groups: ["system:masters"]
+    ),
+    LeafCertificateSpec(
+      name: "api/controller-manager", domain: .api, user: "system:kube-controller-manager"),
+    LeafCertificateSpec(name: "api/scheduler", domain: .api, user: "system:kube-scheduler"),
+    LeafCertificateSpec(
+      name: "agents/kube-apiserver", domain: .agents, user: AgentFlags.apiServerName),
+    LeafCertificateSpec(name: frontProxyFile, domain: .agents, user: frontProxyName),
+  ]
+
+  private static var hollowNodes: LeafCertificateSpec {
+    LeafCertificateSpec(
+      name: hollowFile, domain: .agents, user: "hollow", usage: .server,
+      hostNames: (1...hollowNodesMax).map { "hollow-\($0)" })
+  }
+
+  private static func leaves(
+    of member: ClusterPlan.Member, in plan: ClusterPlan, at routableAddresses: [String]
+  ) -> [LeafCertificateSpec] {
+    func leaf(_ suffix: String, _ domain: TrustDomain, _ usage: CertificateProfile.Usage)
+      -> LeafCertificateSpec
+    {
+      let isPeer = domain == .storePeers
+      return LeafCertificateSpec(
+        name: "members/\(member.name)-\(suffix)", domain: domain,
+        user: isPeer && plan.hasSingleCA ? peerName : member.name, groups: ["member"],
+        usage: usage, hostNames: ["localhost"],
+        addresses: ["127.0.0.1", "::1"]
+          + (isPeer && plan.membership == nil ? [] : routableAddresses))
+    }
+    return [leaf("peer", .storePeers, .both), leaf("server", .storeClients, .server)]
+      + (plan.hasSingleCA ? [] : [leaf("nodes", .storeNodes, .server)])
+  }
+
+  private static func leaves(
+    of server: ClusterAPIServer, in plan: ClusterPlan, at routableAddresses: [String]
+  ) -> [LeafCertificateSpec] {
+    let extraNames =
+      plan.membership.map {
+        $0.apiNames + [$0.apiAddress, $0.externalAddress ?? nil].compactMap { $0?.description }
+      } ?? []
+    return [
+      LeafCertificateSpec(
+        name: "clients/\(server.name)", domain: .storeClients, user: server.name,
+        groups: ["apiserver"]),
+      LeafCertificateSpec(
+        name: "api/\(server.name)", domain: .api, user: server.name, usage: .server,
+        hostNames: ["localhost"] + serviceNames + extraNames.filter { IPv4Address($0) == nil },
+        addresses: ["127.0.0.1", "::1", serviceAddress] + routableAddresses
+          + extraNames.filter { IPv4Address($0) != nil }),
+    ]
+  }
+
+  private static func leaves(of membership: HostMembership) -> [LeafCertificateSpec] {
+    let host = membership.host
+    let client = LeafCertificateSpec(
+      name: hostFile, domain: .storeNodes, user: host.name, groups: [group(ofUID: host.uid)])
+    let bootstrapServer = LeafCertificateSpec(
+      name: bootstrapServerFile, domain: .storeNodes, user: host.name, usage: .server,
+      addresses: ["\(host.address)"])
+    return host.roles.contains(.controlPlane) ? [client, bootstrapServer] : [client]
+  }
+
+  private static func leaves(
+    ofNode node: String, in plan: ClusterPlan, at site: ClusterNetwork.Site?
+  ) -> [LeafCertificateSpec] {
+    let address = plan.membership?.addresses[0] ?? site?.address ?? .v4(.loopback)
+    // Pods trust the agents' CA, and a joining host chooses its own address. It must not get a
+    // certificate for an address of the API servers.
+    let isReserved =
+      plan.serviceRanges.contains { $0.contains(address) }
+      || !plan.roles.contains(.controlPlane)
+        && plan.membership?.apiNames.contains { IPAddress($0) == address } == true
+    return [
+      storeClient(ofNode: node, in: plan),
+      LeafCertificateSpec(
+        name: "api/\(node)", domain: .api, user: "system:node:\(node)", groups: ["system:nodes"]),
+      // API servers verify the node's name, and other clients its address.
+      LeafCertificateSpec(
+        name: "agents/\(node)", domain: .agents, user: node, usage: .server, hostNames: [node],
+        addresses: isReserved ? [] : ["\(address)"]),
+    ]
+  }
+}

@@ -1,0 +1,147 @@
+import Base
+import CommandKit
+import Cryptography
+import JSON
+import Linux
+
+/// The authorities of a cluster of several hosts, as the store has them. Each host keeps a copy,
+/// from which it makes the files in `pki`.
+///
+/// The keys are sealed by the cluster's key, which only control hosts have. So neither a node nor a
+/// backup of the store gives them away.
+struct SharedCAs: Hashable, Sendable {
+  /// It grows with each change, so that no host goes back to an older copy.
+  var generation: Int64
+  /// By trust domain, the trusted certificates in PEM, the signer first.
+  private let trusted: [String: String]
+  private let sealedKeys: Bytes
+
+  private static let context = Bytes("authorities")
+
+  /// Takes what the files of a folder hold.
+  init(of plan: ClusterPlan, in directory: ClusterDirectory, key: SymmetricKey, generation: Int64)
+    throws
+  {
+    self.generation = generation
+    var trusted: [String: String] = [:]
+    var keys = JSONObject()
+    for domain in plan.domains {
+      trusted[domain.caName] = try Files.read(directory.certificate(domain.caName)).text
+    }
+    for name in Self.keyNames where Files.exists(directory.key(name)) {
+      keys[name] = .string(try Files.read(directory.key(name)).text)
+    }
+    self.trusted = trusted
+    sealedKeys = key.seal(Bytes(JSONValue.object(keys).text()), context: Self.context)
+  }
+
+  /// Fails if the value is not one that `json` gives.
+  init?(_ json: JSONValue?) {
+    guard let generation = json?["generation"]?.int64, let trusted = json?["trusted"]?.object,
+      let sealedKeys = json?["sealedKeys"]?.string.flatMap(Base64.decode)
+    else { return nil }
+    self.generation = generation
+    self.trusted = trusted.members.reduce(into: [:]) { $0[$1.name] = $1.value.string }
+    self.sealedKeys = sealedKeys
+  }
+
+  var json: JSONValue {
+    let members = trusted.sorted(by: <).map { JSONObject.Member(name: $0, value: .string($1)) }
+    return [
+      "generation": .number(JSONNumber(generation)), "trusted": .object(JSONObject(members)),
+      "sealedKeys": .string(Base64.encode(sealedKeys)),
+    ]
+  }
+
+  /// Returns a host's copy; nil where it has none.
+  static func load(in directory: ClusterDirectory) throws -> SharedCAs? {
+    guard Files.exists(directory.sharedCAsFile) else { return nil }
+    let stored = try Files.read(directory.sharedCAsFile)
+    return SharedCAs(try? JSONValue(parsing: stored))
+  }
+
+  /// Makes this the host's copy, unless that is newer, and has the files agree with the copy.
+  func save(in directory: ClusterDirectory, replacesNewer: Bool = false) throws {
+    try directory.withFilesLocked {
+      var newest = self
+      if !replacesNewer, let saved = try Self.load(in: directory), saved.generation > generation {
+        newest = saved
+      }
+      try Files.update(directory.sharedCAsFile, to: Bytes(newest.json.text(.indented) + "\n"))
+      try newest.unpack(into: directory, key: try SymmetricKey.ofCluster(in: directory))
+    }
+  }
+
+  /// Writes the certificates, and with the cluster's key the keys too.
+  func unpack(into directory: ClusterDirectory, key: SymmetricKey?) throws {
+    if let key {
+      let keys = try keys(decryptedWith: key)
+      for name in Self.keyNames {
+        if let pem = keys[name]?.string {
+          try Files.update(directory.key(name), to: Bytes(pem))
+        } else {
+          try Files.removeTree(directory.key(name))
+        }
+      }
+    }
+    for domain in TrustDomain.allCases {
+      guard let pem = trusted[domain.caName] else { continue }
+      try Files.update(directory.certificate(domain.caName), to: Bytes(pem), mode: 0o644)
+    }
+  }
+
+  /// Returns the authorities that sign now.
+  func signers(key: SymmetricKey) throws -> [TrustDomain: CertificateAuthority] {
+    let keys = try keys(decryptedWith: key)
+    return try TrustDomain.allCases.reduce(into: [:]) { signers, domain in
+      guard let certificates = trusted[domain.caName], let pem = keys[domain.caName]?.string
+      else { return }
+      signers[domain] = CertificateAuthority(
+        certificate: try Certificate(pem: Bytes(certificates)), key: try PrivateKey(pem: Bytes(pem))
+      )
+    }
+  }
+
+  private func keys(decryptedWith key: SymmetricKey) throws -> JSONValue {
+    guard let text = key.open(sealedKeys, context: Self.context),
+      let keys = try? JSONValue(parsing: text)
+    else {
+      throw CommandError(
+        "cannot decrypt the CA private keys: this host has the wrong encryption key "
+          + "(pki/cluster.key in the cluster directory)",
+        advice: "copy pki/cluster.key from another control plane host")
+    }
+    return keys
+  }
+
+  static var keyNames: [String] {
+    TrustDomain.allCases.flatMap {
+      [$0.caName, $0.caName + TrustDomainCAs.successorSuffix]
+    }
+      + [PKIDirectory.serviceAccounts]
+  }
+}
+
+extension SymmetricKey {
+  /// Reads the key that control hosts share; nil on other hosts.
+  static func ofCluster(in directory: ClusterDirectory) throws -> SymmetricKey? {
+    guard Files.exists(directory.clusterKey) else { return nil }
+    let digits = try Files.read(directory.clusterKey).text.filter { !$0.isWhitespace }
+    guard let key = Hex.decode(digits).flatMap(SymmetricKey.init) else {
+      throw CommandError(
+        "\(directory.clusterKey) is damaged",
+        advice: "copy pki/cluster.key from another control plane host")
+    }
+    return key
+  }
+
+  /// Reads that key where the host has to have it.
+  static func ofControlPlaneHost(in directory: ClusterDirectory) throws -> SymmetricKey {
+    guard let key = try ofCluster(in: directory) else {
+      throw CommandError(
+        "\(directory.clusterKey) is missing",
+        advice: "copy pki/cluster.key from another control plane host")
+    }
+    return key
+  }
+}

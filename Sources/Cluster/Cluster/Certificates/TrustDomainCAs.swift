@@ -1,0 +1,114 @@
+import Base
+import ClusterCore
+import CommandKit
+import Cryptography
+import Linux
+
+/// The authorities of one trust domain, as its files hold them.
+///
+///     X-ca.crt        all that are trusted, the signer first
+///     X-ca.key        the signer's key
+///     X-ca-next.key   the successor's key, while there is one
+///
+/// The keys say which certificate is which. So each step takes effect by one rename, and a crash
+/// within a step leaves files that mean either the state before it or the one after it.
+struct TrustDomainCAs {
+  let domain: TrustDomain
+  private(set) var signer: CertificateAuthority
+  private(set) var successor: CertificateAuthority?
+  private(set) var predecessors: [Certificate] = []
+  private let files: PKIDirectory
+
+  /// Reads the trust domain's files, and returns nil where it has none yet. Half of an authority is
+  /// an error: the other half may only be mislaid.
+  init?(reading domain: TrustDomain, from files: PKIDirectory) throws {
+    let paths = [files.cluster.certificate(domain.caName), files.cluster.key(domain.caName)]
+    let advice =
+      "restore \(domain.caName).crt and \(domain.caName).key from a backup, "
+      + "or delete both files and run 'keelson up' to create a new CA"
+    guard paths.contains(where: Files.exists) else { return nil }
+    var trusted = try files.certificates(domain.caName, ifDamaged: advice)
+    guard !trusted.isEmpty, let key = try files.key(domain.caName, ifDamaged: advice) else {
+      throw CommandError("\(paths[trusted.isEmpty ? 0 : 1]) is missing", advice: advice)
+    }
+    func extractCA(_ key: PrivateKey) -> CertificateAuthority? {
+      trusted.firstIndex { $0.belongs(to: key) }.map {
+        CertificateAuthority(certificate: trusted.remove(at: $0), key: key)
+      }
+    }
+    guard let signer = extractCA(key) else {
+      throw CommandError(
+        "the CA private key \(paths[1]) does not match any certificate in \(paths[0])",
+        advice: advice)
+    }
+    (self.domain, self.files, self.signer) = (domain, files, signer)
+    successor = try files.key(domain.caName + Self.successorSuffix).flatMap(extractCA)
+    predecessors = trusted
+  }
+
+  /// Makes a trust domain's first authority.
+  init(
+    creating domain: TrustDomain, in files: PKIDirectory, settings: CertificateValidity,
+    now: WallTime
+  )
+    throws
+  {
+    (self.domain, self.files) = (domain, files)
+    signer = try Self.createCA(named: "keelson \(domain.title)", settings, now)
+    try files.write(
+      CertifiedKey(certificate: signer.certificate, key: signer.key), as: domain.caName)
+  }
+
+  static let successorSuffix = "-next"
+
+  var rotationState: CARotationState {
+    CARotationState(
+      signer: signer.certificate.lifetime, successor: successor?.certificate.lifetime,
+      predecessors: predecessors.map(\.lifetime))
+  }
+
+  mutating func apply(_ step: CARotationState.Step, settings: CertificateValidity, now: WallTime)
+    throws
+  {
+    let next = domain.caName + Self.successorSuffix
+    switch step {
+    case .introduce:
+      // Some clients take the first authority of a name, so each gets a name of its own.
+      let name = "keelson \(domain.title) \(Hex.digits(Machine.randomWord()).prefix(8))"
+      let newCA = try Self.createCA(named: name, settings, now)
+      try files.write(newCA.key, as: next)
+      successor = newCA
+    case .promote:
+      guard let promoted = successor else { preconditionFailure("only a successor is promoted") }
+      try files.move(files.cluster.key(next), to: files.cluster.key(domain.caName))
+      predecessors.insert(signer.certificate, at: 0)
+      (signer, successor) = (promoted, nil)
+    case .retire(let index): predecessors.remove(at: index)
+    case .withdraw:
+      successor = nil
+      try writeTrusted()
+      return try Files.remove(files.cluster.key(next))
+    }
+    try writeTrusted()
+  }
+
+  /// Puts the signer first, where a promotion was cut short. The controller manager signs as the
+  /// first certificate.
+  func moveSignerFirst() throws {
+    guard try files.certificates(domain.caName).first?.belongs(to: signer.key) != true else {
+      return
+    }
+    try writeTrusted()
+  }
+
+  private func writeTrusted() throws {
+    let withKeys = [signer, successor].compactMap { $0?.certificate }
+    try files.write(withKeys + predecessors, as: domain.caName)
+  }
+
+  private static func createCA(
+    named name: String, _ settings: CertificateValidity, _ now: WallTime
+  ) throws -> CertificateAuthority {
+    try CertificateAuthority.create(commonName: name, now: now, validity: settings.caValidity)
+  }
+}

@@ -1,0 +1,240 @@
+import Base
+import ClusterCore
+import CommandKit
+import Cryptography
+import EventLoop
+import Linux
+import Netlink
+
+/// The API's address on this host's device.
+struct APIVirtualIP {
+  let address: IPv4Address
+  private let hostAddress: IPv4Address
+
+  /// Fails for a host that never has it.
+  init?(_ membership: HostMembership) {
+    guard let address = membership.apiAddress, membership.host.roles.contains(.controlPlane) else {
+      return nil
+    }
+    (self.address, hostAddress) = (address, membership.host.address)
+  }
+
+  var isAssigned: Bool {
+    get throws(Errno) { try entry(of: address) != nil }
+  }
+
+  /// Returns the interface that has the host's own address.
+  func link() throws(Errno) -> NetworkLink { try .with(hostAddress) }
+
+  /// Adds the address to the host's interface if it is missing, and optionally announces it by ARP.
+  func assign(announces: Bool) throws(Errno) {
+    let link = try link()
+    if try !isAssigned {
+      var kernel = try NetlinkSocket(.route)
+      try kernel.perform([
+        NetworkLink.addAddress(.v4(address), prefixLength: 32, scope: .global, index: link.index)
+      ])
+    }
+    if announces { try link.announce(address) }
+  }
+
+  func release() throws(Errno) {
+    guard let entry = try entry(of: address) else { return }
+    var kernel = try NetlinkSocket(.route)
+    try kernel.perform([NetworkLink.removeAddress(entry)])
+  }
+
+  private func entry(of target: IPv4Address) throws(Errno) -> LinkAddress? {
+    var kernel = try NetlinkSocket(.route)
+    return try kernel.addresses(.v4).first { $0.address == .v4(target) }
+  }
+}
+
+/// Runs an `AddressElection`. Claims are sent by UDP, sealed with the cluster's key.
+///
+/// It has a thread of its own. The host agent blocks on file locks and disk syncs, and after a
+/// second without claims another host takes the address, which resets every client's connection.
+final class VirtualIPElector {
+  /// The other control hosts.
+  private var peers: [IPv4Address]
+  private let virtualIP: APIVirtualIP
+  private let key: SymmetricKey
+  private let loop: EventLoop
+  private let logger: Logger
+  private let probe: ReadinessProbe
+  private let server: ClusterAPIServer
+  private var election: AddressElection
+  private var port: UDPPort?
+  private var detector: AddressConflictDetector?
+  private var isReady: Bool
+  private var isProbing = false
+  /// When the API server last had the store.
+  private var lastStoreContact = Machine.now()
+  /// Ticks since the address last came or went.
+  private var ticks = 0
+  private var lastError: Errno?
+  private var detectorFailure: Errno?
+
+  private static let context = Bytes("claim")
+  /// The API server is asked, and the neighbours are told again, after this many ticks.
+  private static let ticksPerProbe = 5
+  private static let ticksPerLinkCheck = 50
+  /// An API server without the store counts as ready for this long, which outlasts an election.
+  private static let storeGracePeriod = Duration.seconds(8)
+
+  /// Tells the election the addresses of the other control hosts. Any thread may call it.
+  typealias PeerUpdate = @Sendable ([IPv4Address]) -> Void
+
+  /// Starts the election. Returns nil for a host that never has the address.
+  static func start(_ plan: ClusterPlan, directory: ClusterDirectory, logger: Logger) throws
+    -> PeerUpdate?
+  {
+    let loop = try EventLoop()
+    guard let address = try VirtualIPElector(plan, directory: directory, loop: loop, logger: logger)
+    else {
+      return nil
+    }
+    let bound = LoopBound(address, on: loop)
+    try Thread.start(name: "api-address") { loop.run() }
+    return { peers in loop.submit { bound.value.peers = peers } }
+  }
+
+  private init?(_ plan: ClusterPlan, directory: ClusterDirectory, loop: EventLoop, logger: Logger)
+    throws
+  {
+    guard let membership = plan.membership, let virtualIP = APIVirtualIP(membership) else {
+      return nil
+    }
+    let hostAddress = membership.host.address
+    probe = try ReadinessProbe(plan: plan, directory: directory, loop: loop)
+    server = plan.apiServers[0]
+    (self.virtualIP, self.loop, self.logger) = (virtualIP, loop, logger)
+    key = try .ofControlPlaneHost(in: directory)
+    peers = plan.otherServers(with: .controlPlane).map(\.address)
+    // A restart of the host agent must not cost the clients their connections.
+    isReady = try virtualIP.isAssigned
+    election = AddressElection(localAddress: hostAddress, isHolder: isReady, now: Machine.now())
+    port = try UDPPort(try DatagramSocket.bind(to: Self.socketAddress(hostAddress)), loop: loop) {
+      [weak self] in
+      if case .success(let (bytes, _)) = $0 { self?.receive(bytes) }
+    }
+    _ = loop.scheduleRepeating(every: AddressElection.interval) { [self] in tick() }
+  }
+
+  private static func socketAddress(_ host: IPv4Address) -> SocketAddress {
+    SocketAddress(.v4(host.bits), port: HostMembership.hostAgentPort)
+  }
+
+  private func receive(_ datagram: Bytes) {
+    let fields = key.open(datagram, context: Self.context)?.text.split(byte: " ") ?? []
+    guard fields.count == 2, let holder = IPv4Address(String(fields[0])) else { return }
+    step { $0.receive(.init(holder: holder, isReady: fields[1] == "ready"), now: Machine.now()) }
+  }
+
+  private func tick() {
+    var claim: AddressElection.Claim?
+    step { [isReady, peers] in
+      claim = $0.tick(isReady: isReady, others: peers, now: Machine.now())
+    }
+    if let claim { send(claim) }
+    // An announcement may be lost, so the first ones follow each other closely.
+    if ticks < Self.ticksPerProbe || ticks.isMultiple(of: Self.ticksPerProbe) { syncAddress() }
+    if !isReady || election.hasConflict || ticks.isMultiple(of: Self.ticksPerProbe) {
+      probeAPIServer()
+    }
+    if ticks.isMultiple(of: Self.ticksPerLinkCheck) { updateDetector() }
+    if election.needsARPProbe { detector?.probe() }
+    ticks += 1
+  }
+
+  /// Keeps the detector on the host's interface, which may be recreated.
+  private func updateDetector() {
+    do throws(Errno) {
+      let link = try virtualIP.link()
+      let current = detector?.link
+      if link.index == current?.index, link.hardwareAddress == current?.hardwareAddress { return }
+      detector.take()?.close()
+      guard link.hardwareAddress.count == 6 else { return }
+      detector = try AddressConflictDetector([virtualIP.address], on: link, loop: loop) {
+        [weak self] _ in
+        self?.election.observeOtherHolder(now: Machine.now())
+      }
+      detectorFailure = nil
+    } catch {
+      guard exchange(&detectorFailure, with: error) != error else { return }
+      logger.warn("failed to monitor ARP packets for the API virtual IP", ["error": error])
+    }
+  }
+
+  private func step(_ body: (inout AddressElection) -> Void) {
+    let before = election.isHolder
+    body(&election)
+    guard election.isHolder != before else { return }
+    logger.info(
+      before ? "releasing the API virtual IP" : "acquiring the API virtual IP",
+      ["address": virtualIP.address])
+    ticks = 0
+    syncAddress()
+  }
+
+  private func syncAddress() {
+    do throws(Errno) {
+      // If a partition also blocks ARP, clients must prefer a holder that has the store.
+      let announces = isReady || ticks < Self.ticksPerProbe
+      if election.isHolder {
+        try virtualIP.assign(announces: announces)
+      } else {
+        try virtualIP.release()
+      }
+      lastError = nil
+    } catch {
+      if error != lastError {
+        if election.isHolder {
+          logger.error("failed to add the API server's virtual IP to this host", ["error": error])
+        } else {
+          logger.error(
+            "failed to remove the API server's virtual IP from this host", ["error": error])
+        }
+      }
+      lastError = error
+    }
+  }
+
+  private func send(_ claim: AddressElection.Claim) {
+    let sealed = key.seal(
+      Bytes("\(claim.holder) \(claim.isReady ? "ready" : "unready")"), context: Self.context)
+    for other in peers {
+      // An unreachable host detects that itself.
+      _ = try? port?.send(sealed, to: Self.socketAddress(other))
+    }
+  }
+
+  private func probeAPIServer() {
+    guard !isProbing else { return }
+    isProbing = true
+    let boundSelf = LoopBound(self, on: loop)
+    let startedAt = Machine.now()
+    let checksStore =
+      election.hasConflict || startedAt - lastStoreContact > Self.storeGracePeriod / 2
+    Task(executorPreference: loop) { [probe, server, loop] in
+      // Some checks need a new connection, to detect a server that only serves its existing ones.
+      let isServing = await (checksStore ? probe : probe.persistent).state(of: server) == .ready
+      let hasStore =
+        isServing && checksStore
+        ? await probe.persistent.state(of: server, check: "/etcd") == .ready : false
+      loop.submit {
+        boundSelf.value.handleProbeResult(
+          isServing: isServing, hasStore: hasStore, startedAt: startedAt)
+      }
+    }
+  }
+
+  private func handleProbeResult(isServing: Bool, hasStore: Bool, startedAt: Instant) {
+    if hasStore {
+      lastStoreContact = Machine.now()
+      election.confirmQuorum(startedAt: startedAt, now: lastStoreContact)
+    }
+    isReady = isServing && Machine.now() - lastStoreContact < Self.storeGracePeriod
+    isProbing = false
+  }
+}

@@ -1,0 +1,92 @@
+import Base
+import ClusterCore
+import CommandKit
+import EtcdAPI
+import EventLoop
+import JSON
+import NodeAgentCore
+import StoreClient
+
+/// The store's keys about this host. All fields are empty if no member serves reads.
+struct StoredHostState: Sendable {
+  var records: ClusterRecords?
+  var elections: Elections?
+  /// The rows of the elected sidecars, if only the store runs and the elections could be read.
+  var sidecars: [[String]]?
+  /// The keys below `/nodes/NAME/`, by node name.
+  var nodes: [String: [KeyValue]] = [:]
+
+  static func read(_ access: StoreAccess) async throws -> StoredHostState {
+    guard let (client, records) = try await access.firstServingMember() else {
+      return StoredHostState()
+    }
+    let plan = access.plan
+    async let elections =
+      plan.components.isEmpty ? nil : try? Elections.read(client, on: plan.membership?.host)
+    let nodes =
+      try SidecarPlan(store: plan, directory: access.directory).read()?.nodes ?? plan.nodes
+    let entries = try await nodes.concurrentMap { node in
+      try? await client.range(RangeRequest(prefix: NodeKeys(node: node).prefix)).kvs
+    }
+    var state = StoredHostState(records: records, elections: await elections)
+    for (node, entries) in zip(nodes, entries) { state.nodes[node] = entries }
+    if plan.isStoreOnly { state.sidecars = try? await SidecarStatus.electionRows(client) }
+    await client.close()
+    return state
+  }
+}
+
+extension StoreAccess {
+  /// The delay before the other members are tried. The first is the local one, if there is one.
+  private static let fallbackDelay = Duration.milliseconds(200)
+
+  /// Reads the cluster's records from any member, without waiting for the timeout of a failed one.
+  /// Returns the first result with a client of that member, which the caller must close.
+  func firstServingMember() async throws -> (client: StoreClient, records: ClusterRecords)? {
+    let urls = plan.roles.isServer ? plan.endpoints : plan.nodeEndpoints(from: .loopback)
+    // Unusable certificates are reported by the certificate check.
+    let clients = urls.compactMap { try? client([$0], timeout: ClusterStatus.timeout) }
+    let first = await withTaskGroup(of: (index: Int, records: ClusterRecords)?.self) { group in
+      for (index, client) in clients.enumerated() {
+        group.addTask {
+          if index > 0, (try? await loop.sleep(for: Self.fallbackDelay)) == nil { return nil }
+          return (try? await HostStore(client).records()).map { (index, $0) }
+        }
+      }
+      for await case let result? in group {
+        group.cancelAll()
+        return Optional(result)
+      }
+      return nil
+    }
+    for (index, client) in clients.enumerated() where index != first?.index { await client.close() }
+    return first.map { (clients[$0.index], $0.records) }
+  }
+}
+
+extension NodeHealth {
+  /// Reads the node's heartbeat and its agent's report from `entries`.
+  init(_ name: String, entries: [KeyValue]) {
+    let keys = NodeKeys(node: name)
+    self.init(name: name, hasHeartbeat: entries.contains { $0.key == keys.heartbeat })
+    let report = entries.first { $0.key == keys.actualNode }.flatMap {
+      try? JSONValue(parsing: $0.value)
+    }
+    for condition in report?["status"]?["conditions"]?.array ?? [] {
+      let type = condition["type"]?.string ?? ""
+      if type == "Ready", condition["status"] == "False" {
+        notReady = condition["message"]?.string ?? "no reason given"
+        isShuttingDown = notReady == NodeReport.shutdownMessage
+      } else if type == NodeReport.containersUnavailableCondition, condition["status"] == "True",
+        report?["isolation"]?["runtime"]?.string == RuntimeClass.containers.rawValue
+      {
+        containerFailure = condition["message"]?.string
+      } else if hasHeartbeat, Pressure(rawValue: type) != nil, condition["status"] == "True" {
+        pressures.append(type)
+      }
+    }
+    // The format is "v1.33.0+keelson-0.1.6".
+    let kubelet = report?["status"]?["nodeInfo"]?["kubeletVersion"]?.string ?? ""
+    version = kubelet.split(atFirst: "+")?.1.removingPrefix("keelson-").map { String($0) } ?? ""
+  }
+}

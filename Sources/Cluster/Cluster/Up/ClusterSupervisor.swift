@@ -1,0 +1,403 @@
+import Base
+import ClusterCore
+import CommandKit
+import Daemons
+import EventLoop
+import Linux
+import NodeAgent
+import NodeAgentCore
+import StoreServer
+
+/// The cluster supervisor. It runs the processes of `run/processes.json` as `ProcessSupervision`
+/// decides, adopts those that an earlier supervisor left running, and renews their certificates.
+///
+/// SIGTERM stops only the supervisor: `keelson down` stops the processes. At SIGHUP it executes the
+/// table's program, and so keeps its PID for systemd.
+final class ClusterSupervisor {
+  private let directory: ClusterDirectory
+  private let loop: EventLoop
+  private let logger: Logger
+  private let bootID: String
+  private let lock: FileDescriptor
+  private let certificates: CertificateRenewalTimer
+  private let firewall: FirewallMonitor
+  private let network: NetworkMonitor
+  private let backups: BackupTimer
+  private let heartbeat: SupervisorHeartbeat
+  private let status: StatusSockets
+  private var watch: DirectoryWatchSource?
+  private var signals: SignalSource?
+  private let host: CoreHost<ProcessSupervision>
+  private let system: ClusterProcesses
+  private let logs: ComponentLogs
+  private var processes: [String: SupervisedProcess] = [:]
+  /// The rows of the table, including those of static pods.
+  private var rows: [ProcessTable.Row] = []
+  private var program: String?
+  private var isStopping = false
+
+  private static let repairInterval = Duration.seconds(10)
+
+  /// One process of the table.
+  private struct SupervisedProcess {
+    var row: ProcessTable.Row
+    /// Nil while the process is not running.
+    var pid: Int32?
+    /// Reports the exit of an adopted process, which may not be a child.
+    var watcher: ProcessWatcher?
+  }
+
+  enum Failure: Error {
+    case locked
+    case system(String, Errno)
+    case table(ProcessTable.Failure)
+
+    var message: String {
+      switch self {
+      case .locked: "another cluster supervisor is already running in this directory"
+      case .system(let context, let errno): "\(context): \(errno)"
+      case .table(let failure): "processes.json: \(failure)"
+      }
+    }
+  }
+
+  init(directory: ClusterDirectory, loop: EventLoop, logger: Logger) throws(Failure) {
+    self.directory = directory
+    self.loop = loop
+    self.logger = logger
+    certificates = CertificateRenewalTimer(directory: directory, loop: loop, logger: logger)
+    firewall = FirewallMonitor(directory: directory, logger: logger)
+    network = NetworkMonitor(directory: directory, loop: loop, logger: logger)
+    backups = BackupTimer(directory: directory, loop: loop, logger: logger)
+    heartbeat = SupervisorHeartbeat(directory: directory)
+    status = StatusSockets(directory: directory, loop: loop, logger: logger)
+    host = CoreHost(ProcessSupervision(), on: loop)
+    do throws(Errno) {
+      system = try ClusterProcesses(directory: directory)
+      logs = ComponentLogs(processes: system)
+      try Files.makeDirectories(directory.logs)
+      lock = try Files.open(directory.superviseLock, [.write, .create], mode: 0o600)
+      bootID = try HostIdentity.bootID()
+      try Self.acquire(lock)
+      guard let identity = try ProcessIdentity.current() else { throw Errno.noProcess }
+      try lock.truncate(to: 0)
+      try lock.write(identity.line, at: 0)
+    } catch {
+      if error == .wouldBlock { throw .locked }
+      throw .system(directory.run, error)
+    }
+  }
+
+  /// Takes the lock, or throws `wouldBlock` if another supervisor has it. Commands check for a
+  /// supervisor by sharing the lock for a moment, so this waits for those.
+  private static func acquire(_ lock: borrowing FileDescriptor) throws(Errno) {
+    let deadline = Machine.now() + .seconds(10)
+    var timer = try Epoll()
+    var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
+    while try !lock.tryLock() {
+      guard Machine.now() < deadline, try lock.tryLock(exclusive: false) else { throw .wouldBlock }
+      try timer.wait(milliseconds: 5, into: &events)
+    }
+  }
+
+  /// Serves until SIGTERM.
+  func run() throws(Failure) {
+    heartbeat.record()
+    do throws(Errno) {
+      signals = try SignalSource([.child, .terminate, .interrupt, .hangUp], loop: loop) {
+        [weak self] in
+        self?.handleSignal($0)
+      }
+      Signal.pipe.ignore()
+      let watch = try DirectoryWatchSource(loop: loop) { [weak self] changes in
+        if changes.contains(where: { $0.directory == nil || $0.name == "processes.json" }) {
+          self?.reloadTable()
+        }
+        self?.startSuccessors()
+        if changes.contains(where: { $0.name.hasSuffix(bytes: ".key") }) { self?.grantKeys() }
+        if changes.contains(where: { $0.name == BackupTimer.triggerName }) { self?.backups.check() }
+        if changes.contains(where: { FirewallMonitor.inputFiles.contains($0.name) }) {
+          self?.firewall.check()
+          self?.network.invalidate()
+          self?.updatePodRoutes()
+        }
+      }
+      _ = try watch.add(directory.run)
+      if Files.exists(directory.pki) { _ = try watch.add(directory.pki) }
+      self.watch = watch
+    } catch {
+      throw .system("watch \(directory.run)", error)
+    }
+    host.setEffectHandler { [weak self] in self?.perform($0) }
+    status.maintain()
+    try readTable()
+    updatePodRoutes()
+    network.start()
+    let grants = loop.scheduleRepeating(every: Self.repairInterval) { [self] in
+      grantKeys()
+      status.maintain()
+    }
+    let repairs = loop.scheduleRepeating(every: Self.repairInterval, repairNetwork)
+    let rotations = loop.scheduleRepeating(every: Self.repairInterval, rotateLogs)
+    let polls = loop.scheduleRepeating(every: FirewallMonitor.pollInterval, firewall.poll)
+    let heartbeats = loop.scheduleRepeating(every: Self.repairInterval, heartbeat.record)
+    loop.run { isStopping }
+    grants.cancel()
+    heartbeats.cancel()
+    polls.cancel()
+    rotations.cancel()
+    repairs.cancel()
+  }
+
+  /// The bridge belongs to no node, so no proxy or agent looks after its table.
+  private func repairNetwork() {
+    updatePodRoutes()
+    do {
+      let network = try ClusterPlan.read(directory)?.activeNetwork(in: directory)
+      if try network?.restoreEgress() == true {
+        logger.warn(
+          "restored the missing nftables rules for outbound traffic from the nodes; "
+            + "a firewall reload may have deleted them")
+      }
+    } catch {
+      logger.warn(
+        "failed to ensure that the nftables rules for outbound traffic from the nodes exist",
+        ["error": "\(error)"])
+    }
+  }
+
+  /// A key that a user or an earlier release has replaced belongs to root.
+  private func grantKeys() {
+    for row in rows {
+      guard let files = ComponentFiles(Array(row.command.dropFirst()), in: directory),
+        (try? system.user(of: row.name)) == files.user.id
+      else { continue }
+      do throws(Errno) {
+        try files.grantKeys()
+      } catch {
+        logger.warn(
+          "failed to give a component access to its keys", ["process": row.name, "error": error])
+      }
+    }
+  }
+
+  private func rotateLogs() {
+    for name in ["supervise"] + processes.keys.sorted() {
+      do throws(Errno) {
+        try logs.rotate(name)
+      } catch {
+        logger.warn("failed to rotate a log", ["path": directory.log(of: name), "error": error])
+      }
+    }
+  }
+
+  private func updatePodRoutes() {
+    do {
+      try ClusterPlan.read(directory).flatMap(PodRoutes.init)?.synchronize(in: directory)
+    } catch {
+      logger.warn("failed to update the routes to the pods of other hosts", ["error": "\(error)"])
+    }
+  }
+
+  // MARK: - Events
+
+  private func handleSignal(_ signal: Signal) {
+    if signal == .child {
+      reap()
+    } else if signal == .hangUp {
+      execNewProgram()
+    } else {
+      logger.info("shutting down; supervised processes keep running", ["signal": signal.number])
+      isStopping = true
+    }
+  }
+
+  private func execNewProgram() {
+    reloadTable()
+    guard let program else { return }
+    logger.info(
+      "restarting with the new binary; supervised processes keep running", ["program": program])
+    // The new binary keeps the PID, and may be of a release that writes no heartbeat.
+    heartbeat.remove()
+    let error = Process.exec([program, "supervise", "--dir", directory.path])
+    logger.error(
+      "failed to restart the cluster supervisor with the new binary; the old binary keeps running",
+      ["error": error])
+  }
+
+  private func reloadTable() {
+    do throws(Failure) {
+      try readTable()
+    } catch {
+      logger.error(
+        "failed to reload the list of cluster components; new components will not be started",
+        ["error": error.message])
+    }
+  }
+
+  /// Rows are added; a row that goes leaves its process alone. That of an add-on is not started
+  /// again.
+  private func readTable() throws(Failure) {
+    let bytes: Bytes
+    do throws(Errno) {
+      bytes = try Files.read(directory.processesFile)
+    } catch {
+      throw .system(directory.processesFile, error)
+    }
+    let table: ProcessTable
+    do throws(ProcessTable.Failure) {
+      table = try ProcessTable(decoding: bytes)
+    } catch {
+      throw .table(error)
+    }
+    certificates.syncSoon()
+    (program, rows) = (table.program, table.rows)
+    for (name, process) in processes where process.row.isAddOn && table[name] == nil {
+      removeProcess(name)
+    }
+    for row in table.rows where !row.isPod {
+      if processes[row.name] == nil {
+        processes[row.name] = SupervisedProcess(row: row)
+        adopt(row.name)
+        host.enqueue(.added(row.name, pid: processes[row.name]?.pid))
+      } else {
+        // A new command counts from the next start.
+        processes[row.name]?.row = row
+      }
+    }
+  }
+
+  private func removeProcess(_ name: String) {
+    processes.removeValue(forKey: name)?.watcher?.cancel()
+    host.enqueue(.removed(name))
+  }
+
+  /// Adopted processes and predecessors may be children too.
+  private func reap() {
+    do throws(Errno) {
+      while let (pid, exit) = try Process.pollAny() {
+        status.childExited(pid)
+        for (name, process) in processes where process.pid == pid && process.watcher == nil {
+          logger.warn("process exited", ["process": name, "status": exit.shellCode])
+          let requestsRestart = exit.shellCode == StoreProcess.restartExitCode
+          if !requestsRestart { CrashCount(of: name, in: directory).record(exit) }
+          handleExit(name, pid: pid, requestsRestart: requestsRestart)
+        }
+      }
+    } catch {
+      precondition(error == .noChild, "a child cannot be waited for: \(error)")
+    }
+  }
+
+  private func handleExit(_ name: String, pid: Int32, requestsRestart: Bool = false) {
+    processes[name]?.pid = nil
+    processes[name]?.watcher = nil
+    let wasRequested = (try? Files.remove(directory.restartMarker(of: name))) != nil
+    host.enqueue(.exited(name, pid: pid, wasRequested: wasRequested || requestsRestart))
+  }
+
+  /// A command requests a successor by renaming a process's PID file to that of its predecessor.
+  private func startSuccessors() {
+    for name in processes.keys
+    where Files.exists(directory.predecessor(of: name))
+      && !Files.exists(directory.pidFile(of: name))
+    {
+      host.enqueue(.successorRequested(name))
+    }
+  }
+
+  // MARK: - Effects
+
+  private func perform(_ effect: ProcessSupervision.Effect) {
+    switch effect {
+    case .start(let name):
+      start(name)
+      host.enqueue(.started(name, pid: processes[name]?.pid))
+    case .inspect(let name, let pid):
+      withProcess(name, pid) { process throws(Errno) in
+        host.enqueue(.inspected(name, pid: pid, try ProcessSample(of: process)))
+      }
+    case .probe(let name, let pid):
+      withProcess(name, pid) { process throws(Errno) in
+        try system.signal(process, LivenessProbe.signal)
+      }
+    case .kill(let name, let pid, let reason):
+      withProcess(name, pid) { process throws(Errno) in
+        logger.warn(
+          "liveness probe failed; restarting the process",
+          ["process": name, "pid": pid, "reason": reason.rawValue])
+        try system.signal(process, .kill)
+      }
+    case .wake(let due): host.wake(at: due)
+    }
+  }
+
+  /// Runs `body` unless the process has exited.
+  private func withProcess(
+    _ name: String, _ pid: Int32, _ body: (ProcessStatus) throws(Errno) -> Void
+  ) {
+    do throws(Errno) {
+      if let process = try system.process(name), process.pid == pid { try body(process) }
+    } catch {
+      guard error != .notFound, error != .noProcess else { return }
+      logger.warn("failed to check the liveness of a process", ["process": name, "error": error])
+    }
+  }
+
+  // MARK: - Starting
+
+  /// Adopts the process in the PID file, if it is running.
+  private func adopt(_ name: String) {
+    guard let identity = ProcessIdentity.read(directory.pidFile(of: name)) else { return }
+    do throws(Errno) {
+      guard try identity.isAlive(boot: bootID) else { return }
+      let watcher = try ProcessWatcher(pid: identity.pid, loop: loop) { [weak self] in
+        self?.logger.warn("adopted process exited", ["process": name])
+        self?.handleExit(name, pid: identity.pid)
+      }
+      // The process may have exited since the check, and another one may have its PID.
+      guard try identity.isAlive(boot: bootID) else { return watcher.cancel() }
+      processes[name]?.pid = identity.pid
+      processes[name]?.watcher = watcher
+      logger.info("process adopted", ["process": name, "pid": identity.pid])
+      try logs.recover(name)
+    } catch {
+      if error != .noProcess {
+        logger.error(
+          "failed to resume monitoring a running cluster component",
+          ["process": name, "error": error])
+      }
+    }
+  }
+
+  private func start(_ name: String) {
+    guard let row = processes[name]?.row else { return }
+    processes[name]?.watcher?.cancel()
+    processes[name] = SupervisedProcess(row: row)
+    do throws(Errno) {
+      let log = try logs.open(name)
+      var specification = ProcessSpecification(row.arguments[0], Array(row.arguments.dropFirst()))
+      specification.descriptors = [nil, log.rawValue, log.rawValue]
+      specification.directory = "/"
+      specification.newSession = true
+      // The table says all that the process needs: settings of whoever called `up` are not for it.
+      specification.environment = try ProxyEnvironment(directory: directory)
+        .applied(to: Machine.environment.filter { !$0.hasPrefix("KEELSON_") })
+      if let old = ProcessIdentity.read(directory.predecessor(of: name)),
+        try old.isAlive(boot: bootID)
+      {
+        specification.environment?.append("KEELSON_TAKE_OVER=\(old.pid)")
+      }
+      let gated = try GatedProcess(specification)
+      let pid = gated.pid
+      guard let status = try ProcessStatus.read(pid: pid) else { throw Errno.noProcess }
+      let identity = ProcessIdentity(pid: pid, startTicks: status.startTicks, boot: bootID)
+      // Recorded before it runs: a successor of this supervisor finds it, and starts no second one.
+      try Files.replace(directory.pidFile(of: name), with: identity.line)
+      processes[name]?.pid = try gated.resume().pid
+      logger.info("process started", ["process": name, "pid": pid])
+    } catch {
+      logger.error("failed to start a cluster component", ["process": name, "error": error])
+    }
+  }
+}

@@ -1,0 +1,60 @@
+import AddOnBundles
+import Base
+import ClusterCore
+import CommandKit
+import Daemons
+import JSON
+import Objects
+import ReconcilerKit
+import Reconcilers
+import Registry
+import StoreClient
+
+/// Records the ports of this host's processes in a ConfigMap, so that no LoadBalancer Service on
+/// the nodes' addresses gets one of them.
+enum ReservedHostPorts {
+  static func publish(to store: StoreAccess) async throws {
+    let plan = store.plan
+    guard plan.roles.contains(.controlPlane), plan.controllerFlags[BalancerFlags.pool] == "nodes"
+    else { return }
+    let access = ObjectAccess(client: try store.client())
+    let key = ObjectKey(
+      .configMap, namespace: ReservedPorts.namespace,
+      name: ReservedPorts.namePrefix + (plan.membership?.host.name ?? "local"))
+    let view = try await access.view(of: [key, ObjectKey(.namespace, name: key.namespace)])
+    var json = view[key]?.json ?? JSONObject()
+    json.edit("metadata") {
+      ($0["name"], $0["namespace"]) = (.string(key.name), .string(key.namespace))
+    }
+    json["data"] = .object(ports(of: plan, in: store.directory))
+    if json != view[key]?.json {
+      var context = ObjectAccess.context()
+      let intent: Intent =
+        view[key].map { .update(from: $0, to: json) } ?? .create(.configMap, json)
+      let transaction = try access.registry.transaction(
+        for: Step([intent]), in: view, context: &context)
+      guard try await access.commit(transaction) else {
+        throw CommandError(
+          "cannot record this host's ports: another client changed the ConfigMap \(key.name)",
+          advice: "run the command again")
+      }
+    }
+    await access.client.close()
+  }
+
+  private static func ports(of plan: ClusterPlan, in directory: ClusterDirectory) -> JSONObject {
+    var listeners = plan.listeners
+    if let address = plan.routableAddress(in: directory) {
+      for member in plan.members {
+        listeners += member.ports(at: address).map { (process: member.name, port: $0) }
+      }
+    }
+    for (host, _) in AddOnHost.enabled(plan, in: directory) {
+      guard let port = try? host.installation()?.port, port != 0 else { continue }
+      listeners.append((host.processName, port))
+    }
+    var ports = JSONObject()
+    for (process, port) in listeners { ports["\(port)"] = .string(process) }
+    return ports
+  }
+}

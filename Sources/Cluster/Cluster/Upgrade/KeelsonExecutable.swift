@@ -1,0 +1,38 @@
+import Base
+import Linux
+import NodeAgent
+
+/// A `keelson` executable of any version, which is run to find out what it supports.
+struct KeelsonExecutable {
+  let path: String
+
+  init(_ path: String) {
+    self.path = path
+  }
+
+  /// The version and the commit. Each is `unknown` if the program does not report it.
+  var build: (version: String, commit: String) {
+    let result = run("version", "--client")
+    func value(after prefix: String, in output: Bytes?) -> String {
+      let values = output?.text.split(byte: "\n").compactMap { $0.removingPrefix(prefix) }
+      return values?.first.map { String($0) } ?? "unknown"
+    }
+    return (
+      value(after: "keelson ", in: result?.output), value(after: "commit ", in: result?.errors)
+    )
+  }
+
+  /// The newest format of the store's log that it reads. The first release lacks the flag.
+  var storeFormat: UInt64 {
+    UInt64(run("version", "--store-format")?.output.text.filter { !$0.isNewline } ?? "") ?? 1
+  }
+
+  /// Whether a subcommand can replace a running process without closing its sockets.
+  func supportsTakeover(_ subcommand: String) -> Bool {
+    run(subcommand, "--help")?.output.text.contains("--take-over") == true
+  }
+
+  private func run(_ arguments: String...) -> SubprocessRun? {
+    try? SubprocessRun(ProcessSpecification(path, arguments), input: Bytes(), timeout: .seconds(30))
+  }
+}

@@ -1,0 +1,22 @@
+/// How long a cluster's new certificates last.
+public struct CertificateValidity: Hashable, Sendable {
+  public var leafValidity = Self.day * 365
+  public var caValidity = Self.day * 3650
+
+  private static let day = Duration.seconds(86_400)
+
+  public init() {}
+
+  /// The reason why these validity periods are invalid, or nil if they are valid.
+  public var validationError: String? {
+    if leafValidity < .seconds(10) { return "certificate validity must be at least 10s" }
+    if caValidity > Self.day * 36_500 { return "CA validity must be at most 100 years" }
+    // A successor is known for one leaf's validity, from 8 to 11 twelfths of its predecessor's
+    // life.
+    if caValidity < leafValidity * 4 {
+      return
+        "CA validity must be at least four times the certificate validity, to allow CA rotation"
+    }
+    return nil
+  }
+}

@@ -1,0 +1,15 @@
+public import Base
+
+extension CertificateLifetime {
+  /// The health of a certificate, for `keelson status` and the dashboard.
+  public enum State: String, Sendable {
+    case valid, expiring, expired, notYetValid
+
+    var isUsable: Bool { self == .valid || self == .expiring }
+  }
+
+  public func state(at now: WallTime) -> State {
+    if startsInFuture(at: now) { return .notYetValid }
+    return end <= now ? .expired : isOverdue(at: now) ? .expiring : .valid
+  }
+}

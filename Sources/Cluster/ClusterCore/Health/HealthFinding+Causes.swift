@@ -1,0 +1,73 @@
+/// The rules by which one finding is the cause of another.
+extension HealthFinding {
+  /// Marks the consequences, and sorts by severity and then with causes first. The cause of a
+  /// critical finding is critical too.
+  static func ordered(_ findings: [HealthFinding]) -> [HealthFinding] {
+    var findings = findings.sorted { $0.id.rank < $1.id.rank }
+    for index in findings.indices.reversed() where findings[index].severity == .critical {
+      for cause in 0..<index where findings[cause].explains(findings[index]) {
+        findings[cause].severity = .critical
+      }
+    }
+    var roots: [HealthFinding] = []
+    for (index, effect) in findings.enumerated() {
+      if !effect.isOutage { findings[index].cause = roots.first { $0.explains(effect) }?.id }
+      if findings[index].cause == nil { roots.append(effect) }
+    }
+    return findings.sorted { $0.severity.rank < $1.severity.rank }
+  }
+
+  /// An outage is printed after its cause, because the cause does not show how serious it is.
+  private var isOutage: Bool { id == .noQuorum || id == .apiAddressDown }
+
+  /// The findings that follow when a host's processes cannot use the store.
+  private static let processFindingIDs: Set<ID> = [
+    .storeUnreachable, .apiServerDown, .controllerManagerDown, .schedulerDown, .hostAgentDown,
+    .nodeAgentDown, .proxyDown, .dnsDown, .addOnDown, .nodeNotReady, .networkProblem,
+    .backupFailed, .hostJoining, .servicesDown, .componentProblem,
+  ]
+  private static let memberFindingIDs: Set<ID> = [.memberDown, .memberIsolated]
+
+  private func explains(_ effect: HealthFinding) -> Bool {
+    let isSameHost = !host.isEmpty && host == effect.host
+    let isProcess = Self.processFindingIDs.contains(effect.id)
+    let isMember = Self.memberFindingIDs.contains(effect.id)
+    let isTraffic = [.podNetworkDown, .clusterDNSDown, .servicesDown, .ingressDown].contains(
+      effect.id)
+    if effect.id == .backendUnreachable {
+      return [.hostUnreachable, .hostStopped, .podNetworkDown].contains(id)
+    }
+    switch id {
+    case .hostRemoved, .addressChanged, .hostUnreachable, .hostStopped:
+      // The other nodes report their missing routes to this host, and to its API server.
+      return isSameHost && (isProcess || isMember || isTraffic)
+        || [.networkProblem, .servicesDown].contains(effect.id)
+    // Nothing restarts a failed process.
+    case .supervisorHung: return isSameHost && (isProcess || isMember)
+    case .diskReadOnly: return isSameHost && (isProcess || isMember || effect.id == .diskFull)
+    case .diskFull:
+      let isDiskPressure = effect.id == .nodePressure && effect.subject.hasSuffix("/DiskPressure")
+      return isSameHost && (isProcess || isMember || isDiskPressure)
+    case .clockSkew:
+      return isSameHost && [.certificateInvalid, .certificateExpiring].contains(effect.id)
+        || isSameHost && (isProcess || isMember)
+    case .certificateInvalid: return isSameHost && (isProcess || isMember)
+    case .memberDown, .memberIsolated:
+      return effect.id == .noQuorum || isSameHost && effect.id == .storeUnreachable
+    case .noQuorum: return isProcess || effect.id == .apiAddressDown
+    case .corruptAlarm: return isProcess
+    // A host cannot record a backup while the store rejects writes.
+    case .noSpaceAlarm: return effect.id == .storeAlmostFull || effect.id == .backupTooOld
+    case .storeUnreachable: return isSameHost && isProcess && subject.isEmpty && effect.id != id
+    case .apiServerDown: return effect.id == .apiAddressDown || effect.id == .servicesDown
+    case .proxyDown: return isSameHost && isTraffic
+    case .dnsDown: return isSameHost && effect.id == .clusterDNSDown
+    case .podNetworkDown: return isSameHost && [.clusterDNSDown, .servicesDown].contains(effect.id)
+    case .nodeAgentDown: return effect.id == .nodeNotReady && effect.subject == subject
+    case .nodePressure:
+      return isSameHost && effect.id == .diskAlmostFull && subject.hasSuffix("/DiskPressure")
+    case .backupFailed: return effect.id == .backupTooOld
+    default: return false
+    }
+  }
+}

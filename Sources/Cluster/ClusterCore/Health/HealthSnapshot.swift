@@ -1,0 +1,123 @@
+public import Base
+
+/// Everything that one host observed of its cluster. `ClusterHealth` evaluates it.
+public struct HealthSnapshot: Sendable {
+  /// The local host comes first.
+  public var hosts: [ObservedHost]
+  /// The members that the local host queried.
+  public var members: [MemberHealth] = []
+  /// Nil if the records could not be read.
+  public var backups: [BackupRecord]?
+  /// Nil if the cluster has no API virtual IP, or if it was not checked.
+  public var apiAddress: APIAddress?
+  /// Whether the cluster has other hosts that were not queried.
+  public var omitsOtherHosts = false
+  /// The command that starts the cluster's processes on a host.
+  public var startCommand = "keelson up"
+  /// The sidecars that were started beside `keelson store up`, and have exited or hang.
+  public var failedSidecars: [Sidecar] = []
+
+  public var failedAddOns: [FailedAddOn] = []
+  /// Whether CNI plugins provide the pod network, which the hosts therefore cannot test.
+  public var usesCNIPlugins = false
+
+  /// An add-on whose pods do not work.
+  public struct FailedAddOn: Sendable {
+    let name: String
+    let reason: String
+    /// The command that explains the failure.
+    let command: String
+
+    public init(name: String, reason: String, command: String) {
+      (self.name, self.reason, self.command) = (name, reason, command)
+    }
+  }
+
+  /// A component that the user runs as a separate process.
+  public struct Sidecar: Hashable, Sendable {
+    public let name: String
+    /// The arguments of `keelson` that start it.
+    let command: String
+    /// The finding that it causes while it does not work.
+    public let finding: HealthFinding.ID
+    public var state = State.notRunning
+
+    public enum State: String, Sendable {
+      case running
+      case notResponding = "not responding"
+      case notRunning = "not running"
+      /// Its process runs, but its keys in the store could not be read.
+      case unknown = "in an unknown state"
+    }
+
+    public init(_ name: String, command: String, finding: HealthFinding.ID) {
+      (self.name, self.command, self.finding) = (name, command, finding)
+    }
+  }
+
+  public init(hosts: [ObservedHost]) {
+    self.hosts = hosts
+  }
+
+  /// The API virtual IP.
+  public struct APIAddress: Sendable {
+    public let address: String
+    public let responds: Bool
+
+    public init(address: String, responds: Bool) {
+      self.address = address
+      self.responds = responds
+    }
+  }
+}
+
+/// One host, as seen from the local host.
+public struct ObservedHost: Sendable {
+  public let name: String
+  public let address: String
+  public let roles: HostRoles
+  public var response: Response
+  /// The host's nodes, as read from the store. Nodes that could not be read are omitted.
+  public var nodes: [NodeHealth] = []
+  /// By how much the host's clock is at least ahead of the local clock; negative if it is behind.
+  public var clockOffsetSeconds: Int64 = 0
+  /// Whether the host has a store or control plane role and has not finished joining.
+  public var isJoining = false
+  /// Whether the kubelet API's port is unreachable too. Control plane hosts always need that port.
+  public var isKubeletPortUnreachable = false
+
+  /// The result of the health request to the host agent.
+  public enum Response: Sendable {
+    case report(HostHealth)
+    /// The host agent is from a release that does not report its health.
+    case unsupported
+    /// The host is up, but nothing listens on the port.
+    case refused
+    /// The connection was accepted, but no valid response arrived.
+    case failed(String)
+    /// No connection could be made.
+    case unreachable(String)
+  }
+
+  public init(name: String, address: String, roles: HostRoles, response: Response) {
+    self.name = name
+    self.address = address
+    self.roles = roles
+    self.response = response
+  }
+
+  public var report: HostHealth? {
+    if case .report(let report) = response { report } else { nil }
+  }
+
+  /// The Keelson version, if the host or its node agent reported one.
+  var version: String? { report?.version ?? nodes.first { !$0.version.isEmpty }?.version }
+
+  /// Sets the clock offset from the local times around the request. Network and processing delays
+  /// can only reduce the result, so a slow host is never mistaken for one with a wrong clock.
+  public mutating func measureClock(sent: WallTime, received: WallTime) {
+    guard let time = report?.time else { return }
+    let nearest = min(max(time, sent), received)
+    clockOffsetSeconds = (time.milliseconds - nearest.milliseconds) / 1000
+  }
+}

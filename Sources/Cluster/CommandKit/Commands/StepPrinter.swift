@@ -1,0 +1,36 @@
+import Base
+import Linux
+
+/// Prints each step of a longer command with the time at which it was done.
+public struct StepPrinter {
+  private let startTime = Machine.now()
+
+  public init() {}
+
+  /// Since the first step.
+  public var elapsed: Duration { Machine.now() - startTime }
+
+  public func done(_ step: String, _ detail: String) {
+    let padding = String(repeating: " ", count: max(1, 22 - step.count))
+    printOutput("\(formatSeconds(elapsed, width: 7)) s  \(step)\(padding)\(detail)")
+  }
+
+  /// A heading between steps.
+  public func heading(_ text: String) {
+    printOutput("\n\(text)")
+  }
+}
+
+/// `1.25`, right-aligned.
+public func formatSeconds(_ duration: Duration, width: Int = 0) -> String {
+  let hundredths = (duration.milliseconds + 5) / 10
+  let fraction = hundredths % 100
+  let text = "\(hundredths / 100).\(fraction < 10 ? "0" : "")\(fraction)"
+  return String(repeating: " ", count: max(0, width - text.count)) + text
+}
+
+/// `12.3 MiB`.
+public func formatMebibytes(_ bytes: UInt64) -> String {
+  let tenths = (bytes * 10 + (1 << 19)) >> 20
+  return "\(tenths / 10).\(tenths % 10) MiB"
+}

@@ -1,0 +1,145 @@
+import APIServerCore
+import Base
+import EtcdAPI
+import JSON
+import Objects
+import ReconcilerKit
+public import Registry
+import StoreClient
+
+/// Applies manifests: all are checked before the first is written.
+public struct ManifestApplier {
+  let access: ObjectAccess
+  public var mode = ManifestApply.Mode.clientSide
+  /// Nil for kubectl's own name.
+  public var fieldManager: String?
+
+  public init(access: ObjectAccess) { self.access = access }
+
+  /// How often a write is tried when others write the same object, as kubectl does.
+  private static let attemptsMax = 5
+  /// How often it is looked whether a new namespace has its account by now.
+  private static let accountWaitsMax = 10
+
+  /// `onApplied` hears of each object in the order in which they are applied.
+  public func run(
+    _ manifests: [Manifest], _ onApplied: (Manifest, ManifestApply.Outcome) -> Void
+  ) async throws {
+    let manifests = ManifestApply.ordered(manifests)
+    let apply = ManifestApply(
+      registry: try await access.clusterRegistry(), mode: mode, fieldManager: fieldManager)
+    var view = try await view(of: manifests, apply)
+    let missing = ManifestApply.missingNamespaces(for: manifests, in: view)
+    var context = ObjectAccess.context(for: view)
+    for (index, name) in missing.enumerated() {
+      let transaction = try access.registry.transaction(
+        for: ManifestApply.namespaceStep(name), in: ClusterView(), context: &context)
+      try view.apply(transaction, at: Int64.max / 4 + Int64(index))
+    }
+    try ManifestFiles.throwIfAny(apply.problems(of: manifests, in: view, context: context))
+    for name in missing { try await create(namespace: name) }
+    var warnings = WarningPrinter()
+    var pendingDefinitions: [String] = []
+    for manifest in manifests {
+      if manifest.kind == .customResourceDefinition {
+        pendingDefinitions.append(manifest.name)
+      } else {
+        try await access.establish(pendingDefinitions)
+        pendingDefinitions = []
+      }
+      onApplied(manifest, try await write(manifest, apply, &warnings))
+    }
+    try await access.establish(pendingDefinitions)
+  }
+
+  /// What these manifests are about, and what admission reads of it.
+  private func view(
+    of manifests: [Manifest], _ apply: ManifestApply
+  ) async throws -> ClusterView {
+    try await access.viewWithParams(
+      of: ManifestApply.keys(of: manifests), below: apply.admissionPrefixes(of: manifests))
+  }
+
+  /// Makes a system namespace unless it is there.
+  public func create(namespace name: String) async throws {
+    let key = ObjectKey(.namespace, name: name)
+    for _ in 0..<Self.attemptsMax {
+      let view = try await access.view(of: [key])
+      guard view[key] == nil else { return }
+      var context = ObjectAccess.context()
+      let transaction = try access.registry.transaction(
+        for: ManifestApply.namespaceStep(name), in: view, context: &context)
+      if try await access.commit(transaction) { return }
+    }
+  }
+
+  private func write(
+    _ manifest: Manifest, _ apply: ManifestApply, _ warnings: inout WarningPrinter
+  ) async throws -> ManifestApply.Outcome {
+    var attempts = 0
+    var waits = 0
+    while true {
+      let view = try await view(of: [manifest], apply)
+      if apply.missingAccount(of: manifest, in: view) != nil, waits < Self.accountWaitsMax {
+        waits += 1
+        try await Task.sleep(for: ObjectRegistry.accountWait / Self.accountWaitsMax)
+        continue
+      }
+      let change = try change(for: manifest, apply, view)
+      do {
+        if let transaction = try await commit(change) {
+          warnings.print(
+            apply.warnings(about: manifest, in: view)
+              + WriteWarnings.deprecation(manifest.served)
+              + WriteWarnings.content(of: change.intent) + transaction.warnings)
+          warnings.print(SidecarHint.warnings(about: manifest.name, spec: manifest.json["spec"]))
+          guard mode == .clientSide, view[manifest.key] != nil else { return change.outcome }
+          return transaction.writes.isEmpty ? .unchanged : .configured
+        }
+      } catch StoreError.outcomeUnknown, StoreError.timedOut {
+        // Read again: it was written, or it is written now.
+      }
+      attempts += 1
+      guard attempts < Self.attemptsMax else {
+        throw ObjectFailure(
+          "Error from server (Conflict): \(manifest.kind.qualifiedPlural) "
+            + "\"\(manifest.name)\" keeps being modified by other clients; try again")
+      }
+    }
+  }
+
+  /// Returns the Txn that has made the change, or nil if somebody else has written meanwhile.
+  private func commit(_ change: ManifestApply.Change) async throws -> ObjectTransaction? {
+    var transaction = change.transaction
+    if let step = change.delegated {
+      guard let admitted = try await access.admitted(step) else { return nil }
+      transaction = admitted
+    }
+    if transaction.writes.isEmpty { return transaction }
+    return try await access.commit(transaction) ? transaction : nil
+  }
+
+  private func change(
+    for manifest: Manifest, _ apply: ManifestApply, _ view: ClusterView
+  ) throws -> ManifestApply.Change {
+    var context = ObjectAccess.context(for: view)
+    do throws(ManifestFailure) {
+      return try apply.change(for: manifest, in: view, context: &context)
+    } catch {
+      // What others wrote since the check makes it impossible.
+      try ManifestFiles.throwIfAny(error.problems(of: manifest))
+      throw error
+    }
+  }
+}
+
+/// Prints warnings as kubectl does: on standard error, each once.
+struct WarningPrinter {
+  private var printed: Set<String> = []
+
+  mutating func print(_ warnings: [String]) {
+    for warning in warnings where printed.insert(warning).inserted {
+      printError("Warning: \(warning)")
+    }
+  }
+}

@@ -1,0 +1,227 @@
+import APIServerCore
+import Base
+import Cryptography
+import EventLoop
+import HTTP
+import Linux
+import Transport
+
+/// Requests that an agent, a pod or an extension's server answers: opens a connection to that
+/// server for each, and lets its bytes flow to the client, no faster than the client takes them.
+/// Where the server switches protocols, the two connections are joined and leave this type.
+///
+/// On the loop's thread only.
+final class UpstreamProxy {
+  private let dispatcher: RequestDispatcher
+  private let agentTLS: TLSContext?
+  private var podTLS: TLSContext?
+  private let workers: WorkerPool
+  private let loop: EventLoop
+  private let logger: Logger
+  private var streams: [RequestID: ProxiedRequest] = [:]
+
+  private struct ProxiedRequest {
+    let stream: HTTPConnection
+    var relayedResponse: any RelayedResponse
+    let wantsUpgrade: Bool
+    /// This is nil for other servers, whose failures are not the cluster's and are not logged.
+    let agent: AgentRequest?
+    /// The client has been sent a head.
+    var hasHead = false
+  }
+
+  private enum Timeouts {
+    /// A follower's head comes at once; an agent that is only slow has this long.
+    static let agentHead = Duration.seconds(30)
+    /// A pod may hold a request until it has something to tell.
+    static let podHead = Duration.seconds(3_600)
+  }
+
+  init(
+    dispatcher: RequestDispatcher, agentTLS: TLSContext?, workers: WorkerPool, loop: EventLoop,
+    logger: Logger
+  ) {
+    self.dispatcher = dispatcher
+    self.agentTLS = agentTLS
+    self.workers = workers
+    self.loop = loop
+    self.logger = logger
+  }
+
+  /// Forwards a client's request to a node agent, and relays the response or the failure.
+  func open(_ id: RequestID, _ request: AgentRequest) {
+    guard let agentTLS else {
+      return reject(
+        id,
+        "this API server has no client certificate for node agents; "
+          + "start it with --kubelet-client-certificate")
+    }
+    guard let address = Self.address(request.address, request.port) else {
+      return reject(id, "node \"\(request.node)\" has no usable address for its node agent")
+    }
+    let client = HTTPClient(loop: loop, settings: ChannelSettings(tls: agentTLS, workers: workers))
+    let stream = client.stream(
+      .init(Bytes(request.method), request.target, fields: request.fields),
+      to: .init(address, named: request.node), headTimeout: Timeouts.agentHead
+    ) { [weak self] in self?.received($0, for: id) }
+    streams[id] = ProxiedRequest(
+      stream: stream, relayedResponse: AgentResponse(to: request),
+      wantsUpgrade: !request.fields.isEmpty,
+      agent: request)
+  }
+
+  /// Asks a pod on behalf of a client, who hears of it from here only.
+  func open(_ id: RequestID, _ request: ProxyRequest) {
+    let pod = request.destination
+    guard let address = Self.address(pod.address, pod.port) else {
+      preconditionFailure("the core has read the address and the port")
+    }
+    let tls: TLSContext?
+    do {
+      tls = pod.usesTLS ? try tlsForPods() : nil
+    } catch {
+      return reject(id, error.description)
+    }
+    let client = HTTPClient(loop: loop, settings: ChannelSettings(tls: tls, workers: workers))
+    let stream = client.stream(
+      .init(Bytes(request.method), request.target, fields: request.fields, body: request.body),
+      to: .init(address, named: pod.address), headTimeout: Timeouts.podHead
+    ) { [weak self] in self?.received($0, for: id) }
+    streams[id] = ProxiedRequest(
+      stream: stream, relayedResponse: ProxiedResponse(to: request),
+      wantsUpgrade: !request.fields.upgrades.isEmpty, agent: nil)
+  }
+
+  /// Asks the server of an extension API on behalf of a client, who hears of it from here only.
+  func open(_ id: RequestID, _ extensionCall: ExtensionCall, through proxy: FrontProxy) {
+    do throws(FrontProxy.SetupError) {
+      streams[id] = ProxiedRequest(
+        stream: try proxy.stream(extensionCall) { [weak self] in self?.received($0, for: id) },
+        relayedResponse: ExtensionResponse(),
+        wantsUpgrade: !extensionCall.call.fields.upgrades.isEmpty, agent: nil)
+    } catch {
+      dispatcher.respond(id, ExtensionResponse().failure(error.text))
+    }
+  }
+
+  /// No authority of the cluster vouches for a pod's certificate. As under Kubernetes, this hop is
+  /// trusted no more than plain HTTP is: it shows no certificate, and carries no credentials.
+  private func tlsForPods() throws(CryptoError) -> TLSContext {
+    if let podTLS { return podTLS }
+    let context = try TLSContext(
+      TLSSettings(
+        role: .client, credentials: nil, trustedFile: nil, verification: .none,
+        protocols: ["http/1.1"]))
+    podTLS = context
+    return context
+  }
+
+  private static func address(_ host: String, _ port: Int) -> Endpoint? {
+    guard let host = SocketHost(host), let port = UInt16(exactly: port) else { return nil }
+    return Endpoint(host: host.description, port: port)
+  }
+
+  private func reject(_ id: RequestID, _ reason: String) {
+    dispatcher.respond(id, APIStatus.internalError(reason).response)
+  }
+
+  /// True where the event was about one of these.
+  func handle(_ event: APICore.Event) -> Bool {
+    switch event {
+    case .closed(let id):
+      guard let proxied = streams.removeValue(forKey: id) else { return false }
+      proxied.stream.cancel()
+      return true
+    case .congested(let id):
+      guard let proxied = streams[id] else { return false }
+      proxied.stream.pause()
+      return true
+    case .writable(let id):
+      guard let proxied = streams[id] else { return false }
+      proxied.stream.resume()
+      return true
+    case .start, .request, .store, .shellResponded, .relayed, .rejected, .objectsDecoded, .tick,
+      .stop:
+      return false
+    }
+  }
+
+  /// Ends them all: what a client follows it can ask another API server for.
+  func stop() {
+    for id in streams.keys.sorted() {
+      guard let proxied = streams.removeValue(forKey: id) else { continue }
+      proxied.stream.cancel()
+      if proxied.hasHead {
+        dispatcher.body(id, Bytes(), isLast: true)
+      } else {
+        dispatcher.respond(
+          id, APIStatus(503, "ServiceUnavailable", "the API server is shutting down").response)
+      }
+    }
+  }
+
+  // MARK: - Answers
+
+  private func received(_ event: HTTPStreamEvent, for id: RequestID) {
+    switch event {
+    case .head(.switchingProtocols, let fields):
+      guard let proxied = streams.removeValue(forKey: id) else { return }
+      guard proxied.wantsUpgrade else {
+        proxied.stream.cancel()
+        return failed("the server switched protocols without an upgrade request", proxied, id)
+      }
+      guard let relay = dispatcher.switchProtocols(id, fields) else {
+        return proxied.stream.cancel()
+      }
+      proxied.stream.handOver(to: relay)
+    case .head(let status, let fields):
+      send(streams[id]?.relayedResponse.head(status, fields), to: id)
+    case .body(let bytes): send(streams[id]?.relayedResponse.body(bytes), to: id)
+    case .end:
+      var proxied = streams.removeValue(forKey: id)
+      send(proxied?.relayedResponse.end(), to: id)
+    case .failed(let error):
+      guard let proxied = streams.removeValue(forKey: id) else { return }
+      failed(Self.errorMessage(error), proxied, id)
+    }
+  }
+
+  private func send(_ parts: [ResponsePart]?, to id: RequestID) {
+    for part in parts ?? [] {
+      switch part {
+      case .complete(let response): dispatcher.respond(id, response)
+      case .head(let status, let fields):
+        streams[id]?.hasHead = true
+        dispatcher.head(id, status, fields)
+      case .body(let bytes, let isLast): dispatcher.body(id, bytes, isLast: isLast)
+      }
+    }
+  }
+
+  private func failed(_ reason: String, _ proxied: ProxiedRequest, _ id: RequestID) {
+    if let agent = proxied.agent {
+      // The query may hold a command, and that a password.
+      let path = String(agent.target.prefix { $0 != "?" })
+      logger.warn(
+        "request to the node agent failed", ["node": agent.node, "target": path, "reason": reason])
+    }
+    if proxied.hasHead {
+      dispatcher.abort(id)
+    } else {
+      dispatcher.respond(id, proxied.relayedResponse.failure(reason))
+    }
+  }
+
+  /// In Go's words, which those who operate clusters know.
+  private static func errorMessage(_ error: HTTPClientError) -> String {
+    switch error {
+    case .unreachable(.closed(let address, let reason)):
+      "dial tcp \(address): connect: \(reason)"
+    case .timedOut: "net/http: timeout awaiting response headers"
+    case .unreachable, .unsupportedScheme, .invalidResponse, .truncated, .bodyTooLarge,
+      .invalidProxy,
+      .rejectedByProxy:
+      error.description
+    }
+  }
+}

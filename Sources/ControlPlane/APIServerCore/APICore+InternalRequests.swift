@@ -1,0 +1,60 @@
+import Base
+
+/// An errand is a question that the core asks the shell for itself, and for no one request.
+enum InternalRequest: Sendable {
+  case issuerKeys
+  case extensionCheck(ExtensionCheck)
+}
+
+extension APICore {
+  /// Returns an id that no client's request has, since those count up from the other end.
+  mutating func nextInternalID() -> RequestID {
+    internalIDCount += 1
+    return RequestID(.max - internalIDCount)
+  }
+
+  mutating func sendInternalRequest(_ request: ShellRequest, for internalRequest: InternalRequest) {
+    let id = nextInternalID()
+    internalRequests[id] = internalRequest
+    emit(.callShell(id, request))
+  }
+
+  /// Begins the errands that are due.
+  mutating func startInternalRequests() {
+    guard !isStopping else { return }
+    checkExtensions()
+    if let request = issuerKeys?.startFetchIfDue(now: now.instant) {
+      sendInternalRequest(request, for: .issuerKeys)
+    }
+  }
+
+  mutating func handleResponse(_ internalRequest: InternalRequest, _ response: ShellResponse) {
+    switch internalRequest {
+    case .extensionCheck(let check):
+      finishCheck(check.spec) { check.apply(response.outcomes, to: &$0) }
+    case .issuerKeys:
+      switch issuerKeys?.handle(response, now: now.instant) {
+      case .send(let request): sendInternalRequest(request, for: .issuerKeys)
+      case .done(let waiting, let failure):
+        if let failure {
+          let text = "failed to fetch the OIDC issuer's signing keys"
+          emit(.log(LogMessage(isWarning: true, text: text, fields: [["reason", failure]])))
+        }
+        for id in waiting { advance(id) }
+      case nil: break
+      }
+    }
+  }
+}
+
+extension ShellResponse {
+  /// These are the outcomes of the calls that an errand has asked for.
+  var outcomes: [OutboundCall.Outcome] {
+    switch self {
+    case .called(let outcomes): outcomes
+    case .failed(let text): [.failed(text)]
+    case .verified, .signed, .metrics, .usage:
+      preconditionFailure("who asks for calls is told their outcomes")
+    }
+  }
+}

@@ -1,0 +1,103 @@
+import Base
+import HTTP
+import JSON
+import Objects
+import ReconcilerKit
+
+/// A webhook cannot be called at all.
+struct UnreachableWebhook: Error, Equatable {
+  /// This is worded as Go's client does: `Post "https://...": service "a" not found`.
+  let text: String
+}
+
+extension OutboundCall {
+  /// Makes the POST to the webhook that a `clientConfig` names. The caller adds the body.
+  init(
+    clientConfig: JSONObject, timeoutSeconds: Int64, in view: ClusterView, random: inout PRNG
+  ) throws(UnreachableWebhook) {
+    let seconds = min(max(timeoutSeconds, 1), 30)
+    let query = "?timeout=\(seconds)s"
+    if let service = clientConfig["service"]?.object {
+      let reference = ServiceReference(service)
+      let path = (service["path"]?.string ?? "").split(
+        byte: "/", omittingEmptySubsequences: false
+      ).map { PercentEncoding.encoded(String($0)) }.joined(separator: "/")
+      self.init(
+        host: reference.host, port: reference.port,
+        target: (path.hasPrefix(bytes: "/") ? path : "/" + path) + query)
+      let named = url
+      do {
+        (address, port) = try reference.endpoint(in: view, random: &random)
+      } catch {
+        throw UnreachableWebhook(text: "Post \"\(named)\": \(error.text)")
+      }
+      servicePort = reference.port
+    } else {
+      let url = try Self.url(clientConfig["url"]?.string ?? "")
+      self.init(
+        host: url.host, port: Int(url.port ?? 443),
+        target: (url.path.isEmpty ? "/" : url.path) + query)
+    }
+    guard let bundle = Base64.decode(clientConfig["caBundle"]?.string ?? "") else {
+      throw UnreachableWebhook(text: "unable to load root certificates: caBundle is not base64")
+    }
+    caBundle = bundle
+    timeout = .seconds(seconds)
+    fields = [
+      "content-type": "application/json", "accept": "application/json, */*",
+      "user-agent": "kube-apiserver-admission",
+    ]
+  }
+
+  /// This names the call in messages. A Service is named with its own port, not its endpoint's.
+  var url: String {
+    "https://\(host.contains(":") ? "[\(host)]" : host):\(servicePort ?? port)\(target)"
+  }
+
+  /// Returns the body of an answer of success. Throws what client-go says of any other outcome.
+  func body(of outcome: Outcome) throws(UnreachableWebhook) -> Bytes {
+    switch outcome {
+    case .failed(let reason): throw UnreachableWebhook(text: "Post \"\(url)\": \(reason)")
+    case .responded(let response):
+      let code = Int(response.status.rawValue)
+      guard (200...206).contains(code) else {
+        throw UnreachableWebhook(text: Self.text(ofFailure: response))
+      }
+      guard !response.body.isEmpty else {
+        throw UnreachableWebhook(
+          text: "0-length response with status code: \(code) and content type: "
+            + (response.fields["content-type"]?.text ?? ""))
+      }
+      return response.body
+    }
+  }
+
+  /// client-go quotes at most this much of an error page.
+  private static let quotedBytesMax = 2048
+
+  private static func text(ofFailure response: APIResponse) -> String {
+    let isText = response.fields["content-type"]?.text.hasPrefix("text/") ?? true
+    let page = isText ? response.body.prefix(quotedBytesMax).text : "unknown"
+    let message = page.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+    return switch response.status.rawValue {
+    case 400: "the server rejected our request for an unknown reason"
+    case 401: "the server has asked for the client to provide credentials"
+    case 403: message
+    case 404: "the server could not find the requested resource"
+    case 405: "the server does not allow this method on the requested resource"
+    case 503: "the server is currently unable to handle the request"
+    case 500...:
+      "an error on the server (\(GoText.quoted(message))) has prevented the request from succeeding"
+    case let code:
+      "the server responded with the status code \(code) but did not return more information"
+    }
+  }
+
+  private static func url(_ text: String) throws(UnreachableWebhook) -> URL {
+    let invalidURL = UnreachableWebhook(
+      text: "\(GoText.quoted(text)) is not a URL of the form https://host[/path]")
+    guard let url = try? URL(text) else { throw invalidURL }
+    guard url.scheme == "https" else { throw invalidURL }
+    return url
+  }
+}

@@ -1,0 +1,70 @@
+import Base
+import JSON
+import Objects
+import Schemas
+
+/// A get or a list that has its objects, and waits until a webhook has converted them.
+struct PendingRead: Sendable {
+  let custom: CustomVersion
+  var states: [ObjectState]
+  /// It makes the answer of the converted states.
+  let finish: @Sendable ([ObjectState]) throws(APIStatus) -> HandlerAction
+  /// The states before this place are in the reader's version, or are being asked about.
+  var next = 0
+  /// The call under way is about the states at these places.
+  var inFlight: (places: [Int], conversion: Conversion)?
+}
+
+extension ReadHandler {
+  /// Answers with `finish` once every state is in the version of `custom`.
+  static func converting(
+    _ states: [ObjectState], to custom: CustomVersion, _ exchange: inout Exchange,
+    _ serving: ServerContext,
+    finish: @escaping @Sendable ([ObjectState]) throws(APIStatus) -> HandlerAction
+  ) throws(APIStatus) -> HandlerAction {
+    try convertNextBatch(
+      PendingRead(custom: custom, states: states, finish: finish), &exchange, serving)
+  }
+
+  /// Takes the webhook's answer; returns nil for a read that waits for none.
+  static func resume(_ exchange: inout Exchange, _ serving: ServerContext) throws(APIStatus)
+    -> HandlerAction?
+  {
+    guard var read = exchange.custom?.reading.take(), let (indexes, conversion) = read.inFlight,
+      let shellResponse = exchange.shellResponse(to: conversion.shellRequest)
+    else { return nil }
+    do throws(APIStatus) {
+      let converted = try conversion.states(indexes.map { read.states[$0] }, in: shellResponse)
+      for (position, state) in zip(indexes, converted) { read.states[position] = state }
+    } catch {
+      // Thrown, it would be tried again with a fresher view.
+      return .respond(error.response)
+    }
+    return try convertNextBatch(read, &exchange, serving)
+  }
+
+  private static func convertNextBatch(
+    _ read: consuming PendingRead, _ exchange: inout Exchange, _ serving: ServerContext
+  ) throws(APIStatus) -> HandlerAction {
+    var indexes: [Int] = []
+    var bytes = 0
+    while read.next < read.states.count, indexes.count < Conversion.objectsMax,
+      bytes < Conversion.bytesMax
+    {
+      if read.states[read.next].needsWebhook(for: read.custom) {
+        indexes.append(read.next)
+        bytes += read.states[read.next].value.count
+      }
+      read.next += 1
+    }
+    guard !indexes.isEmpty else { return try read.finish(read.states) }
+    let states = read.states
+    let conversion = try Conversion(
+      indexes.map { states[$0] }, to: read.custom, in: serving.view,
+      seed: exchange.id.number &+ UInt64(serving.instant.nanoseconds))
+    read.inFlight = (indexes, conversion)
+    let pending = read
+    exchange.withCustom { $0.reading = pending }
+    return .callShell(conversion.shellRequest)
+  }
+}

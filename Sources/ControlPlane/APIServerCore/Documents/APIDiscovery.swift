@@ -1,0 +1,313 @@
+import Base
+import HTTP
+import JSON
+import Objects
+import Schemas
+
+/// What the API serves, as clients find it out: aggregated (apidiscovery.k8s.io/v2 and v2beta1) and
+/// plain (meta/v1 APIVersions, APIGroupList, APIGroup, APIResourceList).
+enum APIDiscovery {
+  /// Nil for a path that is none of discovery's.
+  static func response(_ exchange: Exchange, _ types: APITypes) -> APIResponse? {
+    let parts = exchange.info.target.parts
+    guard parts.first == "api" || parts.first == "apis" else { return nil }
+    let catalog = DiscoveryCatalog.of(types)
+    let isCore = parts[0] == "api"
+    let found: Document?
+    switch (isCore, parts.count) {
+    case (_, 1):
+      if let version = Aggregation.accepted(exchange.request.fields).first ?? nil {
+        let list = isCore ? version.core : catalog.aggregated[version]?.value
+        return list.map { document($0, version.contentType, exchange) }
+      }
+      found = isCore ? Plain.versions : catalog.list.value
+    case (true, 2): found = catalog.resources["/\(parts[1])"]?.value
+    case (false, 2): found = catalog.group[parts[1]]?.value
+    case (false, 3): found = catalog.resources["\(parts[1])/\(parts[2])"]?.value
+    default: found = nil
+    }
+    return found.map { document($0, "application/json", exchange) }
+  }
+
+  /// Clients that have the document already are told so.
+  private static func document(
+    _ document: Document, _ contentType: String, _ exchange: Exchange
+  ) -> APIResponse {
+    var fields = HeaderFields()
+    fields.append("content-type", Bytes(contentType))
+    fields.append("etag", document.tag)
+    fields.append("vary", "Accept")
+    fields.append("cache-control", "public")
+    let known = exchange.request.fields["if-none-match"]
+    return known == document.tag
+      ? APIResponse(.notModified, fields) : APIResponse(.ok, fields, body: document.body)
+  }
+}
+
+/// A body, and what tells it from others.
+struct Document: Sendable {
+  let body: Bytes
+  /// RFC 9110 §8.8.3
+  let tag: Bytes
+
+  init(_ json: JSONValue) {
+    self.init(Bytes(json.text()))
+  }
+
+  init(_ body: Bytes) {
+    self.body = body
+    tag = Bytes("\"\(Hex.digits(UInt64(CRC32C.checksum(body))))-\(body.count)\"")
+  }
+}
+
+/// The resources of one group and version, in the table's order.
+struct GroupVersion: Sendable {
+  let group: String
+  let version: String
+  let resources: [Resource]
+
+  /// As `apiVersion:` spells it.
+  var name: String { group.isEmpty ? version : "\(group)/\(version)" }
+
+  /// Those that OpenAPI describes; of a group the preferred version first.
+  static let published = versions(in: .kubernetes)
+
+  /// Metrics come last, so that clients take `pods` and `nodes` for the core group's.
+  static let all = published + versions(in: .metrics)
+
+  static let builtInGroups = Set(all.map(\.group))
+
+  /// Returns the versions in the order in which the table has them first.
+  static func versions(in table: ResourceTable) -> [GroupVersion] {
+    table.resources.grouped(by: \.kind.apiVersion).map {
+      GroupVersion(group: $0[0].kind.group, version: $0[0].kind.version, resources: $0)
+    }
+  }
+}
+
+/// The documents of discovery for one state of the API's types. Each is made when it is first asked
+/// for.
+final class DiscoveryCatalog: Sendable {
+  typealias Group = (name: String, versions: [GroupVersion])
+
+  /// Groups that are built in come first. Of each the preferred version is the first.
+  let groups: [Group]
+  fileprivate let list: Deferred<Document>
+  fileprivate let aggregated: [Aggregation: Deferred<Document>]
+  fileprivate let group: [String: Deferred<Document>]
+  /// They are keyed by `<group>/<version>`, and the core group's by `/v1`.
+  fileprivate let resources: [String: Deferred<Document>]
+
+  static func of(_ types: APITypes) -> DiscoveryCatalog { types.derived(DiscoveryCatalog.init) }
+
+  private init(_ types: APITypes) {
+    let custom = types.table.resources.filter(\.kind.isCustom)
+    let table = ResourceTable(GroupVersion.all.flatMap(\.resources) + custom)
+    groups = GroupVersion.versions(in: table).grouped(by: \.group).map { versions in
+      (versions[0].group, versions.sorted { VersionOrder.isBefore($0.version, $1.version) })
+    }
+    let named = groups.filter { !$0.name.isEmpty }
+    list = Deferred { Plain.list(named) }
+    aggregated = Dictionary(
+      uniqueKeysWithValues: Aggregation.allCases.map { kind in (kind, Deferred { kind.list(named) })
+      }
+    )
+    group = Dictionary(
+      uniqueKeysWithValues: named.map { group in (group.name, Deferred { Plain.group(group) }) })
+    resources = Dictionary(
+      groups.flatMap(\.versions).map { version in
+        ("\(version.group)/\(version.version)", Deferred { Plain.resources(version) })
+      }
+    ) { first, _ in first }
+  }
+}
+
+extension Array {
+  /// Returns the elements by their keys, in the order in which the keys come first.
+  fileprivate func grouped(by key: (Element) -> String) -> [[Element]] {
+    var indexes: [String: Int] = [:]
+    var groups: [[Element]] = []
+    for element in self {
+      let position = indexes[key(element), default: groups.count]
+      indexes[key(element)] = position
+      if position == groups.count { groups.append([]) }
+      groups[position].append(element)
+    }
+    return groups
+  }
+}
+
+// MARK: - Aggregated
+
+/// One version of aggregated discovery.
+private enum Aggregation: String, CaseIterable, Sendable {
+  case v2, v2beta1
+
+  var contentType: String {
+    "application/json;g=apidiscovery.k8s.io;v=\(rawValue);as=APIGroupDiscoveryList"
+  }
+
+  /// No definition adds to the core group.
+  var core: Document? { Self.cores[self] }
+
+  private static let cores = Dictionary(
+    uniqueKeysWithValues: allCases.map {
+      ($0, $0.list([("", GroupVersion.all.filter(\.group.isEmpty))]))
+    })
+
+  /// What a client accepts, best first; nil stands for plain JSON.
+  static func accepted(_ fields: HeaderFields) -> [Aggregation?] {
+    let text = fields.values(of: "accept").map(\.text).joined(separator: ",")
+    let options = text.split(byte: ",").map { option in
+      option.split(byte: ";").map { $0.filter { $0 != " " } }
+    }
+    return options.compactMap { option -> Aggregation?? in
+      guard let type = option.first else { return nil }
+      let isAggregated =
+        option.contains("as=APIGroupDiscoveryList") && option.contains("g=apidiscovery.k8s.io")
+      if type == "application/json" && isAggregated {
+        if option.contains("v=v2") { return .some(v2) }
+        return option.contains("v=v2beta1") ? .some(v2beta1) : nil
+      }
+      let isPlain = ["application/json", "application/*", "*/*"].contains(type)
+      return isPlain && option.dropFirst().allSatisfy { $0.hasPrefix("q=") } ? .some(nil) : nil
+    }
+  }
+
+  func list(_ groups: [DiscoveryCatalog.Group]) -> Document {
+    let items = groups.map { group -> JSONValue in
+      [
+        "metadata": group.name.isEmpty
+          ? [:] : ["name": .string(group.name)],
+        "versions": .array(group.versions.map(Self.version)),
+      ]
+    }
+    return Document([
+      "kind": "APIGroupDiscoveryList", "apiVersion": .string("apidiscovery.k8s.io/\(rawValue)"),
+      "metadata": .object(JSONObject()), "items": .array(items),
+    ])
+  }
+
+  private static func version(_ version: GroupVersion) -> JSONValue {
+    [
+      "version": .string(version.version),
+      "resources": .array(version.resources.map(resource)), "freshness": "Current",
+    ]
+  }
+
+  private static func resource(_ resource: Resource) -> JSONValue {
+    let kind = resource.kind
+    var object = JSONObject()
+    object["resource"] = .string(kind.plural)
+    object["responseKind"] = responseKind("\(kind.apiVersion)/\(kind.name)")
+    object["scope"] = kind.isNamespaced ? "Namespaced" : "Cluster"
+    object["singularResource"] = .string(resource.singular)
+    object["verbs"] = texts(resource.verbs)
+    if !resource.shortNames.isEmpty { object["shortNames"] = texts(resource.shortNames) }
+    if !resource.categories.isEmpty { object["categories"] = texts(resource.categories) }
+    let subresources = resource.subresources
+    if !subresources.isEmpty {
+      object["subresources"] = .array(
+        subresources.map { subresource in
+          [
+            "subresource": .string(subresource.name),
+            "responseKind": responseKind(subresource.kind), "verbs": texts(subresource.verbs),
+          ]
+        })
+    }
+    return .object(object)
+  }
+
+  private static func responseKind(_ text: String) -> JSONValue {
+    let (group, version, kind) = KindText.parts(text)
+    return ["group": .string(group), "version": .string(version), "kind": .string(kind)]
+  }
+
+  private static func texts(_ texts: [String]) -> JSONValue {
+    .array(texts.map(JSONValue.string))
+  }
+}
+
+/// `autoscaling/v1/Scale`, `v1/Pod`
+enum KindText {
+  static func parts(_ text: String) -> (group: String, version: String, kind: String) {
+    let parts = text.split(byte: "/").map(String.init)
+    precondition(parts.count > 1, "a kind has a version")
+    return (parts.count > 2 ? parts[0] : "", parts[parts.count - 2], parts[parts.count - 1])
+  }
+}
+
+// MARK: - Plain
+
+private enum Plain {
+  static let versions = Document([
+    "kind": "APIVersions", "versions": ["v1"],
+    // Clients go on with the address that they know.
+    "serverAddressByClientCIDRs": [["clientCIDR": "0.0.0.0/0", "serverAddress": ""]],
+  ])
+
+  static func list(_ groups: [DiscoveryCatalog.Group]) -> Document {
+    Document([
+      "kind": "APIGroupList", "apiVersion": "v1", "groups": .array(groups.map(description)),
+    ])
+  }
+
+  static func group(_ group: DiscoveryCatalog.Group) -> Document {
+    var object = JSONObject([
+      .init(name: "kind", value: "APIGroup"), .init(name: "apiVersion", value: "v1"),
+    ])
+    for member in description(group).object?.members ?? [] { object[member.name] = member.value }
+    return Document(.object(object))
+  }
+
+  static func resources(_ version: GroupVersion) -> Document {
+    Document([
+      "kind": "APIResourceList", "apiVersion": "v1", "groupVersion": .string(version.name),
+      "resources": .array(version.resources.flatMap(entries)),
+    ])
+  }
+
+  private static func description(_ group: DiscoveryCatalog.Group) -> JSONValue {
+    let versions = group.versions.map { version -> JSONValue in
+      ["groupVersion": .string(version.name), "version": .string(version.version)]
+    }
+    return [
+      "name": .string(group.name), "versions": .array(versions), "preferredVersion": versions[0],
+    ]
+  }
+
+  private static func entries(_ resource: Resource) -> [JSONValue] {
+    let kind = resource.kind
+    var entry = JSONObject()
+    entry["name"] = .string(kind.plural)
+    entry["singularName"] = .string(resource.singular)
+    entry["namespaced"] = .bool(kind.isNamespaced)
+    entry["kind"] = .string(kind.name)
+    entry["verbs"] = .array(resource.verbs.map(JSONValue.string))
+    if !resource.shortNames.isEmpty {
+      entry["shortNames"] = .array(resource.shortNames.map(JSONValue.string))
+    }
+    if !resource.categories.isEmpty {
+      entry["categories"] = .array(resource.categories.map(JSONValue.string))
+    }
+    if !resource.storageVersionHash.isEmpty {
+      entry["storageVersionHash"] = .string(resource.storageVersionHash)
+    }
+    let parts = resource.subresources.map {
+      subresource -> JSONValue in
+      var entry = JSONObject()
+      let subresourceKind = KindText.parts(subresource.kind)
+      entry["name"] = .string("\(kind.plural)/\(subresource.name)")
+      entry["singularName"] = ""
+      entry["namespaced"] = .bool(kind.isNamespaced)
+      if subresourceKind.group != kind.group || subresourceKind.version != kind.version {
+        entry["group"] = .string(subresourceKind.group)
+        entry["version"] = .string(subresourceKind.version)
+      }
+      entry["kind"] = .string(subresourceKind.kind)
+      entry["verbs"] = .array(subresource.verbs.map(JSONValue.string))
+      return .object(entry)
+    }
+    return [.object(entry)] + parts
+  }
+}

@@ -1,0 +1,104 @@
+import Base
+import HTTP
+import JSON
+import Objects
+import PodHistory
+import ReconcilerKit
+import Registry
+
+/// Serves the pods that are gone. They lie on the nodes, so each request asks the agents.
+///
+///     GET /apis/history.keelson.dev/v1/gonepods
+///     GET /apis/history.keelson.dev/v1/namespaces/<namespace>/gonepods[/<name>]
+enum DeletedPodSearch {
+  static func serves(_ requested: RequestInfo.ResourceRequest) -> Bool {
+    requested.group == DeletedPodQuery.group && requested.version == "v1"
+      && requested.plural == "gonepods"
+  }
+
+  /// Returns the right that a search needs, which is the right to the logs of the living pods.
+  static func requiredPermission(in namespace: String, name: String) -> AccessAttributes {
+    let logs = AccessAttributes.Resource(
+      plural: "pods", subresource: "log", namespace: namespace, name: name)
+    return AccessAttributes(verb: "get", .resource(logs))
+  }
+
+  static func verdict(
+    _ exchange: Exchange, _ requested: RequestInfo.ResourceRequest, _ serving: ServerContext
+  ) throws(APIStatus) -> HandlerAction {
+    guard requested.subresource.isEmpty, requested.name.isEmpty || !requested.namespace.isEmpty
+    else {
+      throw .noSuchPath
+    }
+    guard [.get, .list].contains(exchange.info.verb) else { throw .methodNotAllowed }
+    guard exchange.isFresh else { return .refresh }
+    let query = try query(exchange, requested, serving)
+    let nodes = serving.view.objects(.node).filter(retainsDeletedPods)
+    guard case .callAgents(let calls)? = exchange.pendingShellRequest,
+      case .shell(.called(let outcomes))? = exchange.lastResult
+    else { return .callShell(.callAgents(nodes.compactMap { call(to: $0, query) })) }
+
+    var bodies: [String: Bytes] = [:]
+    for case (let call, .responded(let response)) in zip(calls, outcomes) {
+      bodies[call.node] = response.body
+    }
+    var list = DeletedPodList(
+      merging: nodes.map { ($0.meta.name, bodies[$0.meta.name]) }, to: query)
+    if !query.name.isEmpty {
+      for (index, pod) in list.pods.enumerated() {
+        list.pods[index].add(storedEvents(about: pod, in: serving.view))
+      }
+    }
+    let fields: HeaderFields = [
+      "content-type": "application/json", "cache-control": "no-cache, private",
+    ]
+    return .respond(APIResponse(.ok, fields, body: Bytes(list.json.text())))
+  }
+
+  /// A right that was granted within a namespace does not reach an earlier one of the same name.
+  private static func query(
+    _ exchange: Exchange, _ requested: RequestInfo.ResourceRequest, _ serving: ServerContext
+  ) throws(APIStatus) -> DeletedPodQuery {
+    guard let user = exchange.user else { preconditionFailure("who asks is known by now") }
+    var query: DeletedPodQuery
+    do {
+      query = try DeletedPodQuery(namespace: requested.namespace, name: requested.name) {
+        exchange.info.target[$0]
+      }
+    } catch {
+      throw .badRequest(error.message)
+    }
+    let clusterWide = requiredPermission(in: "", name: requested.name)
+    if user.isMaster || serving.access.reason(user, may: clusterWide) != nil { return query }
+    // The namespace may have been replaced since the request was authorized.
+    try Authorization.check(
+      user, may: requiredPermission(in: requested.namespace, name: requested.name), serving)
+    guard let namespace = serving.view[ObjectKey(.namespace, name: requested.namespace)] else {
+      throw APIStatus(.notFound(.namespace, name: requested.namespace))
+    }
+    query.namespaceUID = namespace.meta.uid
+    return query
+  }
+
+  private static func retainsDeletedPods(_ node: StoredObject) -> Bool {
+    let runtime = node.json["status"]?["nodeInfo"]?["containerRuntimeVersion"]?.string
+    return PodLocation.agent(of: node) != nil && runtime?.hasPrefix("hollow") != true
+  }
+
+  private static func call(to node: StoredObject, _ query: DeletedPodQuery) -> AgentRequest? {
+    guard node.node?.isReady == true, let (address, port) = PodLocation.agent(of: node) else {
+      return nil
+    }
+    return AgentRequest(
+      node: node.meta.name, address: address, port: port, method: "GET", target: query.agentTarget)
+  }
+
+  /// A node does not hear of the events of the scheduler and the controllers.
+  private static func storedEvents(about pod: DeletedPod, in view: ClusterView) -> [DeletedPod
+    .Event]
+  {
+    view.events(about: pod.name, in: pod.namespace)
+      .filter { $0.json["involvedObject"]?["uid"]?.string == pod.uid }
+      .compactMap { DeletedPod.Event(.object($0.json)) }
+  }
+}

@@ -1,0 +1,192 @@
+import Base
+import EtcdAPI
+import HTTP
+import Objects
+import Schemas
+
+/// What a list has read of an old revision so far, page by page.
+struct ListProgress: Sendable {
+  var found: [ObjectState] = []
+  /// Where the next page begins.
+  var from: Bytes
+}
+
+/// Lists: from the view, or at an older revision from the store.
+extension ReadHandler {
+  static func list(
+    _ scope: ObjectScope, _ options: ListOptions, _ exchange: inout Exchange,
+    _ serving: ServerContext
+  ) throws(APIStatus) -> HandlerAction {
+    let verdict = try find(scope, options, &exchange, serving)
+    guard let custom = scope.kind.custom, custom.definition.webhook != nil,
+      case .list(let stream) = verdict
+    else { return verdict }
+    return try converting(stream.states, to: custom, &exchange, serving) { states in
+      .list(stream.replacingItems(states.filter(scope.selector.fields.matchesCustom)))
+    }
+  }
+
+  private static func find(
+    _ scope: ObjectScope, _ options: ListOptions, _ exchange: inout Exchange,
+    _ serving: ServerContext
+  ) throws(APIStatus) -> HandlerAction {
+    let representation = try Representation(exchange, of: .list)
+    let list = ListPlan(scope: scope, representation: representation, limit: max(0, options.limit))
+    if let selection = exchange.selection.take() { return list.scanNextSlice(selection, serving) }
+    if !options.continueText.isEmpty {
+      return try continueList(list, options, &exchange, serving)
+    }
+    switch options.revision {
+    case .latest:
+      guard exchange.isFresh else { return .refresh }
+      return list.verdict(serving, after: nil)
+    case .any:
+      guard serving.isReady else { return .refresh }
+      // Of whatever is at hand, kube-apiserver gives all.
+      return list.unlimited.verdict(serving, after: nil)
+    case .at(let revision):
+      if let verdict = try waitForRevision(revision, exchange, serving) { return verdict }
+      let isExact = options.match == .exact || options.match == nil && options.limit > 0
+      guard isExact, revision != serving.revision else {
+        return list.verdict(serving, after: nil)
+      }
+      return try list.read(revision, after: nil, &exchange, serving)
+    }
+  }
+
+  private static func continueList(
+    _ list: ListPlan, _ options: ListOptions, _ exchange: inout Exchange, _ serving: ServerContext
+  ) throws(APIStatus) -> HandlerAction {
+    if case .at = options.revision {
+      throw .badRequest("specifying resource version is not allowed when using continue")
+    }
+    guard let token = ContinueToken(options.continueText) else {
+      let detail = ContinueToken.syntaxError(in: options.continueText).map { ": \($0)" } ?? ""
+      throw .badRequest("invalid continue token: continue key is not valid\(detail)")
+    }
+    guard let revision = token.revision else {
+      guard exchange.isFresh else { return .refresh }
+      return list.verdict(serving, after: token.last)
+    }
+    return try list.read(revision, after: token.last, &exchange, serving)
+  }
+}
+
+/// One list: what, how much of it, and for whom.
+struct ListPlan: Sendable {
+  let scope: ObjectScope
+  let representation: Representation
+  /// 0: all.
+  var limit: Int64
+
+  /// Keys in one page of the store.
+  private static let pageKeysMax: Int64 = 500
+
+  var unlimited: ListPlan {
+    var all = self
+    all.limit = 0
+    return all
+  }
+
+  /// From the view.
+  fileprivate func verdict(_ serving: ServerContext, after last: String?) -> HandlerAction {
+    let candidates = scope.candidates(in: serving.view, serving.labels, after: last)
+    var metadata = ListMetadata(revision: serving.revision)
+    if scope.selector.isEverything {
+      guard limit > 0, candidates.count > limit else {
+        return stream(.objects(candidates), metadata, serving)
+      }
+      let page = candidates.prefix(Int(limit))
+      metadata.remainingItemCount = Int64(candidates.count - page.count)
+      metadata.continueToken = token(serving.revision, last: page.last?.objectKey)
+      return stream(.objects(page), metadata, serving)
+    }
+    return scanNextSlice(
+      ListSelection(scope, among: candidates, at: serving.revision, limit: limit), serving)
+  }
+
+  fileprivate func scanNextSlice(_ selection: consuming ListSelection, _ serving: ServerContext)
+    -> HandlerAction
+  {
+    selection.scanSlice()
+    guard selection.isDone else { return .select(selection) }
+    var metadata = ListMetadata(revision: selection.revision)
+    if selection.hasMore {
+      metadata.continueToken = token(selection.revision, last: selection.found.last?.objectKey)
+    }
+    return stream(.objects(selection.found[...]), metadata, serving)
+  }
+
+  /// From the store, at a revision, in as many pages as it takes.
+  fileprivate func read(
+    _ revision: Int64, after last: String?, _ exchange: inout Exchange, _ serving: ServerContext
+  ) throws(APIStatus) -> HandlerAction {
+    var progress =
+      exchange.list ?? ListProgress(from: last.map(position(after:)) ?? Bytes(scope.prefix))
+    switch exchange.lastResult {
+    case .range(let page):
+      exchange.lastResult = nil
+      if let verdict = try addPage(page, at: revision, &progress, serving) { return verdict }
+    case .compacted:
+      // No fresher view brings it back.
+      let status = last.map { APIStatus.expiredContinue(ContinueToken(revision: nil, last: $0)) }
+      return .respond((status ?? .expiredList).response)
+    case .shell, .committed, .storeFailed, nil: break
+    }
+    exchange.list = progress
+    var request = RangeRequest(prefix: Bytes(scope.prefix))
+    request.key = progress.from
+    request.revision = revision
+    request.limit = Self.pageKeysMax
+    if limit > 0, scope.selector.isEverything {
+      request.limit = min(request.limit, limit - Int64(progress.found.count))
+    }
+    return .read(request)
+  }
+
+  /// Nil: another page is needed.
+  private func addPage(
+    _ page: RangeResponse, at revision: Int64, _ progress: inout ListProgress,
+    _ serving: ServerContext
+  ) throws(APIStatus) -> HandlerAction? {
+    var metadata = ListMetadata(revision: revision)
+    for (offset, value) in page.kvs.enumerated() {
+      progress.from = Bytes(value.key.array + [0])
+      guard case .object(let key)? = StoreKey(value.key) else { continue }
+      guard let state = try ReadHandler.state(value, key, serving.view) else { continue }
+      if !scope.selector.isEverything {
+        guard let object = state.object, scope.selector.matches(object) else { continue }
+      }
+      progress.found.append(state)
+      let isLast = offset == page.kvs.count - 1 && !page.more
+      guard limit > 0, progress.found.count == limit, !isLast else { continue }
+      metadata.continueToken = token(revision, last: key)
+      if scope.selector.isEverything {
+        metadata.remainingItemCount = page.count - Int64(offset) - 1
+      }
+      return stream(.states(progress.found[...]), metadata, serving)
+    }
+    guard !page.more || page.kvs.isEmpty else { return nil }
+    return stream(.states(progress.found[...]), metadata, serving)
+  }
+
+  private func position(after last: String) -> Bytes {
+    Bytes((scope.prefix + last).utf8 + [0])
+  }
+
+  private func token(_ revision: Int64, last: ObjectKey?) -> String? {
+    guard let last else { return nil }
+    let isWithinNamespace = scope.namespace != nil || last.namespace.isEmpty
+    return ContinueToken(
+      revision: revision, last: isWithinNamespace ? last.name : "\(last.namespace)/\(last.name)"
+    ).text
+  }
+
+  private func stream(
+    _ items: ListResponseItems, _ metadata: ListMetadata, _ serving: ServerContext
+  ) -> HandlerAction {
+    let completed = HeartbeatLease.withRenewTime(
+      items, of: scope.kind, in: serving.view, now: serving.now)
+    return .list(ListStream(self, completed, metadata, now: serving.now))
+  }
+}

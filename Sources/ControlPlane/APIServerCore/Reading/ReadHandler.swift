@@ -1,0 +1,189 @@
+import Base
+import EtcdAPI
+import HTTP
+import JSON
+import Objects
+import ReconcilerKit
+import ReconcilerRuntimeCore
+import Schemas
+
+/// GET: one object, a list, a watch.
+enum ReadHandler {
+  /// How long a revision is waited for that the store does not have yet.
+  static let futureRevisionTimeout = Duration.seconds(3)
+
+  static func verdict(
+    _ exchange: inout Exchange, _ serving: ServerContext
+  ) throws(APIStatus) -> HandlerAction {
+    guard let requested = exchange.info.resource, let resource = requested.resource,
+      let storedKind = resource.storedKind
+    else { throw .noSuchPath }
+    let kind = resource.kind
+    guard requested.namespace.isEmpty || kind.isNamespaced else { throw .noSuchPath }
+    switch exchange.info.verb {
+    case .get:
+      guard kind.isNamespaced != requested.namespace.isEmpty else { throw .noSuchPath }
+      let key = ObjectKey(storedKind, namespace: requested.namespace, name: requested.name)
+      return try get(key, as: kind, &exchange, serving)
+    case .list, .watch:
+      let isWatch = exchange.info.verb == .watch
+      var options = try ListOptions(exchange.info.target, of: kind, isWatch: isWatch)
+      if requested.isWatchPath {
+        guard exchange.request.method == "GET" else { throw .methodNotAllowed }
+        if !requested.name.isEmpty {
+          guard requested.subresource.isEmpty, kind.isNamespaced != requested.namespace.isEmpty
+          else {
+            throw .noSuchPath
+          }
+          options.selector.fields = try options.selector.fields.restricted(requested.name)
+        }
+      }
+      let scope = ObjectScope(
+        kind, namespace: requested.namespace.isEmpty ? nil : requested.namespace, options.selector)
+      return isWatch
+        ? try watch(scope, options, &exchange, serving)
+        : try list(scope, options, &exchange, serving)
+    case .create, .update, .patch, .delete, .deletecollection, .post, .put, .head, .options:
+      throw .noSuchPath
+    }
+  }
+
+  // MARK: - One object
+
+  static func get(
+    _ key: ObjectKey, as version: Kind, _ exchange: inout Exchange, _ serving: ServerContext
+  ) throws(APIStatus) -> HandlerAction {
+    let aspect = try aspect(exchange.info)
+    let representation: Representation
+    if let known = exchange.representation {
+      representation = known
+    } else {
+      representation = try Representation(exchange, of: .object)
+      exchange.representation = representation
+    }
+    let state: ObjectState?
+    switch try RequestedRevision(exchange.info.target["resourceVersion"] ?? "", isWatch: false) {
+    case .latest:
+      if case .range(let response)? = exchange.lastResult {
+        state = try response.kvs.first.flatMap { value throws(APIStatus) in
+          try self.state(value, key, serving.view)
+        }
+      } else if serving.isReady, exchange.storeRevision == nil {
+        // One read of the store tells all who ask meanwhile how new the view must be.
+        exchange.waitsBriefly = true
+        return .refresh
+      } else if serving.isReady, let needed = exchange.storeRevision, serving.revision >= needed {
+        state = serving.view[key].flatMap(ObjectState.init)
+      } else {
+        // However late the view is, the store has the object.
+        return .read(RangeRequest(key: StoreKey.object(key).bytes))
+      }
+    case .any:
+      guard serving.isReady else { return .refresh }
+      state = serving.view[key].flatMap(ObjectState.init)
+      if state == nil { throw APIStatus(.notFound(key.kind, name: key.name)) }
+    case .at(let revision):
+      if let verdict = try waitForRevision(revision, exchange, serving) { return verdict }
+      state = serving.view[key].flatMap(ObjectState.init)
+      if state == nil { throw APIStatus(.notFound(key.kind, name: key.name)) }
+    }
+    guard let state else {
+      // The store itself has said so: no fresher view would tell more.
+      return .respond(APIStatus(.notFound(key.kind, name: key.name)).response)
+    }
+    guard let custom = version.custom else {
+      return .respond(
+        representation.response(
+          .ok, responseState(state, as: aspect, serving),
+          as: aspect == .scale ? Scale.kind : version,
+          now: serving.now))
+    }
+    let now = serving.now
+    guard aspect == .scale || custom.definition.webhook != nil else {
+      return .respond(representation.response(.ok, state, as: version, now: now))
+    }
+    return try converting([state], to: custom, &exchange, serving) { states throws(APIStatus) in
+      let state = aspect == .scale ? try Scale.state(of: states[0], custom, version) : states[0]
+      return .respond(
+        representation.response(.ok, state, as: aspect == .scale ? Scale.kind : version, now: now))
+    }
+  }
+
+  /// What a path shows: the object itself, or a part of it that can be read.
+  private static func aspect(_ info: RequestInfo) throws(APIStatus) -> ObjectAspect {
+    guard let name = info.resource?.subresource, !name.isEmpty else { return .mainResource }
+    guard let verbs = ServedSubresources.verbs(of: name, below: info),
+      let aspect = ObjectAspect(rawValue: name)
+    else { throw .noSuchPath }
+    guard verbs.contains("get") else { throw .methodNotAllowed }
+    return aspect
+  }
+
+  private static func responseState(
+    _ state: ObjectState, as aspect: ObjectAspect, _ serving: ServerContext
+  ) -> ObjectState {
+    switch aspect {
+    case .mainResource:
+      return HeartbeatLease.withRenewTime(state, in: serving.view, now: serving.now)
+    case .status, .finalize, .ephemeralContainers, .resize, .approval: return state
+    case .scale:
+      guard let object = state.object else { return state }
+      let scale = Scale.of(object.json, state.key.kind)
+      return ObjectState(state.key, scale.bytes, revision: state.revision)
+    }
+  }
+
+  /// Decodes a stored value, unless the view already has it. Throws 500 if it is unreadable.
+  static func state(
+    _ value: KeyValue, _ key: ObjectKey, _ view: ClusterView
+  ) throws(APIStatus) -> ObjectState? {
+    if let known = view[key], known.modRevision == value.modRevision { return ObjectState(known) }
+    do throws(UndecodableObject) {
+      return ObjectState(try StoredObject(decoding: value, keepsText: true))
+    } catch {
+      throw .unreadable([UnreadableKey(value, error)])
+    }
+  }
+
+  /// Nil once the view holds the revision; a revision that the store does not have is waited for a
+  /// while.
+  static func waitForRevision(
+    _ revision: Int64, _ exchange: Exchange, _ serving: ServerContext
+  ) throws(APIStatus) -> HandlerAction? {
+    if serving.isReady, serving.revision >= revision { return nil }
+    guard exchange.isFresh else { return .refresh }
+    let until = exchange.arrived.instant + futureRevisionTimeout
+    guard serving.instant < until else {
+      throw .tooLargeRevision(revision, current: serving.revision)
+    }
+    return .waitUntil(revision: revision, until: until)
+  }
+}
+
+extension APIStatus {
+  fileprivate static func tooLargeRevision(_ revision: Int64, current: Int64) -> APIStatus {
+    let text = "Too large resource version"
+    var status = APIStatus.timeout("\(text): \(revision), current: \(current)")
+    status.details?.causes = [
+      Cause(reason: "ResourceVersionTooLarge", message: text, field: "")
+    ]
+    status.details?.retryAfterSeconds = 1
+    return status
+  }
+
+  /// A chunk's revision is compacted: `token` reads the rest from what is there now.
+  static func expiredContinue(_ token: ContinueToken) -> APIStatus {
+    var status = APIStatus(
+      410, "Expired",
+      "The provided continue parameter is too old to display a consistent list result. You can "
+        + "start a new list without the continue parameter, or use the continue token in this "
+        + "response to retrieve the remainder of the results. Continuing with the provided token "
+        + "results in an inconsistent list - objects that were created, modified, or deleted "
+        + "between the time the first chunk was returned and now may show up in the list.")
+    status.continueToken = token.text
+    return status
+  }
+
+  static let expiredList = APIStatus(
+    410, "Expired", "The resourceVersion for the provided list is too old.")
+}

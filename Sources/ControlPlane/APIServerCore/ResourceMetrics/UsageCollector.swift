@@ -1,0 +1,134 @@
+public import Base
+public import Objects
+
+/// Decides which agents are asked for their usage, and when a request has waited long enough.
+///
+///     wanted --> queue --> fetch (32 at once) --> fetched --> answer
+///
+/// Requests share what is under way and what has just come. Fetches outlast the patience of
+/// requests, so that a slow agent's answer still serves the next one. Nobody waits for an agent
+/// that is known to be silent.
+public struct UsageCollector: Core, Sendable {
+  public enum Event: CoreEvent, Sendable {
+    /// Answered exactly once.
+    case requested(RequestID, [AgentRequest])
+    case fetched(node: String, Outcome)
+    case tick
+  }
+
+  public enum Effect: Hashable, Sendable {
+    /// Answered exactly once, by `fetched`.
+    case fetch(AgentRequest)
+    /// The usage by node, without the nodes that told none.
+    case respond(RequestID, [String: NodeUsage])
+    /// Nobody has asked about the node for a while.
+    case disconnect(node: String)
+    case wake(at: Instant)
+  }
+
+  public enum Outcome: Hashable, Sendable {
+    case measured(NodeUsage)
+    case failed
+    case timedOut
+  }
+
+  private struct Waiter {
+    let id: RequestID
+    let arrived: Instant
+    /// When one of its agents last answered.
+    var lastProgress: Instant
+    var awaited: Set<String> = []
+    var usage: [String: NodeUsage] = [:]
+
+    var deadline: Instant { min(arrived + waitMax, lastProgress + idleTimeout) }
+  }
+
+  private static let fetchesMax = 32
+  /// A request is answered with as much as has come once nothing more has come for this long.
+  private static let idleTimeout = Duration.seconds(2)
+  private static let waitMax = Duration.seconds(5)
+  /// An outcome answers further requests for this long.
+  private static let freshness = Duration.seconds(1)
+  /// An outcome is kept at least this long, and at most twice as long.
+  private static let retention = Duration.seconds(30)
+
+  private var outcomes: [String: (outcome: Outcome, at: Instant)] = [:]
+  private var queue = Deque<AgentRequest>()
+  /// The nodes that are in the queue or being fetched.
+  private var pending: Set<String> = []
+  /// When each fetch that is under way began.
+  private var fetches: [String: Instant] = [:]
+  private var waiters: [Waiter] = []
+  private var sweepDue: Instant?
+
+  public init() {}
+
+  public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
+    let now = moment.instant
+    for event in events {
+      switch event {
+      case .requested(let id, let agents): addWaiter(id, agents, now: now)
+      case .fetched(let node, let outcome): record(outcome, of: node, now: now)
+      case .tick: break
+      }
+    }
+    while fetches.count < Self.fetchesMax, let agent = queue.popFirst() {
+      fetches[agent.node] = now
+      effects.append(.fetch(agent))
+    }
+    func isDone(_ waiter: Waiter) -> Bool { waiter.awaited.isEmpty || waiter.deadline <= now }
+    effects += waiters.filter(isDone).map { .respond($0.id, $0.usage) }
+    waiters.removeAll(where: isDone)
+    sweep(now: now, into: &effects)
+    if let due = waiters.map(\.deadline).min() ?? sweepDue { effects.append(.wake(at: due)) }
+  }
+
+  private mutating func addWaiter(_ id: RequestID, _ agents: [AgentRequest], now: Instant) {
+    var waiter = Waiter(id: id, arrived: now, lastProgress: now)
+    var unresponsive: [(agent: AgentRequest, asked: Instant)] = []
+    for agent in agents {
+      let known = outcomes[agent.node]
+      // A node that does not answer in time is better told by its last answer than not at all.
+      if case .measured(let usage)? = known?.outcome { waiter.usage[agent.node] = usage }
+      if let known, now - known.at < Self.freshness { continue }
+      if let started = fetches[agent.node], now - started >= Self.idleTimeout { continue }
+      if let known, known.outcome == .timedOut {
+        unresponsive.append((agent, known.at))
+      } else {
+        waiter.awaited.insert(agent.node)
+        enqueue(agent)
+      }
+    }
+    // Silent agents hold a place for long, so they take turns on half of the places.
+    unresponsive.sort { $0.asked < $1.asked }
+    let slotsInUse = pending.count { outcomes[$0]?.outcome == .timedOut }
+    for (agent, _) in unresponsive.prefix(max(0, Self.fetchesMax / 2 - slotsInUse)) {
+      enqueue(agent)
+    }
+    waiters.append(waiter)
+  }
+
+  private mutating func enqueue(_ agent: AgentRequest) {
+    if pending.insert(agent.node).inserted { queue.append(agent) }
+  }
+
+  private mutating func record(_ outcome: Outcome, of node: String, now: Instant) {
+    pending.remove(node)
+    fetches[node] = nil
+    outcomes[node] = (outcome, now)
+    let usage: NodeUsage? = if case .measured(let usage) = outcome { usage } else { nil }
+    for index in waiters.indices where waiters[index].awaited.remove(node) != nil {
+      waiters[index].usage[node] = usage
+      waiters[index].lastProgress = now
+    }
+  }
+
+  private mutating func sweep(now: Instant, into effects: inout [Effect]) {
+    if let sweepDue, now < sweepDue { return }
+    for node in outcomes.filter({ now - $0.value.at >= Self.retention }).keys.sorted() {
+      outcomes[node] = nil
+      if !pending.contains(node) { effects.append(.disconnect(node: node)) }
+    }
+    sweepDue = outcomes.isEmpty ? nil : now + Self.retention
+  }
+}

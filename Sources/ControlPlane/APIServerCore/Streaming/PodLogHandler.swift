@@ -1,0 +1,121 @@
+import Base
+import HTTP
+import Objects
+import ReconcilerKit
+
+/// `GET .../pods/<pod>/log`: who has the log, and what of it is asked for (registry/core/pod
+/// LogLocation).
+enum PodLogHandler {
+  static func verdict(
+    _ exchange: Exchange, _ requested: RequestInfo.ResourceRequest, _ serving: ServerContext
+  ) throws(APIStatus) -> HandlerAction {
+    let key = ObjectKey(.pod, namespace: requested.namespace, name: requested.name)
+    guard !requested.namespace.isEmpty, requested.rest.isEmpty else { throw .noSuchPath }
+    let options = try Options(exchange.info.target, pod: requested.name)
+    guard let pod = serving.view[key] else {
+      throw APIStatus(.notFound(.pod, name: requested.name))
+    }
+    let container = try PodLocation.container(options.container, of: pod)
+    guard let node = pod.pod?.node, !node.isEmpty else {
+      // Nothing runs before a node has the pod: there is no log yet.
+      guard exchange.isFresh else { return .refresh }
+      return .respond(APIResponse(.noContent))
+    }
+    let missing = MissingLog(pod: pod, container: container, previous: options.isPrevious)
+    if let reason = missing.reason {
+      // What somebody has seen begin is not said to wait.
+      guard exchange.isFresh else { return .refresh }
+      throw .badRequest(reason)
+    }
+    let agent = try PodLocation.agent(of: node, for: "logs", in: serving.view)
+    return .forward(
+      AgentRequest(
+        node: node, address: agent.address, port: agent.port, method: "GET",
+        target: "/containerLogs/\(pod.meta.namespace)/\(pod.meta.name)/\(container)"
+          + options.query
+      ).withHandshake(of: exchange.request))
+  }
+}
+
+extension PodLogHandler {
+  /// What the query asks for (core/v1 PodLogOptions).
+  struct Options {
+    private(set) var container = ""
+    /// Of the attempt before the present one.
+    private(set) var isPrevious = false
+    /// For the agent, from the question mark on; empty for none.
+    private(set) var query = ""
+
+    init(_ target: APIRequestTarget, pod: String) throws(APIStatus) {
+      container = target["container"] ?? ""
+      let tail = try Self.number("tailLines", target)
+      let limit = try Self.number("limitBytes", target)
+      let seconds = try Self.number("sinceSeconds", target)
+      let time = try Self.time(target)
+      let errors = Self.errors(tail, limit, seconds, hasTime: time != nil)
+      if !errors.isEmpty { throw Self.invalid(errors, pod) }
+      isPrevious = target.flag("previous") == true
+      var pairs: [String] = []
+      for name in ["follow", "previous", "timestamps"] where target.flag(name) == true {
+        pairs.append("\(name)=true")
+      }
+      let numbers = [("tailLines", tail), ("limitBytes", limit), ("sinceSeconds", seconds)]
+      for (name, value) in numbers { if let value { pairs.append("\(name)=\(value)") } }
+      if let time { pairs.append("sinceTime=\(time.rfc3339Micro)") }
+      if !pairs.isEmpty { query = "?" + pairs.joined(separator: "&") }
+    }
+
+    private static func number(
+      _ name: String, _ target: APIRequestTarget
+    ) throws(APIStatus) -> Int64? {
+      guard let text = target[name] else { return nil }
+      guard let number = Int64(text) else {
+        throw .badRequest("strconv.ParseInt: parsing \"\(text)\": invalid syntax")
+      }
+      return number
+    }
+
+    private static func time(_ target: APIRequestTarget) throws(APIStatus) -> WallTime? {
+      guard let text = target["sinceTime"], !text.isEmpty else { return nil }
+      guard let time = WallTime(rfc3339: text) else {
+        throw .badRequest(
+          "parsing time \"\(text)\" as \"2006-01-02T15:04:05Z07:00\": cannot parse \"\(text)\"")
+      }
+      return time
+    }
+
+    /// core validation ValidatePodLogOptions.
+    private static func errors(
+      _ tail: Int64?, _ limit: Int64?, _ seconds: Int64?, hasTime: Bool
+    ) -> [FieldError] {
+      var errors: [FieldError] = []
+      func invalid(_ path: String, _ value: Int64, _ detail: String) {
+        errors.append(
+          FieldError(path: path, type: .invalid, value: "\(value)", detail: detail))
+      }
+      if let tail, tail < 0 {
+        invalid("tailLines", tail, "must be greater than or equal to 0")
+      }
+      if let limit, limit < 1 { invalid("limitBytes", limit, "must be greater than 0") }
+      if seconds != nil && hasTime {
+        errors.append(
+          FieldError(
+            path: "", type: .forbidden,
+            detail: "at most one of `sinceTime` or `sinceSeconds` may be specified"))
+      } else if let seconds, seconds < 1 {
+        invalid("sinceSeconds", seconds, "must be greater than 0")
+      }
+      return errors
+    }
+
+    private static func invalid(_ errors: [FieldError], _ pod: String) -> APIStatus {
+      let texts = errors.map(\.description)
+      let text = texts.count == 1 ? texts[0] : "[\(texts.joined(separator: ", "))]"
+      var details = APIStatus.Details(name: pod, kind: "PodLogOptions")
+      details.causes = errors.map {
+        APIStatus.Cause(reason: $0.causeReason, message: $0.message, field: $0.path)
+      }
+      return APIStatus(422, "Invalid", "PodLogOptions \"\(pod)\" is invalid: \(text)", details)
+    }
+  }
+}

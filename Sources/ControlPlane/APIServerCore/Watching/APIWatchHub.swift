@@ -1,0 +1,441 @@
+import Base
+import HTTP
+import Objects
+import Schemas
+
+/// Every open watch, and how far each has been told.
+///
+///     objects --all told--> lagging --at the window's end--> live --congested--> lagging
+///                              +--out of the window--> ended with 410
+///
+/// A live watch has been told every change in the window; a watch that lags keeps only its place in
+/// it, and is told the rest in slices, so that none holds up the others.
+struct APIWatchHub: Sendable {
+  /// Of one watch that lags, in one turn.
+  private static let sliceBytesMax = 64 << 10
+  /// Changes that are looked at for one watch in one turn.
+  private static let sliceChangesMax = 4096
+  /// So many initial objects are told without waiting for a slice of the server's time.
+  private static let fewObjectsMax = 16
+  static let bookmarkPeriod = Duration.seconds(60)
+  /// A watch that lags has this long to catch up when its kind's definition changes.
+  private static let drainTimeout = Duration.milliseconds(500)
+
+  private struct Watcher: Sendable {
+    let id: RequestID
+    let plan: WatchPlan
+    let style: Int
+    var deadline: Instant
+    var phase: Phase
+    /// What happened up to it is not told: it is known, or has been told.
+    var after: Int64
+    var isCongested = false
+    /// A table's columns have been told.
+    var hasSentColumns = false
+    var bookmarkDue: Instant?
+    /// It is set where a webhook converts the kind's objects.
+    var conversions: WatchConversions?
+
+    var nextDue: Instant { min(deadline, bookmarkDue ?? deadline) }
+
+    enum Phase: Sendable {
+      /// What is left of what there was at first, and the number of the first change since.
+      case objects(ArraySlice<StoredObject>, marksEnd: Bool, then: Int)
+      /// The number of the next change to look at.
+      case lagging(Int)
+      case live
+    }
+  }
+
+  /// When a watch has something to do; an older entry of the same watch means nothing.
+  private struct Timer: Comparable, Sendable {
+    let at: Instant
+    let id: RequestID
+    let slot: Int
+
+    static func < (left: Timer, right: Timer) -> Bool { (left.at, left.id) < (right.at, right.id) }
+  }
+
+  private var watchers: [Watcher?] = []
+  private var freeSlots: [Int] = []
+  private var slots: [RequestID: Int] = [:]
+  private var index = WatcherIndex()
+  private var frames = WatchFrames()
+  private var timers = Heap<Timer>()
+  /// Those that are neither live nor congested, in the order in which they came to be so.
+  private var pending: [Int] = []
+  /// These watches have many initial objects left, and wait for a slice as lists do.
+  private var listing: Set<RequestID> = []
+  /// `TimeSharing` has not yet heard of these listing watches. The hub's owner takes them away.
+  var newlyListing = Deque<RequestID>()
+  /// The number behind the last change that live watches have been told.
+  private var nextLiveChange = 0
+
+  var count: Int { slots.count }
+  func contains(_ id: RequestID) -> Bool { slots[id] != nil }
+  var nextDue: Instant? { timers.first?.at }
+  /// Some watch can be told more at once.
+  var isDue: Bool { !pending.isEmpty }
+
+  // MARK: - Opening and closing
+
+  /// False for a watch that goes on from a revision that the window does not reach back to.
+  func canStart(_ plan: WatchPlan, in cache: WatchCache) -> Bool {
+    guard case .after(let revision) = plan.start else { return true }
+    return cache.window.resumePoint(after: revision, of: plan.scope.kind) != nil
+  }
+
+  mutating func open(
+    _ id: RequestID, _ plan: WatchPlan, in cache: WatchCache, now: Moment
+  ) -> [APICore.Effect] {
+    let style = WatchStyle(plan.representation, plan.scope.kind)
+    var fields = style.headers
+    fields.append(warnings: plan.warnings)
+    var effects: [APICore.Effect] = [.head(id, .ok, fields)]
+    var after = cache.revision
+    let phase: Watcher.Phase
+    switch plan.start {
+    case .objects(let marksEnd):
+      let objects = HeartbeatLease.withRenewTime(
+        plan.scope.candidates(in: cache.view, cache.labels), of: plan.scope.kind, in: cache.view,
+        now: now.wall)
+      phase = .objects(objects, marksEnd: marksEnd, then: cache.window.end)
+    case .now: phase = .lagging(cache.window.end)
+    case .after(let revision):
+      guard let resumed = cache.window.resumePoint(after: revision, of: plan.scope.kind) else {
+        let status = Self.tooOld(revision, cache.window)
+        effects.append(.body(id, style.error(status), isLast: false))
+        effects.append(.body(id, Bytes(), isLast: true))
+        return effects
+      }
+      after = resumed.after
+      phase = .lagging(resumed.number)
+    }
+    let deadline = now.instant + plan.lifetime
+    let slot = freeSlots.popLast() ?? watchers.count
+    if slot == watchers.count { watchers.append(nil) }
+    var watcher = Watcher(
+      id: id, plan: plan, style: frames.styleID(of: style), deadline: deadline, phase: phase,
+      after: after)
+    if plan.allowsBookmarks { watcher.bookmarkDue = now.instant + Self.bookmarkPeriod }
+    watcher.conversions = WatchConversions(plan.scope.kind)
+    watchers[slot] = watcher
+    slots[id] = slot
+    index.insert(id, slot: slot, plan.scope)
+    timers.insert(Timer(at: watcher.nextDue, id: id, slot: slot))
+    pending.append(slot)
+    return effects
+  }
+
+  private static func tooOld(_ revision: Int64, _ window: ChangeWindow) -> APIStatus {
+    APIStatus(410, "Expired", "too old resource version: \(revision) (\(window.startRevision))")
+  }
+
+  mutating func close(_ id: RequestID) {
+    guard let slot = slots.removeValue(forKey: id), let watcher = watchers[slot] else { return }
+    index.remove(id, watcher.plan.scope)
+    frames.release(watcher.style)
+    pending.removeAll { $0 == slot }
+    watchers[slot] = nil
+    freeSlots.append(slot)
+  }
+
+  private mutating func end(_ id: RequestID, _ effects: inout [APICore.Effect]) {
+    close(id)
+    effects.append(.body(id, Bytes(), isLast: true))
+  }
+
+  /// Every watch ends: clients begin anew, here or elsewhere, from where they are.
+  mutating func stop() -> [APICore.Effect] {
+    var effects: [APICore.Effect] = []
+    for id in slots.keys.sorted() { end(id, &effects) }
+    return effects
+  }
+
+  // MARK: - Flow
+
+  mutating func congested(_ id: RequestID) {
+    guard let slot = slots[id] else { return }
+    watchers[slot]?.isCongested = true
+    pending.removeAll { $0 == slot }
+    if case .live? = watchers[slot]?.phase { watchers[slot]?.phase = .lagging(nextLiveChange) }
+  }
+
+  mutating func writable(_ id: RequestID) {
+    guard let slot = slots[id], watchers[slot]?.isCongested == true else { return }
+    watchers[slot]?.isCongested = false
+    pending.append(slot)
+  }
+
+  // MARK: - Changes
+
+  /// The cache has moved.
+  mutating func apply(
+    _ update: WatchCache.Update, in cache: WatchCache, now: Moment
+  ) -> [APICore.Effect] {
+    defer { nextLiveChange = cache.window.end }
+    // What happened between is not known: clients ask from where they are, and are told 410.
+    if update.isRelist { return stop() }
+    var effects: [APICore.Effect] = []
+    if cache.window.first > nextLiveChange { markAllLagging() }
+    for number in max(nextLiveChange, cache.window.first)..<cache.window.end {
+      let change = cache.window[number]
+      for slot in index.slots(of: change.key) {
+        guard case .live? = watchers[slot]?.phase else { continue }
+        if watchers[slot]?.conversions == nil {
+          sendChange(slot, number, change, now, &effects)
+        } else {
+          watchers[slot]?.phase = .lagging(number)
+          pending.append(slot)
+        }
+      }
+    }
+    for change in update.changes { endOutdated(by: change, now) }
+    return effects
+  }
+
+  /// Ends the watches of a custom kind whose definition has changed or gone. Their clients go on
+  /// from where they are, with the new definition.
+  private mutating func endOutdated(by change: ObjectChange, _ now: Moment) {
+    guard let old = change.old, let key = old.objectKey, key.kind == .customResourceDefinition,
+      old.meta.generation != change.new?.meta.generation, change.new?.meta.isBeingDeleted != true
+    else { return }
+    for slot in watchers.indices {
+      guard let watcher = watchers[slot],
+        watcher.plan.scope.kind.custom?.definition.object.key == old.key
+      else { continue }
+      // One that lags is still to be told of the last deletions.
+      let isLive = if case .live = watcher.phase { true } else { false }
+      let end = min(watcher.deadline, now.instant + (isLive ? .zero : Self.drainTimeout))
+      watchers[slot]?.deadline = end
+      timers.insert(Timer(at: end, id: watcher.id, slot: slot))
+    }
+  }
+
+  /// One delivery held more than the window does.
+  private mutating func markAllLagging() {
+    for slot in slots.values.sorted() {
+      guard case .live? = watchers[slot]?.phase else { continue }
+      watchers[slot]?.phase = .lagging(nextLiveChange)
+      pending.append(slot)
+    }
+  }
+
+  /// Says what the change is to this watch: objects come and go as the selector selects them.
+  private mutating func sendChange(
+    _ slot: Int, _ number: Int, _ change: PastChange, _ now: Moment,
+    _ effects: inout [APICore.Effect]
+  ) {
+    guard let watcher = watchers[slot], change.revision > watcher.after else { return }
+    let selector = watcher.plan.scope.selector
+    let isEverything = selector.isEverything
+    func state(_ version: PastChange.Version) -> ObjectState {
+      let stored = ObjectState(change.key, version.value, revision: change.revision)
+      return watcher.conversions?.convertedState(stored) ?? stored
+    }
+    func selects(_ version: PastChange.Version?) -> Bool {
+      guard let version, !isEverything else { return version != nil }
+      return selector.matches(change.key, version.attributes)
+        && (!selector.fields.hasCustomFields || selector.fields.matchesCustom(state(version)))
+    }
+    let (was, isNow) = (selects(change.old), selects(change.new))
+    guard let version = isNow ? change.new : was ? change.old : nil else { return }
+    let type: WatchEventType = was && isNow ? .modified : isNow ? .added : .deleted
+    let frame = frames.frame(
+      type, number, state(version), style: watcher.style, columns: needsColumns(slot), now: now.wall
+    )
+    effects.append(.body(watcher.id, frame, isLast: false))
+  }
+
+  /// Only a table's first frame has them.
+  private mutating func needsColumns(_ slot: Int) -> Bool {
+    guard let watcher = watchers[slot], !watcher.hasSentColumns else { return false }
+    switch watcher.plan.representation.form {
+    case .full, .partial: return false
+    case .table:
+      watchers[slot]?.hasSentColumns = true
+      return true
+    }
+  }
+
+  // MARK: - Time
+
+  /// Tells each watch that lags a slice more, sends bookmarks, ends what is over.
+  mutating func tick(_ now: Moment, in cache: WatchCache) -> [APICore.Effect] {
+    var effects: [APICore.Effect] = []
+    let slotsToServe = pending
+    pending.removeAll(keepingCapacity: true)
+    for slot in slotsToServe {
+      if let watcher = watchers[slot], case .objects(let rest, _, _) = watcher.phase,
+        rest.count > Self.fewObjectsMax || listing.contains(watcher.id)
+      {
+        if listing.insert(watcher.id).inserted { newlyListing.append(watcher.id) }
+      } else {
+        sendSlice(slot, cache, now, &effects)
+      }
+    }
+    while let due = timers.first, due.at <= now.instant {
+      _ = timers.popFirst()
+      handleTimer(due, cache, now, &effects)
+    }
+    return effects
+  }
+
+  /// Tells a watch of `newlyListing` a slice of its objects. Returns nil if it cannot take one.
+  mutating func slice(
+    of id: RequestID, _ now: Moment, in cache: WatchCache
+  ) -> [APICore.Effect]? {
+    guard listing.remove(id) != nil, let slot = slots[id], watchers[slot]?.isCongested == false
+    else { return nil }
+    var effects: [APICore.Effect] = []
+    pending.removeAll { $0 == slot }
+    sendSlice(slot, cache, now, &effects)
+    return effects
+  }
+
+  private mutating func handleTimer(
+    _ due: Timer, _ cache: WatchCache, _ now: Moment, _ effects: inout [APICore.Effect]
+  ) {
+    guard slots[due.id] == due.slot, let watcher = watchers[due.slot] else { return }
+    let isExpired = watcher.deadline <= now.instant
+    if let bookmarkDue = watcher.bookmarkDue, isExpired || bookmarkDue <= now.instant {
+      if case .live = watcher.phase, cache.revision >= watcher.after {
+        let frame = frames[watcher.style].bookmark(
+          at: cache.revision, marksInitialEnd: false, columns: needsColumns(due.slot))
+        effects.append(.body(watcher.id, frame, isLast: false))
+      }
+      watchers[due.slot]?.bookmarkDue = now.instant + Self.bookmarkPeriod
+    }
+    if isExpired { return end(watcher.id, &effects) }
+    let next = watchers[due.slot]?.nextDue ?? watcher.deadline
+    timers.insert(Timer(at: next, id: due.id, slot: due.slot))
+  }
+
+  /// One slice for a watch that is not live.
+  private mutating func sendSlice(
+    _ slot: Int, _ cache: WatchCache, _ now: Moment, _ effects: inout [APICore.Effect]
+  ) {
+    guard let count = prepare(slot, cache, now, &effects), let watcher = watchers[slot] else {
+      return
+    }
+    switch watcher.phase {
+    case .live: return
+    case .objects(var rest, let marksEnd, let then):
+      let style = frames[watcher.style]
+      var bytes = 0
+      let selector = watcher.plan.scope.selector
+      let left = max(0, rest.count - min(count, ListSelection.sliceCount))
+      while bytes < Self.sliceBytesMax, rest.count > left, let object = rest.popFirst() {
+        guard selector.matches(object), var state = ObjectState(object) else { continue }
+        if let conversions = watcher.conversions {
+          state = conversions.convertedState(state)
+          guard selector.fields.matchesCustom(state) else { continue }
+        }
+        let frame = style.frame(.added, state, columns: needsColumns(slot), now: now.wall)
+        effects.append(.body(watcher.id, frame, isLast: false))
+        bytes += frame.count
+      }
+      if !rest.isEmpty {
+        watchers[slot]?.phase = .objects(rest, marksEnd: marksEnd, then: then)
+        return pending.append(slot)
+      }
+      if marksEnd {
+        let frame = style.bookmark(
+          at: watcher.after, marksInitialEnd: true, columns: needsColumns(slot))
+        effects.append(.body(watcher.id, frame, isLast: false))
+      }
+      watchers[slot]?.phase = .lagging(then)
+      guard watcher.conversions == nil else { return pending.append(slot) }
+      if !catchUp(slot, then..<then + Self.sliceChangesMax, cache, now, &effects) {
+        pending.append(slot)
+      }
+    case .lagging(let number):
+      let numbers = number..<number + min(count, Self.sliceChangesMax)
+      if !catchUp(slot, numbers, cache, now, &effects) { pending.append(slot) }
+    }
+  }
+
+  /// False while there is more to tell.
+  private mutating func catchUp(
+    _ slot: Int, _ numbers: Range<Int>, _ cache: WatchCache, _ now: Moment,
+    _ effects: inout [APICore.Effect]
+  ) -> Bool {
+    guard let watcher = watchers[slot] else { return true }
+    guard numbers.lowerBound >= cache.window.first else {
+      fail(watcher, Self.tooOld(watcher.after, cache.window), &effects)
+      return true
+    }
+    var next = numbers.lowerBound
+    var bytes = 0
+    let last = min(cache.window.end, numbers.upperBound)
+    while next < last, bytes < Self.sliceBytesMax {
+      let change = cache.window[next]
+      if watcher.plan.scope.covers(change.key) {
+        let before = effects.count
+        sendChange(slot, next, change, now, &effects)
+        if effects.count > before, case .body(_, let frame, _) = effects[before] {
+          bytes += frame.count
+        }
+      }
+      next += 1
+    }
+    guard next == cache.window.end else {
+      watchers[slot]?.phase = .lagging(next)
+      return false
+    }
+    watchers[slot]?.phase = .live
+    return true
+  }
+
+  // MARK: - Conversion webhooks
+
+  /// Returns how many of a watch's next objects or changes can be told now. It returns nil where a
+  /// webhook is to convert some first; `handleConversionResponse` then lets the watch go on.
+  private mutating func prepare(
+    _ slot: Int, _ cache: WatchCache, _ now: Moment, _ effects: inout [APICore.Effect]
+  ) -> Int? {
+    guard let watcher = watchers[slot], var conversions = watcher.conversions else { return .max }
+    guard !conversions.isConverting else { return nil }
+    let batch: WatchConversions.Batch
+    switch watcher.phase {
+    case .live: return .max
+    case .objects(let rest, _, _): batch = .init(rest, watcher.plan.scope)
+    case .lagging(let number):
+      guard number >= cache.window.first else { return .max }
+      let numbers = number..<min(cache.window.end, number + Self.sliceChangesMax)
+      batch = .init(numbers.lazy.map { cache.window[$0] }, watcher.plan.scope)
+    }
+    do throws(APIStatus) {
+      let seed = watcher.id.number &+ UInt64(now.instant.nanoseconds)
+      let shellRequest = try conversions.request(for: batch, in: cache.view, seed: seed)
+      watchers[slot]?.conversions = conversions
+      guard let shellRequest else { return batch.count }
+      effects.append(.callShell(watcher.id, shellRequest))
+    } catch {
+      fail(watcher, error, &effects)
+    }
+    return nil
+  }
+
+  /// Takes a webhook's answer for a watch. One that fails ends the watch with its error.
+  mutating func handleConversionResponse(_ id: RequestID, _ shellResponse: ShellResponse)
+    -> [APICore.Effect]
+  {
+    guard let slot = slots[id], let watcher = watchers[slot] else { return [] }
+    var effects: [APICore.Effect] = []
+    do throws(APIStatus) {
+      try watchers[slot]?.conversions?.record(shellResponse)
+      if !watcher.isCongested { pending.append(slot) }
+    } catch {
+      fail(watcher, error, &effects)
+    }
+    return effects
+  }
+
+  private mutating func fail(
+    _ watcher: Watcher, _ status: APIStatus, _ effects: inout [APICore.Effect]
+  ) {
+    effects.append(.body(watcher.id, frames[watcher.style].error(status), isLast: false))
+    end(watcher.id, &effects)
+  }
+}

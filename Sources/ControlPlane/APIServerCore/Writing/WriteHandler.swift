@@ -1,0 +1,185 @@
+import Base
+import HTTP
+import JSON
+import Objects
+import ReconcilerKit
+import Registry
+import Schemas
+
+/// POST, PUT, PATCH, DELETE.
+///
+/// Every verb reads the object from the view, lets the registry make a Txn of what is asked, and
+/// answers with what the Txn leaves. A Txn whose compares fail is asked for again from a newer
+/// view.
+enum WriteHandler {
+  static func registry(_ settings: APISettings) -> ObjectRegistry {
+    var registry = ObjectRegistry(writer: "keelson-apiserver")
+    registry.hasServiceAccounts = settings.hasServiceAccounts
+    return registry
+  }
+
+  static func verdict(
+    _ exchange: inout Exchange, _ serving: ServerContext, _ context: inout PlanContext
+  ) throws(APIStatus) -> HandlerAction {
+    if let requested = exchange.info.resource, requested.resource?.kind.name == "Binding" {
+      return try bind(requested, &exchange, serving, &context)
+    }
+    let target = try WriteTarget(exchange.info)
+    let representation = try Representation(exchange, of: subject(of: exchange.info))
+    var write = WriteRequest(
+      target: target, representation: representation, serving: serving, context: context)
+    try write.prepareAdmission(&exchange)
+    defer { exchange.record(write.context.admission.notes) }
+    do {
+      return try verdict(of: &write, &exchange)
+    } catch {
+      guard let pendingWebhook = write.pendingWebhook else { throw error }
+      return try exchange.verdict(after: pendingWebhook, serving, random: &context.random)
+    }
+  }
+
+  private static func verdict(
+    of write: inout WriteRequest, _ exchange: inout Exchange
+  ) throws(APIStatus) -> HandlerAction {
+    if let verdict = try write.convertCurrent(&exchange) { return verdict }
+    if let subresource = exchange.info.resource?.subresource, !subresource.isEmpty {
+      let verdict = try write.subresource(subresource, &exchange)
+      exchange.warnings += write.warnings
+      return verdict
+    }
+    let verdict: HandlerAction
+    switch exchange.info.verb {
+    case .create: verdict = try write.create(&exchange)
+    case .update: verdict = try write.update(&exchange)
+    case .patch: verdict = try write.patch(&exchange)
+    case .delete: verdict = try write.delete(&exchange)
+    case .deletecollection: verdict = try write.deleteCollection(&exchange)
+    case .get, .list, .watch, .post, .put, .head, .options: throw .noSuchPath
+    }
+    exchange.warnings += write.warnings
+    return verdict
+  }
+
+  private static func subject(of info: RequestInfo) -> Representation.Subject {
+    if ["binding", "eviction"].contains(info.resource?.subresource) { return .document }
+    return info.verb == .deletecollection ? .list : .object
+  }
+
+  /// POST to `bindings`: the body names the pod.
+  private static func bind(
+    _ requested: RequestInfo.ResourceRequest, _ exchange: inout Exchange, _ serving: ServerContext,
+    _ context: inout PlanContext
+  ) throws(APIStatus) -> HandlerAction {
+    guard exchange.info.verb == .create, requested.name.isEmpty, !requested.namespace.isEmpty else {
+      throw .methodNotAllowed
+    }
+    let reader = RequestBody(kind: .bindingBody, validation: .ignore)
+    let binding = try reader.decode(exchange.request).object
+    let target = WriteTarget(podOf: binding, namespace: requested.namespace)
+    var write = WriteRequest(
+      target: target, representation: try Representation(exchange, of: .document),
+      serving: serving, context: context)
+    write.context.admission.isExempt = true
+    return try write.bind(&exchange)
+  }
+}
+
+/// One write, decided from one view.
+struct WriteRequest {
+  let target: WriteTarget
+  let representation: Representation
+  let serving: ServerContext
+  var context: PlanContext
+  /// Of what the registry has taken: what is refused is not warned of.
+  private(set) var warnings: [String] = []
+  /// The write was given up for now, because it waits for a webhook.
+  private(set) var pendingWebhook: Rejection?
+  /// The client writes a Scale, and so webhooks and policies are shown one.
+  var admitsAsScale = false
+
+  /// A custom object is changed in the version that the path names.
+  var convertedCurrent: StoredObject?
+
+  init(
+    target: WriteTarget, representation: Representation, serving: ServerContext,
+    context: PlanContext
+  ) {
+    self.target = target
+    self.representation = representation
+    self.serving = serving
+    self.context = context
+  }
+
+  /// What the path names, as the view has it.
+  var current: StoredObject? { convertedCurrent ?? serving.view[target.key] }
+
+  /// As `current`; 404 where there is none.
+  func existing() throws(APIStatus) -> StoredObject {
+    guard let current else { throw APIStatus(.notFound(target.kind, name: target.name)) }
+    return current
+  }
+
+  /// The registry's Txn for these intents, in the name of a field manager.
+  mutating func transaction(
+    _ intents: [Intent], guards: [Guard] = [], manager: FieldManager?
+  ) throws(APIStatus) -> ObjectTransaction {
+    context.manager = manager
+    do throws(Rejection) {
+      let intents = admitsAsScale ? try admittedAsScale(intents) : intents
+      let transaction = try WriteHandler.registry(serving.settings).transaction(
+        for: Step(intents, guards: guards), in: serving.view, context: &context)
+      for intent in intents {
+        warnings += WriteWarnings.content(of: intent) + AnnotationWarnings.content(of: intent)
+      }
+      return transaction
+    } catch {
+      if error.isWaitingForWebhook { pendingWebhook = error }
+      throw APIStatus(error)
+    }
+  }
+
+  /// Commits what a Txn writes, and answers with the object that the path is about.
+  ///
+  /// What changes nothing, and what is only tried, is answered from a view that is fresh.
+  func verdict(
+    _ exchange: Exchange, _ transaction: ObjectTransaction, isDryRun: Bool,
+    _ aspect: ObjectAspect = .mainResource, _ status: StatusCode = .ok
+  ) throws(APIStatus) -> HandlerAction {
+    let responder = ObjectResponse(
+      representation: representation, target: target, aspect: aspect, status: status,
+      now: serving.now)
+    guard !transaction.writes.isEmpty else {
+      guard exchange.isFresh, let current else { return .refresh }
+      return .respond(responder.response(current))
+    }
+    guard let written = transaction.writtenObjects.first(where: { $0.key.kind == target.kind })
+    else {
+      preconditionFailure("a write of an object writes it")
+    }
+    try serving.unreadable.check(transaction)
+    // What is only tried is refused like what is written; a deletion grants nothing.
+    if exchange.info.verb != .delete, let user = exchange.user {
+      try Escalation.check(transaction, by: user, serving)
+      try NodeRestriction(user, serving)?.check(transaction)
+      if target.kind == .certificateSigningRequest {
+        try SigningAdmission(user: user, serving: serving).check(written.json, written.key, aspect)
+      }
+    }
+    if isDryRun {
+      guard exchange.isFresh else { return .refresh }
+      let revision = serving.view[written.key]?.modRevision ?? 0
+      return .respond(responder.response(written, revision: revision))
+    }
+    return .commit(
+      PendingCommit(
+        transaction, then: .respond { revision in responder.response(written, revision: revision) })
+    )
+  }
+
+  /// Whose the written fields become.
+  func manager(_ options: WriteOptions, _ aspect: ObjectAspect = .mainResource) -> FieldManager {
+    FieldManager(
+      name: options.fieldManager, operation: .update, apiVersion: target.served.apiVersion,
+      subresource: aspect.rawValue)
+  }
+}

@@ -1,0 +1,66 @@
+import Base
+import JSON
+
+/// Hashes that tell whether a write has changed what is recorded of an object.
+///
+/// They have a secret seed in each process, so nobody can hide a change behind a collision.
+struct HistoryDigest {
+  /// Equal values mean equal content. This recognizes most status updates without parsing them.
+  let text: Int
+  /// Changes exactly with the content, in whatever order its fields are.
+  let content: Int
+  /// The hash of the `RecordedStatus`.
+  let recordedStatus: Int
+
+  private static let status: Bytes = #""status":{"#
+  private static let managedFields: Bytes = #""managedFields":["#
+  private static let metadata: Bytes = #""metadata":{"#
+
+  init(text: Int, _ object: JSONObject, in collection: Bytes) {
+    var hasher = Hasher()
+    hasher.combine(DeclaredContent.of(object))
+    hasher.combine(DeclaredContent.isFinished(object, in: collection))
+    (self.text, content) = (text, hasher.finalize())
+    var statusHasher = Hasher()
+    statusHasher.combine(RecordedStatus(of: object, in: collection))
+    recordedStatus = statusHasher.finalize()
+  }
+
+  /// Hashes a stored value without its managed fields, and without its status unless it has pods.
+  /// The status of a custom resource without that subresource still changes its generation.
+  static func text(of value: Bytes, in collection: Bytes) -> Int {
+    let (bytes, needsStatus) = (value.array, DeclaredContent.hasPods(collection))
+    var hasher = Hasher()
+    var (offset, hashed, depth, isInMetadata) = (0, 0, 0, false)
+    var skippedDepth: Int?
+    func follows(_ name: Bytes) -> Bool {
+      value.prefix(offset + 1).dropFirst(max(0, offset + 1 - name.count)) == name
+        && bytes[max(0, offset - name.count)] != UInt8(ascii: "\\")
+    }
+    while offset < bytes.count {
+      switch bytes[offset] {
+      case UInt8(ascii: "\""):
+        offset += 1
+        while offset < bytes.count, bytes[offset] != UInt8(ascii: "\"") {
+          offset += bytes[offset] == UInt8(ascii: "\\") ? 2 : 1
+        }
+      case UInt8(ascii: "{"), UInt8(ascii: "["):
+        if depth == 1 { isInMetadata = follows(metadata) }
+        if depth == 1 && !needsStatus && follows(status)
+          || depth == 2 && isInMetadata && follows(managedFields)
+        {
+          hasher.combine(value[hashed..<offset])
+          skippedDepth = depth
+        }
+        depth += 1
+      case UInt8(ascii: "}"), UInt8(ascii: "]"):
+        depth -= 1
+        if depth == skippedDepth { (hashed, skippedDepth) = (offset, nil) }
+      default: break
+      }
+      offset += 1
+    }
+    hasher.combine(value.dropFirst(hashed))
+    return hasher.finalize()
+  }
+}

@@ -1,0 +1,74 @@
+import Base
+import Informers
+import ReconcilerKit
+
+/// Names the key whose plan waits for usage or for an errand.
+public struct PlanTicket: Hashable, Sendable {
+  fileprivate let reconciler: Int
+  fileprivate let term: UInt64
+  fileprivate let key: WorkKey
+}
+
+/// Everything that is carried from one plan of a key to the next, outside of the store.
+struct WorkKeyState: Sendable {
+  var savedState: (any Sendable)?
+  /// The question that is under way; a key has one at most.
+  var usageRequest: UsageRequest?
+  var usageResponse: UsageResponse?
+  var hasExternalCallInFlight = false
+  var externalCallOutcome: ExternalCall.Outcome?
+
+  var isEmpty: Bool {
+    savedState == nil && usageRequest == nil && usageResponse == nil && !hasExternalCallInFlight
+      && externalCallOutcome == nil
+  }
+}
+
+/// Questions for usage, errands, and the memory of keys.
+extension ControlComponent {
+  mutating func requestUsage(_ usageRequest: UsageRequest, for key: WorkKey, of index: Int) {
+    guard runners[index].keyStates[key]?.usageRequest == nil else { return }
+    runners[index].keyStates[key, default: WorkKeyState()].usageRequest = usageRequest
+    emit(
+      .requestUsage(
+        PlanTicket(reconciler: index, term: runners[index].term, key: key), usageRequest))
+  }
+
+  mutating func handleUsageResponse(_ ticket: PlanTicket, _ outcome: UsageResponse.Outcome) {
+    let (index, key) = (ticket.reconciler, ticket.key)
+    guard ticket.term == runners[index].term,
+      let usageRequest = runners[index].keyStates[key]?.usageRequest.take()
+    else { return }
+    runners[index].keyStates[key]?.usageResponse = UsageResponse(
+      to: usageRequest, outcome, received: now.wall)
+    runners[index].queue.add(key)
+  }
+
+  mutating func startExternalCall(_ externalCall: ExternalCall, for key: WorkKey, of index: Int) {
+    guard runners[index].keyStates[key]?.hasExternalCallInFlight != true else { return }
+    runners[index].keyStates[key, default: WorkKeyState()].hasExternalCallInFlight = true
+    emit(
+      .runExternalCall(
+        PlanTicket(reconciler: index, term: runners[index].term, key: key), externalCall))
+  }
+
+  mutating func handleExternalCallOutcome(_ ticket: PlanTicket, _ outcome: ExternalCall.Outcome) {
+    let (index, key) = (ticket.reconciler, ticket.key)
+    guard ticket.term == runners[index].term else { return }
+    runners[index].keyStates[key]?.hasExternalCallInFlight = false
+    runners[index].keyStates[key]?.externalCallOutcome = outcome
+    runners[index].queue.add(key)
+  }
+}
+
+extension ReconcilerRunner {
+  /// Keeps the memory of a plan that was carried out, and drops the answer that it was given.
+  mutating func saveState(_ context: PlanContext, for key: WorkKey) {
+    guard context.savedState != nil || !keyStates.isEmpty else { return }
+    var keyState = keyStates[key] ?? WorkKeyState()
+    keyState.savedState = context.savedState
+    if keyState.usageResponse == context.usage { keyState.usageResponse = nil }
+    if context.externalCallOutcome != nil { keyState.externalCallOutcome = nil }
+    keyStates[key] = keyState.isEmpty ? nil : keyState
+  }
+}

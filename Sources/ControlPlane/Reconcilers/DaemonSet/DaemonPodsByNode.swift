@@ -1,0 +1,66 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+
+/// The pods of a DaemonSet, node by node.
+struct DaemonPodsByNode {
+  /// The nodes that have a pod or are to have one, in the order of their names.
+  private(set) var nodes: [NodePods] = []
+  /// Pods that wait for a node which does not exist. Bound ones are left to `PodGarbageCollector`.
+  let podsForMissingNodes: [(node: String, pod: SetPod)]
+
+  struct NodePods {
+    let node: StoredObject
+    let eligibility: DaemonTemplate.Eligibility
+    /// Bound pods come first, and among those the oldest.
+    let pods: [SetPod]
+
+    /// The pods that have neither ended nor are leaving.
+    var active: [SetPod] { pods.filter(\.object.isActivePod) }
+    var lastTerminalPod: SetPod? { pods.last(where: \.isTerminal) }
+  }
+
+  init(_ pods: [SetPod], template: DaemonTemplate, in view: ClusterView) {
+    // A deleted pod that has ended is held only by a finalizer, and must not block its node.
+    let present = pods.filter { !($0.isTerminal && $0.isTerminating) }
+    var byNode = Dictionary(grouping: present, by: \.targetNode)
+    for node in view.objects(.node) {
+      let eligibility = template.eligibility(of: node)
+      let pods = byNode.removeValue(forKey: node.meta.name) ?? []
+      guard eligibility == .eligible || !pods.isEmpty else { continue }
+      nodes.append(
+        NodePods(node: node, eligibility: eligibility, pods: pods.sorted { $0.rank < $1.rank }))
+    }
+    podsForMissingNodes = byNode.keys.compactMap { $0 }.sorted().flatMap { node in
+      (byNode[node] ?? []).filter { !$0.isBound }.map { (node, $0) }
+    }
+  }
+
+  /// The number of nodes that are to have a pod.
+  var desired: Int64 { Int64(nodes.count { $0.eligibility == .eligible }) }
+
+  /// Returns the set's status (apps/v1 DaemonSetStatus). The first pod of a node speaks for it.
+  func status(of set: StoredObject) -> JSONObject {
+    let pods = nodes.compactMap { $0.eligibility == .eligible ? $0.pods.first : nil }
+    let available = Int64(pods.count(where: \.isAvailable))
+    let desired = desired
+    var status = AppsV1.DaemonSet(set).status
+    status.currentNumberScheduled = Int64(pods.count)
+    status.numberMisscheduled = Int64(nodes.count) - desired
+    status.desiredNumberScheduled = desired
+    status.numberReady = Int64(pods.count(where: \.isReady))
+    status.updatedNumberScheduled = Int64(pods.count(where: \.isUpdated))
+    status.numberAvailable = available
+    status.numberUnavailable = desired - available
+    return status.json
+  }
+}
+
+extension SetPod {
+  fileprivate var isBound: Bool { object.pod?.node.isEmpty == false }
+  fileprivate var targetNode: String? {
+    isBound ? object.pod?.node : object.pod?.requirements.pinnedNode
+  }
+  fileprivate var rank: (Int, Int64) { (isBound ? 0 : 1, object.createRevision) }
+}

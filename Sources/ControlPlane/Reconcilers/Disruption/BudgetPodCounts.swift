@@ -1,0 +1,79 @@
+import JSON
+import Objects
+import ReconcilerKit
+import Schemas
+
+/// Works out how many pods a disruption budget expects, and how many of them must stay healthy.
+struct BudgetPodCounts {
+  private(set) var expected: Int64 = 0
+  private(set) var desired: Int64 = 0
+  /// The budget depends on scales, and some of its pods have no controller that could have one.
+  private(set) var hasUnmanagedPods = false
+
+  /// The kinds whose `spec.replicas` says how many pods there should be.
+  static let scalableKinds: [Kind] = [
+    .deployment, .replicaSet, .replicationController, .statefulSet,
+  ]
+
+  /// The scale of a pod's controller is not known.
+  struct UnknownScale: Error {
+    let message: String
+    /// A view that has not reached this revision may just not have heard of the controller.
+    let revision: Int64
+  }
+
+  init(spec: PolicyV1.PodDisruptionBudgetSpec, pods: [StoredObject], in view: ClusterView)
+    throws(UnknownScale)
+  {
+    // A value that is no number and no percentage protects every pod.
+    if let maxUnavailable = spec.maxUnavailable {
+      try sumControllerScales(of: pods, in: view)
+      desired = max(0, expected - max(0, maxUnavailable.scaled(of: expected, rounding: .up) ?? 0))
+    } else if case .int(let minAvailable) = spec.minAvailable, minAvailable >= 0 {
+      (expected, desired) = (Int64(pods.count), Int64(minAvailable))
+    } else if let minAvailable = spec.minAvailable {
+      try sumControllerScales(of: pods, in: view)
+      desired = max(0, minAvailable.scaled(of: expected, rounding: .up) ?? expected)
+    }
+  }
+
+  private mutating func sumControllerScales(of pods: [StoredObject], in view: ClusterView)
+    throws(UnknownScale)
+  {
+    var counted: Set<StoreKey> = []
+    for pod in pods {
+      guard var owner = try Self.controller(of: pod, for: pod, in: view) else {
+        hasUnmanagedPods = true
+        continue
+      }
+      // During a rollout the ReplicaSets together have more replicas than are wanted.
+      if owner.meta.controller?.kind == Kind.deployment.name {
+        owner = try Self.controller(of: owner, for: pod, in: view) ?? owner
+      }
+      guard counted.insert(owner.key).inserted else { continue }
+      do {
+        expected = min(
+          expected + (try WorkloadScale(of: owner, in: view).replicas), Int64(Int32.max))
+      } catch {
+        throw UnknownScale(message: error.message, revision: 0)
+      }
+    }
+  }
+
+  private static func controller(
+    of object: StoredObject, for pod: StoredObject, in view: ClusterView
+  ) throws(UnknownScale) -> StoredObject? {
+    guard let reference = object.meta.controller else { return nil }
+    let kind = view.types.storedKind(apiVersion: reference.apiVersion, name: reference.kind)
+    if let kind, !scalableKinds.contains(kind), kind.custom?.version.scale == nil {
+      let resource = kind.group.isEmpty ? kind.plural : "\(kind.plural).\(kind.group)"
+      throw UnknownScale(
+        message: "\(resource) does not implement the scale subresource", revision: 0)
+    }
+    guard let owner = view.object(uid: reference.uid), owner.objectKey?.kind == kind else {
+      throw UnknownScale(
+        message: "found no controllers for pod \"\(pod.meta.name)\"", revision: object.modRevision)
+    }
+    return owner
+  }
+}

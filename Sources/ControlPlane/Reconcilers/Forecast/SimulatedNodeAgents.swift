@@ -1,0 +1,57 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+import Registry
+
+/// Stands in for the node agents in a forecast: they stop pods, create volumes, and start every new
+/// pod that passes the `StartCheck`.
+struct SimulatedNodeAgents {
+  /// The state before the forecast. Its pods stay as ready or unready as they are.
+  let initial: ClusterView
+  private let check: StartCheck
+  private var addressCount: UInt32 = 0
+
+  init(initial: ClusterView, check: StartCheck) { (self.initial, self.check) = (initial, check) }
+
+  /// Responds to these writes.
+  mutating func respond(on keys: Set<StoreKey>, in copy: inout ClusterCopy) {
+    let objects = keys.compactMap { copy.view[$0] }.sorted { $0.keyBytes < $1.keyBytes }
+    for object in objects {
+      guard let intent = intent(for: object, in: copy.view, now: copy.now) else { continue }
+      var context = copy.context()
+      context.admission.isExempt = true
+      let step = Step([intent])
+      guard
+        let transaction = try? copy.registry.transaction(
+          for: step, in: copy.view, context: &context)
+      else { continue }
+      copy.commit(transaction)
+    }
+  }
+
+  private mutating func intent(for object: StoredObject, in view: ClusterView, now: WallTime)
+    -> Intent?
+  {
+    if case .desiredVolume(let node, let name) = object.key {
+      let isDeleted = DesiredVolumeState(object.json)?.deletesData == true
+      let outcome: VolumeOutcome = isDeleted ? .deleted : .ready(path: "/\(name)")
+      let key = StoreKey.actualVolume(node: node, name: name)
+      return .put(key, outcome.report(forRevision: object.modRevision), from: view[key])
+    }
+    guard let info = object.pod, view[ObjectKey(.node, name: info.node)]?.node?.isReady == true
+    else { return nil }
+    if object.meta.isBeingDeleted { return .delete(object, DeleteOptions(gracePeriodSeconds: 0)) }
+    guard info.phase == .pending, initial.object(uid: object.meta.uid)?.pod?.node.isEmpty != false,
+      check.problem(for: object, in: view) == nil
+    else { return nil }
+    addressCount += 1
+    let address = "\(IPv4Address(bits: 0x0A00_0000 + addressCount))"
+    let ipv6 = "fd00::\(1 + addressCount / 9000):\(1 + addressCount % 9000)"
+    var pod = CoreV1.Pod(object)
+    (pod.status.phase, pod.status.podIP, pod.status.startTime) = ("Running", address, now)
+    pod.status.podIPs = [address, ipv6].map { text in .init { $0.ip = text } }
+    pod.status.conditions.set(.init("Ready", "True", "", ""), at: now)
+    return .updateStatus(from: object, to: pod.json)
+  }
+}

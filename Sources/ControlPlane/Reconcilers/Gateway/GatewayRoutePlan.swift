@@ -1,0 +1,146 @@
+import Base
+import JSON
+import NetworkModel
+import Objects
+import ReconcilerKit
+
+/// The node records and the status of an HTTPRoute or a GRPCRoute.
+struct GatewayRoutePlan {
+  private(set) var records: [String: IngressRecord] = [:]
+  /// The entries of `status.parents`, including those of other controllers.
+  private(set) var parents: [JSONValue] = []
+  private var rules: [RouteRule] = []
+  private var unresolved: GatewayProblem?
+  private var bytes = 0
+  private let route: StoredObject
+  private let key: ObjectKey
+  private let view: ClusterView
+  private let reservations: HostReservations
+
+  init(_ route: StoredObject, key: ObjectKey, in view: ClusterView, at now: WallTime) {
+    (self.route, self.key, self.view, reservations) = (route, key, view, HostReservations(in: view))
+    readRules()
+    let controller = JSONValue.string(GatewayAPI.controller)
+    let previous = route.json["status"]?["parents"]?.array ?? []
+    parents = previous.filter { $0["controllerName"] != controller }
+    for parent in route.json["spec"]?["parentRefs"]?.array ?? [] {
+      guard let target = GatewayAPI.key(parent, of: GatewayAPI.gateway, from: key.namespace),
+        let gateway = Gateway(target, reservations: reservations, in: view)
+      else { continue }
+      let old = previous.first { $0["controllerName"] == controller && $0["parentRef"] == parent }
+      var rejection: GatewayProblem?
+      var reported: [GatewayProblem] = []
+      do { reported = try attach(to: gateway, through: parent) } catch { rejection = error }
+      parents.append([
+        "parentRef": parent, "controllerName": controller,
+        "conditions": conditions(rejection, reported).json(replacing: old, of: route, at: now),
+      ])
+    }
+    // Two controllers must not keep reordering each other's entries.
+    if Set(parents) == Set(previous) { parents = previous }
+  }
+
+  private func conditions(_ rejection: GatewayProblem?, _ reported: [GatewayProblem]) -> [Condition]
+  {
+    var invalid = rules.compactMap(\.problem)
+    let hasOneRoute = records.values.allSatisfy { $0.routes.count == 1 }
+    let hasNoValidRule = invalid.count == rules.count || hasOneRoute && !reported.isEmpty
+    invalid += reported
+    let rejection = rejection ?? (hasNoValidRule ? invalid.first : nil)
+    var conditions = [
+      Condition("Accepted", unless: rejection), Condition("ResolvedRefs", unless: unresolved),
+    ]
+    if rejection == nil, let first = invalid.first {
+      conditions.append(
+        Condition("PartiallyInvalid", "True", first.reason, "Dropped Rule: \(first.message)"))
+    }
+    return conditions
+  }
+
+  private mutating func readRules() {
+    var resolver = BackendResolver(view)
+    for json in route.json["spec"]?["rules"]?.array ?? [[:]] {
+      var rule = RouteRule(json, isGRPC: key.kind == GatewayAPI.grpcRoute)
+      for reference in json["backendRefs"]?.array ?? [] {
+        var backend: IngressRoute.Backend?
+        do { backend = try resolve(reference, with: &resolver) } catch {
+          unresolved = unresolved ?? error
+        }
+        rule.targets.append(IngressRoute.Target(backend, weight: reference["weight"]?.int64 ?? 1))
+      }
+      rules.append(rule)
+    }
+  }
+
+  private func resolve(_ reference: JSONValue, with resolver: inout BackendResolver)
+    throws(GatewayProblem) -> IngressRoute.Backend
+  {
+    guard let service = GatewayAPI.key(reference, of: .service, from: key.namespace) else {
+      throw GatewayProblem("InvalidKind", "a backend must be a Service")
+    }
+    let isGRPC = key.kind == GatewayAPI.grpcRoute
+    guard
+      GatewayAPI.isPermitted(
+        service, from: isGRPC ? GatewayAPI.grpcRoute : GatewayAPI.httpRoute, in: key.namespace, view
+      )
+    else { throw .notPermitted(service) }
+    let requiresTLS = view.objects(GatewayAPI.backendTLSPolicy, in: service.namespace).contains {
+      ($0.json["spec"]?["targetRefs"]?.array ?? []).contains {
+        GatewayAPI.key($0, of: .service, from: service.namespace) == service
+      }
+    }
+    guard !requiresTLS else {
+      throw GatewayProblem(
+        "UnsupportedProtocol",
+        "service/\(service.name) has a BackendTLSPolicy, which is not supported")
+    }
+    let port = IntOrString.int(Int32(clamping: reference["port"]?.int64 ?? 0))
+    do { return try resolver.resolve(service, port: port, scheme: isGRPC ? .h2c : nil) } catch {
+      throw GatewayProblem("BackendNotFound", error.message)
+    }
+  }
+
+  /// Adds the routes to the records, and returns the problems that the nodes report for them.
+  private mutating func attach(to gateway: Gateway, through parent: JSONValue)
+    throws(GatewayProblem) -> [GatewayProblem]
+  {
+    // A Gateway shares the hosts of its namespace with the routes that it allows.
+    let namespaces = [key.namespace, gateway.object.meta.namespace]
+    var record = IngressRecord(createRevision: route.createRevision, routes: [])
+    for listener in try gateway.listeners(for: route, parent: parent, in: view)
+    where listener.problem == nil {
+      for host in listener.hosts(of: route) {
+        if let conflictMessage = reservations.conflictMessage(to: host, in: namespaces) {
+          throw GatewayProblem("HostReserved", conflictMessage)
+        }
+        if HostScope.isPattern(host) { record.policy.scope = reservations.scope(of: namespaces) }
+        var routes = rules.flatMap { $0.routes(host: host, on: listener) }
+        for index in routes.indices {
+          routes[index].gateway = "\(namespaces[1])/\(gateway.object.meta.name)"
+        }
+        bytes += IngressRecord(createRevision: 0, routes: routes).json.bytes.count
+        guard bytes <= NodeRecords.bytesMax else {
+          throw GatewayProblem(
+            "UnsupportedValue",
+            "the rules for all listeners and hostnames exceed 512 KiB; split the route")
+        }
+        record.routes += routes
+      }
+    }
+    guard !record.routes.isEmpty else { return [] }
+    let nodes = ServingNodes(
+      record, named: NodeRecords.name(of: key), of: gateway.gatewayClass, in: view)
+    records.merge(nodes.records) { first, second in
+      var merged = first
+      merged.routes += second.routes
+      merged.policy.scope.entries.merge(second.policy.scope.entries) { $0 && $1 }
+      return merged
+    }
+    let reasons: [IngressFault.Reason: String] = [
+      .badPath: "UnsupportedValue", .conflict: "Conflict",
+    ]
+    return nodes.faults.compactMap { fault in
+      reasons[fault.reason].map { GatewayProblem($0, fault.message) }
+    }
+  }
+}

@@ -1,0 +1,239 @@
+import Base
+import HTTP
+import JSON
+import NetworkModel
+import ObjectRules
+import Objects
+import ReconcilerKit
+
+/// Makes the record of an Ingress from it, its Services and its Secrets. A part that is wrong
+/// becomes a fault, and leaves the other parts working.
+struct IngressTranslation {
+  private(set) var record: IngressRecord
+  private(set) var faults: [IngressFault] = []
+  /// The reason why every route responds with 503, if there is one.
+  private(set) var rejectionReason: String?
+  let nginx: NginxAnnotations
+  private let ingress: StoredObject
+  private let view: ClusterView
+  private var resolver: BackendResolver
+  /// Many certificates can name the same large Secret, so each is read once.
+  private var secrets: [String: IngressSecret] = [:]
+  /// A lower bound on the size of the record.
+  private var bytes = 0
+
+  private static let redirect = "keelson.dev/https-redirect"
+  private static let pathBytesMax = 1024
+
+  private var namespace: String { ingress.meta.namespace }
+
+  init(_ ingress: StoredObject, in view: ClusterView) {
+    let annotations = IngressAnnotations(of: ingress.json)
+    (self.ingress, self.view, nginx, resolver) = (
+      ingress, view, annotations.nginx, BackendResolver(view)
+    )
+    record = IngressRecord(createRevision: ingress.createRevision, routes: [])
+    read(annotations)
+    if nginx.isCanary { return }
+    let spec = NetworkingV1.Ingress(ingress).spec
+    let rules = spec.rules
+    for rule in rules {
+      for path in rule.http?.paths ?? [] where bytes <= NodeRecords.bytesMax {
+        read(path, host: rule.host)
+      }
+    }
+    let hosts = rules.isEmpty ? [""] : Set(rules.map(\.host)).sorted()
+    if let fallback = spec.defaultBackend {
+      for host in hosts { record.routes.append(route(host, .rest, to: fallback)) }
+    }
+    if nginx.redirectsWWW { addWWWRedirects(to: hosts) }
+    let hasAllRules = bytes <= NodeRecords.bytesMax
+    if rejectionReason != nil { blockRoutes() }
+    for entry in spec.tls where bytes <= NodeRecords.bytesMax { read(tls: entry, ruleHosts: hosts) }
+    if bytes > NodeRecords.bytesMax || isTooLarge {
+      (record.certificates, faults) = ([], [])
+      if rejectionReason == nil { blockRoutes() }
+      rejectionReason =
+        "its rules, certificates and passwords exceed 512 KiB; split it into several Ingresses"
+      record.routes.removeAll(where: \.isChallenge)
+      if !hasAllRules || isTooLarge { blockHosts(of: rules) }
+    }
+    applyReservations()
+  }
+
+  private var isTooLarge: Bool { record.json.bytes.count > NodeRecords.bytesMax }
+
+  /// Makes every route fail. Without them, a shorter path of another Ingress could lead to the same
+  /// Service.
+  private mutating func blockRoutes() {
+    record.policy = IngressPolicy()
+    record.routes = record.routes.filter { !$0.isChallenge }.flatMap { route -> [IngressRoute] in
+      var blocked = route
+      (blocked.targets, blocked.filters) = ([.init(nil)], [])
+      guard case .prefix = route.match, route.match.literalStart != route.match else {
+        return [blocked]
+      }
+      // Other ingress controllers read a path such as /admin/* as a wildcard.
+      return [blocked, IngressRoute(host: route.host, route.match.literalStart, to: nil)]
+    }
+  }
+
+  /// Replaces the rules with one route for each of their hosts.
+  private mutating func blockHosts(of rules: [NetworkingV1.IngressRule]) {
+    record.routes.removeAll { $0.match != .rest }
+    for host in Set(rules.filter { $0.http != nil }.map(\.host)).sorted() {
+      var route = IngressRoute(host: host, .prefix("/"), to: nil)
+      route.blocksHost = true
+      record.routes.append(route)
+    }
+  }
+
+  // MARK: - Rules
+
+  private mutating func read(_ entry: NetworkingV1.HTTPIngressPath, host: String) {
+    let path = entry.path.isEmpty ? "/" : entry.path
+    guard path.utf8.count <= Self.pathBytesMax else {
+      // Nodes treat such a pattern as invalid, and block the paths that begin like it.
+      bytes += path.utf8.count
+      record.routes.append(IngressRoute(host: host, .pattern(path), to: nil))
+      return addFault(
+        .badPath, "a path longer than \(Self.pathBytesMax) bytes returns 503: \(path)")
+    }
+    // ingress-nginx does not rewrite a path that equals the target.
+    let target = nginx.rewriteTarget == path ? nil : nginx.rewriteTarget
+    bytes += path.utf8.count + (target?.utf8.count ?? 0)
+    var route = route(
+      host, entry.pathType == "Exact" ? .exact(path) : .prefix(path), to: entry.backend)
+    if let target { route.filters.append(.rewrite(.template, target)) }
+    let usesPatterns = nginx.usesPatterns || target != nil
+    if entry.pathType != "Exact", usesPatterns {
+      route.match = .pattern(path)
+    } else {
+      route.isLiteralAmongPatterns = usesPatterns
+      route.isStringPrefix = !["Exact", "Prefix"].contains(entry.pathType) && path != "/"
+      if path.contains(where: "*([".contains) {
+        addFault(.badPath, "the path \(path) is matched literally, not as a pattern")
+      }
+    }
+    record.routes.append(route)
+  }
+
+  private mutating func route(
+    _ host: String, _ match: IngressRoute.Match, to reference: NetworkingV1.IngressBackend
+  ) -> IngressRoute {
+    do throws(IngressFault) {
+      guard let name = reference.service?.name, let port = reference.service?.port else {
+        throw IngressFault(
+          .badBackend, "resource backends are not supported; use a Service backend")
+      }
+      var backend = try resolver.resolve(
+        ObjectKey(.service, namespace: namespace, name: name),
+        port: port.name.isEmpty ? .int(Int32(port.number)) : .string(port.name),
+        scheme: nginx.backendScheme)
+      if record.policy.upstream != IngressPolicy.Upstream() { backend.owner = ingress.meta.name }
+      var route = IngressRoute(host: host, match, to: backend)
+      if [.https, .h2].contains(backend.scheme) {
+        route.filters = [.serverName(nginx.serverName ?? "\(name).\(namespace).svc")]
+      }
+      return route
+    } catch {
+      faults.append(error)
+      return IngressRoute(host: host, match, to: nil)
+    }
+  }
+
+  private mutating func addWWWRedirects(to hosts: [String]) {
+    let known = Set(hosts)
+    for host in hosts where !HostScope.isPattern(host) {
+      var route = IngressRoute(
+        host: host.removingPrefix("www.") ?? "www." + host, .prefix("/"), to: nil)
+      route.filters = [.redirect(to: "$scheme://\(host)$request_uri", status: 308)]
+      if !known.contains(route.host) { record.routes.append(route) }
+    }
+  }
+
+  private mutating func applyReservations() {
+    let reservations = HostReservations(in: view)
+    var denied: Set<String> = []
+    for host in Set(record.routes.map(\.host) + record.certificates.flatMap(\.hosts)).sorted() {
+      guard let conflictMessage = reservations.conflictMessage(to: host, in: [namespace]) else {
+        continue
+      }
+      denied.insert(host)
+      addFault(.hostReserved, conflictMessage)
+    }
+    record.routes.removeAll { denied.contains($0.host) }
+    for index in record.certificates.indices {
+      record.certificates[index].hosts.removeAll(where: denied.contains)
+    }
+    if !denied.isEmpty, record.routes.isEmpty {
+      rejectionReason = rejectionReason ?? faults.last?.message
+    }
+    if record.routes.contains(where: { HostScope.isPattern($0.host) || $0.match == .rest })
+      || record.certificates.flatMap(\.hosts).contains(where: HostScope.isPattern)
+    {
+      record.policy.scope = reservations.scope(of: [namespace])
+    }
+  }
+
+  // MARK: - Secrets and annotations
+
+  private mutating func read(tls entry: NetworkingV1.IngressTLS, ruleHosts: [String]) {
+    let name = entry.secretName
+    guard !name.isEmpty else { return }
+    let hosts = entry.hosts.isEmpty ? ruleHosts : entry.hosts
+    bytes += hosts.reduce(0) { $0 + $1.utf8.count + 1 }
+    if let thumbprint = ACMENames.thumbprint(for: ingress, in: view) {
+      record.routes += hosts.filter { !HostScope.isPattern($0) }.map {
+        IngressRoute(challengesFor: $0, thumbprint: thumbprint)
+      }
+    }
+    do throws(IngressFault) {
+      if secrets[name] == nil {
+        secrets[name] = try IngressSecret(
+          ObjectKey(.secret, namespace: namespace, name: name), in: view)
+      }
+      guard let certificate = try secrets[name]?.certificate(for: hosts) else { return }
+      bytes += certificate.chain.utf8.count + (certificate.key?.utf8.count ?? 0)
+      record.certificates.append(certificate)
+    } catch { faults.append(error) }
+  }
+
+  private mutating func read(_ annotations: IngressAnnotations) {
+    let redirect = ingress.meta.annotations[Self.redirect]
+    record.redirectsToHTTPS =
+      redirect.map { $0.lowercased() != "false" } ?? annotations.requiresHTTPS
+    if let redirect, Bool(redirect.lowercased()) == nil {
+      addFault(.ignoredAnnotation, "\(Self.redirect) must be true or false; treating it as true")
+    }
+    if !annotations.ignored.isEmpty {
+      addFault(
+        .ignoredAnnotation, "these annotations have no effect: \(formatList(annotations.ignored))")
+    }
+    for error in nginx.errors { addFault(.ignoredAnnotation, error) }
+    rejectionReason = annotations.rejectionReason
+    do { try readPolicy() } catch { rejectionReason = rejectionReason ?? error.message }
+  }
+
+  private mutating func readPolicy() throws(IngressFault) {
+    (record.policy.filters, record.policy.upstream) = (nginx.filters, nginx.upstream)
+    if let (key, isMap) = nginx.passwords {
+      record.policy.users = try IngressSecret(key, in: view).users(isMap: isMap)
+    }
+    if let url = nginx.authServer, let service = ObjectKey(serviceHost: url.host, from: namespace) {
+      try AuthServiceAccess.check(service, from: namespace, in: view)
+      record.policy.authBackend = try resolver.resolve(
+        service, port: .int(Int32(url.effectivePort ?? 80)),
+        scheme: url.scheme == "https" ? .https : nil)
+    }
+    if let (key, verifies) = nginx.backendTLS {
+      let secret = try IngressSecret(key, in: view)
+      if verifies { record.policy.upstream.authority = try secret.caCertificate() }
+      if secret.hasKey { record.policy.upstream.client = try secret.certificate(for: []) }
+    }
+  }
+
+  private mutating func addFault(_ reason: IngressFault.Reason, _ message: String) {
+    faults.append(IngressFault(reason, message))
+  }
+}

@@ -1,0 +1,29 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+
+/// How and when a Job has finished.
+struct JobCompletion {
+  let result: Result
+  let time: WallTime?
+
+  /// The raw value is the type of the final condition.
+  enum Result: String, CaseIterable {
+    case complete = "Complete"
+    case failed = "Failed"
+
+    /// The condition that announces the result while pods are still being stopped and counted.
+    var interimCondition: String { self == .complete ? "SuccessCriteriaMet" : "FailureTarget" }
+  }
+
+  /// Fails for a Job that has not finished.
+  init?(_ job: StoredObject) {
+    let conditions = BatchV1.Job(job).status.conditions
+    guard let result = Result.allCases.first(where: { conditions.isTrue($0.rawValue) }) else {
+      return nil
+    }
+    self.result = result
+    time = conditions[result.rawValue]?.lastTransitionTime
+  }
+}

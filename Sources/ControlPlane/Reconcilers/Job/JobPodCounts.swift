@@ -1,0 +1,73 @@
+import JSON
+import ObjectRules
+import Objects
+
+/// The part of a Job's status that counts each ended pod exactly once.
+///
+///     pod ends --> its uid is listed --> it loses its finalizer --> the uid becomes a count
+///
+/// Each arrow is one write, and after each the store says which comes next. A transaction could
+/// count a pod and release it at once, but only one pod at a time; the lists take hundreds in a
+/// write. A succeeded index needs no list, since a set takes it only once.
+struct JobPodCounts {
+  var succeeded: Counter
+  var failed: Counter
+  var completedIndexes: JobIndexes
+  var failedIndexes: JobIndexes
+  private let spec: JobSpec
+
+  struct Counter {
+    fileprivate var counted: Int64
+    /// The uids of pods that may still have their finalizer (`status.uncountedTerminatedPods`).
+    var listed: [String]
+
+    var total: Int64 { counted + Int64(listed.count) }
+  }
+
+  /// Reads a status, and counts the listed pods whose uids are no longer among `tracked`.
+  init(_ status: BatchV1.JobStatus, of spec: JobSpec, tracked: Set<String>) {
+    func counter(_ count: Int64, _ uids: [String]) -> Counter {
+      let listed = uids.filter(tracked.contains)
+      return Counter(counted: max(0, count) + Int64(uids.count - listed.count), listed: listed)
+    }
+    self.spec = spec
+    let uncounted = status.uncountedTerminatedPods ?? .empty
+    succeeded = counter(status.succeeded, uncounted.succeeded)
+    failed = counter(status.failed, uncounted.failed)
+    completedIndexes = JobIndexes(
+      stored: status.completedIndexes, completions: spec.indexCount ?? 0)
+    failedIndexes = JobIndexes(stored: status.failedIndexes, completions: spec.indexCount ?? 0)
+  }
+
+  var successCount: Int64 { spec.indexCount == nil ? succeeded.total : completedIndexes.count }
+
+  /// Returns whether an index has succeeded or permanently failed.
+  func isFinished(_ index: Int64) -> Bool {
+    completedIndexes.contains(index) || failedIndexes.contains(index)
+  }
+
+  /// Enters the indexes that these pods have completed, or whose last attempt they were.
+  mutating func recordFinishedIndexes(by pods: [JobPod]) {
+    let completed = pods.filter { $0.outcome == .succeeded }.compactMap(\.index)
+    completedIndexes = completedIndexes.adding(completed.filter { !isFinished($0) })
+    guard let limit = spec.backoffLimitPerIndex else { return }
+    let last = pods.filter {
+      $0.outcome == .failed(.failIndex) || $0.hasFailed && $0.attempts.counted > limit
+    }
+    failedIndexes = failedIndexes.adding(last.compactMap(\.index).filter { !isFinished($0) })
+  }
+
+  /// Pods beyond one burst are left out. They keep their finalizer, and so are listed later.
+  func write(into status: inout BatchV1.JobStatus) {
+    status.succeeded = min(succeeded.counted, Int64(Int32.max))
+    status.failed = min(failed.counted, Int64(Int32.max))
+    status.uncountedTerminatedPods = BatchV1.UncountedTerminatedPods {
+      $0.succeeded = Array(succeeded.listed.prefix(PodControl.burst))
+      $0.failed = Array(failed.listed.prefix(PodControl.burst))
+    }
+    guard spec.indexCount != nil else { return }
+    status.succeeded = successCount
+    status.completedIndexes = completedIndexes.text
+    if spec.backoffLimitPerIndex != nil { status.failedIndexes = failedIndexes.text }
+  }
+}

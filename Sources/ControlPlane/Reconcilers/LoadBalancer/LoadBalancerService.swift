@@ -1,0 +1,115 @@
+import Base
+import JSON
+import NetworkModel
+import Objects
+import ReconcilerKit
+
+/// The values of `loadBalancerClass` that are Keelson's.
+enum BalancerClass: String {
+  case local = "keelson.dev/local"
+  case cloud = "keelson.dev/cloud"
+}
+
+/// A Service of type LoadBalancer.
+struct LoadBalancerService {
+  let object: StoredObject
+  let spec: CoreV1.ServiceSpec
+
+  /// This condition of a Service says who serves its address, or why it has none.
+  static let conditionType = "LoadBalancerReady"
+
+  /// Returns nil for any other object.
+  init?(_ object: StoredObject?) {
+    guard let object, object.objectKey?.kind == .service else { return nil }
+    (self.object, spec) = (object, CoreV1.Service(object).spec)
+    guard spec.type == "LoadBalancer" else { return nil }
+  }
+
+  var name: ServiceName { ServiceName(namespace: object.meta.namespace, name: object.meta.name) }
+  var ingress: [CoreV1.LoadBalancerIngress] { CoreV1.Service(object).status.loadBalancer.ingress }
+  var addresses: [IPAddress] { ingress.compactMap { IPAddress($0.ip) } }
+  var conditions: [Condition] { CoreV1.Service(object).status.conditions }
+  /// Whether the Service has the addresses of the nodes now.
+  var usesNodes: Bool { conditions[Self.conditionType]?.reason == NodeAssignment.reason }
+
+  func hasPoolAddress(in view: ClusterView) -> Bool {
+    addresses.contains { view.balancer(at: $0)?.service == name }
+  }
+
+  var isLocal: Bool { spec.externalTrafficPolicy == "Local" }
+
+  var families: [IPFamily] {
+    (spec.ipFamilies.isEmpty ? ["IPv4"] : spec.ipFamilies).compactMap(IPFamily.init(rawValue:))
+  }
+
+  /// Returns nil for a Service that is left to other controllers. One that names no class stays
+  /// with the balancer that it has, so that no change of flags changes its address.
+  func balancerClass(_ settings: BalancerSettings, in view: ClusterView) -> BalancerClass? {
+    if let named = spec.loadBalancerClass { return BalancerClass(rawValue: named) }
+    if object.meta.finalizers.contains(CloudBalancer.finalizer) { return .cloud }
+    if hasPoolAddress(in: view) { return .local }
+    if settings.provider != nil { return .cloud }
+    return settings.pool.isEmpty && !settings.usesNodes && !usesNodes ? nil : .local
+  }
+
+  /// Plans the status, together with `intents`. A change of the condition is told by an Event.
+  func planStatus(
+    _ ingress: [CoreV1.LoadBalancerIngress], _ state: Condition, with intents: [Intent] = [],
+    at now: WallTime
+  ) -> Plan {
+    var updated = CoreV1.Service(object)
+    updated.status.loadBalancer.ingress = ingress
+    updated.status.conditions.set(state, at: now)
+    guard !object.isEquivalent(to: updated.json) || !intents.isEmpty else { return .nothing }
+    var step = Step(intents + [.updateStatus(from: object, to: updated.json)])
+    if updated.status.conditions != conditions {
+      step.event = PlannedEvent(
+        regarding: object, type: state.status == "False" ? .warning : .normal,
+        reason: state.reason, message: state.message)
+    }
+    return Plan([step])
+  }
+}
+
+extension Condition {
+  static func balancerReady(_ reason: String, _ message: String) -> Self {
+    Self(LoadBalancerService.conditionType, "True", reason, message)
+  }
+
+  static func balancerPending(_ reason: String, _ message: String) -> Self {
+    Self(LoadBalancerService.conditionType, "Unknown", reason, message)
+  }
+
+  static func balancerFailed(_ reason: String, _ message: String) -> Self {
+    Self(LoadBalancerService.conditionType, "False", reason, message)
+  }
+}
+
+extension ClusterView {
+  func balancer(at address: IPAddress) -> BalancerRecord? {
+    self[.balancer("\(address)")].flatMap { BalancerRecord($0.json) }
+  }
+}
+
+extension ObjectKey {
+  init(balanced service: ServiceName) {
+    self.init(.service, namespace: service.namespace, name: service.name)
+  }
+}
+
+/// A node to which load balancers may lead.
+struct BalancerNode: Equatable {
+  let name: String
+  let addresses: [IPAddress]
+  let providerID: String
+
+  static let exclusionLabel = "node.kubernetes.io/exclude-from-external-load-balancers"
+
+  /// Returns nil for a Node that is excluded.
+  init?(_ node: StoredObject) {
+    guard node.meta.labels[Self.exclusionLabel] == nil else { return nil }
+    name = node.meta.name
+    addresses = NodeRecord(node.json).addresses
+    providerID = CoreV1.Node(node).spec.providerID
+  }
+}

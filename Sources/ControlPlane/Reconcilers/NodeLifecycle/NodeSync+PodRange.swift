@@ -1,0 +1,31 @@
+import Base
+import JSON
+import NetworkModel
+import Objects
+import ReconcilerKit
+
+extension NodeSync {
+  static func setPodRanges(of spec: inout CoreV1.NodeSpec, reportedBy report: StoredObject) {
+    let ranges = podRanges(of: report)
+    (spec.podCIDR, spec.podCIDRs) = (ranges.first ?? "", ranges)
+  }
+
+  private static func podRanges(of node: StoredObject) -> [String] {
+    NodeRecord(node.json).podRanges.map(\.description)
+  }
+
+  /// Makes the Node name the ranges of pods that its agent reports; nil if it does. The API lets
+  /// `podCIDRs` not even gain a family, so any later change goes into an annotation.
+  var podRangeStep: Step? {
+    guard let report else { return nil }
+    let ranges = Self.podRanges(of: report)
+    guard !ranges.isEmpty, ranges != Self.podRanges(of: node) else { return nil }
+    var changed = CoreV1.Node(node)
+    if changed.spec.podCIDRs.isEmpty {
+      Self.setPodRanges(of: &changed.spec, reportedBy: report)
+    } else {
+      changed.metadata.annotations[NodeRecord.podRangeAnnotation] = ranges.joined(separator: ",")
+    }
+    return Step([.update(from: node, to: changed.json)], guards: [.unchanged(report)])
+  }
+}

@@ -1,0 +1,187 @@
+import Base
+import JSON
+public import Objects
+public import ReconcilerKit
+
+/// Removes pods that nobody else can: those of a node that no longer exists, deleted ones that have
+/// no node or one that is out of service, and the oldest ended ones when there are too many
+/// (kube-controller-manager's pod garbage collector).
+public struct PodGarbageCollector: Reconciler {
+  public let name = "pod-garbage"
+  public let electsLeader = true
+  public let collections: [Collection] = [.objects(.pod), .objects(.node), .nodes]
+
+  /// Ended pods beyond this many go, the oldest first (--terminated-pod-gc-threshold).
+  public let terminatedPodsMax: Int
+
+  /// How long a node may be gone before its pods are given up: podgc's quarantine.
+  private static let nodeGrace = Duration.seconds(40)
+  /// Pods removed in one plan: the next one counts again.
+  private static let removalsMax = 500
+
+  public init(terminatedPodsMax: Int = 12_500) {
+    precondition(terminatedPodsMax >= 0, "a number of pods")
+    self.terminatedPodsMax = terminatedPodsMax
+  }
+
+  // MARK: - What matters
+
+  public func affectedKeys(
+    old: StoredObject?, new: StoredObject?, in view: ClusterView
+  ) -> [WorkKey] {
+    guard let key = (new ?? old)?.key else { return [] }
+    switch key {
+    case .object(let object) where object.kind == .pod:
+      guard let new, let info = new.pod else { return [] }
+      var keys: [WorkKey] = []
+      if info.node.isEmpty ? new.meta.isBeingDeleted : Self.isNodeMissing(info.node, in: view) {
+        keys.append(.object(object))
+      } else if Self.isMarked(new) || Self.outOfServiceNode(of: new, in: view) != nil {
+        keys.append(.object(object))
+      }
+      if info.isTerminal, old?.pod?.isTerminal != true, view.count(of: .pod) > terminatedPodsMax {
+        keys.append(.everything)
+      }
+      return keys
+    case .object(let object) where object.kind == .node:
+      let hasChanged = old.map(Self.isOutOfService) != new.map(Self.isOutOfService)
+      return hasChanged ? Self.podKeys(of: object.name, in: view) : []
+    case .actualNode(let node):
+      let requests = NodeLifecycle.requestsRegistration
+      return old.map(requests) != new.map(requests) ? Self.podKeys(of: node, in: view) : []
+    case .object, .desiredPod, .grant, .actualPod, .heartbeat, .candidate, .policy, .balancer,
+      .allocation,
+      .actualProxy, .actualBalancer, .desiredIngress, .actualIngress, .desiredVolume, .actualVolume,
+      .record, .drain:
+      return []
+    }
+  }
+
+  private static func podKeys(of node: String, in view: ClusterView) -> [WorkKey] {
+    view.pods(onNode: node).map { .key($0.key) }
+  }
+
+  /// Whether the Node does not exist, and no agent is about to register it.
+  private static func isNodeMissing(_ node: String, in view: ClusterView) -> Bool {
+    view[ObjectKey(.node, name: node)] == nil
+      && view[.actualNode(node)].map(NodeLifecycle.requestsRegistration) != true
+  }
+
+  /// With this taint an administrator vouches that nothing runs on a node that is not ready.
+  static func isOutOfService(_ node: StoredObject) -> Bool {
+    guard let info = node.node, !info.isReady else { return false }
+    return info.taints.contains { $0.key == "node.kubernetes.io/out-of-service" }
+  }
+
+  /// Returns the node of a deleted pod if it is out of service, and so will never report the end.
+  private static func outOfServiceNode(of pod: StoredObject, in view: ClusterView) -> StoredObject?
+  {
+    guard pod.meta.isBeingDeleted, let name = pod.pod?.node else { return nil }
+    return view[ObjectKey(.node, name: name)].flatMap { isOutOfService($0) ? $0 : nil }
+  }
+
+  // MARK: - Planning
+
+  public func reconcile(
+    _ key: WorkKey, in view: ClusterView, context: inout PlanContext
+  ) -> Plan {
+    if key == .everything { return deleteTerminatedPods(view) }
+    guard case .key(let key) = key, let pod = view[key], let info = pod.pod,
+      pod.objectKey?.kind == .pod
+    else { return .nothing }
+    if info.node.isEmpty { return pod.meta.isBeingDeleted ? Self.forceDelete(pod, []) : .nothing }
+    if let node = Self.outOfServiceNode(of: pod, in: view) {
+      return Self.forceDelete(pod, [.unchanged(node)])
+    }
+    guard Self.isNodeMissing(info.node, in: view) else {
+      return Self.isMarked(pod) ? Plan([Self.mark(pod, false, context.now, [])]) : .nothing
+    }
+    return collectOrphan(pod, on: info.node, in: view, now: context.now)
+  }
+
+  /// Force-deletes the pod once its node has been gone for the grace. When that began is kept in
+  /// the pod's condition DisruptionTarget, so that any copy goes on where another one stopped.
+  private func collectOrphan(
+    _ pod: StoredObject, on node: String, in view: ClusterView, now: WallTime
+  )
+    -> Plan
+  {
+    let guards: [Guard] = [
+      .absent(.object(ObjectKey(.node, name: node))),
+      view[.actualNode(node)].map(Guard.unchanged) ?? .absent(.actualNode(node)),
+    ]
+    guard let since = Self.markedSince(pod) else {
+      return Plan([Self.mark(pod, true, now, guards)])
+    }
+    let (age, overflow) = now.milliseconds.subtractingReportingOverflow(since.milliseconds)
+    let waited = overflow || age < 0 ? .zero : Duration.milliseconds(age)
+    guard waited >= Self.nodeGrace else {
+      return Plan(requeueAfter: Self.nodeGrace - waited)
+    }
+    return Self.forceDelete(pod, guards)
+  }
+
+  /// Deletes a pod by force. If finalizers keep it, it is marked as failed: their owners, such as a
+  /// Job, wait for an end that no node will report.
+  private static func forceDelete(_ pod: StoredObject, _ guards: [Guard]) -> Plan {
+    guard pod.meta.isBeingDeleted, !pod.meta.finalizers.isEmpty else {
+      return Plan([remove(pod, guards)])
+    }
+    guard pod.pod?.isTerminal == false else { return .nothing }
+    var failed = CoreV1.Pod(pod)
+    failed.status.phase = "Failed"
+    return Plan([Step([.updateStatus(from: pod, to: failed.json)], guards: guards)])
+  }
+
+  private static func remove(_ pod: StoredObject, _ guards: [Guard] = []) -> Step {
+    Step([.delete(pod, DeleteOptions(gracePeriodSeconds: 0))], guards: guards)
+  }
+
+  // MARK: - The mark
+
+  private static let markType = "DisruptionTarget"
+  private static let markReason = "DeletionByPodGC"
+
+  private static func markedCondition(_ pod: StoredObject) -> Condition? {
+    CoreV1.Pod(pod).status.conditions.first {
+      $0.type == markType && $0.reason == markReason && $0.status == "True"
+    }
+  }
+
+  private static func isMarked(_ pod: StoredObject) -> Bool { markedCondition(pod) != nil }
+
+  private static func markedSince(_ pod: StoredObject) -> WallTime? {
+    markedCondition(pod)?.lastTransitionTime
+  }
+
+  private static func mark(
+    _ pod: StoredObject, _ isMarked: Bool, _ now: WallTime, _ guards: [Guard]
+  ) -> Step {
+    var changed = CoreV1.Pod(pod)
+    changed.status.conditions.remove(markType)
+    if isMarked {
+      changed.status.conditions.set(
+        Condition(markType, "True", markReason, "PodGC: node no longer exists"), at: now)
+    }
+    return Step([.updateStatus(from: pod, to: changed.json)], guards: guards)
+  }
+
+  // MARK: - Too many
+
+  private func deleteTerminatedPods(_ view: ClusterView) -> Plan {
+    let pods = view.objects(.pod)
+    guard pods.count > terminatedPodsMax else { return .nothing }
+    let terminated = pods.filter { $0.pod?.isTerminal == true && !$0.meta.isBeingDeleted }
+    let surplus = terminated.count - terminatedPodsMax
+    guard surplus > 0 else { return .nothing }
+    let never = WallTime(milliseconds: .min)
+    let oldest = terminated.enumerated().sorted { left, right in
+      let (first, second) = (
+        left.element.meta.creationTime ?? never, right.element.meta.creationTime ?? never
+      )
+      return first == second ? left.offset < right.offset : first < second
+    }
+    let steps = oldest.prefix(min(surplus, Self.removalsMax)).map { Self.remove($0.element) }
+    return Plan(steps, order: .independent, requeueAfter: surplus > steps.count ? .zero : nil)
+  }
+}

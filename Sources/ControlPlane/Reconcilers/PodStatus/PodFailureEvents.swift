@@ -1,0 +1,103 @@
+import JSON
+import Objects
+import ReconcilerKit
+
+/// The events for a node's report: a pod or a container has begun to wait because of an error.
+///
+/// There is one event for each change of reason, not one for each attempt. A transaction records
+/// one event, so if a report has several errors, the statuses of the other containers stay
+/// unchanged until the next write.
+struct PodFailureEvents {
+  /// With the status before the report.
+  let pod: StoredObject
+  /// The status with the report merged in.
+  let status: CoreV1.PodStatus
+
+  /// Nothing is wrong with a container that waits for one of these.
+  private static let normalReasons: Set<String> = [
+    "", "ContainerCreating", "PodInitializing", "Stopped",
+  ]
+  /// Each try of a pull goes through both; the node tells of them, and counts the repeats.
+  private static let reportedByNode: Set<String> = ["ErrImagePull", "ImagePullBackOff"]
+
+  /// Containers beyond this many in a list get no events.
+  private static let containersMax = 32
+
+  /// The status to write next, and its event.
+  var nextWrite: (status: CoreV1.PodStatus, note: PlannedEvent?) {
+    let earlier = CoreV1.Pod(pod).status
+    var status = status
+    var first = podEvent
+    deferExtraEvents(&status.initContainerStatuses, earlier.initContainerStatuses, first: &first)
+    deferExtraEvents(&status.containerStatuses, earlier.containerStatuses, first: &first)
+    deferExtraEvents(
+      &status.ephemeralContainerStatuses, earlier.ephemeralContainerStatuses, first: &first)
+    return (status, first)
+  }
+
+  /// Stores the first event in `first`, and reverts the containers that need another one.
+  private func deferExtraEvents(
+    _ containers: inout [CoreV1.ContainerStatus], _ earlier: [CoreV1.ContainerStatus],
+    first: inout PlannedEvent?
+  ) {
+    // Each event costs a write, and a node chooses the length of the list. Duplicate names would
+    // never stop looking new.
+    var seen: Set<String> = []
+    for index in containers.indices.prefix(Self.containersMax) {
+      let name = containers[index].name
+      guard seen.insert(name).inserted else { continue }
+      let before = earlier.first { $0.name == name }
+      guard let event = event(of: containers[index], before: before) else { continue }
+      if first == nil {
+        first = event
+      } else if let before {
+        containers[index] = before
+      } else {
+        containers[index].state = .init { $0.waiting = .init { $0.reason = "ContainerCreating" } }
+      }
+    }
+  }
+
+  private var podEvent: PlannedEvent? {
+    let (reason, message) = (status.reason, status.message)
+    guard !reason.isEmpty, reason != CoreV1.Pod(pod).status.reason else { return nil }
+    switch status.phase {
+    case "Pending": return failure(message, reason: reason)
+    case "Failed" where message.hasPrefix(Self.rejectionPrefix):
+      return PlannedEvent(
+        regarding: pod, type: .warning, reason: reason,
+        message: String(message.dropFirst(Self.rejectionPrefix.count)))
+    case "Failed" where reason == "DeadlineExceeded":
+      return PlannedEvent(regarding: pod, reason: reason, message: message)
+    default: return nil
+    }
+  }
+
+  /// What stands before the reason why a node did not take a pod (kubelet rejectPod).
+  private static let rejectionPrefix = "Pod was rejected: "
+
+  private func event(of container: CoreV1.ContainerStatus, before: CoreV1.ContainerStatus?)
+    -> PlannedEvent?
+  {
+    guard let waiting = container.state.waiting else { return nil }
+    let (name, reason) = (container.name, waiting.reason)
+    guard !name.isEmpty, !Self.normalReasons.contains(reason),
+      !Self.reportedByNode.contains(reason),
+      before?.state.waiting?.reason != reason
+    else { return nil }
+    // An error of the whole pod has one event, about the pod.
+    if status.reason == reason, status.message == waiting.message { return nil }
+    guard reason == "CrashLoopBackOff" else { return failure(waiting.message, reason: reason) }
+    // The node records this event itself, except for host processes, which have no image.
+    guard container.imageID.isEmpty else { return nil }
+    let key = pod.objectKey
+    let podDescription = "\(key?.name ?? "")_\(key?.namespace ?? "")(\(pod.meta.uid))"
+    return PlannedEvent(
+      regarding: pod, type: .warning, reason: "BackOff",
+      message: "Back-off restarting failed container \(name) in pod \(podDescription)")
+  }
+
+  private func failure(_ message: String, reason: String) -> PlannedEvent {
+    .warning(pod, "Failed", "Error: \(message.isEmpty ? reason : message)")
+  }
+}

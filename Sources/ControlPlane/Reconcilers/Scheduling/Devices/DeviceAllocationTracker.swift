@@ -1,0 +1,69 @@
+import Objects
+import ReconcilerKit
+
+/// The ResourceClaims of a view, with the allocations that one plan has made so far.
+///
+/// A transaction writes only one claim, so a pod takes three plans: its claims get the finalizer,
+/// then their devices and its reservation, and then it is bound. Each plan decides again.
+struct DeviceAllocationTracker {
+  private let view: ClusterView
+  private let inventory: DeviceInventory
+  private var usage = DeviceUsage()
+  /// The claims that this plan writes.
+  private var written: [StoreKey: ResourceV1.AllocationResult] = [:]
+
+  /// Each claim costs one of a transaction's 128 compares. The dispatcher checks them all again.
+  private static let guardsMax = 16
+
+  init(_ view: ClusterView) {
+    (self.view, inventory) = (view, DeviceInventory(view))
+  }
+
+  /// Returns nil for a pod without ResourceClaims.
+  func filter(for pod: StoredObject, budget: DeviceBudget = DeviceBudget())
+    throws(UnschedulableError) -> DeviceFilter?
+  {
+    guard let entries = pod.pod?.resourceClaims, !entries.isEmpty else { return nil }
+    guard view.unreadableObjects(.resourceClaim).isEmpty else {
+      throw UnschedulableError(
+        message: "a ResourceClaim cannot be read, so the free devices are unknown")
+    }
+    var seen: Set<StoreKey> = []
+    let claims = try entries.map { entry throws(UnschedulableError) in
+      try ResourceClaim.find(entry, of: pod) { view[$0] }
+    }.filter { seen.insert($0.object.key).inserted }
+    return try DeviceFilter(
+      claims, allocations: claims.map { $0.allocation ?? written[$0.object.key] }, usage: usage,
+      inventory: inventory, view: view, budget: budget)
+  }
+
+  /// Returns the guards for binding the pod; nil while a claim is not reserved for it.
+  func guards(of filter: DeviceFilter, for pod: StoredObject) -> [Guard]? {
+    guard filter.claims.allSatisfy({ $0.isReserved(for: pod) }) else { return nil }
+    return filter.claims.prefix(Self.guardsMax).map { .unchanged($0.object) }
+  }
+
+  /// Records that the pod goes to a node, and returns the next writes of its claims.
+  mutating func reserve(_ filter: DeviceFilter, for pod: StoredObject, on node: NodeState) -> [Step]
+  {
+    guard let outcome = filter.outcome(on: node) else { return [] }
+    usage = outcome.usage
+    return zip(filter.claims, outcome.allocations).compactMap { claim, allocation in
+      guard !claim.isReserved(for: pod),
+        written.updateValue(allocation, forKey: claim.object.key) == nil
+      else { return nil }
+      let needsFinalizer = claim.allocation == nil && !claim.isProtected
+      let intent =
+        needsFinalizer
+        ? claim.addFinalizerIntent : claim.reservation(for: pod, allocating: allocation)
+      return Step([intent], guards: [.exists(pod)])
+    }
+  }
+
+  /// Returns the writes that free the claims of a pod that fits nowhere. Their devices may be on a
+  /// node that the pod can no longer use, and other pods may need them.
+  func releaseSteps(_ filter: DeviceFilter, for pod: StoredObject) -> [Step] {
+    filter.claims.filter { $0.isReserved(for: pod) && written[$0.object.key] == nil }
+      .map { Step([$0.release(by: pod.meta.uid)], guards: [.unchanged(pod)]) }
+  }
+}

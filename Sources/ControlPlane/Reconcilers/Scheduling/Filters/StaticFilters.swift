@@ -1,0 +1,33 @@
+import Objects
+
+/// These filters check a node's cordon, taints and labels, which no placement changes.
+enum StaticFilters {
+  private static let cordon = Taint(key: "node.kubernetes.io/unschedulable", effect: .noSchedule)
+
+  /// The first filter that refuses; nil where the node may do.
+  ///
+  /// NodeName is none of them: a pod that names its node is bound already. A node that is not ready
+  /// carries a taint that says so.
+  static func failure(of pod: PodRequirements, by node: NodeState) -> FilterFailure? {
+    nodeUnschedulable(pod, node) ?? taintToleration(pod, node) ?? nodeAffinity(pod, node)
+  }
+
+  static func allFailures(of pod: PodRequirements, by node: NodeState) -> [FilterFailure] {
+    [nodeUnschedulable, taintToleration, nodeAffinity].compactMap { $0(pod, node) }
+  }
+
+  private static func nodeUnschedulable(_ pod: PodRequirements, _ node: NodeState) -> FilterFailure?
+  {
+    guard node.info.isUnschedulable else { return nil }
+    return pod.tolerations.contains { $0.tolerates(cordon) } ? nil : .unschedulable
+  }
+
+  private static func taintToleration(_ pod: PodRequirements, _ node: NodeState) -> FilterFailure? {
+    let taint = pod.firstUntolerated(node.info.taints) { $0 != .preferNoSchedule }
+    return taint.map { .taint(key: $0.key, value: $0.value) }
+  }
+
+  private static func nodeAffinity(_ pod: PodRequirements, _ node: NodeState) -> FilterFailure? {
+    !pod.hasNodeConstraints || pod.selects(node.meta) ? nil : .affinity
+  }
+}

@@ -1,0 +1,62 @@
+import Base
+import Objects
+import ReconcilerKit
+import Registry
+
+/// The disruption budgets of a view, with what one plan has spent of them so far.
+struct DisruptionBudgetTracker {
+  private let view: ClusterView
+  private var allowances: [StoreKey: Int64] = [:]
+  /// The budgets that a step of this plan writes. A second write would conflict with it.
+  private var written: Set<StoreKey> = []
+
+  init(_ view: ClusterView) {
+    self.view = view
+  }
+
+  /// Returns those of the pods that their budgets do not let go, if they are evicted in this order.
+  mutating func protected(among pods: [StoredObject]) -> Set<StoreKey> {
+    var spent: [StoreKey: Int64] = [:]
+    return Set(
+      pods.filter { pod in
+        do {
+          guard let budget = try VoluntaryEviction.budgetToSpend(on: pod, in: view) else {
+            return false
+          }
+          spent[budget.stored.key, default: 0] += 1
+          return spent[budget.stored.key, default: 0] > allowance(of: budget)
+        } catch {
+          return true
+        }
+      }.map(\.key))
+  }
+
+  mutating func spend(on pod: StoredObject) {
+    guard let budget = budget(of: pod) else { return }
+    allowances[budget.stored.key] = allowance(of: budget) - 1
+  }
+
+  /// Returns the step that evicts a pod and charges its budget; nil if that has to wait for the
+  /// next plan. A forced eviction passes by a budget that refuses.
+  mutating func evictionStep(
+    of pod: StoredObject, _ options: DeleteOptions, isForced: Bool, at now: WallTime
+  ) -> Step? {
+    if let budget = budget(of: pod), !written.insert(budget.stored.key).inserted { return nil }
+    do {
+      return try VoluntaryEviction.step(evicting: pod, options, in: view, at: now)
+    } catch {
+      return isForced ? Step([.delete(pod, options)]) : nil
+    }
+  }
+
+  private func budget(of pod: StoredObject) -> DisruptionBudget? {
+    try? VoluntaryEviction.budgetToSpend(on: pod, in: view)
+  }
+
+  private mutating func allowance(of budget: DisruptionBudget) -> Int64 {
+    let remaining =
+      allowances[budget.stored.key] ?? VoluntaryEviction.allowance(of: budget, in: view)
+    allowances[budget.stored.key] = remaining
+    return remaining
+  }
+}

@@ -1,0 +1,71 @@
+import Objects
+
+/// An index of cohorts by their labels and by the labels that their affinities select. Without it,
+/// scheduling a pod with an affinity would test every application in the cluster.
+struct PodClassIndex {
+  private struct Label: Hashable {
+    let name: String
+    let value: String
+  }
+
+  private typealias Requirements = [(key: String, values: [String])]
+
+  private var byLabel: [Label: Set<PodClass>] = [:]
+  /// Each term is stored under one label that it requires: the one with the fewest entries so far.
+  /// A term that requires no single value is stored under nil.
+  private var bySelectedLabel: [Label?: Set<PodClass>] = [:]
+
+  mutating func insert(_ podClass: PodClass) {
+    for label in Self.labels(of: podClass) { byLabel[label, default: []].insert(podClass) }
+    for term in podClass.interPodTerms?.terms ?? [] {
+      let label = Self.labels(requiredBy: term).min {
+        bySelectedLabel[$0]?.count ?? 0 < bySelectedLabel[$1]?.count ?? 0
+      }
+      bySelectedLabel[label, default: []].insert(podClass)
+    }
+  }
+
+  mutating func remove(_ podClass: PodClass) {
+    for label in Self.labels(of: podClass) { Self.remove(podClass, from: &byLabel, at: label) }
+    for term in podClass.interPodTerms?.terms ?? [] {
+      for label in Self.labels(requiredBy: term) + [nil] {
+        Self.remove(podClass, from: &bySelectedLabel, at: label)
+      }
+    }
+  }
+
+  /// Returns a superset of the cohorts that a term of this one selects, or whose terms select this
+  /// one. Returns nil if one of its terms requires no label value, and so may select any cohort.
+  func candidates(for podClass: PodClass) -> Set<PodClass>? {
+    var found = bySelectedLabel[nil] ?? []
+    for label in Self.labels(of: podClass) { found.formUnion(bySelectedLabel[label] ?? []) }
+    guard let own = podClass.interPodTerms else { return found }
+    for requirements in own.terms.map(\.requiredValues) + own.spread.map(\.requiredValues) {
+      guard let sets = fewestClasses(meetingOneOf: requirements) else { return nil }
+      for set in sets { found.formUnion(set) }
+    }
+    return found
+  }
+
+  private func fewestClasses(meetingOneOf requirements: Requirements) -> [Set<PodClass>]? {
+    func size(_ sets: [Set<PodClass>]) -> Int { sets.reduce(0) { $0 + $1.count } }
+    return requirements.map { name, values in
+      values.compactMap { byLabel[Label(name: name, value: $0)] }
+    }.min { size($0) < size($1) }
+  }
+
+  private static func labels(of podClass: PodClass) -> [Label] { podClass.labels.map(Label.init) }
+
+  private static func labels(requiredBy term: PodTerm) -> [Label] {
+    term.requiredValues.filter { $0.values.count == 1 }.map {
+      Label(name: $0.key, value: $0.values[0])
+    }
+  }
+
+  private static func remove<Key>(
+    _ podClass: PodClass, from index: inout [Key: Set<PodClass>], at key: Key
+  ) {
+    index[key]?.remove(podClass)
+    if index[key]?.isEmpty == true { index[key] = nil }
+  }
+}

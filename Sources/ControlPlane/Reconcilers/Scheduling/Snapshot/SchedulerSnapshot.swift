@@ -1,0 +1,184 @@
+import Objects
+import ReconcilerKit
+
+/// The nodes with what is taken of each, kept up change by change. A node's *place* is its index in
+/// `nodes`, which holds until a node goes.
+struct SchedulerSnapshot {
+  private(set) var nodes: [NodeState] = []
+  private(set) var nodeIndexes: [String: Int] = [:]
+  /// How many pods of each cohort are at each place.
+  private(set) var podClasses: [PodClass: [Int: Int64]] = [:]
+  /// The cohorts whose affinities may bear on other pods.
+  private(set) var classesWithAffinity: Set<PodClass> = []
+  private var podClassIndex = PodClassIndex()
+  private(set) var siblingCounts: [Siblings: SiblingCounts] = [:]
+  /// How many pods have each priority.
+  private(set) var priorities: [Int64: Int64] = [:]
+  /// How many pods of each group have a node and stay.
+  private(set) var groups: [PodGroup.Name: Int64] = [:]
+  /// How many nodes have each image.
+  private(set) var imageNodeCounts: [String: Int64] = [:]
+  private(set) var namespaceLabels: [String: [String: String]] = [:]
+  /// The last readable state of the pods whose keys are unreadable. They keep running.
+  private var unreadablePods: [StoreKey: AssignedPod] = [:]
+  /// Counts the changes to nodes.
+  private(set) var version = 0
+  /// The places of the latest changes, the last of which has the number `version`.
+  private var journal: [Int] = []
+
+  /// Where siblings are.
+  struct SiblingCounts: Equatable {
+    var byNode: [Int: Int64] = [:]
+    var byZone: [String: Int64] = [:]
+  }
+
+  init() {}
+
+  init(_ view: ClusterView) {
+    for object in view.objects(.namespace) { update(old: nil, new: object, in: view) }
+    for object in view.objects(.node) {
+      view.beginProcessing(.key(object.key))
+      update(old: nil, new: object, in: view)
+    }
+  }
+
+  func node(named name: String) -> NodeState? { nodeIndexes[name].map { nodes[$0] } }
+
+  /// Returns at least the cohorts that a term of this one selects, or whose terms select this one.
+  func podClasses(relatedTo podClass: PodClass) -> [PodClass] {
+    podClassIndex.candidates(for: podClass).map(Array.init) ?? Array(podClasses.keys)
+  }
+
+  func hasPod(below priority: Int64) -> Bool { priorities.keys.contains { $0 < priority } }
+
+  /// Returns the places that have changed since a version; nil if that was too long ago.
+  func changes(since earlier: Int) -> ArraySlice<Int>? {
+    version - earlier <= journal.count ? journal.suffix(version - earlier) : nil
+  }
+
+  // MARK: - Pods
+
+  mutating func add(_ assigned: AssignedPod, at nodeIndex: Int) {
+    nodes[nodeIndex].add(assigned)
+    count(assigned, at: nodeIndex, by: 1)
+  }
+
+  mutating func remove(_ pod: StoreKey, at nodeIndex: Int) {
+    if let assigned = nodes[nodeIndex].remove(pod) { count(assigned, at: nodeIndex, by: -1) }
+  }
+
+  private mutating func count(_ assigned: AssignedPod, at nodeIndex: Int, by step: Int64) {
+    let podClass = assigned.podClass
+    let known = podClasses.count
+    podClasses[podClass, default: [:]].count(nodeIndex, by: step)
+    if step < 0, podClasses[podClass]?.isEmpty == true {
+      podClasses[podClass] = nil
+      classesWithAffinity.remove(podClass)
+      podClassIndex.remove(podClass)
+    } else if podClasses.count > known {
+      if podClass.interPodTerms?.hasAffinities == true { classesWithAffinity.insert(podClass) }
+      podClassIndex.insert(podClass)
+    }
+    priorities.count(assigned.priority, by: step)
+    if let group = assigned.group, podClass.state == .active { groups.count(group, by: step) }
+    if let siblings = assigned.siblings, podClass.state != .terminating {
+      siblingCounts[siblings, default: SiblingCounts()].byNode.count(nodeIndex, by: step)
+      if let zone = nodes[nodeIndex].zone { siblingCounts[siblings]?.byZone.count(zone, by: step) }
+      if step < 0, siblingCounts[siblings]?.byNode.isEmpty == true { siblingCounts[siblings] = nil }
+    }
+    touch(nodeIndex)
+  }
+
+  private mutating func touch(_ nodeIndex: Int) {
+    // Whoever has to read so many changes can as well look at every node.
+    if journal.count > 4 * nodes.count + 64 { journal.removeAll(keepingCapacity: true) }
+    journal.append(nodeIndex)
+    version += 1
+    if nodeIndex < nodes.count { nodes[nodeIndex].version = version }
+  }
+
+  // MARK: - Following the view
+
+  mutating func update(old: StoredObject?, new: StoredObject?, in view: ClusterView) {
+    guard let key = (new ?? old)?.objectKey else { return }
+    switch key.kind {
+    case .pod:
+      let before = unreadablePods.removeValue(forKey: .object(key)) ?? AssignedPod(bound: old)
+      guard !view.isUnreadable(.object(key)) else { return unreadablePods[.object(key)] = before }
+      replace(before, by: AssignedPod(bound: new))
+    case .node: replaceNode(named: key.name, by: new.flatMap(NodeState.init), in: view)
+    case .namespace: namespaceLabels[key.name] = new?.meta.labels
+    default: break
+    }
+  }
+
+  /// Removes and returns the unreadable pods whose keys were deleted. No change reports them.
+  mutating func removeDeletedUnreadablePods(in view: ClusterView) -> [AssignedPod] {
+    let deleted = unreadablePods.values.filter { !view.isUnreadable($0.pod.key) }
+    for assigned in deleted { update(old: assigned.pod, new: nil, in: view) }
+    return deleted
+  }
+
+  private mutating func replace(_ old: AssignedPod?, by new: AssignedPod?) {
+    if let old, let new, old.isEquivalent(new) {
+      if let nodeIndex = nodeIndexes[new.node] { nodes[nodeIndex].refresh(new.pod) }
+      return
+    }
+    if let old, let nodeIndex = nodeIndexes[old.node] { remove(old.pod.key, at: nodeIndex) }
+    guard let new, let nodeIndex = nodeIndexes[new.node] else { return }
+    // A node that came in the same Txn has brought the pod already.
+    remove(new.pod.key, at: nodeIndex)
+    add(new, at: nodeIndex)
+  }
+
+  private mutating func replaceNode(named name: String, by new: NodeState?, in view: ClusterView) {
+    if let nodeIndex = nodeIndexes[name] {
+      if let new, new.isEquivalentForFilters(nodes[nodeIndex]),
+        new.images == nodes[nodeIndex].images
+      {
+        return nodes[nodeIndex].object = new.object
+      }
+      let last = nodes.count - 1
+      detachNode(nodeIndex)
+      if nodeIndex < last {
+        let moved = nodes[last]
+        detachNode(last)
+        if let empty = NodeState(moved.object) {
+          attachNode(empty, moved.assignedPods, at: nodeIndex)
+        }
+      }
+      nodes.removeLast()
+      touch(last)
+    }
+    guard let new else { return }
+    nodes.append(new)
+    let readable = view.pods(onNode: name).compactMap(AssignedPod.init(bound:))
+    attachNode(
+      new, readable + unreadablePods.values.filter { $0.node == name }, at: nodes.count - 1)
+  }
+
+  private mutating func detachNode(_ nodeIndex: Int) {
+    let node = nodes[nodeIndex]
+    for assigned in node.assignedPods { count(assigned, at: nodeIndex, by: -1) }
+    for image in node.images.keys { imageNodeCounts.count(image, by: -1) }
+    nodeIndexes[node.name] = nil
+  }
+
+  private mutating func attachNode(
+    _ empty: NodeState, _ assignedPods: [AssignedPod], at nodeIndex: Int
+  ) {
+    nodes[nodeIndex] = empty
+    nodeIndexes[empty.name] = nodeIndex
+    for image in empty.images.keys { imageNodeCounts.count(image, by: 1) }
+    touch(nodeIndex)
+    for assigned in assignedPods { add(assigned, at: nodeIndex) }
+  }
+}
+
+extension Dictionary where Value == Int64 {
+  /// Adds to the count under a key, which goes when its count is zero.
+  mutating func count(_ key: Key, by step: Int64) {
+    let sum = self[key, default: 0] + step
+    self[key] = sum == 0 ? nil : sum
+  }
+}

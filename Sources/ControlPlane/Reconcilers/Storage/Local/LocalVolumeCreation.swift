@@ -1,0 +1,121 @@
+import Objects
+import ReconcilerKit
+
+/// Decides the next write for a local volume that has no PersistentVolume.
+struct LocalVolumeCreation {
+  let location: LocalVolumeID
+  let operation: VolumeOperation
+  let view: ClusterView
+
+  var plan: Plan {
+    switch operation.desired {
+    case .retain: write(operation.removalIntents)
+    case .delete, .softDelete, .deleteIfEmpty:
+      operation.outcome == .deleted
+        ? write(operation.removalIntents) : request.map(provision) ?? .nothing
+    case .create, .recover: request.map(provision) ?? abandon()
+    case nil: request.map(provision) ?? .nothing
+    case .use, .release: .nothing
+    }
+  }
+
+  /// Nil if no claim wants this volume on this node.
+  private var request: VolumeRequest? {
+    guard let claim = VolumeClaim(view.object(uid: location.claimUID)),
+      LocalVolumeID(of: claim.object) == location, view[location.volumeKey] == nil,
+      claim.meta.annotations[PendingClaim.provisionerAnnotation] == LocalProvisioner.identity,
+      claim.volumeName.isEmpty, !claim.meta.isBeingDeleted,
+      let storage = claim.storageClass(in: view), storage.provisioner == LocalProvisioner.identity
+    else { return nil }
+    var request = VolumeRequest(claim: claim, storage: storage, owner: claim.volumeOwner(in: view))
+    // A quota may arrive while the node works, and the result must match the order that it got.
+    if case .create(let bytes) = operation.desired {
+      request.isUnlimited = bytes == DesiredVolumeState.unlimitedBytes
+    } else if claim.meta.annotations[DesiredVolumeState.unlimitedAnnotation] == "true" {
+      request.isUnlimited = [.resourceQuota, .limitRange].allSatisfy {
+        view.count(of: $0, in: claim.key.namespace) == 0
+      }
+    }
+    return request.rejectionReason == nil ? request : nil
+  }
+
+  private func provision(_ request: VolumeRequest) -> Plan {
+    let claim = request.claim
+    guard let node = view[location.nodeKey] else {
+      return reschedule(request, because: "not found")
+    }
+    if operation.desired?.deletesData == true || operation.desired == .deleteIfEmpty {
+      return .nothing
+    }
+    let bytes = request.capacity.value
+    guard operation.desired == request.desiredState else {
+      let event = PlannedEvent(
+        regarding: claim.object, reason: "Provisioning",
+        message: "External provisioner is provisioning volume for claim "
+          + "\"\(claim.key.namespace)/\(claim.key.name)\"")
+      return write([operation.setDesired(request.desiredState)], event: event)
+    }
+    // Until the taint has followed the condition, the scheduler could choose this node again.
+    let isTainted =
+      node.node?.taints.contains { $0.key == "node.kubernetes.io/unreachable" } == true
+    if node.node?.isReady != true, isTainted, view[.heartbeat(location.node)] == nil {
+      return reschedule(request, because: "is not responding")
+    }
+    switch operation.outcome {
+    case .ready(let path, let reason):
+      let volume = request.volume(
+        named: location.name, at: path, on: node.meta, unlimitedBecause: reason)
+      return write(
+        [.create(.persistentVolume, volume), operation.setDesired(.retain(bytes: bytes))],
+        event: success(claim, unlimitedBecause: request.isUnlimited ? nil : reason))
+    case .failed(let cause): return .recording([request.failure(cause)], in: view)
+    case .awaitsRestart, .deleted, nil: return .nothing
+    }
+  }
+
+  private func success(_ claim: VolumeClaim, unlimitedBecause reason: String?) -> PlannedEvent {
+    let caveat = reason.map { " as a plain directory, whose size is not enforced: \($0)" }
+    return PlannedEvent(
+      regarding: claim.object, type: caveat == nil ? .normal : .warning,
+      reason: "ProvisioningSucceeded",
+      message: "Successfully provisioned volume \(location.name)\(caveat ?? "")")
+  }
+
+  /// Without the annotation the scheduler chooses again. If it insists on a silent node, the claim
+  /// waits behind the order to delete, so the two do not go round in circles.
+  private func reschedule(_ request: VolumeRequest, because state: String) -> Plan {
+    // No other node has the data.
+    if case .recover = request.desiredState {
+      return .recording([request.failure("node \"\(location.node)\" \(state)")], in: view)
+    }
+    var updated = CoreV1.PersistentVolumeClaim(request.claim.object)
+    updated.metadata.annotations[VolumeClaim.selectedNodeAnnotation] = nil
+    var intents: [Intent] = [.update(from: request.claim.object, to: updated.json)]
+    if case .create = operation.desired { intents.append(operation.setDesired(.deleteIfEmpty)) }
+    return Plan([
+      Step(
+        intents,
+        guards: [
+          .unchangedOrAbsent(location.nodeKey, in: view), .absent(.object(location.volumeKey)),
+        ],
+        event: request.failure("node \"\(location.node)\" \(state)"))
+    ])
+  }
+
+  /// Only a view that is as new as the order can say that its claim no longer wants it.
+  private func abandon() -> Plan {
+    guard view.unreadableObjects(.persistentVolumeClaim).isEmpty else { return .nothing }
+    let entryRevision = operation.entry?.modRevision ?? 0
+    return view.syncedRevision < entryRevision
+      ? .waiting(for: entryRevision) : write([operation.setDesired(.deleteIfEmpty)])
+  }
+
+  /// The step depends on the claim that its event is about, and on that claim's namespace.
+  private func write(_ intents: [Intent], event: PlannedEvent? = nil) -> Plan {
+    let claim = VolumeClaim(event?.regarding).map {
+      [Guard.unchanged($0.object), .unchangedOrAbsent($0.namespaceKey, in: view)]
+    }
+    let guards = (claim ?? []) + [.unchangedOrAbsent(location.volumeKey, in: view)]
+    return Plan([Step(intents, guards: guards, event: event)])
+  }
+}

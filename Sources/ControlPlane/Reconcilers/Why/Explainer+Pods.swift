@@ -1,0 +1,88 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+
+/// Explains pods that have a node.
+extension Explainer {
+  func explain(pod: StoredObject) -> Explanation {
+    guard let info = pod.pod else { return Explanation("\(pod.title) cannot be read") }
+    if pod.meta.isBeingDeleted { return explainDeletion(of: pod) }
+    if info.phase == .succeeded { return Explanation("\(pod.title) has succeeded") }
+    if info.phase == .failed { return failure(of: pod).causing("\(pod.title) has failed") }
+    if info.node.isEmpty { return explainPending(of: pod).causing("\(pod.title) is Pending") }
+    let state = info.phase == .pending ? "is Pending" : "is not ready"
+    if let cause = problem(ofNode: info.node) {
+      return cause.causing("\(pod.title) \(info.isReady ? "may have stopped" : state)")
+    }
+    guard info.isReady else { return readinessBlocker(to: pod).causing("\(pod.title) \(state)") }
+    var explanation = Explanation("\(pod.title) is ready on node/\(info.node)")
+    if !isPartial { explanation.table = placement(of: pod).scores }
+    return explanation
+  }
+
+  /// Returns whether the pod is ready by a report that can be believed.
+  func isServing(_ pod: StoredObject) -> Bool {
+    guard let info = pod.pod, info.isReady, pod.isActivePod else { return false }
+    return view[ObjectKey(.node, name: info.node)].map {
+      !NodeLiveness.isKnownUnresponsive($0, in: view)
+    }
+      ?? isPartial
+  }
+
+  private func failure(of pod: StoredObject) -> Explanation {
+    let status = CoreV1.Pod(pod).status
+    if let text = [status.message, status.reason].first(where: { !$0.isEmpty }) {
+      return Explanation(clause(of: text))
+    }
+    for container in ContainerReport.all(of: pod) {
+      guard let termination = container.terminationDescription, !container.hasSucceeded else {
+        continue
+      }
+      return Explanation("\(container.title) \(termination)", suggestion: container.suggestion)
+    }
+    return Explanation("its node reported a failure without a reason")
+  }
+
+  private func readinessBlocker(to pod: StoredObject) -> Explanation {
+    let containers = ContainerReport.all(of: pod)
+    guard !containers.isEmpty else {
+      // The dispatcher has no leader election, so check a reconciler in the same process.
+      return missingReconciler(of: "node-lifecycle", waitingSince: pod.meta.creationTime)
+        ?? Explanation("node/\(pod.pod?.node ?? "") has not reported its status yet")
+    }
+    if let cause = containers.lazy.compactMap(\.problem).first { return cause }
+    guard let unready = containers.first(where: { !$0.isReady && !$0.hasSucceeded }) else {
+      let conditions = CoreV1.Pod(pod).status.conditions
+      let gates = CoreV1.Pod(pod).spec.readinessGates.map(\.conditionType).filter {
+        !conditions.isTrue($0)
+      }
+      guard gates.isEmpty else {
+        return Explanation("its readiness gate \(formatList(gates)) is not True")
+      }
+      return Explanation("its node has not reported it as ready yet")
+    }
+    guard unready.isRunning else {
+      let reasons = ["FailedMount", "FailedCreatePodSandBox", "Failed"]
+      var message = unready.waitingMessage ?? warning(about: pod, reasons: reasons)
+      if message?.contains(bytes: "is not attached to the node") == true {
+        message = warning(about: pod, reasons: ["FailedAttachVolume"]) ?? message
+      }
+      if message?.contains(bytes: "hostPath type check failed") == true {
+        message = pod.claimKeys.compactMap { view[$0].flatMap(volumeProblem) }.first ?? message
+      }
+      return message.map { Explanation("\(unready.title) cannot be set up", $0) }
+        ?? Explanation("\(unready.title) is being created, or its image is being pulled")
+    }
+    if let message = warning(about: pod, reasons: ["Unhealthy"]) {
+      return Explanation("\(unready.title) is failing a probe", message)
+    }
+    if let (name, seconds) = unready.delayedProbe {
+      return Explanation(
+        "\(unready.title) is still starting",
+        "its \(name) probe waits for initialDelaySeconds (\(seconds))")
+    }
+    return Explanation(
+      "\(unready.title) \(unready.isInit ? "is still running" : "is still starting")")
+  }
+}

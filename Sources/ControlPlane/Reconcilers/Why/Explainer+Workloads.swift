@@ -1,0 +1,116 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+import Registry
+
+/// Explains the workloads that keep a number of pods running.
+extension Explainer {
+  func explain(workload: StoredObject) -> Explanation {
+    let (spec, status) = (AnyKind.Workload(workload).spec, AnyKind.Workload(workload).status)
+    let kind = workload.objectKey?.kind
+    let replicas =
+      kind == .daemonSet ? AppsV1.DaemonSet(workload).status.desiredNumberScheduled : spec.replicas
+    let desired = max(0, replicas ?? 0)
+    let pods = view.pods(of: workload).sorted { $0.createRevision > $1.createRevision }
+    let active = pods.filter(\.isActivePod)
+    let minReady = spec.minReadySeconds
+    let unavailable = active.filter {
+      !isServing($0) || $0.pod?.timeUntilAvailable(minReadySeconds: minReady, now: now) != .zero
+    }
+    let available = active.count - unavailable.count
+    let progress = status.conditions["Progressing"]
+    if progress?.reason == Rollout.replicaOverrideReason, unavailable.isEmpty,
+      !status.conditions.isTrue("ReplicaFailure"), let message = progress?.message
+    {
+      return Explanation("\(workload.title) is following its rollout strategy (\(message))")
+    }
+    let updated = kind == .deployment ? AppsV1.Deployment(workload).status.updatedReplicas : desired
+    var state = "has \(available) of \(pluralize(desired, "pod")) available"
+    if available >= desired {
+      if status.observedGeneration < workload.meta.generation {
+        state = "has a spec change that is not applied yet"
+      } else if updated < desired || !unavailable.isEmpty {
+        state = "has not finished its rollout"
+      } else {
+        return Explanation("\(workload.title) \(state)")
+      }
+    }
+    let missing = max(1, desired - Int64(active.count))
+    let cause =
+      unavailable.first.map { unavailability(of: $0, minReadySeconds: minReady) }
+      ?? explainStall(of: workload, pods: pods, missing: missing)
+    return cause.causing("\(workload.title) \(state)")
+  }
+
+  private func unavailability(of pod: StoredObject, minReadySeconds: Int64) -> Explanation {
+    guard isServing(pod) else { return explain(pod: pod) }
+    return clockSkew("\(pod.title) became ready", at: pod.pod?.readySince)
+      ?? Explanation("\(pod.title) has not been ready for minReadySeconds (\(minReadySeconds)) yet")
+  }
+
+  /// Explains why a workload is not creating more pods.
+  func explainStall(of workload: StoredObject, pods: [StoredObject], missing: Int64) -> Explanation
+  {
+    let status = AnyKind.Workload(workload).status
+    let isUntouched = status.observedGeneration == 0 && pods.isEmpty
+    let reconciler = workload.objectKey?.kind.name.lowercased() ?? ""
+    let since = isUntouched ? workload.meta.creationTime : nil
+    if let notRunning = missingReconciler(of: reconciler, waitingSince: since) { return notRunning }
+    if AppsV1.Deployment(workload).spec.paused {
+      let command = "kubectl rollout resume\(workload.namespaceFlag) \(workload.title)"
+      return Explanation("it is paused", suggestion: "run '\(command)'")
+    }
+    if !isPartial, let admissionFailure = admissionFailure(ofPodOf: workload, missing: missing) {
+      return admissionFailure
+    }
+    // Only a real attempt tells what a webhook says.
+    if let failure = status.conditions["ReplicaFailure"]?.message {
+      return Explanation("its new pods are rejected", clause(of: failure))
+    }
+    if let terminating = pods.first(where: \.meta.isBeingDeleted) {
+      return explainDeletion(of: terminating)
+    }
+    if let failed = pods.first(where: { $0.pod?.phase == .failed }) {
+      return explain(pod: failed).causing("it is backing off after a pod failure")
+    }
+    if let progress = status.conditions["Progressing"], progress.status == "False" {
+      return Explanation(clause(of: progress.message))
+    }
+    return Explanation(
+      warning(about: workload) ?? "its controller has not finished reconciling it yet")
+  }
+
+  /// Asks admission about one more pod of the template; nil if it would be taken.
+  private func admissionFailure(ofPodOf workload: StoredObject, missing: Int64) -> Explanation? {
+    let template = AnyKind.Workload(workload).spec.template
+    let pod = template.pod(named: "trial-\(workload.meta.uid)", of: workload).json
+    var registry = ObjectRegistry(writer: "why")
+    registry.hasServiceAccounts = !view.objects(.serviceAccount).isEmpty
+    var context = PlanContext(now: now, random: PRNG(seed: 0))
+    // A question calls no webhook. The workload's events tell of their refusals.
+    context.admission.isExempt = true
+    do {
+      _ = try registry.transaction(for: Step([.create(.pod, pod)]), in: view, context: &context)
+      return nil
+    } catch .forbidden(_, _, let reason) {
+      return QuotaExcess(reason)?.explanation(forPods: missing)
+        ?? Explanation("its new pods are rejected", clause(of: reason))
+    } catch {
+      // Controllers complete their templates, so a bare one may be invalid without harm.
+      return nil
+    }
+  }
+}
+
+extension ClusterView {
+  /// Returns the pods that a workload controls, also through its ReplicaSets.
+  func pods(of workload: StoredObject) -> [StoredObject] {
+    let owned = dependents(of: workload.meta.uid).filter {
+      $0.meta.controller?.uid == workload.meta.uid
+    }
+    let sets = workload.objectKey?.kind == .deployment ? owned : []
+    return owned.filter { $0.pod != nil }
+      + sets.filter { $0.objectKey?.kind == .replicaSet }.flatMap { pods(of: $0) }
+  }
+}

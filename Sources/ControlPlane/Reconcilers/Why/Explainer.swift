@@ -1,0 +1,169 @@
+public import Base
+import JSON
+import ObjectRules
+public import Objects
+public import ReconcilerKit
+public import Schemas
+
+/// Finds out why an object is not as it is wanted.
+///
+/// It asks the scheduler's filters and the registry's admission itself, and relies on no status
+/// that a reconciler would have to write. So it also answers while no control plane runs.
+public struct Explainer {
+  let view: ClusterView
+  let now: WallTime
+  /// The names of the reconcilers that some process runs.
+  private let elected: Set<String>
+  let scheduling: SchedulerConfiguration
+  /// The view lacks what the user may not read, see `Evidence`. The inquiry then concludes nothing
+  /// from a missing node or volume, and repeats what the reconcilers have reported.
+  let isPartial: Bool
+
+  /// Clocks may differ by so many seconds before one of them is taken for wrong.
+  private static let skewSecondsMax: Int64 = 60
+
+  /// The view needs what `requiredObjects` names, and each node's heartbeat and report.
+  public init(
+    _ view: ClusterView, elected: Set<String>, scheduling: SchedulerConfiguration = .init(),
+    isPartial: Bool = false, now: WallTime
+  ) {
+    (self.view, self.elected, self.scheduling, self.now) = (view, elected, scheduling, now)
+    self.isPartial = isPartial
+  }
+
+  /// Returns the objects that an answer may need; a nil namespace stands for all.
+  public static func requiredObjects(for object: StoredObject, types: APITypes = APITypes()) -> [(
+    kind: Kind, namespace: String?
+  )] {
+    let clusterWideKinds: [Kind] = [
+      .namespace, .node, .pod, .replicaSet, .deployment, .statefulSet, .replicationController,
+      .persistentVolume, .persistentVolumeClaim, .storageClass, .podDisruptionBudget,
+      .priorityClass, .runtimeClass, .deviceClass, .resourceClaim, .resourceSlice,
+    ]
+    let namespacedKinds: [Kind] =
+      object.meta.isBeingDeleted
+      ? (Kind.all + types.customKinds).filter { $0.isNamespaced && !clusterWideKinds.contains($0) }
+      : [.event, .limitRange, .resourceQuota, .serviceAccount, .endpointSlice]
+    let own = object.objectKey?.kind == .namespace ? object.meta.name : object.meta.namespace
+    let defined = [object.definedKind(in: types)].compactMap { $0 }
+    let ofIngress: [(Kind, String?)] = [
+      (IngressClasses.kind, nil), (.service, nil), (.endpointSlice, nil), (.secret, own),
+    ]
+    let kindSpecific = object.objectKey?.kind == .ingress ? ofIngress : []
+    let near: [(Kind, String?)] = own.isEmpty ? [] : namespacedKinds.map { ($0, own) }
+    return (clusterWideKinds + defined).map { ($0, nil) } + near + kindSpecific
+  }
+
+  /// Explains an object of any kind, also one of which all is well.
+  public func explain(_ object: StoredObject) -> Explanation {
+    if object.meta.isBeingDeleted { return explainDeletion(of: object) }
+    if let claim = VolumeClaim(object) { return explain(claim: claim, followsPods: true) }
+    switch object.objectKey?.kind {
+    case .pod?: return explain(pod: object)
+    case .deployment?, .replicaSet?, .statefulSet?, .daemonSet?, .replicationController?:
+      return explain(workload: object)
+    case .job?: return explain(job: object)
+    case .service?: return explain(service: object)
+    case .ingress?: return explain(ingress: object)
+    case .networkPolicy?: return explain(policy: object)
+    case .node?:
+      return problem(ofNode: object.meta.name) ?? pressure(on: object)
+        ?? Explanation("\(object.title) is ready")
+    case .namespace?: return Explanation("\(object.title) is active")
+    default:
+      return Explanation(
+        "\(object.title) exists and is not being deleted; for details about this kind, use "
+          + "'kubectl describe'")
+    }
+  }
+
+  // MARK: - Causes that all kinds share
+
+  /// Returns nil if some process runs the reconciler.
+  func missingReconciler(of reconciler: String, waitingSince: WallTime? = nil) -> Explanation? {
+    guard !elected.contains(reconciler) else { return nil }
+    let isScheduler = reconciler == scheduling.electionName
+    let program = isScheduler ? "scheduler" : "controller-manager"
+    let runsOthers = !isScheduler && elected.contains { !$0.hasPrefix("scheduler") }
+    let wait = age(since: waitingSince).map { " (waiting for \($0))" } ?? ""
+    return Explanation(
+      "no \(program) is running\(runsOthers ? " the \(reconciler) reconciler" : "")\(wait)",
+      suggestion: "start one with 'keelson up' or 'keelson \(program)'")
+  }
+
+  /// Explains a timestamp that is in the future; nil for any other timestamp.
+  func clockSkew(_ event: String, at time: WallTime?) -> Explanation? {
+    guard let time, seconds(from: now, to: time) > Self.skewSecondsMax else { return nil }
+    let ahead = Age.text(seconds: seconds(from: now, to: time))
+    return Explanation(
+      "a host's clock is wrong", "\(event) at \(time.rfc3339), which is \(ahead) in the future",
+      suggestion:
+        "synchronize the clocks of all hosts, and delete that pod if its timestamp is wrong")
+  }
+
+  /// Explains a node problem; nil if the node sends heartbeats and is ready.
+  func problem(ofNode name: String) -> Explanation? {
+    guard let node = view[ObjectKey(.node, name: name)] else {
+      if isPartial { return nil }
+      return Explanation("node/\(name) does not exist", suggestion: "start its node agent")
+    }
+    if NodeLiveness.isKnownUnresponsive(node, in: view) {
+      return Explanation(
+        "node/\(name) is not sending heartbeats",
+        "its node agent is not running or cannot reach the store",
+        suggestion: "start the node agent, or, if its host is permanently lost, run 'keelson hosts "
+          + "remove \(name)' (in a single-host cluster, 'kubectl delete node \(name)')")
+    }
+    guard node.node?.isReady == false else { return nil }
+    let message = NodeLiveness.readyCondition(of: node)?.message ?? ""
+    return message.isEmpty
+      ? Explanation("node/\(name) is not ready")
+      : Explanation("node/\(name) is not ready", clause(of: message))
+  }
+
+  /// Explains the pressure conditions of a node; nil if it has none.
+  private func pressure(on node: StoredObject) -> Explanation? {
+    let conditions = CoreV1.Node(node).status.conditions
+    let active = [
+      ("DiskPressure", "disk space"), ("MemoryPressure", "memory"), ("PIDPressure", "process IDs"),
+    ].filter { conditions.isTrue($0.0) }
+    guard !active.isEmpty else { return nil }
+    return Explanation(
+      "\(node.title) evicts pods and rejects new ones", "it has \(formatList(active.map(\.0)))",
+      suggestion: "free up \(formatList(active.map(\.1))) on its host")
+  }
+
+  /// Returns the message of the newest warning about an object, of one of these reasons if any.
+  func warning(about object: StoredObject, reasons: [String] = []) -> String? {
+    let events = view.objects(.event, in: object.meta.namespace).filter { stored in
+      let event = CoreV1.Event(stored)
+      return event.involvedObject.uid == object.meta.uid && event.type == "Warning"
+        && (reasons.isEmpty || reasons.contains(event.reason))
+    }
+    return events.max { $0.modRevision < $1.modRevision }.map {
+      clause(of: CoreV1.Event($0).message)
+    }
+  }
+
+  // MARK: - Time
+
+  /// Returns nil for a time that is unknown or yet to come.
+  func age(since time: WallTime?) -> String? {
+    guard let time, time <= now else { return nil }
+    return Age.text(seconds: seconds(from: time, to: now))
+  }
+
+  private func seconds(from earlier: WallTime, to later: WallTime) -> Int64 {
+    later.milliseconds / 1000 - earlier.milliseconds / 1000
+  }
+}
+
+extension StoredObject {
+  /// Names it as a command line would: `pod/web`.
+  var title: String { "\(objectKey?.kind.name.lowercased() ?? "")/\(meta.name)" }
+
+  /// The flag that a kubectl command about it needs, with a space in front.
+  var namespaceFlag: String {
+    ["", "default"].contains(meta.namespace) ? "" : " -n \(meta.namespace)"
+  }
+}

@@ -1,0 +1,143 @@
+import Base
+import Objects
+import ReconcilerKit
+
+/// One pod, put through the filters and scores of every node as the scheduler would do it now.
+struct SchedulingDryRun {
+  let pod: StoredObject
+  let signature: PodSignature
+  let snapshot: SchedulerSnapshot
+  let filters: NodeFilters
+  /// The nodes that the pod may use at all, in the order of their names.
+  let nodes: [NodeState]
+  /// How many pods of the pod's group must be placed at once, and for how many of the others the
+  /// snapshot holds room.
+  let group: (name: String, needed: Int64, held: Int64)?
+  let profile: SchedulerProfile
+
+  /// A pod that has a node is tried as if it had none.
+  init(_ pod: StoredObject, in view: ClusterView, by profile: SchedulerProfile) {
+    let signature = PodSignature(pod)
+    var snapshot = SchedulerSnapshot(view)
+    snapshot.update(old: pod, new: nil, in: view)
+    for other in view.pods(onNode: "") where other.key != pod.key && other.isActivePod {
+      guard let nodeIndex = other.nominatedNode.flatMap({ snapshot.nodeIndexes[$0] }),
+        other.pod?.priority ?? 0 >= signature.priority, !other.isInGroup(of: pod)
+      else { continue }
+      snapshot.add(AssignedPod(other, state: .nominated), at: nodeIndex)
+    }
+    group = Self.assumeGroup(of: pod, in: &snapshot, view)
+    (self.pod, self.signature, self.snapshot, self.profile) = (pod, signature, snapshot, profile)
+    filters = NodeFilters(
+      requirements: signature.requirements, volumes: Self.volumes(of: pod, in: view),
+      devices: try? DeviceAllocationTracker(view).filter(for: pod),
+      topology: TopologyCounts(of: signature, in: snapshot))
+    let pinned = signature.requirements.pinnedNode.flatMap(snapshot.node)
+    nodes = pinned.map { [$0] } ?? snapshot.nodes.sorted { $0.name < $1.name }
+  }
+
+  /// Places the other pods that must start with this one, as far as they fit.
+  private static func assumeGroup(
+    of pod: StoredObject, in snapshot: inout SchedulerSnapshot, _ view: ClusterView
+  ) -> (name: String, needed: Int64, held: Int64)? {
+    guard let group = PodGroup(pod.meta), pod.pod?.node.isEmpty == true else { return nil }
+    let needed = group.minimum - (snapshot.groups[group.name] ?? 0)
+    var held: Int64 = 0
+    for other in view.pods(onNode: "")
+    where held < needed - 1 && other.key != pod.key && other.isActivePod && other.isInGroup(of: pod)
+    {
+      let signature = PodSignature(other)
+      let filters = NodeFilters(
+        requirements: signature.requirements, volumes: volumes(of: other, in: view),
+        topology: TopologyCounts(of: signature, in: snapshot))
+      guard let nodeIndex = snapshot.nodes.firstIndex(where: filters.isFeasible) else { continue }
+      snapshot.add(AssignedPod(other), at: nodeIndex)
+      held += 1
+    }
+    return (group.name.text, needed, held)
+  }
+
+  /// Claims that stand in the way of every node are explained before any node is tried.
+  private static func volumes(of pod: StoredObject, in view: ClusterView) -> VolumeFilter? {
+    var tracker = VolumeBindingTracker(view)
+    return try? tracker.filter(for: pod)
+  }
+
+  var fits: Bool { nodes.contains(where: filters.isFeasible) }
+
+  /// A clause stating that the pod fits on no node.
+  var outcome: String {
+    "it does not fit on " + (nodes.count == 1 ? "any node" : "any of the \(nodes.count) nodes")
+  }
+
+  /// Counts the nodes by the first filter that refuses, the largest count first.
+  var blockerSummary: String {
+    var names: [String: [String]] = [:]
+    for node in nodes {
+      let failures = filters.failures(by: node)
+      names[
+        formatList(failures.map(FilterFailureDetails(filters: filters, node: node).blocker)),
+        default: []
+      ].append(node.name)
+    }
+    let groups = names.sorted { ($1.value.count, $0.key) < ($0.value.count, $1.key) }
+    return formatList(
+      groups.map { blocker, names in
+        (names.count == 1 ? "\(names[0]) has " : "\(names.count) nodes have ") + blocker
+      })
+  }
+
+  /// Has a row for every refusal of every node, and not only for the first.
+  var verdicts: [[String]] {
+    let rows = nodes.flatMap { node in
+      filters.allFailures(by: node).map {
+        [node.name, $0.filter, FilterFailureDetails(filters: filters, node: node).text(of: $0)]
+      }
+    }
+    return [["NODE", "FILTER", "VERDICT"]] + rows
+  }
+
+  /// Has a row for every node that takes the pod, the best one first, in Kubernetes' points.
+  var scores: [[String]] {
+    let indexes = nodes.filter(filters.isFeasible).compactMap { snapshot.nodeIndexes[$0.name] }
+    guard !indexes.isEmpty else { return [] }
+    let scores = NodeScores(
+      signature: signature, topology: filters.topology, profile: profile,
+      candidates: CandidateNodes(indexes: indexes, count: indexes.count), snapshot: snapshot)
+    var (titles, columns) = (["NODE", "SCORE"], [scores.totals])
+    for plugin in ScorePlugin.allCases where profile.weight(of: plugin) > 0 {
+      guard let column = scores.scores(by: plugin) else { continue }
+      titles.append("\(plugin.rawValue)*\(profile.weight(of: plugin))")
+      columns.append(column)
+    }
+    let order = indexes.indices.sorted { (columns[0][$1], $0) < (columns[0][$0], $1) }
+    return [titles]
+      + order.map { row in
+        [snapshot.nodes[indexes[row]].name] + columns.map { String($0[row] * 100 / Score.max) }
+      }
+  }
+
+  enum PreemptionOutlook {
+    /// The pod outranks nobody.
+    case none
+    case possible(node: String)
+    case blocked(SchedulingVerdict.PreemptionFailure)
+  }
+
+  func preemption(in view: ClusterView) -> PreemptionOutlook {
+    guard profile.preempts, snapshot.hasPod(below: signature.priority) else { return .none }
+    guard signature.mayPreempt else { return .blocked(.notEligible) }
+    var budgets = DisruptionBudgetTracker(view)
+    let preemption = Preemption(for: signature, filters)
+    switch preemption.choose(in: snapshot, from: 0, earlierVictims: [], budgets: &budgets) {
+    case .success(let choice): return .possible(node: snapshot.nodes[choice.nodeIndex].name)
+    case .failure(let failure): return .blocked(failure == .budget ? .budget : .notHelpful)
+    }
+  }
+}
+
+extension StoredObject {
+  fileprivate func isInGroup(of pod: StoredObject) -> Bool {
+    PodGroup(pod.meta).map { $0.name == PodGroup(meta)?.name } ?? false
+  }
+}

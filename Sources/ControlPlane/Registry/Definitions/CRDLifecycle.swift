@@ -1,0 +1,161 @@
+public import Base
+import JSON
+import Objects
+public import ReconcilerKit
+import Schemas
+
+/// The life of a CustomResourceDefinition (apiextensions' naming, establishing, approval and
+/// finalizing controllers).
+///
+///     created --names are free--> established --DELETE--> terminating --emptied--> gone
+///
+/// The API server that wrote a definition settles it before it answers, so that it is served at
+/// once. A reconciler does the same for what is left over, and deletes the objects.
+public enum CRDLifecycle {
+  /// It holds a definition until its objects are gone.
+  public static let finalizer = "customresourcecleanup.apiextensions.k8s.io"
+
+  /// Kubernetes records a definition's status under this field manager.
+  public static let manager = "kube-apiserver"
+
+  /// One plan deletes at most this many objects.
+  private static let deletionsPerPlanMax = 500
+
+  /// Returns what is to be written next for the definition of this name.
+  public static func plan(_ name: String, in view: ClusterView, at now: WallTime) -> Plan {
+    guard let object = view[ObjectKey(.customResourceDefinition, name: name)] else {
+      return .nothing
+    }
+    let resource = view.types[definition: name]
+    if object.meta.isBeingDeleted { return planDeletion(object, resource, in: view, at: now) }
+    return resource.map { planEstablishment($0.definition, in: view, at: now) } ?? .nothing
+  }
+
+  /// Returns the transaction of the next step, unless that deletes objects or the registry refuses
+  /// it.
+  public static func statusTransaction(
+    of name: String, in view: ClusterView, _ registry: ObjectRegistry, _ context: inout PlanContext
+  ) -> ObjectTransaction? {
+    guard let step = plan(name, in: view, at: context.now).steps.first,
+      case .updateStatus? = step.intents.first
+    else { return nil }
+    context.manager = FieldManager(name: manager, operation: .update, apiVersion: "")
+    guard let transaction = try? registry.transaction(for: step, in: view, context: &context) else {
+      return nil
+    }
+    return transaction.writes.isEmpty ? nil : transaction
+  }
+
+  // MARK: - Names
+
+  private static func planEstablishment(
+    _ definition: CustomDefinition, in view: ClusterView, at now: WallTime
+  ) -> Plan {
+    let group = view.types.definitions(in: definition.group).map(\.definition)
+    let outcome = NameClaims(against: definition, in: group).outcome(for: definition)
+    let before = definition.object.json
+    var updated = AnyKind.Object(before)
+    for condition in approval(of: definition) + namingConditions(outcome, of: definition) {
+      updated.status.conditions.set(condition, at: now)
+    }
+    updated.status.json["acceptedNames"] = outcome.accepted.json
+    let json = updated.json
+    guard json["status"] != before["status"] else { return .nothing }
+    // Whoever grants a rival the same name meanwhile has changed that rival.
+    let conflicting = group.filter {
+      $0 !== definition && $0.requested.overlaps(definition.requested)
+    }
+    let guards = conflicting.prefix(conflictingMax).map { Guard.unchanged($0.object) }
+    return Plan([Step([.updateStatus(from: definition.object, to: json)], guards: guards)])
+  }
+
+  /// A transaction has 128 compares at most.
+  private static let conflictingMax = 100
+
+  private static func namingConditions(
+    _ outcome: NameClaims.Outcome, of definition: CustomDefinition
+  ) -> [Condition] {
+    let established = Condition(
+      "Established", "True", "InitialNamesAccepted", "the initial names have been accepted")
+    guard let conflict = outcome.conflict else {
+      return [.init("NamesAccepted", "True", "NoConflicts", "no conflicts found"), established]
+    }
+    return [
+      .init("NamesAccepted", "False", conflict.reason, conflict.message),
+      definition.isEstablished
+        ? established : .init("Established", "False", "NotAccepted", "not all names are accepted"),
+    ]
+  }
+
+  /// Only Kubernetes' own groups need an approval.
+  private static func approval(of definition: CustomDefinition) -> [Condition] {
+    guard [".k8s.io", ".kubernetes.io"].contains(where: ".\(definition.group)".hasSuffix),
+      let text = definition.object.meta.annotations["api-approved.kubernetes.io"]
+    else { return [] }
+    let type = "KubernetesAPIApprovalPolicyConformant"
+    return [
+      text.hasPrefix("unapproved")
+        ? .init(type, "False", "UnapprovedAnnotation", "not approved: \(GoText.quoted(text))")
+        : .init(type, "True", "ApprovedAnnotation", "approved in \(text)")
+    ]
+  }
+
+  // MARK: - The end
+
+  /// Makes a definition that is being deleted wait for its objects.
+  static func markDeletion(of definition: inout JSONObject, at now: WallTime) {
+    definition.edit("metadata") { meta in
+      let others = (meta["finalizers"]?.array ?? []).filter { $0.string != finalizer }
+      meta["finalizers"] = .array(others + [.string(finalizer)])
+    }
+    setTerminating(
+      "True", "InstanceDeletionPending",
+      "CustomResourceDefinition marked for deletion; CustomResource deletion will begin soon",
+      in: &definition, at: now)
+  }
+
+  /// Nothing slips in: each write of a custom object compares its definition, and the kind counts
+  /// as empty only in a view that has reached the definition's mark.
+  private static func planDeletion(
+    _ object: StoredObject, _ resource: CustomResource?, in view: ClusterView, at now: WallTime
+  ) -> Plan {
+    guard object.meta.finalizers.contains(finalizer) else { return .nothing }
+    var json = object.json
+    if let kind = resource?.storageKind {
+      if !view.objects(kind).isEmpty {
+        setTerminating(
+          "True", "InstanceDeletionInProgress", "CustomResource deletion is in progress", in: &json,
+          at: now)
+        guard object.isEquivalent(to: json) else {
+          return Plan([Step([.updateStatus(from: object, to: json)])])
+        }
+        let live = view.objects(kind).lazy.filter { !$0.meta.isBeingDeleted }
+        let steps = live.prefix(deletionsPerPlanMax).map { Step([.delete($0, DeleteOptions())]) }
+        return Plan(Array(steps), order: .independent)
+      }
+      if let unreadable = view.unreadableObjects(kind).first {
+        return Plan([Step([.remove(unreadable)])])
+      }
+      guard view.syncedRevision >= object.modRevision else {
+        return .waiting(for: object.modRevision)
+      }
+      // The garbage collector needs the definition to find that their owners are gone.
+      guard view.orphans(of: kind).isEmpty else { return Plan(requeueAfter: .milliseconds(100)) }
+    }
+    json.edit("metadata") {
+      $0["finalizers"] = .strings(object.meta.finalizers.filter { $0 != finalizer })
+    }
+    setTerminating(
+      "False", "InstanceDeletionCompleted", "removed all instances", in: &json, at: now)
+    return Plan([Step([.updateStatus(from: object, to: json)])])
+  }
+
+  private static func setTerminating(
+    _ status: String, _ reason: String, _ message: String, in definition: inout JSONObject,
+    at now: WallTime
+  ) {
+    var updated = AnyKind.Object(definition)
+    updated.status.conditions.set(.init("Terminating", status, reason, message), at: now)
+    definition = updated.json
+  }
+}

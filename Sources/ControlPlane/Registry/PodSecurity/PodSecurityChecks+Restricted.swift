@@ -1,0 +1,81 @@
+import JSON
+
+/// The restricted level also demands that a pod give up what it does not need.
+extension PodSecurityChecks {
+  var restricted: [Violation?] {
+    // Pods for Windows cannot have Linux's settings, and are not asked for them since 1.25.
+    let isLinux = spec["os"]?["name"] != "windows" || !standard.isAtLeast(25)
+    return [
+      isLinux && standard.isAtLeast(8) ? privilegeEscalation : nil,
+      isLinux && standard.isAtLeast(22) ? undroppedCapabilities : nil, volumeTypes,
+      isRelaxedForUserNamespace ? nil : nonRoot,
+      standard.isAtLeast(23) && !isRelaxedForUserNamespace ? rootUser : nil,
+      isLinux && standard.isAtLeast(19) ? seccomp ?? missingSeccomp : nil,
+    ]
+  }
+
+  private var privilegeEscalation: Violation? {
+    containers { Self.setting(["allowPrivilegeEscalation"], of: $0) != false }.map {
+      Violation(
+        "allowPrivilegeEscalation != false",
+        "\($0) must set securityContext.allowPrivilegeEscalation=false")
+    }
+  }
+
+  private var undroppedCapabilities: Violation? {
+    let notDropping = containers {
+      Self.setting(["capabilities", "drop"], of: $0)?.array?.contains("ALL") != true
+    }
+    let details = [
+      notDropping.map { "\($0) must set securityContext.capabilities.drop=[\"ALL\"]" },
+      addedCapabilities(beyond: ["NET_BIND_SERVICE"]),
+    ].compactMap(\.self)
+    guard !details.isEmpty else { return nil }
+    return Violation("unrestricted capabilities", details.joined(separator: "; "))
+  }
+
+  private static let allowedVolumeTypes = [
+    "configMap", "csi", "downwardAPI", "emptyDir", "ephemeral", "image", "persistentVolumeClaim",
+    "projected", "secret",
+  ]
+
+  private var volumeTypes: Violation? {
+    let volumes = (spec["volumes"]?.array ?? []).filter { volume in
+      !Self.allowedVolumeTypes.contains { volume[$0] != nil }
+    }
+    let types = Self.distinct(
+      volumes.map { .string($0.object?.members.first { $0.name != "name" }?.name ?? "unknown") })
+    return Self.named("volume", volumes).map {
+      Violation(
+        "restricted volume types",
+        "\($0) \(volumes.count == 1 ? "uses" : "use") "
+          + "\(Self.plural("restricted volume type", types.count)) \(Self.quoted(types))")
+    }
+  }
+
+  private var nonRoot: Violation? {
+    let reason = "runAsNonRoot != true"
+    let explicit = setters(of: "runAsNonRoot") { $0 == false }.names
+    return mustNotSet(explicit, "securityContext.runAsNonRoot=false", reason: reason)
+      ?? missing(["runAsNonRoot"], "securityContext.runAsNonRoot=true", reason: reason)
+  }
+
+  private var rootUser: Violation? {
+    mustNotSet(setters(of: "runAsUser") { $0 == 0 }.names, "runAsUser=0", reason: "runAsUser=0")
+  }
+
+  private var missingSeccomp: Violation? {
+    missing(
+      ["seccompProfile", "type"],
+      "securityContext.seccompProfile.type to \"RuntimeDefault\" or \"Localhost\"",
+      reason: "seccompProfile")
+  }
+
+  /// A container that lacks a setting takes the pod's.
+  private func missing(_ path: [String], _ setting: String, reason: String) -> Violation? {
+    guard Self.setting(path, of: spec) == nil else { return nil }
+    return containers { Self.setting(path, of: $0) == nil }.map {
+      Violation(reason, "pod or \($0) must set \(setting)")
+    }
+  }
+}

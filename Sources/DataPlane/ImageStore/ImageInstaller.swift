@@ -1,0 +1,112 @@
+import Base
+import ImageStoreCore
+import Linux
+
+/// The one way by which an image enters the folder, whether it is pulled, loaded or built:
+/// index, manifest, configuration, layers, catalog. Only what is missing is fetched and unpacked.
+struct ImageInstaller: Sendable {
+  let workspace: Workspace
+  /// It is nil for an import, whose blobs are all stored beforehand.
+  var registry: RegistrySession?
+  var observer: LayerProgress.Observer = { _ in }
+
+  private static let parallelLayersMax = 3
+  private static let indexDepthMax = 4
+
+  private var directory: ImageDirectory { workspace.directory }
+
+  /// Adds the image whose index or manifest is `topLevel`.
+  func add(_ topLevel: Descriptor, as name: ImageReference) throws -> StoredImage {
+    if case .digest(let expected) = name.version, expected != topLevel.digest {
+      throw ImageError.wrongDigest(expected: expected, actual: topLevel.digest)
+    }
+    let (digest, manifest) = try manifest(from: topLevel)
+    let configuration = try fetchDocument(
+      manifest.configuration, .blob(manifest.configuration.digest))
+    let diffIDs = try ImageConfiguration(configuration).diffIDs(of: manifest, on: .host)
+    var image = StoredImage(
+      name, digest: topLevel.digest, manifest: digest, blobs: manifest, diffIDs: diffIDs)
+    try workspace.claim(image.contents)
+    try install(manifest.layers, of: image)
+    image.isImported = registry == nil
+    image.fingerprints = registry?.usedSecret.map { [$0.fingerprint] } ?? []
+    try directory.markUsed(image.id)
+    try directory.updateCatalog { $0.add(image) }
+    return image
+  }
+
+  private func manifest(from topLevel: Descriptor) throws -> (ContentDigest, ImageManifest) {
+    var blob = topLevel
+    for _ in 0...Self.indexDepthMax {
+      switch try ImageManifest.read(
+        fetchDocument(blob, .manifest(.digest(blob.digest))), for: .host)
+      {
+      case .manifest(let manifest): return (blob.digest, manifest)
+      case .index(let chosen): blob = chosen
+      }
+    }
+    throw ImageError.malformed("the image index", reason: "it is nested too deeply")
+  }
+
+  private func fetchDocument(_ blob: Descriptor, _ resource: RegistryFetch.Resource) throws -> Bytes
+  {
+    guard blob.sizeBytes <= Descriptor.documentBytesMax else {
+      throw ImageError.malformed(resource.description, reason: "it is too large")
+    }
+    try workspace.claim([blob.digest])
+    try ensureBlob(blob, resource) { _ in }
+    return try directory.readDocument(blob.digest)
+  }
+
+  private func install(_ blobs: [Descriptor], of image: StoredImage) throws {
+    let installation = try LayerInstallation(of: image, in: workspace)
+    let progress = Guarded(blobs.map { LayerProgress(blob: $0) })
+    try inParallel(blobs.indices, threads: Self.parallelLayersMax) { index in
+      let blob = blobs[index]
+      func report(_ received: Int64, isUnpacked: Bool = false) {
+        progress.with { layers in
+          layers[index] = LayerProgress(blob: blob, receivedBytes: received, isUnpacked: isUnpacked)
+          observer(layers)
+        }
+      }
+      try ensureBlob(blob, .blob(blob.digest)) { report($0) }
+      report(blob.sizeBytes)
+      try installation.unpack(layer: index)
+      report(blob.sizeBytes, isUnpacked: true)
+    }
+    try installation.commit()
+  }
+
+  private func ensureBlob(
+    _ blob: Descriptor, _ resource: RegistryFetch.Resource, progress: (Int64) -> Void
+  ) throws {
+    let target = directory.blob(blob.digest)
+    guard let registry else {
+      if Files.exists(target) { return }
+      throw ImageError.malformed("the archive", reason: "no file has the digest \(blob.digest)")
+    }
+    let access = BlobAccess(to: blob.digest, in: directory, on: registry.route)
+    if try access.isReusable() { return }
+    let draft = try BlobDraft(access.draftPath)
+    // Another pull may have fetched it while this one waited for the draft.
+    if try access.isReusable() { return }
+    try draft.resume()
+    while true {
+      let resumedBytes = draft.sizeBytes
+      if resumedBytes < blob.sizeBytes {
+        try registry.fetch(resource, into: draft, bytesMax: blob.sizeBytes, progress: progress)
+      }
+      let actual = draft.finish()
+      if actual == blob {
+        try access.recordDownload()
+        return try draft.publish(as: target)
+      }
+      try draft.reset()
+      // Bytes that another endpoint or a power failure has left are not this endpoint's fault.
+      if resumedBytes > 0 { continue }
+      throw actual.sizeBytes == blob.sizeBytes
+        ? ImageError.wrongDigest(expected: blob.digest, actual: actual.digest)
+        : ImageError.wrongSize(blob.digest, expectedBytes: blob.sizeBytes)
+    }
+  }
+}

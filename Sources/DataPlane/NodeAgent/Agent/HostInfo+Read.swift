@@ -1,0 +1,70 @@
+import Base
+import Linux
+import NodeAgentCore
+
+extension HostInfo {
+  /// From /proc and /etc. `directory`: where pods write.
+  static func read(directory: String) throws(Errno) -> HostInfo {
+    var info = HostInfo(
+      hostName: try Machine.hostName(), processors: Machine.processorCount,
+      memoryKibibytes: try memoryInfo()["MemTotal"] ?? 0)
+    info.storageKibibytes = Int64(clamping: try Files.space(directory).totalBytes / 1024)
+    info.kernel = try readFirstLine("/proc/sys/kernel/osrelease")
+    info.system = try systemName()
+    info.architecture = hostArchitecture
+    info.boot = try HostIdentity.bootID()
+    let machineFiles = ["/etc/machine-id", "/var/lib/dbus/machine-id"]
+    info.machineID = identifier(in: machineFiles)
+    // Like the kubelet, fall back to the machine ID if the firmware provides none.
+    info.systemUUID = identifier(
+      in: ["/sys/class/dmi/id/product_uuid", "/proc/device-tree/system-id"] + machineFiles)
+    info.runtimeVersion = "process://1"
+    return info
+  }
+
+  /// /proc/meminfo, kibibytes.
+  static func memoryInfo() throws(Errno) -> [String: Int64] {
+    var values: [String: Int64] = [:]
+    for line in try Files.read("/proc/meminfo").text.split(byte: "\n") {
+      let fields = line.split(whereSeparator: { $0 == " " || $0 == ":" })
+      if fields.count >= 2 { values[String(fields[0])] = Int64(fields[1]) }
+    }
+    return values
+  }
+
+  static func readNumber(_ path: String) throws(Errno) -> Int64? { Int64(try readFirstLine(path)) }
+
+  /// As Go and Kubernetes name it.
+  static var hostArchitecture: String {
+    #if arch(x86_64)
+      "amd64"
+    #elseif arch(arm64)
+      "arm64"
+    #else
+      "unknown"
+    #endif
+  }
+
+  /// Returns the ID in the first of the files that is readable and not empty.
+  private static func identifier(in paths: [String]) -> String {
+    let found = paths.lazy.map { Files.kernelText($0).prefix { $0 != "\n" && $0 != "\0" } }
+    return String(found.first { !$0.isEmpty } ?? "")
+  }
+
+  private static func readFirstLine(_ path: String) throws(Errno) -> String {
+    String(try Files.read(path).text.split(byte: "\n").first ?? "")
+  }
+
+  private static func systemName() throws(Errno) -> String {
+    do throws(Errno) {
+      for line in try Files.read("/etc/os-release").text.split(byte: "\n") {
+        guard line.hasPrefix("PRETTY_NAME=") else { continue }
+        return String(line.dropFirst("PRETTY_NAME=".count).filter { $0 != "\"" })
+      }
+      return "Linux"
+    } catch {
+      if error == .notFound { return "Linux" }
+      throw error
+    }
+  }
+}

@@ -1,0 +1,42 @@
+import Base
+import Linux
+
+/// A running `SupervisorTemplate` as the agent sees it. The template ends when this object goes.
+final class SupervisorTemplateClient {
+  let process: Process
+  private let requests: FileDescriptor
+  private let responses: FileDescriptor
+
+  private static let timeoutMilliseconds: Int32 = 10_000
+
+  /// Must be called on the main thread, whose children the supervisors then are.
+  init(executable: String, podsDirectory: String) throws(Errno) {
+    let input = try Pipe()
+    let output = try Pipe()
+    // A copy writes its own command line over this one, and needs room for a uid.
+    let padding = String(repeating: " ", count: 36)
+    var specification = ProcessSpecification(
+      executable, ["supervisor-template", "--pods", podsDirectory, "--room", padding])
+    specification.descriptors = [input.reader.rawValue, output.writer.rawValue, 2]
+    specification.directory = "/"
+    specification.newSession = true
+    process = try Process.spawn(specification)
+    requests = input.takeWriter()
+    responses = output.takeReader()
+  }
+
+  /// Has a supervisor made and answers its pid. It blocks for as long as a fork takes.
+  func startSupervisor(for pod: PodDirectory) throws(Errno) -> Int32 {
+    try requests.write(Bytes(pod.uid))
+    var epoll = try Epoll()
+    try epoll.add(responses.rawValue, .readable, data: 0)
+    var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
+    try epoll.wait(milliseconds: Self.timeoutMilliseconds, into: &events)
+    guard !events.isEmpty else { throw .timedOut }
+    guard let pid = Int32(try responses.read(SupervisorTemplate.messageBytesMax).text) else {
+      throw .noProcess
+    }
+    guard pid > 0 else { throw Errno(rawValue: -pid) }
+    return pid
+  }
+}

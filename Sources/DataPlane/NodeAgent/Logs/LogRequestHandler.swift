@@ -1,0 +1,167 @@
+import Base
+import Cryptography
+import EventLoop
+import HTTP
+import Linux
+import NodeAgentCore
+import Transport
+
+/// Knows the pods of a node.
+protocol PodLogLocator {
+  func logInfo(namespace: String, name: String) -> PodLogInfo?
+  func logInfo(uid: String) -> PodLogInfo?
+}
+
+/// Answers requests for the logs of containers, and feeds those who follow one.
+///
+/// On the loop's thread only.
+final class LogRequestHandler {
+  private let server: HTTPServer
+  private let logger: Logger
+  private let podsDirectory: String
+  private let locator: any PodLogLocator
+  private var watch: DirectoryWatchSource?
+  private var streams: [HTTPStreamID: LogStream] = [:]
+  /// Streams by the folder that their log is in.
+  private var streamsByWatch: [DirectoryWatchSource.Token: Set<HTTPStreamID>] = [:]
+
+  init(
+    server: HTTPServer, podsDirectory: String, locator: any PodLogLocator, loop: EventLoop,
+    logger: Logger
+  ) throws(Errno) {
+    self.server = server
+    self.podsDirectory = podsDirectory
+    self.locator = locator
+    self.logger = logger
+    watch = try DirectoryWatchSource(loop: loop) { [weak self] changes in
+      self?.handleChanges(changes)
+    }
+  }
+
+  func close() {
+    watch?.close()
+    watch = nil
+    for stream in streams.values { stream.close() }
+    streams = [:]
+  }
+
+  // MARK: - Followers
+
+  /// Somebody's record changed: containers may have ended.
+  func observedStateChanged() {
+    for id in streams.keys.sorted(by: Self.isOrderedBefore) { sendAvailable(id) }
+  }
+
+  private func handleChanges(_ changes: [DirectoryWatchSource.Change]) {
+    var changedStreams: Set<HTTPStreamID> = []
+    for change in changes {
+      guard let token = change.directory else {
+        changedStreams.formUnion(streams.keys)
+        continue
+      }
+      changedStreams.formUnion(streamsByWatch[token] ?? [])
+    }
+    for id in changedStreams.sorted(by: Self.isOrderedBefore) { sendAvailable(id) }
+  }
+
+  private static func isOrderedBefore(_ left: HTTPStreamID, _ right: HTTPStreamID) -> Bool {
+    (left.connection, left.stream) < (right.connection, right.stream)
+  }
+
+  /// Sends the available log data, as fast as the client reads it.
+  func sendAvailable(_ id: HTTPStreamID) {
+    guard let stream = streams[id], let sink = stream.sink else { return }
+    while !sink.isCongested {
+      switch stream.next(locator) {
+      case .bytes(let bytes): sink.send(bytes)
+      case .pending: return
+      case .end:
+        removeStream(id)
+        return sink.end()
+      case .failed(let error):
+        logger.error("failed to read a container log", ["path": stream.path, "error": error])
+        removeStream(id)
+        return sink.abort()
+      }
+    }
+  }
+
+  func removeStream(_ id: HTTPStreamID) {
+    guard let stream = streams.removeValue(forKey: id) else { return }
+    stream.close()
+    guard let token = stream.watch else { return }
+    streamsByWatch[token]?.remove(id)
+    guard streamsByWatch[token]?.isEmpty == true else { return }
+    streamsByWatch[token] = nil
+    do throws(Errno) {
+      try watch?.remove(token)
+    } catch {
+      // The folder went with its pod, and the watch with it.
+      logger.debug(
+        "the container log directory was removed", ["path": stream.path, "error": error])
+    }
+  }
+
+  // MARK: - Requests
+
+  func handle(
+    _ request: HTTPRequest, namespace: String, pod: String, container: String, on id: HTTPStreamID
+  ) {
+    let options: ContainerLogOptions
+    do throws(ContainerLogOptions.InvalidParameter) {
+      options = try ContainerLogOptions(query: request.query.text, now: Machine.wallTime())
+    } catch {
+      return server.respond(
+        .badRequest, text: "invalid value for parameter \(error.parameter)", on: id)
+    }
+    guard let info = locator.logInfo(namespace: namespace, name: pod) else {
+      return server.respond(.notFound, text: "pod \"\(pod)\" does not exist", on: id)
+    }
+    let attempt: Int
+    do throws(PodLogInfo.LookupError) {
+      attempt = try info.attempt(container, previous: options.previous, of: pod)
+    } catch {
+      switch error {
+      case .notFound(let text): return server.respond(.notFound, text: text, on: id)
+      case .badRequest(let text): return server.respond(.badRequest, text: text, on: id)
+      }
+    }
+    open(info, container, attempt, options, on: id)
+    guard let stream = streams[id] else { return }
+    stream.sink = startResponse(request, on: id)
+    if stream.sink == nil { removeStream(id) } else { sendAvailable(id) }
+  }
+
+  /// Sends the answer's head; returns nil where the client is gone.
+  private func startResponse(_ request: HTTPRequest, on id: HTTPStreamID) -> (any LogSink)? {
+    guard let codec = WebSocketLogCodec(request.fields, sha1: { Digest.hash($0, .sha1) }) else {
+      server.sendHead(.ok, ["content-type": "text/plain"], on: id)
+      return HTTPLogSink(server: server, id: id)
+    }
+    let socket = WebSocketLogSink(codec, id: id, handler: self)
+    return server.switchProtocols(codec.responseHeaders, on: id, to: socket) ? socket : nil
+  }
+
+  private func open(
+    _ info: PodLogInfo, _ container: String, _ attempt: Int, _ options: ContainerLogOptions,
+    on id: HTTPStreamID
+  ) {
+    let path = PodDirectory("\(podsDirectory)/\(info.uid)")
+      .logPath(container: container, attempt: attempt)
+    do throws(Errno) {
+      let stream = try LogStream(
+        LogStream.Source(uid: info.uid, container: container, attempt: attempt, path: path),
+        options)
+      let directory = Files.directory(of: PodLogFiles.resolve(path))
+      if options.follow, Files.exists(directory) {
+        // Watch before the first read, so that no later write is missed.
+        stream.watch = try watch?.add(directory, writes: true)
+        if let token = stream.watch { streamsByWatch[token, default: []].insert(id) }
+      }
+      streams[id] = stream
+    } catch {
+      logger.error("failed to open a container log", ["path": path, "error": error])
+      server.respond(.internalServerError, text: "cannot read the container log: \(error)", on: id)
+    }
+  }
+}

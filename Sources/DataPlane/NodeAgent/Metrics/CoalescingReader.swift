@@ -1,0 +1,28 @@
+import EventLoop
+import Linux
+
+/// Reads something slow on a thread of its own. All who ask meanwhile share the one result, so no
+/// number of requests makes work pile up. It is used on the loop's thread only.
+final class CoalescingReader<Value: Sendable> {
+  private let loop: EventLoop
+  private let worker: WorkerPool
+  private var waiting: [(Result<Value, Errno>) -> Void] = []
+
+  init(loop: EventLoop) throws(Errno) {
+    self.loop = loop
+    worker = try WorkerPool(threads: 1)
+  }
+
+  func read(
+    _ work: @escaping @Sendable () throws(Errno) -> Value,
+    completion: @escaping (Result<Value, Errno>) -> Void
+  ) {
+    waiting.append(completion)
+    guard waiting.count == 1 else { return }
+    loop.offload(to: worker) {
+      Result(catching: work)
+    } completion: { [self] result in
+      for completion in exchange(&waiting, with: []) { completion(result) }
+    }
+  }
+}

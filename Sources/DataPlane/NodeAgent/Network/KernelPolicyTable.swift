@@ -1,0 +1,63 @@
+import Base
+import Linux
+import Netlink
+import NodeNetworkCore
+
+/// Carries out a `PolicyCore`'s orders on this node's nftables table of one family.
+///
+/// A mark in the node's folder stands for as long as the table may. So a node that has never had a
+/// policy does not touch nftables, and one that has been rebooted knows that it had some.
+final class KernelPolicyTable {
+  let family: IPFamily
+  private let name: String
+  private let markerPath: String
+  private var writer: NFTableWriter?
+
+  init(_ family: IPFamily, nodeDirectory: String) {
+    self.family = family
+    // Several nodes may share a host.
+    name = "keelson-policy-" + String(CRC32C.checksum(Bytes(nodeDirectory)), radix: 16)
+    markerPath = "\(nodeDirectory)/policy-table-\(family)"
+  }
+
+  static func removeTables(nodeDirectory: String) throws(Errno) {
+    for family in IPFamily.allCases {
+      try KernelPolicyTable(family, nodeDirectory: nodeDirectory).removeTable()
+    }
+  }
+
+  var mayHaveTable: Bool { Files.exists(markerPath) }
+
+  /// Whether the kernel has the table. The mark outlives a reboot, but the table does not.
+  var hasTable: Bool {
+    mayHaveTable && (try? NFTable(name: name, family: family).exists()) != false
+  }
+
+  func execute(_ command: PolicyCore.Command) -> PolicyCore.Outcome {
+    do throws(Errno) {
+      try connect()
+      switch command {
+      case .apply(let changes): try writer?.commit(changes)
+      case .synchronize(let layout, let elements):
+        if !mayHaveTable { try Files.replace(markerPath, with: Bytes(name + "\n")) }
+        _ = try writer?.synchronize(layout, elements: elements)
+      case .remove: try removeTable()
+      case .check: if try writer?.mayHaveDrifted() == true { return .mayHaveDrifted }
+      }
+      return .current
+    } catch {
+      return .failed("cannot update the nftables table \(name) for \(family): \(error)")
+    }
+  }
+
+  private func connect() throws(Errno) {
+    if writer == nil { writer = try NFTableWriter(table: name, family: family) }
+  }
+
+  private func removeTable() throws(Errno) {
+    guard mayHaveTable else { return }
+    try connect()
+    try writer?.removeTable()
+    try Files.removeTree(markerPath)
+  }
+}

@@ -1,0 +1,51 @@
+import Base
+import Linux
+import Netlink
+import NodeAgentCore
+
+/// Opens and closes the host ports of one pod. A pod without any costs nothing here.
+struct PodHostPorts {
+  let link: PodLink
+
+  func open(to addresses: [IPAddress], _ settings: NetworkSettings) throws(HostFailure) {
+    guard !link.ports.isEmpty else { return }
+    try link.checkPorts(for: addresses.map(\.family))
+    for network in settings.families {
+      let table = NFTable(name: link.table, family: network.family)
+      guard let address = addresses.first(of: network.family), try !table.exists() else { continue }
+      try table.load(link.portRules(podAddress: address, serviceRange: network.serviceRange))
+      try clearConntrack()
+    }
+  }
+
+  func close() throws(HostFailure) {
+    guard !link.ports.isEmpty else { return }
+    for family in IPFamily.allCases { try NFTable(name: link.table, family: family).remove() }
+    try clearConntrack()
+  }
+
+  /// Rules see only a flow's first packet. A UDP or SCTP client that keeps sending from one port
+  /// would else never reach the new pod.
+  private func clearConntrack() throws(HostFailure) {
+    let ports = link.ports.filter { $0.transport != .tcp }
+    guard !ports.isEmpty else { return }
+    try trying(to: "clear the conntrack entries for the pod's host ports") { () throws(Errno) in
+      var filter = try NetlinkSocket(.netfilter)
+      var routes = try NetlinkSocket(.route)
+      let flows = try filter.dump(TrackedFlow.list) { message in
+        try TrackedFlow(message).flatMap { ports.contains(where: $0.matches(to:)) ? $0 : nil }
+      }
+      for flow in flows where routes.route(to: flow.destination.address)?.kind == .local {
+        try ignoringErrno(.notFound) { () throws(Errno) in try filter.perform([flow.deletion]) }
+      }
+    }
+  }
+}
+
+extension TrackedFlow {
+  fileprivate func matches(to port: PortMapping) -> Bool {
+    transport == port.transport.number && destination.port == port.hostPort
+      && (["", "::"].contains(port.hostAddress)
+        || IPAddress(port.hostAddress) == destination.address)
+  }
+}

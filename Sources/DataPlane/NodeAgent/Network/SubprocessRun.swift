@@ -1,0 +1,127 @@
+public import Base
+public import Linux
+public import NodeAgentCore
+
+/// A short program that was run to its end, while the calling thread waited.
+public struct SubprocessRun {
+  public let exit: ProcessExit
+  public let output: Bytes
+  public let errors: Bytes
+
+  /// The agent's own PATH may lack the folders of the administrator's programs.
+  public static let searchPath =
+    (Machine.environmentValue("PATH") ?? "") + ":/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin"
+  /// Each stream is cut off after this.
+  public static let outputBytesMax = 1 << 20
+  private static let errorSummaryLengthMax = 300
+
+  /// Runs the program. After `timeout` it is killed with all that it has started.
+  public init(_ program: ProcessSpecification, input: Bytes, timeout: Duration) throws(HostFailure)
+  {
+    var streams = try trying(to: "create pipes") { () throws(Errno) in try Streams(input: input) }
+    var program = program
+    program.descriptors = streams.childDescriptors
+    program.newGroup = true
+    // A program that outlived the agent could race with the next agent's call for the same pod.
+    program.deathSignal = .kill
+    let exit = try trying(to: "run \(program.path)") { () throws(Errno) -> ProcessExit? in
+      let child = try Process.spawn(program)
+      let hasExited = Result { () throws(Errno) in
+        try streams.transfer(untilExitOf: child, deadline: Machine.now() + timeout)
+      }
+      if hasExited != .success(true) { try Process.signalGroup(child.pid, .kill) }
+      let exit = try child.wait()
+      return try hasExited.get() ? exit : nil
+    }
+    guard let exit else { throw HostFailure("\(program.path) timed out after \(timeout)") }
+    self.exit = exit
+    (output, errors) = (streams.output.buffer.bytes, streams.errors.buffer.bytes)
+  }
+
+  public var hasSucceeded: Bool { exit == .exited(code: 0) }
+
+  /// The first line of its errors, or else its exit code.
+  public var errorSummary: String {
+    errors.text.prefix(Self.errorSummaryLengthMax).split(byte: "\n").first.map(String.init)
+      ?? "exit code \(exit.shellCode)"
+  }
+}
+
+/// A child's three pipes. Its ends stay open here too, so that writing raises no SIGPIPE, and only
+/// its exit counts as its end: a daemon that it leaves behind may hold the pipes for ever.
+private struct Streams: ~Copyable {
+  private let inputReader: FileDescriptor
+  private var inputWriter: FileDescriptor?
+  private var unwritten: Bytes
+  var output: Sink
+  var errors: Sink
+
+  init(input: Bytes) throws(Errno) {
+    let pipe = try Pipe()
+    try pipe.writer.setNonblocking()
+    let reader = try pipe.reader.duplicate()
+    let output = try Sink()
+    let errors = try Sink()
+    inputReader = reader
+    inputWriter = pipe.takeWriter()
+    unwritten = input
+    self.output = output
+    self.errors = errors
+  }
+
+  var childDescriptors: [Int32?] {
+    [inputReader.rawValue, output.pipe.writer.rawValue, errors.pipe.writer.rawValue]
+  }
+
+  /// Answers false where the deadline came first.
+  mutating func transfer(untilExitOf child: Process, deadline: Instant) throws(Errno) -> Bool {
+    let (streamTag, exitTag): (UInt64, UInt64) = (0, 1)
+    let process = try ProcessDescriptor(pid: child.pid)
+    defer { extendLifetime(process) }
+    var epoll = try Epoll()
+    try epoll.add(process.rawValue, .readable, data: exitTag)
+    try epoll.add(output.pipe.reader.rawValue, .readable, data: streamTag)
+    try epoll.add(errors.pipe.reader.rawValue, .readable, data: streamTag)
+    if let number = inputWriter?.rawValue { try epoll.add(number, .writable, data: streamTag) }
+    while case let remaining = (deadline - Machine.now()).milliseconds, remaining > 0 {
+      var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
+      try epoll.wait(milliseconds: Int32(clamping: remaining), into: &events)
+      try writeInput()
+      try output.drain()
+      try errors.drain()
+      if events.contains(where: { $0.data == exitTag }) { return true }
+    }
+    return false
+  }
+
+  private mutating func writeInput() throws(Errno) {
+    guard let writer = inputWriter.take() else { return }
+    do {
+      unwritten = unwritten.dropFirst(try writer.writeSome(unwritten))
+    } catch {
+      guard error == .wouldBlock else { throw error }
+    }
+    if !unwritten.isEmpty { inputWriter = consume writer }
+  }
+}
+
+private struct Sink: ~Copyable {
+  let pipe: Pipe
+  var buffer = ByteBuffer()
+
+  init() throws(Errno) {
+    let pipe = try Pipe()
+    try pipe.reader.setNonblocking()
+    self.pipe = pipe
+  }
+
+  /// One read empties the pipe, which holds less than is asked for.
+  mutating func drain() throws(Errno) {
+    do {
+      let part = try pipe.reader.read(SubprocessRun.outputBytesMax)
+      buffer.write(part.prefix(min(part.count, SubprocessRun.outputBytesMax - buffer.count)))
+    } catch {
+      guard error == .wouldBlock else { throw error }
+    }
+  }
+}

@@ -1,0 +1,59 @@
+import Linux
+import NodeAgentCore
+
+/// Measures how much each pod uses of a resource that is short. It blocks its thread.
+struct PodUsageScanner: Sendable {
+  let podsDirectory: String
+
+  /// Returns the uses by the pods' uids. On a full disk it first removes the logs of ended pods.
+  func perform(
+    _ scan: UsageScan, running: [RunningContainer]
+  ) throws(HostFailure) -> [String: PodResourceUsage] {
+    try trying(to: "measure pod usage for \(scan.signal.rawValue)") { () throws(Errno) in
+      switch scan.signal {
+      case .memory:
+        let sample = try UsageSample.read(running, podsDirectory: podsDirectory)
+        return sumByPod(scan, running) { sample.containers[$0]?.workingSetBytes ?? 0 }
+      case .processes:
+        let home = try ParentCgroup.discover()
+        return sumByPod(scan, running) {
+          Int64($0.cgroup(in: home, podsDirectory: podsDirectory).threads.count)
+        }
+      case .nodeBytes: return try diskUsage(scan, \.bytes)
+      case .nodeInodes: return try diskUsage(scan, \.inodes)
+      case .imageBytes, .imageInodes: return [:]
+      }
+    }
+  }
+
+  private func sumByPod(
+    _ scan: UsageScan, _ running: [RunningContainer], of amount: (RunningContainer) -> Int64
+  ) -> [String: PodResourceUsage] {
+    var usage = scan.pods.mapValues { _ in PodResourceUsage() }
+    for container in running {
+      let used = amount(container)
+      usage[container.pod]?.containers[container.name] = used
+      usage[container.pod]?.total += used
+    }
+    return usage
+  }
+
+  private func diskUsage(
+    _ scan: UsageScan, _ amount: (DiskUsage) -> Int64
+  ) throws(Errno) -> [String: PodResourceUsage] {
+    for uid in scan.terminatedPods {
+      // Eviction must work even if /var/log is read-only.
+      _ = Result { try PodLogFiles(PodDirectory("\(podsDirectory)/\(uid)")).remove() }
+    }
+    var usage: [String: PodResourceUsage] = [:]
+    for (uid, containers) in scan.pods {
+      let pod = PodDirectory("\(podsDirectory)/\(uid)")
+      var podUsage = PodResourceUsage(total: amount(DiskUsage(ofPod: pod)))
+      for name in containers {
+        podUsage.containers[name] = amount(DiskUsage(ofContainer: name, in: pod))
+      }
+      usage[uid] = podUsage
+    }
+    return usage
+  }
+}

@@ -1,0 +1,101 @@
+import Base
+import EventLoop
+import Linux
+import NodeAgentCore
+
+/// Does to containers what their probes and hooks ask for, and looks at their processes. Each call
+/// is answered once, at its time-out at the latest; on the loop's thread only.
+final class ContainerCallRunner {
+  private let loop: EventLoop
+  private let podsDirectory: String
+  private let completion: (ContainerCall, ContainerCallResult) -> Void
+  private let boot: String
+  private let cgroups: ParentCgroup
+  private let network: NetworkProber
+  private let runner: ProbeRunnerClient
+  /// The commands beside processes of the host, by their pids.
+  private var commands: [Int32: HostExecCommand] = [:]
+
+  init(
+    podsDirectory: String, loop: EventLoop,
+    completion: @escaping (ContainerCall, ContainerCallResult) -> Void
+  ) throws(Errno) {
+    self.podsDirectory = podsDirectory
+    self.loop = loop
+    self.completion = { completion($0, $0.ignoringFreeze($1)) }
+    boot = try HostIdentity.bootID()
+    cgroups = try ParentCgroup.discover()
+    network = NetworkProber(loop: loop, completeCall: self.completion)
+    runner = ProbeRunnerClient(podsDirectory: podsDirectory)
+  }
+
+  /// Never answers from within this call.
+  func perform(_ call: ContainerCall) {
+    if call.isProbe, PodFreezer.wasFrozen(call.uid, within: .zero) {
+      return loop.submitLocally { [self] in completion(call, ContainerCall.frozenOutcome) }
+    }
+    let directory = PodDirectory("\(podsDirectory)/\(call.uid)")
+    let isContainer = call.spec.oci != nil
+    switch call.action {
+    case .inspect(let process):
+      let group =
+        isContainer
+        ? ContainerCgroups(directory, in: cgroups).group(container: call.spec.name) : nil
+      let activity = ProcessActivity(of: process, boot: boot, group: group)
+      loop.submitLocally { [self] in completion(call, .inspected(activity)) }
+    case .exec(let command) where isContainer:
+      ContainerExecCommand(command, call, directory: directory, loop: loop)
+        .start(runner: runner) { [self] in completion(call, $0) }
+    case .exec(let command): executeOnHost(command, for: call, in: directory)
+    case .httpGet(let get): network.request(get, for: call)
+    case .tcpSocket(let host, let port): network.connect(host, port, for: call)
+    case .grpc(let port, let service): network.checkHealth(port, service, for: call)
+    case .sleep(let seconds):
+      _ = loop.schedule(after: min(.seconds(seconds), call.timeout)) { [self] in
+        completion(call, .succeeded)
+      }
+    }
+  }
+
+  /// To be called for each child that the agent has reaped and does not know.
+  func childExited(pid: Int32, exit: ProcessExit) {
+    runner.childExited(pid: pid)
+    commands.removeValue(forKey: pid)?.processExited(exit)
+  }
+
+  func close() {
+    for command in commands.values { command.process.killWithGroup() }
+  }
+
+  private func executeOnHost(
+    _ arguments: [String], for call: ContainerCall, in directory: PodDirectory
+  ) {
+    let group = cgroups.group(directory.cgroupName(container: call.spec.name))
+    do throws(Errno) {
+      let command = try HostExecCommand(
+        arguments, call, groupFiles: group.processFiles.filter(Files.exists), loop: loop
+      ) { [self] in completion(call, $0) }
+      commands[command.process.pid] = command
+    } catch {
+      loop.submitLocally { [self] in
+        completion(call, .errored("cannot execute \(arguments[0]): \(error)"))
+      }
+    }
+  }
+}
+
+extension ContainerCall {
+  /// It counts neither as a success nor as a failure.
+  fileprivate static let frozenOutcome = ContainerCallResult.errored(
+    "the pod is frozen while a backup copies its volumes")
+
+  fileprivate var isProbe: Bool { [.startup, .readiness, .liveness].contains(purpose) }
+
+  /// A probe that failed while the pod was frozen says nothing about the pod's health.
+  fileprivate func ignoringFreeze(_ outcome: ContainerCallResult) -> ContainerCallResult {
+    guard isProbe, case .failed = outcome,
+      PodFreezer.wasFrozen(uid, within: timeout + .seconds(1))
+    else { return outcome }
+    return Self.frozenOutcome
+  }
+}

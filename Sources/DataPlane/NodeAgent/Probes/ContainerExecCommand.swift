@@ -1,0 +1,112 @@
+import Base
+import EventLoop
+import Linux
+import NodeAgentCore
+
+/// The command of a probe or a hook, run within a container.
+///
+/// A probe goes to the probe runner first. A hook, and a probe that the runner cannot start, goes
+/// to the pod's supervisor. That is retried until the timeout, since it may be restarting.
+final class ContainerExecCommand: TCPConnectionDelegate {
+  private let arguments: [String]
+  private let call: ContainerCall
+  private let directory: PodDirectory
+  private let loop: EventLoop
+  private var result: CommandResult
+  private var frames = SupervisorFrameReader()
+  private var connection: TCPConnection?
+  private var usesRunner = true
+  private var timer: LoopTimer?
+  private var completion: ((ContainerCallResult) -> Void)?
+
+  private static let retryDelay = Duration.milliseconds(100)
+
+  init(_ arguments: [String], _ call: ContainerCall, directory: PodDirectory, loop: EventLoop) {
+    self.arguments = arguments
+    self.call = call
+    self.directory = directory
+    self.loop = loop
+    result = CommandResult(of: arguments)
+  }
+
+  /// `completion` runs once, and never within this call.
+  func start(runner: ProbeRunnerClient, completion: @escaping (ContainerCallResult) -> Void) {
+    self.completion = completion
+    timer = loop.schedule(after: call.timeout) { [self] in
+      timer = nil
+      connection?.send(SupervisorFrame.kill.encoded)
+      finish(result.timedOut(after: call.timeout))
+    }
+    // The runner exits with the agent, which must not kill a hook or its background processes.
+    if call.purpose == .postStart || call.purpose == .preStop { return fallBackToSupervisor() }
+    sendRequest(for: ProbeTarget(call).text, runner.connect)
+  }
+
+  private func sendRequest(for container: String, _ connect: () throws(Errno) -> Socket) {
+    guard completion != nil else { return }
+    frames = SupervisorFrameReader()
+    result = CommandResult(of: arguments)
+    do throws(Errno) {
+      connection = try TCPConnection(local: connect(), loop: loop, delegate: self)
+      let request = StreamRequest(container: container, command: arguments)
+      connection?.write(SupervisorFrame.open(request).encoded)
+    } catch {
+      fallBackToSupervisor()
+    }
+  }
+
+  private func fallBackToSupervisor() {
+    guard completion != nil else { return }
+    _ = loop.schedule(after: usesRunner ? .zero : Self.retryDelay) { [self] in
+      // The supervisor knows a container by its name, which the next attempt bears too.
+      guard ProcessActivity(of: call.process, boot: call.process.boot) != .exited else {
+        return finish(.failed("container is not running"))
+      }
+      sendRequest(for: call.spec.name, directory.connectToStreams)
+    }
+    usesRunner = false
+  }
+
+  /// The runner's child tells of a program that it cannot execute by its output and its exit code.
+  private func outcome(exitCode: Int32) -> ContainerCallResult {
+    let outcome = result.exited(code: exitCode)
+    guard usesRunner, exitCode == 126, case .failed(let text) = outcome,
+      let program = arguments.first, text.hasPrefix("cannot execute \(program): ")
+    else { return outcome }
+    return .errored(text)
+  }
+
+  private func finish(_ outcome: ContainerCallResult) {
+    guard let completion else { return }
+    self.completion = nil
+    if let timer { loop.cancel(timer) }
+    connection?.abort()
+    completion(outcome)
+  }
+
+  // MARK: - The connection
+
+  func received(_ bytes: Bytes, on connection: TCPConnection) {
+    do throws(SupervisorFrameReader.Failure) {
+      for frame in try frames.read(bytes) {
+        switch frame {
+        case .output(let bytes), .errors(let bytes): result.append(bytes)
+        case .exited(let code): finish(outcome(exitCode: code))
+        case .failed(let message): usesRunner ? connection.abort() : finish(.errored(message))
+        case .open, .input, .inputEnd, .resize, .kill: break
+        }
+      }
+    } catch {
+      finish(.failed("cannot read the result of the command: \(error)"))
+    }
+  }
+
+  func closed(_ connection: TCPConnection, because reason: TCPCloseReason) {
+    self.connection = nil
+    fallBackToSupervisor()
+  }
+
+  func peerClosed(_ connection: TCPConnection) { connection.abort() }
+  func connected(_ connection: TCPConnection) {}
+  func congestionChanged(_ connection: TCPConnection) {}
+}

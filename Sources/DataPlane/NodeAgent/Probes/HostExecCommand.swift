@@ -1,0 +1,77 @@
+import Base
+import EventLoop
+import Linux
+import NodeAgentCore
+
+/// A command that is run beside a pod's process on the host, with its variables, folder and control
+/// group.
+final class HostExecCommand {
+  let process: Process
+  private var output: ContainerOutput?
+  private var result: CommandResult
+  private var timer: LoopTimer?
+  private let loop: EventLoop
+  private var completion: ((ContainerCallResult) -> Void)?
+
+  /// `completion` runs once, and never within this call.
+  init(
+    _ arguments: [String], _ call: ContainerCall, groupFiles: [String], loop: EventLoop,
+    completion: @escaping (ContainerCallResult) -> Void
+  ) throws(Errno) {
+    self.loop = loop
+    self.completion = completion
+    result = CommandResult(of: arguments)
+    let environment = ContainerEnvironment(Machine.environment).merged(with: call.spec.environment)
+    guard let path = Process.find(arguments[0], path: environment.searchPath) else {
+      throw .notFound
+    }
+    let pipe = try Pipe()
+    var specification = ProcessSpecification(path)
+    specification.arguments = arguments
+    specification.environment = environment.assignments
+    specification.directory = call.spec.workingDirectory ?? "/"
+    specification.descriptors = [nil, pipe.writer.rawValue, pipe.writer.rawValue]
+    specification.newSession = true
+    specification.deathSignal = .kill
+    specification.cgroupFiles = groupFiles
+    process = try OOMScore.spawn(specification, score: OOMScore.read(of: call.process.pid))
+    output = try ContainerOutput(pipe.reader.duplicate(), loop: loop) { [unowned self] bytes, _ in
+      result.append(bytes)
+    }
+    timer = loop.schedule(after: call.timeout) { [weak self] in self?.timedOut(after: call.timeout)
+    }
+  }
+
+  /// To be called once its process has been reaped.
+  func processExited(_ exit: ProcessExit) {
+    output?.detach()
+    output = nil
+    if let timer { loop.cancel(timer) }
+    finish(result.exited(code: exit.shellCode))
+  }
+
+  private func timedOut(after timeout: Duration) {
+    timer = nil
+    process.killWithGroup()
+    finish(result.timedOut(after: timeout))
+  }
+
+  private func finish(_ outcome: ContainerCallResult) {
+    let completion = completion
+    self.completion = nil
+    completion?(outcome)
+  }
+}
+
+extension Process {
+  /// Kills a child that leads a process group, or is about to, with all members of that group.
+  func killWithGroup() {
+    do throws(Errno) {
+      try signal(.kill)
+      try Process.signalGroup(pid, .kill)
+    } catch {
+      // It has ended by itself, or had no group yet.
+      return
+    }
+  }
+}

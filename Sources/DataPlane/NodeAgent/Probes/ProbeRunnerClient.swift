@@ -1,0 +1,37 @@
+import Base
+import Linux
+
+/// The agent's way to its `ProbeRunner`, which is started for the first command, and again after it
+/// has ended. For the loop's thread only.
+final class ProbeRunnerClient {
+  private let podsDirectory: String
+  private var process: Process?
+
+  init(podsDirectory: String) {
+    self.podsDirectory = podsDirectory
+  }
+
+  private var socketPath: String { Files.directory(of: podsDirectory) + "/probes" }
+
+  func connect() throws(Errno) -> Socket {
+    if process == nil { process = try start() }
+    return try Socket.connect(toPath: socketPath)
+  }
+
+  func childExited(pid: Int32) {
+    if process?.pid == pid { process = nil }
+  }
+
+  /// The socket listens before the runner exists, so nobody has to wait for its start.
+  private func start() throws(Errno) -> Process {
+    let program = try Mounts.readOnlyView(of: "/proc/self/exe")
+    let listener = try Socket.listen(atPath: socketPath)
+    try Files.setMode(socketPath, 0o600)
+    var specification = ProcessSpecification("/proc/self/fd/\(ProbeRunner.programDescriptor)")
+    specification.arguments = ["keelson", "probe-runner", "--pods", podsDirectory]
+    specification.descriptors = [nil, nil, 2, listener.rawValue, program.rawValue]
+    specification.newSession = true
+    specification.deathSignal = .terminate
+    return try Process.spawn(specification)
+  }
+}

@@ -1,0 +1,199 @@
+import Base
+import EventLoop
+import Linux
+import NodeAgentCore
+import Objects
+
+/// One attempt of one container, from its spawn or adoption to its sweep.
+final class ContainerAttempt {
+  private let spec: ContainerSpec
+  private let number: Int
+  private let context: SupervisorContext
+  private let directory: AttemptDirectory
+  private let driver: any ContainerDriver
+  private let streams: ContainerStreams
+  private let report: (PodSupervision.Event) -> Void
+  /// The first process, as long as it is watched.
+  private var process: ProcessIdentity?
+  /// These two watch an adopted process, which is no child.
+  private var watcher: ProcessWatcher?
+  private var handle: ProcessDescriptor?
+  private var commands: [Command] = []
+  /// The runtime ID of a container whose program waits for a client to attach.
+  private var deferredRuntimeID: String?
+
+  private struct Command {
+    weak var process: ExecProcess?
+  }
+
+  /// The code that attached clients get for an end that nobody saw.
+  private static let unknownCode: Int32 = 137
+
+  init(
+    _ spec: ContainerSpec, number: Int, qosClass: PodResources.QoSClass,
+    _ context: SupervisorContext,
+    report: @escaping (PodSupervision.Event) -> Void
+  ) throws(HostFailure) {
+    self.spec = spec
+    self.number = number
+    self.context = context
+    self.report = report
+    directory = AttemptDirectory(pod: context.directory, container: spec.name)
+    if let oci = spec.oci {
+      driver = try RuncDriver(spec, oci, context)
+    } else {
+      driver = try HostProcessDriver(spec, in: context.directory, oomScore: qosClass.oomScore())
+    }
+    streams = try trying(to: "open the container's log") { () throws(Errno) in
+      try ContainerStreams(spec, attempt: number, context)
+    }
+  }
+
+  // MARK: - Beginning
+
+  /// Reports `spawned` or `startFailed`, unless it throws.
+  func spawn(in pod: PodStateSnapshot) throws(HostFailure) {
+    // The last sweep has failed.
+    if directory.exists { try ContainerCleanup.remove(directory, process: nil, boot: context.boot) }
+    let stdio = try trying(to: "create the container's standard streams") { () throws(Errno) in
+      try Files.makeDirectories(directory.path)
+      return try streams.makeStandardIO()
+    }
+    try driver.create(stdio, in: pod) { [self] outcome in
+      do throws(HostFailure) {
+        let launch = try outcome.get()
+        try trying(to: "monitor the container") { () throws(Errno) in try watch(launch) }
+      } catch {
+        report(.startFailed(name: spec.name, attempt: number, message: error.message))
+      }
+    }
+  }
+
+  private func watch(_ launch: LaunchedProcess) throws(Errno) {
+    try streams.connect(to: launch)
+    let child = try ProcessIdentity(ofChild: launch.pid, boot: context.boot)
+    process = child
+    report(.spawned(name: spec.name, attempt: number, child, runtimeID: launch.runtimeID))
+    context.children.watch(child.pid) { [self] exit in
+      report(.exited(name: spec.name, recordExit(child, ProcessExitStatus(exit))))
+    }
+  }
+
+  /// Takes over the process that a lost supervisor has recorded.
+  func adopt(_ orphan: ProcessIdentity) throws(Errno) -> PodSupervision.RecoveredContainer {
+    do throws(Errno) {
+      try streams.reconnect()
+      if try orphan.waitForExit(within: .zero, boot: context.boot) { throw .noProcess }
+      handle = try orphan.handle(boot: context.boot)
+      watcher = try ProcessWatcher(pid: orphan.pid, loop: context.loop) { [self] in
+        report(.exited(name: spec.name, recordExit(orphan, exitStatus(of: orphan))))
+      }
+      process = orphan
+      return .alive
+    } catch {
+      // Without fifos it is being swept, or an earlier release gave it pipes that are broken now.
+      guard error == .noProcess || error == .notFound else { throw error }
+      let end =
+        try orphan.hasExecuted() ? exitStatus(of: orphan) : directory.recordedExit(of: orphan)
+      return recordExit(orphan, end).map { .exited($0) } ?? .needsCleanup
+    }
+  }
+
+  func unpause(runtimeID: String) {
+    if streams.awaitsClient {
+      deferredRuntimeID = runtimeID
+      return
+    }
+    context.tryOrLog("link the log of container \(spec.name) in \(PodLogFiles.linksDirectory)") {
+      try streams.log.link(containerID: runtimeID.isEmpty ? processID : runtimeID)
+    }
+    let fail = { [report, name = spec.name, number] (failure: HostFailure) in
+      report(.startFailed(name: name, attempt: number, message: failure.message))
+    }
+    do throws(HostFailure) {
+      let hasExecuted = try trying(to: "inspect the container") { () throws(Errno) in
+        try process?.hasExecuted() ?? true
+      }
+      try driver.unpause(runtimeID: runtimeID, hasExecuted: hasExecuted, onFailure: fail)
+    } catch {
+      fail(error)
+    }
+  }
+
+  /// An ID for a host process. Log collectors expect 64 hexadecimal digits in the name of a link.
+  private var processID: String {
+    let parts: [UInt64] = [0, 0, UInt64(clamping: process?.pid ?? 0), process?.startTicks ?? 0]
+    return parts.map { Hex.digits($0) }.joined()
+  }
+
+  // MARK: - While it runs
+
+  func send(_ signal: PodSupervision.StopSignal) {
+    guard let process else { return }
+    context.tryOrLog("signal container \(spec.name)") { try driver.send(signal, to: process) }
+  }
+
+  var isRunning: Bool { process != nil }
+
+  func serve(_ request: StreamRequest, _ session: ClientSession) throws(HostFailure) {
+    if request.command.isEmpty {
+      session.target = streams
+      streams.attach(session)
+      if let id = deferredRuntimeID.take() { unpause(runtimeID: id) }
+      return session.targetIsReady()
+    }
+    let exec = ContainerControl.Exec(request.command)
+    try spec.authorize(exec)
+    if let name = exec.signal {
+      guard let signal = Signal(stopSignal: name) else {
+        throw HostFailure("unknown signal \(name)")
+      }
+      try trying(to: "send \(name)") { () throws(Errno) in
+        try process?.signal(signal, boot: context.boot)
+      }
+      return session.finish(.exited(code: 0))
+    }
+    let command = ExecProcess(for: session, context)
+    session.target = command
+    commands = commands.filter { $0.process != nil } + [Command(process: command)]
+    try command.start(request, by: driver)
+  }
+
+  // MARK: - Ending
+
+  /// The zombie is read before the note, because the agent writes the note before it reaps.
+  private func exitStatus(of orphan: ProcessIdentity) -> ProcessExitStatus? {
+    let unreaped = Process.exit(ofZombie: orphan.pid, startTicks: orphan.startTicks)
+    return directory.recordedExit(of: orphan)
+      ?? (unreaped ?? handle?.exit).map(ProcessExitStatus.init)
+  }
+
+  /// Completes the exit status with data that the cleanup will destroy, and saves it.
+  private func recordExit(_ exited: ProcessIdentity, _ end: ProcessExitStatus?)
+    -> ProcessExitStatus?
+  {
+    process = nil
+    streams.close(code: end?.shellCode ?? Self.unknownCode)
+    guard var end else { return nil }
+    end.wasOutOfMemory = end.wasOutOfMemory || driver.wasOutOfMemory
+    end.resourceUsage = driver.resourceUsage
+    context.tryOrLog("record the exit of container \(spec.name)") {
+      if let oci = spec.oci, end.message.isEmpty {
+        let message = TerminationMessage(oci, in: directory)
+        end.message = try message.read(attempt: number, hasFailed: end.shellCode != 0)
+      }
+      try directory.write(ExitRecord(process: exited, status: end))
+    }
+    return end
+  }
+
+  /// Releases all resources and stops reporting; `ContainerCleanup` does the rest.
+  func close() {
+    if let process { context.children.unwatch(process.pid) }
+    watcher?.cancel()
+    watcher = nil
+    context.tryOrLog("stop runc") { try driver.cancel() }
+    for command in commands { command.process?.kill() }
+    streams.close(code: Self.unknownCode)
+  }
+}

@@ -1,0 +1,44 @@
+import Base
+import ImageStoreCore
+import JSON
+import Linux
+import NodeAgentCore
+
+/// Goes through the decisions of a container's start without carrying any out.
+///
+/// Swift builds the description of a generic type when the type is first used. After a rehearsal in
+/// the `SupervisorTemplate`, supervisors find those descriptions ready, and share their memory.
+enum SupervisorWarmUp {
+  static func run() throws {
+    var spec = ContainerSpec(
+      name: "main", arguments: ["true"], environment: [EnvironmentVariable("NAME", "value")])
+    spec.oci = OCIContainer(imageName: "image", image: LocalImage(id: "id"))
+    var sandbox = Sandbox(id: "id")
+    sandbox.mounts = [BindMount(source: "/source", target: "/target")]
+    var desiredState = DesiredPodState(
+      generation: 1, containers: [DesiredContainerState(spec: spec, attempt: 1)])
+    desiredState.sandbox = sandbox
+    try planBundle(of: spec, in: sandbox)
+    try supervise(DesiredPodState(decoding: desiredState.encoded))
+  }
+
+  private static func supervise(_ desiredState: DesiredPodState) throws {
+    var supervision = PodSupervision(observedState: ObservedPodState())
+    var effects: [PodSupervision.Effect] = []
+    let moment = Moment(instant: Machine.now(), wall: Machine.wallTime())
+    supervision.step(
+      [.start(boot: "", found: [:]), .desiredStateChanged(desiredState)], at: moment, into: &effects
+    )
+    _ = try ObservedPodState(decoding: supervision.observedState.encoded)
+  }
+
+  private static func planBundle(of spec: ContainerSpec, in sandbox: Sandbox) throws {
+    let group = try ContainerCgroups(PodDirectory("/rehearsal")).pod
+    let host = try ContainerHost.read(podGroup: group, withDevices: false)
+    var plan = BundlePlan(spec, in: sandbox, on: host)
+    plan.accounts = ImageAccounts(passwd: "root:x:0:0::/root:", group: "root:x:0:")
+    let process = try plan.process()
+    _ = (process.encoded, plan.configuration(process, root: "/", cgroup: "/").text())
+    _ = (Signal(stopSignal: ""), RuncCall.environment)
+  }
+}

@@ -1,0 +1,38 @@
+public import Base
+import JSON
+
+extension PodTokenRequest {
+  /// The call that asks for the token, which then ends with the pod.
+  public var call: APICall {
+    let owner: JSONValue = [
+      "apiVersion": "v1", "kind": "Pod", "name": .string(pod.name), "uid": .string(pod.uid),
+    ]
+    let spec: JSONValue = [
+      "audiences": .array(audience.isEmpty ? [] : [.string(audience)]),
+      "expirationSeconds": .number(JSONNumber(expirationSeconds)), "boundObjectRef": owner,
+    ]
+    return .create(
+      ["apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": spec],
+      at: APICall.path(in: pod.namespace, "serviceaccounts", account, "token"))
+  }
+
+  /// Parses the API server's response to `call`.
+  public func outcome(status: Int, body: Bytes) -> Result<IssuedToken, HostFailure> {
+    guard let response = try? JSONValue(parsing: body) else {
+      return .failure(failure("the API server returned status \(status) with invalid JSON"))
+    }
+    guard let text = response["status"]?["token"]?.string, !text.isEmpty,
+      let expiry = response["status"]?["expirationTimestamp"]?.string.flatMap(
+        WallTime.init(rfc3339:))
+    else {
+      let reason =
+        response["message"]?.string ?? "the API server returned status \(status) without a token"
+      return .failure(failure(reason))
+    }
+    return .success(IssuedToken(text: text, expiry: expiry))
+  }
+
+  public func failure(_ reason: String) -> HostFailure {
+    HostFailure("failed to fetch token for service account \"\(account)\": \(reason)")
+  }
+}

@@ -1,0 +1,59 @@
+import Base
+
+/// Keeps a supervisor that cannot work (a full disk, a broken record) from being started in a loop.
+struct SupervisorBackoff: Equatable, Sendable {
+  private var failures = 0
+  private var wasKilled = false
+  private var startedAt: Instant?
+  private(set) var notBefore: Instant?
+
+  private static let firstDelay = Duration.seconds(1)
+  private static let longestDelay = Duration.seconds(60)
+
+  /// After a run of this length, earlier failures are forgotten.
+  private static let longRun = Duration.seconds(10)
+
+  /// The time at which the running supervisor is known to have started successfully.
+  var stableAt: Instant? { startedAt.map { $0 + .seconds(2) } }
+
+  mutating func started(now: Instant) {
+    startedAt = now
+  }
+
+  mutating func exited(_ exit: SupervisorExit, now: Instant) {
+    let isLong = startedAt.map { now - $0 >= Self.longRun } ?? false
+    startedAt = nil
+    if exit == .normal || exit == .killed && isLong { self = SupervisorBackoff() }
+    switch exit {
+    case .normal: break
+    case .failed: postpone(now: now)
+    case .killed:
+      // Its containers run on, and their output waits for a reader: the first kill costs no time.
+      if wasKilled { postpone(now: now) }
+      wasKilled = true
+    }
+  }
+
+  private mutating func postpone(now: Instant) {
+    failures = min(failures + 1, 10)
+    let delay = Self.firstDelay * (1 << (failures - 1))
+    notBefore = now + min(delay, Self.longestDelay)
+  }
+}
+
+/// How a pod's supervisor ended.
+public enum SupervisorExit: Hashable, Sendable, CustomStringConvertible {
+  /// It had nothing more to do, or another one holds the lock.
+  case normal
+  /// It could not be started, or not do its work: why, in one line.
+  case failed(String)
+  case killed
+
+  public var description: String {
+    switch self {
+    case .normal: "exited normally"
+    case .failed(let reason): reason
+    case .killed: "killed by a signal"
+    }
+  }
+}

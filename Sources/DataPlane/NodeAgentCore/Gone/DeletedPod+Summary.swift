@@ -1,0 +1,78 @@
+public import Base
+import JSON
+import Objects
+public import PodHistory
+
+extension DeletedPod {
+  /// Sums up the files of a pod that has left its node. `log` returns the last lines of one attempt
+  /// of a container. The result is nil if the desired pod cannot be read.
+  public init?(
+    _ stored: StoredPod, history: PodHistory, deletedAt: WallTime, log: (String, Int) -> Bytes
+  ) {
+    guard
+      case .success(.object(let pod)) = Result(catching: {
+        try JSONValue(parsing: stored.spec.value)
+      })
+    else { return nil }
+    let (meta, origin) = (ObjectMeta(of: pod), pod["origin"])
+    self.init(namespace: meta.namespace, name: meta.name, uid: stored.uid, deletedAt: deletedAt)
+    labels = meta.labels
+    namespaceUID = origin?["namespaceUID"]?.string ?? ""
+    owner = origin?["owner"]?.string ?? ""
+    reason = stored.desiredState?.failure?.reason ?? origin?["reason"]?.string ?? ""
+    message = stored.desiredState?.failure?.message ?? origin?["message"]?.string ?? ""
+    events = history.events
+
+    let observedState = stored.observedState ?? ObservedPodState()
+    var history = history
+    history.add(observedState)
+    let logCount = observedState.containers.flatMap(\.exits).count
+    containers = CoreV1.Pod(pod).spec.allContainers.map { spec in
+      let name = spec.name
+      var container = Container(name: name, image: spec.image)
+      container.peak = history.peaks[name]
+      container.attempts = (observedState[name]?.exits ?? []).map { exit in
+        Attempt(exit, log: LogTail.text(of: log(name, exit.attempt), logCount: logCount))
+      }
+      return container
+    }
+  }
+}
+
+extension DeletedPod.Attempt {
+  fileprivate init(_ exit: ContainerExit, log: String) {
+    self.init(
+      number: Int64(exit.attempt), exitCode: Int64(exit.code), reason: exit.reason.rawValue,
+      startedAt: exit.startedAt, finishedAt: exit.finishedAt)
+    message = exit.message
+    self.log = log
+  }
+}
+
+extension PodHistory {
+  public mutating func add(_ event: PodEventRecord, at time: WallTime) {
+    add(
+      DeletedPod.Event(
+        isWarning: event.isWarning, reason: event.reason,
+        message: EventSeries.truncated(event.message), lastSeen: time))
+  }
+
+  /// Raises the peaks by the attempts that have ended, which no sample may have met.
+  public mutating func add(_ observedState: ObservedPodState) {
+    for container in observedState.containers {
+      for exit in container.exits {
+        guard let used = exit.resourceUsage else { continue }
+        add(used.usage(overMilliseconds: exit.ranMilliseconds), of: container.name)
+      }
+    }
+  }
+}
+
+extension ObservedContainerState {
+  /// The older end comes first.
+  fileprivate var exits: [ContainerExit] {
+    let earlier = previous.map { [$0] } ?? []
+    guard case .exited(let last) = state else { return earlier }
+    return earlier + [last]
+  }
+}

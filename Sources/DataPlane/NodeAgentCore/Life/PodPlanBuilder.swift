@@ -1,0 +1,360 @@
+import Base
+
+/// One plan in the making: the orders as they are to be, and what else is to be done.
+///
+/// Init containers come first, one after the other; a sidecar among them need only have started for
+/// the next one to begin. Sidecars end after all others, the last one first (Kubernetes' pod
+/// lifecycle; the kubelet's computeInitContainerActions and termination_order.go).
+struct PodPlanBuilder {
+  private let view: PodPlanner.View
+  private let now: Instant
+  private let backoff: RestartBackoff
+  private var desiredState: DesiredPodState
+  private var effects: [PodPlanner.Effect] = []
+  private var wake: Instant?
+  private var isPreparing = false
+
+  /// The time between SIGTERM and SIGKILL where others have used the grace period up
+  /// (the kubelet's minimumGracePeriodInSeconds).
+  private static let graceSecondsMin: Int64 = 2
+
+  init(view: PodPlanner.View, now: Instant, backoff: RestartBackoff) {
+    self.view = view
+    self.now = now
+    self.backoff = backoff
+    desiredState = view.desiredState ?? DesiredPodState(generation: 0, containers: [])
+  }
+
+  /// The effects in their order.
+  var finalEffects: [PodPlanner.Effect] {
+    var effects = effects
+    if let wake { effects.append(.wake(at: wake)) }
+    var desiredState = desiredState
+    let isIdle = isSettled && isComplete
+    desiredState.isReleased =
+      isIdle && (desiredState.isReleased || view.isSupervised || !desiredState.containers.isEmpty)
+    // Before its teardown begins: half of a sandbox must never be taken for a whole one.
+    if isIdle { desiredState.sandbox = nil }
+    if desiredState != view.desiredState ?? DesiredPodState(generation: 0, containers: []) {
+      desiredState.generation += 1
+      effects.append(.saveDesiredState(desiredState))
+    }
+    if !view.isSupervised && needsSupervisor { effects.append(.startSupervisor) }
+    guard isIdle, !view.isSupervised else { return effects }
+    if !view.hasNoHostResources {
+      effects.append(.tearDown)
+    } else if case .remove = view.intent {
+      effects.append(.removePod)
+    }
+    return effects
+  }
+
+  // MARK: - Running
+
+  mutating func run(_ pod: Pod) {
+    if let failure = failure(of: pod) {
+      desiredState.failure = failure
+      return stop(pod)
+    }
+    let isFinished = progress.isFinished(pod)
+    if view.suspension != nil, !isFinished { return stop(pod) }
+    if let setup = pod.setup, !isFinished {
+      guard switchToReadySandbox(graceSeconds: pod.gracePeriodSeconds) else { return }
+      if desiredState.sandbox != nil, view.resizeRejection == nil {
+        desiredState.resources = setup.resources
+      }
+    }
+    if progress.shouldRestartAll(pod), !resetAll(pod) { return }
+    if let grace = pod.stopGraceSeconds {
+      for index in desiredState.containers.indices { stopContainer(index, graceSeconds: grace) }
+    } else {
+      for spec in runnableContainers(pod, isFinished: isFinished) { converge(spec, of: pod) }
+    }
+    runEphemeral(pod, isFinished: isFinished)
+    removeContainers(notIn: pod)
+    if isFinished {
+      stopSidecars(graceSeconds: pod.gracePeriodSeconds)
+    } else if let deadline = view.activeDeadline {
+      requeue(at: deadline)
+    }
+  }
+
+  private func failure(of pod: Pod) -> PodFailure? {
+    if let existing = desiredState.failure { return existing }
+    if view.desiredState == nil, let rejection = view.rejection { return rejection }
+    if progress.isFinished(pod) { return nil }
+    guard let deadline = view.activeDeadline, deadline <= now else { return view.eviction }
+    return .deadlineExceeded
+  }
+
+  private mutating func requeue(at time: Instant) {
+    wake = min(wake ?? time, time)
+  }
+
+  /// Puts the sandbox that stands into the orders. Answers false while containers of an earlier one
+  /// have yet to end.
+  private mutating func switchToReadySandbox(graceSeconds: Int) -> Bool {
+    guard let readySandbox = view.readySandbox else { return true }
+    if readySandbox.sandbox.id != desiredState.sandbox?.id, !isSettled {
+      for index in desiredState.containers.indices
+      where !progress.hasTerminated(desiredState.containers[index]) {
+        stopContainer(index, graceSeconds: graceSeconds, isProbeFailure: true)
+      }
+      return false
+    }
+    desiredState.sandbox = readySandbox.sandbox
+    desiredState.addresses = readySandbox.addresses
+    desiredState.admittedAt = desiredState.admittedAt ?? view.admittedAt
+    return true
+  }
+
+  /// Kills all containers, and then marks them to start again in order. Returns false until then.
+  private mutating func resetAll(_ pod: Pod) -> Bool {
+    let indices = (pod.initContainers + pod.containers).compactMap { index(of: $0.name) }
+    let running = indices.filter { !progress.hasTerminated(desiredState.containers[$0]) }
+    for index in running { stopContainer(index, graceSeconds: 0) }
+    guard running.isEmpty else { return false }
+    for index in indices { desiredState.containers[index].reset() }
+    return true
+  }
+
+  /// The containers that may run by now.
+  private func runnableContainers(_ pod: Pod, isFinished: Bool) -> [ContainerSpec] {
+    // A pod of containers that has ended has lost its sandbox; a new image does not wake it.
+    if isFinished, pod.setup != nil { return [] }
+    var due: [ContainerSpec] = []
+    let hasStarted = progress.isInitialized(pod)
+    for spec in pod.initContainers {
+      if pod.isSidecar(spec.name) {
+        if !isFinished { due.append(spec) }
+        if !hasStarted && !view.health.started.contains(spec.name) { return due }
+      } else if !hasStarted, !progress.hasCompleted(spec.name) {
+        return due + [spec]
+      }
+    }
+    return due + pod.containers
+  }
+
+  private mutating func runEphemeral(_ pod: Pod, isFinished: Bool) {
+    for spec in pod.ephemeralContainers where pod.setup != nil {
+      if let index = index(of: spec.name) {
+        if isFinished { stopContainer(index, graceSeconds: 0) }
+      } else if !isFinished {
+        start(spec, of: pod)
+      }
+    }
+  }
+
+  private func index(of container: String) -> Int? {
+    desiredState.containers.firstIndex { $0.spec.name == container }
+  }
+
+  private mutating func converge(_ spec: ContainerSpec, of pod: Pod) {
+    guard let index = index(of: spec.name) else { return start(spec, of: pod) }
+    let container = desiredState.containers[index]
+    let template = pod.setup?[spec.name]
+    let isChanged =
+      template.map { $0.imageName != container.spec.oci?.imageName } ?? (container.spec != spec)
+    switch progress.phase(of: container) {
+    case .pending:
+      break
+    case .running:
+      guard container.stop == nil else { return }
+      if isChanged {
+        stopContainer(index, graceSeconds: pod.gracePeriodSeconds)
+      } else if view.health.failing.contains(spec.name) {
+        let grace = view.health.probeGracePeriods[spec.name] ?? pod.gracePeriodSeconds
+        stopContainer(index, graceSeconds: grace, isProbeFailure: true)
+      } else if let template {
+        resize(index, to: template, graceSeconds: pod.gracePeriodSeconds)
+      }
+    case .cancelled:
+      // Stopped before it began, and now wanted again.
+      start(spec, of: pod, consecutiveRestarts: container.consecutiveRestarts)
+    case .exited(let exit):
+      // Its work may have gone with the sandbox, as in a volume in memory.
+      let mustRerun =
+        !progress.isInCurrentSandbox(spec.name) && pod.initContainers.contains(spec)
+        && !container.isReset
+      let shouldRestart = container.shouldRestart(after: exit, by: pod.restartRules(of: spec.name))
+      if mustRerun || (isChanged && (shouldRestart || template == nil)) {
+        start(spec, of: pod)
+      } else if shouldRestart {
+        let consecutiveRestarts = container.consecutiveRestarts(before: exit, backoff)
+        let due =
+          (view.exitObservedTimes[spec.name] ?? now) + backoff.delay(restarts: consecutiveRestarts)
+        if due <= now {
+          start(spec, of: pod, consecutiveRestarts: consecutiveRestarts + 1)
+        } else {
+          requeue(at: due)
+        }
+      }
+    }
+  }
+
+  /// Orders the container's next attempt, or asks for its spec.
+  private mutating func start(_ spec: ContainerSpec, of pod: Pod, consecutiveRestarts: Int = 0) {
+    let last = desiredState[spec.name]
+    // The record is ahead only after the orders were lost. Its attempt must not run again.
+    let attempt = max((last?.attempt ?? 0) + 1, view.observedState?[spec.name]?.attempt ?? 0)
+    guard var spec = pod.setup == nil ? spec : view.preparedSpecs[spec.name] else {
+      isPreparing = true
+      return effects.append(.prepare(container: spec.name, attempt: attempt))
+    }
+    spec.oci?.sandboxID = desiredState.sandbox?.id ?? ""
+    if view.resizeRejection != nil {
+      // A container that has never run has no earlier resources to go by, and waits.
+      guard let current = last?.spec.oci?.resources else { return }
+      spec.oci?.resources = current
+    }
+    desiredState.oomOverride = pod.oomOverride
+    desiredState.pidsMax = pod.pidsMax
+    let container = DesiredContainerState(
+      spec: spec, attempt: attempt, consecutiveRestarts: consecutiveRestarts)
+    if let index = index(of: spec.name) {
+      desiredState.containers[index] = container
+    } else {
+      desiredState.containers.append(container)
+    }
+  }
+
+  /// Gives a running container its new resources: in place, unless its policy wants a restart.
+  private mutating func resize(_ index: Int, to template: ContainerTemplate, graceSeconds: Int) {
+    guard view.resizeRejection == nil,
+      let current = desiredState.containers[index].spec.oci?.resources,
+      current != template.resources
+    else { return }
+    if template.requiresRestart(toResizeFrom: current) {
+      stopContainer(index, graceSeconds: graceSeconds)
+    } else {
+      desiredState.containers[index].spec.oci?.resources = template.resources
+    }
+  }
+
+  /// Stops containers that the pod no longer names and drops the order once they ended.
+  private mutating func removeContainers(notIn pod: Pod) {
+    let names = Set(pod.containerNames)
+    for index in desiredState.containers.indices.reversed()
+    where !names.contains(desiredState.containers[index].spec.name) {
+      if progress.hasTerminated(desiredState.containers[index]) {
+        desiredState.containers.remove(at: index)
+      } else if desiredState.containers[index].stop == nil {
+        stopContainer(index, graceSeconds: pod.gracePeriodSeconds)
+      }
+    }
+  }
+
+  // MARK: - Stopping
+
+  /// Neither a hook nor a signal comes while proxies may still send the pod new connections.
+  mutating func stop(_ pod: Pod) {
+    if let start = view.gracePeriodStart, now < start, isRunningAnything {
+      return requeue(at: start)
+    }
+    stopAll(graceSeconds: pod.gracePeriodSeconds)
+  }
+
+  mutating func stopAll(graceSeconds: Int) {
+    var haveOthersExited = true
+    for index in desiredState.containers.indices
+    where !view.sidecars.contains(desiredState.containers[index].spec.name) {
+      haveOthersExited = haveOthersExited && progress.hasTerminated(desiredState.containers[index])
+      stopContainer(index, graceSeconds: graceSeconds)
+    }
+    // A sidecar that has yet to begin might find no sandbox, and nobody needs it any more.
+    for index in desiredState.containers.indices where desiredState.sandbox != nil {
+      guard case .pending = progress.phase(of: desiredState.containers[index]) else { continue }
+      stopContainer(index, graceSeconds: graceSeconds)
+    }
+    if haveOthersExited || graceSeconds == 0 { return stopSidecars(graceSeconds: graceSeconds) }
+    // Only the signals wait their turn: a proxy's hook drains it while the others end.
+    for name in view.sidecars where view.health.preStops[name] == .pending {
+      effects.append(.preStop(container: name))
+    }
+  }
+
+  /// The last one first, each once the one behind it has ended; without grace all at once.
+  private mutating func stopSidecars(graceSeconds: Int) {
+    for name in view.sidecars.reversed() {
+      guard let index = index(of: name),
+        !progress.hasTerminated(desiredState.containers[index])
+      else { continue }
+      stopContainer(index, graceSeconds: graceSeconds, since: view.gracePeriodStart)
+      if graceSeconds > 0 { return }
+    }
+  }
+
+  /// Tells a container to end, once what it wants done before is done. A shorter grace overrides; a
+  /// longer one never prolongs a stop that is under way. `since`: when the grace period began, if
+  /// that was before now.
+  private mutating func stopContainer(
+    _ index: Int, graceSeconds: Int, since: Instant? = nil, isProbeFailure: Bool = false
+  ) {
+    let container = desiredState.containers[index]
+    // Its end was its own, and must not read as one that we caused.
+    if case .exited = progress.phase(of: container) { return }
+    let disruption = (view.eviction ?? desiredState.failure)?.disruption ?? view.suspension
+    let graceMax = disruption?.graceSecondsMax ?? .max
+    let grace = Int64(max(0, min(graceSeconds, graceMax))) * 1000
+    var since = since
+    if let earlier = container.stop, earlier.graceMilliseconds <= grace { return }
+    if grace > 0, container.stop == nil, case .running = progress.phase(of: container),
+      let preStop = view.health.preStops[container.spec.name]
+    {
+      switch preStop {
+      case .pending: return effects.append(.preStop(container: container.spec.name))
+      case .running(let time) where (since ?? time) + .milliseconds(grace) > now:
+        return requeue(at: (since ?? time) + .milliseconds(grace))
+      case .running(let time), .done(let time): since = since ?? time
+      }
+    }
+    var remaining = grace
+    if let since, grace > 0 {
+      remaining = min(grace, max(Self.graceSecondsMin * 1000, grace - (now - since).milliseconds))
+    }
+    desiredState.containers[index].stop = DesiredContainerState.Stop(
+      graceMilliseconds: remaining,
+      generation: container.stop?.generation ?? desiredState.generation + 1,
+      isProbeFailure: container.stop?.isProbeFailure ?? isProbeFailure)
+  }
+
+  // MARK: - Where the pod stands
+
+  private var progress: PodProgress {
+    PodProgress(desiredState: desiredState, observedState: view.observedState)
+  }
+
+  /// The supervisor has taken up the orders, and nothing runs or is about to.
+  private var isSettled: Bool {
+    !isRunningAnything && desiredState.containers.allSatisfy(progress.hasTerminated)
+  }
+
+  private var isRunningAnything: Bool {
+    (view.observedState?.containers ?? []).contains { container in
+      switch container.state {
+      case .running: true
+      case .exited: false
+      }
+    }
+  }
+
+  /// Whether a settled pod stays as it is: no restart is due, now or later.
+  private var isComplete: Bool {
+    switch view.intent {
+    case .stop, .remove, .invalid: true
+    case .run(let pod): desiredState.failure != nil || progress.isFinished(pod)
+    }
+  }
+
+  /// Something runs, or is to be started: somebody must watch it. A pod that only waits for its
+  /// back-off, or has ended, needs nobody. The first one starts while the sandbox is being made.
+  private var needsSupervisor: Bool {
+    if desiredState.containers.isEmpty, isPreparing { return true }
+    let wouldStart = desiredState.containers.contains { container in
+      if case .pending = progress.phase(of: container) { container.stop == nil } else { false }
+    }
+    // The sandbox that the orders name may have gone with a reboot.
+    if wouldStart, desiredState.sandbox != nil, view.readySandbox == nil { return false }
+    return isRunningAnything || !desiredState.containers.allSatisfy(progress.hasTerminated)
+  }
+}

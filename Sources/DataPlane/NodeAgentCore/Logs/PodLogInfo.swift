@@ -1,0 +1,107 @@
+import Base
+
+/// Where a pod's logs are, and which of them there are.
+public struct PodLogInfo: Equatable, Sendable {
+  public let uid: String
+  /// The containers' names.
+  public let containers: [String]
+  /// Nil before the first container has run.
+  public let observedState: ObservedPodState?
+  /// Containers that have ended and will begin again: their last attempt is the previous one.
+  public let restarting: Set<String>
+
+  public init(
+    uid: String, containers: [String], observedState: ObservedPodState?,
+    restarting: Set<String> = []
+  ) {
+    self.uid = uid
+    self.containers = containers
+    self.observedState = observedState
+    self.restarting = restarting
+  }
+
+  /// Why there is no log, in the kubelet's words (kubelet validateContainerLogStatus).
+  public enum LookupError: Error, Hashable, Sendable {
+    /// 404.
+    case notFound(String)
+    /// 400.
+    case badRequest(String)
+  }
+
+  /// The attempt of a container whose log is asked for.
+  public func attempt(
+    _ container: String, previous: Bool, of pod: String
+  ) throws(LookupError) -> Int {
+    guard containers.contains(container) else {
+      throw .notFound("container \"\(container)\" not found in pod \"\(pod)\"")
+    }
+    let observed = observedState?[container]
+    if previous {
+      if let observed, restarting.contains(container) { return observed.attempt }
+      guard let exit = observed?.previous else {
+        throw .badRequest(
+          "previous terminated container \"\(container)\" in pod \"\(pod)\" not found")
+      }
+      return exit.attempt
+    }
+    guard let observed else {
+      throw .badRequest(
+        "container \"\(container)\" in pod \"\(pod)\" is waiting to start: ContainerCreating")
+    }
+    return observed.attempt
+  }
+
+  /// Whether more may be written to the attempt's log.
+  public func isRunning(_ container: String, attempt: Int) -> Bool {
+    guard case .running(let process)? = observedState?[container]?.state else { return false }
+    return process.attempt == attempt
+  }
+}
+
+extension AgentCore {
+  /// The pod of that name; of several, as while one is replaced by its namesake, the one that is
+  /// not on its way out. Nil where the node has none.
+  public func logInfo(namespace: String, name: String) -> PodLogInfo? {
+    var found: PodLogInfo?
+    for uid in pods.keys.sorted() {
+      guard let info = pods[uid]?.logInfo(namespace: namespace, name: name) else { continue }
+      if found == nil || !info.isEnding { found = info.place }
+    }
+    return found
+  }
+
+  public func logInfo(uid: String) -> PodLogInfo? {
+    pods[uid]?.logInfo
+  }
+}
+
+extension AgentPod {
+  var logInfo: PodLogInfo? {
+    pod.map { pod in
+      PodLogInfo(
+        uid: uid, containers: pod.containerNames, observedState: observedState,
+        restarting: restarting)
+    }
+  }
+
+  /// As the pod's status tells it: these wait, and the end that they had is their last state.
+  private var restarting: Set<String> {
+    guard case .run(let pod) = intent,
+      !PodProgress(desiredState: desiredState, observedState: observedState).isFinished(pod)
+    else { return [] }
+    let names = (observedState?.containers ?? []).compactMap { container -> String? in
+      guard case .exited(let exit) = container.state else { return nil }
+      return pod.restartRules(of: container.name).restarts(after: exit) ? container.name : nil
+    }
+    return Set(names)
+  }
+
+  fileprivate func logInfo(
+    namespace: String, name: String
+  ) -> (place: PodLogInfo, isEnding: Bool)? {
+    guard let pod, pod.namespace == namespace, pod.name == name, let info = logInfo else {
+      return nil
+    }
+    return (info, pod.isDeleted || storedSpec?.isKeyDeleted == true)
+  }
+}

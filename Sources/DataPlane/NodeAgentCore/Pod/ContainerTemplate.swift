@@ -1,0 +1,145 @@
+import Base
+import ImageStoreCore
+import JSON
+import Objects
+
+/// A container as its pod describes it. The spec of each attempt is made of it again, with the
+/// image, the addresses, the ConfigMaps and the Secrets of that moment.
+struct ContainerTemplate: Sendable {
+  let name: String
+  let imageName: String
+  let pullPolicy: ImageRequest.Policy
+  /// Limits that the container does not set are those of the pod's `spec.resources`.
+  private(set) var resources: ContainerResources
+  private let sharedMemoryBytes: Int64
+  /// The limits of the extended resources.
+  private(set) var deviceCounts: [String: Int] = [:]
+  private let reader: PodReader
+
+  /// This annotation of a pod takes the place of its images' `USER`.
+  private static let userAnnotation = "keelson.dev/image-user"
+
+  /// The search path of an image that names none, as Docker and containerd have it.
+  private static let searchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+  init(_ reader: PodReader, share: PodResourceShare) throws(PodError) {
+    self.reader = reader
+    name = try reader["name"].requiredText()
+    imageName = try reader["image"].text() ?? ""
+    pullPolicy =
+      try reader["imagePullPolicy"].text().flatMap(ImageRequest.Policy.init) ?? .ifNotPresent
+    resources = try ContainerResources(reader)
+    // Language runtimes size their heaps and thread pools by the container's own cgroup.
+    resources.limits.cpuMillicores = resources.limits.cpuMillicores ?? share.limits.cpuMillicores
+    resources.limits.memoryBytes = resources.limits.memoryBytes ?? share.limits.memoryBytes
+    sharedMemoryBytes = share.memoryBytes
+    for (resource, amount) in container.resources.limits.entries
+    where resource.contains(byte: "/") && amount > .zero {
+      deviceCounts[resource] = Int(amount.value)
+    }
+  }
+
+  var container: CoreV1.Container { CoreV1.Container(value: reader.value) }
+
+  /// The files from which the container's variables are read.
+  var environmentFiles: [VolumeEnvironmentFile] {
+    Set(container.env.compactMap(\.valueFrom?.fileKeyRef).map(VolumeEnvironmentFile.init)).sorted {
+      ($0.volume, $0.path) < ($1.volume, $1.path)
+    }
+  }
+
+  /// Whether its `resizePolicy` wants a new attempt for the change from these resources to its own.
+  func requiresRestart(toResizeFrom old: ContainerResources) -> Bool {
+    container.resizePolicy.contains { policy in
+      guard policy.restartPolicy == "RestartContainer" else { return false }
+      let amount: KeyPath<ResourceLimits, Int64?> =
+        policy.resourceName == "cpu" ? \.cpuMillicores : \.memoryBytes
+      return old.requests[keyPath: amount] != resources.requests[keyPath: amount]
+        || old.limits[keyPath: amount] != resources.limits[keyPath: amount]
+    }
+  }
+
+  /// Throws where the container asks for what it cannot have, or not yet.
+  func spec(
+    image: LocalImage, edits: ContainerEdits = ContainerEdits(), in setup: PodSetup,
+    decodingContext: PodDecodingContext
+  ) throws(PodError) -> ContainerSpec {
+    try ContainerFields.check(container: reader)
+    let fields = setup.fieldResolver(for: decodingContext)
+    var expansion = try fields.environment(of: reader, over: ServiceVariables.of(fields.pod))
+    _ = try reader.probeCommands(containerCount: fields.containerCount)
+    let fromImage = [image.user, image.workingDirectory, image.stopSignal]
+    for text in [fromImage, image.environment, image.entrypoint, image.command, image.volumes]
+      .joined()
+    {
+      try expansion.count(bytes: text.utf8.count, field: reader.path + ".image")
+    }
+    var image = image
+    // `runAsUser` takes no names. It still overrules this, and `runAsNonRoot` still judges it.
+    image.user = fields.object.metadata.annotations[Self.userAnnotation] ?? image.user
+    var oci = try container(image: image, pod: PodReader(fields.pod["spec"], path: "spec"))
+    oci.runtime = try decodingContext.runtimeHandlers.program(
+      of: RuntimeClass.handler(of: fields.pod))
+    oci.mounts = try setup.volumes.mounts(of: reader, environment: &expansion)
+    oci.blockDevices = try setup.volumes.devices(of: reader)
+    (oci.edits, oci.hugePages) = (edits, HugePages.limits(of: reader))
+    oci.edits.append(ContainerEdits(deviceVolumesOf: reader.value, in: fields.pod))
+    oci.options = try ContainerOptions(of: fields.pod)
+    // Kept files would escape the pod's storage limit, and have the owners of one user namespace.
+    if setup.storage.hasTotalLimit || !setup.sandbox.usesHostUsers { oci.options.layerName = nil }
+    try oci.security.resolveAppArmor(
+      of: reader, in: fields.pod, on: decodingContext.securityModules)
+
+    var defaults = [EnvironmentVariable("PATH", Self.searchPath)]
+    let hostname = setup.sandbox.hostname
+    defaults.append(
+      EnvironmentVariable("HOSTNAME", hostname.isEmpty ? decodingContext.node : hostname))
+    if oci.console.isTerminal { defaults.append(EnvironmentVariable("TERM", "xterm")) }
+    // The image overrules these, as under containerd: some servers listen at their HOSTNAME.
+    defaults += (image.environment + edits.environment).compactMap(
+      EnvironmentVariable.init(assignment:))
+
+    let directories = [try reader["workingDir"].text() ?? "", image.workingDirectory]
+    let directory = directories.first { !$0.isEmpty } ?? "/"
+    var spec = ContainerSpec(
+      name: name, arguments: try arguments(image: image, variables: &expansion),
+      environment: (defaults + expansion.variables).deduplicated,
+      workingDirectory: directory.hasPrefix(bytes: "/") ? directory : "/" + directory)
+    spec.oci = oci
+    return spec
+  }
+
+  /// `command` replaces the image's entrypoint and its arguments; `args` replaces the latter alone.
+  private func arguments(
+    image: LocalImage, variables: inout VariableExpansion
+  ) throws(PodError) -> [String] {
+    let command = try variables.expand(
+      all: reader["command"].texts(), field: reader.path + ".command")
+    let args = try variables.expand(all: reader["args"].texts(), field: reader.path + ".args")
+    // A Dockerfile clears an inherited entrypoint by `ENTRYPOINT [""]`.
+    let entrypoint = image.entrypoint == [""] ? [] : image.entrypoint
+    let arguments =
+      command.isEmpty ? entrypoint + (args.isEmpty ? image.command : args) : command + args
+    guard !arguments.isEmpty else {
+      throw reader["command"].expected("a command, because the image does not specify one")
+    }
+    return arguments
+  }
+
+  private func container(image: LocalImage, pod: PodReader) throws(PodError) -> OCIContainer {
+    var oci = OCIContainer(imageName: imageName, image: image)
+    oci.security = try ContainerSecurity(reader, pod: pod)
+    if let violation = oci.security.nonRootViolation(imageUser: image.user) {
+      throw .unavailable(violation)
+    }
+    (oci.resources, oci.sharedMemoryBytes) = (resources, sharedMemoryBytes)
+    oci.console.hasInput = container.stdin
+    oci.console.closesInputOnce = container.stdinOnce
+    oci.console.isTerminal = container.tty
+    oci.stopSignal = container.lifecycle?.stopSignal ?? image.stopSignal
+    oci.terminationMessagePath = try reader["terminationMessagePath"].text() ?? ""
+    oci.fallsBackToLogs = try reader["terminationMessagePolicy"].text() == "FallbackToLogsOnError"
+    oci.target = try reader["targetContainerName"].text() ?? ""
+    return oci
+  }
+}

@@ -1,0 +1,231 @@
+import Base
+import JSON
+import Objects
+
+/// The variables of a pod's containers, those included whose values stand elsewhere in the pod or
+/// are the node's to tell (core/v1 EnvVarSource, the kubelet's makeEnvironmentVariables).
+struct PodFieldResolver {
+  let pod: JSONValue
+  let uid: String
+  let decodingContext: PodDecodingContext
+
+  var object: CoreV1.Pod { CoreV1.Pod(value: pod) }
+  var containerCount: Int { object.spec.allContainers.count }
+
+  /// Returns whether the value of any variable comes from another object or field.
+  private func hasReferences(_ reader: PodReader) -> Bool {
+    let container = CoreV1.Container(value: reader.value)
+    return !container.envFrom.isEmpty || container.env.contains { $0.valueFrom != nil }
+  }
+
+  /// The container's variables behind `base`, which they may refer to and replace. A process of the
+  /// host keeps those of its first start, although their sources may change.
+  func environment(of container: PodReader, over base: [EnvironmentVariable] = []) throws(PodError)
+    -> VariableExpansion
+  {
+    if hasReferences(container), let name = container.value["name"]?.string,
+      let original = decodingContext.startedEnvironments[name]
+    {
+      return VariableExpansion(original)
+    }
+    var environment = VariableExpansion(containerCount: containerCount)
+    for variable in base {
+      try environment.define(variable.name, variable.value, field: "spec.enableServiceLinks")
+    }
+    try addEnvFrom(of: container, to: &environment)
+    for element in try container["env"].list() {
+      let name = try element["name"].requiredText()
+      guard let source = element["valueFrom"].ifPresent else {
+        let text = try element["value"].text() ?? ""
+        let value = try environment.expand(text, field: element.path)
+        try environment.define(name, value, field: element.path)
+        continue
+      }
+      if let value = try value(of: source, for: container) {
+        try environment.define(name, value, field: element.path)
+      }
+    }
+    return environment
+  }
+
+  /// Nil if the variable is not to be set.
+  private func value(
+    of source: PodReader, for container: PodReader
+  ) throws(PodError) -> String? {
+    if let reader = source["fieldRef"].ifPresent {
+      let path = try reader["fieldPath"].requiredText()
+      guard let value = self.field(path) else {
+        throw reader["fieldPath"].expected("a field that the downward API supports")
+      }
+      return value
+    }
+    if let reader = source["resourceFieldRef"].ifPresent {
+      if let amount = try amount(reader, for: container) { return amount }
+    }
+    for (name, kind) in [("configMapKeyRef", Kind.configMap), ("secretKeyRef", .secret)] {
+      guard let reader = source[name].ifPresent else { continue }
+      return try entry(reader, of: kind)
+    }
+    if let selector = CoreV1.EnvVarSource(value: source.value).fileKeyRef,
+      let files = decodingContext.files
+    {
+      let file = VolumeEnvironmentFile(selector)
+      let value = try file.value(of: selector.key, in: files[file] ?? Bytes())
+      guard value == nil, selector.optional != true else { return value }
+      throw .unavailable(
+        "the file \"\(file.path)\" in the volume \"\(file.volume)\" "
+          + (files[file] == nil ? "does not exist" : "has no key \"\(selector.key)\""))
+    }
+    if decodingContext.isHollow || decodingContext.isAdopted { return nil }
+    let field = reference(in: source)
+    throw .unsupported(fields: [source.path + (field.map { "." + $0 } ?? "")])
+  }
+
+  private func reference(in source: PodReader) -> String? {
+    source.value.object?.members.first { !$0.value.isNull }?.name
+  }
+
+  // MARK: - ConfigMaps and Secrets
+
+  private var namespace: String { object.metadata.namespaceOrDefault }
+
+  /// What an object holds. Nil: nothing is to be taken from it, because it is optional and not
+  /// there, or was not read yet, or because nothing is executed.
+  private func values(_ reader: PodReader, of kind: Kind) throws(PodError) -> [String: Bytes]? {
+    guard let sources = decodingContext.sources, !decodingContext.isHollow else { return nil }
+    let name = try reader["name"].requiredText()
+    if let key = PodSources.key(kind, name, in: namespace), let values = sources[key] {
+      return values
+    }
+    if reader.value["optional"]?.bool == true { return nil }
+    throw .unavailable("\(kind == .secret ? "secret" : "configmap") \"\(name)\" not found")
+  }
+
+  private func entry(_ reader: PodReader, of kind: Kind) throws(PodError) -> String? {
+    guard let values = try values(reader, of: kind) else { return nil }
+    let entry = try reader["key"].requiredText()
+    let name = try reader["name"].requiredText()
+    let keyDescription =
+      "key \(entry) in \(kind == .secret ? "Secret" : "ConfigMap") \(namespace)/\(name)"
+    guard let value = values[entry] else {
+      if reader.value["optional"]?.bool == true { return nil }
+      throw .unavailable("couldn't find " + keyDescription)
+    }
+    guard value.utf8 != nil, let text = Self.text(value) else {
+      throw .unavailable(
+        keyDescription
+          + " is binary data and cannot be used in an environment variable: mount it as a volume")
+    }
+    return text
+  }
+
+  /// `envFrom`: every entry becomes a variable; later objects replace what earlier ones set.
+  private func addEnvFrom(of container: PodReader, to environment: inout VariableExpansion)
+    throws(PodError)
+  {
+    for source in try container["envFrom"].list() {
+      let prefix = try source["prefix"].text() ?? ""
+      for (name, kind) in [("configMapRef", Kind.configMap), ("secretRef", .secret)] {
+        guard let reader = source[name].ifPresent else { continue }
+        guard let values = try values(reader, of: kind) else { continue }
+        for (entry, bytes) in values.sorted(by: { $0.key < $1.key }) {
+          let name = prefix + entry
+          if let value = Self.text(bytes), Self.isName(name) {
+            try environment.define(name, value, field: source.path)
+          } else {
+            try environment.count(bytes: name.utf8.count + bytes.count, field: source.path)
+          }
+        }
+      }
+    }
+    environment.removeDuplicates()
+  }
+
+  /// A process's variables end at a zero.
+  private static func text(_ value: Bytes) -> String? {
+    let text = value.text
+    return text.utf8.contains(0) ? nil : text
+  }
+
+  /// Kubernetes' relaxed rule for names of variables (IsRelaxedEnvVarName).
+  private static func isName(_ text: String) -> Bool {
+    !text.isEmpty && text.utf8.allSatisfy { (0x20...0x7E).contains($0) && $0 != UInt8(ascii: "=") }
+  }
+
+  // MARK: - Fields
+
+  /// The fields that the kubelet tells (podFieldSelectorRuntimeValue); nil for any other.
+  func field(_ path: String) -> String? {
+    let metadata = object.metadata
+    switch path {
+    case "metadata.name": return metadata.name
+    case "metadata.namespace": return namespace
+    case "metadata.uid": return uid
+    case "spec.nodeName": return decodingContext.node
+    case "spec.serviceAccountName": return object.spec.serviceAccountName
+    case "status.hostIP": return decodingContext.addresses.host.first ?? ""
+    case "status.hostIPs": return decodingContext.addresses.host.joined(separator: ",")
+    case "status.podIP": return decodingContext.addresses.pod.first ?? ""
+    case "status.podIPs": return decodingContext.addresses.pod.joined(separator: ",")
+    default:
+      for (list, map) in [("labels", metadata.labels), ("annotations", metadata.annotations)] {
+        guard path.hasPrefix("metadata.\(list)['"), path.hasSuffix("']") else { continue }
+        let key = path.dropFirst("metadata.\(list)['".count).dropLast(2)
+        return map[String(key)] ?? ""
+      }
+      return nil
+    }
+  }
+
+  // MARK: - Resources
+
+  /// `limits.cpu` and the like in whole units of the divisor, rounded up; a limit that is not there
+  /// is what the node has.
+  func amount(
+    _ reader: PodReader, for container: PodReader
+  ) throws(PodError) -> String? {
+    let path = try reader["resource"].requiredText()
+    let name = try reader["containerName"].text() ?? ""
+    let all = object.spec.containers + object.spec.initContainers
+    let target =
+      name.isEmpty ? CoreV1.Container(value: container.value) : all.first { $0.name == name }
+    guard let target else {
+      throw reader["containerName"].expected("the name of a container in the pod")
+    }
+    // The API server writes "0" where nobody named one.
+    let specified = Quantity(json: reader["divisor"].value) ?? Quantity(1)
+    let divisor = specified > .zero ? specified : Quantity(1)
+    let parts = path.split(byte: ".", maxSplits: 1).map(String.init)
+    guard parts.count == 2, ["limits", "requests"].contains(parts[0]) else {
+      throw reader["resource"].expected("a resource such as limits.cpu")
+    }
+    let isLimit = parts[0] == "limits"
+    let amounts = ResourceAmounts(isLimit ? target.resources.limits : target.resources.requests)
+    // A container without a limit has that of its pod, or else that of the node.
+    let podLimits = object.spec.resources?.limits ?? .empty
+    switch parts[1] {
+    case "cpu":
+      let defaultLimit = podLimits["cpu"]?.milliValue ?? decodingContext.allocatable.cpuMilli
+      let milli = amounts.cpuMilli == 0 && isLimit ? defaultLimit : amounts.cpuMilli
+      return Self.quotient(milli, divisor.milliValue)
+    case "memory":
+      let defaultLimit = podLimits["memory"]?.value ?? decodingContext.allocatable.memoryBytes
+      let bytes = amounts.memoryBytes == 0 && isLimit ? defaultLimit : amounts.memoryBytes
+      return Self.quotient(bytes, divisor.value)
+    case "ephemeral-storage":
+      let containerBytes = amounts.ephemeralStorageBytes
+      let bytes =
+        containerBytes == 0 && isLimit
+        ? decodingContext.allocatable.ephemeralStorageBytes : containerBytes
+      return Self.quotient(bytes, divisor.value)
+    case let name where name.hasPrefix("hugepages-"):
+      return Self.quotient(amounts.amount(of: name), divisor.value)
+    default: return nil
+    }
+  }
+
+  private static func quotient(_ amount: Int64, _ divisor: Int64) -> String {
+    let divisor = max(1, divisor)
+    return "\(amount / divisor + (amount % divisor == 0 ? 0 : 1))"
+  }
+}

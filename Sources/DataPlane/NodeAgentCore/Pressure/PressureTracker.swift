@@ -1,0 +1,61 @@
+import Base
+
+/// Compares a node's stocks with its thresholds over time.
+///
+///     enough --below a threshold--> crossed --a soft one's period--> a shortage: pods must go
+///        ^                             |
+///        +---- transition period <-----+ above the threshold and the minimum reclaim
+struct PressureTracker: Sendable {
+  private let settings: EvictionSettings
+  private var crossedSince: [ThresholdKey: Instant] = [:]
+  private var lastObserved: [Pressure: Instant] = [:]
+  /// The shortages at the last measurement: hard ones first, and then the most urgent.
+  private(set) var metThresholds: [MetThreshold] = []
+
+  private struct ThresholdKey: Hashable {
+    let signal: PressureSignal
+    let isHard: Bool
+  }
+
+  init(_ settings: EvictionSettings) {
+    self.settings = settings
+  }
+
+  var pressures: Set<Pressure> { Set(lastObserved.keys) }
+
+  mutating func update(_ resources: [PressureSignal: AvailableResource], now: Instant) {
+    lastObserved = lastObserved.filter { now - $0.value < settings.transitionPeriod }
+    metThresholds = []
+    for isHard in [true, false] {
+      for signal in PressureSignal.allCases {
+        compare(resources[signal], with: ThresholdKey(signal: signal, isHard: isHard), now: now)
+      }
+    }
+  }
+
+  private mutating func compare(
+    _ resource: AvailableResource?, with key: ThresholdKey, now: Instant
+  ) {
+    let (signal, since) = (key.signal, crossedSince.removeValue(forKey: key))
+    let thresholds = key.isHard ? settings.hard : settings.soft
+    guard let resource, resource.capacity > 0,
+      let threshold = thresholds[signal]?.amount(of: resource.capacity)
+    else { return }
+    let reclaim =
+      since == nil ? nil : settings.minimumReclaim[signal]?.amount(of: resource.capacity)
+    guard resource.available - (reclaim ?? 0) < threshold else { return }
+    crossedSince[key] = since ?? now
+    lastObserved[signal.pressure] = now
+    guard key.isHard || now - (since ?? now) >= settings.softPeriods[signal] ?? .zero else {
+      return
+    }
+    let disruption =
+      key.isHard
+      ? .immediate
+      : DisruptionSettings(graceSecondsMax: max(1, settings.podGraceSecondsMax), drains: true)
+    metThresholds.append(
+      MetThreshold(
+        signal: signal, threshold: threshold, available: resource.available, disruption: disruption)
+    )
+  }
+}

@@ -1,0 +1,134 @@
+import Base
+import ImageStoreCore
+import Objects
+
+/// Reads the containers' states out of what was ordered and what was recorded.
+struct ContainerStatusBuilder {
+  let view: PodPlanner.View
+  /// The state that a container shows before its first start.
+  var waiting: PodStatus.State
+  var backoff = RestartBackoff()
+  /// Nothing is started again.
+  var isTerminating = false
+  /// The pod has ended by itself: nothing starts its sidecars again.
+  var isPodFinished = false
+
+  init(view: PodPlanner.View, waiting: PodStatus.State) {
+    self.view = view
+    self.waiting = waiting
+  }
+
+  func status(
+    of name: String, in pod: Pod, isInitContainer: Bool
+  ) -> PodStatus.ContainerStatus {
+    let desired = view.desiredState?[name]
+    var restarts = false
+    var waiting = waiting
+    if case .exited(let exit)? = view.observedState?[name]?.state, !isTerminating, !isPodFinished {
+      let rules = pod.restartRules(of: name)
+      // The order is missing after its file was damaged. A final phase could not be taken back.
+      restarts = desired?.shouldRestart(after: exit, by: rules) ?? rules.restarts(after: exit)
+      let delay = backoff.delay(restarts: desired?.consecutiveRestarts(before: exit, backoff) ?? 0)
+      if restarts && delay > .zero {
+        waiting = .waiting(
+          reason: "CrashLoopBackOff", message: Self.backoffMessage(delay, of: name, in: pod))
+      }
+    }
+    if let reason = view.containerWaitingReasons[name] {
+      waiting = .waiting(reason: reason.reason, message: reason.message)
+    }
+    if pod.stopGraceSeconds != nil {
+      waiting = .waiting(
+        reason: "Stopped", message: "the pod has the annotation \(ContainerControl.stopAnnotation)")
+    }
+    var status = status(of: name, restarts: restarts, waiting: waiting)
+    if isTerminating, view.observedState?[name] == nil, desired == nil || isStopProcessed(desired) {
+      status.state = .neverStarted
+    }
+    status.image = pod.traits[name]?.image ?? ""
+    if let oci = desired?.spec.oci {
+      if status.isRunning { status.image = oci.imageName }
+      status.imageID = oci.image.digestName.isEmpty ? oci.image.id : oci.image.digestName
+      // `keelson compose` gives these paths claims. The root shows that the node has responded.
+      if let request = desired?.spec.environment.first(where: {
+        $0.name == ContainerControl.inspectVariable
+      }) {
+        if request.value == "2" { status.imageHealthCheck = oci.image.healthCheck }
+        status.imagePaths = ["/"] + oci.image.volumes.filter { $0 != "/" }
+      }
+      status.allocated = oci.resources.requests
+      status.resources = view.observedState?[name]?.resources
+    }
+    // One that has done its work is ready (kubelet convertToAPIContainerStatuses).
+    if isInitContainer, !pod.isSidecar(name), case .terminated(let exit) = status.state {
+      status.isReady = !exit.isFailure
+    }
+    return status
+  }
+
+  func status(ofEphemeral name: String, in pod: Pod) -> PodStatus.ContainerStatus {
+    var status = status(of: name, in: pod, isInitContainer: false)
+    status.isReady = false
+    if pod.setup == nil {
+      let unsupported = WaitingReason(
+        .unsupported(fields: ["spec.ephemeralContainers"]), of: .process)
+      status.state = .waiting(reason: unsupported.reason, message: unsupported.message)
+    }
+    return status
+  }
+
+  func status(of name: String) -> PodStatus.ContainerStatus {
+    status(of: name, restarts: false, waiting: waiting)
+  }
+
+  private func status(
+    of name: String, restarts: Bool, waiting: PodStatus.State
+  ) -> PodStatus.ContainerStatus {
+    let (desired, observed) = (view.desiredState?[name], view.observedState?[name])
+    var last = observed?.previous
+    let state: PodStatus.State
+    switch observed?.state {
+    case .running(let running):
+      state = .running(since: running.startedAt)
+    case .exited(let exit)
+    where !restarts && (exit.attempt >= desired?.attempt ?? 0 || isStopProcessed(desired)):
+      state = .terminated(exit)
+    case .exited(let exit):
+      last = exit
+      state = waiting
+    case nil:
+      let isStopped = desired?.stop != nil
+      state = isStopped ? .waiting(reason: "Stopped", message: "") : waiting
+    }
+    let attempt = observed?.attempt ?? 0
+    var status = PodStatus.ContainerStatus(
+      name: name, state: state, lastExit: last, restartCount: max(0, attempt - 1),
+      containerID: observed?.containerID ?? "")
+    status.isStarted = status.isRunning && view.health.started.contains(name)
+    status.isReady = status.isRunning && view.health.ready.contains(name)
+    return status
+  }
+
+  /// The kubelet's words (kuberuntime doBackOff).
+  private static func backoffMessage(_ delay: Duration, of container: String, in pod: Pod) -> String
+  {
+    let text = Duration.milliseconds(delay.milliseconds).goText
+    return "back-off \(text) restarting failed container=\(container) "
+      + "pod=\(pod.name)_\(pod.namespace)(\(pod.uid))"
+  }
+
+  /// The supervisor has taken up that the ordered attempt is to end: it does not begin any more.
+  private func isStopProcessed(_ desired: DesiredContainerState?) -> Bool {
+    guard let stop = desired?.stop, let observed = view.observedState else { return false }
+    return observed.generation >= stop.generation
+  }
+}
+
+extension ObservedContainerState {
+  /// Names the last attempt in a status. A process of the host has a name only while it runs.
+  var containerID: String {
+    if !runtimeID.isEmpty { return "runc://\(runtimeID)" }
+    guard case .running(let running) = state else { return "" }
+    return "process://\(running.process.pid)/\(running.process.startTicks)"
+  }
+}

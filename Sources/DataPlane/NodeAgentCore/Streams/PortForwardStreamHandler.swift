@@ -1,0 +1,115 @@
+import Base
+import HTTP
+
+/// Joins pairs of streams to TCP connections into the pod: one stream carries the data, and the
+/// other the reason if no connection can be made.
+struct PortForwardStreamHandler: SessionStreamHandler {
+  /// Over plain channels each port of the request has one connection, and no other ever follows.
+  private let fixedPorts: [UInt16]
+  /// Error streams by the name of their pair. Clients open the data stream second.
+  private var unpaired: [Bytes: UInt32] = [:]
+  /// The key is the number of the data stream, which the link has too.
+  private var connections: [UInt32: Connection] = [:]
+
+  private struct Connection {
+    let errorStream: UInt32
+    let port: UInt16
+    var hasClientClosed = false
+    var hasPodClosed = false
+  }
+
+  static let connectionsMax = 512
+
+  init(fixedPorts: [UInt16]) {
+    self.fixedPorts = fixedPorts
+  }
+
+  mutating func start(into actions: inout [StreamAction]) {
+    for (index, port) in fixedPorts.enumerated() {
+      let stream = UInt32(2 * index)
+      var label = ByteBuffer()
+      label.write(littleEndian: port)
+      actions += [stream, stream + 1].map { .client(.send($0, label.bytes)) }
+      connect(stream, Connection(errorStream: stream + 1, port: port), &actions)
+    }
+  }
+
+  mutating func interrupt(because reason: String, into actions: inout [StreamAction]) {
+    actions.append(.client(.finish))
+  }
+
+  private mutating func connect(
+    _ stream: UInt32, _ connection: Connection, _ actions: inout [StreamAction]
+  ) {
+    connections[stream] = connection
+    actions.append(.link(LinkID(stream), .connect(.port(connection.port))))
+  }
+
+  // MARK: - From the client
+
+  mutating func handle(_ event: ClientStreamEvent, into actions: inout [StreamAction]) {
+    switch event {
+    case .opened(let stream, let fields): open(stream, fields, &actions)
+    case .data(let stream, let bytes):
+      guard connections[stream]?.hasClientClosed == false else { return }
+      actions.append(.link(LinkID(stream), .send(bytes)))
+    case .ended(let stream):
+      guard let connection = connections[stream], !connection.hasClientClosed else { return }
+      if connection.hasPodClosed { return remove(stream, &actions) }
+      connections[stream]?.hasClientClosed = true
+      actions.append(.link(LinkID(stream), .endOutput))
+    case .reset(let stream):
+      unpaired = unpaired.filter { $0.value != stream }
+      remove(stream, &actions)
+    }
+  }
+
+  private mutating func open(
+    _ stream: UInt32, _ fields: HeaderFields, _ actions: inout [StreamAction]
+  ) {
+    let (type, pair) = (fields["streamtype"], fields["requestid"] ?? Bytes())
+    let port = UInt16(fields["port"]?.text ?? "") ?? 0
+    if type == "error", port > 0, unpaired.count + connections.count < Self.connectionsMax {
+      unpaired[pair] = stream
+      actions.append(.client(.accept(stream)))
+    } else if type == "data", port > 0, let errorStream = unpaired.removeValue(forKey: pair) {
+      actions.append(.client(.accept(stream)))
+      connect(stream, Connection(errorStream: errorStream, port: port), &actions)
+    } else {
+      actions.append(.client(.reject(stream)))
+    }
+  }
+
+  // MARK: - From the pod
+
+  mutating func handle(_ event: LinkEvent, on link: LinkID, into actions: inout [StreamAction]) {
+    let stream = link.number
+    guard let connection = connections[stream] else { return }
+    switch event {
+    case .received(let bytes): actions.append(.client(.send(stream, bytes)))
+    case .unreachable(let reason):
+      let message = "error forwarding port \(connection.port) to pod: \(reason)"
+      actions.append(.client(.send(connection.errorStream, Bytes(message))))
+      remove(stream, &actions)
+    // Plain channels cannot tell that one direction has ended.
+    case .ended where !connection.hasClientClosed && fixedPorts.isEmpty:
+      endStreams(stream, &actions)
+    // A broken connection is no error to tell: kubectl would give up all the others with it.
+    case .ended, .closed: remove(stream, &actions)
+    }
+  }
+
+  /// kubectl keeps its own client waiting until the error stream has ended as well.
+  private mutating func endStreams(_ stream: UInt32, _ actions: inout [StreamAction]) {
+    guard let connection = connections[stream], !connection.hasPodClosed else { return }
+    connections[stream]?.hasPodClosed = true
+    actions += [stream, connection.errorStream].map { .client(.end($0)) }
+  }
+
+  private mutating func remove(_ stream: UInt32, _ actions: inout [StreamAction]) {
+    endStreams(stream, &actions)
+    guard connections.removeValue(forKey: stream) != nil else { return }
+    actions.append(.link(LinkID(stream), .disconnect))
+    if connections.isEmpty, !fixedPorts.isEmpty { actions.append(.client(.finish)) }
+  }
+}

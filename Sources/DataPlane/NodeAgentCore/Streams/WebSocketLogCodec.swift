@@ -1,0 +1,43 @@
+public import Base
+public import HTTP
+
+/// Carries a container's log over a WebSocket, as browsers ask for it: one stream, one way.
+public struct WebSocketLogCodec: Sendable {
+  /// The fields of the answer with status 101.
+  public let responseHeaders: HeaderFields
+  private let isText: Bool
+  private var messages = WebSocketReader(messageBytesMax: 64 << 10)
+
+  /// The message behind the log's last part.
+  public static let end = WebSocketMessage.close().encoded
+
+  private static let binary = "binary.k8s.io"
+  private static let text = "base64.binary.k8s.io"
+
+  /// Returns nil where the request's fields ask for no WebSocket.
+  public init?(_ fields: HeaderFields, sha1: (Bytes) -> Bytes) {
+    guard let handshake = WebSocketHandshake(fields) else { return nil }
+    let chosen = handshake.subprotocols.first { $0 == Self.binary || $0 == Self.text }
+    isText = chosen == Self.text
+    responseHeaders = handshake.responseFields(subprotocol: chosen, sha1: sha1)
+  }
+
+  public func encode(_ part: Bytes) -> Bytes {
+    WebSocketMessage(isText ? .text : .binary, isText ? Bytes(Base64.encode(part)) : part).encoded
+  }
+
+  /// Takes the client's bytes, of which only pings and the end mean something.
+  public mutating func read(_ bytes: Bytes) -> (reply: Bytes, isLast: Bool) {
+    var (input, reply) = (bytes, Bytes())
+    do {
+      while let message = try messages.next(from: &input) {
+        if message.kind == .close { return (Self.end, true) }
+        // It is enough to answer the latest ping (RFC 6455 §5.5.3).
+        if message.kind == .ping { reply = WebSocketMessage(.pong, message.payload).encoded }
+      }
+      return (reply, false)
+    } catch {
+      return (WebSocketMessage.close(because: error).encoded, true)
+    }
+  }
+}

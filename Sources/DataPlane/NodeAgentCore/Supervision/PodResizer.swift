@@ -1,0 +1,50 @@
+import Base
+
+/// Decides when the control groups of running containers are brought to the ordered resources.
+struct PodResizer: Sendable {
+  /// The resources of the pod's own group. Nil where nobody knows how far the last resize came: it
+  /// failed, or its supervisor was lost.
+  var applied: PodResources?
+  private var inProgress: Sizes?
+  private var lastFailure: (sizes: Sizes, retry: Instant)?
+
+  private struct Sizes: Equatable {
+    let pod: PodResources
+    var containers: [String: ContainerResources] = [:]
+  }
+
+  /// A limit below the memory in use is refused, and may fit a little later.
+  private static let retryDelay = Duration.seconds(5)
+
+  /// The effect that is due now, if there is one.
+  mutating func plan(
+    _ desiredState: DesiredPodState, _ observedState: ObservedPodState, now: Instant
+  ) -> PodSupervision.Effect? {
+    var desired = Sizes(pod: desiredState.resources)
+    for container in desiredState.containers
+    where observedState[container.spec.name]?.running != nil {
+      desired.containers[container.spec.name] = container.spec.oci?.resources
+    }
+    let isApplied =
+      desired.pod == applied && desired.containers.allSatisfy { observedState[$0]?.resources == $1 }
+    guard inProgress == nil, !desired.containers.isEmpty, !isApplied else { return nil }
+    if let lastFailure, lastFailure.sizes == desired, now < lastFailure.retry {
+      return .wake(at: lastFailure.retry)
+    }
+    inProgress = desired
+    return .resize(desired.pod, containers: desired.containers)
+  }
+
+  mutating func resizeFinished(
+    failure: String?, in observedState: inout ObservedPodState, now: Instant
+  ) {
+    guard let sizes = inProgress.take() else { return }
+    applied = failure == nil ? sizes.pod : nil
+    lastFailure = failure == nil ? nil : (sizes, now + Self.retryDelay)
+    for (index, container) in observedState.containers.enumerated() where container.running != nil {
+      guard let resources = sizes.containers[container.name] else { continue }
+      observedState.containers[index].resizeFailure = failure
+      if failure == nil { observedState.containers[index].resources = resources }
+    }
+  }
+}

@@ -1,0 +1,62 @@
+public import Base
+import JSON
+
+/// How a container's first process ended.
+public struct ProcessExitStatus: Hashable, Sendable {
+  public var code: Int32
+  /// 0 where it exited by itself.
+  public var signal: Int32
+  public var wasOutOfMemory: Bool
+  /// The container's termination message.
+  public var message = ""
+  /// It is nil for a process without a control group.
+  public var resourceUsage: AttemptUsage?
+
+  public init(code: Int32, signal: Int32 = 0, wasOutOfMemory: Bool = false) {
+    self.code = code
+    self.signal = signal
+    self.wasOutOfMemory = wasOutOfMemory
+  }
+
+  /// The code, or 128 plus the signal.
+  public var shellCode: Int32 { signal == 0 ? code : 128 + signal }
+
+  var reason: ContainerExit.Reason {
+    shellCode == 0 ? .completed : wasOutOfMemory ? .outOfMemory : .error
+  }
+}
+
+/// An end that is not on record yet. Whoever is about to reap the process writes it down first, so
+/// that the kernel or this note knows the end at every moment.
+public struct ExitRecord: Equatable, Sendable {
+  public var process: ProcessIdentity
+  public var status: ProcessExitStatus
+
+  private static let format = "keelson.exit-note/1"
+
+  public init(process: ProcessIdentity, status: ProcessExitStatus) {
+    self.process = process
+    self.status = status
+  }
+
+  public var encoded: Bytes {
+    var object = JSONObject()
+    object["format"] = .string(Self.format)
+    process.write(into: &object)
+    object["code"] = .number(JSONNumber(Int64(status.code)))
+    object["signal"] = .number(JSONNumber(Int64(status.signal)))
+    object["outOfMemory"] = .bool(status.wasOutOfMemory)
+    object["message"] = .string(status.message)
+    return Bytes(JSONValue.object(object).text() + "\n")
+  }
+
+  public init(decoding bytes: Bytes) throws(PodFileError) {
+    let file = try StateFileReader(bytes, format: Self.format)
+    process = try ProcessIdentity(file)
+    status = ProcessExitStatus(
+      code: Int32(try file["code"].integer() as UInt8),
+      signal: Int32(try file["signal"].integer() as UInt8),
+      wasOutOfMemory: try file["outOfMemory"].bool())
+    status.message = try file["message"].string()
+  }
+}

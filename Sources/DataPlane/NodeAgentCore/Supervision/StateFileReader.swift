@@ -1,0 +1,47 @@
+import Base
+public import JSON
+
+/// A reader for the node agent's own state files.
+typealias StateFileReader = JSONReader<PodFileError>
+
+extension PodFileError: JSONReaderError {
+  public init(path: String, expected: String) { self = .invalid(field: path) }
+}
+
+extension StateFileReader {
+  init(_ bytes: Bytes, format: String) throws(PodFileError) {
+    let value: JSONValue
+    do {
+      value = try JSONValue(parsing: bytes)
+    } catch {
+      throw .notJSON("\(error)")
+    }
+    guard value["format"]?.string == format else { throw .otherFormat(expected: format) }
+    self.init(value)
+  }
+
+  /// Returns a member that may be omitted. A null is returned too, so that reading it fails.
+  func optional(_ name: String) -> Self? { value[name].map { _ in self[name] } }
+
+  func required() throws(PodFileError) -> Self { try read("a value") { _ in ifPresent } }
+
+  /// Reads a number that is small enough for arithmetic, even after conversion to nanoseconds.
+  func counter(from minimum: Int64 = 0) throws(PodFileError) -> Int64 {
+    try integer(in: minimum...(1 << 41))
+  }
+
+  func graceSeconds() throws(PodFileError) -> Int {
+    min(Int(try counter()), DisruptionSettings.graceSecondsLimit)
+  }
+
+  func time() throws(PodFileError) -> WallTime { WallTime(milliseconds: try integer()) }
+
+  func accountIDs() throws(PodFileError) -> [UInt32] {
+    try required().list().map { id throws(PodFileError) in try id.integer() }
+  }
+
+  /// Reads a case of an enumeration.
+  func enumCase<Case: RawRepresentable<String>>() throws(PodFileError) -> Case {
+    try read("a known value") { $0.string.flatMap(Case.init(rawValue:)) }
+  }
+}

@@ -1,0 +1,87 @@
+import JSON
+import Objects
+
+/// The room that a pod may take on its node's disk. No file system enforces it: the use is
+/// measured, and a pod that is over a limit is evicted.
+public struct EphemeralStorageLimits: Hashable, Sendable {
+  /// Every emptyDir on disk.
+  private var volumes: [NamedLimit] = []
+  private var containers: [NamedLimit] = []
+  /// The limit of all these together.
+  private var total: Quantity?
+
+  private struct NamedLimit: Hashable, Sendable {
+    let name: String
+    let limit: Quantity?
+  }
+
+  /// A part of the pod whose use of the disk is measured.
+  public enum Consumer: Hashable, Sendable {
+    case volume(String)
+    /// The files that a container has written outside of volumes, and its logs.
+    case container(String)
+    /// The files that all containers share and may write, such as /etc/hosts.
+    case sandbox
+  }
+
+  public init() {}
+
+  /// Whether a container has an `ephemeral-storage` limit.
+  var hasTotalLimit: Bool { total != nil }
+
+  init(_ spec: PodReader) throws(PodError) {
+    for volume in try spec["volumes"].list() where volume["emptyDir"].isPresent {
+      let source = volume["emptyDir"]
+      guard try (source["medium"].text() ?? "").isEmpty else { continue }
+      volumes.append(
+        NamedLimit(
+          name: try volume["name"].requiredText(), limit: try Self.limit("sizeLimit", of: source)))
+    }
+    // The pod's limit is the most that containers which run at the same time have together.
+    var runningTotal = Quantity.zero
+    for list in ["initContainers", "containers", "ephemeralContainers"] {
+      for container in try spec[list].list() {
+        let limits = container["resources"]["limits"]
+        let limit = try Self.limit("ephemeral-storage", of: limits)
+        containers.append(NamedLimit(name: try container["name"].requiredText(), limit: limit))
+        guard let limit else { continue }
+        let combined = limit.adding(runningTotal) ?? Quantity(.max)
+        total = max(total ?? .zero, combined)
+        let isSidecar = container.value["restartPolicy"]?.string == "Always"
+        if list == "containers" || isSidecar { runningTotal = combined }
+      }
+    }
+  }
+
+  /// A limit of zero is none.
+  static func limit(_ name: String, of reader: PodReader) throws(PodError) -> Quantity? {
+    if Quantity(json: reader[name].value)?.isZero == true { return nil }
+    return try reader[name].quantity()
+  }
+
+  public var isEmpty: Bool { total == nil && volumes.allSatisfy { $0.limit == nil } }
+
+  /// The kubelet's message for the first limit that is exceeded. `usedBytes` is asked only about
+  /// consumers that a limit applies to, and once for each.
+  public func violation(usedBytes: (Consumer) -> Int64) -> String? {
+    var sum: Int128 = 0
+    func exceeded(_ entry: NamedLimit, _ consumer: Consumer) -> Quantity? {
+      let used = usedBytes(consumer)
+      sum += Int128(used)
+      return entry.limit.flatMap { used > $0.value ? $0 : nil }
+    }
+    for volume in volumes where volume.limit != nil || total != nil {
+      guard let limit = exceeded(volume, .volume(volume.name)) else { continue }
+      return "Usage of EmptyDir volume \"\(volume.name)\" exceeds the limit \"\(limit)\". "
+    }
+    guard let total else { return nil }
+    let messages = containers.compactMap { container in
+      exceeded(container, .container(container.name)).map {
+        "Container \(container.name) exceeded its local ephemeral storage limit \"\($0)\". "
+      }
+    }
+    sum += Int128(usedBytes(.sandbox))
+    guard sum > total.value else { return messages.first }
+    return "Pod ephemeral local storage usage exceeds the total limit of containers \(total). "
+  }
+}

@@ -1,0 +1,266 @@
+import Base
+import ImageStoreCore
+import JSON
+import Objects
+
+/// The volumes of a pod: which objects and tokens they need, which files these make, and where each
+/// container sees them. As under the kubelet, a volume that no container mounts is not made.
+struct PodVolumeSet: Equatable, Sendable {
+  private let volumes: [Volume]
+  /// The errors of volumes that only ephemeral containers mount. They must not stop the pod.
+  private let unusable: [String: PodError]
+  private let group: UInt32?
+  private let signals: [ChangeSignal]
+  /// The ConfigMaps and Secrets that `contents` needs, each once.
+  private(set) var sources: [ObjectKey] = []
+  /// The tokens that `contents` needs, each once.
+  private(set) var tokens: [PodTokenRequest] = []
+  /// The NFS and CSI volumes, one for each mount point.
+  private(set) var externalMounts: [MountRequest] = []
+
+  /// The limit for a pod's volumes, for their sources and tokens, and for a container's mounts.
+  private static let countMax = 1024
+  /// Projected files are kept in memory that is charged to the agent, and not to the pod.
+  private static let projectedBytesMax = 64 << 20
+  private static let pageBytes = 4096
+
+  private struct Volume: Hashable, Sendable {
+    let name: String
+    let source: PodVolumeSource
+    /// It is nil for a volume that no PersistentVolumeClaim stands for.
+    let claim: String?
+    /// No container may write it, whatever its mount says.
+    let isReadOnly: Bool
+
+    /// It has files of a ConfigMap or Secret. The root certificates do not count, since they share
+    /// a volume with the token that every pod has and that is renewed all the time.
+    var isConfiguration: Bool {
+      source.projections.contains { projection in
+        guard case .entries(let entries) = projection else { return false }
+        return entries.source.name != PodSources.rootCertificates
+      }
+    }
+
+    init(_ reader: PodReader, of pod: JSONValue, name podName: PodName) throws(PodError) {
+      name = try reader["name"].requiredText()
+      // It becomes the name of a folder, as a uid does.
+      guard Pod.isValidUID(name) else {
+        throw reader["name"].expected("an RFC 1123 label")
+      }
+      source = try PodVolumeSource(reader, of: pod, name: podName)
+      let isEphemeral = reader["ephemeral"].isPresent
+      let named = reader.value["persistentVolumeClaim"]?["claimName"]?.string
+      claim = isEphemeral ? "\(podName.name)-\(name)" : named
+      switch source {
+      case .projected, .image: isReadOnly = true
+      case .external(let request) where request.isReadOnly: isReadOnly = true
+      case .fixed, .external, .pending:
+        isReadOnly = reader.value["persistentVolumeClaim"]?["readOnly"]?.bool == true
+      }
+    }
+  }
+
+  /// The bound claims have their files at these paths of the host. The keys are their names.
+  var claimPaths: [String: String] {
+    volumes.reduce(into: [:]) { paths, volume in
+      guard let claim = volume.claim, case .fixed(.host(let host)) = volume.source,
+        !host.isBlockVolume
+      else { return }
+      paths[claim] = host.path
+    }
+  }
+
+  /// The volumes that are images.
+  var images: [(volume: String, reference: String, policy: ImageRequest.Policy)] {
+    volumes.compactMap { volume in
+      if case .image(let reference, let policy) = volume.source {
+        (volume.name, reference, policy)
+      } else {
+        nil
+      }
+    }
+  }
+
+  /// The mount points of the claims that are NFS or CSI volumes, by the claims' names.
+  var claimTargets: [String: String] {
+    volumes.reduce(into: [:]) { targets, volume in
+      guard let claim = volume.claim, case .external(let request) = volume.source else { return }
+      targets[claim] = request.target
+    }
+  }
+
+  /// The name of each volume's PersistentVolumeClaim, by volume name.
+  var claimNames: [String: String] { volumes.reduce(into: [:]) { $0[$1.name] = $1.claim } }
+
+  /// Reads a desired value.
+  init(_ pod: JSONValue, name: PodName) throws(PodError) {
+    let spec = PodReader(pod["spec"], path: "spec")
+    let readers = try spec["volumes"].list(atMost: Self.countMax)
+    let names = try readers.map { reader throws(PodError) in try reader["name"].requiredText() }
+    guard Set(names).count == names.count else {
+      throw .invalid(field: "spec.volumes", expected: "unique volume names")
+    }
+    let required = Self.mountedNames(spec.value, in: ["initContainers", "containers"])
+    let mounted = required.union(Self.mountedNames(spec.value, in: ["ephemeralContainers"]))
+    var volumes: [Volume] = []
+    var unusable: [String: PodError] = [:]
+    for (reader, volume) in zip(readers, names) where mounted.contains(volume) {
+      do throws(PodError) {
+        volumes.append(try Volume(reader, of: pod, name: name))
+      } catch {
+        if required.contains(volume) { throw error }
+        unusable[volume] = error
+      }
+    }
+    self.volumes = volumes
+    self.unusable = unusable
+    group = try spec["securityContext"]["fsGroup"].count().map { UInt32($0) }
+    signals = ChangeSignal.all(
+      of: pod, configurationVolumes: Set(volumes.filter(\.isConfiguration).map(\.name)))
+    externalMounts = try Self.mountRequests(of: volumes)
+    for projection in volumes.flatMap(\.source.projections) {
+      switch projection {
+      case .entries(let entries) where !sources.contains(entries.source):
+        sources.append(entries.source)
+      case .token(_, let request) where !tokens.contains(request): tokens.append(request)
+      case .entries, .token, .downward: break
+      }
+      guard sources.count + tokens.count <= Self.countMax else {
+        throw .invalid(
+          field: "spec.volumes", expected: "at most \(Self.countMax) ConfigMaps, Secrets and tokens"
+        )
+      }
+    }
+  }
+
+  /// Volumes that refer to the same claim share a mount, which is read-only if all of them are.
+  private static func mountRequests(of volumes: [Volume]) throws(PodError) -> [MountRequest] {
+    var mounts: [MountRequest] = []
+    var mountsByTarget: [String: (index: Int, claim: String?)] = [:]
+    for volume in volumes {
+      guard case .external(var request) = volume.source else { continue }
+      request.isReadOnly = volume.isReadOnly
+      guard let (index, claim) = mountsByTarget[request.target] else {
+        mountsByTarget[request.target] = (mounts.count, volume.claim)
+        mounts.append(request)
+        continue
+      }
+      guard claim == volume.claim else {
+        throw .invalid(
+          field: "spec.volumes",
+          expected:
+            "no inline volume with the name of the PersistentVolume \(request.directoryName)")
+      }
+      mounts[index].volumes.append(volume.name)
+      mounts[index].isReadOnly = mounts[index].isReadOnly && volume.isReadOnly
+    }
+    return mounts
+  }
+
+  private static func mountedNames(_ spec: JSONValue, in lists: [String]) -> Set<String> {
+    let containers = lists.flatMap { spec[$0]?.array ?? [] }
+    let mounts = containers.flatMap { container in
+      ["volumeMounts", "volumeDevices"].flatMap { container[$0]?.array ?? [] }
+    }
+    return Set(mounts.compactMap { $0["name"]?.string })
+  }
+
+  /// The volumes as they are to be now. A key that `sources` lacks names no object.
+  /// `layers` has those of each image volume.
+  ///
+  /// Throws `.unavailable` for what may still come. In a refresh of volumes that are in use, such a
+  /// volume is left out instead and keeps its files: no token must lapse for its sake. With
+  /// `mayBeEmpty` a new projected volume is made without files instead.
+  func contents(
+    sources: [ObjectKey: [String: Bytes]], tokens: [PodTokenRequest: String],
+    fields: PodFieldResolver,
+    layers: [String: [String]] = [:], isRefresh: Bool = false, mayBeEmpty: Bool = false
+  ) throws(PodError) -> VolumeContents {
+    var projectedBytes = 0
+    var fieldFiles: [String: Bytes] = [:]
+    func backing(_ volume: Volume) throws(PodError) -> VolumeContents.Backing {
+      switch volume.source {
+      case .image(let reference, _):
+        guard let layers = layers[volume.name] else {
+          throw .unavailable("\(reference) is not pulled")
+        }
+        return .image(layers: layers)
+      case .fixed(let backing): return backing
+      case .external: return .external
+      case .pending(let reason): throw .unavailable(reason)
+      case .projected(let parts):
+        var files: [ExactString: VolumeContents.File] = [:]
+        for part in parts {
+          for (file, bytes) in try part.files(
+            sources: sources, tokens: tokens, fields: fields, cache: &fieldFiles)
+          {
+            projectedBytes += bytes.count + Self.pageBytes * VolumePath.parts(file.path).count
+            guard projectedBytes <= Self.projectedBytesMax else {
+              throw .invalid(
+                field: "spec.volumes",
+                expected: "at most \(Self.projectedBytesMax >> 20) MiB of projected files")
+            }
+            let mode = group == nil ? file.mode : file.mode | 0o440
+            files[ExactString(file.path)] = VolumeContents.File(
+              bytes, mode: mode, owner: file.owner)
+          }
+        }
+        return .files(files)
+      }
+    }
+    var contents = VolumeContents(group: group)
+    contents.signals = signals
+    for volume in volumes {
+      // A socket of the host may be away for a moment; no folder must be made in its place.
+      if isRefresh, case .fixed(.host) = volume.source { continue }
+      do throws(PodError) {
+        contents.volumes.append(.init(volume.name, try backing(volume)))
+      } catch .unavailable(let reason) {
+        if isRefresh { continue }
+        guard mayBeEmpty, case .projected = volume.source else {
+          throw .unavailable(VolumeContents.failure(of: volume.name, reason))
+        }
+        contents.volumes.append(.init(volume.name, .files([:])))
+      }
+    }
+    return contents
+  }
+
+  /// The mounts of one container of the pod; `environment` fills in `subPathExpr`.
+  func mounts(
+    of container: PodReader, environment: inout VariableExpansion
+  ) throws(PodError) -> [VolumeMount] {
+    try container["volumeMounts"].list(atMost: Self.countMax).map {
+      reader throws(PodError) in
+      var mount = try VolumeMount(reader, environment: environment)
+      try environment.count(bytes: mount.subPath.utf8.count, field: reader.path)
+      let volume = try volume(for: reader, isBlock: false)
+      if volume.isReadOnly, mount.access == .writable { mount.access = .readOnly }
+      if case .image = volume.source { mount.createsSubPath = false }
+      return mount
+    }
+  }
+
+  /// Returns the block volumes of one container of the pod.
+  func devices(of container: PodReader) throws(PodError) -> [VolumeMount] {
+    try container["volumeDevices"].list(atMost: Self.countMax).map { reader throws(PodError) in
+      let volume = try volume(for: reader, isBlock: true)
+      let parts = VolumePath.parts(try reader["devicePath"].requiredText())
+      var device = VolumeMount(volume: volume.name, target: "/" + parts.joined(separator: "/"))
+      if volume.isReadOnly { device.access = .readOnly }
+      return device
+    }
+  }
+
+  /// Returns the volume that an entry of `volumeMounts` or `volumeDevices` names.
+  private func volume(for entry: PodReader, isBlock: Bool) throws(PodError) -> Volume {
+    let name = try entry["name"].requiredText()
+    guard let volume = volumes.first(where: { $0.name == name }) else {
+      throw unusable[name] ?? entry["name"].expected("the name of a volume in the pod")
+    }
+    guard volume.source.isBlock != !isBlock else {
+      throw entry["name"].expected("a volume with volumeMode \(isBlock ? "Block" : "Filesystem")")
+    }
+    return volume
+  }
+}

@@ -1,0 +1,132 @@
+import Base
+import ImageStoreCore
+import JSON
+import Objects
+
+/// The origin of one volume's files (core/v1 VolumeSource).
+enum PodVolumeSource: Hashable, Sendable {
+  case fixed(VolumeContents.Backing)
+  case projected([Projection])
+  case image(reference: String, ImageRequest.Policy)
+  indirect case external(MountRequest)
+  /// A volume that cannot be used yet, with the reason.
+  case pending(String)
+
+  /// `pod` is the desired value, to which the dispatcher has added the volumes of the claims.
+  init(_ volume: PodReader, of pod: JSONValue, name: PodName) throws(PodError) {
+    // Kubernetes treats a volume without a source as an emptyDir.
+    let kind = volume.memberNames.first { $0 != "name" } ?? "emptyDir"
+    let (source, volumeName) = (volume[kind], try volume["name"].requiredText())
+    switch kind {
+    case "emptyDir": self = .fixed(try Self.emptyDir(source, of: pod))
+    case "hostPath": self = .fixed(.host(try HostPath(source)))
+    case "image":
+      let policy = try source["pullPolicy"].text().flatMap(ImageRequest.Policy.init)
+      self = .image(reference: try source["reference"].requiredText(), policy ?? .ifNotPresent)
+    case "nfs", "csi":
+      try self.init(external: volume, volume: volumeName, persistent: nil, pod, name)
+    case "persistentVolumeClaim":
+      try self.init(
+        claim: source["claimName"].requiredText(), source, volume: volumeName, pod, name)
+    case "ephemeral":
+      try self.init(claim: "\(name.name)-\(volumeName)", source, volume: volumeName, pod, name)
+    case "configMap", "secret", "downwardAPI", "projected":
+      let spec = PodReader(pod["spec"], path: "spec")
+      self = .projected(try Projection.all(of: source, kind: kind, spec: spec, pod: name))
+    default: throw .unsupported(fields: [source.path])
+    }
+  }
+
+  private static func emptyDir(
+    _ source: PodReader, of pod: JSONValue
+  ) throws(PodError) -> VolumeContents.Backing {
+    let spec = PodReader(pod["spec"], path: "spec")
+    let sizeLimit = try EphemeralStorageLimits.limit("sizeLimit", of: source)?.value
+    switch try source["medium"].text() ?? "" {
+    case "": return .disk
+    case "Memory":
+      // Its files count as the pod's memory, so a program must not be shown more room than that.
+      let podLimit = try PodResources(spec).total.limits.memoryBytes
+      return .memory(bytesMax: [podLimit, sizeLimit].compactMap(\.self).min())
+    case let medium where medium.hasPrefix(bytes: "HugePages"):
+      let size = try HugePages.pageBytes(ofMedium: source["medium"], in: spec)
+      return .hugePages(pageBytes: size, bytesMax: sizeLimit)
+    default: throw .unsupported(fields: [source.path + ".medium"])
+    }
+  }
+
+  private init(
+    external spec: PodReader, volume: String, persistent: String?, _ pod: JSONValue, _ name: PodName
+  ) throws(PodError) {
+    do throws(PodError) {
+      self = .external(
+        try MountRequest(spec, volume: volume, persistent: persistent, of: pod, name: name))
+    } catch .unavailable(let reason) {
+      self = .pending(reason)
+    }
+  }
+
+  private init(
+    claim claimName: String, _ source: PodReader, volume: String, _ pod: JSONValue, _ name: PodName
+  ) throws(PodError) {
+    let claim = PodReader(pod["claims"]?[claimName], path: "claims.\(claimName)")
+    guard let persistent = try claim["volume"].text() else {
+      self = .pending(
+        try claim["problem"].text() ?? "persistentvolumeclaim \"\(claimName)\" is not bound")
+      return
+    }
+    let spec = PodReader(claim["spec"].value, path: "PersistentVolume \(persistent): spec")
+    let known: Set<String> =
+      spec["hostPath"].isPresent
+      ? ["hostPath"] : ["csi", "local", "nfs", "mountOptions", "volumeMode"]
+    let others = spec.fields(excluding: known)
+    guard others.isEmpty else { throw .unsupported(fields: others) }
+    if spec["hostPath"].isPresent {
+      self = .fixed(.host(try HostPath(spec["hostPath"])))
+    } else if spec["local"].isPresent {
+      self = .fixed(
+        .host(try HostPath(local: spec, isReadOnly: source.value["readOnly"] == true, pod)))
+    } else {
+      try self.init(external: spec, volume: volume, persistent: persistent, pod, name)
+    }
+  }
+
+  var projections: [Projection] {
+    if case .projected(let projections) = self { projections } else { [] }
+  }
+
+  /// Whether the volume is a block device; nil while that is not known.
+  var isBlock: Bool? {
+    switch self {
+    case .fixed(.host(let host)): host.isBlockVolume
+    case .external(let request): request.isBlock
+    case .fixed, .projected, .image: false
+    case .pending: nil
+    }
+  }
+}
+
+extension HostPath {
+  fileprivate init(_ source: PodReader) throws(PodError) {
+    let path = try source["path"].requiredText()
+    guard VolumePath.isAbsolute(path) else {
+      throw source["path"].expected("an absolute path")
+    }
+    self.init(path, try source["type"].enumCase() ?? .unchecked)
+  }
+
+  /// Reads the spec of a `local` PersistentVolume.
+  fileprivate init(local spec: PodReader, isReadOnly: Bool, _ pod: JSONValue) throws(PodError) {
+    try self.init(spec["local"])
+    isBlockVolume = spec.value["volumeMode"] == "Block"
+    kind = isBlockVolume ? .blockDevice : .directory
+    guard !isBlockVolume else { return }
+    fileSystem = FileSystem(
+      type: try spec["local"]["fsType"].text() ?? "", options: try spec["mountOptions"].texts(),
+      isReadOnly: isReadOnly)
+    if !isReadOnly {
+      let context = PodReader(pod["spec"], path: "spec")["securityContext"]
+      groupChange = try context["fsGroupChangePolicy"].enumCase() ?? .always
+    }
+  }
+}

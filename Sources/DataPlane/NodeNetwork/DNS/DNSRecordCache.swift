@@ -1,0 +1,87 @@
+import Base
+import EventLoop
+import Linux
+import NodeNetworkCore
+
+/// Keeps the records on disk, for a start at which the store cannot be reached.
+///
+///     saved --change--> writing --done--> resting --pause--> saved, or writing after a change
+final class DNSRecordCache {
+  private let path: String
+  private let loop: EventLoop
+  private let worker: WorkerPool
+  private let logger: Logger
+  private let currentIndex: () -> NetworkIndex
+  private var phase = Phase.saved
+  private var isOutdated = false
+
+  private enum Phase {
+    case saved, writing
+    case throttled(LoopTimer)
+  }
+
+  /// The file is written whole, so a busy cluster must not have it written for every change.
+  private static let writeInterval = Duration.seconds(5)
+
+  init(
+    in directory: String, loop: EventLoop, worker: WorkerPool, logger: Logger,
+    currentIndex: @escaping () -> NetworkIndex
+  ) {
+    path = directory + "/names"
+    self.loop = loop
+    self.worker = worker
+    self.logger = logger
+    self.currentIndex = currentIndex
+  }
+
+  /// Returns nil if there is no usable copy. The store's records will replace a bad one.
+  func read() -> NetworkIndex? {
+    do {
+      if let index = NetworkIndex(decoding: try Files.read(path)) { return index }
+      logger.warn("ignoring the corrupt disk cache of DNS records", ["path": path])
+    } catch {
+      if error != .notFound { warn("failed to read the disk cache of DNS records", error) }
+    }
+    return nil
+  }
+
+  func markOutdated() {
+    isOutdated = true
+    if case .saved = phase { writeIfOutdated() }
+  }
+
+  /// Runs the loop until the last changes are written.
+  func close() {
+    finishWriting()
+    writeIfOutdated()
+    finishWriting()
+  }
+
+  private func finishWriting() {
+    _ = loop.run(atMost: Self.writeInterval) { if case .writing = phase { false } else { true } }
+    guard case .throttled(let timer) = phase else { return }
+    loop.cancel(timer)
+  }
+
+  private func writeIfOutdated() {
+    phase = isOutdated ? .writing : .saved
+    guard isOutdated else { return }
+    isOutdated = false
+    loop.offload(to: worker) { [path, index = currentIndex()] in
+      Result { () throws(Errno) in
+        try Files.makeDirectories(Files.directory(of: path))
+        try Files.replace(path, with: index.encoded())
+      }
+    } completion: { [self] outcome in
+      if case .failure(let error) = outcome {
+        warn("failed to write the disk cache of DNS records", error)
+        isOutdated = true
+      }
+      phase = .throttled(loop.schedule(after: Self.writeInterval, writeIfOutdated))
+    }
+  }
+
+  private func warn(_ text: String, _ error: Errno) {
+    logger.warn(text, ["path": path, "error": "\(error)"])
+  }
+}

@@ -1,0 +1,67 @@
+import Base
+import EventLoop
+import Linux
+import NetworkModel
+import NodeNetworkCore
+
+/// Reads a `TableFile` again whenever it is written or replaced. A version with a mistake is an
+/// error at the start; later it is logged, and the last good one stands.
+final class TableFileWatcher {
+  private let path: String
+  private let logger: Logger
+  private let deliver: (NetworkBatch) -> Void
+  private var watch: DirectoryWatchSource?
+  private var known = KnownRecords()
+  private var text: Bytes?
+  private var version: Int64 = 0
+
+  init(
+    _ path: String, loop: EventLoop, logger: Logger, deliver: @escaping (NetworkBatch) -> Void
+  ) throws(NetworkFeed.Failure) {
+    self.path = path
+    self.logger = logger
+    self.deliver = { batch in loop.atIterationEnd { deliver(batch) } }
+    do {
+      // The watch comes first, so that no version is missed.
+      watch = try DirectoryWatchSource(loop: loop) { [weak self] in self?.directoryChanged($0) }
+      _ = try watch?.add(Files.directory(of: path))
+      try read()
+    } catch {
+      close()
+      throw NetworkFeed.Failure(description: "\(path): \(error)")
+    }
+  }
+
+  func close() {
+    watch?.close()
+    watch = nil
+  }
+
+  private func directoryChanged(_ changes: [DirectoryWatchSource.Change]) {
+    let name = path.split(byte: "/").last ?? ""
+    guard changes.contains(where: { $0.directory == nil || $0.name == name }) else { return }
+    do {
+      try read()
+    } catch {
+      logger.warn(
+        "failed to reload the file; keeping the previously loaded Services",
+        ["path": path, "error": "\(error)"])
+    }
+  }
+
+  private func read() throws {
+    let text = try Files.read(path)
+    guard text != self.text else { return }
+    self.text = text
+    // A command whose output was redirected leaves such a file when it fails.
+    guard !text.isEmpty else {
+      throw NetworkFeed.Failure(description: "the file is empty; to remove all Services, write []")
+    }
+    let records = try TableFile.records(in: text)
+    let keys = try WireGuardKey.all(inTable: text)
+    version += 1
+    var batch = NetworkBatch(known.replace(with: records), revision: version)
+    batch.wireGuardKeys = keys
+    deliver(batch)
+  }
+}

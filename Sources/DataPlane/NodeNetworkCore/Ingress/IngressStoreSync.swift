@@ -1,0 +1,87 @@
+import Base
+import EtcdAPI
+import Informers
+import JSON
+import NetworkModel
+
+/// Holds a node's dealings with the store: it follows the records, and writes the report.
+struct IngressStoreSync: Sendable {
+  private(set) var records: [String: IngressRecord] = [:]
+  /// This is the revision at which `records` last changed; zero until they are listed.
+  private(set) var revision: Int64 = 0
+  /// The names of the records that have changed since the caller last emptied this set.
+  var changedNames: Set<String> = []
+  /// A node without records has nothing to report.
+  var report: IngressReport?
+  private var feed: PrefixFeed
+  private let reportKey: Bytes
+  private var writeState = WriteState.idle(written: nil)
+
+  private enum WriteState {
+    case idle(written: IngressReport?)
+    case inFlight(StoreCallID, IngressReport)
+    case backingOff(until: Instant)
+  }
+
+  private static let retryDelay = Duration.seconds(1)
+
+  init(node: String, entropy: UInt64) {
+    feed = PrefixFeed(Bytes("/nodes/\(node)/desired/ingress/"), entropy: entropy)
+    reportKey = Bytes("/nodes/\(node)/actual/ingress")
+  }
+
+  var nextDue: Instant? {
+    guard case .backingOff(let until) = writeState else { return feed.informer.nextDue }
+    return min(until, feed.informer.nextDue ?? until)
+  }
+
+  mutating func start(_ effects: inout [IngressCore.Effect]) {
+    feed.start { effects.append(.store($0)) }
+  }
+
+  mutating func handle(_ event: StoreEvent, now: Instant, _ effects: inout [IngressCore.Effect]) {
+    switch (event, writeState) {
+    case (.completed(let call, let response), .inFlight(let write, let report)) where call == write:
+      writeState =
+        if case .txn = response { .idle(written: report) } else {
+          .backingOff(until: now + Self.retryDelay)
+        }
+    case (.completed, _), (.delivered, _): updateRecords(event, now: now, &effects)
+    }
+  }
+
+  /// Makes the calls that are due.
+  mutating func sendDueCalls(now: Instant, _ effects: inout [IngressCore.Effect]) {
+    updateRecords(nil, now: now, &effects)
+    if case .backingOff(let until) = writeState, until <= now { writeState = .idle(written: nil) }
+    guard case .idle(let written) = writeState, let report, report != written else { return }
+    let call = feed.nextCall()
+    writeState = .inFlight(call, report)
+    let put = PutRequest(key: reportKey, value: Bytes(JSONValue.object(report.json).text()))
+    let request = TxnRequest(success: [RequestOp(request: .put(put))])
+    effects.append(.store(.call(call, .txn(request))))
+  }
+
+  private mutating func updateRecords(
+    _ event: StoreEvent?, now: Instant, _ effects: inout [IngressCore.Effect]
+  ) {
+    switch feed.handle(event, now: now, sending: { effects.append(.store($0)) }) {
+    case .listed(let values):
+      changedNames.formUnion(exchange(&records, with: [:]).keys)
+      apply(values)
+    case .changed(let changes): if !changes.isEmpty { apply(changes) }
+    // The proxy's feed tells that the store is away.
+    case .paused: break
+    }
+  }
+
+  /// A value that is no JSON counts as removed.
+  private mutating func apply(_ changes: [Informer.Change]) {
+    revision = feed.informer.revision
+    for change in changes {
+      let name = change.key[feed.informer.prefix.count..<change.key.count].text
+      changedNames.insert(name)
+      records[name] = try? change.value.map { IngressRecord(try JSONValue(parsing: $0.value)) }
+    }
+  }
+}

@@ -1,0 +1,45 @@
+import Base
+import Netlink
+
+/// The rules that refuse at once what no endpoint will answer. Both back ends need them.
+enum RejectRules {
+  /// The frontends that have no endpoints.
+  static let noEndpoints = NFTSet("no-endpoints", key: FrontendKey.current)
+
+  // IPVS takes its packets at input 99 and at output -99. Refusals come before that, because it
+  // lets clients wait. The guard comes after it, and so sees only what is no Service's port.
+  private static let inputAfterIPVS: Int32 = 101
+  private static let outputBeforeIPVS: Int32 = -150
+
+  static func layout(_ network: NodeNetwork, mode: ProxyMode) -> NFTLayout {
+    // A reset for a stray packet, which conntrack has left untranslated, would end its connection.
+    let rejectChain = NFTChain(
+      "refuse", rules: [[.connection(.invalid), .drop], [.transport(.tcp), .reset], [.reject]])
+    let withoutEndpoints: NFTRule = [
+      .connection(.new), .isMember(FrontendKey.current, in: noEndpoints), .goto(rejectChain.name),
+    ]
+    let untranslated: [NFTRule] = network.serviceRanges.map {
+      [.within(.destinationAddress, $0), .goto(rejectChain.name)]
+    }
+    let nameServer = IPRange(only: network.nameServer)
+    let dnsQueries: [NFTRule] = [IPProtocol.udp, .tcp].map {
+      [.within(.destinationAddress, nameServer), .transport($0), .destinationPort(53), .accept]
+    }
+    // Without IPVS the range is not local, so the host cannot send itself ICMP from there.
+    let outputGuard = NFTChain(
+      "output-guard", .filter(.output, priority: 0), rules: dnsQueries + untranslated)
+    return NFTLayout(
+      sets: [noEndpoints],
+      chains: [
+        rejectChain,
+        NFTChain("filter-input", .filter(.input, priority: 0), rules: [withoutEndpoints]),
+        NFTChain(
+          "filter-forward", .filter(.forward, priority: 0),
+          rules: [withoutEndpoints] + untranslated),
+        NFTChain(
+          "filter-output", .filter(.output, priority: outputBeforeIPVS), rules: [withoutEndpoints]),
+        NFTChain(
+          "guard", .filter(.input, priority: inputAfterIPVS), rules: dnsQueries + untranslated),
+      ] + (mode == .nftables ? [outputGuard] : []))
+  }
+}

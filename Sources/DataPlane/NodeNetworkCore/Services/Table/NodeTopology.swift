@@ -1,0 +1,222 @@
+import Base
+import NetworkModel
+import Objects
+
+/// The facts of a node that decide where it serves a Service, and to which endpoints it sends. It
+/// sees the addresses of one family.
+///
+/// The rules are those of "Virtual IPs and Service Proxies" in Kubernetes' reference.
+struct NodeTopology {
+  private var hostAddresses: [IPAddress] = []
+  private let node: String
+  private(set) var network: NodeNetwork
+  private var zone: String?
+  /// Other nodes at this one's address share its network and its proxy, so their pods are local.
+  private var colocatedNodes: Set<String> = []
+
+  init(node: String, network: NodeNetwork) {
+    self.node = node
+    self.network = network
+  }
+
+  /// Takes in the record of a node, and tells whether that changes which endpoints are near.
+  mutating func update(_ record: NodeRecord?, ofNode name: String) -> Bool {
+    if name == node { return exchange(&zone, with: record?.zone) != record?.zone }
+    if record?.addresses.contains(network.nodeAddress) == true {
+      return colocatedNodes.insert(name).inserted
+    }
+    return colocatedNodes.remove(name) != nil
+  }
+
+  /// Sets the additional service ranges, and returns whether those of this family have changed.
+  mutating func update(serviceRanges: [IPRange]) -> Bool {
+    let next = network.adding(serviceRanges)
+    return exchange(&network, with: next) != next
+  }
+
+  /// Takes in all addresses of the host, and tells whether those of this family have changed.
+  mutating func update(hostAddresses all: Set<IPAddress>) -> Bool {
+    let addresses = all.filter { $0.family == network.family }.sorted()
+    return exchange(&hostAddresses, with: addresses) != addresses
+  }
+
+  /// The limits of one Service. Its rows are the product of its ports and addresses, and all
+  /// Services share the capacity of the kernel's sets.
+  static let frontendsMax = 50_000
+  static let backendsMax = 250_000
+  /// Each source range is an nftables set, and the kernel creates sets in quadratic time.
+  static let sourceRangesMax = 5_000
+
+  /// Returns the rows that a Service wants on this node. Rows beyond the limits are left out, and
+  /// `isTruncated` is set.
+  func claims(
+    of name: ServiceName, _ service: ServiceRecord, slices: [String: EndpointsRecord],
+    isTruncated: inout Bool
+  ) -> [FrontendClaim] {
+    guard service.isProxied, let clusterIP = service.clusterIPs.first(of: network.family) else {
+      return []
+    }
+    let clients = service.sourceRanges.filter { $0.family == network.family }
+    var seen: Set<IPAddress> = []
+    let external = service.externalAddresses.filter { seen.insert($0).inserted }
+    var claims: [FrontendClaim] = []
+    var (frontendsLeft, backendsLeft) = (Self.frontendsMax, Self.backendsMax)
+    for port in service.ports where !isTruncated {
+      let candidates = candidates(for: port, in: slices)
+      func claim(
+        _ kind: VirtualService.Kind, at endpoint: IPEndpoint, from clients: [IPRange]? = nil
+      ) {
+        guard !isTruncated else { return }
+        let row = row(kind, of: service, among: candidates, from: clients)
+        frontendsLeft -= 1
+        backendsLeft -= max(candidates.count, row.weights.values.reduce(0, +))
+        let ranges = clients?.count ?? 0
+        backendsLeft -= ranges
+        isTruncated = frontendsLeft < 0 || backendsLeft < 0 || ranges > Self.sourceRangesMax
+        let frontend = Frontend(endpoint, port.transport)
+        guard !isTruncated, canServe(row, at: frontend) else { return }
+        claims.append(
+          FrontendClaim(
+            frontend: frontend, row: row, service: name, creationSeconds: service.creationSeconds))
+      }
+      claim(.clusterIP, at: IPEndpoint(clusterIP, port: port.number))
+      if let number = port.nodePort {
+        for address in hostAddresses { claim(.nodePort, at: IPEndpoint(address, port: number)) }
+      }
+      for address in external { claim(.externalIP, at: IPEndpoint(address, port: port.number)) }
+      for address in service.restrictedAddresses {
+        claim(.externalIP, at: IPEndpoint(address, port: port.number), from: clients)
+      }
+    }
+    return claims
+  }
+
+  // MARK: - Frontends
+
+  private func canServe(_ row: VirtualService, at frontend: Frontend) -> Bool {
+    let address = frontend.endpoint.address
+    switch row.kind {
+    case .clusterIP:
+      // The node's own name server answers there, unless a user has put another in its place.
+      let isNameServer = frontend.endpoint == IPEndpoint(network.nameServer, port: 53)
+      return network.isServiceAddress(address) && !(isNameServer && row.backends.isEmpty)
+    case .nodePort: return isUsableAddress(address)
+    // Otherwise whoever may make a Service could intercept the traffic to a pod.
+    case .externalIP: return isUsableAddress(address) && !network.clusterRange.contains(address)
+    }
+  }
+
+  /// Tells whether an address can be one machine's or one pod's. The API lets some others pass,
+  /// such as multicast addresses, which IPVS refuses: they must not hold up the whole table.
+  private func isUsableAddress(_ address: IPAddress) -> Bool {
+    address.family == network.family && address.isUnicast
+      && !network.isServiceAddress(address)
+  }
+
+  // MARK: - Backends
+
+  /// An endpoint that has the port in question.
+  private struct Candidate {
+    let backend: IPEndpoint
+    let isReady: Bool
+    let group: String?
+    /// Each of these is nil if the slice does not say where the endpoint is.
+    let isOnNode: Bool?
+    let isInZone: Bool?
+  }
+
+  /// The result is sorted by address, so the dictionary's order does not reach a row.
+  private func candidates(for port: NamedPort, in slices: [String: EndpointsRecord]) -> [Candidate]
+  {
+    var candidates: [Candidate] = []
+    candidates.reserveCapacity(slices.values.reduce(0) { $0 + $1.endpoints.count })
+    for slice in slices.values {
+      let target = slice.ports.first { $0.name == port.name && $0.transport == port.transport }
+      guard let target else { continue }
+      for endpoint in slice.endpoints {
+        guard isUsableAddress(endpoint.address) else { continue }
+        candidates.append(
+          Candidate(
+            backend: IPEndpoint(endpoint.address, port: target.number),
+            isReady: endpoint.state == .ready, group: endpoint.group,
+            isOnNode: endpoint.node.map { $0 == node || colocatedNodes.contains($0) },
+            isInZone: endpoint.zone.map { $0 == zone }))
+      }
+    }
+    candidates.sort { $0.backend < $1.backend }
+    return candidates
+  }
+
+  private func row(
+    _ kind: VirtualService.Kind, of service: ServiceRecord, among candidates: [Candidate],
+    from clients: [IPRange]?
+  ) -> VirtualService {
+    let policy = kind == .clusterIP ? service.internalPolicy : service.externalPolicy
+    var row = row(kind, of: service, among: candidates, by: policy)
+    row.sourceRanges = clients
+    guard kind == .externalIP, row.backends.isEmpty, !candidates.isEmpty else { return row }
+    // The local policy is for clients outside, whom a balancer leads to another node. Pods and the
+    // host have no such way round, so they get any endpoint, as with kube-proxy.
+    row = self.row(kind, of: service, among: candidates, by: .cluster)
+    row.sourceRanges = internalRanges(among: clients ?? [IPRange(all: network.family)])
+    return row
+  }
+
+  /// Returns the parts of these ranges that belong to pods or to this host.
+  private func internalRanges(among clients: [IPRange]) -> [IPRange] {
+    let internalCandidates = [network.clusterRange] + hostAddresses.map(IPRange.init(only:))
+    let parts = internalCandidates.flatMap { internalRange in
+      clients.filter(internalRange.overlaps).map { internalRange.contains($0) ? $0 : internalRange }
+    }
+    return Set(parts).sorted()
+  }
+
+  private func row(
+    _ kind: VirtualService.Kind, of service: ServiceRecord, among candidates: [Candidate],
+    by policy: ServiceRecord.TrafficPolicy
+  ) -> VirtualService {
+    var selected = policy == .local ? candidates.filter { $0.isOnNode == true } : candidates
+    // Without a ready endpoint, the terminating ones are the last resort.
+    let hasReady = selected.contains(where: \.isReady)
+    if hasReady { selected.removeAll { !$0.isReady } }
+    let distribution = hasReady && policy == .cluster ? service.distribution : .anywhere
+    var row = VirtualService(
+      kind, backends: [], affinitySeconds: service.affinitySeconds,
+      keepsClientAddress: kind != .clusterIP && policy == .local)
+    if let weights = service.weights {
+      // Nearness counts within each group, so that it cannot change the groups' shares.
+      let groups = Dictionary(grouping: selected, by: \.group)
+      row.weights = weights.spread(
+        over: groups.mapValues { Set(Self.nearest($0, by: distribution).map(\.backend)) })
+      row.backends = row.weights.keys.sorted()
+    } else {
+      row.backends = Self.backends(of: Self.nearest(selected, by: distribution))
+    }
+    return row
+  }
+
+  private static func backends(of selected: [Candidate]) -> [IPEndpoint] {
+    var backends: [IPEndpoint] = []
+    backends.reserveCapacity(selected.count)
+    // An endpoint on its way from one slice to another is in both for a moment.
+    for candidate in selected where candidate.backend != backends.last {
+      backends.append(candidate.backend)
+    }
+    return backends
+  }
+
+  private static func nearest(
+    _ ready: [Candidate], by distribution: ServiceRecord.TrafficDistribution
+  ) -> [Candidate] {
+    // No node would prefer an endpoint of unknown place, so such a one switches the preference off.
+    func preferring(_ isNear: (Candidate) -> Bool?) -> [Candidate]? {
+      let near = ready.filter { isNear($0) == true }
+      return near.isEmpty || ready.contains { isNear($0) == nil } ? nil : near
+    }
+    return switch distribution {
+    case .anywhere: ready
+    case .sameZone: preferring(\.isInZone) ?? ready
+    case .sameNode: preferring(\.isOnNode) ?? preferring(\.isInZone) ?? ready
+    }
+  }
+}

@@ -1,0 +1,55 @@
+public import Base
+public import HTTP
+public import JSON
+public import Transport
+
+/// A request that has passed a `AddOnServer`, and the way to answer it on the loop's thread.
+///
+/// Anything that is sent after the client has left is dropped.
+public final class AddOnCall {
+  public let request: HTTPRequest
+  /// The token belongs to this user. The name is empty if the request needed no rights.
+  public internal(set) var user = ""
+  /// This runs if the client leaves, falls behind or loses its rights before the answer is whole.
+  public var onClose: (() -> Void)?
+  let stream: HTTPStreamID
+  private unowned let owner: AddOnServer
+
+  /// The reader of a stream is cut off when it is further behind than this.
+  private static let unsentBytesMax = 8 << 20
+
+  init(_ request: HTTPRequest, on stream: HTTPStreamID, owner: AddOnServer) {
+    self.request = request
+    self.stream = stream
+    self.owner = owner
+  }
+
+  public func respond(_ status: StatusCode, _ fields: HeaderFields = [:], body: Bytes = Bytes()) {
+    owner.removeCall(stream)
+    owner.server?.respond(status, fields, body: body, on: stream)
+  }
+
+  public func respond(_ status: StatusCode, _ fields: HeaderFields = [:], json: JSONValue) {
+    var fields = fields
+    fields.append("content-type", "application/json")
+    respond(status, fields, body: Bytes(json.text()))
+  }
+
+  /// Begins an answer of status 200, whose body follows by `send` and `end`.
+  public func startStream(_ fields: HeaderFields) {
+    owner.server?.sendHead(.ok, fields, on: stream)
+    owner.scheduleReauthorization(stream)
+  }
+
+  public func send(_ bytes: Bytes) {
+    guard let server = owner.server, server.pendingBytes(stream) <= Self.unsentBytesMax else {
+      return owner.abort(stream)
+    }
+    server.sendBody(bytes, isLast: false, on: stream)
+  }
+
+  public func end() {
+    owner.removeCall(stream)
+    owner.server?.sendBody(Bytes(), isLast: true, on: stream)
+  }
+}

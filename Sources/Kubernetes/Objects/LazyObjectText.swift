@@ -1,0 +1,41 @@
+import Base
+import JSON
+
+/// An object's text that nobody has asked for yet, but for its ties. It is read at the first look,
+/// and then held as any other: a list of ten thousand pods costs most where all are read at once.
+final class LazyObjectText: Sendable {
+  let indexFields: ObjectIndexFields
+  private let text: Bytes
+  private let key: StoreKey
+  private let retainsTree: Bool
+  private let subtrees: Guarded<SharedSubtrees>
+  private let parsed = Memo<ObjectContent>()
+
+  /// Returns nil if the text must be parsed at once: it has no outline, is too long for the parser,
+  /// or may have a different name than its key.
+  init?(
+    _ text: Bytes, at key: StoreKey, retainsTree: Bool, sharing subtrees: Guarded<SharedSubtrees>
+  ) {
+    guard case .object(let object) = key, text.count <= JSONOptions().bytesMax,
+      let outline = JSONOutline(text),
+      outline["metadata", "name"] == Bytes(JSONValue.string(object.name).text())
+    else { return nil }
+    indexFields = ObjectIndexFields(outline, isPod: object.kind == .pod)
+    self.text = text
+    self.key = key
+    self.retainsTree = retainsTree
+    self.subtrees = subtrees
+  }
+
+  var content: ObjectContent {
+    parsed.value { ObjectContent(parse(), at: key, keepsTree: retainsTree) }
+  }
+
+  private func parse() -> JSONObject {
+    let value = subtrees.with { subtrees -> JSONValue? in
+      try? JSONValue(parsing: text, sharing: &subtrees)
+    }
+    guard let object = value?.object else { preconditionFailure("the text has an outline") }
+    return object
+  }
+}

@@ -1,0 +1,103 @@
+public import JSON
+
+/// The desired state of one volume on a node, stored at `/nodes/<node>/desired/volumes/<name>`.
+/// A local volume without an order is left as it is, and a CSI volume without one is released.
+public enum DesiredVolumeState: Hashable, Sendable {
+  /// Make the volume. No PersistentVolume stands for it yet, so it holds nobody's data.
+  case create(bytes: Int64)
+  /// Keep the volume mounted and at least so large. One that is missing is not made again, since
+  /// an empty volume would hide the loss.
+  case retain(bytes: Int64)
+  /// Delete the volume with its data.
+  case delete
+  /// Delete the volume, but keep its data for a while. `VolumeRecovery` makes `claim`. A node of an
+  /// earlier release reads this as `delete`.
+  case softDelete(claim: String)
+  /// Make the volume from the data of a deleted one, whose claim had the same identifier.
+  case recover(bytes: Int64, from: String, claim: String)
+  /// Delete a volume that never got a PersistentVolume, unless it has files. That happens if the
+  /// store was restored from a backup that was taken during provisioning.
+  case deleteIfEmpty
+  /// Pods may mount the CSI volume. The order has the name of the VolumeAttachment.
+  case use(MountParameters)
+  /// No further pod may mount the CSI volume. Unstage it once no pod has it mounted.
+  case release
+
+  /// The PVC annotation that requests a plain directory, which reserves no space and has no limit.
+  public static let unlimitedAnnotation = "keelson.dev/unlimited-size"
+  /// The size with which `create` orders a plain directory. No node can reserve it.
+  public static let unlimitedBytes: Int64 = 1 << 52
+
+  /// The parameters for mounting a CSI volume that do not come with the pod.
+  public struct MountParameters: Hashable, Sendable {
+    public var accessMode: String
+    /// The driver's response to the attach request.
+    public var publishContext: [String: String]
+    /// The size to which the node must expand the file system; nil if no resize is pending.
+    public var expandedBytes: Int64?
+
+    public init(accessMode: String, publishContext: [String: String], expandedBytes: Int64? = nil) {
+      (self.accessMode, self.publishContext) = (accessMode, publishContext)
+      self.expandedBytes = expandedBytes
+    }
+  }
+
+  /// Returns nil for a value that orders nothing.
+  public init?(_ json: JSONObject) {
+    let bytes = json["bytes"]?.int64 ?? 0
+    let claim = json["claim"]?.string ?? ""
+    switch json["action"]?.string {
+    case "make" where bytes > 0: self = .create(bytes: bytes)
+    case "keep" where bytes > 0: self = .retain(bytes: bytes)
+    case "recover" where bytes > 0:
+      self = .recover(bytes: bytes, from: json["from"]?.string ?? "", claim: claim)
+    case "delete" where !claim.isEmpty: self = .softDelete(claim: claim)
+    case "delete": self = json["ifEmpty"] == true ? .deleteIfEmpty : .delete
+    case "use":
+      self = .use(
+        MountParameters(
+          accessMode: json["accessMode"]?.string ?? "",
+          publishContext: json["publishContext"]?.object?.strings ?? [:],
+          expandedBytes: bytes > 0 ? bytes : nil))
+    case "release": self = .release
+    default: return nil
+    }
+  }
+
+  public var isForCSI: Bool {
+    switch self {
+    case .use, .release: true
+    case .create, .retain, .recover, .delete, .softDelete, .deleteIfEmpty: false
+    }
+  }
+
+  /// Whether the order deletes a volume even if it has data.
+  public var deletesData: Bool {
+    if case .softDelete = self { true } else { self == .delete }
+  }
+
+  public var json: JSONObject {
+    let (action, bytes): (String, Int64?) =
+      switch self {
+      case .create(let bytes): ("make", bytes)
+      case .retain(let bytes): ("keep", bytes)
+      case .recover(let bytes, _, _): ("recover", bytes)
+      case .delete, .softDelete, .deleteIfEmpty: ("delete", nil)
+      case .use(let use): ("use", use.expandedBytes)
+      case .release: ("release", nil)
+      }
+    var json = JSONObject()
+    json["action"] = .string(action)
+    json["bytes"] = bytes.map { .number(JSONNumber($0)) }
+    if self == .deleteIfEmpty { json["ifEmpty"] = true }
+    if case .softDelete(let claim) = self { json["claim"] = .string(claim) }
+    if case .recover(_, let source, let claim) = self {
+      (json["from"], json["claim"]) = (.string(source), .string(claim))
+    }
+    if case .use(let use) = self {
+      json["accessMode"] = .string(use.accessMode)
+      json["publishContext"] = StringMap(use.publishContext).value
+    }
+    return json
+  }
+}

@@ -1,0 +1,26 @@
+public import JSON
+
+/// The fields of a Node that reconcilers read often, decoded once.
+public final class NodeSummary: Sendable {
+  /// `spec.unschedulable`: the node is cordoned.
+  public let isUnschedulable: Bool
+  /// The condition Ready is True.
+  public let isReady: Bool
+  /// In the order of `spec.taints`.
+  public let taints: [Taint]
+  /// What pods may ask for together: `status.allocatable`, or `status.capacity` without one.
+  public let allocatable: ResourceAmounts
+  /// How many pods it takes.
+  public let podsMax: Int64
+
+  public init(_ json: JSONObject) {
+    let node = CoreV1.Node(json)
+    isUnschedulable = node.spec.unschedulable
+    taints = node.spec.taints.compactMap(Taint.init)
+    let status = node.status
+    isReady = status.conditions.isTrue("Ready")
+    let amounts = status.allocatable.isEmpty ? status.capacity : status.allocatable
+    allocatable = ResourceAmounts(amounts)
+    podsMax = amounts["pods"]?.value ?? 0
+  }
+}

@@ -1,0 +1,157 @@
+public import JSON
+
+/// The fields that every answer of Kubernetes has, whatever an object holds: those of its Go types
+/// without `omitempty`, and structs, which `omitempty` does not leave out. Typed clients refuse an
+/// object that lacks one.
+///
+/// Made once from the schema, so that an object is walked along the types that have such fields and
+/// no others.
+public struct AlwaysSerializedFields: Sendable {
+  /// The table for the built-in kinds.
+  public static let kubernetes = AlwaysSerializedFields(.kubernetes)
+
+  private struct Fields: Sendable {
+    /// Written even where nothing was set, with what they are then.
+    var always: [JSONObject.Member] = []
+    /// May hold objects that have such fields.
+    var nested: [NestedField] = []
+  }
+
+  private struct NestedField: Sendable {
+    let name: String
+    let shape: TypeShape
+  }
+
+  private let schema: Schema
+  /// One for each type of the schema.
+  private let fields: [Fields]
+
+  public init(_ schema: Schema) {
+    self.schema = schema
+    let typeIndices = Dictionary(
+      uniqueKeysWithValues: schema.types.enumerated().map { ($0.element.name, $0.offset) })
+    var fields = schema.types.map { type in
+      Fields(
+        always: type.fields.compactMap { field in
+          Self.zero(of: field, schema).map { JSONObject.Member(name: field.name, value: $0) }
+        },
+        nested: type.fields.compactMap { field in
+          TypeShape(field.type, typeIndices).map { NestedField(name: field.name, shape: $0) }
+        })
+    }
+    // A type needs a look where it has such fields, or holds a type that needs one; types may hold
+    // each other in circles.
+    var needed = Set(fields.indices.filter { !fields[$0].always.isEmpty })
+    var isGrowing = true
+    while isGrowing {
+      let added = fields.indices.filter { index in
+        !needed.contains(index)
+          && fields[index].nested.contains { needed.contains($0.shape.typeIndex) }
+      }
+      needed.formUnion(added)
+      isGrowing = !added.isEmpty
+    }
+    for index in fields.indices {
+      fields[index].nested.removeAll { !needed.contains($0.shape.typeIndex) }
+    }
+    self.fields = fields
+  }
+
+  /// Adds what an object of the kind lacks.
+  public func complete(_ object: inout JSONObject, of kind: Kind) {
+    guard let type = schema.typeIndex(of: kind) else { return }
+    _ = complete(&object, type)
+  }
+
+  /// The same for an object that says itself what it is.
+  public func complete(_ object: inout JSONObject) {
+    guard let version = object["apiVersion"]?.string, let kind = object["kind"]?.string,
+      let type = schema.typeIndex(apiVersion: version, kind: kind)
+    else { return }
+    _ = complete(&object, type)
+  }
+
+  /// True where something was lacking.
+  private func complete(_ object: inout JSONObject, _ type: Int) -> Bool {
+    let check = schema.types[type].number(of: .withAlwaysWrittenFields)
+    if object.hasPassed(check: check) { return false }
+    var isChanged = false
+    for nestedField in fields[type].nested {
+      guard let value = object[nestedField.name],
+        let completed = completed(value, nestedField.shape)
+      else {
+        continue
+      }
+      object[nestedField.name] = completed
+      isChanged = true
+    }
+    for field in fields[type].always {
+      let existing = object[field.name]
+      guard existing == nil || existing == .null && !field.value.isNull else { continue }
+      object[field.name] = field.value
+      isChanged = true
+    }
+    if !isChanged { object.recordPassing(check: check) }
+    return isChanged
+  }
+
+  /// Nil where nothing was lacking: then nothing is copied.
+  private func completed(_ value: JSONValue, _ shape: TypeShape) -> JSONValue? {
+    switch (shape, value) {
+    case (.object(let type), .object(var object)):
+      return complete(&object, type) ? .object(object) : nil
+    case (.list(let element), .array(var elements)):
+      var isChanged = false
+      for index in elements.indices {
+        guard let completed = completed(elements[index], element) else { continue }
+        elements[index] = completed
+        isChanged = true
+      }
+      return isChanged ? .array(elements) : nil
+    case (.map(let element), .object(var entries)):
+      var isChanged = false
+      for entry in entries.members {
+        guard let completed = completed(entry.value, element) else { continue }
+        entries[entry.name] = completed
+        isChanged = true
+      }
+      return isChanged ? .object(entries) : nil
+    case (.object, _), (.list, _), (.map, _): return nil
+    }
+  }
+
+  // MARK: - From the schema
+
+  /// What Go writes for a field that was never set; nil for one that it then leaves out.
+  private static func zero(of field: FieldSchema, _ schema: Schema) -> JSONValue? {
+    if field.wire == .envelope || field.omitsZero { return nil }
+    var type: TypeSchema?
+    if case .object(let name) = field.type { type = schema.type(name) }
+    guard !field.omitsEmpty || type != nil && !field.isPointer else { return nil }
+    guard !field.isPointer else { return .null }
+    switch field.type {
+    case .string: return ""
+    case .int32, .int64, .double: return 0
+    case .boolean: return false
+    case .bytes, .any, .list, .map: return .null
+    case .object: return type.map { zero(of: $0, schema) } ?? .null
+    }
+  }
+
+  private static func zero(of type: TypeSchema, _ schema: Schema) -> JSONValue {
+    switch type.form {
+    case .fields:
+      .object(
+        JSONObject(
+          type.fields.compactMap { field in
+            zero(of: field, schema).map { .init(name: field.name, value: $0) }
+          }))
+    case .quantity: "0"
+    case .intOrString: 0
+    case .duration: "0s"
+    case .time, .microTime, .any, .anyObject, .schemaOrSchemas, .schemaOrBoolean,
+      .schemaOrStrings:
+      .null
+    }
+  }
+}

@@ -1,0 +1,35 @@
+/// What types and their fields are, a sentence each: for OpenAPI documents and `kubectl explain`.
+public struct SchemaDescriptions: Sendable {
+  /// By a type's name, or by type, space and field.
+  private let sentences: [String: String]
+  private let schema: Schema
+
+  /// The descriptions of the built-in types, parsed at the first use.
+  public static let kubernetes = SchemaDescriptions(KubernetesText.descriptions, of: .kubernetes)
+
+  /// `schema/descriptions.txt` describes the format.
+  init(_ text: ArraySlice<UInt8>, of schema: Schema) {
+    var sentences: [String: String] = [:]
+    var owner = ""
+    for line in SchemaReader.lines(text) {
+      let isField = line.first == UInt8(ascii: " ")
+      let parts = line.split(separator: UInt8(ascii: " "), maxSplits: 1)
+      let name = String(decoding: parts[0], as: UTF8.self)
+      if !isField { owner = name }
+      guard parts.count > 1 else { continue }
+      sentences[isField ? "\(owner) \(name)" : name] = String(decoding: parts[1], as: UTF8.self)
+    }
+    self.sentences = sentences
+    self.schema = schema
+  }
+
+  /// `core.v1.Pod`; nil for a type that nothing is said about yet.
+  public func type(_ name: String) -> String? { sentences[name] }
+
+  /// What the field is in that type; nil where nothing is said about it yet.
+  public func field(_ name: String, of type: String) -> String? {
+    if let description = sentences["\(type) \(name)"] { return description }
+    let isKind = schema.type(type).map { !$0.kinds.isEmpty } ?? false
+    return isKind || sentences[type] != nil ? sentences["* \(name)"] : nil
+  }
+}

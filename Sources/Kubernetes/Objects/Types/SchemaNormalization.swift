@@ -1,0 +1,163 @@
+import Base
+public import JSON
+
+/// Texts that mean the same and are written differently: Go's decoders keep what they mean, so that
+/// Kubernetes answers with one spelling, whatever a user wrote.
+extension TypeSchema {
+  /// The object as a typed decoder of Go holds it and writes it again: without nulls, bytes in
+  /// base 64 without line breaks, times in UTC and, but for MicroTime, in whole seconds, and
+  /// quantities as canonical strings.
+  public func decoded(
+    _ object: JSONObject, dropsNullEntries: Bool = false, schema: Schema = .kubernetes
+  ) -> JSONObject {
+    canonicalized(
+      withoutNulls(object, dropsEntries: dropsNullEntries, schema: schema), schema: schema)
+  }
+
+  /// Does the same as `decoded`, but leaves nulls as they are.
+  public func canonicalized(_ object: JSONObject, schema: Schema = .kubernetes) -> JSONObject {
+    guard object.mayBeNonCanonical(under: "") else { return object }
+    return LeafRule(schema: schema, canonicalForm: Self.canonicalForm).applied(to: object, self)
+      ?? object
+  }
+
+  private static func canonicalForm(_ leaf: SchemaLeaf, _ text: String) -> String? {
+    switch leaf {
+    case .quantity: Quantity(text)?.description
+    case .bytes:
+      Base64.decode(String(decoding: text.utf8.filter { $0 != 0x0A && $0 != 0x0D }, as: UTF8.self))
+        .map(Base64.encode)
+    case .time: WallTime(rfc3339: text)?.rfc3339
+    case .microTime:
+      // Six digits of a fraction stand behind the second: more than `WallTime` keeps.
+      WallTime(rfc3339: text).map {
+        $0.rfc3339.dropLast() + String(decoding: text.utf8.dropFirst(19).prefix(7), as: UTF8.self)
+          + "Z"
+      }
+    }
+  }
+
+  /// The object with every quantity as a whole number of thousand millionths: objects that ask for
+  /// the same amounts are then equal (apiequality.Semantic).
+  public func withPlainQuantities(
+    _ object: JSONObject, schema: Schema = .kubernetes
+  ) -> JSONObject {
+    let rule = LeafRule(schema: schema) { leaf, text in
+      leaf == .quantity ? Quantity(text)?.plainText : nil
+    }
+    return rule.applied(to: object, self) ?? object
+  }
+}
+
+/// A text whose type gives it more than one spelling.
+enum SchemaLeaf {
+  case bytes
+  case time
+  case microTime
+  case quantity
+}
+
+/// Goes over an object along its type. Nil where nothing is to be spelled otherwise: then nothing
+/// is copied.
+private struct LeafRule {
+  let schema: Schema
+  /// Nil for a text that stays.
+  let canonicalForm: (SchemaLeaf, String) -> String?
+
+  func applied(to object: JSONObject, _ type: TypeSchema) -> JSONObject? {
+    var result: JSONObject?
+    for member in object.members {
+      guard let field = type.field(member.name),
+        let value = applied(to: member.value, field.type)
+      else { continue }
+      result = result ?? object
+      result?[member.name] = value
+    }
+    return result
+  }
+
+  private func applied(to value: JSONValue, _ type: FieldType) -> JSONValue? {
+    switch (type, value) {
+    case (.bytes, .string(let text)): return leaf(.bytes, text)
+    case (.object(let name), _):
+      guard let type = schema.type(name) else { return nil }
+      switch (type.form, value) {
+      case (.fields, .object(let object)): return applied(to: object, type).map(JSONValue.object)
+      case (.time, .string(let text)): return leaf(.time, text)
+      case (.microTime, .string(let text)): return leaf(.microTime, text)
+      case (.quantity, .string(let text)): return leaf(.quantity, text)
+      case (.quantity, .number):
+        return Quantity(json: value).flatMap { canonicalForm(.quantity, $0.description) }.map(
+          JSONValue.string)
+      default: return nil
+      }
+    case (.list(let type), .array(let elements)):
+      var result: [JSONValue]?
+      for (index, element) in elements.enumerated() {
+        guard let value = applied(to: element, type) else { continue }
+        result = result ?? elements
+        result?[index] = value
+      }
+      return result.map(JSONValue.array)
+    case (.map(let type), .object(let entries)):
+      var result: JSONObject?
+      for entry in entries.members {
+        guard let value = applied(to: entry.value, type) else { continue }
+        result = result ?? entries
+        result?[entry.name] = value
+      }
+      return result.map(JSONValue.object)
+    default: return nil
+    }
+  }
+
+  private func leaf(_ leaf: SchemaLeaf, _ text: String) -> JSONValue? {
+    guard let other = canonicalForm(leaf, text), !other.hasBytes(of: text) else { return nil }
+    return .string(other)
+  }
+}
+
+extension JSONObject {
+  /// Whether a member may need another spelling. Most objects have none, and are then not traversed
+  /// with their types. `name` is that of the field that has this object.
+  fileprivate func mayBeNonCanonical(under name: String) -> Bool {
+    members.contains { $0.value.mayBeNonCanonical(named: $0.name, under: name) }
+  }
+}
+
+extension JSONValue {
+  /// The names of the fields that are a quantity or a map of quantities.
+  private static let quantityFields: [String] = {
+    let fields = Schema.kubernetes.types.flatMap(\.fields).filter { field in
+      switch field.type {
+      case .object(let name), .map(.object(let name)):
+        Schema.kubernetes.type(name)?.form == .quantity
+      default: false
+      }
+    }
+    return Set(fields.map(\.name)).sorted()
+  }()
+
+  fileprivate func mayBeNonCanonical(named name: String, under parent: String) -> Bool {
+    func mayBeQuantity() -> Bool {
+      Self.quantityFields.contains { $0.hasBytes(of: name) || $0.hasBytes(of: parent) }
+    }
+    switch self {
+    case .null, .bool: return false
+    case .number: return mayBeQuantity()
+    case .string(let text):
+      let bytes = text.utf8
+      // A time that is longer than one in UTC and whole seconds.
+      if bytes.count > 20, bytes.dropFirst(10).first == UInt8(ascii: "T") { return true }
+      if bytes.first ?? .max <= UInt8(ascii: "9"), mayBeQuantity(),
+        Quantity(text).map({ !$0.description.hasBytes(of: text) }) == true
+      {
+        return true
+      }
+      return bytes.contains { $0 == 0x0A || $0 == 0x0D }
+    case .array(let elements):
+      return elements.contains { $0.mayBeNonCanonical(named: "", under: "") }
+    case .object(let object): return object.mayBeNonCanonical(under: name)
+    }
+  }
+}

@@ -1,0 +1,34 @@
+public import Base
+
+/// Names a gone pod's file as `<milliseconds>_<namespace>_<uid>`, so that a listing of the folder
+/// is enough to order the pods, to select a namespace and to find those that have expired.
+public struct DeletedPodFileName: Hashable, Comparable, Sendable {
+  public let text: String
+  public let namespace: String
+  private let deletedAt: WallTime
+
+  private static let lifetime = Duration.seconds(24 * 60 * 60)
+
+  /// Returns nil for a pod whose namespace or uid cannot stand in a file's name.
+  public init?(of pod: DeletedPod) {
+    self.init("\(pod.deletedAt.milliseconds)_\(pod.namespace)_\(pod.uid)")
+  }
+
+  /// Returns nil for the name of any other file.
+  public init?(_ text: String) {
+    let parts = text.split(byte: "_", maxSplits: 2)
+    guard parts.count == 3, let time = Int64(parts[0]), !text.utf8.contains(UInt8(ascii: "/"))
+    else { return nil }
+    self.text = text
+    namespace = String(parts[1])
+    deletedAt = WallTime(milliseconds: time)
+  }
+
+  public func isExpired(at now: WallTime) -> Bool {
+    deletedAt.milliseconds <= now.milliseconds - Self.lifetime.milliseconds
+  }
+
+  public static func < (left: DeletedPodFileName, right: DeletedPodFileName) -> Bool {
+    (left.deletedAt, left.text) < (right.deletedAt, right.text)
+  }
+}

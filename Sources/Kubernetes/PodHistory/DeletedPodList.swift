@@ -1,0 +1,50 @@
+public import Base
+public import JSON
+
+/// Answers a `DeletedPodQuery`, for one node or for the cluster.
+public struct DeletedPodList: Equatable, Sendable {
+  /// The pod that went last comes first.
+  public var pods: [DeletedPod] = []
+  /// More pods match than the query's limit allows.
+  public var isTruncated = false
+  /// These nodes could not be asked, so their pods are missing.
+  public var unreachableNodes: [String] = []
+
+  public init() {}
+
+  /// Joins the answers of nodes, with nil for a node that gave none. The query is applied once
+  /// more, so that who may see a pod never depends on an agent.
+  public init(merging responses: [(node: String, body: Bytes?)], to query: DeletedPodQuery) {
+    for (node, body) in responses {
+      guard let list = body.flatMap({ try? JSONValue(parsing: $0) }).flatMap({ DeletedPodList($0) })
+      else {
+        unreachableNodes.append(node)
+        continue
+      }
+      isTruncated = isTruncated || list.isTruncated
+      for var pod in list.pods where query.matches(pod) {
+        pod.node = node
+        pods.append(pod)
+      }
+    }
+    isTruncated = isTruncated || pods.count > query.limit
+    pods = Array(pods.sorted { $0.deletedAt > $1.deletedAt }.prefix(query.limit))
+  }
+
+  /// Returns nil for a document of another kind.
+  public init?(_ json: JSONValue) {
+    guard json["kind"] == "GonePodList" else { return nil }
+    pods = json[list: "items"].compactMap { DeletedPod($0) }
+    isTruncated = json["truncated"] == true
+    unreachableNodes = json[list: "silentNodes"].compactMap(\.string)
+  }
+
+  public var json: JSONValue {
+    [
+      "kind": "GonePodList", "apiVersion": .string("\(DeletedPodQuery.group)/v1"),
+      "truncated": .bool(isTruncated),
+      "silentNodes": .array(unreachableNodes.map(JSONValue.string)),
+      "items": .array(pods.map(\.json)),
+    ]
+  }
+}

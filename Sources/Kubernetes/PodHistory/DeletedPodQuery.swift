@@ -1,0 +1,89 @@
+import Base
+public import HTTP
+import Objects
+
+/// Selects pods that are gone. A field that is empty selects all.
+public struct DeletedPodQuery: Equatable, Sendable {
+  public let namespace: String
+  /// A query with a name is answered with whole pods, and any other with summaries.
+  public let name: String
+  /// The API server sets it for a user whose right comes from within the namespace.
+  public var namespaceUID = ""
+  /// At most this many pods are returned.
+  public let limit: Int
+  private let uid: String
+  private let owner: String
+  private let selectorText: String
+  private let selector: LabelSelector
+
+  public static let group = "history.keelson.dev"
+
+  /// Says which parameter is wrong, and what is expected.
+  public struct ParameterError: Error, Equatable, Sendable {
+    public let message: String
+  }
+
+  /// Reads the parameters `uid`, `owner`, `labelSelector` and `limit`.
+  public init(namespace: String, name: String, parameter: (String) -> String?)
+    throws(ParameterError)
+  {
+    self.namespace = namespace
+    self.name = name
+    uid = parameter("uid") ?? ""
+    owner = parameter("owner") ?? ""
+    guard owner.isEmpty || owner.split(byte: "/").count == 2 else {
+      throw ParameterError(message: "owner: expected KIND/NAME, such as Deployment/web")
+    }
+    selectorText = parameter("labelSelector") ?? ""
+    do {
+      selector = try LabelSelector(parsing: selectorText)
+    } catch {
+      throw ParameterError(message: "labelSelector: \(error)")
+    }
+    let (defaultLimit, maximumLimit) = name.isEmpty ? (500, 5000) : (5, 20)
+    guard let limit = Int(parameter("limit") ?? "\(defaultLimit)"),
+      (1...maximumLimit).contains(limit)
+    else {
+      throw ParameterError(message: "limit: expected a number from 1 to \(maximumLimit)")
+    }
+    self.limit = limit
+  }
+
+  /// Reads the query of `agentTarget`.
+  public init(forAgent query: URLQuery) throws(ParameterError) {
+    try self.init(namespace: query["namespace"] ?? "", name: query["name"] ?? "") { query[$0] }
+    namespaceUID = query["namespaceUID"] ?? ""
+  }
+
+  public func matches(_ pod: DeletedPod) -> Bool {
+    let fields = [
+      (namespace, pod.namespace), (namespaceUID, pod.namespaceUID), (name, pod.name),
+      (uid, pod.uid),
+    ]
+    return fields.allSatisfy { $0.isEmpty || $0 == $1 } && selector.matches(pod.labels)
+      && ["", pod.owner.lowercased(), pod.workload.lowercased()].contains(owner.lowercased())
+  }
+
+  /// This path and query ask an API server. A name needs a namespace.
+  public var apiTarget: String {
+    let scope = namespace.isEmpty ? [] : ["namespaces", namespace]
+    let parts = scope + ["gonepods"] + (name.isEmpty ? [] : [name])
+    let path = parts.map(PercentEncoding.encoded).joined(separator: "/")
+    return "/apis/\(Self.group)/v1/\(path)" + encoded(adding: [])
+  }
+
+  /// This path and query ask an agent.
+  public var agentTarget: String {
+    let scope = [("namespace", namespace), ("namespaceUID", namespaceUID), ("name", name)]
+    return "/gone" + encoded(adding: scope)
+  }
+
+  private func encoded(adding scope: [(String, String)]) -> String {
+    let parameters = [
+      ("uid", uid), ("owner", owner), ("labelSelector", selectorText), ("limit", "\(limit)"),
+    ]
+    var query = URLQuery()
+    for (name, value) in scope + parameters where !value.isEmpty { query.append(name, value) }
+    return query.encoded
+  }
+}

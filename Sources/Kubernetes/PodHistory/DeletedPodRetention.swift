@@ -1,0 +1,63 @@
+public import Base
+
+/// Decides which files of gone pods a node keeps: those of the last day, as far as they fit.
+///
+/// Past the limit, the namespace that takes the most room loses its oldest pod. So a flood of Jobs
+/// in one namespace does not push out the one crash in another.
+public struct DeletedPodRetention: Sendable {
+  private let bytesMax: Int
+  private var namespaces: [String: NamespaceFiles] = [:]
+  private var bytes = 0
+
+  /// Holds the files of one namespace, the oldest first.
+  private struct NamespaceFiles {
+    var files: [(name: DeletedPodFileName, bytes: Int)] = []
+    var bytes = 0
+  }
+
+  /// A smaller file counts as this much, which bounds the number of files that a search reads.
+  static let fileBytesMin = 16 << 10
+
+  public init(bytesMax: Int = 256 << 20) {
+    self.bytesMax = bytesMax
+  }
+
+  /// Counts a file, and returns the files that have to go for it. Add the oldest first.
+  public mutating func add(_ name: DeletedPodFileName, bytes size: Int) -> [DeletedPodFileName] {
+    let size = max(size, Self.fileBytesMin)
+    namespaces[name.namespace, default: NamespaceFiles()].files.append((name, size))
+    namespaces[name.namespace]?.bytes += size
+    bytes += size
+    var removed: [DeletedPodFileName] = []
+    while bytes > bytesMax, let namespace = largestNamespace {
+      removed += remove(from: namespace, count: 1)
+    }
+    return removed
+  }
+
+  /// Returns the files whose day is over, and counts them no more.
+  public mutating func expire(at now: WallTime) -> [DeletedPodFileName] {
+    namespaces.keys.sorted().flatMap { namespace in
+      let count = namespaces[namespace]?.files.prefix { $0.name.isExpired(at: now) }.count
+      return remove(from: namespace, count: count ?? 0)
+    }
+  }
+
+  /// Among namespaces of one size, the one with the oldest file counts as the largest.
+  private var largestNamespace: String? {
+    namespaces.max { left, right in
+      (left.value.bytes, right.value.files[0].name) < (right.value.bytes, left.value.files[0].name)
+    }?.key
+  }
+
+  private mutating func remove(from namespace: String, count: Int) -> [DeletedPodFileName] {
+    guard var entry = namespaces.removeValue(forKey: namespace) else { return [] }
+    let removed = Array(entry.files.prefix(count))
+    let freed = removed.map(\.bytes).reduce(0, +)
+    entry.files.removeFirst(count)
+    entry.bytes -= freed
+    bytes -= freed
+    if !entry.files.isEmpty { namespaces[namespace] = entry }
+    return removed.map(\.name)
+  }
+}

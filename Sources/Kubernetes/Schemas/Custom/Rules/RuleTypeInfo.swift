@@ -1,0 +1,141 @@
+import CEL
+import JSON
+
+/// A shape is what a rule knows of a value before it runs: its type and how large it can be
+/// (k8s.io/apiserver, pkg/cel/common).
+struct RuleTypeInfo {
+  let type: CELType
+  let bound: SizeBound
+  /// The shortest JSON of such a value has so many bytes.
+  let bytesMin: UInt64
+
+  /// A value without bounds is taken to be as large as a request can hold.
+  static let requestBytesMax: UInt64 = 3 << 20
+
+  private init(_ type: CELType, count: UInt64 = 1, bytesMin: UInt64) {
+    self.init(type, SizeBound(count: count), bytesMin: bytesMin)
+  }
+
+  private init(_ type: CELType, _ bound: SizeBound, bytesMin: UInt64) {
+    self.type = type
+    self.bound = bound
+    self.bytesMin = bytesMin
+  }
+
+  /// It fails for a schema without a type, whose values rules cannot see. `name` is the name of an
+  /// object's type in messages.
+  init?(_ schema: JSONObject, isRoot: Bool = false, name: String = "selfType0") {
+    if schema["x-kubernetes-int-or-string"] == true {
+      self.init(.dyn, count: Self.textBytesMax(schema), bytesMin: 1)
+      return
+    }
+    switch SchemaNode.JSONType(rawValue: schema.text("type")) {
+    case nil: return nil
+    case .boolean: self.init(.bool, bytesMin: 4)
+    case .integer: self.init(.int, bytesMin: 1)
+    case .number: self.init(.double, bytesMin: 1)
+    case .string: self = Self.ofString(schema)
+    case .array:
+      guard let item = schema["items"]?.object.flatMap({ Self($0, name: name + ".@idx") })
+      else { return nil }
+      let count = schema.count("maxItems") ?? (Self.requestBytesMax - 2) / (item.bytesMin + 1)
+      self.init(.list(item.type), SizeBound(count: count, item: item.bound), bytesMin: 2)
+    case .object:
+      guard let entries = schema["additionalProperties"]?.object else {
+        self = Self.ofObject(schema, isRoot: isRoot, name: name)
+        return
+      }
+      guard let entry = Self(entries, name: name + ".@elem") else { return nil }
+      let count = schema.count("maxProperties") ?? (Self.requestBytesMax - 2) / (entry.bytesMin + 6)
+      // A schema cannot bound keys. Kubernetes counts them as empty, and definitions rely on that.
+      let bound = SizeBound(count: count, item: entry.bound, key: SizeBound(count: 0))
+      self.init(.map(.string, entry.type), bound, bytesMin: 2)
+    }
+  }
+
+  private static func ofString(_ schema: JSONObject) -> RuleTypeInfo {
+    switch schema.text("format") {
+    case "byte": Self(.bytes, count: schema.count("maxLength") ?? requestBytesMax - 2, bytesMin: 2)
+    case "duration": Self(.duration, bytesMin: 3)
+    case "date": Self(.timestamp, bytesMin: 12)
+    case "date-time": Self(.timestamp, bytesMin: 21)
+    default: Self(.string, count: textBytesMax(schema), bytesMin: 2)
+    }
+  }
+
+  private static func textBytesMax(_ schema: JSONObject) -> UInt64 {
+    // A character takes up to four bytes.
+    if let length = schema.count("maxLength") { return min(length, .max / 4) * 4 }
+    return schema.strings("enum").map { UInt64($0.utf8.count) }.max() ?? requestBytesMax - 2
+  }
+
+  private static func ofObject(_ schema: JSONObject, isRoot: Bool, name: String) -> RuleTypeInfo {
+    var properties = schema["properties"]?.object ?? JSONObject()
+    if isRoot || schema["x-kubernetes-embedded-resource"] == true {
+      properties = withResourceFields(properties)
+    }
+    let required = Set(schema.strings("required"))
+    var types: [String: CELType] = [:]
+    var bounds: [String: SizeBound] = [:]
+    var bytesMin: UInt64 = 2
+    for property in properties.members {
+      guard
+        let field = property.value.object.flatMap({ Self($0, name: "\(name).\(property.name)") })
+      else { continue }
+      for identifier in RuleNames.identifiers(of: property.name) {
+        (types[identifier], bounds[identifier]) = (field.type, field.bound)
+      }
+      if required.contains(property.name), property.value["default"] == nil {
+        bytesMin += UInt64(property.name.utf8.count) + field.bytesMin + 4
+      }
+    }
+    return Self(
+      .object(name: name, fields: types), SizeBound(count: 0, fields: bounds), bytesMin: bytesMin)
+  }
+
+  /// Rules see a resource's type and name, whether or not its schema has them.
+  private static func withResourceFields(_ properties: JSONObject) -> JSONObject {
+    let text: JSONValue = ["type": "string"]
+    var metadata = properties["metadata"]?["properties"]?.object ?? JSONObject()
+    for name in ["name", "generateName"] where metadata[name] == nil { metadata[name] = text }
+    var properties = properties
+    for name in ["apiVersion", "kind"] where properties[name] == nil { properties[name] = text }
+    properties["metadata"] = ["type": "object", "properties": .object(metadata)]
+    return properties
+  }
+}
+
+extension JSONObject {
+  /// Returns a keyword such as `maxItems`. A negative one counts as 0.
+  func count(_ keyword: String) -> UInt64? { self[keyword]?.int64.map(UInt64.init(clamping:)) }
+}
+
+/// Rules spell the names of properties as identifiers: `a-b` is `a__dash__b`.
+enum RuleNames {
+  private static let reserved: Set = [
+    "true", "false", "null", "in", "as", "break", "const", "continue", "else", "for", "function",
+    "if", "import", "let", "loop", "package", "namespace", "return", "var", "void", "while",
+  ]
+  private static let escapes = [
+    ("__", "__underscores__"), (".", "__dot__"), ("-", "__dash__"), ("/", "__slash__"),
+  ]
+
+  /// A reserved word has two spellings, and a name with other signs than these has none.
+  static func identifiers(of name: String) -> [String] {
+    func isAlphanumeric(_ byte: UInt8) -> Bool {
+      (0x30...0x39).contains(byte) || (0x61...0x7A).contains(byte | 0x20)
+    }
+    guard let first = name.utf8.first, !(0x30...0x39).contains(first) else { return [] }
+    if name.utf8.allSatisfy(isAlphanumeric) {
+      return reserved.contains(name) ? ["__\(name)__", name] : [name]
+    }
+    guard name.utf8.allSatisfy({ isAlphanumeric($0) || "_.-/".utf8.contains($0) }) else {
+      return []
+    }
+    return [
+      escapes.reduce(name) {
+        $0.split(separator: $1.0, omittingEmptySubsequences: false).joined(separator: $1.1)
+      }
+    ]
+  }
+}

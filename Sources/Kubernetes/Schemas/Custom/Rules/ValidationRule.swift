@@ -1,0 +1,86 @@
+import Base
+import CEL
+import JSON
+import Objects
+
+/// A rule is one compiled entry of `x-kubernetes-validations`.
+struct ValidationRule: Sendable {
+  /// This is the entry as it was written.
+  let source: JSONObject
+  let test: Result<CELExpression, CompileFailure>
+  let message: Result<CELExpression, CompileFailure>?
+  /// The error is reported at this path below the rule's own place. It is empty for that place.
+  let fieldPath: String
+
+  /// A fault says in Kubernetes' words why an expression cannot be used.
+  struct CompileFailure: Error {
+    let text: String
+  }
+
+  /// Compiles the rules of one schema, without those of the schemas within it.
+  static func all(of schema: JSONObject, isRoot: Bool) -> [ValidationRule] {
+    let type = RuleTypeInfo(schema, isRoot: isRoot)?.type
+    return schema.list("x-kubernetes-validations").map {
+      ValidationRule($0.object ?? JSONObject(), on: type, schema)
+    }
+  }
+
+  private init(_ source: JSONObject, on type: CEL.CELType?, _ schema: JSONObject) {
+    func compile(
+      _ field: String, to result: CEL.CELType, _ failureMessage: String, _ wrongTypeMessage: String
+    )
+      -> Result<CELExpression, CompileFailure>
+    {
+      guard let type else {
+        return .failure(
+          CompileFailure(text: "\(failureMessage): a schema without a type cannot have rules"))
+      }
+      let old = source["optionalOldSelf"] == true ? .optional(type) : type
+      do {
+        let expression = try CELExpression(
+          source.text(field), variables: ["self": type, "oldSelf": old])
+        return expression.type == result
+          ? .success(expression) : .failure(CompileFailure(text: wrongTypeMessage))
+      } catch {
+        return .failure(CompileFailure(text: "\(failureMessage): \(error)"))
+      }
+    }
+    self.source = source
+    test = compile(
+      "rule", to: .bool, "compilation failed", "cel expression must evaluate to a bool")
+    message =
+      source.text("messageExpression").isEmpty
+      ? nil
+      : compile(
+        "messageExpression", to: .string, "messageExpression compilation failed",
+        "messageExpression must evaluate to a string")
+    fieldPath =
+      switch SchemaPath.resolve(source.text("fieldPath"), in: schema) {
+      case .success(let found): found.path
+      case .failure: ""
+      }
+  }
+
+  /// A transition rule compares a value with the one that it replaces.
+  var isTransition: Bool {
+    if case .success(let test) = test { test.variables.contains("oldSelf") } else { false }
+  }
+
+  var hasOptionalOldSelf: Bool { source["optionalOldSelf"] == true }
+
+  /// Errors name a rule by its message, or else by its text.
+  var title: String {
+    String(source.text(source.text("message").isEmpty ? "rule" : "message").trimmed)
+  }
+
+  var errorType: FieldError.ErrorType { Self.reasons[source.text("reason")] ?? .invalid }
+
+  static let reasons: [String: FieldError.ErrorType] = [
+    "FieldValueDuplicate": .duplicate, "FieldValueForbidden": .forbidden,
+    "FieldValueInvalid": .invalid, "FieldValueRequired": .required,
+  ]
+}
+
+extension String {
+  var hasLineBreak: Bool { utf8.contains { $0 == 0x0A || $0 == 0x0D } }
+}

@@ -1,0 +1,40 @@
+import Base
+import CEL
+import JSON
+import Objects
+
+/// The items of a set or of a map list have identities (`x-kubernetes-list-type`).
+enum ListItemIdentity {
+  /// Returns an error for the second item of each identity that comes more than once.
+  static func duplicates(in value: JSONValue, _ root: SchemaNode) -> [FieldError] {
+    var findings = FieldErrorCollector()
+    root.visit(value, having: .uniqueItems, &findings) { value, node, findings in
+      guard node.listKind != .atomic, let items = value.array, items.count > 1 else { return }
+      var counts: [JSONValue: Int] = [:]
+      for (index, item) in items.enumerated() {
+        let identity = identity(of: item, in: node)
+        counts[identity, default: 0] += 1
+        guard counts[identity] == 2 else { continue }
+        findings.within(.index(index)) { $0.report(.duplicate, value: GoText.value(identity)) }
+      }
+    }
+    return findings.errors
+  }
+
+  /// Returns for each item the one with its keys in the old list. Only the items of a map list have
+  /// such counterparts; the result is nil for other lists.
+  static func counterparts(of items: [JSONValue], in old: JSONValue?, _ node: SchemaNode)
+    -> [JSONValue?]?
+  {
+    guard case .map = node.listKind, let old = old?.array else { return nil }
+    let oldItems = Dictionary(old.map { (identity(of: $0, in: node), $0) }) { first, _ in first }
+    return items.map { oldItems[identity(of: $0, in: node)] }
+  }
+
+  private static func identity(of item: JSONValue, in node: SchemaNode) -> JSONValue {
+    guard case .map(let keys) = node.listKind, let object = item.object else { return item }
+    var identity = JSONObject()
+    for key in keys { identity[key] = object[key] }
+    return .object(identity)
+  }
+}

@@ -1,0 +1,33 @@
+import Base
+
+/// The arguments of a command line that is not finished. Mistakes in them are passed over.
+struct PartialArguments {
+  let flags: [FlagSet.Flag]
+  private(set) var operands: [String] = []
+  /// Holds the last value of each flag, by the flag's name.
+  private(set) var values: [String: String] = [:]
+  /// The last argument is this flag, which still lacks its value.
+  private(set) var pendingFlag: FlagSet.Flag?
+
+  init(_ arguments: ArraySlice<String>, _ declared: FlagSet) {
+    flags = declared.flags
+    for argument in arguments {
+      if let flag = pendingFlag {
+        (values[flag.name], pendingFlag) = (argument, nil)
+      } else if !argument.hasPrefix("-") {
+        operands.append(argument)
+      } else if let equals = argument.firstIndex(of: "=") {
+        guard let flag = flag(matching: argument[..<equals]) else { continue }
+        values[flag.name] = String(argument[equals...].dropFirst())
+      } else if let flag = flag(matching: argument[...]), flag.kind != .boolean {
+        pendingFlag = flag
+      }
+    }
+  }
+
+  /// Finds the flag that is written as `--name`, `-name` or `-n`.
+  func flag(matching text: Substring) -> FlagSet.Flag? {
+    let name = text.drop { $0 == "-" }
+    return flags.first { $0.name == name || $0.letter.map(String.init) == String(name) }
+  }
+}

@@ -1,0 +1,105 @@
+import Base
+import JSON
+public import KubeClient
+import Linux
+import Objects
+
+/// Gives one run of a demonstration a namespace of its own, and tells what happens in it.
+public struct DemoSession: Sendable {
+  let client: APIClient
+  let nodes: DemoNodes
+  /// The run's PriorityClass has this name too.
+  let namespace: String
+  private let demonstration: String
+  private let output: @Sendable (String) -> Void
+  private let startTime = Machine.now()
+
+  /// Nothing is created yet. `output` prints a line.
+  public init(
+    for demonstration: Demonstration, on nodes: DemoNodes, client: APIClient,
+    output: @escaping @Sendable (String) -> Void
+  ) {
+    self.demonstration = demonstration.name
+    self.nodes = nodes
+    self.client = client
+    self.output = output
+    namespace = "demo-\(demonstration.name)-\(String(Machine.randomWord(), radix: 36).suffix(6))"
+  }
+
+  func open() async throws {
+    announce(
+      "The demo creates its own namespace. All commands below run in that namespace.",
+      "create namespace \(namespace)")
+    let labels: JSONValue = ["keelson.dev/demo": .string(demonstration)]
+    let created = try await create(.namespace, namespace, ["metadata": ["labels": labels]])
+    let owner: JSONValue = [
+      "apiVersion": "v1", "kind": "Namespace", "name": .string(namespace),
+      "uid": created["metadata"]?["uid"] ?? "",
+    ]
+    // The demo's pods displace nobody, and give way to every other pod.
+    let priority: JSONValue = [
+      "metadata": ["labels": labels, "ownerReferences": [owner]], "value": -1_000_000_000,
+      "preemptionPolicy": "Never",
+    ]
+    try await create(.priorityClass, namespace, priority)
+    try await watch(.serviceAccount, "default", for: "the namespace's service account") { _ in true
+    }
+  }
+
+  /// Deletes the objects that the run created and waits for their deletion, unless `keeping`.
+  public func close(keeping: Bool) async throws {
+    let deletion = "delete namespace \(namespace)"
+    guard !keeping else { return announce("The namespace was kept. To delete it, run:", deletion) }
+    announce("Cleaning up.", deletion)
+    try await delete(.namespace, namespace)
+    try await delete(.priorityClass, namespace)
+    try await awaitAbsence(.namespace, namespace)
+    observe("the namespace was deleted")
+  }
+
+  // MARK: - Telling
+
+  /// Announces a step, with the arguments that make kubectl do the same.
+  func announce(_ sentence: String, _ commands: String..., program: String = "kubectl") {
+    output("\n" + sentence)
+    for command in commands { output("  $ \(program) \(command)") }
+  }
+
+  /// Tells something that was observed, with the time since the run began.
+  func observe(_ observation: String) {
+    let tenths = (Machine.now() - startTime).milliseconds / 100
+    output("\(tenths < 100 ? "   " : "  ")\(tenths / 10).\(tenths % 10) s  \(observation)")
+  }
+
+  /// Tells an observation, or fails with it where it is not the expected one.
+  func observe(_ observation: String, expecting expectation: String, _ isMet: Bool) throws {
+    guard isMet else { throw DemoFailure("expected \(expectation), but \(observation)") }
+    observe(observation)
+  }
+
+  // MARK: - Acting
+
+  @discardableResult
+  func create(_ kind: Kind, _ name: String, _ fields: JSONValue) async throws -> JSONValue {
+    try Task.checkCancellation()
+    var object = fields.object ?? JSONObject()
+    object["apiVersion"] = .string(kind.apiVersion)
+    object["kind"] = .string(kind.name)
+    object.edit("metadata") { $0["name"] = .string(name) }
+    return try await client.create(.object(object), in: path(of: kind))
+  }
+
+  func patch(_ kind: Kind, _ name: String, _ change: JSONValue) async throws {
+    try await client.patch("\(path(of: kind))/\(name)", merging: change)
+  }
+
+  func delete(_ kind: Kind, _ name: String) async throws {
+    try await client.delete("\(path(of: kind))/\(name)")
+  }
+
+  func path(of kind: Kind) -> String {
+    let root = kind.group.isEmpty ? "/api" : "/apis"
+    let scope = kind.isNamespaced ? "/namespaces/\(namespace)" : ""
+    return "\(root)/\(kind.apiVersion)\(scope)/\(kind.plural)"
+  }
+}

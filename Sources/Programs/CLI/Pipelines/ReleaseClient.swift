@@ -1,0 +1,116 @@
+import Base
+import CommandKit
+import Delivery
+import DeliveryCore
+import HTTP
+import JSON
+import KubeClient
+import KubeClientCore
+
+/// The releases of one namespace, as `keelson pipeline` finds, changes and shows them.
+struct ReleaseClient {
+  let client: APIClient
+  let namespace: String
+
+  /// Returns the releases of the pipeline of this name, or else the one release of this name.
+  func named(_ name: String) async throws -> [Release] {
+    if let pipeline = try await get(name, of: Pipeline.collection) {
+      return try await releases(of: Pipeline(pipeline))
+    }
+    guard let release = try await get(name, of: Release.collection) else {
+      throw notFound("pipeline or release \(name)")
+    }
+    return [Release(release)]
+  }
+
+  /// Returns the last of `named`. A new pipeline gets time for its first look at the repository.
+  func newest(_ name: String) async throws -> Release {
+    if let release = try await named(name).last { return release }
+    let address = Pipeline.collection.address(of: name, in: namespace)
+    let found = try await client.wait(for: address.watchPath, within: .seconds(30)) {
+      $0.allSatisfy { Pipeline($0).pollSeconds == 0 || !$0.at("status", "message").isNull }
+    }
+    if let release = try await named(name).last { return release }
+    let problem = found?.first?.at("status", "message").string
+    throw CommandError(
+      "pipeline \(name) has no releases (pipeline runs) yet",
+      advice: problem ?? "start one with: keelson pipeline run \(name)")
+  }
+
+  func start(_ name: String, revision: String?) async throws -> Release {
+    guard let pipeline = try await get(name, of: Pipeline.collection).map(Pipeline.init) else {
+      throw notFound("pipeline \(name)")
+    }
+    for _ in 1...20 {
+      let write = pipeline.startRelease(of: revision, after: try await releases(of: pipeline))
+      do {
+        return Release(try await client.create(write.body, in: write.path))
+      } catch {
+        guard error.status == 409 else { throw error }
+      }
+    }
+    throw CommandError(
+      "cannot start pipeline \(name): each run creates a Release object, and a Release with "
+        + "the generated name already exists",
+      advice: "list existing releases with: kubectl get releases")
+  }
+
+  func approve(_ name: String) async throws -> Release {
+    let releases = try await named(name)
+    guard let release = releases.last(where: { $0.status.phase == .awaitingApproval }) else {
+      throw CommandError(
+        "nothing to approve: \(name) is not waiting for approval",
+        advice: releases.last?.status.message
+          ?? "check its progress with: keelson pipeline logs \(name)")
+    }
+    try await client.patch(release.address.path, merging: ["spec": ["approved": true]])
+    return release
+  }
+
+  /// Prints the stages as they go, until the release ends or waits for a person. Returns the
+  /// command's exit code.
+  func follow(_ release: Release, withLogs: Bool = true) async throws -> Int32 {
+    var printed: Set<String> = []
+    func printOnce(_ line: String) { if printed.insert(line).inserted { printOutput(line) } }
+    for try await objects in client.snapshots(of: [release.address.watchPath]) {
+      guard let release = objects[0].first.map(Release.init) else { break }
+      let status = release.status
+      for stage in status.stages {
+        if withLogs, let job = stage.job, printed.insert(job).inserted {
+          let parts = job.split(byte: "/").map(String.init)
+          let (jobNamespace, name) = parts.count == 2 ? (parts[0], parts[1]) : (namespace, job)
+          let address = ObjectAddress("batch/v1", "Job", namespace: jobNamespace, name: name)
+          try await client.followStep(address) { printLogLine("  \(stage.name) | \($0)") }
+        }
+        guard let duration = stage.duration else { continue }
+        printOnce("\(stage.name): \(stage.phase.rawValue) after \(formatSeconds(duration)) s")
+      }
+      let needsApproval = status.phase == .awaitingApproval && !release.isApproved
+      if status.phase.isFinal || needsApproval || RolloutSummary.needsPromotion(status.message) {
+        printOutput("\n" + release.report)
+        return [.failed, .superseded].contains(status.phase) ? 1 : 0
+      }
+      // A stage with a Job has told by itself what it waits for.
+      let hasStageWithoutJob = status.stages.contains { $0.phase == .running && $0.job == nil }
+      if hasStageWithoutJob || status.phase == .pending, let text = status.message {
+        printOnce("  " + text)
+      }
+    }
+    throw CommandError("release \(release.name) was deleted before it finished")
+  }
+
+  private func releases(of pipeline: Pipeline) async throws -> [Release] {
+    let path = Release.collection.address(of: "", in: namespace).collectionPath
+    return pipeline.releases(among: try await client.list(path))
+  }
+
+  private func get(_ name: String, of collection: FollowedCollection) async throws -> JSONValue? {
+    try await client.get(collection.address(of: PercentEncoding.encoded(name), in: namespace).path)
+  }
+
+  private func notFound(_ subject: String) -> CommandError {
+    CommandError(
+      "\(subject) not found in namespace \(namespace)",
+      advice: "list all pipelines with: kubectl get pipelines -A")
+  }
+}

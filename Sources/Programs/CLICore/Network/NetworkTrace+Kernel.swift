@@ -1,0 +1,130 @@
+import NodeNetworkCore
+import Base
+import Objects
+
+/// Asks the nodes whether their kernels are as the objects say.
+extension NetworkTrace {
+  mutating func probeRule(of path: ConnectionPath) throws(Interruption) {
+    guard let (node, row) = path.entry else { return }
+    let frontend = Frontend(path.destination, request.transport)
+    let response = try probe(.rule(frontend, Array(row.backends.prefix(Self.probedMax))), on: node)
+    if let failure = response.failure {
+      throw Interruption(.rule, "cannot read the Service rules on \(node): \(failure)")
+    }
+    guard response.values.isEmpty else {
+      throw Interruption(
+        .rule,
+        "the Service rules on \(node) do not forward \(frontend) to "
+          + "\(response.values.joined(separator: ", ")); check the node's proxy with 'keelson "
+          + "status'")
+    }
+    recordPass(.rule, "the Service rules on \(node) include these endpoints")
+  }
+
+  mutating func probeRoutes(of path: ConnectionPath) throws(Interruption) {
+    let client = path.client
+    if client.pod != nil { try probeRoute(from: client, to: path.destination.address) }
+    for (server, _) in path.servers.prefix(Self.probedMax) {
+      var nodes: [String] = []
+      for case let node? in [client.node, path.entry?.node, server.node] where !nodes.contains(node)
+      {
+        nodes.append(node)
+      }
+      for node in nodes {
+        let isEnd = [client, server].contains { $0.pod == nil && $0.node == node }
+        if !isEnd, let failure = try probe(.forwarding(family), on: node).failure {
+          throw Interruption(.route, "\(node) does not forward packets: \(failure)")
+        }
+        let nodePeer = NetworkPeer(title: node, address: client.address, node: node)
+        // A client outside is answered by way of a default route, which a closed network may lack.
+        for peer in [server] + (client.node == nil ? [] : [client]) {
+          try probeRoute(from: nodePeer, to: peer.address, of: peer.title)
+        }
+      }
+      if server.pod != nil { try probeRoute(from: server, to: client.address, of: client.title) }
+    }
+    recordPass(.route, "routes exist in both directions")
+  }
+
+  func probeRoute(from peer: NetworkPeer, to address: IPAddress, of owner: String? = nil)
+    throws(Interruption)
+  {
+    guard let node = peer.node,
+      let failure = try probe(.route(address), on: node, in: peer.pod).failure
+    else { return }
+    let ownerSuffix = owner.flatMap { $0 == "\(address)" ? nil : " (\($0))" } ?? ""
+    throw Interruption(.route, "\(peer.title) has no route to \(address)\(ownerSuffix): \(failure)")
+  }
+
+  mutating func probeProcesses(of path: ConnectionPath) throws(Interruption) {
+    var count = 0
+    for (server, port) in path.servers.prefix(Self.probedMax) where request.transport != .sctp {
+      guard let node = server.node else { continue }
+      // A node's port may be a rule, which no process holds. Where packets are sent, they decide.
+      if server.pod == nil, path.client.node != nil || snapshot.isHostPort(port, on: node) {
+        continue
+      }
+      let response = try probe(.listeners(request.transport), on: node, in: server.pod)
+      if let failure = response.failure {
+        throw Interruption(.process, "cannot list the sockets of \(server.title): \(failure)")
+      }
+      let all = response.values.compactMap(IPEndpoint.init(text:))
+      let listeners = all.filter { $0.port == port }
+      count += 1
+      // Unless it has asked otherwise, a socket at :: takes IPv4 too.
+      let any = IPAddress(family, bits: 0)
+      let acceptable = [server.address, any, IPAddress(.v6, bits: 0)]
+      guard !listeners.contains(where: { acceptable.contains($0.address) }) else { continue }
+      if let bound = listeners.first {
+        let wildcard = IPEndpoint(any, port: port)
+        throw Interruption(
+          .process,
+          "\(server.title) listens only on \(bound); configure it to listen on \(wildcard)")
+      }
+      let others = Set(all.map(\.port)).sorted().map(String.init).joined(separator: ", ")
+      throw Interruption(
+        .process,
+        "nothing in \(server.title) listens on \(request.transport) port \(port)"
+          + (others.isEmpty ? "" : ", only on \(others)")
+          + (others.isEmpty || path.entry == nil ? "" : "; correct the Service's targetPort"))
+    }
+    if count > 0 {
+      recordPass(
+        .process, "\(count == 1 ? "a process is" : "processes are") listening on the target port")
+    }
+  }
+
+  /// Only TCP tells whether a packet has arrived. No agent can send as a client outside.
+  mutating func sendPackets(on path: ConnectionPath) throws(Interruption) {
+    guard request.transport == .tcp, let node = path.client.node else {
+      let reason =
+        request.transport == .tcp ? "from outside the cluster" : "over \(request.transport)"
+      return recordPass(
+        .packets, "this check cannot send test packets \(reason), so it cannot detect a firewall")
+    }
+    // Each endpoint is dialled by itself first, which tells a broken way from a broken rule.
+    let isDirect = path.entry == nil || path.entry?.row.kind == .clusterIP
+    for (server, port) in path.servers.prefix(Self.probedMax) where isDirect {
+      let endpoint = IPEndpoint(server.address, port: port)
+      guard let failure = try probe(.connect(endpoint), on: node, in: path.client.pod).failure
+      else {
+        continue
+      }
+      let nodes = Set([node, server.node ?? node]).sorted().joined(separator: " and ")
+      throw Interruption(
+        .packets,
+        "the connection to \(endpoint) failed: \(failure); check for a firewall with "
+          + "'nft list ruleset' on \(nodes), and in the network")
+    }
+    if let entry = path.entry?.node,
+      let failure = try probe(.connect(path.destination), on: node, in: path.client.pod).failure
+    {
+      throw Interruption(
+        .rule,
+        "the connection to \(path.destination) failed: \(failure); on \(entry), a forwarding rule "
+          + "is missing or a firewall rule blocks the connection; run 'nft list ruleset' on that "
+          + "node")
+    }
+    recordPass(.packets, "connected to \(path.destination)")
+  }
+}

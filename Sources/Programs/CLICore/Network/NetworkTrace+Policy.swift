@@ -1,0 +1,56 @@
+import NodeNetworkCore
+import Base
+import NetworkModel
+
+/// Holds a connection against the network policies of both its ends.
+extension NetworkTrace {
+  mutating func checkPolicies(on path: ConnectionPath) throws(Interruption) {
+    var messages: Set<String?> = []
+    for (server, port) in path.servers {
+      var (egressTarget, ingressSource) = ((party: server, port: port), path.client)
+      if let (node, row) = path.entry, row.kind != .clusterIP,
+        let address = snapshot.address(ofNode: node, family)
+      {
+        // Each node sees the connection as it passes: before or after another has translated it.
+        if node != path.client.node {
+          egressTarget = (snapshot.peer(at: path.destination.address), path.destination.port)
+        }
+        if node != server.node { ingressSource = snapshot.peer(at: address) }
+      }
+      messages.insert(
+        try checkPolicy(
+          .egress, from: path.client, to: egressTarget.party, request.transport, egressTarget.port))
+      // A pod's own node always gets through.
+      guard ingressSource.pod != nil || ingressSource.node != server.node else { continue }
+      messages.insert(
+        try checkPolicy(.ingress, from: ingressSource, to: server, request.transport, port))
+    }
+    let text = messages.compactMap(\.self).sorted().joined(separator: "; ")
+    recordPass(.policy, text.isEmpty ? "no network policy applies" : text)
+  }
+
+  /// Halts where policies end the connection. Otherwise it says why not, if any concerns it.
+  func checkPolicy(
+    _ direction: NetworkPolicy.Direction, from client: NetworkPeer, to server: NetworkPeer,
+    _ transport: IPProtocol, _ port: UInt16
+  ) throws(Interruption) -> String? {
+    let (subject, other) =
+      direction == .egress ? (client, "to \(server.title)") : (server, "from \(client.title)")
+    guard subject.pod != nil, let node = subject.node else { return nil }
+    switch snapshot.policyEvaluator.evaluate(
+      direction, from: client.connectionEnd, to: server.connectionEnd, transport, port: port)
+    {
+    case .open: return nil
+    case .allowed(let name): return "\(name) allows the \(direction.rawValue)"
+    case .denied(let policies):
+      let names = policies.joined(separator: ", ")
+      guard try probe(.enforcement, on: node).failure == nil else {
+        return "\(names) would deny the connection, but \(node) does not enforce network policies"
+      }
+      throw Interruption(
+        .policy,
+        "\(subject.title) is isolated by \(names), and no \(direction.rawValue) rule allows "
+          + "\(transport) port \(port) \(other)")
+    }
+  }
+}

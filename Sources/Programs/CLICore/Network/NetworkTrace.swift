@@ -1,0 +1,157 @@
+public import NodeNetworkCore
+import Base
+import JSON
+import NetworkModel
+public import Objects
+
+/// Walks the way of one connection, and stops at the first thing that ends it.
+///
+///     name --> service --> policy --> rule --> route --> process --> packets
+///
+/// A walk that needs a probe's answer stops too, and is begun anew once that is there.
+public struct NetworkTrace: Sendable {
+  let snapshot: NetworkSnapshot
+  let request: NetworkTraceRequest
+  private let responses: [NetworkProbe: NetworkProbe.Response]
+  private var passed: [Finding] = []
+
+  public enum Stage: String, Sendable {
+    case pod, name, service, policy, rule, route, process, packets
+  }
+
+  /// The finding of one stage.
+  public struct Finding: Equatable, Sendable {
+    public let stage: Stage
+    public let text: String
+    /// `keelson why` knows more of this object.
+    public var about: ObjectKey?
+  }
+
+  public enum Outcome: Sendable {
+    case needs(NetworkProbe)
+    /// `failure` is nil if the connection gets through.
+    case finished(passed: [Finding], failure: Finding?)
+  }
+
+  enum Interruption: Error {
+    case needsProbe(NetworkProbe)
+    case failure(Finding)
+
+    init(_ stage: Stage, _ text: String, about object: StoredObject? = nil) {
+      self = .failure(Finding(stage: stage, text: text, about: object?.objectKey))
+    }
+  }
+
+  /// Where a connection leads.
+  struct ConnectionPath {
+    let client: NetworkPeer
+    /// The client dials this.
+    let destination: IPEndpoint
+    var servers: [(party: NetworkPeer, port: UInt16)]
+    /// For a Service, this node picks the endpoint by this row.
+    var entry: (node: String, row: VirtualService)?
+  }
+
+  /// Policies are judged for all of a Service's endpoints, and this many of them are probed.
+  static let probedMax = 10
+
+  public static func outcome(
+    _ request: NetworkTraceRequest, in snapshot: NetworkSnapshot,
+    responses: [NetworkProbe: NetworkProbe.Response]
+  ) -> Outcome {
+    var trace = NetworkTrace(snapshot: snapshot, request: request, responses: responses)
+    do throws(Interruption) {
+      let path = try trace.path(from: try trace.client())
+      try trace.checkPolicies(on: path)
+      try trace.probeRule(of: path)
+      try trace.probeRoutes(of: path)
+      try trace.probeProcesses(of: path)
+      try trace.sendPackets(on: path)
+      return .finished(passed: trace.passed, failure: nil)
+    } catch {
+      switch error {
+      case .needsProbe(let probe): return .needs(probe)
+      case .failure(let finding): return .finished(passed: trace.passed, failure: finding)
+      }
+    }
+  }
+
+  mutating func recordPass(_ stage: Stage, _ text: String) {
+    passed.append(Finding(stage: stage, text: text))
+  }
+
+  func probe(
+    _ kind: NetworkProbe.Kind, on node: String, in pod: StoredObject? = nil
+  ) throws(Interruption) -> NetworkProbe.Response {
+    let name = pod.map { NamespacedName(namespace: $0.meta.namespace, name: $0.meta.name) }
+    let probe = NetworkProbe(node: node, pod: name, kind: kind)
+    guard let response = responses[probe] else { throw .needsProbe(probe) }
+    return response
+  }
+
+  // MARK: - The ends
+
+  /// Unless the user has chosen, a Service is reached in its first family, and all else by IPv4.
+  var family: IPFamily {
+    let name: NamespacedName? =
+      switch request.target {
+      case .service(let name): name
+      case .name(let name): serviceName(in: name)
+      case .pod, .address: nil
+      }
+    let service = name.flatMap { snapshot.object(.service, $0) }
+    let first = service?.json["spec"]?["ipFamilies"]?[0]?.string.flatMap(IPFamily.init)
+    return request.family ?? first ?? .v4
+  }
+
+  private func client() throws(Interruption) -> NetworkPeer {
+    switch request.client {
+    case .address(let address): snapshot.peer(at: address)
+    case .outside: NetworkPeer.external(family)
+    case .pod(let name): try peer(ofPod: name)
+    }
+  }
+
+  private func peer(ofPod name: NamespacedName) throws(Interruption) -> NetworkPeer {
+    guard let pod = snapshot.object(.pod, name) else {
+      throw Interruption(.pod, "pod \(name.name) not found in namespace \(name.namespace)")
+    }
+    guard pod.json["status"]?["phase"] == "Running" else {
+      throw Interruption(.pod, "\(pod.title) is not running", about: pod)
+    }
+    guard let address = PolicyPod.addresses(inStatusOf: pod.json).first(of: family) else {
+      throw Interruption(.pod, "\(pod.title) has no \(family) address")
+    }
+    return NetworkPeer(pod: pod, at: address)
+  }
+
+  private mutating func path(from client: NetworkPeer) throws(Interruption) -> ConnectionPath {
+    switch request.target {
+    case .address(let address): return try path(from: client, to: address)
+    case .pod(let name): return try path(from: client, to: try peer(ofPod: name))
+    case .name(let name): return try path(from: client, to: try resolve(name, for: client))
+    case .service(let name):
+      guard let service = snapshot.object(.service, name) else {
+        throw Interruption(
+          .service, "Service \(name.name) not found in namespace \(name.namespace)")
+      }
+      return try path(from: client, to: service)
+    }
+  }
+
+  func path(from client: NetworkPeer, to server: NetworkPeer) throws(Interruption) -> ConnectionPath
+  {
+    let declared = (server.pod?.json["spec"]?["containers"]?.array ?? [])
+      .flatMap { $0["ports"]?.array ?? [] }
+      .first { $0["protocol"]?.string ?? "TCP" == request.transport.description }
+    guard
+      let port = request.port ?? declared?["containerPort"]?.int64.flatMap(UInt16.init(exactly:))
+    else {
+      throw Interruption(
+        .process, "\(server.title) declares no \(request.transport) port; add :PORT to its name")
+    }
+    return ConnectionPath(
+      client: client, destination: IPEndpoint(server.address, port: port), servers: [(server, port)]
+    )
+  }
+}

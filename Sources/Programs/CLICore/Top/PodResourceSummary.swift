@@ -1,0 +1,36 @@
+public import JSON
+import Objects
+
+/// Tells how much one pod requests, uses and may use.
+public struct PodResourceSummary: Sendable {
+  let meta: ObjectMeta
+  let summary: PodSummary
+  let used: [TopResource: Int64]
+  /// Holds the limits of the main containers and the sidecars.
+  private let limits: [ResourceAmounts]
+
+  static let resources: [TopResource] = [.cpu, .memory, .storage]
+
+  /// Reads a core/v1 Pod. Returns nil for one that has ended, since it holds nothing.
+  public init?(_ pod: JSONValue, measured: Measurements) {
+    guard let pod = pod.object else { return nil }
+    meta = ObjectMeta(of: pod)
+    summary = PodSummary(pod)
+    guard !summary.isTerminal else { return nil }
+    used = measured.pods[meta.uid] ?? [:]
+    let main = pod["spec"]?["containers"]?.array ?? []
+    let initContainers = pod["spec"]?["initContainers"]?.array ?? []
+    let sidecars = initContainers.filter { $0["restartPolicy"]?.string == "Always" }
+    limits = (main + sidecars).map { ResourceAmounts(CoreV1.Container(value: $0).resources.limits) }
+  }
+
+  func requested(_ resource: TopResource) -> Int64 {
+    resource.amount(in: summary.requirements.requests, pods: 1)
+  }
+
+  /// Returns nil if a container has no limit.
+  func limit(_ resource: TopResource) -> Int64? {
+    let amounts = limits.map { resource.amount(in: $0, pods: 1) }
+    return amounts.contains(0) ? nil : amounts.sum
+  }
+}

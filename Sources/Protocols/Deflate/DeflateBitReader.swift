@@ -1,0 +1,57 @@
+import Base
+
+/// Reads bits, the lowest of each byte first (RFC 1951 §3.1.1), from input that comes in parts.
+///
+/// A read beyond the input throws `truncated`. When more is appended, reading goes on from the last
+/// `commit`, so that a decoder needs no states within a symbol or a header.
+struct DeflateBitReader: Sendable {
+  private var bytes: [UInt8] = []
+  private var bitOffset = 0
+  private var committedBitOffset = 0
+
+  /// Whole bytes that have not been read.
+  var remainingBytes: Int { bytes.count - (bitOffset + 7) >> 3 }
+
+  /// Bytes that will be read again.
+  var uncommittedBytes: Int { bytes.count - committedBitOffset >> 3 }
+
+  mutating func append(_ more: Bytes) {
+    bytes = bytes[(committedBitOffset >> 3)...] + more.array
+    committedBitOffset &= 7
+    bitOffset = committedBitOffset
+  }
+
+  mutating func commit() { committedBitOffset = bitOffset }
+
+  /// At least the next 16 bits, with zeros beyond the input's end.
+  var lookahead: Int {
+    let first = bitOffset >> 3
+    var word = 0
+    for step in 0..<3 where first + step < bytes.count {
+      word |= Int(bytes[first + step]) &<< (8 * step)
+    }
+    return word &>> (bitOffset & 7)
+  }
+
+  mutating func skip(_ count: Int) throws(InflateError) {
+    guard bitOffset + count <= bytes.count * 8 else { throw .truncated }
+    bitOffset += count
+  }
+
+  /// Reads a number of 0 to 16 bits.
+  mutating func read(_ count: Int) throws(InflateError) -> Int {
+    let value = lookahead & (1 &<< count - 1)
+    try skip(count)
+    return value
+  }
+
+  mutating func skipToByte() { bitOffset = (bitOffset + 7) & ~7 }
+
+  /// Reads whole bytes, from the next border between bytes on.
+  mutating func readBytes(_ count: Int) throws(InflateError) -> ArraySlice<UInt8> {
+    skipToByte()
+    let first = bitOffset >> 3
+    try skip(count * 8)
+    return bytes[first..<first + count]
+  }
+}

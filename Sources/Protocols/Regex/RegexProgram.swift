@@ -1,0 +1,93 @@
+/// A pattern as the instructions of an automaton (Thompson, "Regular Expression Search Algorithm",
+/// 1968). It begins at its first instruction, and has matched when it runs past its last.
+struct RegexProgram: Sendable {
+  enum Instruction: Sendable {
+    case consume(CharacterClass)
+    case check(Assertion)
+    case jump(Int)
+    /// Both ways are taken, and a match by the first counts before one by the second.
+    case fork(Int, Int)
+    /// Notes the offset. Slot 2n is the start of group n, and the next slot is its end.
+    case save(slot: Int)
+  }
+
+  private(set) var instructions: [Instruction] = []
+
+  private static let sizeMax = 100_000
+
+  private struct TooLarge: Error {}
+
+  init(_ expression: RegexExpression, of text: String) throws(PatternError) {
+    do throws(TooLarge) {
+      try add(expression)
+    } catch {
+      throw PatternError(kind: .size, part: text)
+    }
+  }
+
+  /// No match can begin behind the text's start.
+  var isAnchored: Bool {
+    if case .check(.textStart) = instructions.first { true } else { false }
+  }
+
+  private var end: Int { instructions.count }
+
+  private mutating func add(_ expression: RegexExpression) throws(TooLarge) {
+    switch expression {
+    case .character(let set): instructions.append(.consume(set))
+    case .assertion(let assertion): instructions.append(.check(assertion))
+    case .sequence(let parts):
+      // Even an empty one has a size, so that the size bounds the work of repeating it.
+      if parts.isEmpty { instructions.append(.jump(end + 1)) }
+      for part in parts { try add(part) }
+    case .choice(let options):
+      var exits: [Int] = []
+      for option in options.dropLast() {
+        let fork = reserve()
+        try add(option)
+        exits.append(reserve())
+        instructions[fork] = .fork(fork + 1, end)
+      }
+      try add(options[options.count - 1])
+      for exit in exits { instructions[exit] = .jump(end) }
+    case .repetition(let body, let minCount, let maxCount, let isLazy):
+      try add(body, minCount: minCount, maxCount: maxCount, isLazy: isLazy)
+    case .capture(let body, let group):
+      instructions.append(.save(slot: 2 * group))
+      try add(body)
+      instructions.append(.save(slot: 2 * group + 1))
+    }
+    guard end <= Self.sizeMax else { throw TooLarge() }
+  }
+
+  private mutating func add(_ body: RegexExpression, minCount: Int, maxCount: Int?, isLazy: Bool)
+    throws(TooLarge)
+  {
+    func fork(again: Int, done: Int) -> Instruction {
+      isLazy ? .fork(done, again) : .fork(again, done)
+    }
+    for _ in 0..<(maxCount == nil ? max(0, minCount - 1) : minCount) { try add(body) }
+    var optional: [Int] = []
+    if let maxCount {
+      if maxCount == 0 { instructions.append(.jump(end + 1)) }
+      for _ in minCount..<maxCount {
+        optional.append(reserve())
+        try add(body)
+      }
+    } else {
+      if minCount == 0 { optional.append(reserve()) }
+      let start = end
+      try add(body)
+      // As in RE2, `x*` is `(x+)?` where x may be empty. That keeps the order of the matches.
+      let loops = minCount == 0 && !body.mayBeEmpty
+      instructions.append(loops ? .jump(start - 1) : fork(again: start, done: end + 1))
+    }
+    for forkIndex in optional { instructions[forkIndex] = fork(again: forkIndex + 1, done: end) }
+  }
+
+  /// Adds a place for an instruction whose target is not known yet.
+  private mutating func reserve() -> Int {
+    instructions.append(.jump(0))
+    return end - 1
+  }
+}

@@ -1,0 +1,131 @@
+import Base
+
+/// Runs a program over a text on all of its ways at once, so that no character is read twice (Cox,
+/// "Regular Expression Matching: the Virtual Machine Approach", 2009).
+struct RegexSearch<Captures: CaptureStorage> {
+  private let program: RegexProgram
+  private let text: Bytes
+  /// The round in which each instruction was last reached. A second way to it can only do the same.
+  private var lastVisitedRound: [Int]
+  private var round = 0
+  private var pending: [Thread] = []
+  /// The instructions that may still be visited. The search gives up when this is negative.
+  var budget = Int.max
+
+  typealias Match = (range: Range<Int>, notes: Captures)
+
+  /// One way through the program, which waits for a character or has matched.
+  private struct Thread {
+    let instruction: Int
+    let start: Int
+    var captures = Captures()
+
+    func moved(to instruction: Int) -> Thread {
+      Thread(instruction: instruction, start: start, captures: captures)
+    }
+  }
+
+  init(_ program: RegexProgram, in text: Bytes) {
+    self.program = program
+    self.text = text
+    lastVisitedRound = Array(repeating: -1, count: program.instructions.count + 1)
+  }
+
+  /// Returns the first matches that do not overlap, without an empty one right behind another.
+  mutating func findAll(limit: Int) -> [Match] {
+    var found: [Match] = []
+    var start = 0
+    while found.count < limit, start <= text.count,
+      let match = find(from: start, acceptsAnyMatch: false)
+    {
+      let range = match.range
+      if !range.isEmpty || found.last?.range.upperBound != range.lowerBound { found.append(match) }
+      start =
+        range.upperBound + (range.isEmpty ? max(1, text.scalar(at: range.upperBound).length) : 0)
+    }
+    return found
+  }
+
+  /// Returns the leftmost match at or behind an offset. With `acceptsAnyMatch` it is whichever is found
+  /// first.
+  mutating func find(from first: Int, acceptsAnyMatch: Bool) -> Match? {
+    var threads: [Thread] = []
+    var following: [Thread] = []
+    var match: Match?
+    var offset = first
+    round += 1
+    while true {
+      let canStart = match == nil && (offset == 0 || !program.isAnchored)
+      if canStart { follow(Thread(instruction: 0, start: offset), at: offset, into: &threads) }
+      guard budget >= 0, !threads.isEmpty || canStart else { return match }
+      let (scalar, length) = text.scalar(at: offset)
+      round += 1
+      for thread in threads {
+        guard thread.instruction < program.instructions.count else {
+          match = (thread.start..<offset, thread.captures)
+          // The threads behind this one count less.
+          break
+        }
+        if length > 0, case .consume(let set) = program.instructions[thread.instruction],
+          set.contains(scalar)
+        {
+          follow(thread.moved(to: thread.instruction + 1), at: offset + length, into: &following)
+        }
+      }
+      if length == 0 || (acceptsAnyMatch && match != nil) { return match }
+      swap(&threads, &following)
+      following.removeAll(keepingCapacity: true)
+      offset += length
+    }
+  }
+
+  /// Takes a thread as far as it gets without a character, and adds its ends in their order.
+  private mutating func follow(_ thread: Thread, at offset: Int, into threads: inout [Thread]) {
+    pending.append(thread)
+    while var thread = pending.popLast() {
+      let index = thread.instruction
+      budget -= 1
+      guard lastVisitedRound[index] != round else { continue }
+      lastVisitedRound[index] = round
+      switch index < program.instructions.count ? program.instructions[index] : nil {
+      case nil, .consume: threads.append(thread)
+      case .jump(let target): pending.append(thread.moved(to: target))
+      case .fork(let first, let second):
+        pending.append(thread.moved(to: second))
+        pending.append(thread.moved(to: first))
+      case .save(let slot):
+        thread.captures.save(offset, in: slot)
+        pending.append(thread.moved(to: index + 1))
+      case .check(let assertion):
+        let before = offset > 0 ? text[offset - 1] : nil
+        if assertion.holds(between: before, and: offset < text.count ? text[offset] : nil) {
+          pending.append(thread.moved(to: index + 1))
+        }
+      }
+    }
+  }
+}
+
+/// A thread remembers this about the groups that it has passed.
+protocol CaptureStorage {
+  init()
+  mutating func save(_ offset: Int, in slot: Int)
+}
+
+/// Remembers nothing, so that a search without captures pays nothing for them.
+struct NoCaptures: CaptureStorage {
+  func save(_ offset: Int, in slot: Int) {}
+}
+
+extension Bytes {
+  /// Decodes the UTF-8 at an offset. The length is 0 at the end, and 1 for a byte that begins no
+  /// scalar.
+  func scalar(at offset: Int) -> (value: UInt32, length: Int) {
+    guard offset < count else { return (0, 0) }
+    guard self[offset] >= 0x80 else { return (UInt32(self[offset]), 1) }
+    var parser = Unicode.UTF8.ForwardParser()
+    var bytes = (offset..<Swift.min(offset + 4, count)).lazy.map { self[$0] }.makeIterator()
+    guard case .valid(let encoded) = parser.parseScalar(from: &bytes) else { return (0xFFFD, 1) }
+    return (Unicode.UTF8.decode(encoded).value, encoded.count)
+  }
+}

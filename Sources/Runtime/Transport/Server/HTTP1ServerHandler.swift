@@ -1,0 +1,323 @@
+internal import Base
+internal import Cryptography
+internal import EventLoop
+internal import HTTP
+internal import Linux
+
+/// The HTTP/1.1 side of a server's connection: one request after the other, answered in order.
+///
+///     reading -> answering -> reading | closing
+final class HTTP1ServerHandler {
+  private unowned let connection: ServerConnection
+  private let limits: HTTPServerLimits
+  private var parser: HTTP1Parser
+  /// Read behind the request that is being answered.
+  private var pendingEvents = Deque<HTTP1Event>()
+  /// Of one read; empty between reads.
+  private var events: [HTTP1Event] = []
+  private var state = State.reading
+  private var nextStream: UInt32 = 1
+  private var isDraining: Bool { !connection.keepsAlive }
+  private var hasPeerClosed = false
+  /// Since when the head or body that is being read has been under way.
+  private var readingSince: Instant?
+  private var idleSince: Instant
+
+  // Made once: a literal allocates at each use.
+  private static let head: Bytes = "HEAD"
+  private static let host: Bytes = "host"
+
+  private enum State {
+    case reading
+    case body(HTTP1RequestHead, ByteBuffer)
+    case responding(ResponseState)
+    case closing
+  }
+
+  private struct ResponseState {
+    let stream: UInt32
+    let isHead: Bool
+    let keepAlive: Bool
+    let isChunkable: Bool
+    var body = Body.none
+    var isCancelledByEOF = false
+
+    enum Body {
+      case none
+      case chunks
+      case untilClose
+    }
+  }
+
+  init(connection: ServerConnection, limits: HTTPServerLimits) {
+    self.connection = connection
+    self.limits = limits
+    parser = HTTP1Parser(role: .server, limits: limits.http1)
+    idleSince = connection.server.loop.now
+  }
+
+  // MARK: - What comes in
+
+  func receive(_ bytes: Bytes) {
+    if case .closing = state { return }
+    if readingSince == nil { readingSince = connection.server.loop.now }
+    parser.receive(bytes, into: &events)
+    for event in events { pendingEvents.append(event) }
+    events.removeAll(keepingCapacity: true)
+    advance()
+  }
+
+  func receiveEnd() {
+    hasPeerClosed = true
+    var events: [HTTP1Event] = []
+    parser.receiveEnd(into: &events)
+    for event in events { pendingEvents.append(event) }
+    advance()
+    switch state {
+    // A client may close its side and still read the response.
+    case .responding(let response): if response.isCancelledByEOF { connection.abort() }
+    case .reading, .body, .closing: connection.close()
+    }
+  }
+
+  func cancelOnEOF(_ stream: UInt32) {
+    guard var response = activeResponse(to: stream) else { return }
+    response.isCancelledByEOF = true
+    state = .responding(response)
+    if hasPeerClosed { connection.abort() }
+  }
+
+  private func advance() {
+    while true {
+      if case .responding = state { break }
+      if case .closing = state { return }
+      guard let event = pendingEvents.popFirst() else { break }
+      handle(event)
+    }
+    // A client that sends ahead waits until its turn has come.
+    if case .responding = state, !pendingEvents.isEmpty { connection.pauseReading() }
+  }
+
+  func resume() {
+    if case .responding = state, !pendingEvents.isEmpty { return }
+    guard !connection.isClosed, !connection.isCongested else { return }
+    connection.resumeReading()
+  }
+
+  /// The connection has room again.
+  func writable() {
+    guard case .responding(let response) = state else { return }
+    switch response.body {
+    case .none: break
+    case .chunks, .untilClose:
+      connection.server.delegate?.requestWritable(on: connection.id(response.stream))
+    }
+  }
+
+  private var bodyBytesMax: Int {
+    guard !limits.bodyBytesMaxByClient.isEmpty, let name = connection.client?.identity?.commonName
+    else { return limits.bodyBytesMax }
+    return limits.bodyBytesMaxByClient[name] ?? limits.bodyBytesMax
+  }
+
+  private func handle(_ event: HTTP1Event) {
+    switch event {
+    case .request(let head):
+      state = .body(head, ByteBuffer())
+      // A client that announces too much is spared the way.
+      if let length = head.contentLength, length > UInt64(bodyBytesMax) {
+        return reject(.contentTooLarge, head)
+      }
+      if head.expectsContinue {
+        var buffer = ByteBuffer()
+        HTTP1Writer.writeContinue(into: &buffer)
+        connection.write(&buffer)
+      }
+    case .body(let bytes):
+      guard case .body(let head, var body) = state else { return }
+      guard body.count + bytes.count <= bodyBytesMax else {
+        return reject(.contentTooLarge, head)
+      }
+      // A slow line is no reason to give up what still comes.
+      readingSince = connection.server.loop.now
+      state = .reading
+      body.write(bytes)
+      state = .body(head, body)
+    case .end:
+      guard case .body(let head, var body) = state else { return }
+      dispatchRequest(head, body.take())
+    case .failed(let error):
+      connection.server.metrics.protocolErrors += 1
+      fail(error.status)
+    case .response: preconditionFailure("a server's parser reads requests")
+    }
+  }
+
+  /// A connection may outlive 2^31 requests: their numbers then begin again, one at a time.
+  static func number(after stream: UInt32) -> UInt32 { stream &+ 2 }
+
+  private func request(_ head: HTTP1RequestHead, _ body: Bytes) -> HTTPRequest? {
+    guard let peer = connection.client,
+      let target = HTTPRequestTarget(head.target, method: head.method)
+    else { return nil }
+    return HTTPRequest(
+      method: head.method, target: target.path,
+      authority: target.authority ?? head.fields[Self.host] ?? Bytes(), fields: head.fields,
+      body: body, peer: peer)
+  }
+
+  private func dispatchRequest(_ head: HTTP1RequestHead, _ body: Bytes) {
+    guard let request = request(head, body) else { return reject(.badRequest, head) }
+    let stream = nextStream
+    nextStream = Self.number(after: stream)
+    readingSince = nil
+    state = .responding(
+      ResponseState(
+        stream: stream, isHead: head.method == Self.head, keepAlive: head.keepAlive,
+        isChunkable: head.minorVersion >= 1))
+    guard !request.isServerWide else { return respond(.ok, HeaderFields(), Bytes(), on: stream) }
+    connection.server.delegate?.received(request, on: connection.id(stream))
+  }
+
+  /// Answers a request that goes no further, and closes: the rest of it would be read for nothing.
+  private func reject(_ status: StatusCode, _ head: HTTP1RequestHead) {
+    let rejectedRequest = request(head, Bytes())
+    fail(
+      status, connection.server.delegate?.rejection(status, of: rejectedRequest),
+      head.method == Self.head)
+  }
+
+  /// Answers what cannot be understood, and closes.
+  private func fail(
+    _ status: StatusCode, _ rejection: HTTPRejection? = nil, _ isHead: Bool = false
+  ) {
+    state = .closing
+    pendingEvents.removeAll()
+    var buffer = ByteBuffer()
+    let content =
+      rejection ?? connection.server.delegate?.rejection(status, of: nil) ?? HTTPRejection(status)
+    HTTP1Writer.writeResponse(
+      status, content.fields, body: content.body, keepAlive: false, isHead: isHead, into: &buffer)
+    connection.write(&buffer)
+    connection.close()
+  }
+
+  func connectionClosed() {
+    if case .responding(let response) = state {
+      connection.server.delegate?.requestClosed(on: connection.id(response.stream))
+    }
+    state = .closing
+  }
+
+  // MARK: - Time
+
+  func sweep(_ now: Instant) {
+    switch state {
+    case .reading, .body:
+      if let since = readingSince {
+        if now - since >= limits.headTimeout { fail(StatusCode(rawValue: 408)) }
+      } else if now - idleSince >= limits.idleTimeout {
+        connection.close()
+      }
+    case .responding, .closing: break
+    }
+  }
+
+  func drain() {
+    switch state {
+    case .reading where readingSince == nil: connection.close()
+    case .reading, .body, .responding, .closing: break
+    }
+  }
+
+  // MARK: - What goes out
+
+  private func activeResponse(to stream: UInt32) -> ResponseState? {
+    guard case .responding(let activeResponse) = state, activeResponse.stream == stream else {
+      return nil
+    }
+    return activeResponse
+  }
+
+  func respond(_ status: StatusCode, _ fields: HeaderFields, _ body: Bytes, on stream: UInt32) {
+    guard let response = activeResponse(to: stream) else { return }
+    var buffer = ByteBuffer(capacity: 256 + body.count)
+    let keepAlive = response.keepAlive && !isDraining
+    HTTP1Writer.writeResponse(
+      status, fields, body: body, keepAlive: keepAlive, isHead: response.isHead, into: &buffer)
+    connection.write(&buffer)
+    finish(keepAlive: keepAlive)
+  }
+
+  func sendHead(_ status: StatusCode, _ fields: HeaderFields, on stream: UInt32) {
+    guard var response = activeResponse(to: stream) else { return }
+    var all = fields
+    // Without chunks, only the connection's end can end the body (RFC 9112 section 6.3).
+    response.body = response.isChunkable ? .chunks : .untilClose
+    if response.isChunkable {
+      all.append("transfer-encoding", "chunked")
+    }
+    if !response.isChunkable || !response.keepAlive || isDraining {
+      all.append("connection", "close")
+    }
+    var buffer = ByteBuffer()
+    HTTP1Writer.writeResponse(status, all, into: &buffer)
+    connection.write(&buffer)
+    state = .responding(response)
+  }
+
+  func sendBody(_ bytes: Bytes, isLast: Bool, on stream: UInt32) {
+    guard let response = activeResponse(to: stream) else { return }
+    var buffer = ByteBuffer()
+    switch response.body {
+    case .none: preconditionFailure("a body follows a head")
+    case .chunks:
+      if !response.isHead { HTTP1Writer.writeChunk(bytes, into: &buffer) }
+      if isLast && !response.isHead { HTTP1Writer.writeLastChunk(into: &buffer) }
+    case .untilClose: if !response.isHead { buffer.write(bytes) }
+    }
+    connection.write(&buffer)
+    if isLast { finish(keepAlive: response.keepAlive && response.isChunkable && !isDraining) }
+  }
+
+  /// Sends the last words in HTTP. A client that has not waited for them is refused, as its bytes
+  /// have been read as a request.
+  func switchProtocols(_ fields: HeaderFields, on stream: UInt32) -> Bool {
+    guard activeResponse(to: stream) != nil else { return false }
+    guard pendingEvents.isEmpty, parser.isBetweenMessages, !hasPeerClosed else {
+      fail(.badRequest)
+      return false
+    }
+    var buffer = ByteBuffer()
+    HTTP1Writer.writeResponse(.switchingProtocols, fields, into: &buffer)
+    connection.write(&buffer)
+    state = .closing
+    return true
+  }
+
+  /// An answer that cannot be completed: only the connection's end says so.
+  func reset(_ stream: UInt32) {
+    guard activeResponse(to: stream) != nil else { return }
+    state = .closing
+    connection.abort()
+  }
+
+  private func finish(keepAlive: Bool) {
+    guard keepAlive, !(hasPeerClosed && pendingEvents.isEmpty) else {
+      state = .closing
+      return connection.close()
+    }
+    state = .reading
+    idleSince = connection.server.loop.now
+    readingSince = pendingEvents.isEmpty ? nil : idleSince
+    // Work for the loop costs a turn: one without a further request does without it.
+    guard !pendingEvents.isEmpty else { return resume() }
+    // The user is in a call to the server: the next request comes to it from the loop.
+    // By then the connection may be gone, and nothing else would hold it.
+    connection.server.loop.submitLocally { [self, connection] in
+      guard !connection.isClosed else { return }
+      advance()
+      resume()
+    }
+  }
+}

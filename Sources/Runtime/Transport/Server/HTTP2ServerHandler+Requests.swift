@@ -1,0 +1,104 @@
+internal import Base
+internal import HTTP
+
+/// The streams that are plain requests.
+extension HTTP2ServerHandler {
+  enum PlainRequest {
+    case receiving(head: HeaderFields, body: ByteBuffer)
+    /// The user has the whole request, and answers it.
+    case responding(isHead: Bool)
+  }
+
+  func startRequest(_ stream: UInt32, _ head: HeaderFields) {
+    bufferedRequestBytes += head.listBytes
+    requests[stream] = .receiving(head: head, body: ByteBuffer())
+  }
+
+  func receiveBody(_ bytes: Bytes, on stream: UInt32, for delegate: Delegate) {
+    guard !bytes.isEmpty, let position = requests.index(forKey: stream),
+      case .receiving(let head, var body) = requests[at: position]
+    else { return }
+    guard body.count + bytes.count <= limits.bodyBytesMax else {
+      _ = removeRequest(stream)
+      let content = delegate?.rejection(.contentTooLarge, of: makeRequest(head, Bytes()))
+      return reject(stream, .contentTooLarge, content)
+    }
+    bufferedRequestBytes += bytes.count
+    // Taken out, so that the body is not copied.
+    requests[at: position] = .responding(isHead: false)
+    body.write(bytes)
+    requests[at: position] = .receiving(head: head, body: body)
+  }
+
+  func finishRequest(_ stream: UInt32, for delegate: Delegate) {
+    guard case .receiving(let head, let body) = requests[stream] else { return }
+    _ = removeRequest(stream)
+    guard let request = makeRequest(head, body.bytes) else {
+      return reject(stream, .badRequest, delegate?.rejection(.badRequest, of: nil))
+    }
+    requests[stream] = .responding(isHead: request.method == "HEAD")
+    guard !request.isServerWide else { return respond(.ok, HeaderFields(), Bytes(), on: stream) }
+    delegate?.received(request, on: id(stream))
+  }
+
+  func removeRequest(_ stream: UInt32) -> PlainRequest? {
+    let request = requests.removeValue(forKey: stream)
+    if case .receiving(let head, let body) = request {
+      bufferedRequestBytes -= head.listBytes + body.count
+    }
+    return request
+  }
+
+  /// Nil where the target is none.
+  private func makeRequest(_ head: HeaderFields, _ body: Bytes) -> HTTPRequest? {
+    let method = head[FieldName.method] ?? Bytes()
+    guard let target = HTTPRequestTarget(head[FieldName.path] ?? Bytes(), method: method) else {
+      return nil
+    }
+    var fields = HeaderFields()
+    for field in head where !field.name.hasPrefix(":") { fields.append(field) }
+    return HTTPRequest(
+      method: method, target: target.path,
+      authority: target.authority ?? head[FieldName.authority] ?? fields["host"] ?? Bytes(),
+      fields: fields, body: body, peer: peer)
+  }
+
+  // MARK: - Answers
+
+  /// Turns a request away in the server's own name, and drops the rest of it.
+  func reject(_ stream: UInt32, _ status: StatusCode, _ rejection: HTTPRejection?) {
+    let content = rejection ?? HTTPRejection(status)
+    var fields: HeaderFields = [":status": Bytes(String(status.rawValue))]
+    for field in content.fields { fields.append(field) }
+    fields.append("content-length", Bytes(String(content.body.count)))
+    http2.discardRemainingRequest(stream: stream)
+    http2.sendHeaders(stream: stream, fields, endStream: content.body.isEmpty)
+    if !content.body.isEmpty { http2.sendData(stream: stream, content.body, endStream: true) }
+  }
+
+  func respond(_ status: StatusCode, _ fields: HeaderFields, _ body: Bytes, on stream: UInt32) {
+    guard case .responding(let isHead) = requests[stream] else { return }
+    requests[stream] = nil
+    var all: HeaderFields = [":status": Bytes(String(status.rawValue))]
+    for field in fields { all.append(field) }
+    if !status.forbidsBody { all.append("content-length", Bytes(String(body.count))) }
+    // The answer to HEAD has no body, but names the length of GET's (RFC 9110 section 9.3.2).
+    let isEmpty = body.isEmpty || isHead
+    http2.sendHeaders(stream: stream, all, endStream: isEmpty)
+    if !isEmpty { http2.sendData(stream: stream, body, endStream: true) }
+  }
+
+  func sendHead(_ status: StatusCode, _ fields: HeaderFields, on stream: UInt32) {
+    guard case .responding = requests[stream] else { return }
+    var all: HeaderFields = [":status": Bytes(String(status.rawValue))]
+    for field in fields { all.append(field) }
+    http2.sendHeaders(stream: stream, all, endStream: false)
+  }
+
+  func sendBody(_ bytes: Bytes, isLast: Bool, on stream: UInt32) {
+    guard case .responding(let isHead) = requests[stream] else { return }
+    if isLast { requests[stream] = nil }
+    if isHead && !isLast { return }
+    http2.sendData(stream: stream, isHead ? Bytes() : bytes, endStream: isLast)
+  }
+}

@@ -1,0 +1,166 @@
+internal import Base
+internal import EventLoop
+internal import HTTP
+internal import Linux
+
+/// The HTTP/2 side of a server's connection: streams become gRPC calls or plain requests.
+///
+/// A stream that is in neither table was turned away or is over, and what still comes on it is
+/// dropped.
+final class HTTP2ServerHandler {
+  unowned let connection: ServerConnection
+  /// The connection's number is kept here, since each use of an unowned reference is costly.
+  private let number: UInt64
+  let peer: HTTPPeer
+  let limits: HTTPServerLimits
+  var http2: HTTP2Connection
+  var calls: OpenCalls
+  var requests = IntegerMap<UInt32, PlainRequest>()
+  /// Bytes kept of plain requests that are not whole yet.
+  var bufferedRequestBytes = 0
+  private var pingedAt: Instant?
+  /// Since the ping.
+  private var progressMonitor: PeerProgressMonitor?
+  private var hasFailed = false
+
+  /// The server's user. It is handed down from where bytes come in, which spares each request
+  /// several weak loads.
+  typealias Delegate = (any HTTPServerDelegate)?
+
+  init(connection: ServerConnection, peer: HTTPPeer, limits: HTTPServerLimits) {
+    self.connection = connection
+    number = connection.number
+    self.peer = peer
+    self.limits = limits
+    http2 = HTTP2Connection(role: .server, limits: limits.http2)
+    calls = OpenCalls(messageBytesMax: limits.messageBytesMax)
+  }
+
+  var delegate: Delegate { connection.server.delegate }
+
+  func id(_ stream: UInt32) -> HTTPStreamID {
+    HTTPStreamID(connection: number, stream: stream)
+  }
+
+  // MARK: - What comes in
+
+  func receive(_ bytes: Bytes) {
+    var input = bytes
+    let delegate = delegate
+    while !hasFailed, let event = http2.next(from: &input) { handle(event, for: delegate) }
+  }
+
+  private func handle(_ event: borrowing HTTP2Event, for delegate: Delegate) {
+    switch event {
+    case .headers(let stream, let fields, let endStream):
+      if startCall(stream, fields, for: delegate) {
+        if endStream { halfClose(stream, for: delegate) }
+      } else {
+        startRequest(stream, fields)
+        receiveData(Bytes(), on: stream, endStream: endStream, for: delegate)
+      }
+    case .oversizedHeaders(let stream, _):
+      reject(stream, .headerFieldsTooLarge, delegate?.rejection(.headerFieldsTooLarge, of: nil))
+    case .data(let stream, let bytes, let endStream):
+      receiveData(bytes, on: stream, endStream: endStream, for: delegate)
+    case .trailers(let stream, _): receiveData(Bytes(), on: stream, endStream: true, for: delegate)
+    case .reset(let stream, _): close(stream)
+    case .writable(let stream):
+      if let call = calls.call(stream) { delegate?.callWritable(on: id(stream), tag: call.tag) }
+      if case .responding = requests[stream] { delegate?.requestWritable(on: id(stream)) }
+    case .pong: break
+    // A client that goes away closes when its streams have ended.
+    case .goAway: break
+    case .failed(let error):
+      hasFailed = true
+      connection.server.metrics.protocolErrors += 1
+      connection.server.logger.debug(
+        "HTTP/2 connection failed",
+        ["peer": connection.peerAddress.description, "reason": "\(error)"])
+      // What explains it is in the output; the flush closes behind it.
+      connection.scheduleFlush()
+    }
+  }
+
+  private func receiveData(
+    _ bytes: Bytes, on stream: UInt32, endStream: Bool, for delegate: Delegate
+  ) {
+    if let call = calls.call(stream) {
+      receiveMessages(bytes, of: call, on: stream, for: delegate)
+      if endStream { halfClose(stream, for: delegate) }
+    } else {
+      receiveBody(bytes, on: stream, for: delegate)
+      if endStream { finishRequest(stream, for: delegate) }
+    }
+    // Many streams with a part of a message each must not add up to all memory.
+    guard !endStream, calls.bufferedBytes + bufferedRequestBytes > limits.bufferedBytesMax,
+      calls.contains(stream) || requests[stream] != nil
+    else { return }
+    http2.reset(stream: stream, .enhanceYourCalm)
+    close(stream)
+  }
+
+  /// The stream is gone without our doing.
+  func close(_ stream: UInt32) {
+    if let call = calls.remove(stream) { delegate?.callClosed(on: id(stream), tag: call.tag) }
+    if case .responding = removeRequest(stream) { delegate?.requestClosed(on: id(stream)) }
+  }
+
+  func connectionClosed() {
+    hasFailed = true
+    for stream in (calls.streams + requests.keys).sorted() { close(stream) }
+  }
+
+  // MARK: - Time
+
+  func sweep(_ now: Instant) {
+    http2.replenish()
+    let idleTime = now - connection.lastReceived
+    if let pinged = pingedAt {
+      if connection.lastReceived > pinged {
+        pingedAt = nil
+      } else if now - pinged >= limits.keepAliveTimeout, !isReading(now, pinged: pinged) {
+        connection.abort()
+      }
+    } else if idleTime >= limits.keepAliveInterval {
+      pingedAt = now
+      progressMonitor = connection.progress.map { PeerProgressMonitor($0, at: now) }
+      http2.ping(1)
+    }
+  }
+
+  /// A slow reader comes to the ping behind all that was sent before.
+  private func isReading(_ now: Instant, pinged: Instant) -> Bool {
+    guard let progress = connection.progress else { return false }
+    guard progress.inFlightCount == 0, progress.unsentCount == 0 else {
+      return progressMonitor?.isPeerReading(progress, at: now, ackTimeout: limits.keepAliveTimeout)
+        == true
+    }
+    // Its host holds the rest, and does not tell how much of it was read: 8 KiB a second, say.
+    let unread = Duration.seconds(connection.sentSinceReceived >> 13)
+    return now - pinged < min(unread, Self.unreadTimeoutMax)
+  }
+
+  private static let unreadTimeoutMax = Duration.seconds(600)
+
+  func drain() {
+    http2.goAway(.noError)
+  }
+
+  // MARK: - What goes out
+
+  /// Hands what may be sent to the channel; the rest follows when the channel has room.
+  func flush() {
+    var writable: [HTTP2Event] = []
+    while !connection.isCongested, let output = http2.takeOutput(into: &writable) {
+      connection.send(output)
+    }
+    for event in writable { handle(event, for: delegate) }
+    if hasFailed || http2.isDrained && !http2.hasOutput { connection.close() }
+  }
+
+  func reset(_ stream: UInt32, _ code: HTTP2ErrorCode) {
+    guard calls.remove(stream) != nil || removeRequest(stream) != nil else { return }
+    http2.reset(stream: stream, code)
+  }
+}

@@ -1,0 +1,126 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+import Reconcilers
+
+/// The story of the scenario `control-plane`: a seeded script of Deployments, ReplicaSets,
+/// namespaces and finalizers.
+struct ScriptedScenario: ClusterScenario {
+  let reconcilers: [any Reconciler]
+  let checkers: [any HistoryChecker]
+  /// A script may take back what it asked for at once; tests count what many seeds meet together.
+  let milestones: [Milestone] = []
+  private let script: UserScript
+
+  init(random: inout PRNG, plan: ControlPlan) {
+    var kinds: [Kind] = [.deployment, .event, .lease, .namespace, .node, .pod, .replicaSet]
+    if plan.hasQuotas { kinds.append(.resourceQuota) }
+    reconcilers = ReconcilerTable.controllerManager(of: kinds.sorted())
+    checkers = plan.faults.isEmpty ? [BudgetChecker()] : []
+    script = UserScript(
+      random: &random, actionCount: plan.actionCount,
+      scope: UserScript.Scope(reconcilers: reconcilers.map(\.name), hasQuotas: plan.hasQuotas))
+  }
+
+  var actions: [UserAction] {
+    var actions = script.actions.map(Self.action)
+    // A hold whose answer was lost may come behind the last release.
+    actions[actions.count - 1].recurringAction = Self.release
+    return actions
+  }
+
+  func differences(in cluster: ControlCluster) -> [String] {
+    EndState.differences(
+      expected: EndState.expected(script, nodes: cluster.plan.nodes),
+      found: EndState.found(in: cluster.view, running: cluster.nodes.flatMap(\.runningPods)))
+  }
+
+  private static func action(_ action: UserScript.Action) -> UserAction {
+    switch action {
+    case .apply(let workload): return .create(workload.key, .object(workload.json))
+    case .change(let workload): return .edit(workload.key, change: workload.change)
+    case .deletePod(let workload, let grace):
+      return .deleteAnyPod(graceSeconds: grace, where: workload.selects)
+    case .delete(let workload, let propagation):
+      return .delete(workload.key, DeleteOptions(propagation: propagation))
+    case .awaitAdoption(let workload):
+      return .wait(until: "\(workload.name) has adopted") { hasAdopted(workload, $0) }
+    case .addFinalizer(let workload, let isPod): return hold(workload, isPod: isPod)
+    case .removeFinalizers:
+      var action = UserAction("release") { release(&$0).map { .write($0) } ?? .done }
+      action.isRepeated = true
+      return action
+    case .maintainNamedPod(let name): return .recurring { recreateStep(name, in: $0.view) }
+    case .deleteNamedPod(let name):
+      return UserAction("delete \(name)", isOptional: true) { context in
+        guard let pod = context.view[identityKey(name)], !pod.meta.isBeingDeleted else {
+          return .wait
+        }
+        return .write(Step([.delete(pod, DeleteOptions())]))
+      }
+    case .createNamespace(let name): return .create(ObjectKey(.namespace, name: name))
+    case .createQuota(let name):
+      // More than there ever is: what is limited is a matter of other tests.
+      let key = ObjectKey(.resourceQuota, namespace: "default", name: name)
+      return .create(key, ["spec": ["hard": ["pods": "1000"]]])
+    case .deleteNamespace(let name): return .delete(ObjectKey(.namespace, name: name))
+    case .rest: return UserAction("rest") { $0.attempt > 8 ? .done : .wait }
+    }
+  }
+
+  private static func hasAdopted(_ workload: UserWorkload, _ view: ClusterView) -> Bool {
+    guard let owner = view[workload.key] else { return false }
+    let kind: Kind = workload.kind == .deployment ? .replicaSet : .pod
+    return view.objects(kind, in: workload.namespace).allSatisfy {
+      $0.meta.labels["app"] != workload.name || $0.meta.isBeingDeleted
+        || $0.pod?.isTerminal == true || $0.meta.controller?.uid == owner.meta.uid
+    }
+  }
+
+  // MARK: - Finalizers
+
+  private static func hold(_ workload: UserWorkload, isPod: Bool) -> UserAction {
+    UserAction("hold \(workload.name)", isOptional: isPod) { context in
+      let found = isPod ? context.anyPod(where: workload.selects) : context.view[workload.key]
+      guard let old = found, !old.meta.isBeingDeleted else { return .wait }
+      return .write(finalizerStep(old, isHeld: true))
+    }
+  }
+
+  private static func release(_ context: inout UserAction.Context) -> Step? {
+    [Kind.deployment, .replicaSet, .pod].flatMap { context.view.objects($0) }
+      .first { $0.meta.finalizers.contains(SimulatedUser.finalizer) }
+      .map { finalizerStep($0, isHeld: false) }
+  }
+
+  private static func finalizerStep(_ old: StoredObject, isHeld: Bool) -> Step {
+    var finalizers = old.meta.finalizers.filter { $0 != SimulatedUser.finalizer }
+    if isHeld { finalizers.append(SimulatedUser.finalizer) }
+    var object = old.json
+    object.edit("metadata") { $0["finalizers"] = finalizers.isEmpty ? nil : .strings(finalizers) }
+    return Step([.update(from: old, to: object)])
+  }
+
+  // MARK: - Identities
+
+  private static func identityKey(_ name: String) -> ObjectKey {
+    ObjectKey(.pod, namespace: "default", name: name)
+  }
+
+  private static func recreateStep(_ name: String, in view: ClusterView) -> Step? {
+    if let old = view[identityKey(name)] {
+      guard old.pod?.isTerminal == true, !old.meta.isBeingDeleted else { return nil }
+      return Step([.delete(old, DeleteOptions())])
+    }
+    guard view[ObjectKey(.namespace, name: "default")] != nil else { return nil }
+    var pod = JSONObject()
+    pod["apiVersion"] = "v1"
+    pod["kind"] = "Pod"
+    pod["metadata"] = [
+      "name": .string(name), "namespace": "default", "labels": ["identity": .string(name)],
+    ]
+    pod["spec"] = UserWorkload.podSpec(image: "db:v1")
+    return Step([.create(.pod, pod)])
+  }
+}

@@ -1,0 +1,106 @@
+import Base
+import JSON
+import NodeAgentCore
+import Objects
+import ReconcilerKit
+import Reconcilers
+
+/// The pods of a workload are overloaded until its autoscaler has reached the maximum, and then
+/// idle until it is back at the minimum.
+struct AutoscalerScenario: WorkloadScenario {
+  static let name = "autoscaler"
+  static let plantedBugs = [PlantedBug.noStabilization]
+
+  private static let key = ObjectKey(.horizontalPodAutoscaler, namespace: "default", name: "web")
+  private let workload: UserWorkload
+  private let limits: ScalingChecker.Limits
+
+  init(random: inout PRNG, plan: inout ControlPlan) {
+    workload = UserWorkload(
+      kind: [.deployment, .replicaSet][random.below(2)], namespace: "default", name: "web")
+    limits = ScalingChecker.Limits(
+      replicas: Int64(1 + random.below(2))...Int64(4 + random.below(2)),
+      stepUp: Int64(1 + random.below(2)), windowSeconds: Int64(15 + random.below(6)))
+  }
+
+  var reconcilers: [any Reconciler] {
+    var settings = AutoscalerSettings()
+    settings.syncPeriod = .seconds(2)
+    return [
+      AutoscalerReconciler(settings, kinds: [workload.kind]), DeploymentReconciler(),
+      ReplicaSetReconciler(),
+    ]
+  }
+
+  var actions: [UserAction] {
+    [
+      .create(workload.key, .object(workload.json)), .create(Self.key, ["spec": spec]),
+      .recurring(Self.spreadLoad), Self.load("cpu=400m"), .deleteAnyPod(),
+      .wait(until: "the maximum is reached") { replicas(in: $0) == limits.replicas.upperBound },
+      Self.load("cpu=10m"),
+      .wait(until: "the minimum is reached") { replicas(in: $0) == limits.replicas.lowerBound },
+      .delete(Self.key),
+    ]
+  }
+
+  var checkers: [any HistoryChecker] { [ScalingChecker(target: workload.key, limits: limits)] }
+
+  var milestones: [Milestone] {
+    ["cpu resource above target", "All metrics below target"].map { reason in
+      Milestone("a rescale for \(reason)") {
+        $0.kind == .event && $0.new?.json["message"]?.string?.hasSuffix(reason) == true
+      }
+    }
+  }
+
+  func differences(in cluster: ControlCluster) -> [String] {
+    let view = cluster.view
+    let (desired, pods) = (replicas(in: view), view.objects(.pod))
+    let counts =
+      [Int64(pods.count), Int64(pods.count { $0.pod?.isReady == true })]
+      + ["replicas", "availableReplicas"].map {
+        view[workload.key]?.json["status"]?[$0]?.int64 ?? 0
+      }
+    return counts.allSatisfy { $0 == desired }
+      ? [] : ["\(counts) pods exist, are ready, are counted and are available, not \(desired)"]
+  }
+
+  private func replicas(in view: ClusterView) -> Int64 {
+    view[workload.key]?.json["spec"]?["replicas"]?.int64 ?? 0
+  }
+
+  private var spec: JSONValue {
+    let target: JSONValue = ["type": "AverageValue", "averageValue": "100m"]
+    let policy: JSONValue = ["type": "Pods", "value": .number(limits.stepUp), "periodSeconds": 3]
+    return [
+      "scaleTargetRef": [
+        "apiVersion": "apps/v1", "kind": .string(workload.kind.name), "name": "web",
+      ],
+      "minReplicas": .number(limits.replicas.lowerBound),
+      "maxReplicas": .number(limits.replicas.upperBound),
+      "metrics": [["type": "Resource", "resource": ["name": "cpu", "target": target]]],
+      "behavior": [
+        "scaleUp": ["policies": [policy]],
+        "scaleDown": ["stabilizationWindowSeconds": .number(limits.windowSeconds)],
+      ],
+    ]
+  }
+
+  /// The user notes on the autoscaler how much each pod is to use.
+  private static func load(_ usage: String) -> UserAction {
+    .edit(key, "metadata") { $0["annotations"] = ["load": .string(usage)] }
+  }
+
+  private static func spreadLoad(_ context: inout UserAction.Context) -> Step? {
+    guard let load = context.view[key]?.meta.annotations["load"],
+      let pod = context.anyPod(where: {
+        $0.pod?.isReady == true && $0.meta.annotations[HollowNode.usageAnnotation] != load
+      })
+    else { return nil }
+    var json = pod.json
+    json.edit("metadata") {
+      $0.edit("annotations") { $0[HollowNode.usageAnnotation] = .string(load) }
+    }
+    return Step([.update(from: pod, to: json)])
+  }
+}

@@ -1,0 +1,84 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+import Reconcilers
+
+/// A Deployment rolls changes of its ConfigMap out. Then a template that fits no node comes
+/// together with one more change, and both are reverted.
+struct ConfigurationScenario: WorkloadScenario {
+  static let name = "configuration"
+  static let plantedBugs: [PlantedBug] = []
+  private static let web = ObjectKey(.deployment, namespace: "default", name: "web")
+  private static let configMapKey = ObjectKey(.configMap, namespace: "default", name: "paint")
+
+  let reconcilers: [any Reconciler] = [
+    DeploymentReconciler(kinds: [.configMap]), ReplicaSetReconciler(),
+  ]
+  let checkers: [any HistoryChecker] = [CanaryChecker()]
+  let milestones = [
+    Milestone("a rollout is reverted") { $0.created?.json["reason"] == "RolloutReverted" }
+  ]
+  let actions: [UserAction]
+
+  init(random: inout PRNG, plan: inout ControlPlan) {
+    func setColor(_ colour: JSONValue) -> UserAction {
+      .edit(Self.configMapKey, "data") { $0["colour"] = colour }
+    }
+    actions = [
+      .create(Self.configMapKey, ["data": ["colour": "red"]]),
+      .create(Self.web, Self.deployment(surge: Int64(random.below(3)))),
+      .sleep(for: .seconds(random.below(4))), setColor("green"),
+      .sleep(for: .seconds(random.below(6))), setColor("blue"), .deleteAnyPod(),
+      .wait(until: "all pods are blue") { Self.differences(in: $0).isEmpty },
+      // Faults would make the sound rollouts late too.
+      .edit(Self.web, "metadata") {
+        $0.edit("annotations") { $0["keelson.dev/revert-on-failure"] = "true" }
+      },
+      .wait(until: "a revert has a goal") { view in
+        view.objects(.replicaSet).contains {
+          $0.meta.annotations["keelson.dev/last-complete"] != nil
+        }
+      },
+      .edit(Self.web) { spec in
+        spec["paused"] = true
+        spec.edit("template") { $0.edit("spec") { $0["nodeSelector"] = ["no": "node"] } }
+      },
+      setColor("black"), .edit(Self.web) { $0["paused"] = nil },
+    ]
+  }
+
+  private static func deployment(surge: Int64) -> JSONValue {
+    var template = template(app: "web").object ?? JSONObject()
+    template.edit("spec") { $0["volumes"] = [["name": "v", "configMap": ["name": "paint"]]] }
+    let annotations: JSONValue = [
+      "keelson.dev/rollout-on-change": "true", "keelson.dev/canary-seconds": "4",
+    ]
+    return [
+      "metadata": ["annotations": annotations],
+      "spec": [
+        "replicas": 3, "selector": ["matchLabels": ["app": "web"]], "template": .object(template),
+        "progressDeadlineSeconds": 8, "revisionHistoryLimit": 1,
+        "strategy": ["rollingUpdate": ["maxSurge": .number(surge), "maxUnavailable": 1]],
+      ],
+    ]
+  }
+
+  func differences(in cluster: ControlCluster) -> [String] {
+    Self.differences(in: cluster.view)
+  }
+
+  private static func differences(in view: ClusterView) -> [String] {
+    guard let deployment = view[web] else { return ["web is missing"] }
+    let status = deployment.json["status"]
+    let isComplete =
+      status?["observedGeneration"]?.int64 == deployment.meta.generation
+      && ["replicas", "updatedReplicas", "availableReplicas"].allSatisfy { status?[$0] == 3 }
+    let colours = view.objects(.pod).map { pod in
+      pod.isAvailable
+        ? view.configMap(of: pod)?.json["data"]?["colour"]?.string ?? "?" : "not ready"
+    }
+    return EndState.differences(expected: ["blue", "blue", "blue"], found: colours)
+      + (isComplete ? [] : ["the rollout is not complete"])
+  }
+}

@@ -1,0 +1,91 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+import Reconcilers
+import Registry
+
+/// A Deployment under a disruption budget, whose pods are evicted as fast as the budget allows
+/// while others are deleted, replaced and lost.
+struct DisruptionScenario: WorkloadScenario {
+  static let name = "disruption"
+  static let plantedBugs = [PlantedBug.evictedPodsHealthy]
+
+  let reconcilers: [any Reconciler] = [
+    DisruptionReconciler(), DeploymentReconciler(kinds: []), ReplicaSetReconciler(),
+  ]
+  let checkers: [any HistoryChecker] = [DisruptionChecker(healthyMin: 2)]
+  let milestones = [Milestone("a healthy pod is evicted", isReached: DisruptionChecker.isEviction)]
+  private(set) var actions: [UserAction]
+  private var web = UserWorkload(kind: .deployment, namespace: "default", name: "web")
+  private let rule: Rule
+
+  /// Each rule keeps two of three pods, and `ofFour` of four.
+  private typealias Rule = (field: String, value: JSONValue, ofFour: Int)
+  private static let rules: [Rule] = [
+    ("minAvailable", 2, 2), ("minAvailable", "60%", 3), ("maxUnavailable", 1, 3),
+    ("maxUnavailable", "30%", 2),
+  ]
+  private static let budget = ObjectKey(.podDisruptionBudget, namespace: "default", name: "web")
+
+  init(random: inout PRNG, plan: inout ControlPlan) {
+    rule = Self.rules[random.below(Self.rules.count)]
+    web.replicas = 3 + random.below(2)
+    var spec = JSONObject()
+    spec["selector"] = ["matchLabels": ["app": "web"]]
+    spec[rule.field] = rule.value
+    if random.chance(Ratio(1, in: 2)) { spec["unhealthyPodEvictionPolicy"] = "AlwaysAllow" }
+    actions = [.create(web.key, .object(web.json)), .create(Self.budget, ["spec": .object(spec)])]
+    for _ in 0..<3 {
+      actions.append(Self.evict(where: \.isAvailable))
+      switch random.below(4) {
+      case 0: actions.append(.deleteAnyPod())
+      case 1: actions += Self.drain(plan.nodes[random.below(plan.nodes.count)])
+      case 2: web.replicas = 3 + random.below(2)
+      default: web.version = 2
+      }
+      actions.append(.edit(web.key, change: web.change))
+    }
+  }
+
+  func differences(in cluster: ControlCluster) -> [String] {
+    let desired = web.replicas == 3 ? 2 : rule.ofFour
+    let expected = [
+      "expectedPods=\(web.replicas)", "currentHealthy=\(web.replicas)", "desiredHealthy=\(desired)",
+      "disruptionsAllowed=\(web.replicas - desired)", "observedGeneration=1",
+    ]
+    let status = cluster.view[Self.budget]?.json["status"]?.object?.without("conditions")
+    let pods = cluster.view.objects(.pod).map {
+      "\($0.json["spec"]?["containers"]?[0]?["image"]?.string ?? "?") ready=\($0.isAvailable)"
+    }
+    return EndState.differences(
+      expected: expected + repeatElement("app:v\(web.version) ready=true", count: web.replicas),
+      found: (status?.members ?? []).map { "\($0.name)=\($0.value.text())" } + pods)
+  }
+
+  /// Tries until the budget lets one of these pods go.
+  private static func evict(where matches: @escaping (StoredObject) -> Bool) -> UserAction {
+    UserAction("evict a pod") { context in
+      context.anyPod(where: matches).map { eviction(of: $0, context) } ?? .wait
+    }
+  }
+
+  private static func drain(_ node: String) -> [UserAction] {
+    var evictAll = UserAction("drain \(node)") { context in
+      context.anyPod { $0.pod?.node == node }.map { eviction(of: $0, context) } ?? .done
+    }
+    evictAll.isRepeated = true
+    let key = ObjectKey(.node, name: node)
+    return [
+      .edit(key) { $0["unschedulable"] = true }, evictAll,
+      .edit(key) { $0["unschedulable"] = false },
+    ]
+  }
+
+  private static func eviction(of pod: StoredObject, _ context: UserAction.Context)
+    -> UserAction.Decision
+  {
+    (try? .write(VoluntaryEviction.step(evicting: pod, in: context.view, at: context.cluster.now)))
+      ?? .wait
+  }
+}

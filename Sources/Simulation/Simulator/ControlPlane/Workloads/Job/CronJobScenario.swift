@@ -1,0 +1,109 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+import Reconcilers
+
+/// Two CronJobs that have missed years of starts run every minute. The Jobs of one take longer than
+/// that, and are waited for or replaced. Those of the other are brief, and few are kept.
+struct CronJobScenario: WorkloadScenario {
+  static let name = "cronjob"
+  static let plantedBugs = [PlantedBug.concurrentRun]
+
+  let reconcilers: [any Reconciler] = [CronJobReconciler(), JobReconciler()]
+  let checkers: [any HistoryChecker] = [CronStartChecker(), JobCountChecker()]
+  let milestones = [Milestone("a Job is started") { $0.kind == .job && $0.created != nil }]
+  private(set) var actions: [UserAction] = []
+  private let historyLimit: Int64
+
+  init(random: inout PRNG, plan: inout ControlPlan) {
+    // Faults go on beyond the second start.
+    plan.faultTime = .seconds(70)
+    historyLimit = Int64(random.below(2))
+    let keys = ["slow", "brief"].map { ObjectKey(.cronJob, namespace: "default", name: $0) }
+    let policy: JSONValue = random.chance(Ratio(2, in: 3)) ? "Forbid" : "Replace"
+    actions = [
+      create(keys[0], policy: policy, runSeconds: 62), Self.backdate(keys[0]),
+      create(keys[1], policy: "Allow", runSeconds: 1), Self.backdate(keys[1]),
+    ]
+    for key in keys {
+      let started = UserAction.wait(until: "\(key.name) has gone on") { view in
+        guard let last = view[key]?.lastScheduleTime, let createdAt = view[key]?.meta.creationTime
+        else {
+          return false
+        }
+        return last > createdAt
+      }
+      actions += [started, .edit(key) { $0["suspend"] = true }]
+    }
+  }
+
+  func differences(in cluster: ControlCluster) -> [String] {
+    let view = cluster.view
+    let unconverged = view.objects(.cronJob).filter { cronJob in
+      let finalConditions = view.dependents(of: cronJob.meta.uid).map {
+        $0.finalJobCondition?["type"]
+      }
+      return cronJob.json["status"]?["active"] != nil || finalConditions.count > historyLimit
+        || finalConditions.contains { $0 != "Complete" }
+    }
+    let orphans = view.objects(.pod).filter {
+      view.object(uid: $0.meta.controller?.uid ?? "") == nil
+    }
+    return unconverged.map { "\($0.meta.name) has active or too many Jobs" }
+      + orphans.map { "\($0.meta.name) has outlived its Job" }
+  }
+
+  private func create(_ key: ObjectKey, policy: JSONValue, runSeconds: Int) -> UserAction {
+    let template = Self.template(
+      app: key.name, restartPolicy: "Never", runMilliseconds: 1_000 * runSeconds)
+    let spec: JSONValue = [
+      "schedule": "* * * * *", "timeZone": "Asia/Kathmandu", "concurrencyPolicy": policy,
+      "successfulJobsHistoryLimit": .number(historyLimit), "failedJobsHistoryLimit": 0,
+      "jobTemplate": ["spec": ["backoffLimit": 0, "template": template]],
+    ]
+    return .create(key, ["spec": spec])
+  }
+
+  private static func backdate(_ key: ObjectKey) -> UserAction {
+    UserAction("backdate \(key.name)") { context in
+      guard let old = context.view[key] else { return .wait }
+      guard old.lastScheduleTime == nil else { return .done }
+      var object = old.json
+      object["status"] = ["lastScheduleTime": "2020-01-01T00:00:00Z"]
+      return .write(Step([.updateStatus(from: old, to: object)]))
+    }
+  }
+}
+
+/// Each start happens once and not before its time, missed ones are not run one by one, and only
+/// the policy `Allow` lets two Jobs run side by side.
+private struct CronStartChecker: HistoryChecker {
+  static let name = "cron starts"
+  /// By the CronJob's uid.
+  private var lastStarts: [String: WallTime] = [:]
+
+  mutating func check(_ moment: ObservedRevision) -> String? {
+    guard let job = moment.changes.first(where: { $0.kind == .job })?.created else { return nil }
+    let name = job.meta.name
+    guard let owner = moment.view.object(uid: job.meta.controller?.uid ?? ""),
+      let spec = owner.json["spec"], spec["suspend"] != true, let createdAt = job.meta.creationTime,
+      let text = job.meta.annotations["batch.kubernetes.io/cronjob-scheduled-timestamp"],
+      let time = WallTime(rfc3339: text)
+    else { return "\(name) is not scheduled" }
+    guard (time..<time.adding(seconds: 60)).contains(createdAt) else {
+      return "\(name) is made at \(createdAt.rfc3339) for \(text)"
+    }
+    if let last = lastStarts.updateValue(time, forKey: owner.meta.uid), last >= time {
+      return "\(name) is started again"
+    }
+    let running = moment.view.dependents(of: owner.meta.uid).count { $0.finalJobCondition == nil }
+    return running > 1 && spec["concurrencyPolicy"] != "Allow" ? "\(name) runs beside another" : nil
+  }
+}
+
+extension StoredObject {
+  fileprivate var lastScheduleTime: WallTime? {
+    json["status"]?["lastScheduleTime"]?.string.flatMap(WallTime.init(rfc3339:))
+  }
+}

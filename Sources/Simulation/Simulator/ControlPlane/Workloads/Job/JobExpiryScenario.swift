@@ -1,0 +1,57 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+import Reconcilers
+
+/// Two Jobs finish and expire with their pods. The user extends the time to live of one at about
+/// the moment at which it runs out.
+struct JobExpiryScenario: WorkloadScenario {
+  static let name = "job-expiry"
+  static let plantedBugs = [PlantedBug.expiredEarly]
+
+  let reconcilers: [any Reconciler] = [JobExpiry(), JobReconciler()]
+  let checkers: [any HistoryChecker] = [JobExpiryChecker(), JobCountChecker()]
+  let milestones = [Milestone("a Job expires") { $0.kind == .job && $0.isDeletion }]
+  private(set) var actions: [UserAction] = []
+
+  init(random: inout PRNG, plan: inout ControlPlan) {
+    let keys = ["good", "bad"].map { ObjectKey(.job, namespace: "default", name: $0) }
+    let seconds = Int64(3 + random.below(10))
+    for (exitCode, key) in keys.enumerated() {
+      let template = Self.template(
+        app: key.name, restartPolicy: "Never", runMilliseconds: 1 + random.below(4_000),
+        exitCode: exitCode)
+      let spec: JSONValue = [
+        "backoffLimit": 0, "ttlSecondsAfterFinished": .number(seconds), "template": template,
+      ]
+      actions.append(.create(key, ["spec": spec]))
+    }
+    var extendTTL = UserAction.edit(keys[1]) { $0["ttlSecondsAfterFinished"] = 25 }
+    extendTTL.isOptional = true
+    actions += [.sleep(for: .seconds(seconds)), extendTTL]
+  }
+
+  func differences(in cluster: ControlCluster) -> [String] {
+    (cluster.view.objects(.job) + cluster.view.objects(.pod)).map { "\($0.meta.name) is left" }
+  }
+}
+
+/// No Job is deleted before the time to live has passed that it has at that moment.
+private struct JobExpiryChecker: HistoryChecker {
+  static let name = "time to live"
+
+  func check(_ moment: ObservedRevision) -> String? {
+    guard let job = moment.changes.first(where: { $0.kind == .job && $0.isDeletion })?.old else {
+      return nil
+    }
+    // The clocks of processes are less than a second ahead.
+    guard
+      let end = job.finalJobCondition?["lastTransitionTime"]?.string.flatMap(
+        WallTime.init(rfc3339:)),
+      let seconds = job.json["spec"]?["ttlSecondsAfterFinished"]?.int64,
+      end.adding(seconds: seconds - 1) < moment.at.wall
+    else { return "\(job.meta.name) is deleted early" }
+    return nil
+  }
+}

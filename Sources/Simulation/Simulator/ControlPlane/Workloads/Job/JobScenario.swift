@@ -1,0 +1,93 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+import Reconcilers
+
+/// A plain and an Indexed Job must complete, although the user deletes their pods, suspends and
+/// resizes them. A third Job fails, or is deleted while it runs.
+struct JobScenario: WorkloadScenario {
+  static let name = "job"
+  static let plantedBugs = [PlantedBug.pendingPodsUncounted]
+
+  let reconcilers: [any Reconciler] = [JobReconciler()]
+  let checkers: [any HistoryChecker] = [JobParallelismChecker(), JobCountChecker()]
+  let milestones = [
+    Milestone("a Job completes") { $0.new?.finalJobCondition?["type"] == "Complete" }
+  ]
+  private(set) var actions: [UserAction] = []
+  /// The final condition of each Job that stays.
+  private var expectedConditions = ["indexed Complete", "plain Complete"]
+
+  private static let (plain, indexed, third) = (key("plain"), key("indexed"), key("third"))
+
+  init(random: inout PRNG, plan: inout ControlPlan) {
+    // Each pod that is lost in a row doubles the delay of the next, up to ten minutes.
+    plan.convergenceTimeout = .seconds(900)
+    var spec = Self.spec(&random)
+    spec["completionMode"] = "Indexed"
+    if random.chance(Ratio(1, in: 2)) { spec["backoffLimitPerIndex"] = 50 }
+    actions = [
+      .create(Self.plain, ["spec": .object(Self.spec(&random))]),
+      .create(Self.indexed, ["spec": .object(spec)]),
+    ]
+    for _ in 0..<plan.actionCount / 2 { actions += Self.randomDisruption(&random) }
+    addThird(&random)
+  }
+
+  func differences(in cluster: ControlCluster) -> [String] {
+    let found = cluster.view.objects(.job).map {
+      "\($0.meta.name) \($0.finalJobCondition?["type"]?.string ?? "unfinished")"
+    }
+    let withFinalizers = cluster.view.objects(.pod).filter { !$0.meta.finalizers.isEmpty }
+    return EndState.differences(expected: expectedConditions, found: found)
+      + withFinalizers.map { "\($0.meta.name) has a finalizer" }
+  }
+
+  private static func key(_ name: String) -> ObjectKey {
+    ObjectKey(.job, namespace: "default", name: name)
+  }
+
+  private static func spec(_ random: inout PRNG) -> JSONObject {
+    var spec = JSONObject()
+    spec["completions"] = 3
+    spec["parallelism"] = .number(Int64(1 + random.below(2)))
+    spec["backoffLimit"] = 50
+    spec["podReplacementPolicy"] = random.chance(Ratio(1, in: 2)) ? "Failed" : "TerminatingOrFailed"
+    spec["template"] = template(
+      app: "work", restartPolicy: "Never", runMilliseconds: 500 + random.below(8_000))
+    return spec
+  }
+
+  private static func randomDisruption(_ random: inout PRNG) -> [UserAction] {
+    let size = JSONValue.number(Int64(1 + random.below(4)))
+    switch random.below(4) {
+    case 0:
+      let key = random.chance(Ratio(1, in: 2)) ? plain : indexed
+      return [.edit(key) { $0["suspend"] = true }, .edit(key) { $0["suspend"] = false }]
+    case 1: return [.edit(plain) { $0["parallelism"] = size }]
+    case 2: return [.edit(indexed) { ($0["completions"], $0["parallelism"]) = (size, size) }]
+    default: return [.deleteAnyPod()]
+    }
+  }
+
+  private mutating func addThird(_ random: inout PRNG) {
+    let endless = Self.template(app: "third", restartPolicy: "Never")
+    let failing = Self.template(
+      app: "third", restartPolicy: random.chance(Ratio(1, in: 2)) ? "Never" : "OnFailure",
+      runMilliseconds: 1_000, exitCode: 1)
+    guard random.chance(Ratio(1, in: 2)) else {
+      let specs: [JSONValue] = [
+        ["backoffLimit": 1, "template": failing],
+        ["activeDeadlineSeconds": 5, "template": endless],
+      ]
+      actions.append(.create(Self.third, ["spec": specs[random.below(specs.count)]]))
+      return expectedConditions.append("third Failed")
+    }
+    let policies: [DeleteOptions.Propagation] = [.background, .foreground, .orphan]
+    actions += [
+      .create(Self.third, ["spec": ["parallelism": 2, "template": endless]]),
+      .delete(Self.third, DeleteOptions(propagation: policies[random.below(policies.count)])),
+    ]
+  }
+}

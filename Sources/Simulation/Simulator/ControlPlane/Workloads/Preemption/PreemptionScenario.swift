@@ -1,0 +1,102 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+import Reconcilers
+
+/// A cluster that is full of pods of low priority, two of them under a budget. A special pod comes,
+/// and then more urgent pods than there is room for. Meanwhile schedulers take turns.
+struct PreemptionScenario: WorkloadScenario {
+  static let name = "preemption"
+  static let plantedBugs = [PlantedBug.budgetPreempted, .equalsPreempted]
+
+  let reconcilers: [any Reconciler] = [ReplicaSetReconciler(), DisruptionReconciler()]
+  let checkers: [any HistoryChecker]
+  let milestones = [Milestone("a pod is preempted", isReached: PreemptionChecker.isPreemption)]
+  private(set) var actions: [UserAction]
+  private let minAvailable: Int
+
+  /// The pods, by their label `app`.
+  enum Role: String, CaseIterable {
+    /// These have a low priority.
+    case batch
+    /// These have a low priority, and a budget.
+    case kept
+    /// These have a high priority, as have all below.
+    case urgent
+    /// This one must be beside a batch pod, so it must not preempt.
+    case fan
+    /// This one must be apart from all batch pods, so it preempts all of one node.
+    case loner
+    /// This one has `preemptionPolicy: Never`.
+    case polite
+
+    init?(_ pod: StoredObject) { self.init(rawValue: pod.meta.labels["app"] ?? "") }
+  }
+
+  /// Each pod asks for 2 of a hollow node's 8 processors.
+  static let podsPerNode = 4
+
+  init(random: inout PRNG, plan: inout ControlPlan) {
+    let capacity = Self.podsPerNode * plan.nodes.count
+    minAvailable = 1 + random.below(2)
+    checkers = [PreemptionChecker(minAvailable: minAvailable)]
+    let budget: JSONValue = [
+      "selector": ["matchLabels": ["app": "kept"]], "minAvailable": .number(Int64(minAvailable)),
+    ]
+    actions = [
+      .create(ObjectKey(.priorityClass, name: "high"), ["value": 1000]),
+      .create(
+        ObjectKey(.priorityClass, name: "polite"), ["value": 1000, "preemptionPolicy": "Never"]),
+      .create(
+        ObjectKey(.podDisruptionBudget, namespace: "default", name: "kept"), ["spec": budget]),
+      Self.create(.kept, replicas: 2), Self.create(.batch, replicas: capacity - 2),
+      .wait(until: "the cluster is full") {
+        $0.objects(.pod).count(where: \.isAvailable) == capacity
+      },
+      Self.create([.fan, .loner, .polite][random.below(3)], replicas: 1),
+      .sleep(for: .seconds(random.below(4))),
+      Self.create(.urgent, replicas: capacity),
+    ]
+  }
+
+  /// At the end every node is full, and only the budget keeps pods of low priority on it.
+  func differences(in cluster: ControlCluster) -> [String] {
+    let pods = cluster.view.objects(.pod)
+    var differences = pods.filter { $0.json["status"]?["nominatedNodeName"] != nil }
+      .filter { $0.pod?.node.isEmpty == true }.map { "\($0.meta.name) is still nominated" }
+    for node in cluster.plan.nodes {
+      let count = cluster.view.pods(onNode: node).count(where: \.isAvailable)
+      if count != Self.podsPerNode { differences.append("\(node) runs \(count) pods") }
+    }
+    for (role, maxCount) in [(Role.batch, 0), (.kept, minAvailable)] {
+      let count = pods.count { Role($0) == role && $0.pod?.node.isEmpty == false }
+      if count > maxCount { differences.append("\(count) pods of \(role) have a node") }
+    }
+    return differences
+  }
+
+  private static func create(_ role: Role, replicas: Int) -> UserAction {
+    var template = template(app: role.rawValue).object ?? JSONObject()
+    template.edit("spec") { spec in
+      var container = spec["containers"]?[0]?.object ?? JSONObject()
+      container["resources"] = ["requests": ["cpu": "2"]]
+      spec["containers"] = [.object(container)]
+      if role != .batch, role != .kept {
+        spec["priorityClassName"] = role == .polite ? "polite" : "high"
+      }
+      let term: JSONValue = [
+        "labelSelector": ["matchLabels": ["app": "batch"]], "topologyKey": "kubernetes.io/hostname",
+      ]
+      let required: JSONValue = ["requiredDuringSchedulingIgnoredDuringExecution": [term]]
+      if role == .fan { spec["affinity"] = ["podAffinity": required] }
+      if role == .loner { spec["affinity"] = ["podAntiAffinity": required] }
+    }
+    let spec: JSONValue = [
+      "replicas": .number(Int64(replicas)), "template": .object(template),
+      "selector": ["matchLabels": ["app": .string(role.rawValue)]],
+    ]
+    return .create(
+      ObjectKey(.replicaSet, namespace: "default", name: role.rawValue), ["spec": spec])
+  }
+}

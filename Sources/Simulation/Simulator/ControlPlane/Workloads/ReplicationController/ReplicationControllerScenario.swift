@@ -1,0 +1,64 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+import Reconcilers
+
+/// A ReplicationController is scaled, robbed of pods, and deleted and made anew.
+struct ReplicationControllerScenario: WorkloadScenario {
+  static let name = "replicationcontroller"
+  static let plantedBugs: [PlantedBug] = [.unreadyReplicasUncounted]
+  private static let key = ObjectKey(.replicationController, namespace: "default", name: "web")
+
+  let reconcilers: [any Reconciler] = [ReplicaSetReconciler.replicationControllers]
+  let checkers: [any HistoryChecker] = [ReplicaCountChecker()]
+  let milestones = [Milestone("a pod is made") { $0.created?.pod != nil }]
+  private(set) var actions = [Self.creation(replicas: 3)]
+  private var replicas: Int64 = 3
+
+  init(random: inout PRNG, plan: inout ControlPlan) {
+    for _ in 0..<6 {
+      actions.append(.sleep(for: .seconds(random.below(5))))
+      switch random.below(5) {
+      case 0, 1:
+        replicas = Int64(1 + random.below(6))
+        actions.append(.edit(Self.key) { [replicas] in $0["replicas"] = .number(replicas) })
+      case 2, 3: actions.append(.deleteAnyPod())
+      default:
+        let policies: [DeleteOptions.Propagation] = [.background, .foreground, .orphan]
+        let options = DeleteOptions(propagation: policies[random.below(policies.count)])
+        actions += [.delete(Self.key, options), Self.creation(replicas: replicas)]
+      }
+    }
+  }
+
+  private static func creation(replicas: Int64) -> UserAction {
+    .create(key, ["spec": ["replicas": .number(replicas), "template": template(app: "web")]])
+  }
+
+  func differences(in cluster: ControlCluster) -> [String] {
+    guard let owner = cluster.view[Self.key] else { return ["web is missing"] }
+    let pods = cluster.view.objects(.pod).map {
+      $0.meta.controller?.uid == owner.meta.uid && $0.isAvailable ? "a ready pod" : $0.meta.name
+    }
+    let fields = ["replicas", "readyReplicas", "availableReplicas"]
+    return EndState.differences(
+      expected: fields.map { "\($0)=\(replicas)" } + (0..<replicas).map { _ in "a ready pod" },
+      found: fields.map { "\($0)=\(owner.json["status"]?[$0]?.int64 ?? 0)" } + pods)
+  }
+}
+
+/// Checks that no pod is made for a ReplicationController that has enough of them.
+private struct ReplicaCountChecker: HistoryChecker {
+  static let name = "replica-count"
+
+  func check(_ moment: ObservedRevision) -> String? {
+    for pod in moment.changes.filter({ $0.kind == .pod }).compactMap(\.created) {
+      let uid = pod.meta.controller?.uid ?? ""
+      let desired = moment.view.object(uid: uid)?.json["spec"]?["replicas"]?.int64 ?? 0
+      let count = moment.view.activePods(ofSet: uid).count
+      if count > desired { return "\(pod.meta.name) is made as pod \(count) of \(desired)" }
+    }
+    return nil
+  }
+}

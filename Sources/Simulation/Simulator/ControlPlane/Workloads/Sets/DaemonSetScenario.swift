@@ -1,0 +1,69 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+import Reconcilers
+
+/// A DaemonSet is updated with or without a surge and recovers from a broken template. At the end
+/// a node is closed to it.
+struct DaemonSetScenario: RollingUpdateScenario {
+  static let name = "daemonset"
+  static let key = ObjectKey(.daemonSet, namespace: "default", name: "agent")
+  static let plantedBugs: [PlantedBug] = [.daemonsReplacedAtOnce]
+
+  let actions: [UserAction]
+  let checkers: [any HistoryChecker]
+  private let lastImage: String
+  private let lastNodes: [String]
+
+  var reconcilers: [any Reconciler] {
+    ReconcilerTable.controllerManager().filter { $0.name == Self.name }
+  }
+
+  init(random: inout PRNG, plan: inout ControlPlan) {
+    let surges = random.chance(Ratio(1, in: 2))
+    let taintedNode = plan.nodes[random.below(plan.nodes.count)]
+    lastImage = "app:v\(1 + random.below(3))"
+    lastNodes = plan.nodes.filter { $0 != taintedNode }
+    checkers = [DaemonChecker(surges: surges)]
+    let rolling: JSONValue = ["maxSurge": surges ? 1 : 0, "maxUnavailable": surges ? 0 : 1]
+    let initialActions: [UserAction] = [
+      Self.create(["updateStrategy": ["rollingUpdate": rolling]]),
+      Self.waitForReadyPods(plan.nodes.count), Self.rollOut(to: "app:v2"), .deleteAnyPod(),
+    ]
+    actions =
+      initialActions + Self.rollOutBrokenTemplate(thenRollTo: lastImage)
+      + Self.taintAndDrain(taintedNode)
+    // Nodes are updated one after the other, which takes long where controllers keep being killed.
+    plan.convergenceTimeout = .seconds(600)
+  }
+
+  /// Taints a node and deletes its pods, which must not come back.
+  private static func taintAndDrain(_ node: String) -> [UserAction] {
+    let taint = Taint(key: "closed", effect: .noSchedule).view.json
+    let addTaint = UserAction.edit(ObjectKey(.node, name: node)) { spec in
+      spec["taints"] = .array(
+        (spec["taints"]?.array ?? []).filter { $0["key"] != "closed" } + [.object(taint)])
+    }
+    var deletePods = UserAction("clear \(node)") { context in
+      guard let pod = context.anyPod(where: { $0.pod?.requirements.pinnedNode == node }) else {
+        return .done
+      }
+      return .write(Step([.delete(pod, DeleteOptions())]))
+    }
+    deletePods.isRepeated = true
+    return [addTaint, deletePods]
+  }
+
+  func differences(in cluster: ControlCluster) -> [String] {
+    let counters = ["desiredNumberScheduled", "updatedNumberScheduled", "numberAvailable"]
+    let misscheduled = cluster.view[Self.key]?.json["status"]?["numberMisscheduled"]
+    return EndState.differences(
+      expected: lastNodes.map { "\($0) \(lastImage) ready=true" },
+      found: cluster.view.objects(.pod).map {
+        "\($0.pod?.node ?? "") \($0.firstImage) ready=\($0.isServing)"
+      })
+      + differences(of: counters, from: lastNodes.count, in: cluster.view)
+      + (misscheduled == 0 ? [] : ["numberMisscheduled is not 0"])
+  }
+}

@@ -1,0 +1,70 @@
+import JSON
+import Objects
+import ReconcilerKit
+
+/// A story about one StatefulSet or DaemonSet, which keeps one unused revision.
+protocol RollingUpdateScenario: WorkloadScenario {
+  static var key: ObjectKey { get }
+}
+
+extension RollingUpdateScenario {
+  /// Creates the set with the image `app:v1` and these further members of its spec.
+  static func create(_ fields: JSONValue) -> UserAction {
+    var spec = fields.object ?? JSONObject()
+    spec["selector"] = ["matchLabels": ["app": .string(key.name)]]
+    spec["template"] = template(app: key.name)
+    spec["revisionHistoryLimit"] = 1
+    return .create(key, ["spec": .object(spec)])
+  }
+
+  /// Changes the template. Pods of the image `invalidResponse` never become ready.
+  static func rollOut(to image: String) -> UserAction {
+    .edit(key) { spec in
+      spec["template"] = template(app: key.name, image: image)
+      guard image == "broken" else { return }
+      spec.edit("template") { template in
+        template.edit("spec") { $0["readinessGates"] = [["conditionType": "example.com/never"]] }
+      }
+    }
+  }
+
+  static func waitForReadyPods(_ count: Int) -> UserAction {
+    .wait(until: "\(count) pods are ready") { $0.objects(.pod).count(where: \.isServing) >= count }
+  }
+
+  /// Rolls a broken template out until it has a pod, and then a good one.
+  static func rollOutBrokenTemplate(thenRollTo image: String) -> [UserAction] {
+    let wait = UserAction.wait(until: "a pod is broken") { view in
+      view.objects(.pod).contains { $0.firstImage == "broken" }
+    }
+    return [rollOut(to: "broken"), wait, rollOut(to: image)]
+  }
+
+  var milestones: [Milestone] {
+    [Milestone("a broken pod is deleted") { $0.isDeletion && $0.old?.firstImage == "broken" }]
+  }
+
+  /// Says which of the status' counters are not at `count`, and whether the history is too long.
+  func differences(of counters: [String], from count: Int, in view: ClusterView) -> [String] {
+    guard let set = view[Self.key], let status = set.json["status"],
+      status["observedGeneration"]?.int64 == set.meta.generation
+    else { return ["the set's last change is not observed"] }
+    return counters.filter { status[$0]?.int64 != Int64(count) }.map { "\($0) is not \(count)" }
+      + (view.objects(.controllerRevision).count == 2 ? [] : ["there are not two revisions"])
+  }
+}
+
+extension StoredObject {
+  var firstImage: String { json["spec"]?["containers"]?.array?.first?["image"]?.string ?? "" }
+  var isServing: Bool { pod?.isReady == true && !meta.isBeingDeleted }
+}
+
+extension ObservedRevision {
+  /// The pod that its own controller deleted in this revision, as it was before.
+  var podDeletedByController: StoredObject? {
+    guard changes.contains(where: { $0.created?.json["reason"] == "SuccessfulDelete" }) else {
+      return nil
+    }
+    return changes.first { $0.kind == .pod && $0.isDeletion }?.old
+  }
+}

@@ -1,0 +1,135 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+import Reconcilers
+
+/// Three claims compete for two volumes of the user's. Beside them local volumes are made: one
+/// stays and grows, one is deleted while in use, and ephemeral ones come and go with their pods.
+struct StorageScenario: WorkloadScenario {
+  static let name = "storage"
+  static let plantedBugs: [PlantedBug] = [.volumeBoundTwice]
+
+  let reconcilers: [any Reconciler] = [
+    VolumeBinder(), LocalProvisioner(), LocalClassReconciler(), EphemeralClaims(),
+    StorageProtection(), ReplicaSetReconciler(),
+  ]
+  let checkers: [any HistoryChecker] = [StorageChecker()]
+  let milestones = [
+    Milestone("a volume is released") { $0.new?.json["status"]?["phase"] == "Released" },
+    Milestone("a volume grows") { $0.new?.json["spec"]?["capacity"]?["storage"] == "2Gi" },
+  ]
+  private(set) var actions: [UserAction] = []
+  /// The data of the claim that is deleted must stay on its node.
+  private let retains: Bool
+
+  init(random: inout PRNG, plan: inout ControlPlan) {
+    retains = random.chance(Ratio(1, in: 2))
+    let (kept, brief) = (Self.claim("kept"), Self.claim("brief"))
+    let policy: JSONValue = [
+      "provisioner": .string(LocalProvisioner.identity),
+      "volumeBindingMode": "WaitForFirstConsumer", "reclaimPolicy": retains ? "Retain" : "Delete",
+    ]
+    actions = [
+      .create(ObjectKey(.storageClass, name: "brief"), policy),
+      .create(kept, Self.claimSpec(class: nil)), .create(brief, Self.claimSpec(class: "brief")),
+      Self.createReplicaSet(2, "kept", ["persistentVolumeClaim": ["claimName": "kept"]]),
+      Self.createReplicaSet(1, "brief", ["persistentVolumeClaim": ["claimName": "brief"]]),
+      Self.createReplicaSet(
+        1, "scratch", ["ephemeral": ["volumeClaimTemplate": Self.claimSpec(class: nil)]]),
+    ]
+    actions += ["a", "b", "c"].map { .create(Self.claim($0), Self.claimSpec(class: "manual")) }
+    actions += ["x", "y"].map(Self.createVolume)
+    actions.shuffle(using: &random)
+    var changes: [UserAction] = [
+      .edit(kept) { $0["resources"] = ["requests": ["storage": "2Gi"]] },
+      .delete(brief), .delete(Self.set("brief")), .deleteAnyPod(), .deleteAnyPod(),
+    ]
+    changes.shuffle(using: &random)
+    let binding = UserAction.wait(until: "the claims are bound") { view in
+      [kept, brief].allSatisfy { view[$0]?.json["status"]?["phase"] == "Bound" }
+    }
+    actions += [.deleteAnyPod(), binding] + changes
+  }
+
+  func differences(in cluster: ControlCluster) -> [String] {
+    let view = cluster.view
+    func states(_ kind: Kind, sizeIn member: String) -> [String] {
+      view.objects(kind).map {
+        let size = $0.json[member]?["capacity"]?["storage"]?.string ?? "-"
+        let phase = $0.meta.isBeingDeleted ? "Terminating" : $0.json["status"]?["phase"]?.string
+        return "\(phase ?? "") \(size)"
+      }.sorted()
+    }
+    let bound = ["Bound 1Gi", "Bound 1Gi", "Bound 1Gi", "Bound 2Gi"]
+    let local = view.objects(.persistentVolume).compactMap { volume in
+      let bytes = Quantity(json: volume.json["spec"]?["capacity"]?["storage"])?.value ?? 0
+      return volume.meta.annotations["keelson.dev/node"].map {
+        "\($0) \(volume.meta.name) \(bytes)"
+      }
+    }
+    let onDisks = cluster.nodes.flatMap { node in
+      node.volumes.map { "\(node.name) \($0.key) \($0.value)" }
+    }
+    let keys = view.objects(in: .nodes).count { $0.key.bytes.text.contains("/volumes/") }
+    let pods = view.objects(.pod).map { $0.pod?.isReady == true ? "ready" : "not ready" }
+    let comparisons: [(what: String, found: [String], expected: [String])] = [
+      ("claims", states(.persistentVolumeClaim, sizeIn: "status"), bound + ["Pending -"]),
+      (
+        "volumes", states(.persistentVolume, sizeIn: "spec"),
+        bound + (retains ? ["Released 1Gi"] : [])
+      ),
+      ("disks", onDisks.sorted(), local.sorted()),
+      ("orders and reports", ["\(keys)"], ["\(2 * local.count)"]),
+      ("pods", pods, ["ready", "ready", "ready"]),
+    ]
+    return comparisons.filter { $0.found != $0.expected }
+      .map { "\($0.what): \($0.found) instead of \($0.expected)" }
+  }
+
+  // MARK: - Objects
+
+  private static func claim(_ name: String) -> ObjectKey {
+    ObjectKey(.persistentVolumeClaim, namespace: "default", name: name)
+  }
+
+  private static func set(_ name: String) -> ObjectKey {
+    ObjectKey(.replicaSet, namespace: "default", name: name)
+  }
+
+  private static func claimSpec(class name: JSONValue?) -> JSONValue {
+    var spec = JSONObject()
+    spec["accessModes"] = ["ReadWriteOnce"]
+    spec["resources"] = ["requests": ["storage": "1Gi"]]
+    spec["storageClassName"] = name
+    return ["spec": .object(spec)]
+  }
+
+  /// The volume has a class of its own, so that no claim takes it before the default class exists.
+  private static func createVolume(_ name: String) -> UserAction {
+    let spec: JSONValue = [
+      "accessModes": ["ReadWriteOnce"], "capacity": ["storage": "1Gi"],
+      "storageClassName": "manual", "hostPath": ["path": .string("/srv/\(name)")],
+    ]
+    return .create(ObjectKey(.persistentVolume, name: name), ["spec": spec])
+  }
+
+  private static func createReplicaSet(_ replicas: Int64, _ app: String, _ source: JSONValue)
+    -> UserAction
+  {
+    var volume = source.object ?? JSONObject()
+    volume["name"] = "data"
+    var pod = template(app: app).object ?? JSONObject()
+    pod.edit("spec") { spec in
+      var container = spec["containers"]?.array?.first?.object ?? JSONObject()
+      container["volumeMounts"] = [["name": "data", "mountPath": "/data"]]
+      spec["containers"] = [.object(container)]
+      spec["volumes"] = [.object(volume)]
+    }
+    let spec: JSONValue = [
+      "replicas": .number(replicas), "selector": ["matchLabels": ["app": .string(app)]],
+      "template": .object(pod),
+    ]
+    return .create(set(app), ["spec": spec])
+  }
+}

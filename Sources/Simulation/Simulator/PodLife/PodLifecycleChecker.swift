@@ -1,0 +1,146 @@
+import Base
+import JSON
+import NodeAgentCore
+
+/// The promises of a node to one pod. Each verb answers what is wrong in words, or nil.
+struct PodLifecycleChecker {
+  let script: PodScript
+  /// Containers end by themselves, or with their node's power.
+  var mayLoseContainers: Bool
+  /// A supervisor is killed: an end may go unseen, which counts as a failure.
+  var mayLoseExits = false
+
+  private var uid: String { PodScript.uid }
+
+  /// Checks what must hold at every moment.
+  func check(_ node: HollowNode, editCounts: PodScript.EditCounts) -> String? {
+    if let duplicate = node.runtime.duplicateStarts.first {
+      return "attempt \(duplicate.attempt) of \(duplicate.container) began twice"
+    }
+    let running = node.runtime.running.map(\.container)
+    if running.isEmpty { return nil }
+    guard let desiredState = node.desiredState(uid) else {
+      return "\(running) run and are forgotten"
+    }
+    let parts = node.host.podResources[uid]
+    for name in running where !script.isProcess {
+      guard parts?.address != nil, parts?.volumes != nil,
+        parts?.sandbox?.id == desiredState[name]?.spec.oci?.sandboxID
+      else { return "\(name) runs without its sandbox, its network or its volumes" }
+    }
+    for name in script.mainContainers where running.contains(name) {
+      let starts = node.runtime.startedAttempts(of: name, in: uid).count
+      let mayRestart = mayLoseContainers && script.restartPolicy != "Never"
+      if starts > 1 + (editCounts[.changeImage] ?? 0), !mayRestart {
+        return "\(name) did not stay up"
+      }
+      for (earlier, isSidecar) in script.initContainers where !isSidecar {
+        guard case .exited(let exit)? = node.runtime.observedState(of: uid)?[earlier]?.state,
+          !exit.isFailure, desiredState[earlier]?.spec.oci?.sandboxID == parts?.sandbox?.id
+        else { return "\(name) runs before \(earlier) has done its work in this sandbox" }
+      }
+    }
+    return nil
+  }
+
+  /// Compares a pod that has had its time with all that its user asked for.
+  func difference(_ node: HollowNode, status: JSONValue?, from editCounts: PodScript.EditCounts)
+    -> String?
+  {
+    guard let status else { return "nothing is reported" }
+    let mayEnd = script.restartPolicy != "Always" && (mayLoseContainers || mayLoseExits)
+    if mayEnd, Self.isTerminal(status) { return checkTerminated(node, status: status) }
+    guard status["phase"] == "Running" else { return "the status is \(status.text())" }
+    let running = node.runtime.running.map(\.container)
+    for (index, name) in script.mainContainers.enumerated() {
+      let containerStatus = status["containerStatuses"]?[index] ?? .null
+      if mayEnd, containerStatus["state"]?["terminated"] != nil, !running.contains(name) {
+        continue
+      }
+      let isAsEdited =
+        containerStatus["image"]?.string == PodScript.image(editCounts)
+        && containerStatus["resources"]?["limits"]?["memory"]?.string
+          == PodScript.memory(editCounts)
+      guard running.contains(name), containerStatus["ready"] == true, script.isProcess || isAsEdited
+      else {
+        return "\(name) is \(containerStatus.text())"
+      }
+    }
+    if script.isProcess { return nil }
+    let parts = node.host.podResources[uid]
+    guard status["podIP"]?.string == parts?.address else { return "another address is reported" }
+    guard case .files(let files)? = parts?.volumes?.volumes.first?.backing,
+      files["a"]?.bytes.text == PodScript.text(editCounts)
+    else { return "the volume lacks the ConfigMap's last text" }
+    return nil
+  }
+
+  /// Checks that a pod has ended, says so, and has given its sandbox back.
+  func checkTerminated(_ node: HollowNode, status: JSONValue?) -> String? {
+    guard let status, Self.isTerminal(status) else { return "no end: \(status?.text() ?? "")" }
+    return checkNoLeaks(node)
+  }
+
+  /// Checks at every moment that a node in trouble takes no step before the one that it relies on.
+  func checkDisruptionOrder(
+    _ node: HollowNode, status: JSONValue?, editCounts: PodScript.EditCounts
+  ) -> String? {
+    if node.shutdownProgress == .reported,
+      !node.runtime.running.isEmpty || status.map(Self.isTerminal) != true,
+      node.desiredState(uid) != nil
+    {
+      return "the shutdown counts as reported before the pod's end is"
+    }
+    // A new image stops a container too, and does not wait for Services.
+    guard let desiredState = node.desiredState(uid),
+      desiredState.failure?.disruption?.drains == true,
+      editCounts[.changeImage] == nil, Self.has("Ready", status)
+    else { return nil }
+    let stopped = node.runtime.running.map(\.container).filter(script.mainContainers.contains)
+      .first { desiredState[$0]?.stop != nil }
+    return stopped.map { "\($0) is stopped while its pod is reported as ready" }
+  }
+
+  /// Checks that the control plane knows of the pod's coming end.
+  func checkDisruptionAnnounced(status: JSONValue?) -> String? {
+    let isAnnounced = Self.has("DisruptionTarget", status) || status.map(Self.isTerminal) == true
+    return isAnnounced ? nil : "no end is announced: \(status?.text() ?? "")"
+  }
+
+  /// Checks that a pod on a node in trouble has ended, and says why.
+  func checkDisruptionReason(
+    _ node: HollowNode, status: JSONValue?, after disruption: NodeDisruption
+  ) -> String? {
+    if let problem = checkTerminated(node, status: status) { return problem }
+    if disruption == .shutdown, node.shutdownProgress != .reported { return "the shutdown goes on" }
+    let mayEnd = script.restartPolicy != "Always" && (mayLoseContainers || mayLoseExits)
+    guard let reason = status?["reason"] else { return mayEnd ? nil : "the end has no reason" }
+    let isMarked = Self.has("DisruptionTarget", status) || status?["containerStatuses"] == nil
+    return disruption.reasons.contains(reason) && isMarked ? nil : "it ended as \(reason.text())"
+  }
+
+  /// Checks that nothing is left of a pod whose key is gone.
+  func checkCleanedUp(_ node: HollowNode, status: JSONValue?, watches: Int) -> String? {
+    if status != nil { return "its report is left" }
+    if !node.podUIDs.isEmpty { return "its folder is left" }
+    return watches == 1 ? checkNoLeaks(node) : "\(watches) watches are left"
+  }
+
+  private func checkNoLeaks(_ node: HollowNode) -> String? {
+    if node.runtime.isSupervised(uid) { return "its supervisor is left" }
+    if let name = node.runtime.containersNeedingCleanup(in: uid).first {
+      return "container \(name) is left"
+    }
+    return node.host.podResources[uid].map { "\($0) is left" }
+  }
+
+  private static func has(_ condition: JSONValue, _ status: JSONValue?) -> Bool {
+    (status?["conditions"]?.array ?? []).contains {
+      $0["type"] == condition && $0["status"] == "True"
+    }
+  }
+
+  private static func isTerminal(_ status: JSONValue) -> Bool {
+    status["phase"] == "Succeeded" || status["phase"] == "Failed"
+  }
+}

@@ -1,0 +1,168 @@
+import Base
+import JSON
+import NodeAgentCore
+
+/// One life of a script's pod on a hollow node, with at most one blow.
+struct PodLifecycleRun {
+  /// Each strikes right behind the effect of this number.
+  enum Crash: Equatable {
+    case agent(Int)
+    /// Counted by the agent's effects.
+    case power(Int)
+    case supervisor(Int)
+  }
+
+  private let script: PodScript
+  private let crash: Crash?
+  private let disruption: NodeDisruption?
+  /// The control plane confirms that the pod has left its Services; otherwise it is silent.
+  private let confirmsDrain: Bool
+  private var isDisrupted = false
+  private let downtime: Duration
+  private let keys = NodeKeys(node: "n1")
+  private var checker: PodLifecycleChecker
+  private var node: HollowNode
+  private var store = NodeStore()
+  private var editCounts = PodScript.EditCounts()
+  private var now = Instant(nanoseconds: 0)
+  private var tickAt: Instant?
+  private var startAt: Instant? = Instant(nanoseconds: 0)
+  private var violation: String?
+
+  /// Longer than any back-off that a script can come to.
+  private static let timeout = Duration.seconds(3_600)
+
+  var agentEffects: Int { node.effectCount }
+  var supervisorEffects: Int { node.runtime.effectCount }
+
+  init(seed: UInt64, crash: Crash?) {
+    var random = PRNG(seed: seed ^ 0x90D_11FE)
+    self.crash = crash
+    script = PodScript(random: &random)
+    downtime = .milliseconds(1 + random.below([10, 3_000][random.below(2)]))
+    var configuration = HollowNode.Configuration(node: keys.node, seed: random.next())
+    configuration.agent.isHollow = false
+    configuration.host.delayMillisecondsMax = [0, 30, 30][random.below(3)]
+    configuration.host.failures = random.chance(Ratio(1, in: 3)) ? Ratio(1, in: 6) : .never
+    configuration.runtime.unobservedExits = random.chance(Ratio(1, in: 3)) ? .always : .never
+    let hasExits = script.restartPolicy != "Always" && random.chance(Ratio(1, in: 2))
+    configuration.runtime.exits = hasExits ? Ratio(1, in: 2) : .never
+    configuration.runtime.runMillisecondsMax = 500
+    configuration.agent.eviction = NodeDisruption.settings
+    let disruptions = NodeDisruption.allCases
+    disruption = random.chance(Ratio(1, in: 2)) ? disruptions[random.below(disruptions.count)] : nil
+    confirmsDrain = random.chance(Ratio(1, in: 2))
+    checker = PodLifecycleChecker(script: script, mayLoseContainers: hasExits)
+    var fatalEffect: Int?
+    switch crash {
+    case .agent(let effect): fatalEffect = effect
+    case .power(let effect): (fatalEffect, checker.mayLoseContainers) = (effect, true)
+    case .supervisor(let effect):
+      (configuration.runtime.crashAfterEffect, checker.mayLoseExits) = (effect, true)
+    case nil: break
+    }
+    node = HollowNode(configuration)
+    node.crashAfterEffect = fatalEffect
+  }
+
+  /// Answers the first promise that was broken; nil where all were kept.
+  mutating func run() -> String? {
+    let desired = keys.desiredPod(PodScript.uid)
+    store[desired] = script.desired(editCounts)
+    for (pause, edit) in script.edits {
+      advanceTime(pause)
+      editCounts[edit, default: 0] += 1
+      if edit == .writeConfigMap {
+        store[PodScript.configMap] = Bytes(#"{"data":{"a":"\#(PodScript.text(editCounts))"}}"#)
+      } else {
+        store[desired] = script.desired(editCounts)
+      }
+    }
+    if let lifetime = script.lifetime {
+      advanceTime(lifetime)
+    } else {
+      waitUntilValid { $0.checker.difference($0.node, status: $0.status, from: $0.editCounts) }
+    }
+    if let disruption { disrupt(disruption) }
+    if !script.isDeletedByForce {
+      store[desired] = script.desired(editCounts, isDeleted: true)
+      waitUntilValid { $0.checker.checkTerminated($0.node, status: $0.status) }
+    }
+    store[desired] = nil
+    waitUntilValid {
+      $0.checker.checkCleanedUp($0.node, status: $0.status, watches: $0.store.watchCount)
+    }
+    return violation
+  }
+
+  private mutating func disrupt(_ disruption: NodeDisruption) {
+    isDisrupted = true
+    if confirmsDrain {
+      waitUntilValid { $0.checker.checkDisruptionAnnounced(status: $0.status) }
+      store[keys.desiredPod(PodScript.uid)] = script.desired(editCounts, isDrained: true)
+    }
+    waitUntilValid {
+      $0.checker.checkDisruptionReason($0.node, status: $0.status, after: disruption)
+    }
+    isDisrupted = false
+  }
+
+  private var status: JSONValue? {
+    guard let report = store[keys.actualPod(PodScript.uid)] else { return nil }
+    do throws(JSONError) {
+      return try JSONValue(parsing: report)["status"]
+    } catch {
+      preconditionFailure("an agent reports in JSON: \(error)")
+    }
+  }
+
+  /// Lets time pass until nothing is amiss any more.
+  private mutating func waitUntilValid(_ validate: (Self) -> String?) {
+    var pause = Duration.milliseconds(100)
+    while violation == nil {
+      if isDisrupted, let disruption { deliver(disruption.event) }
+      advanceTime(pause)
+      guard let problem = validate(self) else { return }
+      if pause > Self.timeout { violation = violation ?? "for ever: \(problem)" }
+      pause *= 2
+    }
+  }
+
+  private mutating func advanceTime(_ duration: Duration) {
+    let end = now + duration
+    while violation == nil {
+      if !store.pendingEvents.isEmpty {
+        deliver(.store(store.pendingEvents.removeFirst()))
+        continue
+      }
+      guard let due = [tickAt, startAt].compactMap({ $0 }).min(), due <= end else { break }
+      now = max(now, due)
+      let isStart = due == startAt
+      if isStart { startAt = nil } else { tickAt = nil }
+      deliver(isStart ? .start : .tick)
+    }
+    now = end
+  }
+
+  private mutating func deliver(_ event: HollowNode.Event) {
+    var effects: [HollowNode.Effect] = []
+    let wall = WallTime(milliseconds: 1_767_225_600_000 + now.milliseconds)
+    node.step([event], at: Moment(instant: now, wall: wall), into: &effects)
+    for effect in effects {
+      switch effect {
+      case .store(let effect): store.perform(effect)
+      case .wake(let due): tickAt = min(tickAt ?? due, due)
+      case .log, .recordEvent, .stopped: break
+      }
+    }
+    let orderViolation =
+      isDisrupted ? checker.checkDisruptionOrder(node, status: status, editCounts: editCounts) : nil
+    violation = (orderViolation ?? checker.check(node, editCounts: editCounts)).map {
+      "at \(now.milliseconds) ms: \($0)"
+    }
+    guard !node.isAgentRunning, startAt == nil else { return }
+    if case .power? = crash { node.reboot() }
+    store.disconnect()
+    startAt = now + downtime
+  }
+}

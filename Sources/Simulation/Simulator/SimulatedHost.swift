@@ -1,0 +1,380 @@
+import Base
+import EtcdAPI
+import KVStore
+import Raft
+import StoreServerCore
+import WAL
+
+/// A machine: its disk, its clocks, and the member that runs on it or does not.
+final class SimulatedHost {
+  let number: Int
+  var id: NodeID
+  var disk: SimulatedDisk
+  var configuration: MemberConfiguration
+  var member: StoreMember?
+  /// Runs instead of the member while the checkpoint is damaged.
+  var repair: CheckpointRepair?
+  /// Counts processes: what was planned for an earlier one does not happen.
+  var incarnation = 0
+  /// Outlives the process, but not the machine's power.
+  var appliedMark: AppliedMark?
+  var preRestartState = PreRestartState()
+  /// While paused, events wait: the process stands still, its clocks go on.
+  var isPaused = false
+  var inbox: [MemberEvent] = []
+  var isDiskBusy = false
+  var isResumeScheduled = false
+  /// The disk does nothing before.
+  var stalledUntil = Instant(nanoseconds: 0)
+  /// The time that every sync takes in addition.
+  var syncDelay = Duration.zero
+  /// The same for the log alone. A commit can wait for several other syncs, and so time out.
+  var logSyncDelay = Duration.zero
+  /// The disk starts no further operation.
+  var isDiskHung = false
+  /// The process dies behind this many further effects.
+  var effectsBeforeCrash: Int?
+  /// A disk fault was injected, so the member may stop.
+  var mayStop = false
+  /// Its member is being removed, so it may stop for that reason.
+  var isBeingRemoved = false
+  /// Its disk is an older copy, so its member has to stop for that reason.
+  var isRolledBack = false
+  /// Its member is gone for good, and nothing starts before another one is given to it.
+  var isVacant = false
+  /// Monotonic clocks of machines have nothing in common.
+  let clockOffset: Duration
+  /// Civil time is wrong on each machine in its own way.
+  var wallOffset: Int64
+
+  init(number: Int, plan: FaultPlan, random: inout PRNG) {
+    self.number = number
+    id = NodeID(UInt64(number) + 1)
+    disk = SimulatedDisk(random: random.fork())
+    clockOffset = .milliseconds(random.below(1_000_000))
+    wallOffset = 1_767_225_600_000 + Int64(random.below(10_000))
+    configuration = MemberConfiguration(
+      id: id, clusterID: 0xC1,
+      initialMembers: (0..<plan.memberCount).map { number in
+        MemberConfiguration.InitialMember(
+          id: NodeID(UInt64(number) + 1), name: "m\(number + 1)",
+          peerURLs: ["http://127.0.0.1:\(2380 + number)"])
+      })
+    plan.applySmallLimits(&configuration)
+  }
+
+  var isRunning: Bool { member != nil || repair != nil }
+  var servesClients: Bool { member != nil && member?.stats.stall != .ownDisk }
+  var peerURLs: [String] { ["http://127.0.0.1:\(2380 + number)"] }
+
+  /// Whether this machine's member takes a connection with the other one's.
+  func acceptsConnection(to other: SimulatedHost) -> Bool {
+    member?.peers.members.contains { $0.id == other.id.value } ?? (repair != nil)
+  }
+
+  func time(at now: Instant) -> Moment {
+    Moment(
+      instant: now + clockOffset,
+      wall: WallTime(milliseconds: wallOffset + now.nanoseconds / 1_000_000))
+  }
+}
+
+extension SimulationWorld {
+  // MARK: - Processes
+
+  func start(_ number: Int) {
+    let host = hosts[number]
+    guard !host.isRunning, !host.isVacant else { return }
+    host.incarnation += 1
+    host.isPaused = false
+    host.inbox = []
+    host.isDiskBusy = false
+    host.isResumeScheduled = false
+    host.effectsBeforeCrash = nil
+    if changesKeys { host.configuration.encryption = SimulatedKey.encryption(&random) }
+    if !isFaultFree, random.chance(Ratio(1, in: changesKeys ? 3 : 10)) {
+      host.disk.operationsBeforeCrash = random.below(changesKeys ? 40 : 8)
+    }
+    do throws(MemberError) {
+      host.member = try StoreMember.recover(
+        host.configuration, disk: host.disk, time: host.time(at: queue.now), seed: random.next(),
+        mark: host.appliedMark, map: { [disk = host.disk] in disk.map($0) })
+      host.disk.operationsBeforeCrash = nil
+    } catch {
+      recoveryFailed(host, error)
+      return
+    }
+    host.preRestartState.started()
+    counters.starts += 1
+    trace.add(UInt64(number) << 8 | 1)
+    queue.schedule(.tick(host: number, incarnation: host.incarnation), after: plan.heartbeat)
+    for peer in hosts.indices where peer != number { scheduleConnect(number, peer) }
+    sendFirstCalls(number)
+    deliver(host, .started)
+  }
+
+  private func recoveryFailed(_ host: SimulatedHost, _ error: MemberError) {
+    if let corruption, corruption.victim === host, let part = error.damagedPart {
+      return corruption.repair(part)
+    }
+    // A crash while recovering and a disk without room are the simulation's own doing.
+    guard error.isSimulated else {
+      violations.append("m\(host.number + 1) does not start: \(error)")
+      return
+    }
+    host.disk.crash()
+    host.appliedMark = nil
+    host.preRestartState.ended(losingPower: true)
+    queue.schedule(.start(host: host.number), after: .milliseconds(500))
+  }
+
+  /// The process ends without a word; every other time its machine does, too, and what the disk had
+  /// not synced is lost.
+  func crash(_ number: Int) {
+    end(number, losingPower: random.chance(Ratio(1, in: 2)))
+  }
+
+  private func end(_ number: Int, losingPower: Bool) {
+    let host = hosts[number]
+    guard host.isRunning else { return }
+    host.repair = nil
+    trace.add(UInt64(number) << 8 | 2)
+    counters.crashes += 1
+    host.member = nil
+    host.incarnation += 1
+    host.preRestartState.ended(losingPower: losingPower)
+    if losingPower {
+      host.appliedMark = nil
+      host.disk.crash()
+    } else {
+      host.disk.endProcess()
+    }
+    for peer in hosts.indices where peer != number { breakLink(number, peer) }
+    for connection in connections.indices where connections[connection].host == number {
+      closeFromHost(connection)
+    }
+    queue.schedule(.start(host: number), after: .milliseconds(50 + random.below(2_500)))
+  }
+
+  func tick(_ number: Int, _ incarnation: Int) {
+    let host = hosts[number]
+    guard host.incarnation == incarnation else { return }
+    queue.schedule(.tick(host: number, incarnation: incarnation), after: plan.heartbeat)
+    // A process that stands still finds its timer due once, however long that lasted.
+    if host.isPaused, host.inbox.contains(where: \.isTick) { return }
+    deliver(host, .tick)
+  }
+
+  func resume(_ number: Int, _ incarnation: Int) {
+    let host = hosts[number]
+    guard host.incarnation == incarnation else { return }
+    host.isResumeScheduled = false
+    deliver(host, .resume)
+  }
+
+  func unpause(_ number: Int) {
+    let host = hosts[number]
+    guard host.isPaused else { return }
+    host.isPaused = false
+    let events = host.inbox
+    host.inbox = []
+    deliver(host, events)
+  }
+
+  func deliver(_ host: SimulatedHost, _ event: MemberEvent) { deliver(host, [event]) }
+
+  /// Steps the member and carries out what it wants.
+  func deliver(_ host: SimulatedHost, _ events: [MemberEvent]) {
+    if host.repair != nil, let corruption { return corruption.stepRepair(events) }
+    guard host.member != nil, !events.isEmpty else { return }
+    if host.isPaused {
+      host.inbox += events
+      return
+    }
+    var effects: [MemberEffect] = []
+    host.member?.step(events, at: host.time(at: queue.now), into: &effects)
+    // The revision of a member that has read damaged data is meaningless.
+    if host.member?.hasReadDamagedData == false { recordRevisions(of: host) }
+    let incarnation = host.incarnation
+    for effect in effects {
+      if let remaining = host.effectsBeforeCrash {
+        if remaining == 0 { crash(host.number) }
+        host.effectsBeforeCrash = remaining - 1
+      }
+      guard host.incarnation == incarnation else { return }
+      perform(effect, at: host)
+    }
+    guard host.incarnation == incarnation, let hasBacklog = host.member?.hasBacklog else { return }
+    if hasBacklog, !host.isResumeScheduled {
+      host.isResumeScheduled = true
+      queue.schedule(.resume(host: host.number, incarnation: incarnation), after: .microseconds(50))
+    }
+  }
+
+  /// When each revision was first applied anywhere, and when it was compacted.
+  private func recordRevisions(of host: SimulatedHost) {
+    guard !isHistoryChecked, let revision = host.member?.revision,
+      let compacted = host.member?.compactRevision
+    else { return }
+    while Int64(revisionTimes.count) <= revision { revisionTimes.append(queue.now) }
+    retention.compacted(through: compacted, at: queue.now, creationTimes: revisionTimes)
+    violations += retention.violations
+  }
+
+  func perform(_ effect: MemberEffect, at host: SimulatedHost) {
+    switch effect {
+    case .disk(let operations, let token):
+      host.disk.submit(operations, token: token)
+      scheduleDiskOperation(host)
+    case .send(let frame, let peer):
+      let bytes = Bytes(joining: frame)
+      trace.add(bytes)
+      guard let target = hosts.first(where: { $0.id == peer }) else { return }
+      send(bytes, from: host.number, to: target.number)
+    case .peers(let peers):
+      host.configuration.memberList = peers.memberList
+      for other in hosts where other !== host && !host.acceptsConnection(to: other) {
+        breakLink(host.number, other.number)
+      }
+    case .wake(let due):
+      let delay = due - host.time(at: queue.now).instant
+      queue.schedule(.resume(host: host.number, incarnation: host.incarnation), after: delay)
+    case .mark(let appliedMark):
+      host.appliedMark = appliedMark
+      guard let revision = host.member?.revision, let stats = host.member?.stats else { return }
+      host.preRestartState.record(revision: revision, stats: stats)
+    case .reply(let batch):
+      reply(batch, from: host)
+    case .password: violations.append("a password is checked, though no client has one")
+    case .report(let report):
+      handleReport(report, from: host)
+    case .stop(let reason):
+      handleStop(host, reason)
+    }
+  }
+
+  private func handleReport(_ report: MemberReport, from host: SimulatedHost) {
+    switch report {
+    case .roleChanged(let change):
+      leaders.add(change, at: host.id)
+      control?.logEvent("m\(host.number + 1)", "\(change.role)", [["term", "\(change.term)"]])
+      violations += leaders.violations
+    case .autoCompactionStarted(let revision):
+      counters.autoCompactions += 1
+      control?.logEvent("m\(host.number + 1)", "compacts", [["revision", "\(revision)"]])
+    case .compacted:
+      counters.compactions += 1
+    case .checkpointed:
+      counters.checkpoints += 1
+      mapSegments(of: host)
+    case .hashMismatch(let peer, let revision):
+      violations.append("m\(host.number + 1) and \(peer) have different hashes at \(revision)")
+    case .snapshotOffered, .roundTrip, .peerDamaged, .authChanged:
+      break
+    case .segmentReceived(let segment, let file):
+      if let mapping = host.disk.map(file) { host.member?.mapReceived(segment, to: mapping) }
+    case .stallChanged(let stall):
+      guard stall == .ownDisk else { return }
+      // The real member refuses the calls of its clients, which then use another member.
+      for (number, connection) in connections.enumerated() where connection.host == host.number {
+        if case .client = connection.owner { closeFromHost(number) }
+      }
+    case .snapshotInstalled:
+      counters.snapshots += 1
+      mapSegments(of: host)
+      if hosts.contains(where: { $0 !== host && $0.member?.stats.isCompacting == true }) {
+        counters.snapshotsInCompaction += 1
+      }
+    case .malformedFrame(let peer, let error):
+      violations.append("m\(host.number + 1) cannot read a frame of \(peer): \(error)")
+    }
+  }
+
+  private func mapSegments(of host: SimulatedHost) {
+    guard let segments = host.member?.mappableSegments else { return }
+    for (segment, file) in segments {
+      if let mapping = host.disk.map(file) { _ = host.member?.map(segment, to: mapping) }
+    }
+  }
+
+  private func handleStop(_ host: SimulatedHost, _ reason: StopReason) {
+    counters.stops += 1
+    switch reason {
+    case .disk where host.mayStop:
+      // A disk that stays full stops the next process, too.
+      host.mayStop = host.disk.capacityBytes != .max
+    case .removed where host.isBeingRemoved: host.isVacant = true
+    case .rolledBack where host.isRolledBack:
+      host.isVacant = true
+      counters.rollbacks += 1
+    case .damaged where corruption?.victim === host:
+      if host.member?.hasReadDamagedData == true { counters.damagedReads += 1 }
+      corruption?.rewriteFiles()
+    case .disk, .removed, .undecodable, .alreadyBootstrapped, .rolledBack, .damaged, .diverged:
+      violations.append("m\(host.number + 1) stops without cause: \(reason)")
+    }
+    end(host.number, losingPower: false)
+  }
+
+  // MARK: - Disks
+
+  func setDiskHung(_ isHung: Bool, of host: SimulatedHost) {
+    host.isDiskHung = isHung
+    if host.isRunning { scheduleDiskOperation(host) }
+  }
+
+  private func scheduleDiskOperation(_ host: SimulatedHost) {
+    guard !host.isDiskBusy, !host.isDiskHung, let operation = host.disk.nextOperation else {
+      return
+    }
+    host.isDiskBusy = true
+    var delay = Duration.microseconds(5 + random.below(40))
+    switch operation {
+    case .sync, .syncDirectory:
+      delay = .microseconds(200 + random.below(2_000))
+      if random.chance(Ratio(1, in: 200)) { delay = .milliseconds(20 + random.below(100)) }
+      delay += host.syncDelay
+      if case .sync(let file) = operation, file.directory == host.configuration.wal.directory {
+        delay += host.logSyncDelay
+      }
+    case .makeDirectory, .create, .write, .rename, .remove: break
+    }
+    let start = max(queue.now, host.stalledUntil)
+    queue.schedule(.disk(host: host.number, incarnation: host.incarnation), at: start + delay)
+  }
+
+  func runDisk(_ number: Int, _ incarnation: Int) {
+    let host = hosts[number]
+    guard host.incarnation == incarnation else { return }
+    host.isDiskBusy = false
+    if let (token, error) = host.disk.runNext() {
+      deliver(host, error.map { .diskFailed(token, $0) } ?? .diskCompleted(token))
+    }
+    if host.incarnation == incarnation { scheduleDiskOperation(host) }
+  }
+}
+
+extension MemberEvent {
+  fileprivate var isTick: Bool {
+    if case .tick = self { return true }
+    return false
+  }
+}
+
+extension MemberError {
+  /// Whether the disk failed as it was told to.
+  var isSimulated: Bool {
+    switch self {
+    case .disk(let error), .log(.disk(let error)):
+      switch error {
+      case .noSpace: true
+      case .notFound: false
+      case .failed: true
+      }
+    case .otherCluster, .otherMember, .identityLost, .corrupt, .missing, .unknownVersion,
+      .keyMissing, .state,
+      .log:
+      false
+    }
+  }
+}

@@ -1,0 +1,66 @@
+import Base
+import EtcdAPI
+import StoreClientCore
+
+/// Somebody who watches through the product's client, which goes on where it was when a connection
+/// is lost.
+struct SimulatedWatcher {
+  let request: WatchCreateRequest
+  var random: PRNG
+  var client: SimulatedClient?
+  var nextWatch: UInt64 = 0
+
+  init(request: WatchCreateRequest, random: PRNG) {
+    self.request = request
+    self.random = random
+  }
+}
+
+extension SimulationWorld {
+  func openWatch(_ number: Int) {
+    let hosts = Array(hosts.indices)
+    watchers[number].client = SimulatedClient(
+      world: self, SimulatedClient.Options(hosts: hosts, first: random.below(hosts.count)),
+      random: random.fork()
+    ) { [unowned self] report in
+      guard case .delivered(_, let result) = report else { return }
+      recordDelivery(result, to: number)
+    }
+    watch(number, from: 1)
+    queue.schedule(.moveWatch(watcher: number), after: .milliseconds(500))
+  }
+
+  private func watch(_ number: Int, from revision: Int64) {
+    watchers[number].nextWatch += 1
+    var request = watchers[number].request
+    request.startRevision = revision
+    watchers[number].client?.handle(.watch(StoreWatchID(watchers[number].nextWatch), request))
+  }
+
+  /// Watchers lose their connections now and then, so that every member serves some of each watch's
+  /// life.
+  func moveWatch(_ number: Int) {
+    guard !isFaultFree else { return }
+    watchers[number].client?.breakConnections()
+    queue.schedule(
+      .moveWatch(watcher: number),
+      after: .milliseconds(200 + watchers[number].random.below(6_000)))
+  }
+
+  private func recordDelivery(_ result: Result<WatchBatch, StoreError>, to number: Int) {
+    switch result {
+    case .success(let batch):
+      counters.events += batch.events.count
+      let run = history.watches[number].runs.count - 1
+      history.watches[number].runs[run].deliveries.append(
+        WatchRecord.Delivery(
+          at: queue.now, events: batch.events,
+          progress: batch.isProgress ? batch.header.revision : nil))
+    case .failure(.compacted(let oldest)):
+      history.watches[number].runs.append(WatchRecord.Run(start: oldest))
+      watch(number, from: oldest)
+    case .failure(let error):
+      violations.append("watcher \(number) is cancelled: \(error)")
+    }
+  }
+}

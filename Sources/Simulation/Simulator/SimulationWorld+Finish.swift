@@ -1,0 +1,160 @@
+import Base
+import EtcdAPI
+import Protobuf
+import StoreServerCore
+
+extension SimulationWorld {
+  // MARK: - Hashes of states
+
+  /// Asks every member for the hash of its state, as etcd's corruption check does.
+  func sample() {
+    for host in hosts where host.member != nil {
+      let connection = openConnection(.prober, to: host.number)
+      let origin = nextOrigin(on: connection)
+      let body = HashKVRequest(revision: 0).encoded
+      sendItem(.request(origin, .hashKV, nil, body: body), on: connection)
+    }
+    if misbehavior == .historyCut, random.chance(Ratio(1, in: 4)) {
+      sendCompaction(to: max(1, knownRevision - 1))
+    }
+    if !isFaultFree { queue.schedule(.sample, after: .milliseconds(300 + random.below(700))) }
+  }
+
+  /// Asks the member for a compaction; whether it comes is the store's affair.
+  func compact(at revision: Int64) {
+    retention.recordRequest(revision)
+    sendCompaction(to: revision)
+  }
+
+  private func sendCompaction(to revision: Int64) {
+    let connection = openConnection(.unowned, to: random.below(hosts.count))
+    let origin = nextOrigin(on: connection)
+    let body = CompactionRequest(revision: revision).encoded
+    sendItem(.request(origin, .compact, nil, body: body), on: connection)
+  }
+
+  func proberReceived(_ connection: Int, _ reply: Reply) {
+    guard case .message(_, let bytes, _) = reply else { return }
+    do {
+      let response = try HashKVResponse(decoding: bytes)
+      states.add(
+        StateChecker.Sample(
+          member: hosts[connections[connection].host].id,
+          compactRevision: response.compactRevision, revision: response.hashRevision,
+          hash: response.hash))
+      counters.samples += 1
+      violations += states.violations
+    } catch {
+      violations.append("a hash that cannot be read: \(error)")
+    }
+  }
+
+  // MARK: - The end
+
+  /// After the faults: every member serves, everything acknowledged is there, and one order
+  /// explains what everybody saw.
+  func finish() {
+    guard violations.isEmpty else { return }
+    for host in hosts {
+      guard host.member != nil else {
+        violations.append("m\(host.number + 1) is down after the faults ended")
+        return
+      }
+    }
+    for user in users.indices { abandonCall(user) }
+    for number in hosts.indices {
+      call(.put(PutRequest(key: "k-last", value: Bytes("last\(number)"))), at: number)
+    }
+    // Leases pause for up to 10 s after an outage, and the last read must come after their expiry.
+    runUntil(queue.now + .seconds(10)) { false }
+    var end: RangeResponse?
+    for number in hosts.indices {
+      let all = RangeRequest(key: Bytes([0]), rangeEnd: Bytes([0]))
+      if case .range(let response) = call(.range(all), at: number) { end = response }
+    }
+    guard violations.isEmpty, let end else { return }
+    sample()
+    runUntil(queue.now + .seconds(3)) { false }
+    checkRetention()
+    check(end)
+  }
+
+  /// Without faults for long enough, members have compacted in time.
+  func checkRetention() {
+    guard let faultFreeSince, queue.now - faultFreeSince >= retention.retentionMax + .seconds(4)
+    else { return }
+    for host in hosts {
+      guard let compacted = host.member?.compactRevision else { continue }
+      retention.checkRetained(since: compacted, at: queue.now, creationTimes: revisionTimes)
+    }
+    violations += retention.violations
+  }
+
+  /// One call that must be answered.
+  @discardableResult
+  func call(_ request: SimulatedRequest, at host: Int) -> SimulatedResponse? {
+    guard violations.isEmpty else { return nil }
+    users[0].client?.stop()
+    users[0].client = client(of: 0, using: [host], within: .seconds(15))
+    startCall(request, by: 0)
+    let operation = history.operations.count - 1
+    runUntil(queue.now + .seconds(16)) { [unowned self] in users[0].pending == nil }
+    if case .answered(let response, _) = history.operations[operation].outcome,
+      users[0].client?.callCount == 1
+    {
+      return response
+    }
+    guard violations.isEmpty else { return nil }
+    violations.append(
+      "m\(host + 1) does not answer after the faults ended: \(history.operations[operation])")
+    return nil
+  }
+
+  private func check(_ end: RangeResponse) {
+    violations += AcknowledgedWriteChecker.check(history.operations, end: end)
+    let order = LinearizabilityChecker.check(history)
+    counters.searchSteps = order.steps
+    violations += order.violations
+    guard violations.isEmpty else { return }
+    violations += WatchChecker.check(
+      history.watches, events: order.events, last: end.header?.revision ?? 0)
+    checkLeases(order)
+    if violations.isEmpty {
+      disaster?.run(after: order.events, last: end.header?.revision ?? 0)
+      if let diskScenario { run(diskScenario) }
+    }
+  }
+
+  private func checkLeases(_ order: LinearizabilityChecker.Result) {
+    var leases = LeaseChecker()
+    for operation in history.operations {
+      switch (operation.request, operation.outcome) {
+      case (.leaseGrant(let request), .answered):
+        leases.granted(request.id, seconds: request.ttl, startedAt: operation.startedAt)
+      case (.leaseRevoke(let request), _):
+        leases.revoked(request.id, startedAt: operation.startedAt)
+      default: break
+      }
+    }
+    for renewal in renewals { leases.renewed(renewal.lease, startedAt: renewal.began) }
+    for operation in history.operations {
+      switch (operation.request, operation.outcome) {
+      case (.leaseTimeToLive(let request), .answered(.leaseTimeToLive(let timeToLive), let at)):
+        if timeToLive.ttl < 0 { leases.observedExpired(request.id, at: at) }
+      case (.put(let request), .refused(.leaseNotFound, let at)):
+        leases.observedExpired(request.lease, at: at)
+      default: break
+      }
+    }
+    for delivery in history.watches.flatMap(\.runs).flatMap(\.deliveries) {
+      for event in delivery.events {
+        guard let revision = event.kv?.modRevision, let lease = order.leaseEnds[revision] else {
+          continue
+        }
+        leases.observedExpired(lease, at: delivery.at)
+      }
+    }
+    counters.leaseEnds = order.leaseEnds.count
+    violations += leases.violations
+  }
+}

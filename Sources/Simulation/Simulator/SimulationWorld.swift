@@ -1,0 +1,172 @@
+import Base
+import EtcdAPI
+import Raft
+import StoreClientCore
+import StoreServerCore
+
+/// Three real members and their clients under one clock, one random source and one list of what
+/// happens next: nothing else decides anything, so a seed replays.
+final class SimulationWorld {
+  enum ScheduledEvent {
+    case tick(host: Int, incarnation: Int)
+    case resume(host: Int, incarnation: Int)
+    case disk(host: Int, incarnation: Int)
+    case frame(SimulatedFrame)
+    case disconnected(host: Int, peer: Int, connection: Int)
+    case connect(Int, Int)
+    case request(host: Int, incarnation: Int, connection: Int, ClientEvent)
+    case reply(connection: Int, Reply)
+    case lost(connection: Int)
+    case client(Int, SimulatedClient.ScheduledEvent)
+    case act(user: Int)
+    case openWatch(watcher: Int)
+    case moveWatch(watcher: Int)
+    case fault
+    case start(host: Int)
+    case unpause(host: Int)
+    case heal
+    case sample
+    case administer
+    case saveBackup
+    case corrupt
+    case script(timer: Int)
+    case control(ControlCluster.ScheduledEvent)
+  }
+
+  /// What a client's stream carries back.
+  enum Reply {
+    case message(stream: UInt32, Bytes, isLast: Bool)
+    case end(stream: UInt32, EtcdStatus)
+  }
+
+  let plan: FaultPlan
+  let misbehavior: Simulation.Misbehavior?
+  var queue = EventQueue<ScheduledEvent>()
+  var random: PRNG
+  var trace = TraceHash()
+  var hosts: [SimulatedHost]
+  var links: [[SimulatedLink]]
+  var connections: [ClientConnection] = []
+  /// Those of users, watchers, processes, nodes and observers; one for each of their lives.
+  var clients: [SimulatedClient] = []
+  /// What every client does wrong.
+  var clientBug: ClientPlantedBug?
+  var users: [StoreUser]
+  var watchers: [SimulatedWatcher]
+  var history = ClientHistory()
+  var renewals: [(lease: Int64, began: Instant)] = []
+  var states = StateChecker()
+  var leaders = LeaderChecker()
+  var retention: RetentionChecker
+  var violations: [String] = []
+  var counters = Simulation.Counters()
+  /// No fault begins and no ordinary call is made from here on.
+  var isFaultFree = false
+  /// When the last fault ended.
+  var faultFreeSince: Instant?
+  var nextValue = 0
+  var knownLeases: [Int64] = []
+  var nextLease: Int64 = 1
+  /// When each revision was first applied.
+  var revisionTimes: [Instant] = []
+  /// What runs on the store, where this is more than a history of the store alone.
+  var control: ControlCluster?
+  /// Replaces members, in the histories that are about that.
+  var administrator: Administrator?
+  var disaster: DisasterRecovery?
+  var corruption: Corruption?
+  var access: AccessScenario?
+  var diskScenario: DiskScenario?
+  /// The history has been checked, and revisions do not follow it any more.
+  var isHistoryChecked = false
+  /// Each start of a member has another key for its files, or none.
+  var changesKeys = false
+
+  convenience init(seed: UInt64, misbehavior: Simulation.Misbehavior?) {
+    var random = PRNG(seed: seed)
+    let plan = FaultPlan(random: &random)
+    self.init(plan: plan, random: random, misbehavior: misbehavior)
+  }
+
+  init(plan: FaultPlan, random: PRNG, misbehavior: Simulation.Misbehavior?) {
+    self.misbehavior = misbehavior
+    var random = random
+    let size = plan.memberCount
+    self.plan = plan
+    hosts = (0..<size).map { SimulatedHost(number: $0, plan: plan, random: &random) }
+    for host in hosts {
+      host.disk.misbehavior = misbehavior
+      if misbehavior == .historyHoarded { host.configuration.limits.autoCompaction = .off }
+    }
+    links = (0..<size).map { _ in (0..<size).map { _ in SimulatedLink() } }
+    users = (0..<plan.clientCount).map { _ in StoreUser(random: random.fork()) }
+    watchers = plan.watches.map { SimulatedWatcher(request: $0, random: random.fork()) }
+    self.random = random
+    retention = RetentionChecker(retention: plan.retention)
+    history.watches = plan.watches.map { WatchRecord(request: $0, start: 1) }
+  }
+
+  // MARK: - The run
+
+  /// The members and what befalls them.
+  func startStore() {
+    for host in hosts.indices { queue.schedule(.start(host: host), after: .milliseconds(host)) }
+    queue.schedule(.fault, after: .milliseconds(1_500))
+    queue.schedule(.sample, after: .milliseconds(2_000))
+  }
+
+  func run() {
+    startStore()
+    for user in users.indices { queue.schedule(.act(user: user), after: .milliseconds(900)) }
+    for watcher in watchers.indices {
+      queue.schedule(.openWatch(watcher: watcher), after: .milliseconds(500 + 10 * watcher))
+    }
+    queue.schedule(.heal, after: plan.faultTime)
+    runUntil(Instant(nanoseconds: 0) + plan.faultTime + plan.healingTime) { false }
+    corruption?.finish()
+    administrator?.finish()
+    finish()
+  }
+
+  /// Lets things happen until a time or until a condition holds; says whether it does.
+  @discardableResult
+  func runUntil(_ end: Instant, _ isDone: () -> Bool) -> Bool {
+    while violations.isEmpty {
+      if isDone() { return true }
+      guard queue.now < end, let event = queue.next() else { return isDone() }
+      trace.add(UInt64(bitPattern: queue.now.nanoseconds))
+      handle(event)
+    }
+    return false
+  }
+
+  private func handle(_ event: ScheduledEvent) {
+    switch event {
+    case .tick(let host, let incarnation): tick(host, incarnation)
+    case .resume(let host, let incarnation): resume(host, incarnation)
+    case .disk(let host, let incarnation): runDisk(host, incarnation)
+    case .frame(let frame): deliverFrame(frame)
+    case .disconnected(let host, let peer, let connection):
+      detectDisconnect(at: host, of: peer, connection)
+    case .connect(let one, let other): connect(one, other)
+    case .request(let host, let incarnation, let connection, let item):
+      deliverRequest(host, incarnation, connection, item)
+    case .reply(let connection, let reply): deliverReply(connection, reply)
+    case .lost(let connection): connectionLost(connection)
+    case .client(let client, let event): clients[client].handleScheduled(event)
+    case .act(let user): runUser(user)
+    case .openWatch(let watcher): openWatch(watcher)
+    case .moveWatch(let watcher): moveWatch(watcher)
+    case .fault: injectFault()
+    case .start(let host): start(host)
+    case .unpause(let host): unpause(host)
+    case .heal: heal()
+    case .sample: sample()
+    case .administer: administrator?.advance()
+    case .corrupt: corruption?.advance()
+    case .script(let timer): access?.calls.fire(timer)
+    case .saveBackup: disaster?.saveBackup()
+    case .control(let event): control?.handle(event)
+    }
+  }
+}

@@ -1,0 +1,164 @@
+public import Base
+import EtcdAPI
+import Protobuf
+
+/// A backup in the making: the state at one revision, written as etcd's file in slices.
+///
+/// It holds the log's segments as they were at its start. Writes and compactions go on beside it,
+/// but the memory that a compaction frees comes back only once the backup is dropped.
+public struct IncrementalBackup {
+  private let parts: [Part]
+  private let segments: [LogSegment]
+  private let compacted: Int64
+  private let damage: DamageFlag
+  private var cursor = Cursor()
+  private var plan = BoltPlan()
+  /// Nil during the first pass, which only makes the plan.
+  private var writer: BoltWriter?
+  /// The bytes that are still to come, once the first one has.
+  public private(set) var remainingBytes: UInt64 = 0
+  public private(set) var isFinished = false
+
+  /// A run of one bucket's entries.
+  private struct Part {
+    let bucket: Bytes
+    var content = Content.entries([])
+  }
+
+  private enum Content {
+    case entries([BoltEntry])
+    case records
+    case writers
+  }
+
+  private struct Cursor {
+    var part = 0
+    var segment = 0
+    var index = 0
+  }
+
+  /// Handling an entry takes about as long as copying so many bytes.
+  private static let entryCost = 256
+
+  fileprivate init(_ space: borrowing KeySpace) {
+    segments = space.log.segments
+    compacted = space.compacted
+    damage = space.log.damage
+    var (roles, time) = (ByteBuffer(), ByteBuffer())
+    roles.write(varint: UInt64(space.certificateRolesRevision))
+    roles.write(space.certificateRoles?.document ?? Bytes())
+    time.write(varint: space.clusterMilliseconds)
+    let keelsonEntries = [
+      BoltEntry(key: BackupSchema.roles, value: roles.take()),
+      BoltEntry(key: BackupSchema.time, value: time.take()),
+    ]
+    let leases = space.lessor.records.map(BackupSchema.entry).sorted { $0.key < $1.key }
+    let userRoles = space.auth.roleRecords.map { BoltEntry(key: $0.name, value: $0.encoded) }
+    let users = space.auth.userRecords.map { BoltEntry(key: $0.name, value: $0.encoded) }
+    // etcd takes the revision from the last key. Its own restore records a bump with an empty one.
+    let newest = segments.last { $0.count > 0 }.map { $0.record($0.count - 1).main } ?? 1
+    let bump = BoltEntry(key: BackupSchema.key(main: space.revision), value: Bytes())
+    parts = [
+      Part(bucket: "alarm"),
+      Part(bucket: BackupSchema.auth, content: .entries(BackupSchema.authEntries(space.auth))),
+      Part(bucket: BackupSchema.userRoles, content: .entries(userRoles)),
+      Part(bucket: BackupSchema.users, content: .entries(users)),
+      Part(bucket: "cluster"),
+      Part(bucket: BackupSchema.keelson, content: .entries(keelsonEntries)),
+      Part(bucket: BackupSchema.keelson, content: .writers),
+      Part(bucket: BackupSchema.keys, content: .records),
+      Part(bucket: BackupSchema.keys, content: .entries(newest < space.revision ? [bump] : [])),
+      Part(bucket: BackupSchema.leases, content: .entries(leases)),
+      Part(bucket: "members"), Part(bucket: "members_removed"),
+      Part(
+        bucket: BackupSchema.meta,
+        content: .entries(BackupSchema.metaEntries(compacted: compacted))),
+    ]
+  }
+
+  /// Goes through about `bytesMax` bytes of the state, and returns the file's next bytes. There are
+  /// none during the first half of the work.
+  public mutating func next(bytesMax: Int) -> Bytes {
+    precondition(!isFinished, "a backup ends once")
+    var buffer = ByteBuffer()
+    var budget = bytesMax
+    while budget > 0, cursor.part < parts.count {
+      if writer == nil { plan.start(bucket: parts[cursor.part].bucket) }
+      let next = step(&budget)
+      guard damage.segment == nil else { return Bytes() }
+      guard let entry = next else { continue }
+      budget -= entry.value.count
+      if writer == nil { plan.add(entry) } else { writer?.add(entry, into: &buffer) }
+    }
+    if cursor.part == parts.count { endPass(into: &buffer) }
+    remainingBytes -= UInt64(buffer.count)
+    return buffer.take()
+  }
+
+  private mutating func endPass(into buffer: inout ByteBuffer) {
+    guard writer == nil else {
+      writer?.finish(into: &buffer)
+      isFinished = true
+      return
+    }
+    let newWriter = BoltWriter(plan)
+    newWriter.start(into: &buffer)
+    (writer, remainingBytes, plan, cursor) = (newWriter, newWriter.size, BoltPlan(), Cursor())
+  }
+
+  /// Moves on by one place, and returns the entry that stood there, if one did.
+  private mutating func step(_ budget: inout Int) -> BoltEntry? {
+    budget -= Self.entryCost
+    switch parts[cursor.part].content {
+    case .entries(let entries) where cursor.index < entries.count:
+      cursor.index += 1
+      return entries[cursor.index - 1]
+    case .records where cursor.segment < segments.count:
+      return nextRecord()
+    case .writers where cursor.segment < segments.count:
+      budget -= segments[cursor.segment].bytes
+      cursor.segment += 1
+      return writers(inSegment: cursor.segment - 1)
+    case .entries, .records, .writers:
+      cursor = Cursor(part: cursor.part + 1)
+      return nil
+    }
+  }
+
+  private mutating func nextRecord() -> BoltEntry? {
+    let (segment, slot) = (cursor.segment, cursor.index)
+    guard slot < segments[segment].count else {
+      cursor = Cursor(part: cursor.part, segment: segment + 1)
+      return nil
+    }
+    cursor.index += 1
+    let record = segments[segment].record(slot)
+    let isRetained = record.isRetained(
+      superseded: segments[segment].superseded[slot], at: compacted)
+    return isRetained ? BackupSchema.entry(of: record) : nil
+  }
+
+  private func writers(inSegment position: Int) -> BoltEntry {
+    var (key, value) = (ByteBuffer(), ByteBuffer())
+    key.write(BackupSchema.writersPrefix)
+    key.write(bigEndian: UInt64(position))
+    var last: Int64 = 0
+    for slot in 0..<segments[position].count {
+      let record = segments[position].record(slot)
+      guard record.main != last else { continue }
+      last = record.main
+      value.write(varint: UInt64(record.main))
+      value.write(varint: UInt64(bitPattern: record.wallMilliseconds))
+      value.write(prefixed: record.user)
+    }
+    return BoltEntry(key: key.take(), value: value.take())
+  }
+}
+
+extension KeySpace {
+  /// Begins a backup of the state as it is now; for the administrator.
+  public func startBackup(identity: ClientIdentity?) throws(KVError) -> IncrementalBackup {
+    try authorize(.administrator, identity)
+    return IncrementalBackup(self)
+  }
+}

@@ -1,0 +1,124 @@
+public import Base
+public import EtcdAPI
+
+/// A hash of the state in the making. It holds the log's segments as they were at its start, so
+/// writes and compactions go on beside it.
+public struct IncrementalHash {
+  private let segments: [LogSegment]
+  private let compacted: Int64
+  /// The newest revision that is hashed.
+  private let hashedRevisionMax: Int64
+  /// A record up to the compaction is hashed only if it was its key's value at this revision.
+  private let current: Int64
+  /// The store's revision at the start.
+  private let revision: Int64
+  /// For `Hash`, this holds what the state has beside its keys. It is nil for `HashKV`.
+  private let nonKeyState: Bytes?
+  private var segment = 0
+  fileprivate var checksum = CRC32C()
+
+  fileprivate init(_ space: borrowing KeySpace, through: Int64, nonKeyState: Bytes?) {
+    (segments, compacted, revision) = (space.log.segments, space.compacted, space.revision)
+    (self.hashedRevisionMax, self.nonKeyState) = (through, nonKeyState)
+    // If no key exists any more, etcd hashes all that the compaction has kept.
+    let all = KeyRange(key: Bytes([0]), rangeEnd: Bytes([0]))
+    current =
+      space.records(all, at: through, current: revision, limit: 1).isEmpty ? compacted : through
+    checksum.update(BackupSchema.keys)
+  }
+
+  public var isFinished: Bool { segment == segments.count }
+  /// The result of `HashKV`, once the reading is finished.
+  public var value: UInt32 { checksum.value }
+
+  /// Hashes whole segments until it has looked at `bytesMax` bytes.
+  public mutating func advance(bytesMax: Int) {
+    var budget = bytesMax
+    while budget > 0, !isFinished {
+      hash(segments[segment])
+      segments[segment].memory.file?.releasePages()
+      budget -= segments[segment].bytes
+      segment += 1
+    }
+  }
+
+  private mutating func hash(_ segment: LogSegment) {
+    for slot in 0..<segment.count {
+      let record = segment.record(slot)
+      if record.main > hashedRevisionMax { return }
+      let superseded = segment.superseded[slot]
+      let isCurrent = !record.isTombstone && (superseded == 0 || superseded > current)
+      guard record.main > compacted || isCurrent else { continue }
+      checksum.update(BackupSchema.key(of: record))
+      record.memory.update(&checksum, with: BackupSchema.value(of: record))
+      record.verifyBody()
+    }
+  }
+
+  /// Writes the HashKVResponse or HashResponse of a finished reading.
+  public func write(header: ResponseHeader, into buffer: inout ByteBuffer) {
+    precondition(isFinished, "a hash is told once it is whole")
+    var writer = ResponseWriter(header)
+    writer.writeHeader(revision)
+    if let nonKeyState {
+      var combined = ByteBuffer()
+      combined.write(littleEndian: checksum.value)
+      combined.write(nonKeyState)
+      writer.write(Int64(CRC32C.checksum(combined.take())), field: 2)
+    } else {
+      writer.write(Int64(checksum.value), field: 2)
+      writer.write(compacted, field: 3)
+      writer.write(hashedRevisionMax, field: 4)
+    }
+    buffer.write(writer.buffer.take())
+  }
+}
+
+extension KeySpace {
+  /// Begins `HashKV`: etcd's checksum over the history up to a revision (0: now). It is equal on
+  /// all members, whatever each has physically removed.
+  public func startHashKV(
+    _ request: HashKVRequest, identity: ClientIdentity?
+  ) throws(KVError) -> IncrementalHash {
+    try authorize(.rootUserOrCertificate, identity)
+    return IncrementalHash(self, through: try hashedRevision(request.revision), nonKeyState: nil)
+  }
+
+  /// Begins `HashKV` for a comparison between members. Returns nil if the revision is not stored.
+  public func startHashKV(through: Int64) -> IncrementalHash? {
+    through >= compacted && through <= revision
+      ? IncrementalHash(self, through: through, nonKeyState: nil) : nil
+  }
+
+  /// Begins `Hash`: a checksum over the whole state, with leases, alarms, roles and members; for
+  /// the administrator. As etcd's, it is only to be compared between members that have applied the
+  /// same.
+  public func startHash(identity: ClientIdentity?) throws(KVError) -> IncrementalHash {
+    try authorize(.administrator, identity)
+    var nonKeyState = KeySpaceManifest()
+    nonKeyState.revision = revision
+    nonKeyState.compacted = compacted
+    nonKeyState.certificateRolesRevision = certificateRolesRevision
+    nonKeyState.certificateRoles = certificateRoles?.document ?? Bytes()
+    nonKeyState.alarms = alarmMembers
+    // Not when they end: a renewal changes nothing that etcd keeps.
+    nonKeyState.leases = lessor.records.map {
+      KeySpaceManifest.LeaseRecord(id: $0.id, grantedSeconds: $0.grantedSeconds, expiry: 0)
+    }
+    nonKeyState.attributes = memberAttributes
+    nonKeyState.memberList = memberList
+    return IncrementalHash(self, through: revision, nonKeyState: nonKeyState.encode())
+  }
+
+  /// Returns the hash of `HashKV` in one go, with the revision that was hashed.
+  public func hash(at revision: Int64) throws(KVError) -> (hash: UInt32, revision: Int64) {
+    let through = try hashedRevision(revision)
+    var hasher = IncrementalHash(self, through: through, nonKeyState: nil)
+    hasher.advance(bytesMax: .max)
+    return (hasher.checksum.value, through)
+  }
+
+  private func hashedRevision(_ requested: Int64) throws(KVError) -> Int64 {
+    try readRevision(RangeRequest(revision: requested), current: revision)
+  }
+}

@@ -1,0 +1,162 @@
+import Base
+
+/// Watchers that have fallen behind read the log in turns, stream by stream.
+///
+/// Thousands of nodes fall behind together, and each wants a few of all records. If each read the
+/// log alone, they would take longer than it takes to write it. So a turn that finds little takes
+/// along the other *riders*: those that stand within its stretch and find little there too.
+extension KeySpace {
+  /// Events of one response of a watcher that catches up.
+  private static var catchUpBytesMax: Int { 256 << 10 }
+  /// Records that one turn of a watcher that catches up reads.
+  private static var catchUpRecordsMax: Int { 4096 }
+  /// A shorter stretch is read sooner than riders are found for it.
+  private static var sharedScanRecordsMin: Int { 256 }
+  /// A watcher with so many events in a stretch is worth a turn of its own.
+  private static var sharedScanEventsMax: Int { 64 }
+
+  /// One turn of a stream's oldest late watcher.
+  mutating func serveUnsynced(
+    _ stream: UInt64, _ budget: inout PumpBudget, _ now: Instant, _ writer: WatchResponseWriter,
+    _ output: inout WatchOutput
+  ) {
+    hub.streams[stream]?.isQueued = false
+    guard hub.streams[stream]?.isCongested == false,
+      let slot = hub.streams[stream]?.unsynced.popFirst()
+    else { return }
+    defer { hub.enqueueStream(stream) }
+    let watcher = hub.watchers[slot]
+    if watcher.nextRevision < compacted { return endWatch(slot, .compacted(compacted)) }
+    var pass = WatchPass()
+    var events: [Range<Int>] = []
+    var scanned = 0
+    let start = output.buffer.count
+    let end = readUnsynced(watcher, &pass, &events, &scanned)
+    guard damagedSegment == nil else { return }
+    hub.watchers[slot].nextRevision = end + 1
+    if configuration.plantedBug.is(.lateWatcherSkips) { hub.watchers[slot].nextRevision += 1 }
+    if !events.isEmpty {
+      writer.events(watcher, events, of: pass.encoded, revision: end, into: &output)
+      hub.watchers[slot].lastSent = now
+    }
+    budget.records -= max(1, scanned)
+    budget.bytes -= output.buffer.count - start
+    if scanned >= Self.sharedScanRecordsMin, events.count < Self.sharedScanEventsMax {
+      shareScan(
+        through: watcher.nextRevision...end, &budget, now, writer, &output, startingWith: stream)
+    }
+    if end == hub.position { hub.sync(slot) } else { hub.streams[stream]?.unsynced.append(slot) }
+  }
+
+  /// Reads a late watcher's next events from the log; gives the revision through which it did.
+  private func readUnsynced(
+    _ watcher: Watcher, _ pass: inout WatchPass, _ events: inout [Range<Int>], _ scanned: inout Int
+  ) -> Int64 {
+    var through = watcher.nextRevision - 1
+    let first = log.ordinal(atOrAfterRevision: watcher.nextRevision)
+    guard var location = log.locate(atOrAfter: first) else { return hub.position }
+    while location.segment < log.segments.count {
+      let segment = log.segments[location.segment]
+      while location.slot < segment.count {
+        let record = segment.record(location.slot)
+        if record.main > hub.position { return hub.position }
+        let isFull = scanned >= Self.catchUpRecordsMax || pass.encoded.count >= Self.catchUpBytesMax
+        if record.main != through && isFull { return through }
+        through = record.main
+        location.slot += 1
+        scanned += 1
+        guard watcher.accepts(record), watcher.range.contains(record.key) else { continue }
+        let position = pass.add(record)
+        events.append(
+          pass.event(
+            position, for: watcher, compacted: compacted, log: log))
+      }
+      location = (location.segment + 1, 0)
+    }
+    return hub.position
+  }
+
+  /// Brings the riders of a stretch of revisions to its end, as far as the budget goes.
+  private mutating func shareScan(
+    through revisions: ClosedRange<Int64>, _ budget: inout PumpBudget, _ now: Instant,
+    _ writer: WatchResponseWriter, _ output: inout WatchOutput, startingWith stream: UInt64
+  ) {
+    let streams = [stream] + (0..<hub.queue.count).map { hub.queue[$0] }
+    let participants = streams.flatMap { hub.unsyncedWatchers(of: $0, nextRevisionIn: revisions) }
+    guard !participants.isEmpty else { return }
+    var pass = WatchPass()
+    let matchedRecords = read(revisions, for: participants, into: &pass)
+    budget.records -= participants.count
+    var caughtUp: [Int] = []
+    for (slot, records) in zip(participants, matchedRecords)
+    where records.count < Self.sharedScanEventsMax {
+      let watcher = hub.watchers[slot]
+      if !records.isEmpty {
+        guard budget.bytes > 0, let events = encode(records, for: watcher, &pass, &budget) else {
+          continue
+        }
+        writer.events(
+          watcher, events, of: pass.encoded, revision: revisions.upperBound, into: &output)
+        hub.watchers[slot].lastSent = now
+      }
+      hub.watchers[slot].nextRevision = revisions.upperBound + 1
+      if revisions.upperBound == hub.position { caughtUp.append(slot) }
+    }
+    hub.sync(unsynced: caughtUp)
+  }
+
+  /// Returns for each rider the places of its records in the pass, `sharedScanEventsMax` at most.
+  private func read(
+    _ revisions: ClosedRange<Int64>, for participants: [Int], into pass: inout WatchPass
+  ) -> [[Int]] {
+    var ranges = IntervalTree<Int>()
+    func bounds(of participant: Int) -> (start: Bytes, end: Bytes?) {
+      let range = hub.watchers[participants[participant]].range
+      return (range.start, range.isSingle ? Bytes(joining: [range.start, Bytes([0])]) : range.end)
+    }
+    for participant in participants.indices {
+      let (start, end) = bounds(of: participant)
+      ranges.insert(start, end, participant)
+    }
+    var matchedRecords = [[Int]](repeating: [], count: participants.count)
+    var matches: [Int] = []
+    let first = log.ordinal(atOrAfterRevision: revisions.lowerBound)
+    guard var location = log.locate(atOrAfter: first) else { return matchedRecords }
+    while location.segment < log.segments.count {
+      let segment = log.segments[location.segment]
+      for slot in location.slot..<segment.count {
+        let record = segment.record(slot)
+        if record.main > revisions.upperBound { return matchedRecords }
+        matches.removeAll(keepingCapacity: true)
+        ranges.collect(containing: record.key, into: &matches)
+        guard !matches.isEmpty else { continue }
+        let position = pass.add(record)
+        for participant in matches where hub.watchers[participants[participant]].accepts(record) {
+          matchedRecords[participant].append(position)
+          guard matchedRecords[participant].count == Self.sharedScanEventsMax else { continue }
+          let (start, end) = bounds(of: participant)
+          _ = ranges.remove(start, end, participant)
+        }
+      }
+      location = (location.segment + 1, 0)
+    }
+    return matchedRecords
+  }
+
+  /// Returns a rider's events, or nil where they are too long for one response.
+  private func encode(
+    _ records: [Int], for watcher: Watcher, _ pass: inout WatchPass, _ budget: inout PumpBudget
+  ) -> [Range<Int>]? {
+    var events: [Range<Int>] = []
+    var bytes = 0
+    for position in records {
+      let event = pass.event(
+        position, for: watcher, compacted: compacted, log: log)
+      events.append(event)
+      bytes += event.count
+      budget.bytes -= event.count
+      if bytes > Self.catchUpBytesMax { return nil }
+    }
+    return events
+  }
+}

@@ -1,0 +1,110 @@
+import Base
+import EtcdAPI
+import EventLoop
+import Protobuf
+import StoreClientCore
+
+/// Knows which task waits for which call, watch or renewal of a client. Only the loop's thread uses
+/// it.
+final class ClientTaskDispatcher {
+  private var runner: ClientCoreRunner?
+  private var calls: [StoreCallID: Inbox<Bytes>] = [:]
+  private var renewals: [StoreCallID: Inbox<LeaseKeepAliveResponse>] = [:]
+  private var watches: [StoreWatchID: Inbox<WatchBatch>] = [:]
+  /// Asked for before the watch began.
+  private var pendingProgressRequests: Set<StoreWatchID> = []
+
+  init(
+    _ configuration: ClientCore.Configuration, connections: ConnectionTable, loop: EventLoop
+  ) {
+    runner = ClientCoreRunner(configuration, connections: connections, loop: loop) {
+      [weak self] report in
+      self?.handle(report)
+    }
+  }
+
+  func close() { runner?.cancelAll() }
+
+  func requestProgress(_ id: StoreWatchID) {
+    if watches[id] == nil {
+      pendingProgressRequests.insert(id)
+    } else {
+      runner?.handle(.requestProgress(id))
+    }
+  }
+
+  // MARK: - What tasks begin
+
+  func producer(of id: StoreCallID, _ request: UnaryRequest) -> Inbox<Bytes>.Producer {
+    Inbox.Producer(
+      start: { [self] inbox in
+        calls[id] = inbox
+        runner?.handle(.call(id, request))
+      },
+      cancel: { [self] in
+        calls[id] = nil
+        runner?.cancel(.cancelCall(id))
+      })
+  }
+
+  func producer(
+    of id: StoreCallID, renewing lease: Int64
+  ) -> Inbox<LeaseKeepAliveResponse>.Producer {
+    Inbox.Producer(
+      start: { [self] inbox in
+        renewals[id] = inbox
+        runner?.handle(.keepAlive(id, lease: lease))
+      },
+      cancel: { [self] in
+        renewals[id] = nil
+        runner?.cancel(.cancelCall(id))
+      })
+  }
+
+  func producer(of id: StoreWatchID, _ request: WatchCreateRequest) -> Inbox<WatchBatch>.Producer {
+    Inbox.Producer(
+      start: { [self] inbox in
+        watches[id] = inbox
+        runner?.handle(.watch(id, request))
+        if pendingProgressRequests.remove(id) != nil { runner?.handle(.requestProgress(id)) }
+      },
+      cancel: { [self] in
+        watches[id] = nil
+        runner?.cancel(.cancelWatch(id))
+      },
+      setPaused: { [self] isPaused in runner?.setPaused(isPaused, id) })
+  }
+
+  // MARK: - What they hear
+
+  private func handle(_ report: ClientCore.Report) {
+    switch report {
+    case .responded(let id, _, let result):
+      if let inbox = calls.removeValue(forKey: id) {
+        inbox.deliver(result)
+      } else if let inbox = renewals[id] {
+        deliverRenewal(id, inbox, result)
+      }
+    case .delivered(let id, let result):
+      guard let inbox = watches[id] else { return }
+      if case .failure = result { watches[id] = nil }
+      inbox.deliver(result)
+    }
+  }
+
+  private func deliverRenewal(
+    _ id: StoreCallID, _ inbox: Inbox<LeaseKeepAliveResponse>, _ result: Result<Bytes, StoreError>
+  ) {
+    do throws(StoreError) {
+      let response = try result.get()
+      do throws(ProtobufError) {
+        inbox.deliver(.success(try LeaseKeepAliveResponse(decoding: response)))
+      } catch {
+        throw .malformedResponse(error)
+      }
+    } catch {
+      renewals[id] = nil
+      inbox.deliver(.failure(error))
+    }
+  }
+}

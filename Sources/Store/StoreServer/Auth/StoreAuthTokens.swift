@@ -1,0 +1,91 @@
+import Base
+import Cryptography
+import JSON
+import KVStore
+
+/// Issues tokens, and tells which user a token names.
+///
+/// Both kinds are JWTs with etcd's claims. A simple token is signed with the store's own secret, so
+/// every member accepts it, and each use extends its life at that member. Whether the user still
+/// has the same password is decided with each request, by the key space.
+struct StoreAuthTokens {
+  /// Everything that a worker thread needs to issue a token.
+  struct Issuer: Sendable {
+    fileprivate let key: TokenKey?
+    fileprivate let lifetime: Duration
+
+    /// Returns nil if this member has only the public key.
+    func token(for user: Bytes, revision: UInt64, at now: WallTime) -> String? {
+      let claims: JSONValue = [
+        "username": .string(user.text), "revision": .number(JSONNumber(revision)),
+        "exp": .number(JSONNumber((now.milliseconds + lifetime.milliseconds + 999) / 1_000)),
+      ]
+      return key?.token(claims: Bytes(claims.text()))
+    }
+  }
+
+  private struct Verified {
+    let user: ClientIdentity.User
+    /// In wall milliseconds.
+    var expiry: Int64
+  }
+
+  /// With more tokens than this the expired ones are dropped, and all if that frees too few.
+  private static let verifiedMax = 65_536
+
+  private let configuredKey: TokenKey?
+  private let lifetime: Duration
+  private var verified: [Bytes: Verified] = [:]
+
+  /// `key` is nil for simple tokens.
+  init(key: TokenKey?, lifetime: Duration) {
+    configuredKey = key
+    self.lifetime = lifetime
+  }
+
+  func issuer(secret: Bytes) -> Issuer { Issuer(key: key(secret), lifetime: lifetime) }
+
+  /// Returns the user of a `token` or `authorization` field.
+  mutating func user(
+    of field: Bytes, secret: @autoclosure () -> Bytes, at now: WallTime
+  ) -> ClientIdentity.User {
+    let token = field.hasPrefix("Bearer ") ? field.dropFirst(7) : field
+    if verified[token] == nil, let newlyVerified = verify(token, secret: secret(), at: now) {
+      if verified.count >= Self.verifiedMax {
+        verified = verified.filter { $0.value.expiry > now.milliseconds }
+        if verified.count > Self.verifiedMax / 2 { verified = [:] }
+      }
+      verified[Bytes(token.array)] = newlyVerified
+    }
+    guard let index = verified.index(forKey: token),
+      verified.values[index].expiry > now.milliseconds
+    else { return .invalidToken }
+    if configuredKey == nil {
+      verified.values[index].expiry = now.milliseconds + lifetime.milliseconds
+    }
+    return verified.values[index].user
+  }
+
+  private func verify(_ token: Bytes, secret: Bytes, at now: WallTime) -> Verified? {
+    guard let text = key(secret)?.claims(of: token), let claims = try? JSONValue(parsing: text),
+      let name = claims["username"]?.string, let revision = claims["revision"].flatMap(Self.number),
+      revision >= 1
+    else { return nil }
+    // etcd accepts a token of another issuer that has no expiry.
+    guard let expiry = claims["exp"].map(Self.number) ?? .infinity,
+      let start = claims["nbf"].map(Self.number) ?? 0, start * 1_000 <= Double(now.milliseconds)
+    else { return nil }
+    return Verified(
+      user: .token(name: Bytes(name), revision: UInt64(min(revision, 0x1p62))),
+      expiry: Int64(min(max(expiry * 1_000, 0), 0x1p62)))
+  }
+
+  private static func number(_ value: JSONValue) -> Double? {
+    if case .number(let number) = value { number.double } else { nil }
+  }
+
+  private func key(_ secret: Bytes) -> TokenKey? {
+    guard configuredKey == nil, !secret.isEmpty else { return configuredKey }
+    return SignatureAlgorithm("HS256").map { TokenKey($0, secret: secret) }
+  }
+}

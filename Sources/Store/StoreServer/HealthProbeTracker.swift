@@ -1,0 +1,81 @@
+import Base
+import EtcdAPI
+import HTTP
+import KVStore
+import StoreServerCore
+import Transport
+
+/// Health questions that wait for the reads which answer them.
+///
+/// The reads go to the core as a client's would, from a connection that no client has.
+struct HealthProbeTracker {
+  enum Requester {
+    /// An HTTP request, the CORS headers of its response, and "livez" or "readyz" for the metrics.
+    case http(HTTPStreamID, cors: HeaderFields, type: String)
+    /// A call of `grpc.health.v1.Health/Check`.
+    case call(HTTPStreamID)
+    /// All calls of `grpc.health.v1.Health/Watch`.
+    case watches
+  }
+
+  struct Probe {
+    let requester: Requester
+    let request: HealthRequest
+    var serializable = EtcdStatus.ok
+    var linearizable = EtcdStatus.ok
+    var pendingReads: Int
+  }
+
+  /// Connections of clients count up from 1.
+  static let connection = UInt64.max
+  /// The server itself: it may read, and shows nobody what it read.
+  static let identity = ClientIdentity.store
+
+  private var probes: [UInt32: Probe] = [:]
+  /// By the stream of the read.
+  private var reads: [UInt32: (probe: UInt32, read: HealthRequest.Read)] = [:]
+  private var nextID: UInt32 = 1
+
+  /// Begins a probe, and returns its number and the Range requests that it needs. A stalled member
+  /// fails the linearizable check without a read, which might take until its timeout.
+  mutating func begin(
+    _ requester: Requester, _ request: HealthRequest, isStalled: Bool
+  ) -> (number: UInt32, requests: [(RequestOrigin, Bytes)]) {
+    let number = allocateID()
+    let requiredReads = request.reads.filter { !isStalled || $0 == .serializable }
+    probes[number] = Probe(
+      requester: requester, request: request, pendingReads: requiredReads.count)
+    let requests = requiredReads.map { read in
+      let stream = allocateID()
+      reads[stream] = (number, read)
+      var buffer = ByteBuffer()
+      RangeRequest(key: "health", limit: 1, serializable: read == .serializable, keysOnly: true)
+        .encode(into: &buffer)
+      return (RequestOrigin(connection: Self.connection, stream: stream), buffer.take())
+    }
+    return (number, requests)
+  }
+
+  /// A read ended. Gives the probe's number once all its reads have.
+  mutating func completeRead(_ origin: RequestOrigin, _ status: EtcdStatus) -> UInt32? {
+    guard let (number, read) = reads.removeValue(forKey: origin.stream),
+      var probe = probes[number]
+    else { return nil }
+    switch read {
+    case .serializable: probe.serializable = status
+    case .linearizable: probe.linearizable = status
+    }
+    probe.pendingReads -= 1
+    probes[number] = probe
+    return probe.pendingReads == 0 ? number : nil
+  }
+
+  mutating func remove(_ number: UInt32) -> Probe? {
+    probes.removeValue(forKey: number)
+  }
+
+  private mutating func allocateID() -> UInt32 {
+    defer { nextID = nextID &+ 1 }
+    return nextID
+  }
+}

@@ -1,0 +1,66 @@
+import Base
+import EtcdAPI
+import EventLoop
+import KVStore
+import Linux
+import StoreServerCore
+
+extension ClusterIdentity {
+  /// The files that hold the member's identity, by name.
+  var files: [String: Bytes] { ["member": identity.encoded, "peers": encoded] }
+
+  /// Rewrites the file `member` or `peers` if it is damaged. Each holds the IDs of the other.
+  static func repairFiles(_ configuration: StoreConfiguration, disk: any Disk, _ logger: Logger)
+    throws(StartError)
+  {
+    let directory = configuration.dataDirectory
+    let stored = Result { () throws(MemberError) in try MemberIdentity.read(from: disk) }
+    let fromPeersFile = Result { () throws(StartError) in try read(in: directory) }
+    switch (stored, fromPeersFile) {
+    case (.failure(.corrupt), .success(let clusterIdentity?)):
+      logger.error(
+        "automatically repairing the damaged member ID file",
+        ["file": directory + "/member"])
+      do throws(DiskError) {
+        // `disk` keeps the file open, so it would not see a replacement.
+        try disk.perform([
+          .write("member", offset: 0, clusterIdentity.identity.encoded), .sync("member"),
+        ])
+      } catch {
+        throw .member(.disk(error), directory: directory)
+      }
+    case (.success, .success(nil)) where !Files.exists(directory + "/log-end"):
+      // The first release wrote neither `peers` nor `log-end`.
+      break
+    case (.success(let identity?), .failure(.peersDamaged)),
+      (.success(let identity?), .success(nil)):
+      var clusterIdentity = ClusterIdentity(bootstrapping: configuration)
+      if clusterIdentity.identity != identity {
+        // The replicated roster replaces this one once it is loaded or received from a peer.
+        var members = clusterIdentity.memberList.members
+        for index in members.indices
+        where members[index].id == clusterIdentity.identity.member.value {
+          members[index].id = identity.member.value
+        }
+        clusterIdentity = ClusterIdentity(
+          identity: identity, memberList: MemberList(members: members))
+      }
+      try clusterIdentity.rewrite("peers", in: directory, logger)
+    case (.success, _), (.failure, _): break
+    }
+  }
+
+  /// Writes one of `files` again, unless it has the right content.
+  func rewrite(_ name: String, in directory: String, _ logger: Logger) throws(StartError) {
+    let path = "\(directory)/\(name)"
+    let found = Result { () throws(Errno) in try Files.read(path) }
+    guard let content = files[name], found != .success(content) else { return }
+    logger.error(
+      "automatically repairing a damaged or missing membership file", ["file": path])
+    do throws(Errno) {
+      try Files.replace(path, with: content)
+    } catch {
+      throw .dataDirectory(directory, error)
+    }
+  }
+}

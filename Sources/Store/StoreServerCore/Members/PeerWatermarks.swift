@@ -1,0 +1,78 @@
+public import Base
+public import Raft
+
+/// Remembers the last start of each peer, and how far its disk had come in that start.
+///
+/// The file `watermarks` is little-endian: magic `KEELPRM\n`, version u32, CRC-32C u32 of the rest,
+/// a count (u8), and for each peer its id, start, term and index (u64 each). It is written in
+/// place, and whatever follows means nothing. A file that cannot be read counts as empty: the
+/// member then only cannot tell on its peers until they have spoken again.
+public struct PeerWatermarks {
+  private var watermarks: [NodeID: DiskWatermark] = [:]
+  private var hasFile = false
+  /// The file lacks something that was heard.
+  private(set) var isChanged = false
+
+  static let file: FilePath = "promises"
+  private static let magic: Bytes = "KEELPRM\n"
+  private static let version: UInt32 = 1
+
+  /// Reads what a data directory remembers. Blocks.
+  public init(on disk: any Disk) {
+    do {
+      let bytes = try disk.read(Self.file, offset: 0, count: 16 << 10)
+      hasFile = true
+      var reader = ByteReader(bytes)
+      guard try reader.readBytes(Self.magic.count) == Self.magic,
+        try reader.readInteger(littleEndian: UInt32.self) == Self.version
+      else { return }
+      let checksum = try reader.readInteger(littleEndian: UInt32.self)
+      var found: [NodeID: DiskWatermark] = [:]
+      for _ in 0..<(try reader.readUInt8()) {
+        let peer = NodeID(try reader.readInteger(littleEndian: UInt64.self))
+        found[peer] = try DiskWatermark(from: &reader)
+      }
+      if CRC32C.checksum(bytes[16..<reader.offset]) == checksum { watermarks = found }
+    } catch {
+      return
+    }
+  }
+
+  subscript(peer: NodeID) -> DiskWatermark? { watermarks[peer] }
+
+  /// Returns how far a peer has promised its log to be.
+  public func watermarkIndex(of peer: NodeID) -> LogIndex {
+    watermarks[peer]?.position.index ?? .zero
+  }
+
+  /// Takes a peer's promise, unless the disk that it started with breaks the one before.
+  mutating func record(
+    _ watermark: DiskWatermark, of peer: NodeID, startedAt startup: DiskWatermark
+  ) {
+    guard watermarks[peer] != watermark, watermarks[peer]?.isViolated(by: startup) != true else {
+      return
+    }
+    watermarks[peer] = watermark
+    isChanged = true
+  }
+
+  /// Forgets those who are no members any more, and returns what makes the rest durable.
+  mutating func write(keeping members: [NodeID]) -> [DiskOperation] {
+    watermarks = watermarks.filter { members.contains($0.key) }
+    let sorted = watermarks.sorted { $0.key < $1.key }.prefix(MembershipValidator.membersMax)
+    var buffer = ByteBuffer()
+    buffer.write(Self.magic)
+    buffer.write(littleEndian: Self.version)
+    buffer.write(littleEndian: UInt32(0))
+    buffer.write(UInt8(sorted.count))
+    for (peer, watermark) in sorted {
+      buffer.write(littleEndian: peer.value)
+      watermark.encode(into: &buffer)
+    }
+    buffer.patch(littleEndian: buffer.checksum(of: 16..<buffer.count), at: 12)
+    let creation: [DiskOperation] =
+      hasFile ? [] : [.create(Self.file, size: 0), .syncDirectory(nil)]
+    (hasFile, isChanged) = (true, false)
+    return creation + [.write(Self.file, offset: 0, buffer.take()), .sync(Self.file)]
+  }
+}

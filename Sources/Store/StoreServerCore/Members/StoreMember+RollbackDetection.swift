@@ -1,0 +1,98 @@
+import Base
+import EtcdAPI
+import KVStore
+import Raft
+
+/// Finds out that a member was started from an older copy of its disk.
+///
+/// Such a member may have forgotten votes and entries that others count on. So each member tells
+/// its peers how far its disk is, and they remind it of that before anything else when it comes
+/// back. One whose disk is behind stops, and asks to be replaced under a new id.
+struct RollbackDetector {
+  /// What this member found on its disk at this start.
+  let startup: DiskWatermark
+  /// The last term that the log has made durable.
+  var durableTerm: Term
+  var peerWatermarks: PeerWatermarks
+  var ticks = 0
+  /// The ledger is not written before this time, unless a peer leaves.
+  var nextWrite: Instant
+
+  /// The format of the log that came with these frames, and with the replacement of a member.
+  static let format: UInt64 = 3
+  /// So many exchanges go by between two measurements of the round trip.
+  static let exchangesPerPing = 5
+}
+
+extension StoreMember {
+  /// Exchanges promises once in each election time-out.
+  mutating func tickRollbackDetector() {
+    rollbackDetector.ticks += 1
+    if now.instant >= rollbackDetector.nextWrite { saveWatermarks() }
+    let (exchanges, remainder) = rollbackDetector.ticks.quotientAndRemainder(
+      dividingBy: configuration.electionTicks)
+    guard remainder == 0 else { return }
+    for peer in membership.memberList.members.map({ NodeID($0.id) }) where supportsWatermarks(peer)
+    {
+      exchangeWatermarks(with: peer)
+      guard exchanges % RollbackDetector.exchangesPerPing == 1 else { continue }
+      send(.ping(UInt64(bitPattern: now.instant.nanoseconds)), to: peer)
+    }
+  }
+
+  mutating func exchangeWatermarks(with peer: NodeID) {
+    guard supportsWatermarks(peer) else { return }
+    let position = DiskPosition(
+      term: rollbackDetector.durableTerm, index: min(raft.commitIndex, raft.durableIndex))
+    let own = DiskWatermark(incarnation: rollbackDetector.startup.incarnation, position: position)
+    send(
+      .watermarks(
+        own, startup: rollbackDetector.startup,
+        receiver: rollbackDetector.peerWatermarks[peer] ?? .empty), to: peer)
+  }
+
+  private func supportsWatermarks(_ peer: NodeID) -> Bool {
+    guard peer != configuration.id else { return false }
+    return rollbackDetector.peerWatermarks[peer] != nil
+      || publishedRecord(of: peer)?.format ?? 1 >= RollbackDetector.format
+  }
+
+  mutating func receive(
+    _ watermark: DiskWatermark, startup: DiskWatermark, own: DiskWatermark, from peer: NodeID
+  ) {
+    guard own.isViolated(by: rollbackDetector.startup) else {
+      return rollbackDetector.peerWatermarks.record(watermark, of: peer, startedAt: startup)
+    }
+    let (acknowledged, actual) = (own.position.index, rollbackDetector.startup.position.index)
+    stop(
+      bootstrapCheck.hasEmptyLog
+        ? .alreadyBootstrapped : .rolledBack(acknowledged: acknowledged, actual: actual))
+  }
+
+  private mutating func saveWatermarks() {
+    guard rollbackDetector.peerWatermarks.isChanged else { return }
+    rollbackDetector.nextWrite = now.instant + configuration.limits.watermarkWritePeriod
+    let members = membership.memberList.members.map { NodeID($0.id) }
+    submit(rollbackDetector.peerWatermarks.write(keeping: members), .housekeeping)
+  }
+
+  mutating func receivePong(_ sent: UInt64, from peer: NodeID) {
+    let (nanoseconds, isForged) = now.instant.nanoseconds.subtractingReportingOverflow(
+      Int64(bitPattern: sent))
+    guard !isForged, nanoseconds >= 0 else { return }
+    effects.append(.report(.roundTrip(to: peer, .nanoseconds(nanoseconds))))
+  }
+
+  /// Proposes a successor for a member that has stopped with an older disk, and asks for that.
+  mutating func proposeReplacement(of id: NodeID) {
+    guard id != configuration.id, membership.memberList[id] != nil, raft.leader != nil,
+      !systemProposals.isPending(.replacement, pendingWrites)
+    else { return }
+    var member = Member()
+    member.id = id.value
+    var change = MemberChange(.replace, member)
+    change.replacementID = random.next() | 1
+    guard isSupportedByAllMembers(change) else { return }
+    proposeSystemWrite(.replacement, .memberChange, change.encoded, as: .store)
+  }
+}

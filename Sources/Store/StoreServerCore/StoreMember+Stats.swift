@@ -1,0 +1,54 @@
+public import Base
+import EtcdAPI
+import KVStore
+import Raft
+import WAL
+
+extension StoreMember {
+  /// The newest revision that this member has applied.
+  public var revision: Int64 { keySpace.revision }
+
+  /// The revision up to which this member's history is compacted; 0 before the first compaction.
+  public var compactRevision: Int64 { keySpace.compactRevision }
+
+  /// The number of commands that this process has applied.
+  public var appliedCommandCount: UInt64 { counters.proposalsApplied }
+
+  /// The number of range requests that this process has answered.
+  public var servedRangeCount: UInt64 { counters.rangesServed }
+
+  public var hasLeader: Bool { raft.leader != nil }
+
+  /// Whether this member and the peers that are connected to it could elect a leader.
+  public func hasQuorum(isConnected: (NodeID) -> Bool) -> Bool {
+    let voters = raft.configuration.voters
+    return voters.count { $0 == configuration.id || isConnected($0) } > voters.count / 2
+  }
+
+  /// The current state for health checks and metrics.
+  public var stats: MemberStats {
+    MemberStats(
+      role: raft.role, term: raft.term, leader: raft.leader,
+      isCatchingUp: !catchUp.isComplete, leaderChanges: counters.leaderChanges,
+      isLearner: isLearner, lastIndex: raft.lastIndex,
+      durableIndex: raft.durableIndex, commitIndex: raft.commitIndex,
+      appliedIndex: applied.index,
+      logBytes: UInt64(log.segmentCount) * UInt64(log.configuration.segmentBytes),
+      isReady: raft.leader != nil && catchUp.isComplete && !lacksCertificateRoles,
+      stall: stalls.stall, isReceivingSnapshot: snapshots.receiving != nil,
+      revision: keySpace.revision, compactRevision: keySpace.compactRevision,
+      isCompacting: keySpace.hasPendingCompaction, keys: keySpace.keyCount,
+      sizeBytes: keySpace.sizeBytes,
+      quotaBytes: configuration.limits.quotaBytes,
+      alarms: keySpace.alarms, proposalsPending: pendingWrites.count,
+      proposalsCommitted: counters.proposalsCommitted,
+      proposalsApplied: counters.proposalsApplied, proposalsFailed: counters.proposalsFailed,
+      readsPending: reads.count + catchUp.reads.count, readsFailed: counters.readsFailed,
+      ranges: counters.ranges,
+      watchStreams: keySpace.watchStreamCount, watchers: keySpace.watcherCount,
+      leases: keySpace.leaseCount, operations: keySpace.counters,
+      readOnlyTransactions: counters.readOnlyTransactions, readsRetried: counters.readsRetried,
+      watchEvents: counters.watchEvents, slowWatchers: keySpace.slowWatcherCount,
+      authRevision: keySpace.authRevision)
+  }
+}

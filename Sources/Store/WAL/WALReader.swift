@@ -1,0 +1,356 @@
+import Base
+import Raft
+
+/// One pass over the segments: finds where the log ends, whether that end is a torn tail, and what
+/// the log says.
+struct WALReader {
+  let directory: FilePath
+  let durableFloor: WALPosition
+  /// Names in the folder.
+  private var files: [String] = []
+  private(set) var salt: UInt64 = 0
+  private(set) var segments: [WriteAheadLog.Segment] = []
+  private(set) var end = WALPosition.zero
+  private(set) var chain: UInt32 = 0
+  private(set) var tornPosition: WALPosition?
+  var replay: WALReplay
+  /// Segment files behind the end, and in front of a gap that needs none of them.
+  private var obsoleteSegments: [UInt64] = []
+  /// Byte runs of the last segment that are not zero and lie behind the end.
+  private var dirtyRanges: [Range<Int>] = []
+  /// What was read says itself that everything before this was durable.
+  private var durable: WALPosition
+  /// What of the last segment was read and is not known to be durable.
+  private var unconfirmedTail: (offset: Int, bytes: Bytes)?
+
+  init(directory: FilePath, checkpoint: EntryID, durableFloor: WALPosition) {
+    self.directory = directory
+    self.durableFloor = durableFloor
+    durable = durableFloor
+    replay = WALReplay(checkpoint: checkpoint)
+  }
+
+  private func file(_ generation: UInt64) -> FilePath { WALSegment.file(generation, in: directory) }
+
+  mutating func read(_ disk: any Disk) throws(WALError) {
+    do throws(DiskError) {
+      files = try disk.list(directory)
+    } catch {
+      throw .disk(error)
+    }
+    let found = files.compactMap { WALSegment.number($0, suffix: ".wal") }.sorted()
+    guard !found.isEmpty else { throw .missing(directory: directory) }
+    // The newest run without a gap; what is before it must not be needed.
+    var first = found.count - 1
+    while first > 0, found[first - 1] + 1 == found[first] { first -= 1 }
+    obsoleteSegments = Array(found[..<first])
+    let generations = Array(found[first...])
+    var bytes = try load(generations[0], disk)
+    let header = try openFirst(generations[0], bytes)
+    if header.last.index > replay.checkpoint.index {
+      guard obsoleteSegments.isEmpty else {
+        throw .corrupt(file: file(generations[0] - 1), offset: 0, .missingSegment)
+      }
+      throw .corrupt(file: file(generations[0]), offset: 0, .gap)
+    }
+    for position in generations.indices {
+      try scan(bytes)
+      guard position + 1 < generations.count else { break }
+      let next = try load(generations[position + 1], disk)
+      guard try continueInSegment(generations[position + 1], next) else {
+        try endLog(bytes, later: Array(generations[(position + 1)...]), disk)
+        return
+      }
+      bytes = next
+    }
+    try endLog(bytes, later: [], disk)
+  }
+
+  /// The segment's bytes: fewer than its size where the file was cut.
+  private func load(_ generation: UInt64, _ disk: any Disk) throws(WALError) -> Bytes {
+    do throws(DiskError) {
+      let size = try disk.size(file(generation))
+      return try disk.read(file(generation), offset: 0, count: Int(clamping: size))
+    } catch {
+      throw .disk(error)
+    }
+  }
+
+  private func header(_ generation: UInt64, _ bytes: Bytes) throws(WALError) -> WALSegmentHeader? {
+    switch WALSegmentHeader.decode(bytes.prefix(WALSegment.sectorBytes)) {
+    case .header(let header): return header.generation == generation ? header : nil
+    case .damaged: return nil
+    case .unknownVersion(let version):
+      throw .unknownVersion(file: file(generation), version: version)
+    }
+  }
+
+  private mutating func openFirst(
+    _ generation: UInt64, _ bytes: Bytes
+  ) throws(WALError) -> WALSegmentHeader {
+    guard let header = try header(generation, bytes) else {
+      throw .corrupt(file: file(generation), offset: 0, .segmentHeader)
+    }
+    salt = header.salt
+    startSegment(header)
+    replay.startSegment(header)
+    return header
+  }
+
+  private mutating func startSegment(_ header: WALSegmentHeader) {
+    segments.append(
+      WriteAheadLog.Segment(
+        generation: header.generation, bytes: Int(clamping: header.segmentBytes),
+        lastIndex: .zero))
+    chain = header.chain
+    durable = max(durable, header.durable)
+    end = WALPosition(
+      generation: header.generation, offset: UInt64(WALSegment.sectorBytes))
+  }
+
+  /// Goes on in the next segment if the log does; false where it ends before.
+  private mutating func continueInSegment(_ generation: UInt64, _ bytes: Bytes) throws(WALError)
+    -> Bool
+  {
+    guard let header = try header(generation, bytes), header.salt == salt else { return false }
+    // Damage in this segment, unless the next one's header is what was damaged.
+    guard header.durable <= end else { return false }
+    guard header.durable == end, header.chain == chain else {
+      throw .corrupt(file: file(generation), offset: 0, .segmentHeader)
+    }
+    startSegment(header)
+    return true
+  }
+
+  /// Takes every batch of the current segment up to the first that fails its checks.
+  private mutating func scan(_ bytes: Bytes) throws(WALError) {
+    while let batch = batch(in: bytes) {
+      for record in batch.records {
+        guard replay.apply(record) else {
+          throw .corrupt(file: file(end.generation), offset: end.offset, .gap)
+        }
+        track(record)
+      }
+      chain = batch.chain
+      durable = max(durable, batch.durable)
+      end = WALPosition(
+        generation: end.generation, offset: end.offset + UInt64(batch.bytes))
+      segments[segments.count - 1].durableBytes = end.offset
+    }
+  }
+
+  private mutating func track(_ record: WALRecord) {
+    switch record {
+    case .hardState: break
+    case .entry(let entry):
+      let current = segments.count - 1
+      segments[current].lastIndex = max(segments[current].lastIndex, entry.index)
+    case .reset:
+      for position in segments.indices { segments[position].lastIndex = .zero }
+    }
+  }
+
+  /// The whole and valid batch at `end`; nil where there is none.
+  private func batch(in bytes: Bytes) -> Batch? {
+    let offset = Int(end.offset)
+    guard
+      let header = WALBatchHeader.decode(
+        bytes, at: offset, generation: end.generation, salt: salt),
+      header.offset == end.offset, header.chain == chain
+    else { return nil }
+    let body = offset + WALBatchHeader.bytes
+    guard Int(header.bodyBytes) <= bytes.count - body else { return nil }
+    var reader = ByteReader(bytes[body..<body + Int(header.bodyBytes)])
+    var records: [WALRecord] = []
+    var chain = chain
+    for _ in 0..<header.records {
+      guard
+        let next = WALRecord.decode(from: &reader, generation: end.generation, chain: chain)
+      else { return nil }
+      records.append(next.record)
+      chain = next.chain
+    }
+    guard reader.isAtEnd else { return nil }
+    let size = WALSegment.roundedToSectors(WALBatchHeader.bytes + Int(header.bodyBytes))
+    return Batch(records: records, bytes: size, chain: chain, durable: header.durable)
+  }
+
+  private struct Batch {
+    let records: [WALRecord]
+    /// With the padding up to the next sector.
+    let bytes: Int
+    /// The last record's checksum.
+    let chain: UInt32
+    /// Everything before this was durable when the batch was written.
+    let durable: WALPosition
+  }
+
+  // MARK: - The end of the log
+
+  /// Ends the log at `end`, unless something says that more of it was durable.
+  private mutating func endLog(
+    _ bytes: Bytes, later: [UInt64], _ disk: any Disk
+  ) throws(WALError) {
+    var evidence = DurabilityEvidence(durable: durableFloor)
+    evidence.scan(at: bytes, from: Int(end.offset), generation: end.generation, salt: salt)
+    // Nothing of this segment is left behind the end: then the next one's header is what is
+    // damaged.
+    var isNextHeaderDamaged = false
+    for generation in later {
+      let bytes = try load(generation, disk)
+      if let header = try header(generation, bytes), header.salt == salt {
+        evidence.record(header.durable)
+      } else if generation == end.generation + 1, !evidence.isTorn {
+        isNextHeaderDamaged = true
+      }
+      evidence.scan(at: bytes, from: 0, generation: generation, salt: salt)
+    }
+    guard evidence.durable <= end else {
+      if later.isEmpty, !evidence.isTorn, durableFloor.generation > end.generation {
+        throw .corrupt(file: file(durableFloor.generation), offset: 0, .missingSegment)
+      }
+      if isNextHeaderDamaged {
+        throw .corrupt(file: file(end.generation + 1), offset: 0, .segmentHeader)
+      }
+      throw .corrupt(file: file(end.generation), offset: end.offset, .batch)
+    }
+    obsoleteSegments += later
+    tornPosition = evidence.isTorn || !later.isEmpty ? end : nil
+    findDirtyRanges(bytes)
+    let start = durable.generation == end.generation ? Int(durable.offset) : 0
+    guard start < Int(end.offset) else { return }
+    // A truncated file can end in the padding that follows an intact batch or segment header.
+    let present = bytes.prefix(Int(end.offset)).dropFirst(start)
+    let padding = [UInt8](repeating: 0, count: Int(end.offset) - start - present.count)
+    unconfirmedTail = (start, padding.isEmpty ? present : Bytes(present.array + padding))
+  }
+
+  /// What the remains behind the end say about what was durable once.
+  private struct DurabilityEvidence {
+    var durable: WALPosition
+    var isTorn = false
+
+    mutating func record(_ position: WALPosition) {
+      durable = max(durable, position)
+      isTorn = true
+    }
+
+    mutating func scan(at bytes: Bytes, from offset: Int, generation: UInt64, salt: UInt64) {
+      var offset = offset
+      while offset < bytes.count {
+        if let header = WALBatchHeader.decode(
+          bytes, at: offset, generation: generation, salt: salt)
+        {
+          record(header.durable)
+        }
+        offset += WALSegment.sectorBytes
+      }
+    }
+  }
+
+  private mutating func findDirtyRanges(_ bytes: Bytes) {
+    let size = segments[segments.count - 1].bytes
+    let zeros = Bytes([UInt8](repeating: 0, count: WALSegment.sectorBytes))
+    var offset = Int(end.offset)
+    while offset < size {
+      let next = min(offset + WALSegment.sectorBytes, size)
+      let isClean = next <= bytes.count && bytes[offset..<next] == zeros[0..<next - offset]
+      if !isClean {
+        if let range = dirtyRanges.last, range.upperBound == offset, range.count < 1 << 20 {
+          dirtyRanges[dirtyRanges.count - 1] = range.lowerBound..<next
+        } else {
+          dirtyRanges.append(offset..<next)
+        }
+      }
+      offset = next
+    }
+  }
+
+  mutating func trustTail() { unconfirmedTail = nil }
+
+  /// Makes what was read durable, blots out what lies behind the end, and removes what must not be
+  /// met again: a spare may hold batches of the very generation that comes next.
+  ///
+  /// The process before may have ended between a write and its sync, or because its sync failed.
+  /// After a failed one, file systems keep the pages and hold them for written (ext4, XFS): the
+  /// next sync would write nothing, and succeed. So the bytes in doubt are written anew.
+  func repairOperations() -> [DiskOperation] {
+    let last = file(end.generation)
+    var operations: [DiskOperation] = []
+    if let unconfirmedTail {
+      operations.append(.write(last, offset: UInt64(unconfirmedTail.offset), unconfirmedTail.bytes))
+    }
+    operations += dirtyRanges.map { range in
+      DiskOperation.write(
+        last, offset: UInt64(range.lowerBound), Bytes([UInt8](repeating: 0, count: range.count)))
+    }
+    operations.append(.sync(last))
+    operations += obsoleteSegments.map { .remove(file($0)) }
+    operations += files.filter { WALSegment.number($0, suffix: ".spare") != nil }
+      .map { .remove(FilePath("\(directory.text)/\($0)")) }
+    operations.append(.syncDirectory(directory))
+    return operations
+  }
+}
+
+/// What the log says, record by record.
+struct WALReplay {
+  let checkpoint: EntryID
+  private(set) var hardState = HardState()
+  /// The last entry, or the one that the log follows.
+  private(set) var last = EntryID.zero
+  /// Entries behind the checkpoint.
+  private var entries: [Entry] = []
+  /// The term of the log's own entry at the checkpoint's index, where it has one.
+  private var termAtCheckpoint: Term?
+
+  init(checkpoint: EntryID) {
+    self.checkpoint = checkpoint
+  }
+
+  mutating func startSegment(_ header: WALSegmentHeader) {
+    hardState = header.hardState
+    setLast(at: header.last)
+  }
+
+  private mutating func setLast(at id: EntryID) {
+    last = id
+    if id.index == checkpoint.index {
+      termAtCheckpoint = id.term
+    } else if id.index < checkpoint.index {
+      termAtCheckpoint = nil
+    }
+  }
+
+  /// False where entries are missing before this record.
+  mutating func apply(_ record: WALRecord) -> Bool {
+    switch record {
+    case .hardState(let state):
+      hardState = state
+    case .entry(let entry):
+      guard entry.index > .zero, entry.index.value - 1 <= last.index.value else { return false }
+      if entry.index <= checkpoint.index {
+        entries.removeAll()
+      } else {
+        while let later = entries.last, later.index >= entry.index { entries.removeLast() }
+        entries.append(entry)
+      }
+      setLast(at: entry.id)
+    case .reset(let id):
+      // The snapshot was durable before this record: an older checkpoint lacks what it held.
+      guard id.index <= checkpoint.index else { return false }
+      entries.removeAll()
+      setLast(at: id)
+    }
+    return true
+  }
+
+  /// The log does not lead to the checkpoint: a snapshot was installed, and the crash came before
+  /// the record that says so.
+  var needsReset: Bool { termAtCheckpoint != checkpoint.term || last.index < checkpoint.index }
+
+  /// Entries behind the checkpoint that follow it.
+  mutating func finish() -> [Entry] {
+    needsReset ? [] : entries
+  }
+}

@@ -1,0 +1,64 @@
+import Base
+import HTTP
+import JSON
+import Registry
+import Testing
+
+@testable import APIServerCore
+
+@Suite struct `Requests of the page` {
+  private let now = WallTime(milliseconds: 1_000_000)
+
+  private func request(_ fields: HeaderFields, by user: ClientCertificate? = nil) -> APIRequest {
+    var request = APIRequest(method: "GET", target: "/api/v1/pods", fields: fields)
+    request.authority = "[::1]:6443"
+    request.certificate = user
+    return request
+  }
+
+  @Test func `are handed over with what RBAC allows their user`() throws {
+    let scenario = RBACScenario()
+    scenario.clusterRole("store", [["nonResourceURLs": ["/page/api/store"], "verbs": ["get"]]])
+    scenario.bindCluster("store", to: RBACScenario.user("ada"))
+    let ada = ClientCertificate(commonName: "ada", organizations: [])
+    for user in [ada, nil] {
+      let id = scenario.harness.begin("GET", "/page/api/store", user: user)
+      let linkRequest = try #require(scenario.harness.server.pageRequests[id])
+      #expect(
+        linkRequest.allows(AccessAttributes(verb: "get", .path("/page/api/store"))) == (user == ada)
+      )
+    }
+    #expect(scenario.code(nil, "GET", "/pages") == 403)
+  }
+
+  @Test func `name a session only by the key together with the cookie of their port`() {
+    func secret(_ fields: HeaderFields) -> String? {
+      DashboardCookie(of: request(fields)).sessionSecret
+    }
+    let cookies: Bytes = "a=b; __Host-keelson-page-64430=x;__Host-keelson-page-6443=c"
+    #expect(secret(["cookie": cookies, "keelson-page-key": "k"]) == "c;k")
+    #expect(secret(["cookie": cookies]) == nil)
+    #expect(secret(["cookie": "__Host-keelson-page-6444=c", "keelson-page-key": "k"]) == nil)
+  }
+
+  @Test func `get the link's credentials in place of their own`() throws {
+    let linkRequest = request([
+      "authorization": "Bearer t", "impersonate-user": "ada", "accept": "a",
+    ])
+    let stored = try #require(
+      DashboardCredentials(decoding: DashboardCredentials(of: linkRequest).encoded))
+    let lent = stored.applied(to: request(["impersonate-group": "system:masters", "accept": "b"]))
+    #expect(lent.fields == ["accept": "b", "authorization": "Bearer t", "impersonate-user": "ada"])
+  }
+
+  @Test func `have a session that ends with its certificate`() throws {
+    let end = WallTime(milliseconds: 1_060_000)
+    let ada = ClientCertificate(commonName: "ada", organizations: ["dev"], notAfter: end)
+    let link = DashboardCredentials(of: request([:], by: ada)).expiring(seconds: 10, from: now)
+    let stored = try #require(DashboardCredentials(decoding: link.encoded))
+    #expect(stored.expiry.milliseconds == 1_010_000)
+    #expect(stored.expiring(seconds: 3600, from: now).expiry == end)
+    #expect(stored.applied(to: request([:])).certificate == ada)
+    #expect(stored.applied(to: request([:], by: .administrator)).certificate == .administrator)
+  }
+}

@@ -1,0 +1,92 @@
+import Base
+import EtcdAPI
+import Objects
+import ReconcilerKit
+import ReconcilerRuntimeCore
+import Testing
+
+@testable import APIServerCore
+
+/// An API server that starts lists every object page by page. It makes objects of one page while
+/// the next one comes, and answers requests once it has them all.
+@Suite struct `The first list` {
+  private var cache = WatchCache()
+  private var random = PRNG(seed: 1)
+
+  private static func map(_ number: Int, revision: Int64) -> KeyValue {
+    KeyValue(
+      key: Bytes("/registry/configmaps/default/m\(number)"), modRevision: revision,
+      value: Bytes(#"{"metadata":{"name":"m\#(number)","namespace":"default"}}"#))
+  }
+
+  private mutating func deliverPage(
+    _ maps: [KeyValue], at revision: Int64, more: Bool = false
+  ) -> WatchCache.Action? {
+    let page = RangeResponse(header: ResponseHeader(revision: revision), kvs: maps, more: more)
+    return cache.handle(list: .range(page), now: Instant(nanoseconds: 0), random: &random)
+  }
+
+  private mutating func firstPage(_ maps: [KeyValue], at revision: Int64) throws -> ListedPage {
+    guard case .list(_, let page?) = deliverPage(maps, at: revision, more: true) else {
+      throw NoPage()
+    }
+    return page
+  }
+
+  private mutating func lastPage(_ maps: [KeyValue], at revision: Int64) throws -> ListedPage {
+    guard case .decodeObjects(let page) = deliverPage(maps, at: revision) else { throw NoPage() }
+    return page
+  }
+
+  private struct NoPage: Error {}
+
+  private var names: [String] { cache.view.objects(.configMap).map(\.meta.name) }
+
+  /// Two threads make objects, and those of the later page may be done first.
+  @Test(arguments: [false, true])
+  mutating func `is whole once its last page's objects are there`(isInOrder: Bool) throws {
+    _ = cache.beginListing()
+    let first = try firstPage([Self.map(1, revision: 4), Self.map(2, revision: 5)], at: 7)
+    let last = try lastPage([Self.map(3, revision: 6)], at: 9)
+    let pages = isInOrder ? [first, last] : [last, first]
+    let early = cache.handle(pages[0].objects())
+    #expect(early == nil)
+    // Until then nobody is answered: the object that forbids a write could be missing.
+    #expect(!cache.isReady && cache.revision == 0 && names == [])
+    let complete = cache.handle(pages[1].objects())
+    let update = try #require(complete)
+    #expect(cache.isReady && names == ["m1", "m2", "m3"])
+    // The list is of the revision that its first page had, and has every object once.
+    let watch = cache.startWatch(StoreWatchID(1))
+    #expect(cache.revision == 7 && watch.startRevision == 8)
+    #expect(update.isRelist && update.changes.map(\.revision) == [4, 5, 6])
+  }
+
+  @Test mutating func `of a store without objects is whole too`() throws {
+    _ = cache.beginListing()
+    let page = try lastPage([], at: 1)
+    #expect(!cache.isReady)
+    let update = cache.handle(page.objects())
+    #expect(update?.changes.isEmpty == true && cache.isReady)
+  }
+
+  /// Access rules are made of the changes: what stayed as it was must be among them.
+  @Test mutating func `begun anew it tells of every object once`() throws {
+    _ = cache.beginListing()
+    let old = try firstPage([Self.map(1, revision: 4), Self.map(2, revision: 5)], at: 7)
+    let restarted = cache.handle(
+      list: .rejected(.compacted), now: Instant(nanoseconds: 0), random: &random)
+    guard case .list(let request, nil) = restarted, request.revision == 0 else {
+      Issue.record("a list whose revision is gone begins anew")
+      return
+    }
+    let page = try lastPage([Self.map(2, revision: 5)], at: 9)
+    // Its objects were still being made.
+    let early = cache.handle(old.objects())
+    #expect(early == nil)
+    let complete = cache.handle(page.objects())
+    let update = try #require(complete)
+    #expect(names == ["m2"])
+    #expect(update.changes.map(\.new?.meta.name) == ["m2"])
+  }
+}

@@ -1,0 +1,99 @@
+import Base
+import ClusterCore
+import Testing
+
+private let day: Int64 = 86_400_000
+
+private func time(day number: Int64) -> WallTime { WallTime(milliseconds: number * day) }
+
+private func lifetime(_ start: Int64, _ end: Int64) -> CertificateLifetime {
+  CertificateLifetime(start: time(day: start), end: time(day: end))
+}
+
+@Suite struct `A leaf's lifetime` {
+  private let year = Duration.seconds(86_400 * 360)
+
+  @Test func `it is due at two thirds, and ever after`() {
+    let due = [0, 239, 240, 360, 5000].map {
+      lifetime(0, 360).isDue(at: time(day: $0), validity: year)
+    }
+    #expect(due == [false, false, true, true, true])
+  }
+
+  @Test func `it is due where it would outlast the validity that holds now`() {
+    #expect(lifetime(0, 360).isDue(at: time(day: 1), validity: year / 4))
+    #expect(lifetime(10, 370).isDue(at: time(day: 9), validity: year))
+    #expect(!lifetime(0, 360).isDue(at: WallTime(milliseconds: -30_000), validity: year))
+  }
+}
+
+@Suite struct `The succession of authorities` {
+  private let settings = CertificateValidity()
+
+  /// Takes all steps that are due, as the shell does, and returns them.
+  private func runDueSteps(_ rotation: inout CARotationState, onDay today: Int64)
+    -> [CARotationState.Step]
+  {
+    var performed: [CARotationState.Step] = []
+    while let step = rotation.step(at: time(day: today), under: settings) {
+      performed.append(step)
+      switch step {
+      case .introduce: rotation.successor = lifetime(today, today + 3650)
+      case .promote:
+        guard let successor = rotation.successor else { return performed }
+        rotation = CARotationState(
+          signer: successor, predecessors: [rotation.signer] + rotation.predecessors)
+      case .retire(let index): rotation.predecessors.remove(at: index)
+      case .withdraw: rotation.successor = nil
+      }
+    }
+    return performed
+  }
+
+  @Test func `a running cluster knows a successor for a leaf's validity before it signs`() {
+    var rotation = CARotationState(signer: lifetime(0, 3650))
+    var days: [Int64: [CARotationState.Step]] = [:]
+    for today in 0..<Int64(4800) {
+      let steps = runDueSteps(&rotation, onDay: today)
+      if !steps.isEmpty { days[today] = steps }
+    }
+    #expect(days == [2434: [.introduce], 2799: [.promote], 3650: [.retire(0)]])
+  }
+
+  @Test
+  func `a cluster that was off for any time has a signer that lives, and trusts none that ended`() {
+    var random = PRNG(seed: 1)
+    for _ in 0..<200 {
+      var (rotation, today) = (CARotationState(signer: lifetime(0, 3650)), Int64(0))
+      for _ in 0..<40 {
+        today += Int64(random.below(random.below(2) == 0 ? 400 : 6000))
+        _ = runDueSteps(&rotation, onDay: today)
+        #expect(rotation.signer.end > time(day: today + 300))
+        #expect(rotation.predecessors.allSatisfy { $0.end > time(day: today) })
+      }
+    }
+  }
+
+  @Test func `a successor from a clock that was ahead is withdrawn`() {
+    var rotation = CARotationState(signer: lifetime(0, 3650))
+    #expect(runDueSteps(&rotation, onDay: 2500) == [.introduce])
+    #expect(runDueSteps(&rotation, onDay: 10) == [.withdraw])
+    #expect(rotation.nextManualStep == .introduce)
+  }
+
+  @Test func `by hand a rollover is finished before another begins`() {
+    let (old, new) = (lifetime(0, 3650), lifetime(1, 3651))
+    #expect(CARotationState(signer: old).nextManualStep == .introduce)
+    #expect(CARotationState(signer: old, successor: new).nextManualStep == .promote)
+    #expect(CARotationState(signer: new, predecessors: [old]).nextManualStep == .retire(0))
+  }
+
+  @Test func `terms that leave no time for a rollover are refused`() {
+    var settings = settings
+    #expect(settings.validationError == nil)
+    settings.caValidity = settings.leafValidity * 4
+    #expect(settings.validationError == nil)
+    settings.caValidity -= .seconds(1)
+    #expect(settings.validationError?.contains("four times") == true)
+  }
+}

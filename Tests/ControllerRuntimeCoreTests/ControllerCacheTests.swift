@@ -1,0 +1,37 @@
+import ControllerRuntimeCore
+import JSON
+import KubeClientCore
+import Testing
+
+@Suite struct ObjectCacheTests {
+  private let pods = FollowedCollection("v1", "Pod", label: "ours")
+  private var cache = ControllerCache()
+
+  init() { cache.apply(.listed([]), to: pods) }
+
+  private func pod(at version: JSONValue, labels: JSONValue = ["ours": "yes"]) -> JSONValue {
+    pods.address(of: "a", in: "shop").object([
+      "metadata": ["resourceVersion": version, "labels": labels]
+    ])
+  }
+
+  @Test mutating func `a watch that lags does not undo a write`() {
+    cache.recordWrite(result: pod(at: "10"))
+    cache.apply(.changed(pod(at: "8")), to: pods)
+    cache.apply(.removed(pod(at: "9")), to: pods)
+    #expect(cache.object(of: pods, named: "a", in: "shop") == pod(at: "10"))
+  }
+
+  @Test mutating func `a late answer does not bring a deleted object back`() {
+    cache.apply(.changed(pod(at: "10")), to: pods)
+    #expect(cache.objects(of: pods).count == 1)
+    cache.apply(.removed(pod(at: "11")), to: pods)
+    cache.recordWrite(result: pod(at: "10"))
+    #expect(cache.objects(of: pods).isEmpty)
+  }
+
+  @Test mutating func `an object that the watch would never tell of stays out`() {
+    cache.recordWrite(result: pod(at: "10", labels: [:]))
+    #expect(cache.objects(of: pods).isEmpty)
+  }
+}

@@ -1,0 +1,80 @@
+import Base
+import DeliveryCore
+import ImageStoreCore
+import Testing
+
+func digest(_ number: Int) -> ContentDigest {
+  ContentDigest(sha256: Bytes([UInt8](repeating: UInt8(number), count: 32)))
+}
+
+@Suite struct `The garbage of a registry` {
+  /// The index 1 has the manifests 2 and 3, with the layers 4 and 5. Nothing names the blob 6.
+  private var inventory = RegistryInventory()
+
+  init() {
+    for number in 1...6 { inventory.blobs[digest(number)] = time(0) }
+    inventory.manifests = [
+      digest(1): [digest(2), digest(3)], digest(2): [digest(4)], digest(3): [digest(4), digest(5)],
+    ]
+  }
+
+  private func time(_ seconds: Int) -> WallTime { WallTime(milliseconds: Int64(seconds) * 1000) }
+
+  private func garbage(untagged: Duration? = .seconds(50), inUse: [Int] = []) -> [Int] {
+    let found = inventory.garbage(
+      under: Retention(pushWindow: .seconds(10), untagged: untagged), inUse: Set(inUse.map(digest)),
+      at: time(100))
+    return (0..<40).filter { found.contains(digest($0)) }
+  }
+
+  @Test func `has untagged images only if the user has said so`() {
+    #expect(garbage(untagged: nil) == [6])
+    #expect(garbage() == [1, 2, 3, 4, 5, 6])
+  }
+
+  @Test mutating func `has no manifest of a tagged index`() {
+    inventory.tags = [.init(current: digest(1), history: [])]
+    #expect(garbage() == [6])
+  }
+
+  @Test mutating func `has a blob only after its push window`() {
+    inventory.blobs[digest(5)] = time(90)
+    inventory.blobs[digest(6)] = time(91)
+    #expect(garbage() == [1, 2, 3, 4, 5])
+  }
+
+  @Test func `has nothing that a request under way needs`() {
+    #expect(garbage(inUse: [2, 6]) == [1, 3, 5])
+  }
+
+  @Test mutating func `has no image that a tag has only just left`() {
+    let history = [(digest: digest(3), since: time(0)), (digest: digest(2), since: time(60))]
+    inventory.tags = [.init(current: digest(2), history: history)]
+    #expect(garbage() == [1, 6])
+    #expect(garbage(untagged: .seconds(30)) == [1, 3, 5, 6])
+  }
+
+  @Test mutating func `never has a part of a manifest that stays`() {
+    for seed in UInt64(0)..<200 {
+      var random = PRNG(seed: seed)
+      for number in 0..<40 { inventory.blobs[digest(number)] = time(random.below(101)) }
+      let parts = (0..<15).map { _ in [random.below(40), random.below(40)] }
+      for number in parts.indices {
+        inventory.manifests[digest(number)] = parts[number].map(digest)
+      }
+      let removed = Set(garbage())
+      let needed = parts.indices.filter { !removed.contains($0) }.flatMap { parts[$0] }
+      #expect(!removed.isEmpty && removed.isDisjoint(with: needed), "seed \(seed)")
+    }
+  }
+
+  @Test(arguments: [
+    "", "[]", #"{"schemaVersion":1,"fsLayers":[]}"#,
+    #"{"schemaVersion":2,"layers":[{"digest":"sha512:00"}]}"#,
+  ])
+  func `is not guessed from a manifest that is not understood`(text: String) {
+    #expect(throws: RegistryError.unreadableManifest(digest(1))) {
+      try RegistryInventory.references(of: digest(1), in: Bytes(text))
+    }
+  }
+}

@@ -1,0 +1,40 @@
+import Base
+import EventLoop
+import Testing
+
+@Suite struct `Patience with readers` {
+  private static let start = Instant(nanoseconds: 0)
+
+  private static func progress(
+    _ confirmed: UInt64, inFlight: Int = 0, waiting: Int = 0
+  ) -> PeerProgressMonitor.Progress {
+    PeerProgressMonitor.Progress(
+      acknowledgedCount: confirmed, inFlightCount: inFlight, unsentCount: waiting)
+  }
+
+  /// 10 MB at 5 kB/s, with a window that opens every 13 s.
+  @Test func `a reader that takes little is waited for as long as it takes it`() {
+    var watch = PeerProgressMonitor(at: Self.start)
+    for second in 1...2000 {
+      let confirmed = UInt64(second / 13 * 65_536)
+      let progress = Self.progress(confirmed, waiting: 10_000_000 - Int(confirmed))
+      let mayRead = watch.isPeerReading(progress, at: Self.start + .seconds(second))
+      #expect(mayRead, "second \(second)")
+    }
+  }
+
+  @Test func `a host that answers and takes nothing is given up after a minute`() {
+    var watch = PeerProgressMonitor(at: Self.start)
+    let stuck = Self.progress(70_000, waiting: 500_000)
+    let end = (1...200).first { !watch.isPeerReading(stuck, at: Self.start + .seconds($0)) }
+    // The first look finds what was taken before.
+    #expect(end == 61)
+  }
+
+  @Test func `a host that leaves bytes on the line unanswered is gone`() {
+    var watch = PeerProgressMonitor(Self.progress(70_000), at: Self.start)
+    let silent = Self.progress(70_000, inFlight: 1_448, waiting: 500_000)
+    let end = (1...200).first { !watch.isPeerReading(silent, at: Self.start + .seconds($0)) }
+    #expect(end == 20)
+  }
+}

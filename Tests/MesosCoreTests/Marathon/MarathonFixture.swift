@@ -1,0 +1,55 @@
+import Base
+import ControllerRuntimeCore
+import HTTP
+import JSON
+import KubeClientCore
+import ReconcilerKit
+import Testing
+
+@testable import MesosCore
+
+/// A `Marathon` whose deployments are stored. No pod ever runs.
+struct MarathonFixture {
+  var marathon = Marathon(defaultImage: "busybox")
+  var cache = ControllerCache()
+  /// The clock stands still, and versions must differ all the same.
+  let now = WallTime(milliseconds: 1_800_000_000_000)
+
+  init() {
+    for collection in marathon.collections { cache.apply(.listed([]), to: collection) }
+  }
+
+  @discardableResult
+  mutating func call(_ method: String, _ target: String, _ body: String = "") throws
+    -> MarathonResponse
+  {
+    let (path, query) = target.cut(at: "?")
+    let request = MarathonRequest(
+      Caller(method: method, path: path), query: try #require(URLQuery(Array(query.utf8)[...])),
+      authority: "localhost", body: Bytes(body))
+    let response = marathon.response(request, from: cache, now: now)
+    for write in response.writes { cache.apply(.changed(write.body), to: .history) }
+    return response
+  }
+
+  /// Posts the app `/a` with a command and these further members.
+  @discardableResult
+  mutating func post(_ members: String) throws -> MarathonResponse {
+    try call("POST", "/v2/apps", #"{"id": "a", "cmd": "true", \#(members)}"#)
+  }
+
+  /// Returns the ids of the apps for which the controller writes now.
+  mutating func writtenApps() -> [String] {
+    marathon.reconcile(.everything, in: cache, now: now).plans.keys.filter { $0.hasPrefix("/") }
+      .sorted()
+  }
+}
+
+extension MarathonResponse {
+  var rejectedPaths: [String] { json.list("details").compactMap { $0["path"]?.string } }
+
+  /// Returns the apps in each step of a dry run.
+  var steps: [[String]] {
+    json.list("steps").map { $0.list("actions").compactMap { $0["app"]?.string } }
+  }
+}

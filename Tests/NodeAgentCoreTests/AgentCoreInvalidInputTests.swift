@@ -1,0 +1,150 @@
+import Base
+import EtcdAPI
+import JSON
+import Testing
+
+@testable import NodeAgentCore
+
+/// What comes from the store, from a node's own files and from the runtime is not to be trusted to
+/// make sense: the core must take anything and go on.
+@Suite struct `The agent's core and nonsense` {
+  private static let values: [Bytes] = [
+    "", "{}", "null", "[1]", "\u{0}", #"{"metadata":{"name":"a"},"spec":{"containers":[]}}"#,
+    #"{"metadata":{"name":"a"},"spec":{"containers":[{"name":"a","command":["x"]}]}}"#,
+    #"{"metadata":{"name":"a","deletionTimestamp":"x"},"spec":{"containers":[{"name":"a","command":["x"]}],"terminationGracePeriodSeconds":2147483647}}"#,
+    #"{"metadata":{"name":7,"uid":"other"},"spec":7}"#,
+  ]
+
+  private func key(_ random: inout PRNG) -> Bytes {
+    let keys: [Bytes] = [
+      "/nodes/n1/heartbeat", "/nodes/n1/desired/pods/u1", "/nodes/n1/desired/pods/u2",
+      "/nodes/n1/desired/pods/../x", "/nodes/n1/actual/pods/u1", "/nodes/n1/actual/node",
+      "/nodes/n1/", "/other", "",
+    ]
+    return keys[random.below(keys.count)]
+  }
+
+  private func entry(_ random: inout PRNG) -> KeyValue {
+    let numbers: [Int64] = [.min, -1, 0, 1, 2, 7, .max]
+    return KeyValue(
+      key: key(&random), createRevision: numbers[random.below(numbers.count)],
+      modRevision: numbers[random.below(numbers.count)], version: 1,
+      value: Self.values[random.below(Self.values.count)],
+      lease: numbers[random.below(numbers.count)])
+  }
+
+  private func range(_ random: inout PRNG) -> RangeResponse {
+    RangeResponse(
+      header: random.chance(Ratio(1, in: 3))
+        ? nil : ResponseHeader(revision: random.chance(Ratio(1, in: 9)) ? .max : 40),
+      kvs: (0..<random.below(5)).map { _ in entry(&random) })
+  }
+
+  private func storeResult(_ random: inout PRNG) -> StoreResult {
+    switch random.below(8) {
+    case 0: return .range(range(&random))
+    case 1, 2:
+      let responses = (0..<random.below(3)).map { _ in
+        ResponseOp(response: random.chance(Ratio(1, in: 4)) ? nil : .range(range(&random)))
+      }
+      return .txn(
+        TxnResponse(
+          header: ResponseHeader(revision: Int64(random.below(100))),
+          succeeded: random.chance(Ratio(1, in: 2)), responses: responses))
+    case 3: return .leaseGrant(LeaseGrantResponse(id: Int64(random.below(3)), ttl: 10))
+    case 4: return .leaseKeepAlive(ttlSeconds: Int64(random.below(12)) - 1)
+    case 5: return .rejected(.noSpace)
+    case 6: return .unknown
+    default: return .leaseRevoke
+    }
+  }
+
+  private func moment(_ now: Instant) -> Moment {
+    Moment(instant: now, wall: WallTime(milliseconds: now.nanoseconds / 1_000_000))
+  }
+
+  private func podEvent(_ random: inout PRNG) -> PodRuntimeEvent {
+    let uid = "u\(random.below(3))"
+    let exit = ContainerExit(
+      attempt: random.below(3), code: 1, reason: .error, startedAt: WallTime(milliseconds: 1),
+      finishedAt: WallTime(milliseconds: 2), ranMilliseconds: .max)
+    let record = ObservedPodState(
+      generation: Int64(random.below(4)),
+      containers: [ObservedContainerState(name: "a", state: .exited(exit))])
+    switch random.below(7) {
+    case 0:
+      let value = Self.values[random.below(Self.values.count)]
+      return .specSaved(
+        StoredPod(
+          uid: uid, spec: StoredPodSpec(revision: 1, value: value), observedState: record))
+    case 1: return .specSaveFailed(uid: uid)
+    case 2: return .desiredStateSaved(uid: uid, DesiredPodState(generation: 1, containers: []))
+    case 3: return .desiredStateSaveFailed(uid: uid)
+    case 5:
+      let outcomes: [ContainerCallResult] = [
+        .succeeded, .failed(""), .inspected(.exited), .inspected(.waiting),
+      ]
+      let purposes: [ContainerCall.Purpose] = [.inspect, .readiness, .liveness, .preStop]
+      let call = ContainerCall(
+        uid: uid, spec: ContainerSpec(name: "a", arguments: ["x"]), attempt: random.below(3),
+        process: ProcessIdentity(pid: 7, startTicks: 9, boot: "b"),
+        purpose: purposes[random.below(4)], action: .sleep(seconds: 0), address: "", timeout: .zero)
+      return .callCompleted(call, outcomes[random.below(4)])
+    case 4: return .observed(uid: uid, record, isSupervised: random.chance(Ratio(1, in: 2)))
+    default: return .supervisorExited(uid: uid, .failed("no"))
+    }
+  }
+
+  @Test(arguments: 0..<100)
+  func `it goes on, whatever it is told`(seed: UInt64) {
+    var random = PRNG(seed: seed)
+    var core = AgentCore(AgentCore.Configuration(node: "n1"))
+    var now = Instant(nanoseconds: 1)
+    var effects: [AgentCore.Effect] = []
+    core.step([.start(AgentCore.RecoveredState(lease: 1))], at: moment(now), into: &effects)
+    var calls: [StoreCallID] = []
+    var watches: [StoreWatchID] = []
+    var seen: Set<StoreCallID> = []
+    for _ in 0..<400 {
+      for effect in effects {
+        switch effect {
+        case .store(.call(let id, _)):
+          // An answer is told apart by its number alone.
+          #expect(seen.insert(id).inserted)
+          calls.append(id)
+        case .store(.watch(let id, _)): watches.append(id)
+        case .store, .runtime, .prerequisite, .recordEvent, .saveLease, .sessionChanged,
+          .shutdownProgress, .scanUsage,
+          .volume, .wake, .log, .stopped:
+          break
+        }
+      }
+      effects = []
+      now = now + .milliseconds(random.below(1000))
+      switch random.below(5) {
+      case 0, 1:
+        guard !calls.isEmpty else { continue }
+        let id = calls.remove(at: random.below(calls.count))
+        core.step([.store(.completed(id, storeResult(&random)))], at: moment(now), into: &effects)
+      case 2:
+        guard let watch = watches.last else { continue }
+        let events = (0..<random.below(4)).map { _ in
+          Event(
+            type: random.chance(Ratio(1, in: 3)) ? .delete : .put,
+            kv: random.chance(Ratio(1, in: 8)) ? nil : entry(&random))
+        }
+        let delivery: StoreDelivery =
+          switch random.below(6) {
+          case 0: .compacted(oldest: 5)
+          case 1: .ended(.permissionDenied)
+          default: .events(revision: 9, events)
+          }
+        core.step([.store(.delivered(watch, delivery))], at: moment(now), into: &effects)
+      case 3: core.step([.runtime(podEvent(&random))], at: moment(now), into: &effects)
+      default: core.step([.tick], at: moment(now), into: &effects)
+      }
+    }
+    #expect(core.podUIDs.allSatisfy(Pod.isValidUID))
+    #expect(seen.count > 5)
+  }
+}

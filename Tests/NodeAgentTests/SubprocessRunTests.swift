@@ -1,0 +1,32 @@
+import Base
+import Linux
+import NodeAgentCore
+import Testing
+
+@testable import NodeAgent
+
+@Suite struct `Running a short program` {
+  private let large = Bytes([UInt8](repeating: 65, count: SubprocessRun.outputBytesMax + 5))
+
+  private func run(_ script: String, timeout: Duration = .seconds(60)) throws -> SubprocessRun {
+    try SubprocessRun(
+      ProcessSpecification("/bin/sh", ["-c", script]), input: large, timeout: timeout)
+  }
+
+  @Test func `more than a pipe holds goes in and comes out, up to the bound`() throws {
+    let run = try run("cat")
+    #expect(run.hasSucceeded)
+    #expect(run.output.count == SubprocessRun.outputBytesMax)
+  }
+
+  @Test func `a program that fails without reading tells why`() throws {
+    #expect(try run("printf 'one\\ntwo' >&2; exit 1").errorSummary == "one")
+    #expect(try run("exit 3").errorSummary == "exit code 3")
+  }
+
+  @Test func `a program that hangs is killed`() {
+    #expect(throws: HostFailure("/bin/sh timed out after 0.05 seconds")) {
+      try run("tail -f /dev/null", timeout: .milliseconds(50))
+    }
+  }
+}

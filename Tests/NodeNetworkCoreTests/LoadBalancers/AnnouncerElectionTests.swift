@@ -1,0 +1,155 @@
+import Base
+import NetworkModel
+import Objects
+import Testing
+
+@testable import NodeNetworkCore
+
+/// Nodes on one link with one address, and the reconciler that settles its record.
+private struct Segment {
+  let address = IPAddress(.v4, bits: 0xC000_0207)
+  let names: [String]
+  var record: BalancerRecord
+  var elections: [String: AnnouncerElection] = [:]
+  /// These nodes' frames are lost, in both directions.
+  var partitioned: Set<String> = []
+  /// These nodes do not reach the store, and so their reports and records stay as they are.
+  var withoutStore: Set<String> = []
+  var reports: [String: BalancerReport] = [:]
+  var hasReconciler = true
+
+  init(_ names: String...) {
+    self.names = names
+    record = BalancerRecord(service: .init(namespace: "a", name: "b"), nodes: names, term: 1)
+    run(ticks: 20)
+  }
+
+  var holders: [String] { names.filter { elections[$0]?.isHolder == true } }
+
+  mutating func run(ticks: Int) {
+    for _ in 0..<ticks {
+      for name in names { tick(name) }
+      if hasReconciler { record.selectNodes(address, among: reports) }
+    }
+  }
+
+  private mutating func tick(_ name: String) {
+    let hasStore = !withoutStore.contains(name)
+    if hasStore {
+      var election = elections[name] ?? AnnouncerElection(node: name, record: record)
+      election.record = record
+      elections[name] = record.nodes.contains(name) ? election : nil
+      reports[name] = BalancerReport(held: elections[name]?.heldSince.map { [address: $0] } ?? [:])
+    }
+    elections[name]?.tick()
+    elections[name]?.decide(hasStore: hasStore)
+    guard let election = elections[name], !partitioned.contains(name) else { return }
+    let stand = LoadBalancerHeartbeat.AddressStatus(
+      address: address, term: election.record.term, isHolder: election.isHolder)
+    for other in names where !partitioned.contains(other) {
+      elections[other]?.receive(stand, from: name)
+    }
+  }
+}
+
+@Suite struct `Nodes that watch an address` {
+  private let second = Int(Duration.seconds(1) / Announcer.interval)
+
+  @Test func `move it within a second, even without the store`() {
+    var segment = Segment("a", "b", "c")
+    #expect(segment.holders == ["a"])
+    (segment.partitioned, segment.withoutStore) = (["a"], ["a", "b", "c"])
+    segment.run(ticks: second - 1)
+    #expect(segment.holders == ["b"])
+  }
+
+  @Test func `leave it where it is when the lost node comes back`() {
+    for var segment in [Segment("a", "b"), Segment("a", "b", "c")] {
+      (segment.partitioned, segment.withoutStore) = (["a"], ["a"])
+      segment.run(ticks: 2 * second)
+      (segment.partitioned, segment.withoutStore) = ([], [])
+      segment.run(ticks: 5 * second)
+      #expect(segment.holders == ["b"] && segment.record.term == 2)
+    }
+  }
+
+  @Test func `leave it where it is when the lost node restarts before the record changes`() {
+    for var segment in [Segment("a", "b"), Segment("a", "b", "c")] {
+      (segment.partitioned, segment.withoutStore, segment.hasReconciler) = (["a"], ["a"], false)
+      segment.run(ticks: 2 * second)
+      (segment.partitioned, segment.withoutStore, segment.elections["a"]) = ([], [], nil)
+      for _ in 0..<5 * second {
+        segment.run(ticks: 1)
+        #expect(segment.holders == ["b"])
+      }
+      segment.hasReconciler = true
+      segment.run(ticks: second)
+      #expect(segment.holders == ["b"] && segment.record.nodes[0] == "b")
+    }
+  }
+
+  @Test func `list the holder first when the node that replaced it restarts`() {
+    var segment = Segment("a", "b")
+    segment.partitioned = ["a"]
+    segment.run(ticks: 2 * second)
+    #expect(segment.holders == ["a", "b"] && segment.record.nodes == ["b", "a"])
+    (segment.partitioned, segment.elections["b"]) = ([], nil)
+    segment.run(ticks: second)
+    #expect(segment.holders == ["a"] && segment.record.nodes == ["a", "b"])
+  }
+
+  @Test func `keep it at a first node that restarts within the timeout`() {
+    for var segment in [Segment("a"), Segment("a", "b"), Segment("a", "b", "c")] {
+      segment.elections["a"] = nil
+      segment.run(ticks: 2)
+      #expect(segment.holders == ["a"])
+      segment.run(ticks: 2 * second)
+      #expect(segment.holders == ["a"] && segment.record.term == 1)
+    }
+  }
+
+  @Test func `keep it through an outage of the store`() {
+    for var segment in [Segment("a"), Segment("a", "b"), Segment("a", "b", "c")] {
+      segment.withoutStore = ["a", "b", "c"]
+      segment.run(ticks: 5 * second)
+      #expect(segment.holders == ["a"])
+    }
+  }
+
+  @Test(arguments: [(["a"], "b"), (["b"], "a"), (["a", "b", "c"], "a")])
+  func `let the store decide if only beats are lost`(partitioned: [String], holder: String) {
+    var segment = Segment("a", "b", "c")
+    segment.partitioned = Set(partitioned)
+    segment.run(ticks: 5 * second)
+    #expect(segment.holders == [holder])
+  }
+
+  @Test func `do not write for ever if two are parted and both have the store`() {
+    var segment = Segment("a", "b")
+    segment.partitioned = ["a"]
+    segment.run(ticks: 10 * second)
+    #expect(segment.holders == ["a", "b"] && segment.record.term == 2)
+  }
+
+  @Test func `come to rest with one holder after any faults`() {
+    for seed: UInt64 in 0..<60 {
+      var random = PRNG(seed: seed)
+      var segment = seed < 20 ? Segment("a", "b") : Segment("a", "b", "c", "d")
+      for _ in 0..<12 {
+        let node = segment.names[random.below(segment.names.count)]
+        switch random.below(4) {
+        case 0: segment.partitioned.formSymmetricDifference([node])
+        case 1: segment.withoutStore.formSymmetricDifference([node])
+        case 2: segment.elections[node] = nil
+        default: segment.reports[node] = nil
+        }
+        segment.run(ticks: random.below(12))
+      }
+      (segment.partitioned, segment.withoutStore) = ([], [])
+      segment.run(ticks: 2 * second)
+      let settled = segment.record
+      segment.run(ticks: 2 * second)
+      #expect(segment.holders == [settled.nodes[0]] && segment.record == settled, "seed \(seed)")
+    }
+  }
+}

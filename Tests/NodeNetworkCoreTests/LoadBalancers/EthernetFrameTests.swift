@@ -1,0 +1,57 @@
+import Base
+import Testing
+
+@testable import NodeNetworkCore
+
+/// Tests/EndToEnd/network/cluster/test_balancers.py lets Linux ask, and judge the answers.
+@Suite struct `Frames of load balancers` {
+  private let macAddress: [UInt8] = [2, 0, 0, 0, 0, 1]
+  private let addresses = ["192.0.2.7", "2001:db8::7"].compactMap { IPAddress($0) }
+
+  @Test func `a long beat is cut into frames that fit every link`() {
+    let statuses = (0..<100).map {
+      LoadBalancerHeartbeat.AddressStatus(
+        address: addresses[1].advanced(by: UInt128($0)), term: .max, isHolder: $0 < 50)
+    }
+    let frames = LoadBalancerHeartbeat(node: String(repeating: "n", count: 253), statuses: statuses)
+      .frames(
+        from: macAddress)
+    #expect(frames.allSatisfy { $0.payload.count <= 1280 })
+    let padded = frames.compactMap { EthernetFrame(Bytes($0.bytes.array + [0, 0])) }
+    #expect(padded.flatMap { LoadBalancerHeartbeat($0)?.statuses ?? [] } == statuses)
+  }
+
+  @Test func `an announcement is no question, so that two holders do not answer each other`() {
+    for address in addresses {
+      #expect(NeighbourRequest(.announcement(address, at: macAddress)) == nil)
+    }
+  }
+
+  @Test func `of all forms of a solicitation only the whole one with its checksum counts`() {
+    var packet = EthernetFrame.announcement(addresses[1], at: macAddress).payload
+    func requestedAddress(_ packet: [UInt8]) -> IPAddress? {
+      NeighbourRequest(
+        EthernetFrame(kind: .ipv6, destination: macAddress, source: macAddress, payload: packet))?
+        .address
+    }
+    // The type is one less, and a reserved byte makes up for it in the sum.
+    (packet[40], packet[46]) = (135, 1)
+    #expect(requestedAddress(packet) == addresses[1])
+    for offset in 4..<packet.count {
+      var corrupted = packet
+      corrupted[offset] ^= 1
+      #expect(
+        requestedAddress(corrupted) == nil && requestedAddress(Array(packet[..<offset])) == nil,
+        "at \(offset)")
+    }
+  }
+
+  @Test func `a beat that is cut short is none`() {
+    let heartbeat = LoadBalancerHeartbeat(
+      node: "n1", statuses: addresses.map { .init(address: $0, term: 300, isHolder: true) })
+    let bytes = heartbeat.frames(from: macAddress)[0].bytes
+    for length in 0..<bytes.count {
+      #expect(EthernetFrame(bytes.prefix(length)).flatMap(LoadBalancerHeartbeat.init) == nil)
+    }
+  }
+}

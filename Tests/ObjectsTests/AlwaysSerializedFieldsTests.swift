@@ -1,0 +1,55 @@
+import JSON
+import Objects
+import Testing
+
+/// What Go's types write of an object in which nothing was set: `kubectl create --dry-run=client -o
+/// json` shows the same.
+@Suite struct `Fields that are always written` {
+  private func completed(_ object: JSONValue, _ kind: Kind) -> JSONValue {
+    var object = object.object ?? JSONObject()
+    AlwaysSerializedFields.kubernetes.complete(&object, of: kind)
+    return .object(object)
+  }
+
+  @Test func `of an empty deployment`() {
+    #expect(
+      completed([:], .deployment) == [
+        "metadata": [:], "status": [:],
+        "spec": [
+          "selector": nil, "strategy": [:],
+          "template": ["metadata": [:], "spec": ["containers": nil]],
+        ],
+      ])
+  }
+
+  @Test func `of a node that says little of itself`() {
+    let node = completed(["status": ["nodeInfo": ["machineID": "m", "bootID": nil]]], .node)
+    #expect(node["spec"] == [:])
+    #expect(node["status"]?["daemonEndpoints"] == ["kubeletEndpoint": ["Port": 0]])
+    #expect(
+      node["status"]?["nodeInfo"] == [
+        "architecture": "", "bootID": "", "containerRuntimeVersion": "", "kernelVersion": "",
+        "kubeProxyVersion": "", "kubeletVersion": "", "machineID": "m", "operatingSystem": "",
+        "osImage": "", "systemUUID": "",
+      ])
+  }
+
+  @Test func `within lists and maps`() {
+    let pod = completed(
+      ["status": ["containerStatuses": [["name": "c", "lastState": ["terminated": [:]]]]]], .pod)
+    #expect(
+      pod["status"]?["containerStatuses"]?[0] == [
+        "name": "c", "ready": false, "restartCount": 0, "image": "", "imageID": "", "state": [:],
+        "lastState": ["terminated": ["exitCode": 0, "startedAt": nil, "finishedAt": nil]],
+      ])
+  }
+
+  @Test func `of an object that has them all are as they were`() {
+    let role: JSONValue = [
+      "metadata": ["name": "r", "creationTimestamp": "2024-01-02T03:04:05Z"],
+      "rules": [["verbs": ["get"], "resources": ["pods"]]],
+    ]
+    #expect(completed(role, .role) == role)
+    #expect(completed([:], .configMap) == ["metadata": [:]])
+  }
+}

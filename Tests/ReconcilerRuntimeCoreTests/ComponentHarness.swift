@@ -1,0 +1,306 @@
+import Base
+import EtcdAPI
+import JSON
+import Objects
+import ReconcilerKit
+import ReconcilerRuntimeCore
+import Registry
+
+/// Keeps as many desired pods on each node as the node's report wants: the smallest reconciler
+/// whose mistakes show, because each pod it makes has a new name.
+struct PodCountReconciler: Reconciler {
+  var name = "filler"
+  var electsLeader = true
+  var batchesChanges = false
+  var collections: [Objects.Collection] { [.nodes] }
+  var order = Plan.Order.independent
+  /// Of the nodes that it looks after.
+  var prefix = ""
+
+  func affectedKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+    switch (new ?? old)?.key {
+    case .actualNode(let node), .desiredPod(let node, _):
+      node.hasPrefix(prefix) ? [.key(.actualNode(node))] : []
+    case .object, .grant, .actualPod, .heartbeat, .candidate, .policy, .balancer, .allocation,
+      .actualProxy, .actualBalancer, .desiredIngress, .actualIngress,
+      .desiredVolume, .actualVolume, .record,
+      .drain, nil:
+      []
+    }
+  }
+
+  func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+    guard case .key(.actualNode(let node)) = key else { return .nothing }
+    let desired = Int(view[.actualNode(node)]?.json["want"]?.int64 ?? 0)
+    let pods = view.entries(ofNode: node).filter {
+      if case .desiredPod = $0.key { true } else { false }
+    }
+    if pods.count > desired {
+      return Plan(pods.dropFirst(desired).map { Step([.remove($0)]) }, order: order)
+    }
+    return Plan(
+      (pods.count..<desired).map { _ in
+        let uid = String(context.random.next(), radix: 16)
+        return Step([.put(.desiredPod(node: node, uid: uid), JSONObject(), from: nil)])
+      }, order: order)
+  }
+}
+
+/// A component's process on the model store: what it asks is carried out, its watches are served.
+final class Process {
+  enum Delivery {
+    /// Carried out and answered.
+    case immediate
+    /// Not sent: it waits in `heldCalls`.
+    case held
+    /// Carried out; the answer is lost.
+    case responseLost
+    /// Never carried out, and nobody knows.
+    case requestLost
+  }
+
+  let harness: ComponentHarness
+  var component: ControlComponent
+  var isAlive = true
+  /// A stopped process (SIGSTOP): nothing is delivered, nothing is done.
+  var isPaused = false
+  var hasStopped = false
+  var notes: [LogMessage] = []
+  var wakeAt: Instant?
+  /// Decides about each call; commits and campaigns are Txns.
+  var delivery: (StoreCall) -> Delivery = { _ in .immediate }
+  /// What the store refuses, and why.
+  var rejection: (StoreCall) -> EtcdStatus? = { _ in nil }
+  /// After a call was carried out, before its answer comes.
+  var afterCall: (StoreCall) -> Void = { _ in }
+  /// All leases that it was ever granted.
+  private(set) var leases: Set<Int64> = []
+  /// What the next process in this one's place finds.
+  private(set) var savedLease: Int64?
+  var tickets: [PlanTicket] = []
+  var delegated: [(ticket: DelegationTicket, step: DelegatedStep)] = []
+  var heldCalls: [(StoreCallID, StoreCall)] = []
+  /// Calls that the component has given up and that the store may still get.
+  private var lost: [StoreCall] = []
+  /// Watches of these prefixes deliver nothing for now.
+  var isMuted: (Bytes) -> Bool = { _ in false }
+  /// The member that serves the nodes' watch is so many revisions behind.
+  var lag: Int64 = 0
+  /// Watches deliver one revision a turn.
+  var deliversSlowly = false
+  private(set) var progressRequests = 0
+  private var events: [ControlComponent.Event] = [.start]
+  private var watches: [StoreWatchID: Watch] = [:]
+  private var order: [StoreWatchID] = []
+  var watchCount: Int { watches.count }
+
+  private struct Watch {
+    let request: WatchCreateRequest
+    var next: Int64
+    var needsProgress = false
+  }
+
+  init(_ harness: ComponentHarness, _ configuration: ControlComponent.Configuration) {
+    self.harness = harness
+    component = ControlComponent(configuration)
+  }
+
+  /// One round: watches, then a step with all that came. False where nothing happened.
+  func runOnce() -> Bool {
+    guard isAlive, !isPaused, !hasStopped else { return false }
+    serveWatches()
+    if let wakeAt, wakeAt <= harness.now {
+      self.wakeAt = nil
+      events.append(.tick)
+    }
+    guard !events.isEmpty else { return false }
+    var effects: [ControlComponent.Effect] = []
+    let batch = events
+    events = []
+    component.step(batch, at: harness.moment, into: &effects)
+    for effect in effects where isAlive { perform(effect) }
+    return true
+  }
+
+  func send(_ event: ControlComponent.Event) { events.append(event) }
+
+  /// What was held goes out now.
+  func release(_ indexes: [Int]? = nil) {
+    let released = heldCalls
+    heldCalls = []
+    for (index, (id, call)) in released.enumerated() {
+      if let indexes, !indexes.contains(index) {
+        heldCalls.append((id, call))
+      } else {
+        events.append(.store(.completed(id, harness.response(call, of: self))))
+      }
+    }
+  }
+
+  /// Held calls end without anybody knowing how.
+  func loseHeldCalls() {
+    for (id, _) in heldCalls { events.append(.store(.completed(id, .unknown))) }
+    heldCalls = []
+  }
+
+  /// As `loseHeldCalls`, but the calls wait in some buffer: the next time they come out of it.
+  func loseHeldCallsUntilLater() {
+    for call in lost { _ = harness.response(call, of: self) }
+    lost = heldCalls.map { $0.1 }
+    loseHeldCalls()
+  }
+
+  /// The store ends all watches.
+  func endWatches(_ status: EtcdStatus) {
+    for id in order { events.append(.store(.delivered(id, .ended(status)))) }
+    for id in order { end(id) }
+  }
+
+  private func perform(_ effect: ControlComponent.Effect) {
+    switch effect {
+    case .store(.call(let id, let call)): deliver(id, call)
+    case .store(.watch(let id, let request)):
+      watches[id] = Watch(request: request, next: request.startRevision)
+      order.append(id)
+    case .store(.cancelWatch(let id)): end(id)
+    case .store(.requestProgress(let id)):
+      progressRequests += 1
+      watches[id]?.needsProgress = true
+    case .saveLease(let lease): savedLease = lease
+    case .delegate(let ticket, let step): delegated.append((ticket, step))
+    case .requestUsage(let ticket, _), .runExternalCall(let ticket, _): tickets.append(ticket)
+    case .wake(let at): wakeAt = min(wakeAt ?? at, at)
+    case .note(let note): notes.append(note)
+    case .stopped: hasStopped = true
+    }
+  }
+
+  private func deliver(_ id: StoreCallID, _ call: StoreCall) {
+    if let status = rejection(call) {
+      events.append(.store(.completed(id, .rejected(status))))
+      return
+    }
+    switch delivery(call) {
+    case .immediate:
+      let result = harness.response(call, of: self)
+      if case .leaseGrant(let response) = result { leases.insert(response.id) }
+      afterCall(call)
+      events.append(.store(.completed(id, result)))
+    case .held: heldCalls.append((id, call))
+    case .responseLost:
+      _ = harness.response(call, of: self)
+      events.append(.store(.completed(id, .unknown)))
+    case .requestLost: events.append(.store(.completed(id, .unknown)))
+    }
+  }
+
+  private func end(_ id: StoreWatchID) {
+    watches[id] = nil
+    order.removeAll { $0 == id }
+  }
+
+  private func serveWatches() {
+    for id in order {
+      guard let watch = watches[id], !isMuted(watch.request.key) else { continue }
+      let isLagging = watch.request.key.hasPrefix("/nodes/")
+      let known = harness.store.revision - (isLagging ? lag : 0)
+      guard
+        let events = harness.store.events(of: watch.request, from: watch.next, upTo: known)
+      else {
+        self.events.append(.store(.delivered(id, .compacted(oldest: harness.store.compacted))))
+        end(id)
+        continue
+      }
+      let end = deliversSlowly ? events.first?.kv?.modRevision : events.last?.kv?.modRevision
+      if let end {
+        watches[id]?.next = end + 1
+        let delivered = events.filter { $0.kv.map { $0.modRevision <= end } ?? false }
+        self.events.append(.store(.delivered(id, .events(revision: end, delivered))))
+        if delivered.count < events.count { continue }
+      }
+      if watch.needsProgress {
+        watches[id]?.needsProgress = false
+        watches[id]?.next = max(watch.next, known + 1)
+        self.events.append(.store(.delivered(id, .events(revision: known, []))))
+      }
+    }
+  }
+}
+
+/// The store, processes and one clock for all.
+final class ComponentHarness {
+  var store = ModelStore()
+  var now = Instant(nanoseconds: 1_000_000_000)
+  private(set) var processes: [Process] = []
+  /// Who sent each Txn that wrote, by revision.
+  private(set) var writers: [Int64: Int] = [:]
+
+  var moment: Moment {
+    Moment(
+      instant: now, wall: WallTime(milliseconds: 1_700_000_000_000 + now.nanoseconds / 1_000_000))
+  }
+
+  func start(
+    _ reconcilers: [any Reconciler] = [PodCountReconciler()],
+    _ change: (inout ControlComponent.Configuration) -> Void = { _ in }
+  ) -> Process {
+    var configuration = ControlComponent.Configuration(
+      identity: "process-\(processes.count)", reconcilers: reconcilers,
+      entropy: UInt64(processes.count) + 1)
+    change(&configuration)
+    let process = Process(self, configuration)
+    processes.append(process)
+    return process
+  }
+
+  func response(_ call: StoreCall, of process: Process) -> StoreResult {
+    let before = store.revision
+    let response = store.respond(call, now: now)
+    if case .txn = call, store.revision > before {
+      writers[store.revision] = processes.firstIndex { $0 === process }
+    }
+    return response
+  }
+
+  /// Lets everything happen that happens at this time.
+  func settle() {
+    var rounds = 0
+    while processes.map({ $0.runOnce() }).contains(true) {
+      rounds += 1
+      precondition(rounds < 10_000, "the processes never rest")
+    }
+  }
+
+  /// Time passes, from one thing due to the next.
+  func advance(_ duration: Duration) {
+    let end = now + duration
+    settle()
+    while true {
+      let due = processes.filter { $0.isAlive && !$0.isPaused && !$0.hasStopped }
+        .compactMap(\.wakeAt)
+      let next = (due + Array(store.leases.values)).filter { $0 > now }.min() ?? end
+      now = min(next, end)
+      store.expire(now: now)
+      settle()
+      if now >= end { return }
+    }
+  }
+
+  func setDesiredCount(_ count: Int, on node: String = "n1") {
+    store.put(.actualNode(node), Bytes("{\"want\":\(count)}"))
+  }
+
+  func pods(on node: String = "n1") -> [KeyValue] {
+    store.keys(under: Bytes("/nodes/\(node)/desired/pods/"))
+  }
+
+  /// Pods ever made.
+  var createdPodCount: Int {
+    store.history.flatMap(\.events).filter { event in
+      guard let value = event.kv, event.type == .put, case .desiredPod? = StoreKey(value.key) else {
+        return false
+      }
+      return value.createRevision == value.modRevision
+    }.count
+  }
+}

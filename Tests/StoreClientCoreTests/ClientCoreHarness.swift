@@ -1,0 +1,92 @@
+import Base
+import EtcdAPI
+import Protobuf
+import Testing
+
+@testable import StoreClientCore
+
+/// A client core with its events in and its effects out; time stands still until a test moves it.
+struct ClientCoreHarness {
+  private(set) var core: ClientCore
+  private(set) var now = Instant(nanoseconds: 0)
+  /// What the core said since it was last asked.
+  private(set) var effects: [ClientCore.Effect] = []
+
+  init(
+    endpoints: Int = 3, requestTimeout: Duration = .seconds(4), login: AuthenticateRequest? = nil,
+    token: String? = nil
+  ) {
+    var configuration = ClientCore.Configuration(
+      endpointCount: endpoints, requestTimeout: requestTimeout)
+    (configuration.login, configuration.token) = (login, token)
+    core = ClientCore(configuration)
+  }
+
+  mutating func step(_ events: ClientCore.Event...) {
+    effects = []
+    core.step(
+      events, at: Moment(instant: now, wall: WallTime(milliseconds: 0)), into: &effects)
+  }
+
+  /// Lets time pass; the tick comes where the core asked for one.
+  mutating func advance(_ duration: Duration) {
+    now = now + duration
+    step(.tick)
+  }
+
+  /// The streams that the last step opened, calls among them, and their endpoints.
+  var opened: [(stream: ClientCore.Stream, endpoint: Int)] {
+    effects.compactMap { effect in
+      switch effect {
+      case .call(let stream, let endpoint, _, _, _): (stream, endpoint)
+      case .open(let stream, let endpoint, _, _): (stream, endpoint)
+      case .send, .cancel, .report, .wake: nil
+      }
+    }
+  }
+
+  var endpoints: [Int] { opened.map(\.endpoint) }
+
+  /// The timeout of the call that the last step made.
+  var timeout: Duration? {
+    for case .call(_, _, _, _, let timeout) in effects { return timeout }
+    return nil
+  }
+
+  var reports: [ClientCore.Report] {
+    effects.compactMap { effect in
+      if case .report(let report) = effect { report } else { nil }
+    }
+  }
+
+  var sent: [Bytes] {
+    effects.compactMap { effect in
+      switch effect {
+      case .call(_, _, _, let message, _), .open(_, _, _, let message), .send(_, let message):
+        message
+      case .cancel, .report, .wake: nil
+      }
+    }
+  }
+
+  var cancelled: [ClientCore.Stream] {
+    effects.compactMap { effect in
+      if case .cancel(let stream) = effect { stream } else { nil }
+    }
+  }
+
+  var wake: Instant? {
+    effects.compactMap { effect in
+      if case .wake(let due) = effect { due } else { nil }
+    }.last
+  }
+}
+
+let reset = CallFailure.lost(ConnectionFailure(endpoint: "a:1", reason: "reset"))
+let refused = CallFailure.notSent(ConnectionFailure(endpoint: "a:1", reason: "refused"))
+
+func header(_ revision: Int64) -> ResponseHeader { ResponseHeader(revision: revision) }
+
+func put(_ key: Bytes, at revision: Int64) -> Event {
+  Event(kv: KeyValue(key: key, modRevision: revision))
+}
