@@ -1,4 +1,4 @@
-/// Something that a running component cannot do, and that an administrator must fix.
+/// A failure of a running component that an administrator must fix.
 public struct Problem: Hashable, Sendable {
   public let kind: Kind
   /// The affected host, or an object as `KIND/NAMESPACE/NAME`. It is "" for the component itself.

@@ -22,8 +22,8 @@ public struct CgroupHierarchy: Hashable, Sendable {
     }
   }
 
-  /// The folder of this process' own group for a controller, v1 before v2; nil where the host does
-  /// not offer it.
+  /// Returns the directory of this process's cgroup for a controller, preferring v1 to v2. Returns
+  /// nil if the host does not have the controller.
   public func ownDirectory(controller: String) -> String? {
     if let mount = controllerMounts[controller], let group = ownGroups[controller] {
       return mount + (group == "/" ? "" : group)
@@ -34,16 +34,16 @@ public struct CgroupHierarchy: Hashable, Sendable {
     return nil
   }
 
-  /// Why a v2 controller does not reach a group.
+  /// The reason why a v2 controller could not be enabled for a cgroup.
   public struct DelegationFailure: Error, Hashable, Sendable {
     public let controller: String
-    /// The file that does not name it.
+    /// The cgroup.subtree_control file that does not list the controller.
     public let path: String
     public let cause: Errno
   }
 
-  /// Enables v2 controllers at each level from the mount's root to `directory`, because a cgroup has
-  /// only those in its parent's cgroup.subtree_control (cgroups(7)). Returns those that failed.
+  /// Enables v2 controllers at each level from the mount's root to `directory`, because a cgroup
+  /// has only those in its parent's cgroup.subtree_control (cgroups(7)). Returns those that failed.
   public func delegate(_ controllers: [String], below directory: String) -> [DelegationFailure] {
     guard let root = unifiedMount, directory == root || directory.hasPrefix(bytes: root + "/")
     else {
@@ -111,7 +111,7 @@ public struct CgroupHierarchy: Hashable, Sendable {
     return CgroupHierarchy(mountInfo: mounts, groups: groups, unifiedControllers: controllers)
   }
 
-  /// From the texts of mountinfo (proc_pid_mountinfo(5)), cgroup (cgroups(7)) and
+  /// Parses the contents of mountinfo (proc_pid_mountinfo(5)), cgroup (cgroups(7)) and
   /// cgroup.controllers.
   public init(mountInfo: String, groups: String, unifiedControllers: String) {
     var own: [String: String] = [:]

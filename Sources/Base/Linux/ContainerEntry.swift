@@ -3,10 +3,12 @@ internal import CLinux
 
 // Safety: every pointer outlives its call, which keeps none; a forked child has its own copies.
 
-/// A command that joins a running container, with the walls that it takes on before it runs.
+/// A command to run in an existing container, with the restrictions that are applied before it
+/// starts.
 ///
-/// The container can make the command's program a link to `/proc/self/exe`, and so come to hold the
-/// caller's own program. Only a process that runs from `Mounts.readOnlyView` should start one.
+/// The container can make the command's program a link to `/proc/self/exe`, and so gain access to
+/// the caller's own executable. Only a process that runs from `Mounts.readOnlyView` should start
+/// one.
 public struct ContainerEntry: Sendable {
   /// The paths in the container at which the program is tried, in order.
   public var programs: [String] = []
@@ -23,13 +25,13 @@ public struct ContainerEntry: Sendable {
   public var seccompFilter = Bytes()
   public var oomScoreAdjustment = 0
   public var cgroupFiles: [String] = []
-  /// The container has a user namespace other than the caller's.
+  /// Whether the container's user namespace differs from the caller's.
   public var joinsUserNamespace = false
 
   public init() {}
 
-  /// Starts a child that leads a session and ends with the command's code, without waiting for
-  /// anything. Where the command cannot be started, the child says why on `output`.
+  /// Starts a child that leads a session and exits with the command's exit code. It does not wait.
+  /// If the command cannot be started, the child writes the reason to `output`.
   public func start(
     beside process: borrowing ProcessDescriptor, output: borrowing FileDescriptor
   ) throws(Errno) -> Process {

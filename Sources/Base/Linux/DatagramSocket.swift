@@ -1,13 +1,14 @@
 public import Base
 internal import CLinux
 
-// Safety: the kernel keeps within the bounds that it is given, and keeps no pointer.
+// Safety: the kernel stays within the given bounds, and retains no pointer.
 
-/// A non-blocking UDP socket; closed when this value ends.
+/// A non-blocking UDP socket. It is closed when this value is destroyed.
 public struct DatagramSocket: ~Copyable {
   private let descriptor: FileDescriptor
 
-  /// A server holds a few thousand small datagrams while its process waits for a processor.
+  /// A server's buffer size, which holds a few thousand small datagrams while its process waits for
+  /// a CPU.
   private static let serverBufferBytes: Int32 = 2 << 20
 
   private init(for address: SocketAddress) throws(Errno) {
@@ -36,8 +37,8 @@ public struct DatagramSocket: ~Copyable {
     return socket
   }
 
-  /// Opens a client's socket on a port that the kernel draws at random. It hears only this peer,
-  /// and `receive` throws when ICMP says that the peer cannot be reached.
+  /// Opens a client socket on a random port that the kernel chooses. It receives only from this
+  /// peer, and `receive` throws if ICMP reports that the peer is unreachable.
   public static func connect(to address: SocketAddress) throws(Errno) -> DatagramSocket {
     let socket = try DatagramSocket(for: address)
     var system = address.system
@@ -45,7 +46,7 @@ public struct DatagramSocket: ~Copyable {
     return socket
   }
 
-  /// Sends one datagram; throws `wouldBlock` where the kernel's buffer is full.
+  /// Sends one datagram. Throws `wouldBlock` if the kernel's buffer is full.
   public func send(_ bytes: Bytes, to peer: SocketAddress) throws(Errno) {
     var system = peer.system
     let outcome = unsafe bytes.withUnsafeBytes {
@@ -54,7 +55,7 @@ public struct DatagramSocket: ~Copyable {
     _ = try check(outcome)
   }
 
-  /// Takes the next datagram, cut to the buffer's size; nil where none waits.
+  /// Receives the next datagram, truncated to the buffer's size. Returns nil if none is pending.
   public func receive(
     into buffer: UnsafeMutableRawBufferPointer
   ) throws(Errno) -> (count: Int, peer: SocketAddress)? {

@@ -1,6 +1,6 @@
 internal import CLinux
 
-/// A file that stands for a device.
+/// A block or character device file.
 public struct DeviceNode: Hashable, Sendable {
   public let isBlock: Bool
   public let major: UInt32
@@ -9,7 +9,7 @@ public struct DeviceNode: Hashable, Sendable {
   public let user: UInt32
   public let group: UInt32
 
-  /// Nil where the path is anything else, a link to a device included.
+  /// Returns nil if the path is anything else, including a link to a device.
   public init?(at path: String) {
     var node = clinux_device_node()
     // Safety: the call reads the path and fills the local value.

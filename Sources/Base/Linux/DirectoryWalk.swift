@@ -1,32 +1,32 @@
 internal import CLinux
 
-// Safety: the calls read names up to their zero and keep no pointer.
+// Safety: the calls read zero-terminated names and retain no pointer.
 
-/// A walk through a tree that somebody else fills, such as a container.
+/// Walks a directory tree that an untrusted process, such as a container, may modify.
 ///
-/// It follows no link and enters no mount, also while the tree changes. Names need not be UTF-8,
-/// and the tree may be deeper than a path can be long.
+/// It follows no symbolic link and crosses no mount point, even while the tree changes. Names need
+/// not be UTF-8, and the tree may be deeper than the maximum path length.
 public enum DirectoryWalk {
-  /// One name in a folder. It is valid only during its visit.
+  /// One directory entry. It is valid only during its visit.
   public struct Entry {
     public let status: FileStatus
     fileprivate let directory: Int32
-    /// Ends with a zero.
+    /// The zero-terminated name.
     fileprivate let name: [CChar]
 
-    /// Gives the file to a group and adds permission bits. A link is refused.
+    /// Sets the file's group and adds permission bits. Throws for a symbolic link.
     public func share(with group: UInt32, adding bits: UInt32) throws(Errno) {
       let withoutLinks: UInt64 = 0x04
       let file = FileDescriptor(
         owning: try check(unsafe clinux_open_path(directory, name, withoutLinks)))
-      // The name may have been given to another file since `status` was taken.
+      // The name may refer to another file since `status` was read.
       let mode = try file.status().mode
       _ = try check(clinux_set_group(file.rawValue, group))
       try Files.setMode(file.procPath, mode | bits)
       try file.close()
     }
 
-    /// Sets both the user and the group. A link is changed itself.
+    /// Sets both the user and the group. A symbolic link is not followed.
     public func setOwner(_ id: UInt32) throws(Errno) {
       _ = try check(unsafe clinux_set_owner(rawPath, Int64(id), Int64(id)))
     }
@@ -44,7 +44,7 @@ public enum DirectoryWalk {
     }
   }
 
-  /// A folder on the way down from the root.
+  /// A directory on the path from the root.
   private struct Level {
     let name: [CChar]
     let status: FileStatus
@@ -68,8 +68,9 @@ public enum DirectoryWalk {
     }
   }
 
-  /// Visits everything below `root`, each folder after its contents. A file that vanishes meanwhile
-  /// is passed over. Throws `.wouldBlock` where a folder was moved while the walk was in it.
+  /// Visits everything below `root`, each directory after its contents. Files that are deleted
+  /// during the walk are skipped. Throws `.wouldBlock` if a directory was moved while the walk was
+  /// in it.
   public static func visit(_ root: String, _ body: (Entry) throws(Errno) -> Void) throws(Errno) {
     let options: OpenOptions = [.read, .directory, .noFollow]
     var directory = try Files.open(root, options)
@@ -93,7 +94,7 @@ public enum DirectoryWalk {
           directory = inner
         } else {
           guard let outer = above.popLast() else { return }
-          // Climbing by ".." keeps one descriptor open, however deep the tree is.
+          // Ascending through ".." needs only one open descriptor, regardless of the tree's depth.
           directory = try Files.open("..", in: directory, options)
           let found = try directory.status()
           guard (found.device, found.inode) == (outer.status.device, outer.status.inode) else {

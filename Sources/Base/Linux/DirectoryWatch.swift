@@ -1,14 +1,14 @@
 internal import CLinux
 
-/// Tells when names in folders are written and closed, moved in or removed, inotify(7).
+/// Reports when files in directories are written and closed, moved in or removed, inotify(7).
 public struct DirectoryWatch: ~Copyable {
-  /// Names one watched folder.
+  /// Identifies one watched directory.
   public struct Token: Hashable, Sendable {
     let number: Int32
   }
 
   public struct Change: Hashable, Sendable {
-    /// Nil where the kernel dropped changes: anything may have changed.
+    /// The directory, or nil if the kernel dropped events, in which case anything may have changed.
     public let directory: Token?
     public let name: String
   }
@@ -19,11 +19,11 @@ public struct DirectoryWatch: ~Copyable {
     descriptor = FileDescriptor(owning: try check(clinux_inotify()))
   }
 
-  /// Readable while changes wait.
+  /// The descriptor, which is readable while changes are pending.
   public var rawValue: Int32 { descriptor.rawValue }
 
-  /// The same folder again gives the same token. `writes`: every write is told, and names that are
-  /// made.
+  /// Watches a directory. Adding it again returns the same token. With `writes`, every write and
+  /// every created entry is reported too.
   public func add(_ directory: String, writes: Bool = false) throws(Errno) -> Token {
     // Safety: the pointer is read during the call only.
     Token(
@@ -39,7 +39,7 @@ public struct DirectoryWatch: ~Copyable {
     _ = try check(clinux_inotify_unwatch(descriptor.rawValue, token.number))
   }
 
-  /// The changes that wait, in their order.
+  /// Returns the pending changes in order.
   public func readChanges() throws(Errno) -> [Change] {
     var changes: [Change] = []
     // Safety: the callback runs during the call only, on this thread, and copies the name.

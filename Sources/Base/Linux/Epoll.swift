@@ -2,7 +2,7 @@ internal import CLinux
 
 /// Level-triggered readiness of many descriptors, epoll(7).
 public struct Epoll: ~Copyable {
-  /// What a descriptor is ready for, or is asked about.
+  /// The events that a descriptor is ready for, or is watched for.
   public struct Readiness: OptionSet, Hashable, Sendable {
     public let rawValue: UInt32
 
@@ -12,11 +12,11 @@ public struct Epoll: ~Copyable {
 
     public static let readable = Readiness(rawValue: 0x001)
     public static let writable = Readiness(rawValue: 0x004)
-    /// Reported always.
+    /// An error occurred. It is always reported.
     public static let failed = Readiness(rawValue: 0x008)
-    /// Both directions are closed; reported always.
+    /// Both directions are closed. It is always reported.
     public static let hungUp = Readiness(rawValue: 0x010)
-    /// The peer will send no more.
+    /// The peer will send no more data.
     public static let peerClosed = Readiness(rawValue: 0x2000)
     /// An interest only: each event is reported once, even if the descriptor stays ready.
     public static let edgeTriggered = Readiness(rawValue: 1 << 31)
@@ -43,7 +43,7 @@ public struct Epoll: ~Copyable {
     _ = try check(clinux_epoll_remove(descriptor.rawValue, number))
   }
 
-  /// Waits up to `milliseconds` (-1: without end) and puts at most 256 events into `events`.
+  /// Waits up to `milliseconds` (-1 for no limit), and appends at most 256 events to `events`.
   public mutating func wait(
     milliseconds: Int32, into events: inout [(data: UInt64, readiness: Readiness)]
   ) throws(Errno) {
@@ -59,11 +59,11 @@ public struct Epoll: ~Copyable {
   }
 }
 
-/// A counter that one thread raises and another waits for, eventfd(2).
+/// A counter that one thread increments and another waits for, eventfd(2).
 public struct EventDescriptor: ~Copyable, Sendable {
   private let descriptor: FileDescriptor
 
-  /// A blocking one makes `take` wait for a signal. A semaphore wakes one taker per signal.
+  /// With `blocking`, `consume` waits for a signal. With `semaphore`, each signal wakes one waiter.
   public init(blocking: Bool, semaphore: Bool = false) throws(Errno) {
     let outcome = clinux_eventfd(blocking ? 0 : 1, semaphore ? 1 : 0)
     descriptor = FileDescriptor(owning: try check(outcome))
@@ -74,12 +74,12 @@ public struct EventDescriptor: ~Copyable, Sendable {
   /// May be called on any thread.
   public func signal() {
     let outcome = clinux_eventfd_signal(descriptor.rawValue)
-    // Would block: the counter is at its end, so the reader is awake already.
+    // EAGAIN means that the counter is at its maximum, so the reader is already awake.
     precondition(
       outcome == 0 || -outcome == Errno.wouldBlock.rawValue, "an eventfd cannot be written")
   }
 
-  /// Resets the counter; where it blocks, waits until it is raised.
+  /// Resets the counter. A blocking descriptor first waits until it is incremented.
   public func consume() {
     _ = clinux_eventfd_take(descriptor.rawValue)
   }
@@ -130,7 +130,8 @@ public struct Signal: Hashable, Comparable, Sendable {
 
   public static func < (left: Signal, right: Signal) -> Bool { left.number < right.number }
 
-  /// Ignores the signal in this process; its children get the default back from `Process.spawn`.
+  /// Ignores the signal in this process. `Process.spawn` restores the default action for its
+  /// children.
   public func ignore() {
     clinux_signal_ignore(number)
   }
@@ -151,8 +152,8 @@ public struct Signal: Hashable, Comparable, Sendable {
 public struct SignalDescriptor: ~Copyable {
   private let descriptor: FileDescriptor
 
-  /// Blocks the signals in the calling thread and in those it starts later: call it before any
-  /// other thread runs, else that one still takes them in the default way.
+  /// Blocks the signals in the calling thread and in threads that it starts later. Call it before
+  /// any other thread runs, or that thread still handles them with the default action.
   public init(_ signals: [Signal]) throws(Errno) {
     let mask = Signal.mask(signals)
     _ = try check(clinux_signals_block(mask))
@@ -161,7 +162,7 @@ public struct SignalDescriptor: ~Copyable {
 
   public var rawValue: Int32 { descriptor.rawValue }
 
-  /// The next pending signal.
+  /// Returns the next pending signal, or nil.
   public func next() throws(Errno) -> Signal? {
     let outcome = clinux_signalfd_take(descriptor.rawValue)
     if -outcome == Errno.wouldBlock.rawValue { return nil }

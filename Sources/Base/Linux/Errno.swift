@@ -3,8 +3,8 @@ internal import CLinux
 /// A failed system call's number, as errno(3) lists them.
 public struct Errno: Error, Hashable, Sendable {
   public let rawValue: Int32
-  /// The kernel's own words for the failure, which only netlink gives. Errors with the same number
-  /// are equal, whatever their words.
+  /// The kernel's error message, which only netlink provides. Errors with the same number are
+  /// equal, regardless of their message.
   public let explanation: String?
 
   public init(rawValue: Int32, explanation: String? = nil) {
@@ -56,7 +56,7 @@ public struct Errno: Error, Hashable, Sendable {
 }
 
 extension Errno: CustomStringConvertible {
-  /// The C library's text, such as `No such file or directory`, and any explanation behind it.
+  /// The C library's message, such as `No such file or directory`, followed by any explanation.
   public var description: String {
     var buffer = [CChar](repeating: 0, count: 128)
     // Safety: the call writes at most `count` bytes and ends them with a zero.
@@ -73,7 +73,7 @@ func text(ofCString characters: [CChar]) -> String {
   return String(decoding: characters[..<end].map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
 }
 
-/// The value of a CLinux call, which answers a negated errno where it failed.
+/// Returns the result of a CLinux call, or throws if it is a negated errno.
 @inline(__always)
 func check<Value: SignedInteger & FixedWidthInteger>(_ value: Value) throws(Errno) -> Value {
   guard value >= 0 else { throw Errno(rawValue: Int32(-value)) }

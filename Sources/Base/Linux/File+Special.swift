@@ -1,17 +1,17 @@
 public import Base
 internal import CLinux
 
-// Safety: the calls read their texts and keep no pointer.
+// Safety: the calls read their strings and retain no pointer.
 
-/// Owners, special files, and paths that others control.
+/// File ownership, special files, and untrusted paths.
 extension Files {
-  /// Nil keeps the user or the group. A link is changed itself, not what it leads to.
+  /// Sets the owner. Nil leaves the user or the group unchanged. A symbolic link is not followed.
   public static func setOwner(_ path: String, user: UInt32?, group: UInt32?) throws(Errno) {
     let (user, group) = (user.map { Int64($0) } ?? -1, group.map { Int64($0) } ?? -1)
     _ = try check(unsafe clinux_set_owner(path, user, group))
   }
 
-  /// The kinds of file that mknod(2) makes, by their bits in a mode.
+  /// The file types that mknod(2) creates, by their mode bits.
   public enum NodeKind: UInt32, Sendable {
     case fifo = 0o010000
     case characterDevice = 0o020000
@@ -24,13 +24,13 @@ extension Files {
     _ = try check(unsafe clinux_make_node(path, kind.rawValue | mode, major, minor))
   }
 
-  /// Tells the file system that the folders which will be made in this one are unrelated, so that
-  /// it places them apart (the attribute `T` of chattr(1)). It is a hint, and only ext4 takes it.
+  /// Tells the file system that future subdirectories of this directory are unrelated, so that it
+  /// allocates them apart (the attribute `T` of chattr(1)). It is a hint that only ext4 uses.
   public static func spreadDirectories(in path: String) {
     unsafe clinux_spread_folders(path)
   }
 
-  /// Makes an executable file in memory that nobody can change any more, memfd_create(2).
+  /// Creates a sealed, immutable executable file in memory, memfd_create(2).
   public static func seal(_ contents: Bytes, named name: String) throws(Errno) -> FileDescriptor {
     let file = FileDescriptor(owning: try check(unsafe clinux_memory_file(name, 1)))
     try file.write(contents)
@@ -43,16 +43,16 @@ extension Files {
     FileDescriptor(owning: try check(unsafe clinux_memory_file(name, 0)))
   }
 
-  /// How a path is kept within a folder, by the `RESOLVE_` flags of openat2(2).
+  /// How a path is confined to a directory, by the `RESOLVE_` flags of openat2(2).
   public enum Confinement: UInt64, Sendable {
-    /// A link or a `..` that leads out of the folder is an error.
+    /// A link or a `..` that leads out of the directory is an error.
     case beneath = 0x08
-    /// The folder is taken for the root, as a container takes it.
+    /// The directory is treated as the root, as in a container.
     case asRoot = 0x10
   }
 
-  /// Finds a path whose links somebody else may have made. The answer only names the file
-  /// (`O_PATH`): open or mount its `procPath` to use it.
+  /// Resolves a path that may contain untrusted links. The result is an `O_PATH` descriptor: open
+  /// or mount its `procPath` to use the file.
   public static func locate(
     _ path: String, in directory: borrowing FileDescriptor, _ confinement: Confinement
   ) throws(Errno) -> FileDescriptor {
@@ -62,7 +62,7 @@ extension Files {
 }
 
 extension FileDescriptor {
-  /// A path that leads this process to the very same file, as long as the descriptor is open.
+  /// A path by which this process reaches exactly this file, as long as the descriptor is open.
   public var procPath: String { "/proc/self/fd/\(rawValue)" }
 }
 

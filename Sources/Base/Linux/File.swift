@@ -14,14 +14,14 @@ public struct OpenOptions: OptionSet, Sendable {
   public static let create = OpenOptions(rawValue: 4)
   public static let truncate = OpenOptions(rawValue: 8)
   public static let append = OpenOptions(rawValue: 16)
-  /// With `create`: fails where the file exists.
+  /// With `create`, fails if the file exists.
   public static let exclusive = OpenOptions(rawValue: 32)
   public static let directory = OpenOptions(rawValue: 64)
   public static let nonblocking = OpenOptions(rawValue: 128)
   public static let noFollow = OpenOptions(rawValue: 256)
 }
 
-/// What a name stands for.
+/// The metadata of a file, stat(2).
 public struct FileStatus: Hashable, Sendable {
   /// The kinds of file, by their bits in a mode (inode(7)).
   public enum Kind: UInt32, Sendable {
@@ -39,15 +39,15 @@ public struct FileStatus: Hashable, Sendable {
   public let mode: UInt32
   public let owner: UInt32
   public let group: UInt32
-  /// The number of names that the file has.
+  /// The number of hard links.
   public let linkCount: UInt64
   public let device: UInt64
   public let inode: UInt64
-  /// Bytes.
+  /// The size in bytes.
   public let size: UInt64
-  /// Bytes that the file takes up on the disk.
+  /// The disk space that the file uses, in bytes.
   public let allocatedBytes: UInt64
-  /// Nanoseconds since 1970.
+  /// The modification time, in nanoseconds since 1970.
   public let modifiedNanoseconds: Int64
 
   init(_ status: clinux_status) {
@@ -64,19 +64,21 @@ public struct FileStatus: Hashable, Sendable {
   }
 }
 
-/// Room on a file system.
+/// The total and available space of a file system.
 public struct FileSystemSpace: Hashable, Sendable {
   public let totalBytes: UInt64
-  /// Free to processes without privilege.
+  /// The bytes available to unprivileged processes.
   public let availableBytes: UInt64
-  /// Both are zero on a file system that makes inodes as it needs them, such as btrfs.
+  /// The inode counts. Both are zero on a file system that allocates inodes dynamically, such as
+  /// btrfs.
   public let totalInodes: UInt64
   public let freeInodes: UInt64
   /// The magic number that statfs(2) lists: 0x63677270 is cgroup v2, 0x01021994 tmpfs.
   public let fileSystem: UInt64
 }
 
-/// Files by path. A path is relative to `directory` where one is given, else to the working directory.
+/// File operations by path. A path is relative to `directory` if one is given, and otherwise to the
+/// working directory.
 public enum Files {
   public static func open(
     _ path: String, _ options: OpenOptions, mode: UInt32 = 0o600
@@ -94,13 +96,13 @@ public enum Files {
     return FileDescriptor(owning: try check(outcome))
   }
 
-  /// A file's whole contents.
+  /// Returns a file's entire contents.
   public static func read(_ path: String) throws(Errno) -> Bytes {
     try open(path, .read).readToEnd()
   }
 
-  /// Replaces a file so that a reader or a crash sees the old contents or the new ones: written
-  /// beside it, synced, renamed over it, folder synced.
+  /// Replaces a file atomically and durably: it writes and syncs a temporary file, renames it over
+  /// the target, and syncs the directory.
   public static func replace(_ path: String, with bytes: Bytes, mode: UInt32 = 0o600) throws(Errno)
   {
     let temporaryPath = path + ".new"
@@ -118,7 +120,7 @@ public enum Files {
     _ = try check(unsafe clinux_rename(clinux_at_cwd, source, target))
   }
 
-  /// Both below one folder.
+  /// Renames a file. Both paths are relative to the directory.
   public static func rename(
     _ source: String, to target: String, in directory: borrowing FileDescriptor
   ) throws(Errno) {
@@ -139,13 +141,13 @@ public enum Files {
     _ = try check(unsafe clinux_unlink(clinux_at_cwd, path, 0))
   }
 
-  /// The folder must be empty.
+  /// Removes a directory, which must be empty.
   public static func removeDirectory(_ path: String) throws(Errno) {
     _ = try check(unsafe clinux_unlink(clinux_at_cwd, path, 1))
   }
 
-  /// Removes a file or a folder with all below it; links are removed, not followed. Nothing there
-  /// is no error.
+  /// Removes a file or a directory recursively. Links are removed, not followed. A missing path is
+  /// not an error.
   public static func removeTree(_ path: String) throws(Errno) {
     do {
       guard try status(path, followLinks: false).kind == .directory else { return try remove(path) }
@@ -177,12 +179,12 @@ public enum Files {
     }
   }
 
-  /// Names in a folder but `.` and `..`, sorted.
+  /// Returns the sorted names in a directory, without `.` and `..`.
   public static func list(_ path: String) throws(Errno) -> [String] {
     try names(clinux_at_cwd, path)
   }
 
-  /// Names in a folder below another, sorted.
+  /// Returns the sorted names in a directory whose path is relative to another directory.
   public static func list(_ path: String, in directory: borrowing FileDescriptor) throws(Errno)
     -> [String]
   {
@@ -195,7 +197,7 @@ public enum Files {
     return FileStatus(status)
   }
 
-  /// Whether something has that name; false too where the way to it cannot be searched.
+  /// Returns whether the path exists. It is also false if a parent directory cannot be searched.
   public static func exists(_ path: String) -> Bool {
     var status = clinux_status()
     return unsafe clinux_status(clinux_at_cwd, path, 1, &status) == 0
@@ -218,7 +220,7 @@ public enum Files {
     _ = try check(unsafe clinux_symlink(target, clinux_at_cwd, path))
   }
 
-  /// Where a symbolic link points.
+  /// Returns the target of a symbolic link.
   public static func linkTarget(_ path: String) throws(Errno) -> String {
     var buffer = [CChar](repeating: 0, count: 4097)
     // Safety: the call writes at most 4096 bytes; the last stays zero.
@@ -229,12 +231,12 @@ public enum Files {
     return text(ofCString: buffer)
   }
 
-  /// Names made, renamed or removed in the folder are durable when this returns.
+  /// Makes the entries that were created, renamed or removed in the directory durable.
   public static func syncDirectory(_ path: String) throws(Errno) {
     try open(path, [.read, .directory]).sync()
   }
 
-  /// The folder part of a path: `.` where it has none.
+  /// Returns the directory part of a path, or `.` if it has none.
   public static func directory(of path: String) -> String {
     guard let parent = path.split(atLast: "/")?.before else { return "." }
     return parent.isEmpty ? "/" : String(parent)

@@ -1,30 +1,30 @@
 public import Base
 internal import CLinux
 
-/// An open file, socket or kernel object; closed when this value ends.
+/// An open file, socket or kernel object. It is closed when this value is destroyed.
 public struct FileDescriptor: ~Copyable, Sendable {
-  /// The kernel's number, for `Epoll` and for calls that only borrow.
+  /// The descriptor number, for `Epoll` and for calls that do not take ownership.
   public let rawValue: Int32
 
-  /// Takes over a descriptor that nothing else closes.
+  /// Takes ownership of a descriptor. No other code may close it.
   public init(owning rawValue: Int32) {
     precondition(rawValue >= 0, "a descriptor is not negative")
     self.rawValue = rawValue
   }
 
   deinit {
-    // What close(2) reports concerns earlier writes, which `sync` has reported already.
+    // Errors from close(2) concern earlier writes, and `sync` has already reported them.
     _ = clinux_close(rawValue)
   }
 
-  /// Closes now and reports what close(2) says.
+  /// Closes the descriptor and throws any error from close(2).
   public consuming func close() throws(Errno) {
     let number = rawValue
     discard self
     _ = try check(clinux_close(number))
   }
 
-  /// Gives the number away: the caller closes it.
+  /// Returns the descriptor number and gives up ownership. The caller must close it.
   public consuming func release() -> Int32 {
     let number = rawValue
     discard self
@@ -40,20 +40,20 @@ public struct FileDescriptor: ~Copyable, Sendable {
     _ = try check(clinux_nonblocking(rawValue))
   }
 
-  /// Up to `count` bytes; empty at the end of the file. `Errno.wouldBlock` where nothing is there
-  /// yet.
+  /// Reads up to `count` bytes. Returns no bytes at the end of the file, and throws
+  /// `Errno.wouldBlock` if no data is available yet.
   public borrowing func read(_ count: Int) throws(Errno) -> Bytes {
     let number = rawValue
     return try unsafe readInto(count) { pointer in unsafe clinux_read(number, pointer, count) }
   }
 
-  /// Up to `count` bytes from `offset`; fewer only at the end of the file.
+  /// Reads `count` bytes from `offset`, or fewer at the end of the file.
   public borrowing func read(_ count: Int, at offset: UInt64) throws(Errno) -> Bytes {
     let number = rawValue
     return try unsafe readInto(count) { pointer in
       var done: Int64 = 0
       while done < count {
-        // Safety: writes behind what was read, at most up to `count` bytes in all.
+        // Safety: writes after the bytes already read, and at most `count` bytes in total.
         let bytesRead = unsafe clinux_pread(
           number, pointer?.advanced(by: Int(done)), count - Int(done), Int64(offset) + done)
         if bytesRead < 0 { return bytesRead }
@@ -64,7 +64,7 @@ public struct FileDescriptor: ~Copyable, Sendable {
     }
   }
 
-  /// All bytes from here to the end of the file.
+  /// Reads from the current position to the end of the file.
   public borrowing func readToEnd() throws(Errno) -> Bytes {
     var buffer = ByteBuffer()
     while true {
@@ -74,7 +74,7 @@ public struct FileDescriptor: ~Copyable, Sendable {
     }
   }
 
-  /// Writes from the start of `bytes` and answers how many were taken.
+  /// Writes a prefix of `bytes` and returns the number of bytes written.
   @discardableResult
   public borrowing func writeSome(_ bytes: Bytes) throws(Errno) -> Int {
     let number = rawValue
@@ -107,13 +107,13 @@ public struct FileDescriptor: ~Copyable, Sendable {
     _ = try check(outcome)
   }
 
-  /// fdatasync(2): what was written is durable, and the size that reading it needs.
+  /// Makes the written data and the file size durable with fdatasync(2).
   public borrowing func syncData() throws(Errno) { _ = try check(clinux_fdatasync(rawValue)) }
 
-  /// fsync(2): for a folder, its names are durable.
+  /// Calls fsync(2). For a directory, this makes its entries durable.
   public borrowing func sync() throws(Errno) { _ = try check(clinux_fsync(rawValue)) }
 
-  /// Reserves space; `Errno.notSupported` where the file system cannot.
+  /// Preallocates space. Throws `Errno.notSupported` if the file system cannot.
   public borrowing func allocate(from offset: UInt64, count: UInt64) throws(Errno) {
     _ = try check(clinux_allocate(rawValue, Int64(offset), Int64(count)))
   }
@@ -128,8 +128,8 @@ public struct FileDescriptor: ~Copyable, Sendable {
     return FileStatus(status)
   }
 
-  /// flock(2) without waiting: false where another open file holds the lock. It ends when the last
-  /// descriptor of this open file closes, also on a crash.
+  /// Calls flock(2) without blocking. Returns false if another open file holds the lock. The lock
+  /// is released when the last descriptor of this open file is closed, even by a crash.
   public borrowing func tryLock(exclusive: Bool = true) throws(Errno) -> Bool {
     try check(clinux_lock(rawValue, exclusive ? 1 : 0, 0)) == 1
   }
@@ -151,7 +151,7 @@ public struct FileDescriptor: ~Copyable, Sendable {
     _ count: Int, _ body: (UnsafeMutableRawPointer?) -> Int64
   ) throws(Errno) -> Bytes {
     var outcome: Int64 = 0
-    // Safety: `body` writes at most `count` bytes and answers how many.
+    // Safety: `body` writes at most `count` bytes and returns the number written.
     let array = unsafe [UInt8](unsafeUninitializedCapacity: count) { buffer, filled in
       outcome = unsafe body(UnsafeMutableRawPointer(buffer.baseAddress))
       filled = max(0, Int(outcome))
@@ -177,14 +177,15 @@ public struct Pipe: ~Copyable {
     writer = FileDescriptor(owning: ends[1])
   }
 
-  /// The end to read from; the other closes, so that this process does not keep the pipe open.
+  /// Returns the read end and closes the write end, so that this process does not keep the pipe
+  /// open.
   public consuming func takeReader() -> FileDescriptor { reader }
 
-  /// The end to write to; the other closes.
+  /// Returns the write end and closes the read end.
   public consuming func takeWriter() -> FileDescriptor { writer }
 }
 
-/// The process' own standard streams, borrowed: never closed.
+/// The standard streams of the process. They are never closed.
 public enum StandardStream: Int32, Sendable {
   case input = 0
   case output = 1
@@ -192,7 +193,7 @@ public enum StandardStream: Int32, Sendable {
 
   public var isTerminal: Bool { clinux_is_terminal(rawValue) == 1 }
 
-  /// Columns of the terminal; nil where this is none.
+  /// The width of the terminal, or nil if the stream is not a terminal.
   public var terminalColumns: Int? {
     let columns = clinux_terminal_columns(rawValue)
     return columns > 0 ? Int(columns) : nil
@@ -216,10 +217,10 @@ public enum StandardStream: Int32, Sendable {
     }
   }
 
-  /// Up to `count` bytes; empty at the end.
+  /// Reads up to `count` bytes. Returns no bytes at the end of the stream.
   public func read(_ count: Int) throws(Errno) -> Bytes {
     var outcome: Int64 = 0
-    // Safety: the call writes at most `count` bytes and answers how many.
+    // Safety: the call writes at most `count` bytes and returns the number written.
     let array = unsafe [UInt8](unsafeUninitializedCapacity: count) { buffer, filled in
       outcome = unsafe clinux_read(rawValue, buffer.baseAddress, count)
       filled = max(0, Int(outcome))

@@ -3,8 +3,8 @@ internal import CLinux
 
 // Safety: the kernel reads the arrays during the calls, and their lengths are checked before.
 
-/// A non-blocking socket for whole Ethernet frames of one type on one link. No firewall for IP
-/// sees them. Of IPv6 it receives only neighbour solicitations.
+/// A non-blocking socket for raw Ethernet frames of one type on one link. The frames bypass IP
+/// firewalls. For IPv6, it receives only neighbour solicitations.
 public struct FrameSocket: ~Copyable {
   private let descriptor: FileDescriptor
   private let link: Int32
@@ -19,7 +19,7 @@ public struct FrameSocket: ~Copyable {
 
   public var rawValue: Int32 { descriptor.rawValue }
 
-  /// Receives the frames for a multicast hardware address too.
+  /// Joins a multicast hardware address, so that its frames are also received.
   public func join(_ group: [UInt8]) throws(Errno) {
     precondition(group.count == 6, "a hardware address has six bytes")
     _ = try check(unsafe clinux_frame_join(rawValue, link, group))
@@ -27,12 +27,12 @@ public struct FrameSocket: ~Copyable {
 
   public func send(_ frame: Bytes) throws(Errno) { _ = try descriptor.writeSome(frame) }
 
-  /// Takes the next frame, and throws `wouldBlock` if none waits.
+  /// Returns the next frame. Throws `wouldBlock` if none is pending.
   public func receive() throws(Errno) -> Bytes { try descriptor.read(Self.frameBytesMax) }
 }
 
-/// Keeps the host in an IPv6 multicast group on one link for as long as it lives. Switches that
-/// listen to MLD send a group's packets only to its members.
+/// Keeps the host in an IPv6 multicast group on one link for the lifetime of this object. Switches
+/// with MLD snooping send a group's packets only to its members.
 public final class GroupMembership {
   private let descriptor: FileDescriptor
 

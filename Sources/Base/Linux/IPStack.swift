@@ -1,14 +1,14 @@
 public import Base
 
-/// The switches of IPv4 and IPv6 in the calling thread's network namespace; see the kernel's
-/// "IP Sysctl".
+/// The IPv4 and IPv6 sysctls of the calling thread's network namespace; see the kernel's "IP
+/// Sysctl".
 public enum IPStack {
   private static let ipv6Directory = "/proc/sys/net/ipv6/conf"
 
-  /// The families that the kernel has. It may have been started without IPv6.
+  /// The IP families that the kernel supports. It may have been booted without IPv6.
   public static var families: [IPFamily] { Files.exists(ipv6Directory) ? [.v4, .v6] : [.v4] }
 
-  /// Makes the host a router, and tells whether it was none before.
+  /// Enables IP forwarding. Returns true if it was disabled before.
   @discardableResult
   public static func enableForwarding(_ family: IPFamily) throws(Errno) -> Bool {
     let path = family == .v4 ? "/proc/sys/net/ipv4/ip_forward" : ipv6Path("forwarding", of: "all")
@@ -18,20 +18,21 @@ public enum IPStack {
     return true
   }
 
-  /// Switches IPv6 on or off for a link of the cluster, before it comes up. Either way no pod at
-  /// its far end can announce itself as the host's router.
+  /// Enables or disables IPv6 on a cluster link before it comes up. In both cases, a pod on the
+  /// link cannot advertise itself as the host's router.
   public static func setIPv6(_ isOn: Bool, onLink link: String) throws(Errno) {
     guard isOn else {
-      // A link has no such switch where the kernel has no IPv6, or its MTU is too small for it.
+      // The setting does not exist if the kernel has no IPv6 or the link's MTU is too small for
+      // IPv6.
       guard Files.exists(ipv6Path("disable_ipv6", of: link)) else { return }
       return try set("disable_ipv6", of: link, to: "1")
     }
-    // Looking for duplicate addresses would keep the link silent for a second.
+    // Duplicate address detection would make the link unusable for a second.
     for name in ["accept_ra", "accept_dad", "disable_ipv6"] { try set(name, of: link, to: "0") }
   }
 
-  /// By default a router ignores the advertisements of other routers. A host that has its default
-  /// route from them would lose it the moment that it begins to forward.
+  /// By default, a router ignores router advertisements. A host that gets its default route from
+  /// them would lose that route when forwarding is enabled.
   private static func keepAcceptingRouterAdvertisements() throws(Errno) {
     for link in try Files.list(ipv6Directory) where !["all", "default", "lo"].contains(link) {
       do throws(Errno) {
@@ -40,7 +41,7 @@ public enum IPStack {
         else { continue }
         try set("accept_ra", of: link, to: "2")
       } catch .notFound {
-        // The link has gone meanwhile.
+        // The link was removed in the meantime.
         continue
       }
     }

@@ -19,14 +19,13 @@ public enum Machine {
   /// CPU time that all threads of this process have used.
   public static func processCPUTime() -> Duration { .nanoseconds(clinux_process_cpu_nanoseconds()) }
 
-  /// Processors that this process may run on.
+  /// The number of processors that this process may run on.
   public static var processorCount: Int { Int(clinux_processors()) }
 
-  /// Bytes of a memory page.
+  /// The size of a memory page in bytes.
   public static var pageBytes: Int { Int(clinux_page_bytes()) }
 
-  /// The kernel's random name of this boot, proc_sys_kernel(5): another one after each start of the
-  /// machine.
+  /// Returns the kernel's random boot ID, which changes on every boot; see proc_sys_kernel(5).
   public static func bootID() throws(Errno) -> String {
     let text = try Files.read("/proc/sys/kernel/random/boot_id").text
     return String(text.split(byte: "\n").first ?? "")
@@ -50,18 +49,18 @@ public enum Machine {
     return text(ofCString: buffer)
   }
 
-  /// The kernel's number of the calling thread.
+  /// The kernel's ID of the calling thread.
   public static var threadID: Int32 { clinux_thread_id() }
 
-  /// Names the calling thread among those that live now; cheaper than `threadID`.
+  /// A value that identifies the calling thread among the running threads. Cheaper than `threadID`.
   public static var threadToken: UInt64 { clinux_thread_token() }
 
-  /// `NAME=value` each, in the order in which the process got them.
+  /// The environment variables as `NAME=value`, in their original order.
   public static var environment: [String] {
     var lines: [String] = []
     guard let list = unsafe clinux_environment() else { return [] }
     var position = 0
-    // Safety: the array ends with a null pointer, and nobody changes the environment.
+    // Safety: the array ends with a null pointer, and the environment is never modified.
     while let line = unsafe list[position] {
       unsafe lines.append(String(cString: line))
       position += 1
@@ -94,53 +93,52 @@ public enum Machine {
     _ = try check(clinux_set_limit_open_files(limit.hard, limit.hard))
   }
 
-  /// Keeps what this process frees from staying with it; to be called before threads start.
+  /// Limits the freed memory that the allocator retains. Call it before starting threads.
   ///
-  /// glibc lets the size from which on a block is a mapping of its own grow with the blocks that
-  /// are freed, up to 32 MiB (mallopt(3), M_MMAP_THRESHOLD). Buffers of a busy second then become
-  /// holes between what is kept, and each thread fills a heap of its own. Smaller blocks stay with
-  /// the heap: a mapping costs some 0.25 us for each page that is touched, which writes of 100 kB
-  /// at a time would feel.
+  /// glibc raises its mmap threshold up to 32 MiB as blocks are freed (mallopt(3),
+  /// M_MMAP_THRESHOLD). Short-lived buffers then fragment the heap, and each thread fills its own
+  /// arena. Smaller blocks still come from the heap, because a mapping costs about 0.25 us per
+  /// touched page, which would slow down writes of 100 kB.
   public static func limitHeapRetention() {
-    // Other allocators, such as AddressSanitizer's, refuse these settings and work without them.
+    // Other allocators, such as AddressSanitizer's, reject these settings and work without them.
     _ = clinux_heap_bound(1 << 20, 2)
   }
 
-  /// Uses freed blocks below `blockBytes` again, and lets `freeBytes` stay at the end of the heap.
-  /// glibc gives all above 128 KiB back, so a process that fills and frees larger buffers all the
-  /// time would get new pages for each.
+  /// Makes the allocator reuse freed blocks smaller than `blockBytes` and retain `freeBytes` at the
+  /// top of the heap. By default glibc releases everything above 128 KiB, so a process that keeps
+  /// allocating larger buffers would get new pages for each.
   public static func retainFreedMemory(blockBytes: Int32, freeBytes: Int32) {
-    // As in `limitHeapRetention`, a refusal is harmless.
+    // As in `limitHeapRetention`, a failure is harmless.
     _ = clinux_heap_keep(blockBytes, freeBytes)
   }
 
-  /// The processor's own instruction for CRC-32C; nil where it has none.
+  /// The processor's CRC-32C instruction, or nil if it has none.
   @unsafe public static var hardwareChecksumStep: CRC32C.Step? {
     unsafe clinux_crc32c_instruction()
   }
 
-  /// Lets the processor compute checksums if it can; to be called before threads start.
+  /// Enables hardware checksums if they are available. Call it before starting threads.
   public static func enableHardwareChecksums() {
     // Safety: no other thread reads it yet.
     unsafe CRC32C.acceleratedStep = hardwareChecksumStep
   }
 
-  /// The signal that this process gets when the thread that started it ends.
+  /// Sets the signal that this process receives when its parent thread exits.
   public static func setDeathSignal(_ signal: Signal?) throws(Errno) {
     _ = try check(clinux_set_death_signal(signal?.number ?? 0))
   }
 
-  /// Orphans below this process become its children, so that it can reap them.
+  /// Makes orphaned descendants children of this process, so that it can reap them.
   public static func becomeSubreaper() throws(Errno) {
     _ = try check(clinux_set_child_subreaper())
   }
 
-  /// Starts a session without a terminal; fails where this process leads its group.
+  /// Starts a session without a terminal. Fails if this process is a process group leader.
   public static func startSession() throws(Errno) {
     _ = try check(clinux_daemonize_session())
   }
 
-  /// The calling process.
+  /// The ID of the calling process.
   public static var processID: Int32 { clinux_process_id() }
 
   /// The effective user; 0 is root.
@@ -148,7 +146,7 @@ public enum Machine {
 }
 
 extension Machine {
-  /// Ends the process at once with a code, without running what is registered for its end.
+  /// Exits immediately with the code, without running exit handlers.
   public static func exit(_ code: Int32) -> Never {
     clinux_exit(code)
   }

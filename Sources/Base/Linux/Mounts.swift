@@ -1,6 +1,6 @@
 internal import CLinux
 
-// Safety: the calls read their texts and keep no pointer.
+// Safety: the calls only read their strings and keep no pointer.
 
 /// The mounts of the caller's mount namespace, mount(2).
 public enum Mounts {
@@ -36,17 +36,18 @@ public enum Mounts {
     unsafe clinux_is_mount_point(path) == 1
   }
 
-  /// Detaches every mount that is stacked at the path, with those below it. None is no error.
+  /// Detaches all mounts stacked at the path, and their submounts. Succeeds if there are none.
   public static func detach(_ path: String) throws(Errno) {
     while isMountPoint(path) {
-      // Mounts below a bound folder of the host would otherwise take the host's own with them.
+      // Otherwise, unmounting below a bind-mounted host directory would propagate to the host's
+      // mounts.
       try mount("", at: path, [.makePrivate, .recursive])
       _ = try check(unsafe clinux_unmount(path))
     }
   }
 
-  /// Removes a tree in which something may be mounted. Each mount is detached and never entered, so
-  /// that a bound folder of the host keeps its files. A path that does not exist is no error.
+  /// Removes a tree that may contain mounts. Mounts are detached and never entered, so a
+  /// bind-mounted host directory keeps its files. Succeeds if the path does not exist.
   public static func removeTree(_ path: String) throws(Errno) {
     do throws(Errno) {
       try detach(path)

@@ -1,7 +1,8 @@
 import Base
 internal import CLinux
 
-/// Namespaces that live without a process, because each is mounted on a file; namespaces(7).
+/// Namespaces that persist without a process because each is bind-mounted on a file; see
+/// namespaces(7).
 public enum Namespaces {
   /// The kinds that a single thread may enter, by their names under /proc.
   public enum Kind: String, CaseIterable, Sendable {
@@ -22,8 +23,8 @@ public enum Namespaces {
 
   private static let userNamespaceFlag: Int32 = 0x1000_0000
 
-  /// Makes a namespace and pins it to a file; `Mounts.detach` lets it go. It belongs to the user
-  /// namespace that is pinned at `users`, or else to the caller's.
+  /// Creates a namespace and pins it to a file. `Mounts.detach` releases it. It is owned by the
+  /// user namespace that is pinned at `users`, or by the caller's if that is nil.
   public static func create(_ kind: Kind, at path: String, ownedBy users: String? = nil)
     throws(Errno)
   {
@@ -40,7 +41,7 @@ public enum Namespaces {
     try pin(kind.currentThreadPath, at: path)
   }
 
-  /// Makes and pins a user namespace whose users and groups, from 0 on, are the host's `hostIDs`.
+  /// Creates and pins a user namespace that maps user and group IDs, starting at 0, to `hostIDs`.
   public static func createUserNamespace(at path: String, hostIDs: Range<UInt32>) throws(Errno) {
     let map = Bytes("0 \(hostIDs.lowerBound) \(hostIDs.count)\n")
     try withChildProcess(userNamespaceFlag, users: -1) { child throws(Errno) in
@@ -60,7 +61,7 @@ public enum Namespaces {
     return try body()
   }
 
-  /// Runs `body` in a network namespace. A socket that it makes stays in that network.
+  /// Runs `body` in a network namespace. Sockets that it creates stay in that namespace.
   public static func within<Value: ~Copyable>(
     network path: String, _ body: () throws(Errno) -> Value
   ) throws(Errno) -> Value {
@@ -72,7 +73,7 @@ public enum Namespaces {
     try enter(Files.open(path, .read), .network)
   }
 
-  /// Names the host as the UTS namespace at `path` sees it.
+  /// Sets the host name of the UTS namespace at `path`.
   public static func setHostName(_ name: String, in path: String) throws(Errno) {
     // Safety: the call reads the name up to its zero and keeps no pointer.
     _ = try within(.uts, at: path) { () throws(Errno) in
@@ -84,7 +85,7 @@ public enum Namespaces {
     _ = try check(clinux_namespace_enter(namespace.rawValue, kind.flag))
   }
 
-  /// A thread that stayed behind would do all its later work in a stranger's namespace.
+  /// Must not fail, or the thread would do all its later work in the wrong namespace.
   private static func restore(to original: borrowing FileDescriptor, _ kind: Kind) {
     let outcome = clinux_namespace_enter(original.rawValue, kind.flag)
     precondition(outcome == 0, "a thread can return to its own namespace")
@@ -95,8 +96,8 @@ public enum Namespaces {
     try Mounts.mount(namespace, at: path, .bind)
   }
 
-  /// A process with threads can neither make nor enter a user namespace, so a child does it. `body`
-  /// gets the child's folder under /proc.
+  /// A multithreaded process cannot create or enter a user namespace, so a child process does it.
+  /// `body` receives the child's directory under /proc.
   private static func withChildProcess(
     _ flag: Int32, users: Int32, _ body: (String) throws(Errno) -> Void
   ) throws(Errno) {

@@ -1,19 +1,20 @@
 internal import CLinux
 
-/// A process of a few kilobytes that only sleeps and reaps, as the first of a new PID namespace. It
-/// has no privilege and sees no file of the host. Only root can start one.
+/// The specification of a pause process: a process of a few kilobytes that is PID 1 of a new PID
+/// namespace, and only sleeps and reaps children. It has no privileges and no access to host files.
+/// Only root can start one.
 public struct PauseSpecification: Sendable {
-  /// The files of the namespaces that it joins; nil keeps the caller's.
+  /// The paths of the namespaces to join. Nil keeps the caller's namespace.
   public var network: String?
   public var ipc: String?
   public var uts: String?
   public var users: String?
-  /// A descriptor of the caller that it keeps open as its number 0.
+  /// A descriptor of the caller that the process keeps open as its descriptor 0.
   public var inheritedDescriptor: Int32?
 
   public init() {}
 
-  /// Makes the process and answers its pid.
+  /// Creates the process and returns its PID.
   func start(at gate: inout clinux_gate) throws(Errno) -> Int32 {
     var opened: [Int32] = []
     defer { for number in opened where number >= 0 { _ = clinux_close(number) } }

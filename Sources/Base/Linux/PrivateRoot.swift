@@ -7,7 +7,7 @@ public struct PrivateRoot {
   /// The directory on which the root is assembled.
   private let staging: String
 
-  /// Whether the process has entered such a root. It may lack the program and its libraries.
+  /// Whether the process has entered a private root, which may lack the program and its libraries.
   public static var isEntered: Bool { Files.exists(marker) }
 
   private static let marker = "/.keelson-private-root"

@@ -24,8 +24,8 @@ public enum Privileges {
     return (UInt64(text, radix: 16) ?? 0) & requiredMask == requiredMask
   }
 
-  /// Makes `id` the user and the group of a process that has one thread, and sets `no_new_privs`.
-  /// The process keeps the capabilities until it calls `release`.
+  /// Sets the user and group of a single-threaded process to `id`, and sets `no_new_privs`. The
+  /// process keeps the capabilities until it calls `release`.
   public static func switchUser(_ id: UInt32, groups: [UInt32], keeping capabilities: [Capability])
     throws(Errno)
   {
@@ -33,7 +33,8 @@ public enum Privileges {
     _ = try check(unsafe clinux_become_user(id, groups, groups.count, mask(of: capabilities)))
   }
 
-  /// Drops the capabilities that `switchUser` has kept, in all threads. Otherwise it does nothing.
+  /// Drops the capabilities that `switchUser` retained, in all threads. Does nothing if there are
+  /// none.
   public static func release() {
     precondition(clinux_release_privileges() == 0, "a process can always drop its saved user ID")
   }

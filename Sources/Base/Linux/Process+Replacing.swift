@@ -1,12 +1,12 @@
 internal import CLinux
 
-/// Ways in which one program takes another's place.
+/// Support for replacing one running program with another.
 extension Process {
-  /// Makes this process run another program, execv(3), and returns only if that fails. The first
-  /// argument is the program's path. Children, the environment and blocked signals stay.
+  /// Replaces this process with another program (execv(3)), and returns only on failure. The first
+  /// argument is the program's path. Children, the environment and blocked signals are preserved.
   public static func exec(_ arguments: [String]) -> Errno {
     precondition(!arguments.isEmpty, "a command line names a program")
-    // Safety: the kernel copies the texts during the call.
+    // Safety: the kernel copies the strings during the call.
     let outcome = unsafe CStrings(arguments).withPointers {
       unsafe clinux_execute(arguments[0], $0)
     }
@@ -15,9 +15,9 @@ extension Process {
 }
 
 extension ProcessDescriptor {
-  /// Returns the socket at which the process `pid`, which this handle names, listens for that
-  /// address, or nil if it has none. Both then accept from one queue. It takes the right to trace
-  /// the process.
+  /// Returns a duplicate of the socket on which the process listens for `address`, or nil if it has
+  /// none. `pid` must be the process of this descriptor. Both processes then accept from one queue.
+  /// Requires ptrace permission.
   public func listeningSocket(
     at address: SocketAddress, of pid: Int32
   ) throws(Errno) -> Socket? {

@@ -1,15 +1,16 @@
 internal import Base
 internal import CLinux
 
-// Safety: the command line is overwritten with as many bytes as the kernel says that it has.
+// Safety: the command line is overwritten with exactly the number of bytes that the kernel reports.
 
 extension Process {
-  /// Copies the calling process, which must have no other thread. The copy is a child of the
-  /// caller's parent, leads a session, reads nothing, and writes its output and errors to `output`.
+  /// Forks the calling process, which must be single-threaded. The new process is a child of the
+  /// caller's parent, leads a session, has no input, and writes its output and errors to `output`.
   ///
-  /// `ps` shows the copy with `arguments`, cut to the length of the caller's own.
+  /// `ps` shows the new process with `arguments`, truncated to the length of the caller's command
+  /// line.
   ///
-  /// - Returns: The copy; nil within it.
+  /// - Returns: The new process in the caller, and nil in the new process.
   public static func forkSibling(
     shownAs arguments: [String], output: borrowing FileDescriptor
   ) throws(Errno) -> Process? {

@@ -14,7 +14,7 @@ public enum ProcessExit: Hashable, Sendable {
       : .killed(Signal(number: max(1, clinux_term_signal(status))))
   }
 
-  /// As shells and container runtimes put it: the code, or 128 plus the signal.
+  /// The exit code as shells and container runtimes report it: the code, or 128 plus the signal.
   public var shellCode: Int32 {
     switch self {
     case .exited(let code): code
@@ -23,24 +23,24 @@ public enum ProcessExit: Hashable, Sendable {
   }
 }
 
-/// What to run and how.
+/// The program, arguments and settings of a process to start.
 public struct ProcessSpecification: Sendable {
-  /// A path to the file; see `Process.find` for names.
+  /// The path of the executable. Use `Process.find` to resolve a command name.
   public var path: String
   /// argv, its first element included.
   public var arguments: [String]
-  /// `NAME=value` each; nil gives the parent's.
+  /// The variables as `NAME=value`. Nil inherits the parent's environment.
   public var environment: [String]?
   /// The working directory; nil keeps the parent's.
   public var directory: String?
-  /// The child's descriptors 0, 1, 2, ... as numbers of this process; nil is /dev/null. At most 64;
-  /// every other descriptor is closed in the child.
+  /// The descriptors of this process that become the child's 0, 1, 2, ...; nil is /dev/null. At
+  /// most 64. All other descriptors are closed in the child.
   public var descriptors: [Int32?] = [nil, nil, nil]
   /// setsid: the child leads a session and a process group of its own.
   public var newSession = false
   /// setpgid: the child leads a process group of its own.
   public var newGroup = false
-  /// With `newSession`: the terminal that is descriptor 0 becomes the controlling one.
+  /// Whether descriptor 0 becomes the controlling terminal. Requires `newSession`.
   public var setsControllingTerminal = false
   /// Sent to the child when the *thread* that started it ends (prctl PR_SET_PDEATHSIG).
   public var deathSignal: Signal?
@@ -56,7 +56,7 @@ public struct ProcessSpecification: Sendable {
 }
 
 extension ProcessSpecification {
-  /// Hands the specification to C; answers the pid.
+  /// Calls `body` with the C form of the specification, and returns the PID.
   fileprivate func withSpawn(
     _ body: (UnsafePointer<clinux_spawn>) -> Int32
   ) throws(Errno) -> Int32 {
@@ -103,9 +103,9 @@ extension ProcessSpecification {
   }
 }
 
-/// A child that exists and waits before its first step, so that its pid can be made durable first.
-/// Where this value ends without `resume`, also by a crash of this process, the child ends too,
-/// without having run anything; it still has to be reaped.
+/// A child process that is paused before exec, so that its PID can be persisted first. If this
+/// value is destroyed without `resume`, even by a crash of this process, the child exits without
+/// running anything. It must still be reaped.
 public struct GatedProcess: ~Copyable {
   public let pid: Int32
   private var gate: clinux_gate
@@ -127,7 +127,7 @@ public struct GatedProcess: ~Copyable {
     unsafe clinux_gate_drop(&gate)
   }
 
-  /// Lets the child go; throws what failed in it before exec, after reaping it.
+  /// Resumes the child. If it fails before exec, reaps it and throws its error.
   public consuming func resume() throws(Errno) -> Process {
     var gate = gate
     let pid = pid
@@ -140,14 +140,14 @@ public struct GatedProcess: ~Copyable {
 public struct Process: Sendable, Hashable {
   public let pid: Int32
 
-  /// A pid that this process knows to be its child.
+  /// Wraps the PID of a known child of this process.
   public init(pid: Int32) {
     precondition(pid > 0, "a pid is positive")
     self.pid = pid
   }
 
-  /// Starts a process with default signal handlers and an empty signal mask; returns once exec has
-  /// succeeded, and throws what failed in the child otherwise.
+  /// Starts a process with default signal handlers and an empty signal mask. Returns once exec has
+  /// succeeded, and otherwise throws the child's error.
   public static func spawn(_ specification: ProcessSpecification) throws(Errno) -> Process {
     try Process(pid: unsafe specification.withSpawn { unsafe clinux_spawn($0) })
   }
@@ -159,14 +159,15 @@ public struct Process: Sendable, Hashable {
     return reaped == 0 ? nil : ProcessExit(status: status)
   }
 
-  /// Waits for the child's end and reaps it.
+  /// Waits for the child to exit and reaps it.
   public func wait() throws(Errno) -> ProcessExit {
     var status: Int32 = 0
     _ = try check(unsafe clinux_wait(pid, 1, &status))
     return ProcessExit(status: status)
   }
 
-  /// Any child that has ended, reaped; nil where none has, `Errno.noChild` where there are none.
+  /// Reaps any exited child. Returns nil if none has exited, and throws `Errno.noChild` if there
+  /// are no children.
   public static func pollAny() throws(Errno) -> (pid: Int32, exit: ProcessExit)? {
     var status: Int32 = 0
     let reaped = try check(unsafe clinux_wait(-1, 0, &status))
@@ -183,7 +184,7 @@ public struct Process: Sendable, Hashable {
     _ = try check(clinux_kill(-group, signal.number))
   }
 
-  /// The file that a command's name stands for: itself where it has a `/`, else searched in `path`.
+  /// Returns the path of a command's executable. Searches `path` unless the command contains a `/`.
   public static func find(_ command: String, path: String) -> String? {
     if command.contains(byte: "/") { return Files.exists(command) ? command : nil }
     for directory in path.split(byte: ":") {
@@ -195,11 +196,12 @@ public struct Process: Sendable, Hashable {
   }
 }
 
-/// A handle on a process that outlives its pid's reuse, pidfd_open(2). Readable once it has ended.
+/// A process handle that is safe against PID reuse; see pidfd_open(2). It becomes readable when the
+/// process exits.
 public struct ProcessDescriptor: ~Copyable, Sendable {
   private let descriptor: FileDescriptor
 
-  /// Fails with `noProcess` where the pid is free.
+  /// Throws `noProcess` if no process has the PID.
   public init(pid: Int32) throws(Errno) {
     descriptor = FileDescriptor(owning: try check(clinux_pidfd_open(pid)))
   }
@@ -219,7 +221,7 @@ final class CStrings {
     bytes = texts.map { Array($0.utf8CString) }
   }
 
-  /// Safety: the pointers are valid during `body` only, and nobody writes through them.
+  /// Safety: the pointers are valid only during `body`, which must not write through them.
   func withPointers<Result>(
     _ body: (UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>) -> Result
   ) -> Result {

@@ -37,7 +37,7 @@ public enum ProcessProblems {
     }
   }
 
-  /// Returns the problems of a process. One of an earlier release has none.
+  /// Returns the problems of a process. A process from an earlier release reports none.
   public static func read(pid: Int32) -> [Problem] {
     let path = (3..<descriptorsMax).lazy.map { "/proc/\(pid)/fd/\($0)" }.first {
       (try? Files.linkTarget($0))?.hasPrefix(bytes: "/memfd:" + fileName) == true

@@ -13,21 +13,22 @@ public struct ProcessStatus: Hashable, Sendable {
   public let state: Character
   /// User and system time of all its threads.
   public let cpuTime: Duration
-  /// Clock ticks after boot; with the pid it names a process for ever.
+  /// The start time in clock ticks after boot. Together with the PID, it identifies a process
+  /// uniquely.
   public let startTicks: UInt64
   /// Memory in use, shared pages included.
   public let residentBytes: UInt64
   public let threadCount: Int
-  /// It runs a program of its own, not its parent's any more.
+  /// Whether the process has called exec since it was forked.
   public let hasExecuted: Bool
 
   /// The kernel's PF_FORKNOEXEC: forked, and no exec since.
   private static let forkedFlag: Int64 = 0x40
 
-  /// Dead, though its parent has not reaped it.
+  /// Whether the process has exited but has not been reaped.
   public var isZombie: Bool { state == "Z" || state == "X" }
 
-  /// Nil where no such process exists.
+  /// Returns the status of a process, or nil if it does not exist.
   public static func read(pid: Int32) throws(Errno) -> ProcessStatus? {
     do {
       return parse(try Files.read("/proc/\(pid)/stat").text)
@@ -38,7 +39,7 @@ public struct ProcessStatus: Hashable, Sendable {
     }
   }
 
-  /// All processes that this one may see, by pid.
+  /// Returns all visible processes, sorted by PID.
   public static func all() throws(Errno) -> [ProcessStatus] {
     var processes: [ProcessStatus] = []
     for name in try Files.list("/proc") {
@@ -48,8 +49,8 @@ public struct ProcessStatus: Hashable, Sendable {
     return processes.sorted { $0.pid < $1.pid }
   }
 
-  /// Reads the file's only line. The command stands in parentheses and may hold any byte, so the
-  /// last parenthesis ends it.
+  /// Parses the file's only line. The command is in parentheses and may contain any byte, so it
+  /// ends at the last parenthesis.
   public static func parse(_ line: String) -> ProcessStatus? {
     // Splitting by characters would take longer than the kernel does to write the line.
     let bytes = line.utf8
@@ -58,7 +59,7 @@ public struct ProcessStatus: Hashable, Sendable {
     else { return nil }
     let fields = bytes[close...].dropFirst().split(maxSplits: 22) { $0 <= UInt8(ascii: " ") }
       .map(Substring.init)
-    // Field 3 of the manual page is the first behind the command.
+    // Field 3 in the manual page is the first after the command.
     func number(_ field: Int) -> Int64? {
       fields.count > field - 3 ? Int64(fields[field - 3]) : nil
     }

@@ -1,8 +1,10 @@
 internal import CLinux
 
-/// Pseudoterminals, pty(7). A program runs on the peer; whoever holds the master is its user.
+/// Pseudoterminals; see pty(7). A program runs on the peer side, and the master side provides its
+/// input and reads its output.
 public enum Pseudoterminal {
-  /// The master of a new terminal. Reading it fails with `inputOutput` once its peer was closed.
+  /// Opens a new terminal and returns its master. Reads fail with `inputOutput` once the peer is
+  /// closed.
   public static func open() throws(Errno) -> FileDescriptor {
     FileDescriptor(owning: try check(clinux_terminal_open()))
   }

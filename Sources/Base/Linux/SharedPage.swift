@@ -1,24 +1,24 @@
 public import Base
 internal import CLinux
 
-/// The start of a file that is written like memory (mmap(2), shared).
+/// A writable shared memory mapping of the start of a file (mmap(2)).
 ///
-/// A write costs no system call, and outlives this process however that ends. In a file system of
-/// memory (tmpfs) it waits for nothing; elsewhere it may wait while the system brings the page to
-/// the disk. Where the file has no room of its own and the disk is full, a write ends the process
-/// by SIGBUS: fill the file first. Not Sendable.
+/// A write needs no system call and survives a crash of this process. On tmpfs it never blocks;
+/// elsewhere it may block during writeback. If the file is sparse and the disk is full, a write
+/// kills the process with SIGBUS, so fill the file first. Not Sendable.
 @safe public final class SharedPage {
   private let start: UnsafeMutableRawPointer?
   public let count: Int
 
-  /// Maps the first `count` bytes, at least 1, of a file that is as long.
+  /// Maps the first `count` bytes of a file. `count` must be between 1 and the file size.
   public init(_ path: String, count: Int) throws(Errno) {
     precondition(count > 0, "a mapping has a size")
     let descriptor = try Files.open(path, [.read, .write])
     guard try descriptor.status().size >= count else { throw .invalid }
     self.count = count
     var address: UnsafeMutableRawPointer?
-    // Safety: the call sets the place of a mapping of `count` bytes, which outlives the descriptor.
+    // Safety: the call returns the address of a mapping of `count` bytes, which outlives the
+    // descriptor.
     let outcome = unsafe clinux_map_shared(descriptor.rawValue, count, &address)
     unsafe start = address
     _ = try check(outcome)
@@ -37,7 +37,7 @@ internal import CLinux
 
   deinit {
     guard let start = unsafe start else { return }
-    // Safety: mapped in init with this length; nothing that was handed out outlives the object.
+    // Safety: mapped in init with this length. No pointer into the mapping outlives the object.
     let outcome = unsafe clinux_unmap(start, count)
     precondition(outcome == 0, "a mapping is released once")
   }

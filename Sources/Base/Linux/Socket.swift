@@ -1,10 +1,10 @@
 internal import CLinux
 
-/// A non-blocking stream socket; closed when this value ends.
+/// A non-blocking stream socket. It is closed when this value is destroyed.
 public struct Socket: ~Copyable {
   public let descriptor: FileDescriptor
 
-  /// Takes over a socket that does not block, such as one that a parent has handed down.
+  /// Takes ownership of a non-blocking socket, such as one inherited from the parent process.
   public init(owning number: Int32) {
     descriptor = FileDescriptor(owning: number)
   }
@@ -16,9 +16,9 @@ public struct Socket: ~Copyable {
 
   /// A listening socket. Port 0 lets the kernel choose: see `localAddress`.
   ///
-  /// A wildcard address, `0.0.0.0` or `::`, stands for both families, as in Go's servers: clients
-  /// of the other family come with their own addresses. `.addressFamilyOnly` keeps to the address' family.
-  /// With `bindsFreely` the host need not have the address yet (IP_FREEBIND).
+  /// A wildcard address, `0.0.0.0` or `::`, accepts both families, as in Go's servers, and clients
+  /// appear with the address of their own family. `.addressFamilyOnly` accepts only the family of
+  /// the address. With `bindsFreely`, the host need not have the address yet (IP_FREEBIND).
   public static func listen(
     on address: SocketAddress, families: ListeningFamilies = .both, backlog: Int32 = 1024,
     bindsFreely: Bool = false
@@ -40,7 +40,7 @@ public struct Socket: ~Copyable {
     at address: SocketAddress, isV6Only: Bool, bindsFreely: Bool = false, _ backlog: Int32
   ) throws(Errno) -> Socket {
     let socket = try open(for: address)
-    // Else a restarted server waits for its old connections' TIME_WAIT.
+    // Otherwise, a restarted server must wait for the TIME_WAIT of its old connections.
     _ = try check(clinux_reuse_address(socket.rawValue))
     if bindsFreely { _ = try check(clinux_free_bind(socket.rawValue)) }
     if case .v6 = address.host {
@@ -52,7 +52,8 @@ public struct Socket: ~Copyable {
     return socket
   }
 
-  /// Begins to connect; writability tells the end, `pendingError` the outcome.
+  /// Starts to connect. The socket becomes writable on completion, and `pendingError` reports the
+  /// result.
   public static func connect(to address: SocketAddress) throws(Errno) -> Socket {
     let socket = try open(for: address)
     _ = try check(clinux_no_delay(socket.rawValue))
@@ -62,13 +63,13 @@ public struct Socket: ~Copyable {
     return socket
   }
 
-  /// A connection that waits on a listening socket, or nil.
+  /// Accepts a pending connection, or returns nil if there is none.
   public func accept() throws(Errno) -> AcceptedSocket? {
     var peer = clinux_address()
     let outcome = unsafe clinux_accept(rawValue, &peer)
     if -outcome == Errno.wouldBlock.rawValue { return nil }
     let socket = Socket(owning: try check(outcome))
-    // A Unix socket has no address family that `peer` can hold, and no delay.
+    // A Unix socket has no address family that `peer` can hold, and no TCP_NODELAY option.
     if peer.family != 0 { _ = try check(clinux_no_delay(socket.rawValue)) }
     return AcceptedSocket(socket: socket, peer: SocketAddress(peer))
   }
@@ -85,19 +86,19 @@ public struct Socket: ~Copyable {
     return SocketAddress(system)
   }
 
-  /// The error that the kernel keeps for this socket (SO_ERROR), which reading it clears.
+  /// Throws and clears the socket's pending error (SO_ERROR), if any.
   public func pendingError() throws(Errno) {
     _ = try check(clinux_socket_error(rawValue))
   }
 
-  /// TCP keep-alive probes: a peer whose host is gone is noticed.
+  /// Enables TCP keep-alive probes, which detect an unreachable peer.
   public func setKeepAlive(
     idleSeconds: Int32, intervalSeconds: Int32, probes: Int32
   ) throws(Errno) {
     _ = try check(clinux_keep_alive(rawValue, idleSeconds, intervalSeconds, probes))
   }
 
-  /// How far the peer's host has taken what was sent.
+  /// Returns the amount of output that the peer has not yet acknowledged.
   public func outputQueue() throws(Errno) -> OutputQueue {
     var unacknowledged: Int32 = 0
     var unsent: Int32 = 0
@@ -105,12 +106,12 @@ public struct Socket: ~Copyable {
     return OutputQueue(unacknowledged: Int(unacknowledged), unsent: Int(unsent))
   }
 
-  /// Sends FIN: the peer reads an end behind what was written.
+  /// Sends FIN. The peer sees the end of the stream after the data already written.
   public func shutdownWrite() throws(Errno) {
     _ = try check(clinux_shutdown_write(rawValue))
   }
 
-  /// Bytes that the kernel took; nil where its buffer is full.
+  /// Returns the number of bytes sent, or nil if the kernel's buffer is full.
   public func send(_ bytes: UnsafeRawBufferPointer) throws(Errno) -> Int? {
     // Safety: the kernel reads within the buffer's bounds during the call.
     let outcome = unsafe clinux_send(rawValue, bytes.baseAddress, bytes.count)
@@ -118,7 +119,8 @@ public struct Socket: ~Copyable {
     return Int(try check(outcome))
   }
 
-  /// Bytes that came, 0 at the end of the stream; nil where there are none yet.
+  /// Returns the number of bytes received, 0 at the end of the stream, or nil if no data is
+  /// available.
   public func receive(into bytes: UnsafeMutableRawBufferPointer) throws(Errno) -> Int? {
     // Safety: the kernel writes within the buffer's bounds during the call.
     let outcome = unsafe clinux_receive(rawValue, bytes.baseAddress, bytes.count)
@@ -136,9 +138,9 @@ public struct Socket: ~Copyable {
 
 /// How many bytes of a socket's output the kernel still holds.
 public struct OutputQueue: Hashable, Sendable {
-  /// All of it: what the peer's host has not confirmed.
+  /// All bytes that the peer has not acknowledged, including unsent bytes.
   public let unacknowledged: Int
-  /// The part that was not sent yet, as the peer or the line has no room.
+  /// The bytes that are not yet sent because of flow control or congestion.
   public let unsent: Int
 
   public init(unacknowledged: Int, unsent: Int) {
@@ -151,11 +153,11 @@ public struct OutputQueue: Hashable, Sendable {
 public enum ListeningFamilies: Hashable, Sendable {
   /// Clients over IPv4 and IPv6.
   case both
-  /// Those of the address' own family.
+  /// Only clients of the listening address's family.
   case addressFamilyOnly
 }
 
-/// A connection as a listener hands it out.
+/// An accepted connection and the address of its peer.
 public struct AcceptedSocket: ~Copyable {
   public var socket: Socket
   public let peer: SocketAddress

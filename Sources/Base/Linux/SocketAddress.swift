@@ -1,7 +1,7 @@
 public import Base
 internal import CLinux
 
-/// An IP address as sockets take it. Unlike an `IPAddress`, it may name a link.
+/// An IP address for sockets. Unlike an `IPAddress`, it can have an IPv6 scope.
 public enum SocketHost: Hashable, Sendable {
   /// Four octets, the first one the most significant.
   case v4(UInt32)
@@ -13,8 +13,8 @@ public enum SocketHost: Hashable, Sendable {
   public static let anyV4 = SocketHost.v4(0)
   public static let anyV6 = SocketHost.v6(high: 0, low: 0)
 
-  /// Reads `192.0.2.1`, `2001:db8::1` or `::ffff:192.0.2.1` (RFC 4291 section 2.2); no brackets, no
-  /// zone. Nil where the text is none of these.
+  /// Parses `192.0.2.1`, `2001:db8::1` or `::ffff:192.0.2.1` (RFC 4291 section 2.2), without
+  /// brackets or a zone. Returns nil for other text.
   public init?(_ text: String) {
     if let address = IPv4Address(canonical: text) {
       self = .v4(address.bits)
@@ -54,7 +54,7 @@ extension SocketHost: CustomStringConvertible {
   public var description: String { address.description }
 }
 
-/// Where a socket listens or connects to.
+/// The host and port that a socket listens on or connects to.
 public struct SocketAddress: Hashable, Sendable {
   public var host: SocketHost
   public var port: UInt16
@@ -87,8 +87,8 @@ public struct SocketAddress: Hashable, Sendable {
       ? .v4(UInt32(truncatingIfNeeded: low)) : .v6(high: high, low: low, scope: system.scope)
   }
 
-  /// The address families that a listener on this address accepts, given the process' other
-  /// listeners: a wildcard leaves the other family to an address of that family with the same port.
+  /// Returns the address families that a listener on this address should accept. A wildcard
+  /// excludes the other family if one of `others` listens for that family on the same port.
   public func families(beside others: [SocketAddress]) -> ListeningFamilies {
     let isShared = others.contains {
       $0.port == port && port != 0 && $0.host.isV4 != host.isV4
@@ -116,7 +116,7 @@ extension SocketAddress: CustomStringConvertible {
   public var description: String { endpoint.description }
 }
 
-/// Why a host name has no address.
+/// The reason why a host name could not be resolved.
 public enum ResolveError: Error, Hashable, Sendable {
   /// getaddrinfo(3)'s reason.
   case failed(host: String, reason: String)
@@ -124,8 +124,8 @@ public enum ResolveError: Error, Hashable, Sendable {
 }
 
 public enum Resolver {
-  /// Addresses of a host name in the order to try; literals and `localhost` are answered at once
-  /// (RFC 6761 section 6.3), other names block on the system's resolver.
+  /// Returns the addresses of a host name in the order to try. Literals and `localhost` resolve
+  /// immediately (RFC 6761 section 6.3). Other names block on the system's resolver.
   public static func resolve(
     _ host: String, port: UInt16
   ) throws(ResolveError) -> [SocketAddress] {

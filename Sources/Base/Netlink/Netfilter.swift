@@ -5,6 +5,6 @@ import Base
 public enum Netfilter {
   static let headerBytes = 4
 
-  /// Makes a struct nfgenmsg. Without a family, a request is about all of them.
+  /// Encodes a struct nfgenmsg. A request without a family applies to all families.
   static func header(_ family: IPFamily?) -> Bytes { Bytes([family?.number ?? 0, 0, 0, 0]) }
 }

@@ -59,12 +59,12 @@ public struct NetlinkAttribute: Equatable, Sendable {
     return address
   }
 
-  /// The value as a text, which ends before its first zero byte.
+  /// The value as a string, up to the first zero byte.
   public var text: String { value.prefix(value.firstOffset { $0 == 0 } ?? value.count).text }
 }
 
 extension [NetlinkAttribute] {
-  /// Finds the first attribute of a number, whatever flags it carries.
+  /// Returns the first attribute of the type, ignoring its flags.
   public subscript(type type: UInt16) -> NetlinkAttribute? {
     first { $0.type & NetlinkAttribute.numberMask == type }
   }

@@ -1,4 +1,4 @@
-/// An answer of the kernel cannot be used.
+/// An error in decoding a netlink reply.
 public enum NetlinkError: Error, Hashable, CustomStringConvertible {
   case malformed
 

@@ -1,13 +1,13 @@
 public import Base
 
-/// One request to the kernel or one answer from it; netlink(7).
+/// A netlink request or reply; see netlink(7).
 ///
 /// Netlink's own numbers are in the host's byte order, which is little-endian on x86-64 and
 /// arm64.
 public struct NetlinkMessage: Equatable, Sendable {
   public var type: UInt16
   public var flags: Flags
-  /// An answer carries the number of its request.
+  /// The sequence number. A reply has the same number as its request.
   public var sequence: UInt32 = 0
   /// The fixed header of the message's family, followed by attributes.
   public var payload: Bytes
@@ -77,15 +77,15 @@ public struct NetlinkMessage: Equatable, Sendable {
     return try NetlinkAttribute.all(in: payload.dropFirst(headerBytes))
   }
 
-  /// Tells how a request ended, if this is the message that ends it: 0, or an errno.
+  /// Returns the result of a request (0 or an errno) if this is its final message, and nil
+  /// otherwise.
   public func statusCode() throws(NetlinkError) -> Int32? {
     guard type == Self.errorType || type == Self.doneType else { return nil }
     let code = try payload.number(Int32.self)
     return code < 0 ? 0 &- code : 0
   }
 
-  /// Reads the words that the kernel has added to a verdict (`NLMSGERR_ATTR_MSG`), if there are
-  /// any.
+  /// Returns the kernel's extended error message (`NLMSGERR_ATTR_MSG`), if any.
   public func explanation() throws(NetlinkError) -> String? {
     guard flags.contains(.hasExtendedAck), try statusCode() != nil else { return nil }
     var start = 4

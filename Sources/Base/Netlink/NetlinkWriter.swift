@@ -1,6 +1,6 @@
 public import Base
 
-/// Writes attributes one behind the other. A length is filled in once its content is written.
+/// Writes attributes in sequence. Each length is filled in after the content is written.
 public struct NetlinkWriter: Sendable {
   /// Headers and the contents of attributes are written here directly.
   public var buffer = ByteBuffer()
@@ -55,7 +55,7 @@ public struct NetlinkWriter: Sendable {
     buffer.write(littleEndian: type)
     buffer.write(littleEndian: flags.rawValue)
     buffer.write(littleEndian: sequence)
-    // The kernel knows the sender by its socket.
+    // The port ID is 0, because the kernel identifies the sender by its socket.
     buffer.write(littleEndian: UInt32(0))
     payload(&self)
     buffer.patch(littleEndian: UInt32(buffer.count - start), at: start)

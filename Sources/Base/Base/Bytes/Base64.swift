@@ -1,4 +1,4 @@
-/// Base 64 with padding (RFC 4648 §4), as JSON carries bytes and PEM carries DER.
+/// Base64 with padding (RFC 4648 §4), as used for bytes in JSON and for DER in PEM.
 public enum Base64 {
   public static func encode(_ bytes: Bytes) -> String {
     let digits = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
@@ -20,7 +20,7 @@ public enum Base64 {
     return String(decoding: text, as: UTF8.self)
   }
 
-  /// The bytes, or nil where `text` is not base 64 with its padding. White space is not skipped.
+  /// Returns the decoded bytes, or nil if `text` is not padded Base64. White space is not skipped.
   public static func decode(_ text: String) -> Bytes? {
     let characters = Array(text.utf8)
     guard characters.count % 4 == 0 else { return nil }
@@ -58,7 +58,7 @@ public enum Base64 {
   }
 }
 
-/// With URL-safe digits and without padding (RFC 4648 §5), as JSON Web Tokens have it.
+/// Base64 with the URL-safe alphabet and without padding (RFC 4648 §5), as in JSON Web Tokens.
 extension Base64 {
   public static func encodeURL(_ bytes: Bytes) -> String {
     var text: [UInt8] = []
@@ -73,7 +73,7 @@ extension Base64 {
     return String(decoding: text, as: UTF8.self)
   }
 
-  /// The bytes, or nil for any text but the one that `encodeURL` makes of them.
+  /// Returns the decoded bytes, or nil unless `text` is exactly what `encodeURL` produces for them.
   public static func decodeURL(_ text: String) -> Bytes? {
     var digits: [UInt8] = []
     digits.reserveCapacity(text.utf8.count + 2)
@@ -86,7 +86,7 @@ extension Base64 {
       }
     }
     while digits.count % 4 != 0 { digits.append(UInt8(ascii: "=")) }
-    // Bits below the last byte must be zero: else two texts would mean the same.
+    // The unused trailing bits must be zero. Otherwise two strings would decode to the same bytes.
     guard let bytes = decode(String(decoding: digits, as: UTF8.self)), encodeURL(bytes) == text
     else { return nil }
     return bytes

@@ -1,5 +1,5 @@
 extension ByteBuffer {
-  /// The CRC-32C of what was written in `range`, continuing from the checksum of earlier bytes.
+  /// Returns the CRC-32C of the bytes in `range`, continuing from the checksum of earlier bytes.
   public func checksum(of range: Range<Int>, continuing checksum: UInt32 = 0) -> UInt32 {
     precondition(range.lowerBound >= 0 && range.upperBound <= count, "range out of bounds")
     var crc = CRC32C(continuing: checksum)

@@ -1,13 +1,14 @@
 extension ByteBuffer {
-  /// Leaves room for the length of a run that is written next; `endNested` fills it in.
+  /// Reserves space for the length of the nested data that is written next. `endNested` fills it
+  /// in.
   @inlinable
   public mutating func beginNested() -> Int {
     write(0 as UInt8)
     return count - 1
   }
 
-  /// Puts the length of what was written since `beginNested` before it, as a varint. Runs of 128
-  /// bytes and more are moved by the varint's further bytes.
+  /// Writes the length of the data since `beginNested` before that data, as a varint. Data of 128
+  /// bytes or more is moved to fit the longer varint.
   @inlinable
   public mutating func endNested(_ position: Int) {
     let length = count - position - 1
@@ -35,7 +36,7 @@ extension ByteBuffer {
 }
 
 extension ByteBuffer {
-  /// Appends a range of what another buffer holds.
+  /// Appends a range of another buffer.
   @inlinable
   public mutating func write(_ range: Range<Int>, of other: borrowing ByteBuffer) {
     precondition(range.lowerBound >= 0 && range.upperBound <= other.count, "range out of bounds")

@@ -1,7 +1,7 @@
-/// A growable run of bytes to write into: messages, frames, log records.
+/// A growable byte buffer for writing messages, frames and log records.
 ///
-/// Integers are little-endian unless the name says otherwise. Writers reserve once for a run of
-/// fields (`reserve`) and then store without further checks of the capacity's growth.
+/// Integers are little-endian unless the name says otherwise. Writers can call `reserve` once for a
+/// sequence of fields, so that the buffer does not grow for each.
 public struct ByteBuffer: Sendable {
   @usableFromInline var storage: [UInt8]
 
@@ -16,11 +16,11 @@ public struct ByteBuffer: Sendable {
     storage.reserveCapacity(capacity)
   }
 
-  /// Bytes written so far.
+  /// The number of bytes written so far.
   @inlinable public var count: Int { storage.count }
   @inlinable public var isEmpty: Bool { storage.isEmpty }
 
-  /// Makes room for `additional` bytes, growing geometrically.
+  /// Reserves capacity for `additional` bytes, growing geometrically.
   @inlinable
   public mutating func reserve(_ additional: Int) {
     let needed = storage.count + additional
@@ -67,7 +67,8 @@ public struct ByteBuffer: Sendable {
     unsafe Swift.withUnsafeBytes(of: value.bigEndian) { unsafe storage.append(contentsOf: $0) }
   }
 
-  /// Base-128 varint, low groups first (protobuf encoding guide, "Base 128 Varints"): 1...10 bytes.
+  /// Writes a base-128 varint of 1 to 10 bytes, low groups first (protobuf encoding guide, "Base
+  /// 128 Varints").
   @inlinable
   public mutating func write(varint value: UInt64) {
     if value < 0x80 {
@@ -82,7 +83,7 @@ public struct ByteBuffer: Sendable {
     storage.append(UInt8(truncatingIfNeeded: rest))
   }
 
-  /// `bytes` behind its length as a varint.
+  /// Writes the length of `bytes` as a varint, and then the bytes.
   @inlinable
   public mutating func write(prefixed bytes: Bytes) {
     write(varint: UInt64(bytes.count))
@@ -102,7 +103,7 @@ public struct ByteBuffer: Sendable {
     patch(littleEndian: value.byteSwapped, at: offset)
   }
 
-  /// Drops what was written from `count` on.
+  /// Removes all bytes after the first `count`.
   @inlinable
   public mutating func truncate(to count: Int) {
     precondition(count >= 0 && count <= storage.count, "truncation beyond the end")
@@ -114,7 +115,7 @@ public struct ByteBuffer: Sendable {
     storage.removeAll(keepingCapacity: keepingCapacity)
   }
 
-  /// Hands out what was written, without a copy, and starts anew.
+  /// Returns the contents without copying them, and leaves the buffer empty.
   @inlinable
   public mutating func take() -> Bytes {
     var contents: [UInt8] = []
@@ -122,7 +123,7 @@ public struct ByteBuffer: Sendable {
     return Bytes(contents)
   }
 
-  /// What was written so far, shared: the next write copies.
+  /// The contents. They share the storage, so the next write copies it.
   @inlinable public var bytes: Bytes { Bytes(storage) }
 
   @inlinable
@@ -134,9 +135,9 @@ public struct ByteBuffer: Sendable {
   }
 }
 
-/// Bytes that `ByteBuffer.write(varint:)` writes for `value`: 1...10.
+/// Returns the number of bytes, 1 to 10, that `ByteBuffer.write(varint:)` writes for `value`.
 @inlinable
 public func varintLength(_ value: UInt64) -> Int {
-  // 7 bits a byte; the multiplication divides by 7 exactly for 1...64 significant bits.
+  // Each byte holds 7 bits. The multiplication divides by 7 exactly for 1...64 significant bits.
   ((64 - (value | 1).leadingZeroBitCount) * 9 + 64) / 64
 }

@@ -1,4 +1,4 @@
-/// Why bytes could not be read as what they should be.
+/// An error in decoding a value from bytes.
 public enum ByteReaderError: Error, Equatable {
   /// Fewer bytes were left than the value needs.
   case truncated(offset: Int, needed: Int)
@@ -6,11 +6,10 @@ public enum ByteReaderError: Error, Equatable {
   case varintTooLong(offset: Int)
 }
 
-/// Reads values from bytes, front to back. Never reads past the end and never traps on what it
-/// reads.
+/// Reads values from bytes in order. It never reads past the end, and never traps on invalid input.
 public struct ByteReader {
   public let bytes: Bytes
-  /// Where the next value starts: 0...bytes.count.
+  /// The offset of the next value, in 0...bytes.count.
   public private(set) var offset = 0
 
   @inlinable
@@ -46,7 +45,7 @@ public struct ByteReader {
     try readInteger(littleEndian: type).byteSwapped
   }
 
-  /// Base-128 varint; at most ten bytes, the tenth at most 1.
+  /// Reads a base-128 varint. It has at most ten bytes, and the tenth is at most 1.
   public mutating func readVarint() throws(ByteReaderError) -> UInt64 {
     let (first, length) = (offset, min(remaining, 10))
     var value: UInt64 = 0
@@ -61,14 +60,14 @@ public struct ByteReader {
     throw length == 10 ? .varintTooLong(offset: first) : .truncated(offset: bytes.count, needed: 1)
   }
 
-  /// The next `count` bytes, sharing their storage.
+  /// Reads the next `count` bytes, sharing their storage.
   public mutating func readBytes(_ count: Int) throws(ByteReaderError) -> Bytes {
     guard count >= 0, remaining >= count else { throw .truncated(offset: offset, needed: count) }
     offset += count
     return bytes[offset - count..<offset]
   }
 
-  /// Bytes behind their length as a varint.
+  /// Reads bytes that are prefixed with their length as a varint.
   public mutating func readPrefixed() throws(ByteReaderError) -> Bytes {
     let length = try readVarint()
     guard length <= UInt64(remaining) else {

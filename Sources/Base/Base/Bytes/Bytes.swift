@@ -1,11 +1,10 @@
 /// An immutable slice of shared bytes: keys, values, messages and frames.
 ///
-/// Slicing shares the storage and costs one retain. Ordered as etcd orders keys: by unsigned bytes,
-/// a prefix before its extensions.
+/// Slicing shares the storage and costs one retain. Values are ordered as etcd orders keys:
+/// lexicographically by unsigned bytes.
 public struct Bytes: Sendable {
   @usableFromInline let storage: [UInt8]
   @usableFromInline let start: Int
-  /// Number of bytes.
   public let count: Int
 
   @inlinable
@@ -38,7 +37,7 @@ public struct Bytes: Sendable {
     self.count = count
   }
 
-  /// The pieces one behind the other; a single one is not copied.
+  /// Concatenates the pieces. A single piece is not copied.
   public init(joining pieces: [Bytes]) {
     if pieces.count == 1 {
       self = pieces[0]
@@ -76,17 +75,17 @@ public struct Bytes: Sendable {
     self[0..<min(length, count)]
   }
 
-  /// Copies the bytes out; no copy where the slice is the whole storage.
+  /// The bytes as an array. They are copied unless the slice covers the entire storage.
   @inlinable public var array: [UInt8] {
     start == 0 && count == storage.count ? storage : Array(storage[start..<start + count])
   }
 
-  /// The text, or nil where the bytes are not valid UTF-8.
+  /// The bytes as a string, or nil if they are not valid UTF-8.
   public var utf8: String? {
     String(utf8: storage[start..<start + count])
   }
 
-  /// The text, with U+FFFD in place of what is not valid UTF-8.
+  /// The bytes as a string, with U+FFFD in place of invalid UTF-8.
   public var text: String {
     String(decoding: storage[start..<start + count], as: UTF8.self)
   }
@@ -101,8 +100,8 @@ public struct Bytes: Sendable {
     }
   }
 
-  /// Where the first byte from `start` on stands that matches; nil for none. Faster than a loop
-  /// over offsets, each of which is checked.
+  /// Returns the offset of the first matching byte at or after `start`, or nil. It is faster than a
+  /// loop over offsets, which checks the bounds of each.
   @inlinable
   public func firstOffset(from start: Int = 0, where matches: (UInt8) -> Bool) -> Int? {
     precondition(start >= 0, "offsets count from 0")
@@ -150,7 +149,7 @@ extension Bytes: Comparable {
     return left[offset] < right[offset]
   }
 
-  /// Where the two first differ, within the shorter one's length.
+  /// Returns the offset of the first differing byte within the shorter length, or nil.
   @inlinable
   func firstDifference(from other: Bytes) -> Int? {
     let shared = min(count, other.count)

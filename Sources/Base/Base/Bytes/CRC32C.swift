@@ -1,12 +1,12 @@
 /// The Castagnoli CRC (RFC 3720 Appendix B.4): polynomial 0x1EDC6F41, reflected.
 ///
-/// It takes 16 bytes at a time from as many tables, which is half again as quick as 8.
+/// It processes 16 bytes at a time with 16 tables, which is 50% faster than 8.
 public struct CRC32C: Sendable {
-  /// The checksum of what was updated so far.
+  /// The checksum of the bytes processed so far.
   public var value: UInt32 { ~state }
   private var state: UInt32
 
-  /// Continues from the checksum of earlier bytes: a chain of records.
+  /// Continues from the checksum of earlier bytes, as for a chain of records.
   public init(continuing checksum: UInt32 = 0) {
     state = ~checksum
   }
@@ -16,10 +16,10 @@ public struct CRC32C: Sendable {
     unsafe bytes.withUnsafeBytes { unsafe update(unsafe: $0) }
   }
 
-  /// Gives the state behind some bytes, from the state before them.
+  /// A function that returns the CRC state after some bytes, given the state before them.
   public typealias Step = @convention(c) (UInt32, UnsafeRawPointer?, Int) -> UInt32
 
-  /// A quicker way to the same sums, such as an instruction of the processor.
+  /// A faster implementation of the same checksum, such as a CPU instruction.
   // Safety: a program sets it once, before it has a second thread.
   nonisolated(unsafe) public static var acceleratedStep: Step?
 
@@ -33,7 +33,7 @@ public struct CRC32C: Sendable {
     unsafe tables.withUnsafeBufferPointer { table in
       var offset = 0
       while offset + 16 <= bytes.count {
-        // Only the first four bytes wait for the sum so far.
+        // Only the first four bytes depend on the previous checksum.
         var sum: UInt32 = 0
         for position in 4..<16 {
           sum ^= unsafe table[(15 - position) * 256 + Int(bytes[offset + position])]
@@ -54,14 +54,15 @@ public struct CRC32C: Sendable {
     state = crc
   }
 
-  /// The checksum of `bytes` alone.
+  /// Returns the checksum of `bytes`.
   public static func checksum(_ bytes: Bytes) -> UInt32 {
     var crc = CRC32C()
     crc.update(bytes)
     return crc.value
   }
 
-  /// Table k at k * 256: the CRC of a byte followed by k zero bytes.
+  /// The lookup tables. Table k starts at k * 256, and has the CRC of each byte followed by k zero
+  /// bytes.
   private static let tables: [UInt32] = {
     var tables = [UInt32](repeating: 0, count: 16 * 256)
     for byte in 0..<256 {

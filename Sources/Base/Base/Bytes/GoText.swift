@@ -1,8 +1,8 @@
-/// Texts as Go's fmt and strconv packages write them, which users know from the messages of etcd
+/// Formats strings as Go's fmt and strconv packages do, which users know from the messages of etcd
 /// and Kubernetes.
 public enum GoText {
-  /// Returns the text as `%q` prints it: in double quotes, with escapes for what is not printable,
-  /// and with `\xNN` for bytes that are no UTF-8.
+  /// Returns the text as `%q` prints it: in double quotes, with escapes for non-printable
+  /// characters, and with `\xNN` for bytes that are not valid UTF-8.
   @inline(never)
   public static func quoted(_ bytes: Bytes) -> String {
     var text = "\""
@@ -25,7 +25,7 @@ public enum GoText {
   @inline(never)
   public static func quoted(_ text: String) -> String { quoted(Bytes(text)) }
 
-  /// The scalar at the front, or nil where the bytes are not UTF-8.
+  /// Returns the first scalar, or nil if the bytes are not valid UTF-8.
   private static func leadingScalar(_ bytes: ArraySlice<UInt8>) -> Unicode.Scalar? {
     for length in 2...4 where bytes.count >= length {
       if let text = String(validating: bytes.prefix(length), as: UTF8.self) {
@@ -57,7 +57,8 @@ public enum GoText {
     return scalar.value < 0x10000 ? "\\u" + padded(4) : "\\U" + padded(8)
   }
 
-  /// Letters, marks, numbers, punctuation, symbols and the ASCII space are (unicode.IsPrint).
+  /// Returns whether the scalar is a letter, mark, number, punctuation, symbol or the ASCII space,
+  /// as `unicode.IsPrint` does.
   public static func isPrintable(_ scalar: Unicode.Scalar) -> Bool {
     switch scalar.properties.generalCategory {
     case .control, .format, .surrogate, .privateUse, .unassigned, .lineSeparator,

@@ -1,4 +1,4 @@
-/// Base 16 (RFC 4648 §8), lower case, as etcd prints member and lease ids.
+/// Lowercase Base16 (RFC 4648 §8), as etcd prints member and lease IDs.
 public enum Hex {
   public static func encode(_ bytes: Bytes) -> String {
     let digits = Array("0123456789abcdef".utf8)
@@ -11,13 +11,13 @@ public enum Hex {
     return String(decoding: text, as: UTF8.self)
   }
 
-  /// 16 digits.
+  /// Formats a number as 16 digits, padded with zeros.
   public static func digits(_ number: UInt64) -> String {
     let digits = String(number, radix: 16)
     return String(repeating: "0", count: 16 - digits.utf8.count) + digits
   }
 
-  /// The bytes, or nil where a digit is none or one is missing. Accepts both cases.
+  /// Returns the decoded bytes, or nil for an invalid digit or an odd length. Accepts both cases.
   public static func decode(_ text: String) -> Bytes? {
     let digits = Array(text.utf8)
     guard digits.count % 2 == 0 else { return nil }

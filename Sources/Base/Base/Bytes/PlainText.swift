@@ -2,8 +2,8 @@ extension [UInt8] {
   /// Finds the first byte, from `start` on, that is not ASCII or that JSON escapes in strings: a
   /// quotation mark, a backslash or a control character (RFC 8259 section 7).
   ///
-  /// Gives its place, or the count where there is none; `start` itself where that lies behind the
-  /// end. It looks at eight bytes at a time.
+  /// Returns its index, or `count` if there is none, or `start` if that is past the end. It scans
+  /// eight bytes at a time.
   @inlinable
   public func plainTextEnd(from start: Int) -> Int {
     // Safety: every load ends at or before the borrowed bytes' end.
@@ -22,12 +22,12 @@ extension [UInt8] {
     }
   }
 
-  /// Does the same as `plainTextEnd`, but passes over characters beyond ASCII.
+  /// Like `plainTextEnd`, but skips non-ASCII characters.
   @inlinable
   public func unescapedTextEnd(from start: Int) -> Int {
     var offset = plainTextEnd(from: start)
     while offset < count, self[offset] >= 0x80 {
-      // Such characters come in runs.
+      // Non-ASCII bytes usually occur in runs.
       repeat { offset += 1 } while offset < count && self[offset] >= 0x80
       offset = plainTextEnd(from: offset)
     }
@@ -37,10 +37,10 @@ extension [UInt8] {
 
 @usableFromInline
 enum PlainText {
-  /// Sets the top bit of each byte that ends a run of plain ones, and no other bits. Only the
-  /// lowest one is sure: a subtraction may borrow from the byte above.
+  /// Sets the top bit of each byte that ends a run of plain bytes, and no other bits. Only the
+  /// lowest set bit is reliable, because a subtraction may borrow from the next byte.
   ///
-  /// An exclusive or makes the byte that is looked for 0, and 0 - 1 sets its top bit.
+  /// XOR turns the searched byte into 0, and 0 - 1 sets its top bit.
   @inlinable
   static func ends(in word: UInt64) -> UInt64 {
     let ones: UInt64 = 0x0101_0101_0101_0101

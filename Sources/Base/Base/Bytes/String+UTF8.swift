@@ -1,6 +1,6 @@
 extension String {
-  /// Nil where the bytes are not valid UTF-8. As `String(validating:as:)`, which looks its generic
-  /// types up at each call: for short texts, most of the time.
+  /// Returns nil if the bytes are not valid UTF-8. It is faster than `String(validating:as:)`,
+  /// whose generic type lookup on each call dominates for short strings.
   @inlinable
   public init?(utf8 bytes: ArraySlice<UInt8>) {
     if bytes.allSatisfy({ $0 < 0x80 }) {
@@ -12,8 +12,8 @@ extension String {
     }
   }
 
-  /// Whether both texts have the same UTF-8. `==` takes more for equal: a letter with its accent
-  /// and the two apart.
+  /// Whether both strings have the same UTF-8 bytes. In contrast, `==` treats canonically
+  /// equivalent strings as equal, such as composed and decomposed accents.
   @inlinable
   public func hasBytes(of other: String) -> Bool {
     // Safety: a string is two words, which are only read.

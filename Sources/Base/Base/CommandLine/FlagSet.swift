@@ -1,8 +1,8 @@
-/// The flags that one command takes, as Go programs spell them: `--name value`, `--name=value`,
-/// `-name value`, a letter (`-w json`, `-w=json`), and names in the environment as defaults.
+/// The flags of one command, in Go's syntax: `--name value`, `--name=value`, `-name value` or a
+/// letter (`-w json`, `-w=json`), with defaults from environment variables.
 ///
-/// Declare, then `parse`. A flag given on the command line wins over the environment, which wins
-/// over the declared default.
+/// Declare the flags, and then call `parse`. The command line overrides the environment, which
+/// overrides the declared default.
 public struct FlagSet: Sendable {
   public enum Kind: Hashable, Sendable {
     case text
@@ -27,19 +27,20 @@ public struct FlagSet: Sendable {
 
   /// The command as the user types it, for the usage text: `keelson store get`.
   public let command: String
-  /// What follows the flags in the usage line: `<key> [range_end]`.
+  /// The operands in the usage line, such as `<key> [range_end]`.
   public let operands: String
   let environmentPrefixes: [String]
   public private(set) var flags: [Flag] = []
 
-  /// `environmentPrefixes`, best first: with `ETCD_`, `--data-dir` defaults to `ETCD_DATA_DIR`.
+  /// `environmentPrefixes` are in order of precedence. With `ETCD_`, `--data-dir` defaults to
+  /// `ETCD_DATA_DIR`.
   public init(command: String, operands: String = "", environmentPrefixes: [String] = []) {
     self.command = command
     self.operands = operands
     self.environmentPrefixes = environmentPrefixes
   }
 
-  /// Adds a flag. `defaultText` is written as a user would write the value; empty is no value.
+  /// Adds a flag. `defaultText` is the default as a user would write it, or empty for none.
   public mutating func declare(
     _ name: String, letter: Character? = nil, _ kind: Kind, default defaultText: String = "",
     help: String
@@ -93,7 +94,7 @@ public struct FlagSet: Sendable {
     return values
   }
 
-  /// What `--help` prints.
+  /// The text that `--help` prints.
   public var usage: String {
     var text = "Usage: \(command) [flags]"
     if !operands.isEmpty { text += " \(operands)" }
@@ -113,7 +114,7 @@ public struct FlagSet: Sendable {
     return text
   }
 
-  /// The environment names that stand for a flag, best first.
+  /// Returns the environment variables for a flag, in order of precedence.
   public func environmentNames(of name: String) -> [String] {
     let upper = String(name.uppercased().map { $0 == "-" ? "_" : $0 })
     return environmentPrefixes.map { $0 + upper }
@@ -146,7 +147,7 @@ public struct FlagSet: Sendable {
     return switches.count == letters.count && find(String(letters)) == nil ? switches : nil
   }
 
-  /// The flag that `argument` (which starts with `-`) names, and the value behind its `=`.
+  /// Returns the flag that `argument` (which starts with `-`) names, and the value after its `=`.
   private func resolve(_ argument: String) throws(FlagError) -> (Flag, String?) {
     let dashes = argument.hasPrefix("--") ? 2 : 1
     let body = argument.dropFirst(dashes)
@@ -155,7 +156,7 @@ public struct FlagSet: Sendable {
     let attached = parts.map { String($0.after) }
     if dashes == 1, let letter = name.first, let flag = find(letter: letter) {
       if name.count == 1 { return (flag, attached) }
-      // `-wjson`: the value follows the letter at once.
+      // `-wjson`: the value directly follows the letter.
       if find(String(name)) == nil, flag.kind != .boolean {
         return (flag, String(body.dropFirst()))
       }

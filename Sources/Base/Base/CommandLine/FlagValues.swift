@@ -28,9 +28,10 @@ extension FlagError: CustomStringConvertible {
   }
 }
 
-/// What a command line said. Asking for a flag that was not declared, or as another kind, traps.
+/// The parsed flags and operands of a command line. Reading a flag that was not declared, or as
+/// another kind, traps.
 public struct FlagValues: Sendable {
-  /// What is no flag, in order.
+  /// The arguments that are not flags, in order.
   public private(set) var operands: [String] = []
   private var kinds: [String: FlagSet.Kind] = [:]
   private var texts: [String: [String]] = [:]
@@ -43,13 +44,13 @@ public struct FlagValues: Sendable {
     }
   }
 
-  /// Whether the command line or the environment gave the flag.
+  /// Returns whether the flag was set on the command line or in the environment.
   public func isGiven(_ name: String) -> Bool { sources[name] != nil }
 
-  /// Where the flag's value came from; nil where it is the default.
+  /// Returns the source of the flag's value, or nil if it is the default.
   public func source(of name: String) -> FlagSource? { sources[name] }
 
-  /// Empty where neither given nor defaulted.
+  /// Returns the flag's value, or an empty string if it has neither a value nor a default.
   public func text(_ name: String) -> String {
     lastValue(name, .text)
   }
@@ -61,12 +62,12 @@ public struct FlagValues: Sendable {
     FlagValue.boolean(lastValue(name, .boolean)) ?? false
   }
 
-  /// Zero where neither given nor defaulted.
+  /// Returns the flag's value, or zero if it has neither a value nor a default.
   public func integer(_ name: String) -> Int64 {
     Int64(lastValue(name, .integer)) ?? 0
   }
 
-  /// Zero where neither given nor defaulted.
+  /// Returns the flag's value, or zero if it has neither a value nor a default.
   public func duration(_ name: String) -> Duration {
     Duration(goText: lastValue(name, .duration)) ?? .zero
   }
@@ -100,9 +101,10 @@ public struct FlagValues: Sendable {
   }
 }
 
-/// How the texts of values are read.
+/// Parses and validates flag values.
 enum FlagValue {
-  /// What a value of this kind should have been; nil where `text` is one.
+  /// Returns a description of the expected value if `text` is invalid for this kind, or nil if it
+  /// is valid.
   static func validationError(of text: String, as kind: FlagSet.Kind) -> String? {
     let isValid =
       switch kind {
@@ -133,7 +135,7 @@ enum FlagValue {
     }
   }
 
-  /// The spellings that Go's strconv.ParseBool takes.
+  /// Parses the spellings that Go's strconv.ParseBool accepts.
   static func boolean(_ text: String) -> Bool? {
     switch text {
     case "1", "t", "T", "TRUE", "true", "True": true

@@ -1,7 +1,7 @@
-/// Guesses what a user meant to type.
+/// Suggests corrections for misspelled words.
 public enum Spelling {
-  /// The candidate that the fewest changed letters turn `word` into, or nil where none is near. Of
-  /// equally near ones the first wins.
+  /// Returns the candidate with the smallest edit distance from `word`, or nil if none is close.
+  /// The first wins a tie.
   public static func nearest(to word: String, among candidates: [String]) -> String? {
     var best: (distance: Int, candidate: String)?
     for candidate in candidates {
@@ -13,8 +13,8 @@ public enum Spelling {
     return best?.candidate
   }
 
-  /// Counts insertions, deletions and replacements of one byte, and swaps of two neighbours, which
-  /// are the commonest slip (optimal string alignment distance).
+  /// Counts insertions, deletions and replacements of one byte, and swaps of adjacent bytes, which
+  /// are the most common typo (optimal string alignment distance).
   private static func editDistance(_ source: [UInt8], _ target: [UInt8]) -> Int {
     var (older, above) = ([Int](), Array(0...target.count))
     for (line, byte) in source.enumerated() {

@@ -1,4 +1,5 @@
-/// A double-ended queue in a ring: push and pop at both ends without moving the rest.
+/// A double-ended queue in a ring buffer, which adds and removes at both ends without moving other
+/// elements.
 public struct Deque<Element> {
   @usableFromInline var slots: [Element?]
   @usableFromInline var head = 0
@@ -23,7 +24,7 @@ public struct Deque<Element> {
     _modify {
       precondition(position >= 0 && position < count, "position out of range")
       let slot = slot(position)
-      // It is moved out and back, so that a change in place copies nothing.
+      // Move the element out and back, so that an in-place change copies nothing.
       guard var element = slots[slot].take() else { preconditionFailure("empty slot in use") }
       defer { slots[slot] = element }
       yield &element

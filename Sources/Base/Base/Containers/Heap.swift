@@ -1,5 +1,5 @@
-/// A binary min-heap: the least element first. Equal elements leave in no particular order, so an
-/// order that reaches an effect must be total.
+/// A binary min-heap. Equal elements are removed in no particular order, so an order that
+/// influences an effect must be total.
 public struct Heap<Element: Comparable> {
   private var elements: [Element] = []
 

@@ -1,4 +1,4 @@
-/// A key that one word tells from most others.
+/// A key with a 64-bit word that distinguishes it from most other keys.
 public protocol IntegerKey: Equatable {
   var word: UInt64 { get }
 }
@@ -11,10 +11,10 @@ extension UInt64: IntegerKey {
   @inlinable public var word: UInt64 { self }
 }
 
-/// A dictionary for keys that come and go with every request, where `Dictionary` spends more on its
-/// hash than on all else. The hash is seeded for each process, so no peer can choose collisions.
+/// A dictionary for short-lived, per-request keys, for which `Dictionary` spends most of its time
+/// hashing. The hash is seeded for each process, so peers cannot force collisions.
 public struct IntegerMap<Key: IntegerKey, Value> {
-  /// Their order follows from the calls alone, and not from the seed.
+  /// The keys. Their order depends only on the sequence of calls, not on the seed.
   @inlinable public var keys: [Key] { storedKeys }
   @usableFromInline var storedKeys: [Key] = []
   @usableFromInline var values: [Value] = []
@@ -27,7 +27,7 @@ public struct IntegerMap<Key: IntegerKey, Value> {
 
   @inlinable public var count: Int { storedKeys.count }
 
-  /// Returns the index of a key's entry, which holds until any key is removed.
+  /// Returns the index of a key's entry, which is valid until any key is removed.
   @inlinable
   public func index(forKey key: Key) -> Int? {
     let index = slots[slot(of: key)]
@@ -52,7 +52,7 @@ public struct IntegerMap<Key: IntegerKey, Value> {
     }
   }
 
-  /// Returns the value that the key had.
+  /// Sets a key's value, and returns its previous value.
   @inlinable
   public mutating func updateValue(_ value: Value, forKey key: Key) -> Value? {
     let slot = slot(of: key)
@@ -90,7 +90,7 @@ public struct IntegerMap<Key: IntegerKey, Value> {
     return Int(hash) & (slots.count - 1)
   }
 
-  /// Returns the slot that has the key, or else the free one that would get it.
+  /// Returns the slot that contains the key, or else the free slot for it.
   @inlinable
   func slot(of key: Key) -> Int {
     var slot = home(of: key)

@@ -1,12 +1,12 @@
-/// Half-open ranges of keys with payloads, found by a key that they contain.
+/// Half-open key ranges with payloads, which are looked up by a key that they contain.
 ///
-/// A treap over the ranges' starts, each node with the greatest end below it; equal ranges share a
-/// node. Priorities come from a counter, so that equal histories give equal trees. Finding takes
-/// O(log n + hits).
+/// It is a treap ordered by range start, in which each node stores the greatest end in its subtree.
+/// Equal ranges share a node. Priorities come from a fixed seed, so the same operations produce the
+/// same tree. A lookup takes O(log n + hits).
 public struct IntervalTree<Payload: Equatable> {
   fileprivate struct Node {
     let start: Bytes
-    /// nil is the end of all keys.
+    /// The end of the range, or nil if it is unbounded.
     let end: Bytes?
     var payloads: [Payload]
     let priority: UInt64
@@ -19,20 +19,20 @@ public struct IntervalTree<Payload: Equatable> {
   private var free: [Int] = []
   private var root = -1
   private var random = PRNG(seed: 0x1A7E)
-  /// Payloads in all ranges.
+  /// The total number of payloads.
   public private(set) var count = 0
 
   public init() {}
 
   public var isEmpty: Bool { count == 0 }
 
-  /// Adds a payload to the range `start..<end`; an end of nil is the end of all keys.
+  /// Adds a payload to the range `start..<end`. A nil `end` is unbounded.
   public mutating func insert(_ start: Bytes, _ end: Bytes?, _ payload: Payload) {
     count += 1
     root = insert(start, end, payload, below: root)
   }
 
-  /// Takes one payload out of the range that it was added to; false where it is not there.
+  /// Removes one payload from the range that it was added to. Returns false if it is not there.
   public mutating func remove(_ start: Bytes, _ end: Bytes?, _ payload: Payload) -> Bool {
     var removed = false
     root = remove(start, end, payload, &removed, below: root)
@@ -40,7 +40,8 @@ public struct IntervalTree<Payload: Equatable> {
     return removed
   }
 
-  /// Appends the payloads of all ranges that contain `key`: by start, then by end, then as added.
+  /// Appends the payloads of all ranges that contain `key`, ordered by start, then by end, then by
+  /// insertion.
   public func collect(containing key: Bytes, into payloads: inout [Payload]) {
     collect(containing: key, into: &payloads, below: root)
   }
@@ -63,7 +64,7 @@ public struct IntervalTree<Payload: Equatable> {
     collect(containing: key, into: &payloads, below: node.right)
   }
 
-  // MARK: Shape
+  // MARK: Tree structure
 
   private mutating func insert(
     _ start: Bytes, _ end: Bytes?, _ payload: Payload, below index: Int
@@ -122,7 +123,7 @@ public struct IntervalTree<Payload: Equatable> {
     return index
   }
 
-  /// Joins two treaps of which the left one's ranges come first.
+  /// Joins two treaps. All ranges of the left one must precede those of the right one.
   private mutating func join(_ left: Int, _ right: Int) -> Int {
     if left < 0 { return right }
     if right < 0 { return left }

@@ -2,7 +2,7 @@
 // the same results. The optimizer compiles the library's sort again for each element type and each
 // comparison, about 300 times in Keelson. These share one copy, which sorts indices.
 //
-// The price is an indirect call for each comparison. Where that matters, use `sort` in place.
+// The cost is an indirect call for each comparison. Where that matters, use `sort` in place.
 
 extension Sequence {
   /// Returns the elements in the given order. Equal elements keep their relative order.

@@ -1,22 +1,22 @@
-/// A part of Keelson that only decides: it takes what happened and says what is to be done.
+/// A deterministic state machine: it receives events and returns effects.
 ///
-/// A core reads no clock, draws no random number and does no I/O, so that the same code runs in a
-/// process, in a test and in the simulator. A shell carries its effects out: `CoreHost` runs a core
-/// on an event loop.
+/// A core reads no clock, generates no random numbers and does no I/O, so that the same code runs
+/// in a process, in a test and in the simulator. A host executes its effects: `CoreHost` runs a
+/// core on an event loop.
 public protocol Core: ~Copyable {
   associatedtype Event: CoreEvent
   associatedtype Effect
 
-  /// Takes what happened since the last step, in order, and appends what is to be done about it to
-  /// `effects`, also in order.
+  /// Handles the events since the last step in order, and appends the resulting effects to
+  /// `effects` in order.
   ///
-  /// A core that has to act at a certain time asks for a `tick` by an effect of its own. That time
-  /// is the latest: a tick may come sooner, and each tick answers all that were asked for before.
+  /// A core that must act at a certain time requests a `tick` with an effect. That time is a
+  /// deadline: a tick may come sooner, and each tick satisfies all earlier requests.
   mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect])
 }
 
-/// The events of a core. Each core has its own; a tick is common to all.
+/// An event of a core. Each core defines its own events, and all have `tick`.
 public protocol CoreEvent {
-  /// Time has passed: a moment has come at which the core asked to be woken.
+  /// A timer event, sent at a time that the core requested.
   static var tick: Self { get }
 }

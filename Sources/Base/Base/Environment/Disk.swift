@@ -1,4 +1,5 @@
-/// A file below the shell's data directory: components joined by `/`, never absolute, no `..`.
+/// A path relative to the data directory: components joined by `/`, never absolute, and without
+/// `..`.
 public struct FilePath: Hashable, Comparable, Sendable, ExpressibleByStringLiteral {
   public let text: String
 
@@ -14,30 +15,30 @@ public struct FilePath: Hashable, Comparable, Sendable, ExpressibleByStringLiter
 
   public static func < (left: FilePath, right: FilePath) -> Bool { left.text < right.text }
 
-  /// The folder that holds this file; nil at the top.
+  /// The directory that contains this file, or nil at the top level.
   public var directory: FilePath? {
     text.split(atLast: "/").map { FilePath(String($0.before)) }
   }
 }
 
-/// One step on a disk. Steps of one submission run in order; the first failure ends it.
+/// One disk operation. The operations of a submission run in order, until the first failure.
 public enum DiskOperation: Equatable, Sendable {
-  /// Makes the folder and those above it; none of it is durable before `syncDirectory` of its parent.
+  /// Creates the directory and its parents. It is not durable until `syncDirectory` of its parent.
   case makeDirectory(FilePath)
-  /// Makes the file, or empties it, and fills it with `size` zero bytes that are allocated.
+  /// Creates or truncates the file, and fills it with `size` allocated zero bytes.
   case create(FilePath, size: Int)
-  /// Writes at a byte offset; the file exists.
+  /// Writes at a byte offset. The file must exist.
   case write(FilePath, offset: UInt64, Bytes)
   /// fdatasync: everything written to the file before is durable when this succeeds.
   case sync(FilePath)
-  /// fsync of a folder (nil is the data directory): names made, renamed or removed in it are
-  /// durable.
+  /// fsync of a directory (nil is the data directory): the entries that were created, renamed or
+  /// removed in it become durable.
   case syncDirectory(FilePath?)
   case rename(FilePath, to: FilePath)
   case remove(FilePath)
 
-  /// The longest write with which to fill a file with zeros. Linux caches a file in folios as large
-  /// as the first write, and ext4 visits all blocks of a folio at each later write and sync.
+  /// The maximum size of a write that fills a file with zeros. Linux caches a file in folios as
+  /// large as the first write, and ext4 visits all blocks of a folio at each later write and sync.
   public static let fillBytesMax = 32 << 10
 }
 
@@ -46,11 +47,11 @@ public enum DiskError: Error, Equatable, Sendable {
   /// ENOSPC or EDQUOT.
   case noSpace(FilePath)
   case notFound(FilePath)
-  /// Anything else, with the number that errno(3) lists.
+  /// Any other error, with its errno(3) number.
   case failed(FilePath, errno: Int32)
 }
 
-/// Names one submission; chosen by the submitter, given back with the outcome.
+/// Identifies one submission. The submitter chooses it, and it is returned with the result.
 public struct DiskToken: Hashable, Sendable {
   public let value: UInt64
 
@@ -59,20 +60,21 @@ public struct DiskToken: Hashable, Sendable {
   }
 }
 
-/// The storage seam. Submissions run one after the other, off the caller's thread; each outcome
-/// comes back on the caller's loop as an event. Blocking reads are for recovery, before the loop
+/// The storage interface. Submissions run in order, off the caller's thread, and each result is
+/// delivered to the caller's loop as an event. Blocking reads are for recovery, before the loop
 /// runs.
 public protocol Disk: AnyObject {
-  /// Runs the operations in order and reports by the completion that the shell set up.
+  /// Runs the operations in order, and reports the result to the completion handler that the host
+  /// has set.
   func submit(_ operations: [DiskOperation], token: DiskToken)
 
-  /// Names in a folder, sorted; empty where the folder does not exist. Blocks.
+  /// Returns the sorted names in a directory, or an empty array if it does not exist. Blocks.
   func list(_ directory: FilePath?) throws(DiskError) -> [String]
   /// The file's length in bytes. Blocks.
   func size(_ file: FilePath) throws(DiskError) -> UInt64
   /// Up to `count` bytes from `offset`; fewer only at the end of the file. Blocks.
   func read(_ file: FilePath, offset: UInt64, count: Int) throws(DiskError) -> Bytes
-  /// Runs operations at once. Blocks.
+  /// Runs operations synchronously. Blocks.
   func perform(_ operations: [DiskOperation]) throws(DiskError)
 }
 

@@ -1,9 +1,9 @@
-/// A key that encrypts and authenticates. A pure target has no cipher, so the shell brings it.
+/// A key for authenticated encryption. Modules without I/O have no cipher, so the host provides it.
 public protocol EncryptionKey: Sendable {
-  /// Tells keys apart in files and messages, and gives nothing of the key away.
+  /// An identifier of the key in files and messages, which reveals nothing about the key.
   var name: UInt64 { get }
   /// Returns `plain` encrypted, and bound to `context`, which is not stored.
   func seal(_ plain: Bytes, context: Bytes) -> Bytes
-  /// Returns nil unless this key made exactly these bytes for this context.
+  /// Returns the plaintext, or nil unless this key sealed exactly these bytes for this context.
   func open(_ sealed: Bytes, context: Bytes) -> Bytes?
 }

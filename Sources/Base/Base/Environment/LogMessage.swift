@@ -1,8 +1,8 @@
-/// What a pure value tells people: for the log, never for decisions.
+/// A log message from a core. It is never used for decisions.
 public struct LogMessage: Hashable, Sendable {
   public var isWarning: Bool
   public var text: String
-  /// Names and values, in order.
+  /// The structured fields as name and value pairs, in order.
   public var fields: [[String]]
 
   public init(isWarning: Bool = false, text: String, fields: [[String]] = []) {

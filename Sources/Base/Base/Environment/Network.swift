@@ -1,4 +1,4 @@
-/// A member of a store cluster, as etcd numbers them: non-zero, printed in hexadecimal.
+/// The ID of a store member, as in etcd: non-zero, and printed in hexadecimal.
 public struct NodeID: Hashable, Comparable, Sendable, CustomStringConvertible {
   public let value: UInt64
 
@@ -11,10 +11,11 @@ public struct NodeID: Hashable, Comparable, Sendable, CustomStringConvertible {
   public var description: String { String(value, radix: 16) }
 }
 
-/// The seam between members: frames to peers, unordered between peers, in order and at most once
-/// on one connection, lost when a connection is. Received frames come back as events.
+/// The transport between members. Frames on one connection arrive in order and at most once, and
+/// are lost if the connection fails. There is no order between peers. Received frames are delivered
+/// as events.
 public protocol Network: AnyObject {
-  /// Queues a frame, which comes in pieces: they may be those of frames to other peers, too. Drops
-  /// it where the peer is not connected or its queue is full.
+  /// Queues a frame, given as pieces that may be shared with frames to other peers. Drops it if the
+  /// peer is not connected or its queue is full.
   func send(_ frame: [Bytes], to peer: NodeID)
 }

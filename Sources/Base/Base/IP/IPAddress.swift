@@ -10,7 +10,7 @@ public enum IPAddress: Hashable, Comparable, Sendable, LosslessStringConvertible
     self = address
   }
 
-  /// Makes an address from its number. Bits for which the family has no room are dropped.
+  /// Creates an address from its numeric value. Bits beyond the family's length are dropped.
   public init(_ family: IPFamily, bits: UInt128) {
     switch family {
     case .v4: self = .v4(IPv4Address(bits: UInt32(truncatingIfNeeded: bits)))
@@ -52,8 +52,8 @@ public enum IPAddress: Hashable, Comparable, Sendable, LosslessStringConvertible
 
   public var isLoopback: Bool { ipv4?.isLoopback ?? (bits == 1) }
 
-  /// Tells whether the address can be one machine's or one pod's. An IPv6 address that is valid on
-  /// one link only cannot, because it names no machine without that link (RFC 4291 section 2.5.6).
+  /// Whether the address can identify one machine or pod. A link-local IPv6 address cannot, because
+  /// it is meaningless without its link (RFC 4291 section 2.5.6).
   public var isUnicast: Bool {
     switch self {
     case .v4(let address): (1..<224).contains(address.bits >> 24) && !address.isLoopback
@@ -61,7 +61,7 @@ public enum IPAddress: Hashable, Comparable, Sendable, LosslessStringConvertible
     }
   }
 
-  /// Makes an address of fe80::/64, which is valid on one link only.
+  /// Returns a link-local address in fe80::/64.
   public static func linkLocal(_ number: UInt64) -> IPAddress {
     .v6(IPv6Address(high: 0xFE80 << 48, low: number))
   }

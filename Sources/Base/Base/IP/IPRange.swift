@@ -1,10 +1,10 @@
 /// The addresses of one family that share a prefix, written `10.244.0.0/24` or `fd00:244::/64`.
 public struct IPRange: Hashable, Comparable, Sendable, LosslessStringConvertible {
   public let first: IPAddress
-  /// It is at most 32 for IPv4, and at most 128 for IPv6.
+  /// The prefix length: at most 32 for IPv4, and at most 128 for IPv6.
   public let prefixLength: UInt8
 
-  /// Makes the range around an address.
+  /// Creates the range that contains an address.
   public init(_ address: IPAddress, prefixLength: UInt8) {
     precondition(prefixLength <= address.family.addressBits, "a prefix is a part of an address")
     let free = address.family.addressBits - prefixLength
@@ -12,12 +12,12 @@ public struct IPRange: Hashable, Comparable, Sendable, LosslessStringConvertible
     self.prefixLength = prefixLength
   }
 
-  /// Makes the range that holds one address.
+  /// Creates the range that contains only one address.
   public init(only address: IPAddress) {
     self.init(address, prefixLength: address.family.addressBits)
   }
 
-  /// Makes the range that holds every address of a family.
+  /// Creates the range that contains every address of a family.
   public init(all family: IPFamily) {
     self.init(IPAddress(family, bits: 0), prefixLength: 0)
   }
@@ -59,7 +59,7 @@ public struct IPRange: Hashable, Comparable, Sendable, LosslessStringConvertible
     contains(other.first) || other.contains(first)
   }
 
-  /// Cuts the range into parts of a longer prefix and picks one; nil where there are too few.
+  /// Returns the subnet at `index` with a longer prefix, or nil if the index is out of range.
   public func subnet(_ index: Int, prefixLength length: UInt8) -> IPRange? {
     guard (prefixLength...family.addressBits).contains(length), let index = UInt128(exactly: index),
       index >> (length - prefixLength) == 0

@@ -14,7 +14,8 @@ public struct IPv4Address: Hashable, Comparable, Sendable, LosslessStringConvert
     bits = octets.reduce(0) { $0 << 8 | UInt32($1) }
   }
 
-  /// Reads only the form that `description` writes: some programs take a leading zero for octal.
+  /// Accepts only the form that `description` writes, because some programs treat a leading zero as
+  /// octal.
   public init?(canonical text: String) {
     self.init(text)
     guard description == text else { return nil }
@@ -30,7 +31,7 @@ public struct IPv4Address: Hashable, Comparable, Sendable, LosslessStringConvert
 }
 
 extension UInt8 {
-  /// The standard library's reader would take a sign too.
+  /// Parses only digits. The standard initializer would also accept a sign.
   init?(digits: Substring) {
     guard digits.first?.isNumber == true else { return nil }
     self.init(digits)

@@ -1,10 +1,10 @@
 /// The IPv4 addresses that share a prefix, written `10.244.0.0/24`.
 public struct IPv4Range: Hashable, Sendable, LosslessStringConvertible {
   public let first: IPv4Address
-  /// 0...32.
+  /// The prefix length, in 0...32.
   public let prefixLength: UInt8
 
-  /// Makes the range around an address.
+  /// Creates the range that contains an address.
   public init(_ address: IPv4Address, prefixLength: UInt8) {
     precondition(prefixLength <= 32, "an IPv4 address has 32 bits")
     first = IPv4Address(bits: address.bits & ~(UInt32.max >> prefixLength))
@@ -33,7 +33,7 @@ public struct IPv4Range: Hashable, Sendable, LosslessStringConvertible {
     contains(other.first) || other.contains(first)
   }
 
-  /// Cuts the range into parts of a longer prefix and picks one; nil where there are too few.
+  /// Returns the subnet at `index` with a longer prefix, or nil if the index is out of range.
   public func subnet(_ index: Int, prefixLength length: UInt8) -> IPv4Range? {
     guard (prefixLength...32).contains(length), (0..<1 << (length - prefixLength)).contains(index)
     else { return nil }

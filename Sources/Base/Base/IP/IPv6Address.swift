@@ -83,7 +83,7 @@ public struct IPv6Address: Hashable, Comparable, Sendable, LosslessStringConvert
     while start < 8 {
       var end = start
       while end < 8 && groups[end] == 0 { end += 1 }
-      // One zero group alone is not shortened (RFC 5952 section 4.2.2); the first of equals wins.
+      // A single zero group is not shortened (RFC 5952 section 4.2.2). The first run wins a tie.
       if end - start > max(longest.count, 1) { longest = start..<end }
       start = max(end, start + 1)
     }

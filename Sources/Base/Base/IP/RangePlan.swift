@@ -10,8 +10,8 @@ public struct RangePlan: Hashable, Sendable {
     self.nodes = nodes
   }
 
-  /// Says which of the ranges overlap each other, or would cut the host off from one of its
-  /// networks; nil where none does.
+  /// Returns a message if two of the ranges overlap, or if one overlaps a network of the host.
+  /// Otherwise returns nil.
   public func overlapError(hostNetworks: [IPRange]) -> String? {
     var own = [(name: "the pod range", range: pods), (name: "the service range", range: services)]
     if let nodes { own.append(("the node range", nodes)) }

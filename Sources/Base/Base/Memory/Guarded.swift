@@ -1,9 +1,9 @@
 import Synchronization
 
-/// A value that threads take turns with.
+/// A value that is protected by a mutex.
 ///
-/// Pure code has no other state that is shared, and this only for what no reader can see: a text
-/// that is read when somebody first asks, a table of what was read lately.
+/// It is the only shared state in code without I/O, and is used only where callers cannot observe
+/// it, such as for lazy parsing and caches.
 public final class Guarded<Value: Sendable>: Sendable {
   private let mutex: Mutex<Value>
 
@@ -11,7 +11,7 @@ public final class Guarded<Value: Sendable>: Sendable {
     mutex = Mutex(value)
   }
 
-  /// Runs `body` while nobody else has the value.
+  /// Runs `body` with exclusive access to the value.
   public func with<Result: Sendable, Failure: Error>(
     _ body: (inout Value) throws(Failure) -> Result
   ) throws(Failure) -> Result {

@@ -1,18 +1,18 @@
-/// A B+tree from keys to 63-bit values with order statistics: how many entries lie before a key
+/// A B+tree from keys to 63-bit values with order statistics: counting the entries before a key
 /// takes O(log n).
 ///
-/// An entry with `KeyTree.uncounted` set in its value is present but does not count (a deleted key
-/// whose history is still readable). Keys are ordered by unsigned bytes, a prefix before its
-/// extensions. About 90 bytes and one cache miss per level above the key's own bytes.
+/// An entry with `KeyTree.uncounted` set in its value is present but not counted (a deleted key
+/// whose history is still readable). Keys are ordered lexicographically by unsigned bytes. It costs
+/// about 90 bytes in addition to the key's own bytes, and one cache miss per level.
 public struct KeyTree: ~Copyable {
-  /// Bit 63 of a value: the entry does not count.
+  /// Bit 63 of a value, which marks the entry as not counted.
   public static let uncounted = KeyTreeNode.uncounted
 
   private var slab = Slab()
   private var root: KeyTreeNode
-  /// Entries, counted or not.
+  /// The number of entries, counted or not.
   public private(set) var count = 0
-  /// Rises with every change of the tree's shape: a cursor from before is dead.
+  /// Incremented on every structural change, which invalidates earlier cursors.
   private var generation: UInt64 = 0
   private var hints = KeyTreeHints()
 
@@ -20,12 +20,13 @@ public struct KeyTree: ~Copyable {
     root = KeyTreeNode(leaf: true, in: &slab)
   }
 
-  /// Entries that count.
+  /// The number of counted entries.
   public var countedTotal: Int { root.counted }
   /// The bytes of memory that the tree has used, including freed blocks.
   public var bytesUsed: Int { slab.bytesUsed }
 
-  /// A place in the tree and the place where to stop; dead once the tree changes.
+  /// A position in the tree, and the position at which to stop. It is invalid once the tree
+  /// changes.
   public struct Cursor {
     fileprivate var leaf: KeyTreeNode?
     fileprivate var position: Int
@@ -44,8 +45,8 @@ public struct KeyTree: ~Copyable {
     }
   }
 
-  /// Loads what `find` and `set` will read for these keys, notes where they will likely find
-  /// them, and returns the values that stand there.
+  /// Prefetches the memory that `find` and `set` will read for these keys, records hints for their
+  /// likely positions, and returns the values at those positions.
   public mutating func prefetch(_ keys: [Bytes], by prefetch: inout Prefetch) -> [UInt64] {
     var (depth, node) = (0, root)
     while !node.isLeaf { (depth, node) = (depth + 1, node.child(0)) }
@@ -79,13 +80,13 @@ public struct KeyTree: ~Copyable {
     }
   }
 
-  /// Sets the value of `key` and gives the one that it had, nil for a new key.
+  /// Sets the value of `key`, and returns its previous value, or nil for a new key.
   public mutating func set(_ key: Bytes, to value: UInt64) -> UInt64? {
     // Safety: the key's bytes are borrowed for the insertion, which copies them.
     unsafe key.withUnsafeBytes { unsafe set(unsafe: $0, to: value) }
   }
 
-  /// Does the same for a key that lies within a block, without a copy of its own.
+  /// Like `set(_:to:)`, for a key that is a range of `memory`, without a temporary copy.
   public mutating func set(_ key: Range<Int>, of memory: SegmentMemory, to value: UInt64) -> UInt64?
   {
     precondition(key.lowerBound >= 0 && key.upperBound <= memory.count, "read past the end")
@@ -97,7 +98,7 @@ public struct KeyTree: ~Copyable {
   }
 
   private mutating func set(unsafe key: UnsafeRawBufferPointer, to value: UInt64) -> UInt64? {
-    // The counts above the leaf stay as they are where the entry counts as it did.
+    // The ancestors' counts do not change if the entry's `uncounted` bit stays the same.
     if let entry = unsafe hints.entry(of: key), unsafe (entry.pointee ^ value) & Self.uncounted == 0
     {
       defer { unsafe entry.pointee = value }
@@ -112,7 +113,7 @@ public struct KeyTree: ~Copyable {
     return change.previous
   }
 
-  /// Takes `key` out and gives its value, nil where it was not there.
+  /// Removes `key`, and returns its value, or nil if it was absent.
   public mutating func remove(_ key: Bytes) -> UInt64? {
     // Safety: the key's bytes are borrowed for the removal.
     let removed = unsafe key.withUnsafeBytes { unsafe remove($0, below: root) }
@@ -129,7 +130,7 @@ public struct KeyTree: ~Copyable {
     return removed
   }
 
-  /// Entries that count and whose key is less than `key`.
+  /// Returns the number of counted entries whose key is less than `key`.
   public func countedBefore(_ key: Bytes) -> Int {
     // Safety: the key's bytes are borrowed for the search.
     unsafe key.withUnsafeBytes { key in
@@ -148,13 +149,13 @@ public struct KeyTree: ~Copyable {
     }
   }
 
-  /// Entries that count in `start..<end`; nil is the end of all keys.
+  /// Returns the number of counted entries in `start..<end`. A nil `end` is unbounded.
   public func counted(from start: Bytes, to end: Bytes?) -> Int {
     guard let end else { return countedTotal - countedBefore(start) }
     return start < end ? countedBefore(end) - countedBefore(start) : 0
   }
 
-  /// Stands before the first key of `start..<end`; nil is the end of all keys.
+  /// Returns a cursor before the first key of `start..<end`. A nil `end` is unbounded.
   public func cursor(from start: Bytes, to end: Bytes?) -> Cursor {
     if let end, !(start < end) {
       return Cursor(
@@ -171,7 +172,7 @@ public struct KeyTree: ~Copyable {
       generation: generation)
   }
 
-  /// Appends the next values, at most `limit`, in key order; false once nothing is left.
+  /// Appends up to `limit` values in key order. Returns false when no entries remain.
   public func read(
     _ cursor: inout Cursor, limit: Int, countedOnly: Bool, into values: inout [UInt64]
   ) -> Bool {
@@ -197,7 +198,7 @@ public struct KeyTree: ~Copyable {
     return false
   }
 
-  /// A copy of the key before which a cursor stands after `read` gave true; nil at the end.
+  /// Returns a copy of the cursor's next key after `read` returned true, or nil at the end.
   public func key(at cursor: Cursor) -> Bytes? {
     precondition(cursor.generation == generation, "the tree changed under a cursor")
     guard let leaf = cursor.leaf, cursor.position < leaf.count else { return nil }
@@ -220,17 +221,17 @@ public struct KeyTree: ~Copyable {
   }
 }
 
-// MARK: - Change
+// MARK: - Insertion
 
 extension KeyTree {
-  /// What one `set` does: `delta` is by how much it changes the counts above.
+  /// The state of one `set`. `delta` is the change in the ancestors' counts.
   private struct Change {
     let value: UInt64
     var previous: UInt64?
     var delta = 0
   }
 
-  /// A node's new right neighbour and the least key that belongs below it.
+  /// A node's new right sibling, and the least key that belongs in its subtree.
   private struct Split {
     let separator: KeyBlob
     let right: KeyTreeNode
@@ -272,7 +273,7 @@ extension KeyTree {
       return nil
     }
     let right = KeyTreeNode(leaf: true, in: &slab)
-    // Keys that arrive in order fill their leaves.
+    // Keys that are inserted in order fill their leaves completely.
     let isAppend = bound.position == leaf.count && leaf.next == nil
     leaf.moveTail(from: isAppend ? leaf.count : leaf.count / 2, to: right)
     right.next = leaf.next
@@ -358,7 +359,7 @@ extension KeyTree {
     return removed
   }
 
-  /// Joins an underfull child with a neighbour where both fit loosely into one node.
+  /// Merges an underfull child with a sibling if both fit in one node with space to spare.
   private mutating func mergeChild(at position: Int, in node: KeyTreeNode) {
     for left in [position - 1, position] where left >= 0 && left + 1 < node.count {
       let target = node.child(left)

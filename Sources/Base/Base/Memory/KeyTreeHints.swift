@@ -1,7 +1,8 @@
-/// Remembers where a `KeyTree` has lately seen some keys, which spares a second way down for them.
+/// Caches the positions of recently used keys in a `KeyTree`, which avoids a second descent for
+/// them.
 ///
-/// A hint is a guess: the key that stands at its place is compared before it is believed. So it
-/// does no harm when entries have moved. It must be forgotten before its leaf is freed.
+/// A hint is verified by comparing the key at its position, so it is harmless if entries have
+/// moved. It must be removed before its leaf is freed.
 struct KeyTreeHints {
   private struct Hint {
     let leaf: KeyTreeNode
@@ -11,7 +12,7 @@ struct KeyTreeHints {
   /// The table is direct-mapped, and empty while there are no hints.
   private var table: [Hint?] = []
 
-  /// The table has two to the power of this many slots.
+  /// The base-2 logarithm of the number of slots.
   private static let slotBits: UInt64 = 8
 
   mutating func record(_ key: UnsafeRawBufferPointer, in leaf: KeyTreeNode, at position: Int) {
@@ -23,7 +24,7 @@ struct KeyTreeHints {
     if !table.isEmpty { table.removeAll(keepingCapacity: true) }
   }
 
-  /// Returns where the key's value is stored, or nil where no hint leads to it.
+  /// Returns a pointer to the key's value, or nil if there is no valid hint for it.
   func entry(of key: UnsafeRawBufferPointer) -> UnsafeMutablePointer<UInt64>? {
     // Safety: the leaf is alive, and the position is below its count.
     guard !table.isEmpty, let hint = table[unsafe Self.slot(of: key)],
@@ -33,7 +34,7 @@ struct KeyTreeHints {
     return unsafe hint.leaf.values + hint.position
   }
 
-  /// Keys differ most at their ends. Those that share a slot only lose a hint.
+  /// Hashes the end of a key, where keys differ most. A collision only loses a hint.
   private static func slot(of key: UnsafeRawBufferPointer) -> Int {
     let end = unsafe keyHead(key, from: max(0, key.count - 8))
     return Int(truncatingIfNeeded: (end &* 0x9E37_79B9_7F4A_7C15) >> (64 - slotBits))

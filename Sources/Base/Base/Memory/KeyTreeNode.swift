@@ -12,7 +12,7 @@
   private static let countsOffset = valuesOffset + 8 * capacity
   static let leafBytes = countsOffset
   static let innerBytes = countsOffset + 8 * capacity
-  /// Bit 63 of a leaf's value: the entry does not count.
+  /// Bit 63 of a leaf's value, which marks the entry as not counted.
   static let uncounted: UInt64 = 1 << 63
 
   let raw: UnsafeMutableRawPointer
@@ -35,10 +35,10 @@
     next = nil
   }
 
-  // Safety of what follows: offsets lie within the header or, for arrays, positions stay below
-  // `capacity`, which every caller keeps by splitting full nodes first.
+  // Safety: in the following accessors, offsets are within the header, and array positions are
+  // below `capacity`, which every caller ensures by splitting full nodes first.
 
-  /// Entries of a leaf, children of an inner node.
+  /// The number of entries in a leaf, or of children in an inner node.
   var count: Int {
     get { unsafe Int(raw.load(as: Int32.self)) }
     nonmutating set { unsafe raw.storeBytes(of: Int32(newValue), as: Int32.self) }
@@ -48,12 +48,12 @@
     get { unsafe raw.load(fromByteOffset: 8, as: Int.self) }
     nonmutating set { unsafe raw.storeBytes(of: newValue, toByteOffset: 8, as: Int.self) }
   }
-  /// Entries below this node that count.
+  /// The number of counted entries in this subtree.
   var counted: Int {
     get { unsafe raw.load(fromByteOffset: 16, as: Int.self) }
     nonmutating set { unsafe raw.storeBytes(of: newValue, toByteOffset: 16, as: Int.self) }
   }
-  /// The leaf to the right.
+  /// The next leaf in key order.
   var next: KeyTreeNode? {
     get {
       unsafe raw.load(fromByteOffset: 24, as: UnsafeMutableRawPointer?.self)
@@ -73,7 +73,7 @@
   var values: UnsafeMutablePointer<UInt64> {
     unsafe (raw + KeyTreeNode.valuesOffset).assumingMemoryBound(to: UInt64.self)
   }
-  /// Inner nodes only: what each child counts.
+  /// The number of counted entries under each child. Only inner nodes have it.
   var counts: UnsafeMutablePointer<Int> {
     unsafe (raw + KeyTreeNode.countsOffset).assumingMemoryBound(to: Int.self)
   }
@@ -95,7 +95,8 @@
     guard first < count else { return (count, false) }
     let head = unsafe keyHead(key, from: prefixLength)
     let low = position(ofHead: head)
-    // The heads' order holds only where the key has the node's prefix: one comparison shows it.
+    // The order of the heads is valid only if the key has the node's prefix, which one comparison
+    // checks.
     let candidate = min(low, count - 1)
     let blob = unsafe keys[candidate].bytes
     let shared = unsafe commonPrefixLength(blob, key)
@@ -111,7 +112,7 @@
     return unsafe lowerBound(key, amongHead: head, from: low + 1)
   }
 
-  /// Equal heads: by whole keys.
+  /// Searches the entries that have equal heads, by comparing complete keys.
   private func lowerBound(
     _ key: UnsafeRawBufferPointer, amongHead head: UInt64, from start: Int
   ) -> (position: Int, found: Bool) {
@@ -127,8 +128,8 @@
     return (low, false)
   }
 
-  /// Returns the first position whose head is not less. Its branches do not depend on the heads,
-  /// so none is mispredicted.
+  /// Returns the first position whose head is not less than `head`. Its branches do not depend on
+  /// the heads, so none is mispredicted.
   func position(ofHead head: UInt64) -> Int {
     let count = self.count
     var block = first
@@ -142,14 +143,14 @@
     return position
   }
 
-  /// The child below which `key` belongs.
+  /// Returns the position of the child whose subtree covers `key`.
   func childPosition(_ key: UnsafeRawBufferPointer) -> Int {
     let bound = unsafe lowerBound(key)
     return bound.found ? bound.position : bound.position - 1
   }
 
-  /// Guesses `childPosition` without a look at any key, unless heads tie. The guess is wrong where
-  /// the key lacks the node's prefix.
+  /// Estimates `childPosition` without reading any key, unless heads are equal. The estimate is
+  /// wrong if the key lacks the node's prefix.
   func likelyChildPosition(_ key: UnsafeRawBufferPointer) -> Int {
     let head = unsafe keyHead(key, from: prefixLength)
     let low = position(ofHead: head)
@@ -157,7 +158,8 @@
     return unsafe childPosition(key)
   }
 
-  /// Guesses the same way where a leaf has a key. Nil means that it has not.
+  /// Estimates a key's position in a leaf in the same way. Nil means that the leaf does not contain
+  /// it.
   func likelyPosition(_ key: UnsafeRawBufferPointer) -> Int? {
     let head = unsafe keyHead(key, from: prefixLength)
     let low = position(ofHead: head)
@@ -180,7 +182,7 @@
     }
   }
 
-  /// Makes room at `position` and stores an entry there. The node is not full.
+  /// Inserts an entry at `position`. The node must not be full.
   func insert(_ key: KeyBlob, _ value: UInt64, counting: Int, at position: Int) {
     let count = self.count
     precondition(count < KeyTreeNode.capacity && position <= count, "insertion into a full node")
@@ -205,7 +207,7 @@
     }
   }
 
-  /// Closes the gap of an entry whose key was taken out.
+  /// Removes the entry at `position`. The caller is responsible for its key's memory.
   func remove(at position: Int) {
     let moved = count - position - 1
     unsafe (heads + position).update(from: heads + position + 1, count: moved)
@@ -217,7 +219,7 @@
     count -= 1
   }
 
-  /// Moves the entries from `position` on to the end of `target`, whose own come before them.
+  /// Moves the entries from `position` on to the end of `target`, whose keys must all be smaller.
   func moveTail(from position: Int, to target: KeyTreeNode) {
     let moved = count - position
     let end = target.count
@@ -267,8 +269,8 @@
   }
 }
 
-/// Eight bytes of `key` from `offset` on, big-endian, padded with zeros: ordered as the keys are,
-/// but for ties.
+/// Returns eight bytes of `key` from `offset` on, big-endian and padded with zeros. Heads are
+/// ordered like their keys, except for ties.
 func keyHead(_ key: UnsafeRawBufferPointer, from offset: Int) -> UInt64 {
   // Safety: loads stay within the buffer.
   if offset + 8 <= key.count {

@@ -1,10 +1,9 @@
-/// A file's bytes, in memory only where they are looked at: the system may take them back at any
-/// time.
+/// A memory-mapped file. Pages are loaded on access, and the system may evict them at any time.
 ///
-/// The length is fixed. The bytes change if the file is damaged, and stay if it is deleted.
+/// The length is fixed. The bytes change if the file is corrupted, and remain if it is deleted.
 public protocol MappedFile: AnyObject {
   /// Valid as long as this object lives.
   @unsafe var bytes: UnsafeRawBufferPointer { get }
-  /// The pages that were looked at are not in memory any more; looking again brings them back.
+  /// Releases the resident pages. They are loaded again on the next access.
   func releasePages()
 }

@@ -1,6 +1,6 @@
 public import Synchronization
 
-/// A value that is computed on first use and then kept, as a property of an immutable class.
+/// A value that is computed on first use and then cached, as a property of an immutable class.
 ///
 /// It takes no lock, and allocates nothing before its first use. If threads race, each computes the
 /// value and one result is kept.

@@ -1,24 +1,26 @@
-/// Brings scattered memory into the processor's caches.
+/// Loads scattered memory into the CPU caches.
 ///
-/// A lookup waits for one cache miss after the other. Many addresses that are read in one tight
-/// loop all miss at the same time. Nothing may be freed between `add` and `load`.
+/// A lookup waits for its cache misses one at a time. Reading many addresses in one tight loop
+/// overlaps their misses. Nothing may be freed between `add` and `load`.
 @safe public struct Prefetch {
   private var addresses: [UnsafeRawPointer] = unsafe []
-  /// Keeping what was read keeps the compiler from dropping the reads.
+  /// A sum of the bytes read, which prevents the compiler from removing the reads.
   private var sum: UInt8 = 0
 
   private static let lineBytes = 64
 
   public init() {}
 
-  /// Notes the first bytes from an offset on, as far as the block has them.
+  /// Adds up to `bytes` bytes from `offset` to the next `load`, limited to the block's written
+  /// bytes.
   public mutating func add(_ memory: SegmentMemory, at offset: Int, bytes: Int) {
     precondition(offset >= 0, "read before the start")
-    // Safety: only written bytes of the block are noted.
+    // Safety: only written bytes of the block are added.
     unsafe add(memory.base + offset, bytes: min(bytes, memory.count - offset))
   }
 
-  /// Takes a number that was read only to have it in the caches.
+  /// Consumes a number that was read only to load it into the caches, so that the read is not
+  /// optimized away.
   public mutating func consume(_ number: Int64) {
     sum &+= UInt8(truncatingIfNeeded: number)
   }

@@ -1,16 +1,17 @@
-/// A fixed block of memory that is only ever appended to: what was written never moves or changes.
+/// A fixed-size, append-only block of memory. Written bytes never move or change.
 ///
-/// Not Sendable: one thread appends and reads. Offsets are byte offsets from the block's start, so
-/// that a full block may as well lie in a mapped file.
+/// It is not Sendable: one thread appends and reads. Offsets are in bytes from the block's start,
+/// so that a full block can also be backed by a mapped file.
 @safe public final class SegmentMemory {
   @usableFromInline let base: UnsafeMutableRawPointer
-  /// Bytes that fit.
+  /// The capacity in bytes.
   public let capacity: Int
-  /// Bytes written.
+  /// The number of bytes written.
   @inlinable public var count: Int { written }
-  // Safety: no access lasts beyond its statement. Checking that was a tenth of a member's start.
+  // Safety: no access lasts beyond its statement. Exclusivity checks would take a tenth of a
+  // member's startup time.
   @safe @exclusivity(unchecked) @usableFromInline var written = 0
-  /// Nil where the memory is this object's own.
+  /// The file that backs the block, or nil if this object owns the memory.
   public let file: (any MappedFile)?
 
   public init(capacity: Int) {
@@ -21,13 +22,13 @@
     unsafe base = .allocate(byteCount: capacity, alignment: 16)
   }
 
-  /// A full block that holds a copy of `bytes`, which are not empty.
+  /// Creates a full block with a copy of `bytes`, which must not be empty.
   public convenience init(copying bytes: Bytes) {
     self.init(capacity: bytes.count)
     append(bytes)
   }
 
-  /// A full block whose bytes are a file's; nil where the file is empty.
+  /// Creates a full block that is backed by a file. Returns nil if the file is empty.
   public init?(_ file: any MappedFile) {
     let bytes = unsafe file.bytes
     guard let start = bytes.baseAddress, bytes.count > 0 else { return nil }
@@ -43,10 +44,9 @@
     if file == nil { unsafe base.deallocate() }
   }
 
-  /// Whether the block holds just these bytes.
+  /// Returns whether the block has exactly the same contents as the file.
   public func hasSameContents(_ file: any MappedFile) -> Bool {
-    // Safety: both ends are as long as the counts say; the pointers live only during the
-    // comparison.
+    // Safety: both buffers have the given counts, and the pointers live only during the comparison.
     let bytes = unsafe file.bytes
     guard bytes.count == written else { return false }
     return unsafe compareBytes(UnsafeRawBufferPointer(start: base, count: written), bytes) == 0
@@ -92,7 +92,7 @@
     written += range.count
   }
 
-  /// Base-128 varint, low groups first.
+  /// Appends a base-128 varint, low groups first.
   @inlinable
   public func append(varint value: UInt64) {
     var rest = value
@@ -137,8 +137,8 @@
       Array(UnsafeRawBufferPointer(start: base + range.lowerBound, count: range.count)))
   }
 
-  /// Orders the bytes in `range` against `other`: negative, zero or positive as they are less,
-  /// equal or greater.
+  /// Compares the bytes in `range` with `other`. The result is negative, zero or positive if they
+  /// are less, equal or greater.
   @inlinable
   public func compare(_ range: Range<Int>, with other: Bytes) -> Int {
     precondition(range.lowerBound >= 0 && range.upperBound <= written, "read past the end")
@@ -158,7 +158,7 @@
   }
 }
 
-/// Where two runs of bytes first differ: the length of their common prefix.
+/// Returns the length of the common prefix of two buffers.
 @inlinable
 func commonPrefixLength(_ left: UnsafeRawBufferPointer, _ right: UnsafeRawBufferPointer) -> Int {
   let shared = min(left.count, right.count)
@@ -175,8 +175,8 @@ func commonPrefixLength(_ left: UnsafeRawBufferPointer, _ right: UnsafeRawBuffer
   return offset
 }
 
-/// Negative, zero or positive as `left` is less than, equal to or greater than `right`, by unsigned
-/// bytes, a prefix before its extensions.
+/// Returns a negative number, zero or a positive number if `left` is less than, equal to or greater
+/// than `right`, lexicographically by unsigned bytes.
 @inlinable
 func compareBytes(_ left: UnsafeRawBufferPointer, _ right: UnsafeRawBufferPointer) -> Int {
   let shared = unsafe commonPrefixLength(left, right)

@@ -1,7 +1,9 @@
-/// Gives out small blocks of raw memory from large ones and takes them back by size class.
+/// An allocator that serves small blocks of raw memory from large chunks, and reuses them by size
+/// class.
 ///
-/// Blocks of up to `classBytesMax` bytes are rounded up to 16 and reused by free lists; larger ones
-/// come from the system. Everything is freed when the slab goes.
+/// Blocks of up to `classBytesMax` bytes are rounded up to a multiple of 16 and reused through free
+/// lists. Larger blocks come from the system allocator. All memory is freed when the slab is
+/// destroyed.
 @safe struct Slab: ~Copyable {
   /// Rounded sizes 16, 32, ... up to here are served from chunks.
   static let classBytesMax = 4096
@@ -9,16 +11,17 @@
 
   /// Addresses of the chunks.
   private var chunks: [UInt] = []
-  /// Where the newest chunk's unused rest begins.
+  /// The start of the unused part of the newest chunk.
   private var next: UInt = 0
   private var left = 0
-  /// Heads of the free lists, by size / 16; a free block's first word is the next one, 0 ends.
+  /// The heads of the free lists, by size / 16. A free block's first word is the address of the
+  /// next one, or 0 at the end.
   private var free = [UInt](repeating: 0, count: Slab.classBytesMax / 16 + 1)
   /// Large blocks in use, so that `deinit` can free them.
   private var large: Set<UInt> = []
-  /// Bytes taken from the system.
+  /// The bytes allocated from the system.
   private var bytesHeld = 0
-  /// The bytes taken from the system, without the part of the newest chunk that was never used.
+  /// The bytes allocated from the system, excluding the unused part of the newest chunk.
   var bytesUsed: Int { bytesHeld - left }
 
   init() {}
@@ -36,7 +39,7 @@
     return unsafe pointer
   }
 
-  /// A block of at least `size` bytes, 16-aligned, not cleared.
+  /// Returns an uninitialized block of at least `size` bytes, aligned to 16.
   mutating func allocate(_ size: Int) -> UnsafeMutableRawPointer {
     let rounded = (max(size, 1) + 15) & ~15
     guard rounded <= Slab.classBytesMax else {
@@ -66,7 +69,7 @@
     return unsafe block
   }
 
-  /// Takes back a block that `allocate` gave out for `size` bytes.
+  /// Frees a block that `allocate` returned for `size` bytes.
   mutating func deallocate(_ block: UnsafeMutableRawPointer, _ size: Int) {
     let rounded = (max(size, 1) + 15) & ~15
     guard rounded <= Slab.classBytesMax else {

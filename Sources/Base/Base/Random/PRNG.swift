@@ -47,13 +47,14 @@ public struct PRNG: RandomNumberGenerator, Sendable {
     below(ratio.denominator) < ratio.numerator
   }
 
-  /// A generator of its own for a part of a simulation, so that a change there moves nothing here.
+  /// Returns an independent generator for one part of a simulation, so that a change in that part
+  /// does not affect this sequence.
   public mutating func fork() -> PRNG {
     PRNG(seed: next())
   }
 }
 
-/// A probability as a ratio of integers: seeds then replay alike on every machine.
+/// A probability as a ratio of integers, so that seeds replay identically on every machine.
 public struct Ratio: Hashable, Sendable {
   public let numerator: UInt64
   public let denominator: UInt64

@@ -1,11 +1,11 @@
-/// Waits after failures in a row: doubled each time up to `longest`, with jitter, so that what
-/// failed together is not tried again together.
+/// Exponential backoff: the delay doubles after each consecutive failure up to `longest`, with
+/// jitter, so that operations that failed together do not retry together.
 public struct Backoff: Hashable, Sendable {
   public let first: Duration
   public let longest: Duration
 
-  /// The waits of a caller that cannot go on before its call succeeds: for a list, a lease, a
-  /// candidacy.
+  /// The backoff for a caller that cannot proceed until its call succeeds, such as a list, a lease
+  /// request or an election campaign.
   public static let ofCalls = Backoff(first: .milliseconds(100), longest: .seconds(5))
 
   public init(first: Duration, longest: Duration) {
@@ -13,7 +13,7 @@ public struct Backoff: Hashable, Sendable {
     self.longest = longest
   }
 
-  /// From the delay itself to one and a half times as much, never more than `longest`.
+  /// Returns between 1 and 1.5 times the base delay, and never more than `longest`.
   public func delay(afterFailures failures: Int, random: inout PRNG) -> Duration {
     precondition(failures > 0, "a delay follows a failure")
     let ceiling = longest.nanoseconds

@@ -18,7 +18,7 @@ public struct CivilTime: Hashable, Sendable {
       rest += millisecondsPerDay
       days -= 1
     }
-    // Years begin in March, so that the leap day is the last; eras are the calendar's 400 years.
+    // Years start in March, so that the leap day is last. An era is the calendar's 400-year cycle.
     let shifted = days + 719_468
     let era = (shifted >= 0 ? shifted : shifted - 146_096) / 146_097
     let dayOfEra = shifted - era * 146_097
@@ -40,10 +40,11 @@ extension CivilTime: CustomStringConvertible {
   /// RFC 3339 section 5.6 with milliseconds: `2026-11-22T17:30:00.123Z`.
   public var description: String { text(fractionDigits: 3) }
 
-  /// Writes the time as `description` does, but with another number of digits behind the second:
-  /// none for 0, else 3 or more. Times are kept in milliseconds: digits behind the third are 0.
+  /// Formats the time like `description`, with this many fractional digits: 0, or at least 3. Times
+  /// have millisecond precision, so digits after the third are 0.
   func text(fractionDigits: Int) -> String {
-    // Byte by byte: every report and every entry of managed fields has a few times.
+    // Written byte by byte for speed, because every status report and managed fields entry has
+    // several times.
     var text: [UInt8] = []
     text.reserveCapacity(30)
     Self.write(Int(year), digits: 4, into: &text)
@@ -60,7 +61,7 @@ extension CivilTime: CustomStringConvertible {
     return String(decoding: text, as: UTF8.self)
   }
 
-  /// Writes a number in `digits` digits, or in more where it needs them.
+  /// Writes a number padded with zeros to at least `digits` digits.
   private static func write(
     _ number: Int, digits: Int, after mark: Unicode.Scalar? = nil, into text: inout [UInt8]
   ) {

@@ -24,8 +24,8 @@ public struct Instant: Hashable, Comparable, Sendable {
   }
 }
 
-/// A point in civil time, milliseconds since 1970-01-01T00:00:00Z. For people and for history only:
-/// nothing is decided by it.
+/// A wall-clock time in milliseconds since 1970-01-01T00:00:00Z. It is meant for display and
+/// records, not for timing decisions.
 public struct WallTime: Hashable, Comparable, Sendable {
   public let milliseconds: Int64
 
@@ -39,9 +39,9 @@ public struct WallTime: Hashable, Comparable, Sendable {
 }
 
 extension Duration {
-  /// Whole nanoseconds, clamped to 64 bits (292 years).
+  /// The duration in nanoseconds, clamped to 64 bits (292 years).
   public var nanoseconds: Int64 {
-    // Up to two and a half hours 64 bits do: 10^9 is 2^9 * 5^9.
+    // Fast path: 64 bits suffice up to 2.5 hours, because 10^9 is 2^9 * 5^9.
     let parts = attoseconds >> 9
     if parts >= 0, parts <= Int128(Int64.max) { return Int64(parts) / 1_953_125 }
     let (seconds, attoseconds) = components
@@ -51,6 +51,6 @@ extension Duration {
     return sumOverflow ? (seconds < 0 ? .min : .max) : sum
   }
 
-  /// Whole milliseconds, rounded towards zero.
+  /// The duration in milliseconds, rounded towards zero.
   public var milliseconds: Int64 { nanoseconds / 1_000_000 }
 }

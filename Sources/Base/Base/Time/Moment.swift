@@ -1,4 +1,4 @@
-/// The clocks, as the shell reads them once per event.
+/// The monotonic and wall-clock time, which the host reads once for each event.
 public struct Moment: Hashable, Sendable {
   public var instant: Instant
   public var wall: WallTime

@@ -1,5 +1,5 @@
-/// RFC 3339 section 5.6, as Kubernetes writes it: `Time` in whole seconds, `MicroTime` with six
-/// digits, logs with nine.
+/// RFC 3339 section 5.6, as Kubernetes writes it: `Time` with no fractional digits, `MicroTime`
+/// with six, and logs with nine.
 extension WallTime {
   public var rfc3339: String { CivilTime(self).text(fractionDigits: 0) }
 
@@ -7,8 +7,8 @@ extension WallTime {
 
   public var rfc3339Nano: String { CivilTime(self).text(fractionDigits: 9) }
 
-  /// Nil where the text is no date and time, or names a day that does not exist. Digits below a
-  /// millisecond are dropped; a leap second counts as the second before it.
+  /// Returns nil if the text is malformed, or names a day that does not exist. Digits below a
+  /// millisecond are dropped, and a leap second counts as the second before it.
   public init?(rfc3339 text: String) {
     var digits = DateDigits(Array(text.utf8))
     guard let year = digits.number(4), digits.consume("-"), let month = digits.number(2),
@@ -37,7 +37,8 @@ extension WallTime {
     }
   }
 
-  /// Days from 1970-01-01, by years that begin in March: the inverse of `CivilTime`.
+  /// Returns the days since 1970-01-01, using years that start in March. It is the inverse of
+  /// `CivilTime`.
   private static func days(toYear year: Int64, month: Int64, day: Int64) -> Int64 {
     let shifted = month <= 2 ? year - 1 : year
     let era = (shifted >= 0 ? shifted : shifted - 399) / 400
@@ -72,7 +73,7 @@ private struct DateDigits {
     return value
   }
 
-  /// Milliseconds from one digit or more.
+  /// Reads one or more fractional digits as milliseconds.
   mutating func fraction() -> Int64? {
     var value: Int64 = 0
     var count = 0
@@ -85,7 +86,7 @@ private struct DateDigits {
     return value
   }
 
-  /// Minutes east of UTC.
+  /// Reads a time zone offset, in minutes east of UTC.
   mutating func offset() -> Int64? {
     if consume("Z") || consume("z") { return 0 }
     let isWest = consume("-")

@@ -1,13 +1,14 @@
 public import Base
 public import Netlink
 
-/// Keeps one nftables table as it should be. Each write is one transaction, so packets never meet
-/// half of a change.
+/// Keeps one nftables table in its desired state. Each write is one transaction, so packets never
+/// see a partial change.
 public struct NFTableWriter: ~Copyable {
   public let name: String
   private let family: IPFamily
   private var kernel: NetlinkSocket
-  /// The ruleset's generation, provided that nobody else has written since the table was read.
+  /// The expected generation of the ruleset, if no other writer has changed it since the table was
+  /// read.
   private var generation: UInt32?
 
   private static let attemptsMax = 5
@@ -18,10 +19,11 @@ public struct NFTableWriter: ~Copyable {
     kernel = try NetlinkSocket(.netfilter)
   }
 
-  /// Reads the table and writes what differs. Sets that rules fill keep their elements.
+  /// Reads the table and writes the differences. Sets that are populated by rules keep their
+  /// elements.
   ///
   /// - Returns: The number of differences.
-  /// - Throws: The kernel's reason for refusing even a new table.
+  /// - Throws: The kernel's error if it also rejects a newly created table.
   public mutating func synchronize(
     _ layout: NFTLayout, elements: [String: [NFTElement]]
   ) throws(Errno) -> Int {
@@ -31,11 +33,12 @@ public struct NFTableWriter: ~Copyable {
         guard let repairs = try repairs(toward: layout, elements) else { break }
         return try commit(repairs)
       } catch .interrupted where attempt == Self.attemptsMax {
-        // Writes to other tables are no reason to give up what the rules of this one have learnt.
+        // Concurrent writes to other tables do not justify discarding this table's dynamic set
+        // elements.
         throw .interrupted
       } catch {
-        // A dump is no snapshot, so the next may do better. If none does, the table holds something
-        // that cannot be read or deleted by itself.
+        // A dump is not a snapshot, so a retry may succeed. If none does, the table contains an
+        // object that cannot be read or deleted individually.
         continue
       }
     }
@@ -46,7 +49,7 @@ public struct NFTableWriter: ~Copyable {
     return try commit(clearing + [.addTable] + layout.creation + contents)
   }
 
-  /// Makes all of the changes or none, and returns the number of differences that they stand for.
+  /// Applies the changes atomically and returns the number of differences that they represent.
   @discardableResult
   public mutating func commit(_ changes: [NFTChange]) throws(Errno) -> Int {
     guard !changes.isEmpty else { return 0 }
@@ -55,7 +58,7 @@ public struct NFTableWriter: ~Copyable {
     return changes.reduce(0) { $0 + $1.differenceCount }
   }
 
-  /// Tells whether somebody else has written to any table since this one was read.
+  /// Returns whether another writer has changed any table since this table was read.
   public mutating func mayHaveDrifted() throws(Errno) -> Bool {
     try currentGeneration() != generation
   }
@@ -64,7 +67,7 @@ public struct NFTableWriter: ~Copyable {
     if try findTable() != nil { try commit([.deleteTable]) }
   }
 
-  /// Returns nil if the table has to be made anew.
+  /// Returns the changes that repair the table, or nil if it must be recreated.
   private mutating func repairs(
     toward layout: NFTLayout, _ elements: [String: [NFTElement]]
   ) throws(Errno) -> [NFTChange]? {
@@ -87,8 +90,8 @@ public struct NFTableWriter: ~Copyable {
     return repairs
   }
 
-  /// The kernel calls a dump interrupted after a write to any table, so on a busy host a long one
-  /// would never succeed. A write to this set shows in the generation, and is found the next time.
+  /// The kernel marks a dump as interrupted after a write to any table, so a long dump would never
+  /// succeed on a busy host. A write to this set changes the generation and is detected next time.
   private mutating func read(_ set: NFTSet) throws(Errno) -> [NFTElement] {
     let request = NFTQuery.elements(of: set.name, in: name, family: family)
     return Array(try kernel.dump(request, ignoringChanges: true, NFTElement.all).joined())

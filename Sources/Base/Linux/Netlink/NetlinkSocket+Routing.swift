@@ -1,9 +1,10 @@
 public import Base
 public import Netlink
 
-/// Questions about links, addresses and routes, for a socket of the family `.route`.
+/// Queries for links, addresses and routes, on a socket of the family `.route`.
 extension NetlinkSocket {
-  /// 198.51.100.1 is nobody's (RFC 5737), so the way to it is the host's way out.
+  /// 198.51.100.1 is reserved for documentation (RFC 5737), so the route to it is the default
+  /// route.
   private static let externalProbeAddress = IPAddress(.v4, bits: 0xC633_6401)
   private static let ethernetMTU: UInt32 = 1500
   private static let packetBytesMax: UInt32 = 65535
@@ -39,18 +40,18 @@ extension NetlinkSocket {
     try routes(family).filter(\.isAutomatic).map(\.range)
   }
 
-  /// Finds the route that a packet would take; nil where there is no way.
+  /// Returns the route that a packet would take, or nil if the address is unreachable.
   public mutating func route(to address: IPAddress) -> NetworkRoute? {
     // Each kind of unreachable destination has its own error.
     try? reply(to: NetworkRoute.find(to: address), NetworkRoute.init)
   }
 
-  /// Returns the address under which the host sends to the outside; nil where it has no way out.
+  /// Returns the source address of the default route, or nil if there is no such route.
   public mutating func defaultSourceAddress() -> IPv4Address? {
     route(to: Self.externalProbeAddress)?.source?.ipv4
   }
 
-  /// Returns the MTU of the host's way out, or Ethernet's where it has none.
+  /// Returns the MTU of the default route, or Ethernet's MTU if there is no such route.
   public mutating func defaultRouteMTU() throws(Errno) -> UInt32 {
     guard let route = route(to: Self.externalProbeAddress), let index = route.linkIndex else {
       return Self.ethernetMTU
@@ -58,8 +59,8 @@ extension NetlinkSocket {
     return min(route.mtu ?? .max, try mtu(ofLink: index))
   }
 
-  /// Returns the MTU of the device that carries one of the host's addresses. For an address on
-  /// `lo`, or on no device, it is that of the way out.
+  /// Returns the MTU of the device that has the address. For an address on `lo` or on no device,
+  /// returns the MTU of the default route.
   public mutating func mtu(at address: IPAddress) throws(Errno) -> UInt32 {
     guard
       let index = try addresses(address.family).first(where: { $0.address == address })?.linkIndex,

@@ -2,9 +2,9 @@ import Base
 internal import CLinux
 public import Netlink
 
-/// A blocking conversation with the kernel about the network namespace in which it was opened.
+/// A blocking netlink socket for the network namespace in which it was opened.
 ///
-/// An answer that cannot be read is thrown as `Errno.badMessage`.
+/// A reply that cannot be decoded causes `Errno.badMessage`.
 public struct NetlinkSocket: ~Copyable {
   private let descriptor: FileDescriptor
   private var sequence: UInt32 = 0
@@ -26,8 +26,8 @@ public struct NetlinkSocket: ~Copyable {
       owning: try check(clinux_netlink_open(family.rawValue, Self.replyTimeoutSeconds)))
   }
 
-  /// Sends changes in one datagram and throws the first error. The kernel goes on after an error,
-  /// so the later changes may have been made.
+  /// Sends changes in one datagram and throws the first error. The kernel continues after an error,
+  /// so later changes may have been applied.
   public mutating func perform(_ requests: [NetlinkMessage]) throws(Errno) {
     try exchange(requests) { _ in }
   }
@@ -46,7 +46,7 @@ public struct NetlinkSocket: ~Copyable {
     guard isComplete else { throw .noBufferSpace }
   }
 
-  /// Asks a question that has one answer, and decodes that.
+  /// Sends a request that has a single reply, and returns the decoded reply.
   public mutating func reply<Value>(
     to request: NetlinkMessage, _ decode: (NetlinkMessage) throws -> Value
   ) throws(Errno) -> Value {
@@ -54,7 +54,7 @@ public struct NetlinkSocket: ~Copyable {
     return try Self.decoding { try decode(message) }
   }
 
-  /// Asks a question that has one answer.
+  /// Sends a request that has a single reply, and returns the reply.
   public mutating func reply(to request: NetlinkMessage) throws(Errno) -> NetlinkMessage {
     var reply: NetlinkMessage?
     try exchange([request]) { reply = $0 }
@@ -62,10 +62,10 @@ public struct NetlinkSocket: ~Copyable {
     return reply
   }
 
-  /// Reads a whole table and keeps the entries of which `read` makes something.
+  /// Dumps a table and returns the entries that the closure decodes to a non-nil value.
   ///
-  /// Where the kernel says that the table changed meanwhile, the reading begins again, unless the
-  /// caller takes it `ignoringChanges`. After 20 attempts it throws `Errno.interrupted`.
+  /// Restarts if the kernel reports a concurrent change, unless `ignoringChanges` is set. Throws
+  /// `Errno.interrupted` after 20 attempts.
   public mutating func dump<Entry>(
     _ request: NetlinkMessage, ignoringChanges: Bool = false,
     _ decode: (NetlinkMessage) throws -> Entry?
@@ -95,12 +95,13 @@ public struct NetlinkSocket: ~Copyable {
   /// The descriptor, for an event loop to watch.
   public var rawValue: Int32 { descriptor.rawValue }
 
-  /// Subscribes to a group of notifications. Such a socket serves for `receivePending` alone.
+  /// Subscribes to a notification group. Afterwards, use the socket only for `receivePending`.
   public func join(group: UInt32) throws(Errno) {
     _ = try check(clinux_netlink_join(rawValue, group))
   }
 
-  /// Reads all that has arrived, without waiting. It is incomplete if the socket has overflowed.
+  /// Reads all pending messages without blocking. The result is incomplete if the socket buffer
+  /// overflowed.
   public func receivePending() throws(Errno) -> (messages: [NetlinkMessage], isComplete: Bool) {
     var messages: [NetlinkMessage] = []
     var isComplete = true
@@ -123,12 +124,12 @@ public struct NetlinkSocket: ~Copyable {
   ) throws(Errno) {
     guard !requests.isEmpty else { return }
     try send(requests)
-    // All answers are read even after a failure, so that none is left for the next exchange.
+    // Read all replies even after a failure, so that none is left for the next exchange.
     var failure: Errno?
     var isDone = false
     while !isDone {
       for message in try receive(waiting: true) {
-        // An exchange that ran out of time may have left its answers behind.
+        // Skip stale replies to an exchange that timed out.
         guard sequence &- message.sequence < requests.count else { continue }
         let status = try Self.decoding(message.statusCode)
         isDone = status != nil && message.sequence == sequence
@@ -144,7 +145,7 @@ public struct NetlinkSocket: ~Copyable {
     if let failure { throw failure }
   }
 
-  /// Errors are reported unasked, so only the last request asks to be acknowledged.
+  /// Errors are always reported, so only the last request needs an acknowledgement.
   private mutating func send(_ requests: [NetlinkMessage]) throws(Errno) {
     var buffer = ByteBuffer()
     for (index, var request) in requests.enumerated() {

@@ -5,8 +5,8 @@ public import Netlink
 extension NetworkLink {
   private static let arpEtherType: Int32 = 0x0806
 
-  /// Tells the link's other stations that the address is at this device now: an ARP announcement,
-  /// RFC 5227 section 2.3. A device that is no Ethernet has nobody to tell.
+  /// Sends an ARP announcement (RFC 5227 section 2.3) that this device now has the address. Does
+  /// nothing on a non-Ethernet device.
   public func announce(_ address: IPv4Address) throws(Errno) {
     guard hardwareAddress.count == 6 else { return }
     let octets = SocketHost.v4(address.bits).octets

@@ -1,12 +1,12 @@
 public import Base
 
-/// A flow of packets that the kernel tracks. It keeps the translation of its first packet.
+/// A conntrack entry. The flow keeps the address translation of its first packet.
 public struct TrackedFlow: Equatable, Sendable {
   /// The number of its IP protocol, such as 17 for UDP.
   public let transport: UInt8
   /// The destination of its first packet, before any translation.
   public let destination: IPEndpoint
-  /// The source that its answers have: the destination after translation.
+  /// The source of reply packets, which is the destination after translation.
   public let replySource: IPEndpoint
   private let key: [NetlinkAttribute]
 
@@ -59,7 +59,7 @@ public struct TrackedFlow: Equatable, Sendable {
   /// The kernel's `CTA_FILTER_F_CTA_PROTO_NUM`.
   private static let comparesTransport: UInt32 = 8
 
-  /// Reads an answer to `list`; nil for a flow without ports.
+  /// Decodes a reply to `list`. Returns nil for a flow without ports.
   public init?(_ message: NetlinkMessage) throws(NetlinkError) {
     let fields = try message.attributes(after: Netfilter.headerBytes)
     guard let original = fields[type: Field.originalTuple],
@@ -74,7 +74,7 @@ public struct TrackedFlow: Equatable, Sendable {
     key = [original, fields[type: Field.zone]].compactMap { $0 }
   }
 
-  /// Asks for the flows of one protocol. A kernel before 5.8 answers with all.
+  /// Returns a request for the flows of one protocol. Kernels before 5.8 return all flows.
   public static func list(of transport: IPProtocol, family: IPFamily) -> NetlinkMessage {
     let number = NetlinkAttribute(Field.transportNumber, number: transport.rawValue)
     let flags = NetlinkAttribute(Field.filterOriginalFlags, number: comparesTransport)
@@ -90,7 +90,7 @@ public struct TrackedFlow: Equatable, Sendable {
     NetlinkMessage(type: Request.get, flags: .dump, header: Netfilter.header(nil))
   }
 
-  /// Fails with `Errno.notFound` where the flow has ended meanwhile.
+  /// The request that deletes the flow. It fails with `Errno.notFound` if the flow has expired.
   public var deletion: NetlinkMessage {
     NetlinkMessage(type: Request.delete, header: Netfilter.header(destination.address.family), key)
   }

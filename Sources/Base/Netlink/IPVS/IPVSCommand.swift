@@ -1,7 +1,7 @@
 public import Base
 
-/// One change of the IPVS table. Adding what exists fails, as does any other change of what is
-/// absent.
+/// A change to the IPVS table. Adding an existing entry fails, as does changing or deleting a
+/// missing entry.
 public enum IPVSCommand: Equatable, Sendable {
   case addService(IPVSService)
   case setService(IPVSService)

@@ -5,9 +5,9 @@ public struct IPVSDestination: Hashable, Sendable {
   public var endpoint: IPEndpoint
   /// A destination of weight 0 keeps its connections and gets no new ones.
   public var weight: UInt32
-  /// Tells whether packets reach it by address translation, the only method that is written here.
+  /// Whether packets are forwarded by NAT, the only forwarding method that this code configures.
   public var isTranslated: Bool
-  /// Counts the connections that are open, opening or lately closed.
+  /// The number of connections that are open, opening or recently closed.
   public var connections: Int
 
   /// The kernel's `IPVS_DEST_ATTR_` numbers.
@@ -35,7 +35,7 @@ public struct IPVSDestination: Hashable, Sendable {
     self.connections = connections
   }
 
-  /// Reads an answer to `IPVSFamily.listDestinations`.
+  /// Decodes a reply to `IPVSFamily.listDestinations`.
   public init(_ message: NetlinkMessage) throws(NetlinkError) {
     let fields = try IPVSFamily.fields(of: message).required(Self.attribute).nested()
     func number(_ field: UInt16) throws(NetlinkError) -> UInt32 {
@@ -51,7 +51,7 @@ public struct IPVSDestination: Hashable, Sendable {
     connections = try Int(number(Field.activeConnections)) + Int(number(Field.inactiveConnections))
   }
 
-  /// Writes a whole destination, or without a weight just enough to find it.
+  /// Encodes a destination. Without a weight, encodes only the fields that identify it.
   static func write(_ endpoint: IPEndpoint, weight: UInt32?, into writer: inout NetlinkWriter) {
     writer.nest(attribute) { writer in
       writer.attribute(Field.address, address: endpoint.address)

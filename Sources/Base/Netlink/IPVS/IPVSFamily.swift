@@ -1,11 +1,11 @@
 import Base
 
-/// Makes the requests to IPVS, for a `NetlinkSocket` of `.generic`; linux/ip_vs.h.
+/// Builds IPVS requests for a `NetlinkSocket` of `.generic`; see linux/ip_vs.h.
 public struct IPVSFamily: Equatable, Sendable {
   /// The kernel picks the type of a generic family's messages when it loads the family.
   private let type: UInt16
 
-  /// The family that knows all others; linux/genetlink.h.
+  /// The generic netlink controller, which resolves family names; see linux/genetlink.h.
   private enum Controller {
     static let type: UInt16 = 16
     static let getFamily: UInt8 = 3
@@ -18,26 +18,28 @@ public struct IPVSFamily: Equatable, Sendable {
   private static let version: UInt8 = 1
   private static let headerBytes = 4
 
-  /// Fails with `Errno.notFound` where the kernel has no IPVS and cannot load it.
+  /// The request that looks up the family. It fails with `Errno.notFound` if the kernel cannot load
+  /// IPVS.
   public static var find: NetlinkMessage {
     request(Controller.type, Controller.getFamily, []) {
       $0.attribute(Controller.nameField, text: "IPVS")
     }
   }
 
-  /// Reads the answer to `find`.
+  /// Decodes the reply to `find`.
   public init(_ message: NetlinkMessage) throws(NetlinkError) {
     type = try Self.fields(of: message).required(Controller.typeField).number()
   }
 
   public var listServices: NetlinkMessage { Self.request(type, Self.getService, .dump) { _ in } }
 
-  /// The list is empty where there is no such service.
+  /// Returns a request for the destinations of a service. The list is empty if the service does not
+  /// exist.
   public func listDestinations(of key: IPVSService.Key) -> NetlinkMessage {
     Self.request(type, Self.getDestination, .dump) { $0.nest(IPVSService.attribute, key.write) }
   }
 
-  /// The kernel performs the commands one by one, and goes on after one that fails.
+  /// Encodes a batch. The kernel runs the commands in order, and continues after a failure.
   public func batch(_ commands: ArraySlice<IPVSCommand>) -> NetlinkBatch {
     var batch = NetlinkBatch()
     for command in commands {

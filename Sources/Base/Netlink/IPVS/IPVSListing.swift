@@ -9,7 +9,7 @@ public import Base
 public enum IPVSListing {
   public static let path = "/proc/net/ip_vs"
 
-  /// Passes over the headings and over services of a packet mark.
+  /// Parses the listing. Skips the headings and firewall mark services.
   public static func destinations(
     in text: Bytes
   ) throws(NetlinkError) -> [IPVSService.Key: [IPVSDestination]] {

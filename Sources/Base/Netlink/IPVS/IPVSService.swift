@@ -5,10 +5,10 @@ public struct IPVSService: Equatable, Sendable {
   public var key: Key
   public var scheduler: String
   public var flags: Flags
-  /// The time for which a client stays with its destination; nil without persistence.
+  /// The time for which a client stays assigned to its destination, or nil without persistence.
   public var persistenceSeconds: UInt32?
 
-  /// The address by which the kernel knows a service.
+  /// The address and protocol that identify a service in the kernel.
   public struct Key: Hashable, Comparable, Sendable {
     public var endpoint: IPEndpoint
     public var transport: IPProtocol
@@ -39,13 +39,13 @@ public struct IPVSService: Equatable, Sendable {
     }
 
     fileprivate static let persistent = Flags(rawValue: 0x1)
-    /// The kernel sets this one on every service in its table.
+    /// The kernel sets this flag on every service in its table.
     fileprivate static let listed = Flags(rawValue: 0x2)
     /// A hashing scheduler chooses again when it hits a destination of weight 0.
     public static let fallback = Flags(rawValue: 0x8)
-    /// A hashing scheduler takes the client's port into the hash.
+    /// A hashing scheduler includes the client's port in the hash.
     public static let hashesPort = Flags(rawValue: 0x10)
-    /// No scheduler reads this one, which ipvsadm calls `flag-3`.
+    /// A flag that no scheduler uses. ipvsadm calls it `flag-3`.
     public static let spare = Flags(rawValue: 0x20)
   }
 
@@ -71,7 +71,7 @@ public struct IPVSService: Equatable, Sendable {
     self.persistenceSeconds = persistenceSeconds
   }
 
-  /// Reads an answer to `IPVSFamily.listServices`; nil for a service of a packet mark.
+  /// Decodes a reply to `IPVSFamily.listServices`. Returns nil for a firewall mark service.
   public init?(_ message: NetlinkMessage) throws(NetlinkError) {
     let fields = try IPVSFamily.fields(of: message).required(Self.attribute).nested()
     guard let family = IPFamily(number: try fields.required(Field.family).number(UInt16.self)),
@@ -92,7 +92,7 @@ public struct IPVSService: Equatable, Sendable {
     writer.attribute(Field.scheduler, text: scheduler)
     writer.attribute(Field.flags) {
       $0.buffer.write(littleEndian: all.rawValue)
-      // The second word says which flags are meant.
+      // The second word is the mask of the flags to set.
       $0.buffer.write(littleEndian: UInt32.max)
     }
     writer.attribute(Field.timeout, number: persistenceSeconds ?? 0)

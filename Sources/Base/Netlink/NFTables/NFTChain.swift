@@ -1,13 +1,13 @@
 /// A rule is a list of statements. The first that does not match ends it.
 public typealias NFTRule = [NFTStatement]
 
-/// A named list of rules. A packet for which none of them decides goes on.
+/// A named list of rules. A packet that gets no verdict from them continues.
 public struct NFTChain: Equatable, Sendable {
   public let name: String
   public let entry: Entry
   public let rules: [NFTRule]
 
-  /// The way by which packets get into a chain. At one hook, lower priorities come first.
+  /// How packets enter a chain. At the same hook, lower priorities run first.
   public enum Entry: Hashable, Sendable {
     /// Only the rules of other chains send packets here.
     case jump

@@ -1,22 +1,22 @@
 /// One step of an `NFTTransaction`.
 public enum NFTChange: Equatable, Sendable {
-  /// This does nothing to a table that exists.
+  /// Does nothing if the table exists.
   case addTable
   case deleteTable
   case addSet(NFTSet)
   case deleteSet(String)
-  /// The chain starts without its rules.
+  /// Adds the chain without its rules.
   case addChain(NFTChain)
   case deleteChain(String)
   case addRules(of: NFTChain)
   case deleteRules(of: String)
-  /// This fails if one of the keys is there already.
+  /// Fails if any of the keys already exists.
   case addElements([NFTElement], to: String)
-  /// This fails if one of the keys is missing.
+  /// Fails if any of the keys is missing.
   case deleteElements([NFTElement], from: String)
 
-  /// Lists the changes that turn one content of a set into another. `old` may repeat an element,
-  /// as a dump does while the kernel resizes the set.
+  /// Returns the changes that update a set from the old elements to the new ones. `old` may contain
+  /// duplicates, as a dump does while the kernel resizes the set.
   public static func diff(
     _ old: [NFTElement], to new: [NFTElement], in set: String
   ) -> [NFTChange] {
@@ -30,7 +30,8 @@ public enum NFTChange: Equatable, Sendable {
       + (added.isEmpty ? [] : [.addElements(added, to: set)])
   }
 
-  /// The number of differences that the step mends. A removal that only makes room counts for none.
+  /// The number of differences that the change fixes. A deletion that precedes a re-creation counts
+  /// as zero.
   public var differenceCount: Int {
     switch self {
     case .addElements(let elements, _), .deleteElements(let elements, _): elements.count

@@ -1,12 +1,12 @@
 public import Base
 
-/// Fields in a row, such as `10.96.0.1 . tcp . 443`. It needs no allocation.
+/// A concatenation of fields, such as `10.96.0.1 . tcp . 443`. It is stored inline.
 public struct NFTTuple: Hashable, Sendable {
   /// Each field is padded to whole words. A word's lowest byte is the first on the wire.
   private var words = InlineArray<10, UInt32>(repeating: 0)
   private(set) var count = 0
 
-  /// This many words hold two IPv6 addresses, a protocol and a port.
+  /// Enough words for two IPv6 addresses, a protocol and a port.
   static let countMax = 10
 
   public init() {}
@@ -75,7 +75,7 @@ public struct NFTElement: Hashable, Sendable {
     self.value = value
   }
 
-  /// Reads an answer to `NFTQuery.elements`.
+  /// Decodes a reply to `NFTQuery.elements`.
   public static func all(in message: NetlinkMessage) throws(NetlinkError) -> [NFTElement] {
     let items = try message.nftFields()[type: Field.listElements]?.nested() ?? []
     return try items.map { item throws(NetlinkError) in

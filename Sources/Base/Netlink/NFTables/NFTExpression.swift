@@ -1,6 +1,6 @@
 import Base
 
-/// One instruction of the machine that runs nftables' rules; `nft --debug=netlink` shows them.
+/// An instruction of the nftables virtual machine, as shown by `nft --debug=netlink`.
 ///
 /// Instructions pass values in registers of four bytes, and work on the first one unless they take
 /// an index. Arguments are keyed by the `NFTA_` numbers of their kind, such as `NFTA_PAYLOAD_`.
@@ -107,14 +107,14 @@ struct NFTExpression {
     Self("cmp", [1: first, 2: relation.rawValue], [data(3, value)])
   }
 
-  /// In a map, the value that is found takes the key's place.
+  /// Looks up the key in the registers. For a map, the value replaces the key.
   static func lookUp(in set: NFTSet) -> Self {
     let notInverted: UInt32 = 0
     let target = set.value.isEmpty ? [] : [NetlinkAttribute(3, word: first)]
     return Self("lookup", [2: first, 5: notInverted], [.init(1, text: set.name)] + target)
   }
 
-  /// Matches the packets above a rate per second.
+  /// Matches the packets that exceed a rate per second.
   static func rateExceeds(_ rate: UInt32, burst: UInt32) -> Self {
     let (seconds, packets, inverted): (UInt64, UInt32, UInt32) = (1, 0, 1)
     return Self(
@@ -159,7 +159,7 @@ struct NFTExpression {
       [.init(1, text: set.name), timeout] + value + nested)
   }
 
-  /// Writes the packet's destination address, and mends the checksums that cover it.
+  /// Sets the packet's destination address and updates the checksums that cover it.
   static func storeDestination(_ family: IPFamily) -> Self {
     let (offset, length) = (family.offset(of: .destination), UInt32(family.addressBytes))
     // The header of IPv6 has no checksum of its own.
@@ -173,7 +173,7 @@ struct NFTExpression {
       ])
   }
 
-  /// The port stands behind the address.
+  /// The port is in the register after the address.
   static func destinationNAT(_ family: IPFamily) -> Self {
     let (destination, port) = (UInt32(1), register(family.addressBytes / 4))
     return Self(
@@ -214,7 +214,7 @@ struct NFTExpression {
 }
 
 extension IPFamily {
-  /// Returns the place of an address in a packet's header, in bytes.
+  /// Returns the byte offset of an address in the IP header.
   func offset(of side: NFTExpression.Side) -> UInt32 {
     let source: UInt32 = self == .v4 ? 12 : 8
     return side == .source ? source : source + UInt32(addressBytes)

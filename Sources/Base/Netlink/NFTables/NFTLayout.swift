@@ -1,9 +1,9 @@
 import Base
 
-/// The sets and chains of an nftables table: everything but the sets' elements. The table's
-/// family decides how long an address is.
+/// The sets and chains of an nftables table, without the sets' elements. The table's family
+/// determines the address length.
 ///
-/// The numbers in this folder are those of the kernel's `linux/netfilter/nf_tables.h`.
+/// The constants in this directory are from the kernel's `linux/netfilter/nf_tables.h`.
 public struct NFTLayout: Equatable, Sendable {
   public var sets: [NFTSet]
   public var chains: [NFTChain]
@@ -17,12 +17,13 @@ public struct NFTLayout: Equatable, Sendable {
     NFTLayout(sets: left.sets + right.sets, chains: left.chains + right.chains)
   }
 
-  /// The changes that make this layout in an empty table.
+  /// The changes that create this layout in an empty table.
   public var creation: [NFTChange] {
     changes(fromSets: [], chains: []) { _ in false }
   }
 
-  /// Lists the changes that lead here from a layout in which equal names are declared alike.
+  /// Returns the changes from `old` to this layout. Objects with the same name must have the same
+  /// declaration in both.
   public func changes(from old: NFTLayout) -> [NFTChange] {
     let chains = Dictionary(old.chains.map { ($0.name, $0) }) { first, _ in first }
     return changes(fromSets: old.sets.map(\.name), chains: old.chains.map(\.name)) {

@@ -2,8 +2,8 @@ public import Base
 
 /// The sets, chains and rules that the kernel lists for a table.
 ///
-/// They stay attributes, because anybody may have put anything there. It is enough to tell whether
-/// they are the wanted ones.
+/// They are stored as raw attributes, because other programs may have written arbitrary content.
+/// The listing only needs to be compared with the desired layout.
 public struct NFTListing {
   private let family: IPFamily
   private var hasFlags = false
@@ -14,7 +14,8 @@ public struct NFTListing {
 
   private static let tableFlagsField: UInt16 = 2
 
-  /// Reads the answers to `NFTQuery.table` and `NFTQuery.layout`, which may cover other tables too.
+  /// Decodes the replies to `NFTQuery.table` and `NFTQuery.layout`, which may also cover other
+  /// tables.
   public init(of table: String, family: IPFamily, from replies: [NetlinkMessage])
     throws(NetlinkError)
   {
@@ -26,7 +27,7 @@ public struct NFTListing {
       if type == .newTable {
         hasFlags = try fields[type: Self.tableFlagsField]?.word() ?? 0 != 0
       } else if type == .newSet, let name = fields[type: NFTSet.Field.name] {
-        // An anonymous set is part of a rule, and goes with it.
+        // An anonymous set belongs to a rule and is deleted with it.
         let flags = try fields[type: NFTSet.Field.flags]?.word() ?? 0
         if flags & NFTSet.Flag.anonymous == 0 { sets[name.text] = fields }
       } else if type == .newChain, let name = fields[type: NFTChain.Field.name] {
@@ -38,10 +39,10 @@ public struct NFTListing {
     }
   }
 
-  /// Lists the changes that lead to a layout.
+  /// Returns the changes that bring the table to the given layout.
   ///
-  /// - Returns: nil if the table has to be made anew: it is dormant, or one of its sets or chains
-  ///   has a wanted name but another declaration.
+  /// - Returns: nil if the table must be recreated: it is dormant, or one of its sets or chains has
+  ///   a desired name but a different declaration.
   /// - Throws: An error if the kernel's attributes cannot be read.
   public func changes(toward layout: NFTLayout) throws(NetlinkError) -> [NFTChange]? {
     if hasFlags { return nil }

@@ -11,11 +11,11 @@ enum NFTMessageType: UInt16 {
   case newGeneration, getGeneration
 }
 
-/// Questions to nftables about its tables. Tables of two families may have the same name.
+/// Requests that read nftables tables. Tables of different families may have the same name.
 public enum NFTQuery {
   private static let generationField: UInt16 = 1
 
-  /// Fails with `Errno.notFound` where there is no such table.
+  /// Returns a request for a table. It fails with `Errno.notFound` if the table does not exist.
   public static func table(named name: String, family: IPFamily) -> NetlinkMessage {
     request(.getTable, table: name, family, flags: [])
   }
@@ -32,7 +32,8 @@ public enum NFTQuery {
     )
   }
 
-  /// Asks for the number that grows by one with each transaction on any table of the namespace.
+  /// The request for the ruleset generation, which increases by one with each transaction on any
+  /// table in the namespace.
   public static var generation: NetlinkMessage {
     NetlinkMessage(type: NFTMessageType.getGeneration.rawValue, header: Netfilter.header(nil))
   }

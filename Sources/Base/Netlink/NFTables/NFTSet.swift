@@ -5,9 +5,9 @@ public struct NFTSet: Hashable, Sendable {
   public let name: String
   public let key: [NFTField]
   public let value: [NFTField]
-  /// The most elements that the set takes; nil for any number.
+  /// The maximum number of elements, or nil for no limit.
   public let capacity: UInt32?
-  /// Tells whether rules fill the set, with elements that expire. Otherwise a program does.
+  /// Whether rules populate the set with expiring elements. Otherwise, user space populates it.
   public let isDynamic: Bool
 
   /// The kernel's `NFTA_SET_` numbers.

@@ -3,8 +3,8 @@ import Base
 extension NFTStatement {
   /// Compiles the statement to instructions, for a table of one family.
   ///
-  /// They are the very ones that `nft` makes of the same statement. So `nft` can print them, and a
-  /// ruleset that it has saved and loaded again does not count as changed.
+  /// The instructions are identical to those that `nft` generates. `nft` can therefore print them,
+  /// and a ruleset that it has saved and reloaded does not count as changed.
   func expressions(_ family: IPFamily) -> [NFTExpression] {
     switch self {
     case .within(let field, let range): field.comparison(.equal, range)
@@ -35,7 +35,7 @@ extension NFTStatement {
         .change(set, .update, seconds: 60, family, evaluating: .rateExceeds(rate, burst: burst))
       ]
     case .deleteElement(let key, let set):
-      // The kernel demands a value for a map, although it does not look at it.
+      // The kernel requires a value for a map, although it ignores the value.
       (key + set.value).loads(family) + [.change(set, .delete, seconds: 0, family)]
     case .rewriteDestination(let key, let map):
       key.loads(family) + [.lookUp(in: map), .storeDestination(family)]

@@ -70,7 +70,7 @@ public enum NFTStatement: Equatable, Sendable {
   case drop
   case jump(String)
   case goto(String)
-  /// The packet goes on behind the last `jump`.
+  /// Continues after the last `jump`.
   case `return`
 
   public enum ConnectionState: UInt32, Sendable {

@@ -1,6 +1,6 @@
 public import Base
 
-/// Changes to one table, encoded so that the kernel makes all of them at once, or none.
+/// Changes to one table, encoded so that the kernel applies them atomically.
 public struct NFTTransaction {
   public private(set) var batch = NetlinkBatch()
   private let table: String
@@ -26,7 +26,7 @@ public struct NFTTransaction {
     case .addTable: write(.newTable, .create) { _ in }
     case .deleteTable: write(.deleteTable) { _ in }
     case .addSet(let set):
-      // The kernel demands an id, although the rules name their sets.
+      // The kernel requires an ID, although the rules refer to sets by name.
       let id = NetlinkAttribute(NFTSet.Field.id, word: batch.count)
       let userData = NetlinkAttribute(
         NFTSet.Field.userData, bytes: NFTTypeMetadata.userData(of: set, family))

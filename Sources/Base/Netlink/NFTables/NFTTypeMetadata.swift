@@ -1,9 +1,9 @@
 import Base
 
-/// The notes on a set's types that the kernel keeps, unread, for the program `nft`.
+/// The type metadata of a set, which the kernel stores as opaque user data for the `nft` program.
 ///
-/// Without them `nft list ruleset` could not print the elements, nor a saved ruleset load again.
-/// The numbers are those of `nft`'s `datatype.h`, `expression.h` and `proto.h`.
+/// Without it, `nft list ruleset` cannot print the elements, and a saved ruleset cannot be
+/// reloaded. The constants are from `nft`'s `datatype.h`, `expression.h` and `proto.h`.
 enum NFTTypeMetadata {
   private enum DataType: UInt32 {
     case integer = 4

@@ -8,7 +8,7 @@ extension NetlinkAttribute {
   /// The kernel's `NFTA_DATA_VALUE`.
   static let plainData: UInt16 = 1
 
-  /// Writes a number in 32 bits, big-endian, as nftables has nearly all of its numbers.
+  /// Creates an attribute with a 32-bit big-endian value, the format of most nftables numbers.
   init(_ type: UInt16, word: some FixedWidthInteger) {
     self.init(type, number: UInt32(truncatingIfNeeded: word).byteSwapped)
   }
@@ -17,10 +17,10 @@ extension NetlinkAttribute {
 }
 
 extension [NetlinkAttribute] {
-  /// Tells whether these attributes from the kernel say all that `written` says.
+  /// Returns whether these attributes from the kernel include all the values in `written`.
   ///
-  /// The bytes cannot be compared: the kernel lists attributes in an order of its own, leaves
-  /// zeros out, and adds handles and defaults that differ between its versions.
+  /// A byte comparison does not work: the kernel reorders attributes, omits zeros, and adds handles
+  /// and defaults that differ between versions.
   func matches(_ written: [NetlinkAttribute]) throws(NetlinkError) -> Bool {
     for expected in written {
       let number = expected.type & ~NetlinkAttribute.nestedFlag

@@ -1,24 +1,24 @@
 public import Base
 
-/// An address that one of the host's devices carries; rtnetlink(7).
+/// An address that is assigned to a network device; see rtnetlink(7).
 public struct LinkAddress: Equatable, Sendable {
   public let address: IPAddress
   public let prefixLength: UInt8
   public let linkIndex: UInt32
-  /// Tells whether the address means something beyond its link.
+  /// Whether the address is valid beyond its link.
   public let isGlobal: Bool
-  /// Tells whether an IPv6 address is deprecated, or made up for privacy (RFC 8981).
+  /// Whether an IPv6 address is deprecated, or is a temporary privacy address (RFC 8981).
   public let isTemporaryOrDeprecated: Bool
 
   static let localField: UInt16 = 2
-  /// IPv6 names the own address here, unless the link has a single peer.
+  /// For IPv6, this field holds the local address unless the link is point-to-point.
   private static let addressField: UInt16 = 1
   private static let getRequest: UInt16 = 22
   private static let headerBytes = 8
   /// The kernel's `IFA_F_TEMPORARY` and `IFA_F_DEPRECATED`.
   private static let temporaryOrDeprecatedFlags: UInt8 = 0x21
 
-  /// Reads an answer to `list`.
+  /// Decodes a reply to `list`.
   public init(_ message: NetlinkMessage) throws(NetlinkError) {
     let fields = try message.attributes(after: Self.headerBytes)
     guard let local = fields[type: Self.localField] ?? fields[type: Self.addressField] else {
@@ -35,7 +35,7 @@ public struct LinkAddress: Equatable, Sendable {
 
   public var network: IPRange { IPRange(address, prefixLength: prefixLength) }
 
-  /// Returns the group that hears of addresses that come and go, such as `RTNLGRP_IPV4_IFADDR`.
+  /// Returns the notification group for address changes, such as `RTNLGRP_IPV4_IFADDR`.
   public static func notificationGroup(_ family: IPFamily) -> UInt32 { family == .v4 ? 5 : 9 }
 
   public static func list(_ family: IPFamily) -> NetlinkMessage {

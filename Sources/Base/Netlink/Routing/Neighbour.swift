@@ -1,6 +1,7 @@
 public import Base
 
-/// A permanent pair of an IP address and a hardware address on one device; rtnetlink(7).
+/// A permanent neighbour entry, which pairs an IP address with a hardware address on one device;
+/// see rtnetlink(7).
 public struct Neighbour: Hashable, Sendable {
   public let table: Table
   public let address: IPAddress
@@ -9,11 +10,11 @@ public struct Neighbour: Hashable, Sendable {
 
   /// The raw value is the table's address family.
   public enum Table: UInt8, Sendable {
-    /// Finds the hardware address of an IPv4 address; see `ip neighbour`.
+    /// Maps IPv4 addresses to hardware addresses; see `ip neighbour`.
     case arp = 2
-    /// Does the same for IPv6.
+    /// Maps IPv6 addresses to hardware addresses.
     case discovery = 10
-    /// Finds the far end of a tunnel for a hardware address; see `bridge fdb`.
+    /// Maps hardware addresses to remote tunnel endpoints; see `bridge fdb`.
     case forwarding = 7
   }
 
@@ -31,7 +32,7 @@ public struct Neighbour: Hashable, Sendable {
 
   private static let headerBytes = 12
   private static let permanentState: UInt8 = 0x80
-  /// Means the device itself, and not the bridge that it may be a port of.
+  /// Selects the device itself, and not the bridge that it may be a port of.
   private static let selfFlag: UInt8 = 2
 
   public init(_ table: Table, address: IPAddress, hardwareAddress: [UInt8], linkIndex: UInt32) {
@@ -41,7 +42,8 @@ public struct Neighbour: Hashable, Sendable {
     self.linkIndex = linkIndex
   }
 
-  /// Reads an answer to `list`; nil for an entry that was learnt, or that is no such pair.
+  /// Decodes a reply to `list`. Returns nil for a dynamic entry, or an entry without both
+  /// addresses.
   public init?(_ message: NetlinkMessage) throws(NetlinkError) {
     let fields = try message.attributes(after: Self.headerBytes)
     let header = message.payload
@@ -62,7 +64,8 @@ public struct Neighbour: Hashable, Sendable {
 
   public var replacement: NetlinkMessage { request(Request.new, [.create, .replace]) }
 
-  /// Fails with `Errno.notFound` where there is no such entry.
+  /// The request that deletes the entry. It fails with `Errno.notFound` if the entry does not
+  /// exist.
   public var deletion: NetlinkMessage { request(Request.delete, []) }
 
   private func request(_ type: UInt16, _ flags: NetlinkMessage.Flags) -> NetlinkMessage {

@@ -39,7 +39,7 @@ public struct NetworkLink: Equatable, Sendable {
   /// Without `IFA_F_NODAD` a new IPv6 address is unusable for a second.
   private static let noDuplicateCheckFlag: UInt8 = 2
 
-  /// Reads the answer to `find`.
+  /// Decodes the reply to `find`.
   public init(_ message: NetlinkMessage) throws(NetlinkError) {
     let fields = try message.attributes(after: Self.headerBytes)
     guard let mtu = fields[type: Field.mtu] else { throw .malformed }
@@ -60,8 +60,9 @@ public struct NetworkLink: Equatable, Sendable {
     NetlinkMessage(type: Request.getLink, header: header(index: index))
   }
 
-  /// Makes two connected devices, both down. The peer is born in the network namespace that the
-  /// descriptor `peerNamespace` stands for, which must be open when the request is sent.
+  /// Returns a request that creates a veth pair, with both ends down. The peer is created in the
+  /// network namespace of the descriptor `peerNamespace`, which must be open when the request is
+  /// sent.
   public static func addVeth(
     named name: String, hardwareAddress: [UInt8], mtu: UInt32, peer: String, peerNamespace: Int32
   ) -> NetlinkMessage {
@@ -75,27 +76,28 @@ public struct NetworkLink: Equatable, Sendable {
       settings: [.init(Field.vethPeer, bytes: peerLink)])
   }
 
-  /// Makes a bridge, which is down. Without a stated address it would change with its ports.
+  /// Returns a request that creates a bridge, which is down. Without an explicit hardware address,
+  /// the address would change with its ports.
   public static func addBridge(
     named name: String, hardwareAddress: [UInt8], mtu: UInt32
   ) -> NetlinkMessage {
     add("bridge", named: name, hardwareAddress: hardwareAddress, mtu: mtu)
   }
 
-  /// Makes the near end of a tunnel, which is down.
+  /// Returns a request that creates a VXLAN device, which is down.
   public static func addVXLAN(
     named name: String, hardwareAddress: [UInt8], mtu: UInt32, _ settings: VXLANSettings
   ) -> NetlinkMessage {
     add("vxlan", named: name, hardwareAddress: hardwareAddress, mtu: mtu, settings: settings.fields)
   }
 
-  /// Makes a device a port of a bridge.
+  /// Returns a request that attaches a device to a bridge.
   public static func join(index: UInt32, bridge: UInt32) -> NetlinkMessage {
     NetlinkMessage(
       type: Request.newLink, header: header(index: index), [.init(Field.bridge, number: bridge)])
   }
 
-  /// Lets a bridge send a packet back out of the port by which it came.
+  /// Returns a request that lets a bridge send a packet back through the port on which it arrived.
   public static func allowHairpin(index: UInt32) -> NetlinkMessage {
     let port = NetlinkAttribute(
       Field.infoPortData, nesting: [.init(Field.portHairpin, number: UInt8(1))])
@@ -112,7 +114,8 @@ public struct NetworkLink: Equatable, Sendable {
       type: Request.newLink, header: header(index: index), [.init(Field.mtu, number: mtu)])
   }
 
-  /// Deletes a device with its peer, addresses and routes; `Errno.noDevice` where there is none.
+  /// Returns a request that deletes a device with its peer, addresses and routes. It fails with
+  /// `Errno.noDevice` if the device does not exist.
   public static func delete(named name: String) -> NetlinkMessage {
     NetlinkMessage(type: Request.deleteLink, header: header(), [.init(Field.name, text: name)])
   }
@@ -126,7 +129,8 @@ public struct NetworkLink: Equatable, Sendable {
       [.init(LinkAddress.localField, address: address)])
   }
 
-  /// Fails with `Errno.addressUnavailable` where the device has no such address.
+  /// Returns a request that fails with `Errno.addressUnavailable` if the device does not have the
+  /// address.
   public static func removeAddress(_ entry: LinkAddress) -> NetlinkMessage {
     NetlinkMessage(
       type: Request.deleteAddress,
@@ -134,7 +138,7 @@ public struct NetworkLink: Equatable, Sendable {
       [.init(LinkAddress.localField, address: entry.address)])
   }
 
-  /// Makes a struct ifaddrmsg.
+  /// Encodes a struct ifaddrmsg.
   private static func addressHeader(
     _ family: IPFamily, _ prefixLength: UInt8, _ scope: NetworkRoute.Scope, _ index: UInt32
   ) -> Bytes {

@@ -7,17 +7,17 @@ public struct NetworkRoute: Hashable, Sendable {
   public var kind = Kind.unicast
   public var gateway: IPAddress?
   public var linkIndex: UInt32?
-  /// Tells the kernel that the gateway is on the link, although no address of the link says so.
+  /// Whether the gateway is treated as on the link, even if it is in none of the link's subnets.
   public var isOnLink = false
-  /// The sender's address for packets that the host itself sends this way.
+  /// The preferred source address for locally generated packets.
   public var source: IPAddress?
   /// The kernel reports all tables beyond 255 as 252.
   public var table = Self.mainTable
-  /// The number by which a program knows its own routes. `ip route` calls it `proto`.
+  /// The number that identifies the program that created the route. `ip route` calls it `proto`.
   public var origin = Self.staticOrigin
-  /// Routes to one destination may stand side by side if this differs. The lowest is used.
+  /// The priority among routes to the same destination. The lowest value is used.
   public var metric: UInt32?
-  /// The route's own limit for packets, if it has one.
+  /// The MTU of the route, if it has its own.
   public private(set) var mtu: UInt32?
 
   public enum Kind: UInt8, Sendable {
@@ -26,7 +26,7 @@ public struct NetworkRoute: Hashable, Sendable {
     case unreachable = 7
   }
 
-  /// How far an address is valid, or how far away a route's destination lies.
+  /// The scope of an address, or the distance to a route's destination.
   public enum Scope: UInt8, Sendable {
     case global = 0
     case link = 253
@@ -50,7 +50,7 @@ public struct NetworkRoute: Hashable, Sendable {
     static let metricsMTU: UInt16 = 2
   }
 
-  /// The table of the host's own addresses, which the kernel asks first.
+  /// The table of the host's own addresses, which the kernel consults first.
   public static let localTable: UInt8 = 255
   private static let headerBytes = 12
   private static let onLinkFlag: UInt8 = 4
@@ -72,7 +72,7 @@ public struct NetworkRoute: Hashable, Sendable {
     self.init(to: range.first, prefixLength: range.prefixLength, via: gateway, linkIndex: linkIndex)
   }
 
-  /// Reads an answer to `find` or `list`; nil for a kind of route that is not named here.
+  /// Decodes a reply to `find` or `list`. Returns nil for an unsupported kind of route.
   public init?(_ message: NetlinkMessage) throws(NetlinkError) {
     let fields = try message.attributes(after: Self.headerBytes)
     let header = message.payload
@@ -88,7 +88,7 @@ public struct NetworkRoute: Hashable, Sendable {
     destination = try fields[type: Field.destination]?.address() ?? IPAddress(family, bits: 0)
     guard prefixLength <= destination.family.addressBits else { throw .malformed }
     gateway = try fields[type: Field.gateway]?.address()
-    // IPv6 names `lo` as the link of a route that leads nowhere.
+    // IPv6 reports `lo` as the link of an unreachable route.
     linkIndex = kind == .unreachable ? nil : try fields[type: Field.link]?.number(UInt32.self)
     metric = try fields[type: Field.priority]?.number(UInt32.self)
     mtu = try fields[type: Field.metrics]?.nested()[type: Field.metricsMTU]?.number(UInt32.self)
@@ -96,10 +96,10 @@ public struct NetworkRoute: Hashable, Sendable {
 
   public var range: IPRange { IPRange(destination, prefixLength: prefixLength) }
 
-  /// Tells whether the kernel made the route by itself, for an address of this host.
+  /// Whether the kernel created the route automatically for a local address.
   public var isAutomatic: Bool { origin == Self.kernelOrigin }
 
-  /// Asks which way a packet would take. None is sent.
+  /// Returns a request for the route to an address. No packet is sent to the address.
   public static func find(to address: IPAddress) -> NetlinkMessage {
     NetlinkMessage(
       type: Request.get, header: header([address.family.number, address.family.addressBits]),
@@ -111,13 +111,15 @@ public struct NetworkRoute: Hashable, Sendable {
     NetlinkMessage(type: Request.get, flags: .dump, header: header([family.number]))
   }
 
-  /// Fails with `Errno.exists` where a route has the same destination and metric.
+  /// The request that adds the route. It fails with `Errno.exists` if a route has the same
+  /// destination and metric.
   public var addition: NetlinkMessage { request(Request.new, [.create, .exclusive]) }
 
-  /// Adds the route, in place of any that has the same destination and metric.
+  /// The request that adds the route, and replaces any route with the same destination and metric.
   public var replacement: NetlinkMessage { request(Request.new, [.create, .replace]) }
 
-  /// Fails with `Errno.noProcess` where there is no such route.
+  /// The request that deletes the route. It fails with `Errno.noProcess` if the route does not
+  /// exist.
   public var deletion: NetlinkMessage { request(Request.delete, []) }
 
   private var scope: Scope {
@@ -141,7 +143,7 @@ public struct NetworkRoute: Hashable, Sendable {
     return NetlinkMessage(type: type, flags: flags, header: header, fields)
   }
 
-  /// Fills the first bytes of a struct rtmsg up with zeros.
+  /// Pads the given prefix of a struct rtmsg with zeros.
   private static func header(_ start: [UInt8]) -> Bytes {
     Bytes(start + [UInt8](repeating: 0, count: headerBytes - start.count))
   }

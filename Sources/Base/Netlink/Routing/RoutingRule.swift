@@ -1,10 +1,11 @@
 public import Base
 
-/// A rule by which certain packets try another table of routes first; ip-rule(8).
+/// A policy routing rule, which makes matching packets try another routing table first; see
+/// ip-rule(8).
 public struct RoutingRule: Hashable, Sendable {
   public let selector: Selector
   public let table: UInt8
-  /// Rules are tried from the lowest number on. The main table's has 32766.
+  /// Rules are tried in ascending order of priority. The main table's rule has 32766.
   public let priority: UInt32
 
   public enum Selector: Hashable, Sendable {
@@ -37,7 +38,7 @@ public struct RoutingRule: Hashable, Sendable {
     self.priority = priority
   }
 
-  /// Reads an answer to `list`; nil for a rule that picks its packets in another way.
+  /// Decodes a reply to `list`. Returns nil for a rule with an unsupported selector.
   public init?(_ message: NetlinkMessage) throws(NetlinkError) {
     let fields = try message.attributes(after: Self.headerBytes)
     let header = message.payload
@@ -67,7 +68,7 @@ public struct RoutingRule: Hashable, Sendable {
 
   public var addition: NetlinkMessage { request(Request.new, [.create, .exclusive]) }
 
-  /// Fails with `Errno.notFound` where there is no such rule.
+  /// The request that deletes the rule. It fails with `Errno.notFound` if the rule does not exist.
   public var deletion: NetlinkMessage { request(Request.delete, []) }
 
   private var family: IPFamily {

@@ -1,10 +1,11 @@
 public import Base
 
-/// The settings of a VXLAN device (RFC 7348) that sends only where a `Neighbour` tells it to.
+/// The settings of a VXLAN device (RFC 7348) that forwards only according to static `Neighbour`
+/// entries.
 public struct VXLANSettings: Equatable, Sendable {
   /// The VNI, which keeps tunnels on one port apart. It has 24 bits.
   public let identifier: UInt32
-  /// The sender's address of the wrapping packets.
+  /// The source address of the encapsulating packets.
   public let local: IPv4Address
   public let port: UInt16
 
